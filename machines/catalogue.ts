@@ -87,6 +87,7 @@ import { statusManagerMachine } from './node/kubelet/status-manager.ts'
 import { podVolumeMachine } from './node/kubelet/volume-manager/pod-volume.ts'
 import { remoteFilesystemMachine } from './node/kubelet/volume-manager/remote-filesystem.ts'
 import { containerMachine } from './node/workload/container.ts'
+import { nodeProcessMachine } from './node/workload/node-process/node-process.ts'
 import { networkClientMachine } from './node/workload/network/client.ts'
 import { senderFinderMachine } from './node/workload/network/sender-finder.ts'
 import { trafficMachine } from './node/workload/network/traffic.ts'
@@ -257,6 +258,7 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
     'node/container-runtime/containerd/pod-sandbox.ts': podSandboxMachine,
     'node/container-runtime/containerd/image-pull.ts': imagePullMachine,
     'node/workload/container.ts': containerMachine,
+    'node/workload/node-process/node-process.ts': nodeProcessMachine,
     'node/workload/network/client.ts': networkClientMachine,
     'node/workload/network/sender-finder.ts': senderFinderMachine,
     'node/workload/network/traffic.ts': trafficMachine,

@@ -142,6 +142,7 @@ import { statusManagerMachine } from './node/kubelet/status-manager.ts'
 import { podVolumeMachine } from './node/kubelet/volume-manager/pod-volume.ts'
 import { remoteFilesystemMachine } from './node/kubelet/volume-manager/remote-filesystem.ts'
 import { containerMachine } from './node/workload/container.ts'
+import { nodeProcessMachine } from './node/workload/node-process/node-process.ts'
 import { networkClientMachine } from './node/workload/network/client.ts'
 import { senderFinderMachine } from './node/workload/network/sender-finder.ts'
 import { trafficMachine } from './node/workload/network/traffic.ts'
@@ -376,6 +377,7 @@ export {
   mirrorPodMachine,
   netfilterMachine,
   networkClientMachine,
+  nodeProcessMachine,
   nodeHealthMachine,
   nodeLeaseMachine,
   nodeLifecycleControllerMachine,
@@ -578,6 +580,7 @@ export type MachinesById = {
   readonly 'pod-sandbox': typeof podSandboxMachine
   readonly 'image-pull': typeof imagePullMachine
   readonly container: typeof containerMachine
+  readonly 'node-process': typeof nodeProcessMachine
   readonly 'network-client': typeof networkClientMachine
   readonly 'sender-finder': typeof senderFinderMachine
   readonly traffic: typeof trafficMachine

@@ -7,9 +7,9 @@ import { evictionManagerActor } from '#protocol/kubelet'
 import type { HttpRequest, HttpResponse } from '#protocol/network'
 import { type ContainerUsage, type ContainerUsageChanged, NO_MEMORY_OR_DISK_USAGE } from '#protocol/node-pressure'
 import type { Packet, PacketOutcome } from '#protocol/packet'
+import type { ProgramCrash } from '#protocol/program'
 import type {
   ContainerExitStatus,
-  ContainerFaults,
   ContainerInput,
   ContainerInspectResponse,
   LogAppended,
@@ -24,6 +24,7 @@ import {
   type CallId,
   cancelTimer,
   type Effect,
+  type EventDeliveryMetadata,
   getAddressHost,
   getMonotonicTime,
   type HostClock,
@@ -36,6 +37,8 @@ import { markContentUnknown, withVolumeFile } from './files.ts'
 import { pushLogLines } from './log-follow.ts'
 import { syncNetworkClients } from './network/container-requests.ts'
 import type { FailedConnection } from './network/types.ts'
+import { findNodeProcessId, syncNodeProcesses } from './node-process/container-side.ts'
+import type { ActiveFaults, ProcessReport } from './node-process/types.ts'
 import {
   buildContainerEnv,
   type ContainerProgram,
@@ -53,6 +56,7 @@ import {
   type ShellIdleLoopDetector,
 } from './shell/idle-loop.ts'
 import {
+  applyNodeProcessOutput,
   createShellState,
   getNextShellWakeTime,
   runShellUntil,
@@ -79,11 +83,8 @@ export interface ResponseDue {
 export type HeldRequest =
   | { readonly request: Packet | ResponseDue }
   | { readonly request: ProbeRequest | HttpRequest; readonly caller: PendingContainerCaller }
-export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'volumes'> {
+export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'volumes'>, ActiveFaults {
   readonly program: ContainerProgram
-  readonly faults: ContainerFaults
-  /** The ID of the fault that last set each field of `faults`. */
-  readonly faultOrigins: { readonly [Name in keyof ContainerFaults]?: { faultId: number; description: string } }
   readonly shell: ShellState
   readonly loopDetector: ShellIdleLoopDetector
   /** The period of the script's idle loop, if one was detected. No timer is set while the script is in it. */
@@ -99,8 +100,8 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   readonly usage: ContainerUsage | undefined
   /** The callers waiting for exec results, by PID. */
   readonly execs: Readonly<Record<string, PendingContainerCaller>>
-  /** The probes that another container or host must answer, by the address of their network client. */
-  readonly probes: Readonly<Record<Address, PendingContainerCaller>>
+  /** The probes and proxied requests that are on the data path, by the address of their network client. */
+  readonly probes: Readonly<Record<Address, PendingContainerCaller & { readonly isProxy?: true }>>
   readonly heldRequests?: readonly HeldRequest[] | undefined
   /** The pending `container.wait` calls, by caller. */
   readonly exitWaiters: Readonly<Record<Address, CallId<ContainerInspectResponse>>>
@@ -108,6 +109,8 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   /** The stream on which the logging agent follows the log. */
   readonly logStream?: CallId<LogAppended | LogResponse> | undefined
   readonly exit: ContainerExitStatus | undefined
+  /** The uncaught error of the user's program, if that is how its latest process has ended. */
+  readonly crash?: ProgramCrash | undefined
   /** The last failed request, until one to the same destination succeeds. Only explanations read it. */
   readonly failedConnection?: FailedConnection | undefined
 }
@@ -164,6 +167,7 @@ export function getProcessEnvironment({
     settings,
     image: config.image,
     hasOtherPrograms: program.behaviour.toolsOnly !== true,
+    nodeProgram: program.behaviour.program,
     unknownProgram: inferUnsimulatedProgramBehaviour(program.behaviour),
   }
 }
@@ -232,6 +236,7 @@ export function createExitStatus(
     message: '',
     terminationMessage: terminationLog?.content ?? '',
     log: getContainerLog(context, clock),
+    ...(context.crash && { crash: context.crash }),
   }
 }
 
@@ -295,6 +300,7 @@ export function applyShellResult(
   const effects: Effect[] = [
     ...reportVolumeChanges(context, result),
     ...syncNetworkClients(context, context.shell, shell),
+    ...syncNodeProcesses(context, shell),
     ...pushLogLines(context, output),
     ...recordContainerSimulationGap(context.config, result.assumptions),
   ]
@@ -373,6 +379,20 @@ export const signalContainer = (
     signalMainProcess(getCurrentShellState(context, clock), getMonotonicTime(clock), name),
     clock,
   )
+
+/** Applies the output, file writes, signals and exit of one of the container's Node.js processes. */
+export function applyProcessReport(
+  context: ContainerContext,
+  report: ProcessReport,
+  delivery: EventDeliveryMetadata,
+): ActionResult<ContainerContext> {
+  const id = findNodeProcessId(context, delivery.from)
+  if (id === undefined) return [{}, []]
+  const { crash } = report
+  const run = applyNodeProcessOutput(getCurrentShellState(context, delivery), getMonotonicTime(delivery), id, report)
+  const [change, effects] = applyShellResult({ ...context, crash }, run, delivery)
+  return [{ ...change, crash }, effects]
+}
 
 /** Applies another container's writes to a shared volume. */
 export function applyVolumeChange(

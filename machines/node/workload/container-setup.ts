@@ -19,6 +19,7 @@ import {
   send,
 } from '#runtime/contract'
 import {
+  applyProcessReport,
   applyVolumeChange,
   type ContainerContext,
   createExitStatus,
@@ -39,6 +40,8 @@ import { causesOomKill, isOverMemoryLimit, storeFault, updatePause } from './fau
 import { type LogDue, pushWholeLog } from './log-follow.ts'
 import { readResolverConfig } from './network/resolver.ts'
 import type { RequestFinished } from './network/types.ts'
+import { listNodeProcesses } from './node-process/container-side.ts'
+import type { ProcessReport } from './node-process/types.ts'
 import { getProgramExit } from './program.ts'
 import { spawnProgramActors } from './program-actors.ts'
 import {
@@ -63,6 +66,7 @@ type ContainerEvent =
   | UnitProcessEvent
   | PeerLostEvent
   | RequestFinished
+  | ProcessReport
   | ResponseDue
   | ScriptDue
   | ProgramExited
@@ -136,6 +140,14 @@ export const containerSetup = setup({
     })),
     'store fault': update('container.fault', storeFault),
     'pause or continue processes': updateWithEffects((context, _, clock) => updatePause(context, clock)),
+    'apply process report': updateWithEffects('process.report', applyProcessReport),
+    'pass faults to Node.js processes': effect((context) => {
+      const { faults, faultOrigins } = context
+      return listNodeProcesses(context).map((address) => send(address, { type: 'process.faults', faults, faultOrigins }))
+    }),
+    'kill Node.js processes': effect((context) =>
+      listNodeProcesses(context).map((address) => send(address, { type: 'process.kill' })),
+    ),
     'report changed usage': updateWithEffects(updateContainerUsage),
     'repeat usage report': effect(reportContainerUsage),
     'store grace period': update('container.stop', (_, { graceMs }) => ({ graceMs })),

@@ -47,7 +47,7 @@ export const containerMachine = containerSetup.createMachine({
       { guard: 'fault exceeds memory limit', actions: ['store fault', 'record OOM kill'] },
       {
         guard: 'main process is running',
-        actions: ['store fault', 'report changed usage', 'pause or continue processes', 'answer held requests'],
+        actions: ['store fault', 'report changed usage', 'pass faults to Node.js processes', 'pause or continue processes', 'answer held requests'],
       },
       { actions: 'store fault' },
     ],
@@ -66,6 +66,7 @@ export const containerMachine = containerSetup.createMachine({
     packet: [{ guard: 'main process is running', actions: 'serve packet' }, { actions: 'pass packet on' }],
     'response.due': { actions: 'send delayed response' },
     'request.finished': { guard: 'main process is running', actions: ['record connection', 'handle request result'] },
+    'process.report': { guard: 'main process is running', actions: 'apply process report' },
     'container.execute': { actions: 'reject exec' },
     'container.input': { actions: 'reject exec' },
   },
@@ -205,6 +206,7 @@ export const containerMachine = containerSetup.createMachine({
       description: 'The shim keeps the exit status until the runtime deletes the container.',
       entry: [
         'cancel program timers',
+        'kill Node.js processes',
         'stop component',
         'report container exited',
         'report changed usage',

@@ -63,6 +63,8 @@ export function resolveContainerProgram(
     annotation,
     inferFromPodSpec(builtIn, config, argv),
   )
+  // The user's own program decides what the container serves and when it exits, whatever else a profile says.
+  if (behaviour.program !== undefined) return { runs: 'script', argv, behaviour, profile: {} }
   const program = { argv, behaviour, profile }
   const runs = chooseRunner(program, config, files)
   if (runs !== 'behaviour') return { ...program, runs }
@@ -87,6 +89,10 @@ function chooseRunner(
 }
 
 function resolveArguments(behaviour: ResolvedImageBehaviour, { command, args }: ContainerConfig): readonly string[] {
+  // The entry point of the Node.js images runs its arguments if they are a command.
+  const isCommand = /^(?:.*\/)?(?:node|npm|pnpm|yarn|(?:ba)?sh)$/.test(args?.[0] ?? '')
+  if (behaviour.program !== undefined && command === undefined)
+    return [...(isCommand ? [] : ['node', behaviour.program.name]), ...(args ?? [])]
   return [...(command ?? getDefaultCommand(behaviour, args)), ...(args ?? [])]
 }
 

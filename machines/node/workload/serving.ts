@@ -12,10 +12,10 @@ import {
   offerPacketToNextListener,
   type Packet,
   type PacketOutcome,
+  type PacketPayload,
   replyToPacket,
   type SocketBound,
 } from '#protocol/packet'
-import type { ContainerFaults } from '#protocol/workload'
 import {
   type ActionResult,
   type Effect,
@@ -49,6 +49,8 @@ import {
 } from './network/container-requests.ts'
 import { createClusterResolverConfig, isLoopback } from './network/resolver.ts'
 import type { RequestFinished } from './network/types.ts'
+import { listNodeProcesses } from './node-process/container-side.ts'
+import { createFaultResponse, explainByFault, FAULT_BODY } from './responses.ts'
 import { completeNetworkRequest, connectToShellPort } from './shell/shell.ts'
 import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
 import { reportRequestCpu } from './usage.ts'
@@ -65,7 +67,6 @@ type ConnectionOutcome =
   | 'refused'
 
 const REFUSED = 'connection refused'
-const FAULT_BODY = 'injected fault'
 
 export function handleContainerProbe(
   context: ContainerContext,
@@ -119,7 +120,13 @@ function forwardProbe(
   const { kind, port, path = '/' } = probe
   const host = probe.host || ip
   const address = getClientAddress(context, `probe-${caller.call}`)
-  const payload = kind === 'http' ? { kind, host, path } : ({ kind: 'connect' } as const)
+  const headers = {
+    host: `${host}:${port}`,
+    'user-agent': 'kube-probe',
+    accept: '*/*',
+    ...Object.fromEntries((probe.headers ?? []).map(({ name, value }) => [name.toLowerCase(), value])),
+  }
+  const payload: PacketPayload = kind === 'http' ? { kind, host, path, headers, isProbe: true } : { kind: 'connect' }
   // The kubelet uses the node's resolver, which knows no cluster names.
   const resolver = { ...createClusterResolverConfig(''), servers: [EXTERNAL_HOST_IP], searches: [] }
   const request = { host, port, payload, resolver, timeoutMs: FORWARDED_PROBE_TIMEOUT_MS }
@@ -151,7 +158,7 @@ export function handleRequestResult(
   const reply: ProbeResponse =
     failure === undefined || failure.error === 'status'
       ? { type: 'probe.response', statusCode: status, body }
-      : { type: 'probe.response', error: ip === '' ? 'no such host' : REFUSED }
+      : { type: 'probe.response', error: ip === '' ? 'no such host' : failure.error === 'reset' ? 'EOF' : REFUSED }
   const gaps =
     failure === undefined && hops.at(-1)?.hop === 'external'
       ? [{ feature: 'external-host', detail: 'probe' } as const]
@@ -249,7 +256,8 @@ function respondToPacket(context: ContainerContext, received: Packet, response: 
   const server = context.network?.pod ?? ''
   const name = `${server} (${context.config.metadata.name})`
   if (response === 'refused') {
-    if (!ownsPort(context, received.port)) return [offerPacketToNextListener(received)]
+    const otherListeners = [...listNodeProcesses(context), ...received.otherListeners]
+    if (!ownsPort(context, received.port)) return [offerPacketToNextListener({ ...received, otherListeners })]
     return [
       replyToPacket(received, {
         kind: 'refused',
@@ -262,35 +270,16 @@ function respondToPacket(context: ContainerContext, received: Packet, response: 
   const body = response !== 'no-response' && response.isScripted ? response.body : undefined
   if (packet.payload.kind === 'connect')
     return [replyToPacket(packet, { kind: 'response', status: undefined, body, server })]
-  const explain = (reason: string, fault: keyof ContainerFaults): FailureCause => {
-    const origin = context.faults[fault] === undefined ? undefined : context.faultOrigins[fault]
-    if (origin === undefined) return { hop: 'container', reason }
-    return {
-      hop: 'container',
-      reason: `${reason} because of the fault "${origin.description}"`,
-      faultId: origin.faultId,
-    }
-  }
   const accept = (cause: FailureCause) => replyToPacket(packet, { kind: 'pending', ...cause, accepted: true })
   if (response === 'no-response')
-    return [accept(explain(`${name} accepted the connection but does not respond`, 'isPaused'))]
-  const { httpStatus: status, requestMs: addedMs = 0 } = context.faults
+    return [accept(explainByFault(context, `${name} accepted the connection but does not respond`, 'isPaused'))]
   const { requestCpuMs = 0 } = context.program.behaviour
-  const outcome: PacketOutcome =
-    status === undefined
-      ? { kind: 'response', status: response.status, body, server, ...(requestCpuMs > 0 && { isStateful: true }) }
-      : {
-          kind: 'response',
-          status,
-          body: FAULT_BODY,
-          server,
-          cause: explain(`${server} responded with ${status}`, 'httpStatus'),
-        }
-  const requestMs = context.program.behaviour.requestMs + addedMs
+  const outcome: PacketOutcome = createFaultResponse(context, server) ?? { kind: 'response', status: response.status, body, server, ...(requestCpuMs > 0 && { isStateful: true }) }
+  const requestMs = context.program.behaviour.requestMs + (context.faults.requestMs ?? 0)
   if (requestMs <= NEGLIGIBLE_REQUEST_MS) return [replyToPacket(packet, outcome)]
   const due: ResponseDue = { type: 'response.due', packet, outcome }
   return [
-    accept(explain(`${name} takes ${formatDuration(requestMs)} to respond`, 'requestMs')),
+    accept(explainByFault(context, `${name} takes ${formatDuration(requestMs)} to respond`, 'requestMs')),
     setTimer(`${packet.client} ${packet.id}`, requestMs, due),
   ]
 }

@@ -3,7 +3,7 @@
  * client: client → `netfilter/<source node>` → `netfilter/<destination node>` → listener. A client outside the cluster
  * starts at the router. Packets are ordinary messages, so latency, partitions and power loss apply to them.
  */
-import { defineActor, type Effect, type Recipient, send } from '#runtime/contract'
+import { type Address, defineActor, type Effect, type Recipient, send } from '#runtime/contract'
 import type { PortMapping } from './cri/sandboxes.ts'
 import type { Connection, DnsRecordType, DnsResponse } from './network.ts'
 
@@ -20,10 +20,39 @@ export interface HttpMessage {
   readonly body?: string | undefined
 }
 
+export interface HttpRequestMessage extends HttpMessage {
+  /** Default `GET`. */
+  readonly method?: string | undefined
+  readonly path: string
+  /** The query string, with its `?`. */
+  readonly query?: string | undefined
+}
+
+/** One end of a connection between two programs. */
+export interface SocketPeer {
+  readonly process: Address
+  readonly socket: number
+  /** The pod's own address, without NAT. */
+  readonly ip: string
+  /** The port of the server. */
+  readonly port: number
+}
+
 /** What the client sends. `connect` only opens a connection, as `nc -z` does. */
 export type PacketPayload =
-  | { readonly kind: 'connect' }
-  | { readonly kind: 'http'; readonly host: string; readonly path: string }
+  /** A program gives its socket as `peer`. */
+  | { readonly kind: 'connect'; readonly peer?: SocketPeer }
+  | ({ readonly kind: 'http'; readonly host: string; readonly isProbe?: true } & HttpRequestMessage)
+  /** A message on an open connection between two programs. It goes directly to the process `to`. */
+  | {
+      readonly kind: 'segment'
+      readonly to: Address
+      readonly sequence: number
+      /** A `SocketMessage` with the ID of the receiver's socket. */
+      readonly message: { readonly type: string; readonly socket: number }
+      /** The container fault that has delayed or written the message. */
+      readonly faultId?: number | undefined
+    }
   | { readonly kind: 'dns'; readonly name: string; readonly record: DnsRecordType }
 
 /** A request in transit. NAT rewrites `sourceIp`, `destinationIp` and `port`. */
@@ -36,6 +65,8 @@ export interface Packet extends Connection {
   readonly connection: number
   /** The connection stays open after the response. */
   readonly keepAlive: boolean
+  /** The client has addressed the loopback interface, which `destinationIp` gives as the pod's own address. */
+  readonly isLoopback?: true
   readonly payload: PacketPayload
   /** The hops passed so far. */
   readonly hops: readonly NetworkHop[]
@@ -81,6 +112,9 @@ export type PacketOutcome =
       readonly status: number | undefined
       /** Undefined if the content is unknown. */
       readonly body: string | undefined
+      readonly headers?: HttpMessage['headers']
+      /** The socket of a program that has accepted another program's connection. */
+      readonly peer?: SocketPeer | undefined
       /** A pod's `namespace/name`, or the name of another server. */
       readonly server: string
       /** The request has changed the server's state or its CPU usage, so a repetition cannot be skipped. */

@@ -26,6 +26,8 @@ import type { HttpRequest, HttpResponse, ResolverConfig } from './network.ts'
 import type { UsageRequest } from './node-pressure.ts'
 import type { ApiObject } from './objects.ts'
 import type { Packet, SocketBound } from './packet.ts'
+import type { Program, ProgramCrash, ProgramReference } from './program.ts'
+import { registerProgram } from './program-registry.ts'
 
 const exitCodeSchema = wholeNumber(0, 255)
 const httpStatusSchema = wholeNumber(100, 599)
@@ -85,6 +87,14 @@ const createdObjectSchema = openObject<ApiObject & Readonly<Record<string, unkno
   metadata: openObject({ name: stringOf('a name'), namespace: v.optional(stringSchema) }),
 })
 
+const programSchema = v.pipe(
+  openObject<ProgramReference>({
+    name: stringOf('the name of a program from loadProgram'),
+    hash: stringOf('the hash of a program from loadProgram'),
+  }),
+  v.transform((program) => ('code' in program ? registerProgram(program as Program) : program)),
+)
+
 const pullOutcomeSchema = oneOf([
   'available',
   'missing',
@@ -107,6 +117,8 @@ export const imageBehaviourSchema = closedObject({
   image: stringOf('a pattern such as "shop/api:*"'),
   /** A glob matched against the command and its arguments, joined by spaces. */
   command: v.exactOptional(stringSchema),
+  /** The Node.js program that the image runs, from `loadProgram`. It decides what the container serves and when it exits. */
+  program: v.exactOptional(programSchema),
   /** The image size. Unless `pullMs` is set, the pull time follows from the size and the bandwidth. */
   sizeBytes: v.exactOptional(amountOf('bytes')),
   /** How long a pull takes. */
@@ -323,6 +335,8 @@ export interface ContainerExitStatus {
   readonly reason: 'Completed' | 'Error' | 'OOMKilled' | 'StartError'
   readonly message: string
   readonly terminationMessage: string
+  /** The uncaught error that has ended the user's own program. */
+  readonly crash?: ProgramCrash
   readonly log: readonly LogLine[]
 }
 export interface ContainerInspectResponse {

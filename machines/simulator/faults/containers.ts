@@ -10,7 +10,7 @@ import type { ProbeKind } from '#protocol/kubelet'
 import { METRICS_SERVER_ADDRESS } from '#protocol/metrics'
 import type { HttpResponse } from '#protocol/network'
 import { objectKey, type Pod } from '#protocol/objects'
-import { getReplyFaultId, type PacketReply } from '#protocol/packet'
+import { getReplyFaultId, type Packet, type PacketReply } from '#protocol/packet'
 import {
   type ContainerFaultChanged,
   type ContainerFaults,
@@ -163,6 +163,8 @@ export function planResponseFault<Name extends ProbeKind | 'httpStatus' | 'reque
   const { address } = container
   const isShownBy = ({ from, to, event }: EventQueueItem, faultId: number): boolean => {
     if (event.type === 'packet.reply') return getReplyFaultId(event as PacketReply) === faultId
+    const { payload } = event as Partial<Packet>
+    if (payload?.kind === 'segment') return payload.faultId === faultId
     if (event.type === 'http.response') return from === address && (event as HttpResponse).status === value
     return to === address && (event as Partial<ProbeRequest>).probe === name
   }

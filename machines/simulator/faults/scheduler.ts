@@ -4,6 +4,7 @@ import type { ClusterOptions } from '#cluster-core/options/options'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import type { ApiRequest } from '#protocol/api'
 import { nodeNetworkActor } from '#protocol/cni'
+import type { Packet } from '#protocol/packet'
 import { isExternalRequest } from '#protocol/external-system'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { FaultScheduler } from '#runtime/actor-system/fault-scheduler'
@@ -127,9 +128,10 @@ function interceptRequest(schedule: FaultSchedule, item: EventQueueItem): boolea
   return true
 }
 
-/** When a packet leaves the tables of the last node, its destination is a pod instead of a Service. */
+/** When a packet leaves the tables of the last node, its destination is a pod instead of a Service. A segment has one hop. */
 const isOnLastHop = ({ event, from, to }: EventQueueItem): boolean =>
-  event.type === 'packet' && nodeNetworkActor.matches(from) && !nodeNetworkActor.matches(to)
+  event.type === 'packet' &&
+  ((event as Packet).payload.kind === 'segment' || (nodeNetworkActor.matches(from) && !nodeNetworkActor.matches(to)))
 
 /** A packet passes the faults in the order of their start, so a delay neither hides a partition nor another delay. */
 function interceptPacket(schedule: FaultSchedule, item: EventQueueItem, afterRank = 0): boolean {

@@ -14,6 +14,7 @@ import { recordMachineSamples } from './record-samples.ts'
 /** The machines that the recorded scenarios never start, with the reason. */
 const UNEXERCISED_MACHINES: Readonly<Record<string, string>> = {
   'in-cluster-request': 'It needs a program that calls the API.',
+  'node-process': 'It needs a program.',
 }
 
 const { samples, getDelivery } = recordMachineSamples()

@@ -123,7 +123,7 @@ export function sendRequestPacket(context: Context, self: Address): ActionResult
   const packetId = context.packetId + 1
   const connection = context.connection || packetId
   const first = createPacket(self, packetId, createHeader('TCP', source.ip, context.ip, port), payload)
-  return [{ packetId, connection }, send(source.firstHop, { ...first, connection, keepAlive })]
+  return [{ packetId, connection }, send(source.firstHop, { ...first, connection, keepAlive, ...(isLoopback(context.ip) && { isLoopback: true }) })]
 }
 
 export const isConnectionReused = ({ connection, current }: Context): boolean =>
@@ -203,6 +203,8 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
     hops: records[0] === undefined ? path : [{ hop: 'dns', detail: `${records[0].name} → ${ip}` }, ...path],
     durationMs: Math.round((getMonotonicTime(delivery) - context.startedAt) * 1_000) / 1_000,
     ...(response && { status: response.status, body: response.body, server: response.server }),
+    ...(response?.headers && { headers: response.headers }),
+    ...(response?.peer && { peer: response.peer }),
     ...(failure && { failure }),
     ...(context.apiStatus !== undefined && { status: context.apiStatus }),
   }

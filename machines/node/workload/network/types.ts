@@ -1,7 +1,7 @@
 /** The requests that a `network-client` actor performs, and their results. */
 import type { ApiRequest, ApiServerAddress } from '#protocol/api'
 import type { DnsRecord, DnsRecordType, ResolverConfig } from '#protocol/network'
-import type { NetworkHop, NetworkHopKind, Packet, PacketPayload, PacketReply } from '#protocol/packet'
+import type { HttpMessage, NetworkHop, NetworkHopKind, Packet, PacketPayload, PacketReply, SocketPeer } from '#protocol/packet'
 import { type ActorAddress, type Address, defineActor, type Recipient } from '#runtime/contract'
 
 export interface RequestSource {
@@ -65,8 +65,16 @@ export interface RequestResult {
   readonly failure?: RequestFailure
   /** The HTTP status, if there was a response. */
   readonly status?: number | undefined
-  /** Undefined unless a script in the simulated shell served the request. */
+  /** Undefined unless a program or a script in the simulated shell served the request. */
   readonly body?: string | undefined
+  /** The response headers of a program, with names in lower case. A repeated header has a list of values. */
+  readonly headers?: HttpMessage['headers']
+  /**
+   * The socket of a program that has accepted the connection of another program.
+   *
+   * @internal
+   */
+  readonly peer?: SocketPeer
   /** The pod that responded, as `namespace/name`, or the IP address of a host outside the cluster. */
   readonly server?: string
   /** The IP address that the client connected to; empty if the name was not resolved. */

@@ -4,6 +4,7 @@
  */
 
 import type { SimulationGapId } from '#api/assumptions/features'
+import type { ProgramInput, ProgramReference } from '#protocol/program'
 import { SortedMap } from '#runtime/sorted-map'
 import {
   type ContainerFileSystem,
@@ -44,8 +45,36 @@ export type ShellOutputSink =
   | { readonly to: 'collector'; readonly pid: number; readonly stream: 'stdout' | 'stderr' }
   | { readonly to: 'nothing' }
 
+/** The process is the user's own program, which a `node-process` actor runs. */
+export interface NodeProcessWait {
+  readonly on: 'node'
+  readonly id: number
+  readonly command: Pick<Extract<ProgramInput, { type: 'start' }>, 'args' | 'env' | 'cwd' | 'pid' | 'stdin'>
+  /** The signals that have been sent to the program so far. */
+  readonly signals: readonly SignalName[]
+  /** The number of the program's file writes that have been applied. */
+  readonly writeCount: number
+}
+
+/** An undefined `file` is a deletion. */
+export interface FileWrite {
+  readonly path: string
+  readonly file: FileEntry | undefined
+}
+
+/** What the user's program has done to its container. */
+export interface NodeProcessOutput {
+  readonly output: readonly Omit<ShellLogEntry, 'at'>[]
+  readonly writes: readonly FileWrite[]
+  /** The signals that it has sent, with names such as `SIGTERM`. */
+  readonly kills: readonly { readonly pid: number; readonly name: string }[]
+  readonly assumptions: readonly ContainerSimulationGap[]
+  readonly exitCode: number | undefined
+}
+
 /** What a blocked process is waiting for. */
 export type ProcessBlockReason =
+  | NodeProcessWait
   | { readonly on: 'time'; readonly until: number; readonly status: number; readonly isUnknownProgram?: true }
   /** Waiting for a foreground command. */
   | { readonly on: 'child'; readonly pid: number }
@@ -176,7 +205,9 @@ export interface ShellState {
   readonly settings: ProcessSettings
   /** The image name, which selects between versions of a program. */
   readonly image: string
-  /** The number of network requests so far. */
+  /** The user's own program, which the command `node` runs. */
+  readonly nodeProgram?: ProgramReference | undefined
+  /** The number of network requests and Node.js processes so far. */
   readonly requestCount: number
   /** Whether a script has run a `kubectl` command that may have created objects, which the cluster then lacks. */
   readonly mayHaveCreatedObjects?: boolean
@@ -254,6 +285,10 @@ export function createLiteralCommandStackFrame(argv: readonly string[]): ShellSt
   const words = argv.map((text) => [{ is: 'text' as const, text, quoted: true }])
   return { is: 'expanding', of: { is: 'simple', assignments: [], words, redirects: [] }, outputs: [] }
 }
+
+/** Whether the process has nothing left to run after its current command. */
+export const isLastCommand = ({ frames }: ShellProcess): boolean =>
+  frames.every(({ is }) => is === 'exiting' || is === 'errexit' || is === 'restoring')
 
 /** Whether the current command's status is tested by `if`, `while`, `until`, `!`, `&&` or `||`. */
 export const isShellExitStatusTested = ({ isTested, frames }: ShellProcess): boolean =>

@@ -5,10 +5,15 @@
 
 import { type ContainerFileSystem, getFileEntry } from '../files.ts'
 import type { RequestResult } from '../network/types.ts'
+import { parseSignalName } from './commands/system.ts'
 import {
   createLiteralCommandStackFrame,
   findShellProcess,
   type Mutable,
+  type NodeProcessOutput,
+  recordShellSimulationGap,
+  setContainerFile,
+  writeToShellOutputSink,
   type ProcessSettings,
   pushShellStackFrames,
   removeDescendantProcesses,
@@ -37,6 +42,7 @@ export interface MainProcessOptions {
   readonly files: ContainerFileSystem
   readonly hasOtherPrograms: boolean
   readonly unknownProgram?: UnsimulatedProgramBehaviour
+  readonly nodeProgram?: ShellState['nodeProgram']
   readonly now: number
   readonly skewMs?: number
   /** Makes a shell without a terminal wait for `sendTerminalInput`. */
@@ -57,6 +63,7 @@ export function createShellState({
   settings = {},
   image = '',
   unknownProgram = {},
+  nodeProgram,
   now,
   skewMs = 0,
 }: Omit<MainProcessOptions, 'argv' | 'terminal'>): ShellState {
@@ -69,6 +76,7 @@ export function createShellState({
     settings,
     hasOtherPrograms,
     unknownProgram,
+    ...(nodeProgram && { nodeProgram }),
     image,
     requestCount: 0,
     steps: 0,
@@ -130,6 +138,32 @@ export const completeNetworkRequest = (
     run.steps = state.steps
     const process = run.processes.find(({ blocked }) => blocked?.on === 'network' && blocked.id === id)
     if (process !== undefined) stepWithinLimits(run, process, () => resumeNetworkCommand(run, process, result))
+  })
+
+/** Applies what the user's program has done in the process that waits for the Node.js process `id`. */
+export const applyNodeProcessOutput = (
+  state: ShellState,
+  at: number,
+  id: number,
+  { output, writes, kills, assumptions, exitCode }: NodeProcessOutput,
+): readonly [ShellState, ShellRunOutput] =>
+  advanceAndApply(state, at, (run) => {
+    const process = run.processes.find(({ blocked }) => blocked?.on === 'node' && blocked.id === id)
+    if (process?.blocked?.on !== 'node') return
+    const { command, writeCount } = process.blocked
+    process.blocked = { ...process.blocked, writeCount: writeCount + writes.length }
+    for (const { feature, detail } of assumptions) recordShellSimulationGap(run, feature, detail)
+    stepWithinLimits(run, process, () => {
+      for (const { path, file } of writes) setContainerFile(run, path, file)
+      for (const { stream, text } of output)
+        writeToShellOutputSink(run, stream === 'stdout' ? process.out : process.err, text)
+    })
+    for (const { pid, name } of kills) {
+      const signal = parseSignalName(name)
+      if (signal === undefined) recordShellSimulationGap(run, 'unsupported-call', `process.kill with ${name}`)
+      else deliverSignal(run, pid === command.pid ? process.pid : pid, signal, process.pid)
+    }
+    if (exitCode !== undefined) Object.assign(process, { blocked: undefined, status: exitCode })
   })
 
 /** A command to exec in the container, and its input. */

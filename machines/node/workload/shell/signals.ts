@@ -2,6 +2,7 @@
 
 import {
   findShellProcess,
+  isLastCommand,
   type Mutable,
   recordShellSimulationGap,
   type ShellProcess,
@@ -18,7 +19,9 @@ export function deliverSignal(run: ShellRunContext, pid: number, name: SignalNam
   if (process === undefined) return false
   const canBeCaught = name !== 'KILL' && name !== 'STOP'
   const trap = canBeCaught ? process.traps[name] : undefined
-  if (trap !== undefined) {
+  const { blocked } = process
+  if (canBeCaught && blocked?.on === 'node') process.blocked = { ...blocked, signals: [...blocked.signals, name] }
+  else if (trap !== undefined) {
     if (trap !== '') queueTrap(process, name)
   } else if (pid !== 1 || (name === 'KILL' && senderPid === 0)) terminateBySignal(run, process, name)
   else if (!canBeCaught || !signalUnknownProgram(run, process, name, senderPid)) {
@@ -47,8 +50,7 @@ function signalUnknownProgram(
   name: SignalName,
   senderPid: number,
 ): boolean {
-  const isLast = process.frames.every(({ is }) => is === 'exiting' || is === 'errexit' || is === 'restoring')
-  if (!isLast || !isRunningUnsimulatedProgram(process)) return false
+  if (!isLastCommand(process) || !isRunningUnsimulatedProgram(process)) return false
   if (name !== 'TERM') recordShellSimulationGap(run, 'program-signal', `SIG${name}`)
   if (name !== 'TERM' && name !== 'QUIT') return true
   const { onTerm } = run.unknownProgram

@@ -16,6 +16,7 @@ import { identityCommands } from './commands/identity.ts'
 import { kubectlCommands } from './commands/kubectl.ts'
 import { fileMayExist, programLaunchingShellCommands, runScriptFile } from './commands/launchers.ts'
 import { netcatCommands } from './commands/netcat.ts'
+import { startNodeProgram } from './commands/node.ts'
 import { grepAndSedCommands } from './commands/search.ts'
 import { shellSystemCommands } from './commands/system.ts'
 import { tarCommands } from './commands/tar.ts'
@@ -147,6 +148,8 @@ function invokeCommand(
   const program = builtin ?? findSimulatedProgram(name, run.hasOtherPrograms)
   const invocation = { run, process, argv }
   if (program !== undefined) return program(invocation)
+  const nodeProcess = startNodeProgram(invocation)
+  if (nodeProcess !== undefined) return nodeProcess
   rejectUnsupportedBuiltin(name)
   const isPath = name.includes('/')
   const content = isPath ? readFileContent(invocation, name) : undefined

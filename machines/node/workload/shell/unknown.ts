@@ -64,7 +64,7 @@ export function stubUnsimulatedProgram(
   const isShortLived = [SHORT_LIVED_TOOLS, PACKAGE_MANAGERS, NETWORK_CLIENTS].some((tools) => tools.has(tool))
   if (!process.isUserCommand && (!isShortLived || FILE_WRITING_TOOLS.has(tool))) recordUnknownWrites(run)
   if (isShortLived) return 0
-  return process.isExec || precedesExec(process) ? process.assumedStatus : waitForUnknownProgram(run)
+  return process.isExec || precedesMainCommand(run, process) ? process.assumedStatus : waitForUnknownProgram(run)
 }
 
 /** Records the assumption that a command works. The caller of `kubectl exec` is told that its result rests on that. */
@@ -88,16 +88,17 @@ const isEndlessMonitor = (tool: string, argv: readonly string[]): boolean =>
 const isLoopOrBranchCondition = ({ frames }: ShellProcess): boolean =>
   frames.some((frame) => frame.is === 'if' || (frame.is === 'loop' && frame.testing))
 
-/** In `./migrate && exec ./server`, the first program must finish. */
-const precedesExec = ({ frames }: ShellProcess): boolean =>
-  frames.some((frame) => {
-    if (frame.is === 'andOr') return frame.rest.slice(frame.next).some(({ pipeline }) => isExecCommand(pipeline))
+/** In `./migrate && exec ./server`, the first program must finish. So must one before the user's own program. */
+export function precedesMainCommand({ nodeProgram }: ShellRunContext, { frames }: ShellProcess): boolean {
+  const names = nodeProgram === undefined ? ['exec'] : ['exec', 'node', 'npm', 'pnpm', 'yarn']
+  const isMain = ({ commands: [command] }: ShellPipeline): boolean =>
+    command?.is === 'simple' && command.words[0]?.some((part) => part.is === 'text' && names.includes(part.text)) === true
+  return frames.some((frame) => {
+    if (frame.is === 'andOr') return frame.rest.slice(frame.next).some(({ pipeline }) => isMain(pipeline))
     const last = frame.is === 'script' && frame.next < frame.script.length ? frame.script.at(-1) : undefined
-    return last !== undefined && isExecCommand(last.rest.at(-1)?.pipeline ?? last.first)
+    return last !== undefined && isMain(last.rest.at(-1)?.pipeline ?? last.first)
   })
-
-const isExecCommand = ({ commands: [command] }: ShellPipeline): boolean =>
-  command?.is === 'simple' && command.words[0]?.some((part) => part.is === 'text' && part.text === 'exec') === true
+}
 
 /** Whether the script itself reads the output, as opposed to the log, a file or the caller of an exec. */
 export const isShellOutputCaptured = (run: ShellRunContext, { out }: ShellProcess): boolean =>

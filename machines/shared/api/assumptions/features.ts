@@ -186,6 +186,11 @@ export const SIMULATION_GAPS = {
     assumed: 'Writes to a memory-backed emptyDir succeed beyond its sizeLimit and the memory limit.',
     override: 'Declare the usage with `memory` in the `orrery.dev/behaviour` annotation.',
   },
+  'program-entry': {
+    category: 'assumed',
+    assumed: "A script that `node` runs is the image's program, although their file names differ.",
+    override: 'If it is another program, give that its own entry in `images`, with a `command` pattern.',
+  },
   'network-client': {
     category: 'unmodelled',
     assumed: 'Only common uses of curl, wget, nc, nslookup and getent reach the network; others are assumed to work.',

@@ -170,6 +170,9 @@ export const POD_PARTITION = defineFault<typeof PARTITION_FIELDS, Packet>(PARTIT
 const describeDelay = (link: Link & { readonly latency: Duration }): string =>
   `delay ${describePods(link)} to ${describeSide(getPeerSide(link))} by ${formatDuration(toMilliseconds(link.latency))}`
 
+/** The sockets that a program opens have positive IDs. */
+const isResponseSegment = ({ payload }: Packet): boolean => payload.kind === 'segment' && payload.message.socket > 0
+
 const DELAY_FIELDS = { ...LINK_FIELDS, latency: durationSchema }
 export const POD_DELAY = defineFault<typeof DELAY_FIELDS, Packet>(DELAY_FIELDS, {
   ...LINK_BEHAVIOUR,
@@ -178,7 +181,7 @@ export const POD_DELAY = defineFault<typeof DELAY_FIELDS, Packet>(DELAY_FIELDS, 
   describe: describeDelay,
   interceptor: {
     types: ['packet'],
-    matches: matchesLink,
+    matches: (link, packet, scope) => !isResponseSegment(packet) && matchesLink(link, packet, scope),
     onRequest(fault, exchange) {
       exchange.withhold(toMilliseconds(fault.latency))
       return reply(exchange, { kind: 'pending', ...blame(describeDelay(fault), 'delayed the packet', exchange) })

@@ -1,0 +1,62 @@
+/** Runs a `node-process` actor for each shell process that has become the user's program. */
+import type { ProgramReference } from '#protocol/program'
+import type { ContainerInput } from '#protocol/workload'
+import { type Effect, getAddressHost, send, spawn } from '#runtime/contract'
+import { getNetfilterAddress } from '../network/container-requests.ts'
+import type { NodeProcessWait, ShellState } from '../shell/process.ts'
+import { resolveUser } from '../shell/user.ts'
+import { type ActiveFaults, nodeProcessActor } from './types.ts'
+
+type Container = Pick<ContainerInput, 'id' | 'runtime' | 'network' | 'config' | 'podUid'> &
+  ActiveFaults & { readonly shell: ShellState }
+
+const getProcessAddress = ({ runtime, id }: Container, wait: NodeProcessWait) =>
+  nodeProcessActor.at(getAddressHost(runtime), id, wait.id)
+
+const listWaits = ({ processes }: ShellState): NodeProcessWait[] =>
+  processes.flatMap(({ blocked }) => (blocked?.on === 'node' ? [blocked] : []))
+
+export const listNodeProcesses = (container: Container) =>
+  listWaits(container.shell).map((wait) => getProcessAddress(container, wait))
+
+/** Returns the ID under which the shell waits for the actor at `address`, unless the process has ended. */
+export const findNodeProcessId = (container: Container, address: string): number | undefined =>
+  listWaits(container.shell).find((wait) => getProcessAddress(container, wait) === address)?.id
+
+function spawnNodeProcess(container: Container, shell: ShellState, wait: NodeProcessWait): Effect {
+  const { network, config, podUid, faults, faultOrigins } = container
+  const { files, hostname } = shell
+  const ip = network?.ip ?? ''
+  return spawn(getProcessAddress(container, wait), 'node-process', {
+    program: shell.nodeProgram as ProgramReference,
+    podUid,
+    pod: network?.pod ?? '',
+    containerName: config.metadata.name,
+    source: { ip, firstHop: getNetfilterAddress(container), apiserver: config.apiserver },
+    files,
+    faults,
+    faultOrigins,
+    start: { type: 'start', ...wait.command, uid: resolveUser(shell.settings).uid, hostname, ip },
+  })
+}
+
+/** Starts and kills processes as the shell has done, and passes on their signals and the changes of files. */
+export function syncNodeProcesses(container: Container, next: ShellState): readonly Effect[] {
+  if (next.nodeProgram === undefined) return []
+  const earlierWaits = listWaits(container.shell)
+  const waits = listWaits(next)
+  const effects: Effect[] = earlierWaits
+    .filter(({ id }) => !waits.some((wait) => wait.id === id))
+    .map((wait) => send(getProcessAddress(container, wait), { type: 'process.kill' }))
+  for (const wait of waits) {
+    const { id, signals, writeCount } = wait
+    const address = getProcessAddress(container, wait)
+    const earlier = earlierWaits.find((each) => each.id === id)
+    if (earlier === undefined) effects.push(spawnNodeProcess(container, next, wait))
+    else if (next.files !== container.shell.files)
+      effects.push(send(address, { type: 'process.files', view: `files@${writeCount}`, files: next.files, writeCount }))
+    for (const name of signals.slice(earlier?.signals.length))
+      effects.push(send(address, { type: 'process.signal', name: `SIG${name}` }))
+  }
+  return effects
+}

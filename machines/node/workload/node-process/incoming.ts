@@ -1,0 +1,128 @@
+/** The connections and requests that reach a program's listeners over the data path. */
+import { formatDuration } from '#base/time/duration'
+import {
+  addPacketHop,
+  offerPacketToNextListener,
+  type Packet,
+  type PacketOutcome,
+  replyToPacket,
+} from '#protocol/packet'
+import type { SocketId, SocketMessage, SocketMode } from '#protocol/program'
+import { type Address, monitor } from '#runtime/contract'
+import { createFaultResponse, explainByFault } from '../responses.ts'
+import { getSocket, listSockets, removeSocket, setSocket } from './socket-table.ts'
+import { NEW_STREAM, openStream, sendAfter } from './streams.ts'
+import type { IncomingHttpSocket, NodeProcessContext, ProcessStep } from './types.ts'
+
+/** While a paused program has this many inputs waiting, its listen backlog counts as full. */
+const MAX_PENDING_INPUTS = 1_536
+
+/** Returns a port from Linux's `ip_local_port_range`. */
+export const toEphemeralPort = (id: SocketId): number => 32_768 + (Math.abs(id) % 28_232)
+
+const describeServer = ({ pod, containerName }: NodeProcessContext): string => `${pod} (${containerName})`
+const isProbe = ({ payload }: Packet): boolean => payload.kind === 'http' && payload.isProbe === true
+const getAddedLatencyMs = ({ context }: ProcessStep, packet: Packet): number =>
+  isProbe(packet) ? 0 : (context.faults.requestMs ?? 0)
+
+function isListening({ listeners }: NodeProcessContext, { port, isLoopback, protocol }: Packet): boolean {
+  const listener = listeners[port]
+  return listener !== undefined && protocol === 'TCP' && (!listener.isLoopbackOnly || isLoopback === true)
+}
+
+const findConnection = (step: ProcessStep, client: Address, connection: number): SocketId | undefined =>
+  listSockets(step).find(
+    ([, socket]) => socket.kind === 'incoming' && socket.packet.client === client && socket.packet.connection === connection,
+  )?.[0]
+
+function accept({ context, inputs }: ProcessStep, packet: Packet, mode: SocketMode): SocketId {
+  const socket = -++context.acceptedCount
+  const [localIp, remoteIp] = packet.isLoopback ? ['127.0.0.1', '127.0.0.1'] : [packet.destinationIp, packet.sourceIp]
+  const remotePort = toEphemeralPort(socket)
+  inputs.push({ type: 'socket.accepted', socket, mode, localIp, localPort: packet.port, remoteIp, remotePort })
+  return socket
+}
+
+/** Returns the socket on which the program has got an HTTP request, if any. */
+export function receivePacket(step: ProcessStep, received: Packet): SocketId | undefined {
+  const { context, effects } = step
+  const established = received.keepAlive ? findConnection(step, received.client, received.connection) : undefined
+  if (established === undefined && !isListening(context, received))
+    return void effects.push(offerPacketToNextListener(received))
+  const name = describeServer(context)
+  const packet = addPacketHop(received, 'container', name)
+  if (step.inputs.length >= MAX_PENDING_INPUTS) {
+    const cause = explainByFault(context, `the listen backlog of ${name} is full`, 'isPaused')
+    return void effects.push(replyToPacket(packet, { kind: 'dropped', ...cause }))
+  }
+  if (packet.payload.kind !== 'http') return void acceptConnection(step, packet)
+  const failure = isProbe(packet) || context.faults.isPaused ? undefined : createFaultResponse(context, context.pod)
+  if (failure !== undefined) return void reply(step, packet, failure)
+  const { host, path, query = '', method = 'GET', headers, body } = packet.payload
+  const socket = established ?? accept(step, packet, 'http')
+  setSocket(step, socket, { kind: 'incoming', packet, isAnswered: false })
+  step.inputs.push({ type: 'http.request', socket, method, path: path + query, headers: { host, ...headers }, body })
+  return socket
+}
+
+/** A client that is no program, such as a TCP probe, closes its connection at once. */
+function acceptConnection(step: ProcessStep, packet: Packet): void {
+  const { context, delivery } = step
+  const socket = accept(step, packet, 'bytes')
+  const client = packet.payload.kind === 'connect' ? packet.payload.peer : undefined
+  if (client === undefined) step.inputs.push({ type: 'socket.end', socket })
+  else openStream(step, socket, NEW_STREAM, client)
+  const peer = client && { process: delivery.self, socket, ip: context.source.ip, port: packet.port }
+  const outcome = { kind: 'response', status: undefined, body: undefined, server: context.pod, peer } as const
+  step.effects.push(replyToPacket(packet, outcome))
+}
+
+/** Asks the client to report when it closes the connection. */
+function trackClient({ effects, delivery }: ProcessStep, packet: Packet): Packet {
+  effects.push(monitor(packet.client))
+  return { ...packet, trackedBy: [...packet.trackedBy, delivery.self] }
+}
+
+/** Tells the client of a request that has not been answered at once that its connection is open. */
+export function acknowledgeRequest(step: ProcessStep, id: SocketId): void {
+  const socket = getSocket(step, id)
+  if (socket?.kind !== 'incoming' || socket.isAnswered) return
+  const reason = `${describeServer(step.context)} accepted the connection but does not respond`
+  const cause = explainByFault(step.context, reason, 'isPaused')
+  step.effects.push(replyToPacket(trackClient(step, socket.packet), { kind: 'pending', accepted: true, ...cause }))
+}
+
+function reply(step: ProcessStep, packet: Packet, outcome: PacketOutcome): void {
+  const delayMs = getAddedLatencyMs(step, packet)
+  if (delayMs > 0) {
+    const reason = `${describeServer(step.context)} takes ${formatDuration(delayMs)} longer to respond`
+    const cause = explainByFault(step.context, reason, 'requestMs')
+    step.effects.push(replyToPacket(packet, { kind: 'pending', accepted: true, ...cause }))
+  }
+  sendAfter(step, delayMs, packet.client, { type: 'packet.reply', packet, outcome })
+}
+
+/** Handles the program's response, or its end of the connection. */
+export function writeToClient(step: ProcessStep, { packet, isAnswered }: IncomingHttpSocket, message: SocketMessage): void {
+  const { socket } = message
+  if (message.type === 'socket.data') return
+  if (message.type === 'http.response') {
+    const { status, headers, body = '' } = message
+    const outcome = { kind: 'response', status, headers, body, server: step.context.pod } as const
+    reply(step, packet.keepAlive ? trackClient(step, packet) : packet, outcome)
+    if (packet.keepAlive) return setSocket(step, socket, { kind: 'incoming', packet, isAnswered: true })
+  } else if (!isAnswered) {
+    const event = step.context.exitCode === undefined ? 'closed the connection' : 'exited'
+    const reason = `${describeServer(step.context)} ${event} before it responded`
+    step.effects.push(replyToPacket(packet, { kind: 'reset', hop: 'container', reason }))
+  }
+  removeSocket(step, socket)
+  if (message.type !== 'socket.reset') step.inputs.push({ type: 'socket.end', socket })
+}
+
+export function closeClientConnection(step: ProcessStep, client: Address, connection: number): void {
+  const socket = findConnection(step, client, connection)
+  if (socket === undefined) return
+  removeSocket(step, socket)
+  step.inputs.push({ type: 'socket.end', socket })
+}

@@ -1,0 +1,132 @@
+/**
+ * One process of the user's own Node.js program. Its container starts it when the simulated shell reaches the command
+ * `node`, and offers it the packets that nothing else in the container takes.
+ */
+import { setup } from 'xstate'
+import {
+  createActionHelpers,
+  deriveRandom,
+  type EventDeliveryMetadata,
+  housekeeping,
+  initialContext,
+  type PeerLostEvent,
+  type ProtocolEvent,
+  send,
+} from '#runtime/contract'
+import { SortedMap } from '#runtime/sorted-map'
+import { readResolverConfig } from '../network/resolver.ts'
+import { closeClientConnection } from './incoming.ts'
+import { receiveResult } from './outgoing.ts'
+import { handlePeerLoss, releaseResources, runStep, servePacket } from './run.ts'
+import { retransmitSegment } from './streams.ts'
+import type { NodeProcessContext, NodeProcessInput, NodeProcessProtocol, SendDue } from './types.ts'
+
+type Events = ProtocolEvent<NodeProcessProtocol> | PeerLostEvent | SendDue | { readonly type: 'timer.due' }
+const { update, effect, updateWithEffects, when } = createActionHelpers<NodeProcessContext, Events>()
+
+/** Linux's `tcp_fin_timeout`. */
+const ORPHAN_TIMEOUT_MS = 60_000
+const SIGKILL_EXIT_CODE = 137
+
+function createContext({ start, ...input }: NodeProcessInput, { from, seed }: EventDeliveryMetadata): NodeProcessContext {
+  return {
+    ...input,
+    container: from,
+    pid: start.pid,
+    resolver: readResolverConfig(input.files),
+    inputLog: undefined,
+    pendingInputs: [{ ...start, seed: deriveRandom(seed, 'program') }],
+    writeCount: 0,
+    listeners: {},
+    sockets: SortedMap.of(),
+    acceptedCount: 0,
+    dnsQueries: {},
+    activeUntilMs: 0,
+    exitCode: undefined,
+  }
+}
+
+export const nodeProcessMachine = setup({
+  types: { context: {} as NodeProcessContext, events: {} as Events, input: {} as NodeProcessInput },
+  delays: { 'orphan timeout': housekeeping(ORPHAN_TIMEOUT_MS) },
+  guards: {
+    'program has exited': when(({ exitCode }) => exitCode !== undefined),
+    'container is paused': when(({ faults }) => faults.isPaused === true),
+    'container is not paused': when(({ faults }) => faults.isPaused === undefined),
+    'segment was dropped': when('packet.reply', (_, { outcome }) => outcome.kind === 'dropped'),
+    'files include all own writes': when('process.files', (context, { writeCount }) => writeCount === context.writeCount),
+  },
+  actions: {
+    'handle pending inputs': updateWithEffects((context, _, delivery) => runStep(context, delivery)),
+    'run timers': updateWithEffects((context, _, delivery) =>
+      runStep(context, delivery, ({ inputs }) => inputs.push({ type: 'timer' })),
+    ),
+    'deliver signal': updateWithEffects('process.signal', (context, { name }, delivery) =>
+      runStep(context, delivery, ({ inputs }) => inputs.push({ type: 'signal', name })),
+    ),
+    'serve packet': updateWithEffects('packet', (context, packet, delivery) =>
+      runStep(context, delivery, (step) => servePacket(step, packet)),
+    ),
+    'handle network result': updateWithEffects('request.finished', (context, { result }, delivery) =>
+      runStep(context, delivery, (step) => receiveResult(step, result)),
+    ),
+    'end connection of client': updateWithEffects('connection.closed', (context, { connection }, delivery) =>
+      runStep(context, delivery, (step) => closeClientConnection(step, delivery.from, connection)),
+    ),
+    'end connections of peer': updateWithEffects('peer.lost', (context, event, delivery) =>
+      runStep(context, delivery, (step) => handlePeerLoss(step, event)),
+    ),
+    'schedule retransmission': updateWithEffects('packet.reply', (context, reply, delivery) =>
+      runStep(context, delivery, (step) => retransmitSegment(step, reply)),
+    ),
+    'send delayed packet': effect('send.due', (_, { to, message }) => send(to, message)),
+    'close sockets': updateWithEffects((context, _, delivery) => runStep(context, delivery, releaseResources)),
+    'record SIGKILL': update(() => ({ exitCode: SIGKILL_EXIT_CODE })),
+    'store faults': update('process.faults', (_, { faults, faultOrigins }) => ({ faults, faultOrigins })),
+    'store files': update('process.files', (_, { files }) => ({ files })),
+  },
+}).createMachine({
+  id: 'node-process',
+  description: "Runs one process of the user's Node.js program in virtual time, and connects it to the network.",
+  context: initialContext(createContext),
+  initial: 'alive',
+  on: {
+    packet: { actions: 'serve packet' },
+    'packet.reply': { guard: 'segment was dropped', actions: 'schedule retransmission' },
+    'send.due': { actions: 'send delayed packet' },
+    'request.finished': { actions: 'handle network result' },
+  },
+  states: {
+    alive: {
+      initial: 'running',
+      always: { guard: 'program has exited', target: 'exited' },
+      on: {
+        'timer.due': { actions: 'run timers' },
+        'process.signal': { actions: 'deliver signal' },
+        'process.kill': { target: 'exited', actions: 'record SIGKILL' },
+        'process.faults': { actions: 'store faults' },
+        'process.files': { guard: 'files include all own writes', actions: 'store files' },
+        'connection.closed': { actions: 'end connection of client' },
+        'peer.lost': { actions: 'end connections of peer' },
+      },
+      states: {
+        running: {
+          description: 'The program handles each input at once, until its event loop has nothing more to do.',
+          entry: 'handle pending inputs',
+          always: { guard: 'container is paused', target: 'paused' },
+        },
+        paused: {
+          description: 'The program runs nothing. The kernel still accepts connections, and the inputs wait.',
+          always: { guard: 'container is not paused', target: 'running' },
+        },
+      },
+    },
+    exited: {
+      tags: 'at rest',
+      description: 'The kernel closes the sockets, retransmits what was lost, and answers further data with a reset.',
+      entry: 'close sockets',
+      after: { 'orphan timeout': 'closed' },
+    },
+    closed: { type: 'final' },
+  },
+})

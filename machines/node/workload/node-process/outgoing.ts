@@ -1,0 +1,123 @@
+/** The DNS queries, connections and requests of a program. Each query and each connection has a `network-client`. */
+import type { PacketPayload } from '#protocol/packet'
+import type { ProgramEffect, SocketId, SocketMessage } from '#protocol/program'
+import { hashString, send, spawn } from '#runtime/contract'
+import { isLoopback } from '../network/resolver.ts'
+import type { NetworkRequest, RequestFailure, RequestResult, RequestStarted } from '../network/types.ts'
+import { toEphemeralPort } from './incoming.ts'
+import { failSocket, getClientAddress, getSocket, removeSocket, setSocket } from './socket-table.ts'
+import { NEW_STREAM, openStream, sendSegment } from './streams.ts'
+import type { Destination, OutgoingHttpSocket, ProcessStep, StreamSocket } from './types.ts'
+
+/** A program sets its own timeouts. This one stands for the time after which TCP gives up. */
+const REQUEST_TIMEOUT_MS = 900_000
+
+const ERROR_CODES: Partial<Record<RequestFailure['error'], string>> = {
+  refused: 'ECONNREFUSED',
+  unreachable: 'EHOSTUNREACH',
+  timeout: 'ETIMEDOUT',
+}
+
+function createRequest(
+  { context: { source, resolver } }: ProcessStep,
+  id: number,
+  fields: Pick<NetworkRequest, 'host' | 'port'> & Partial<NetworkRequest>,
+): RequestStarted {
+  return { type: 'request.start', id, source, request: { resolver, timeoutMs: REQUEST_TIMEOUT_MS, ...fields } }
+}
+
+export function queryDns(step: ProcessStep, { id, name, record }: ProgramEffect & { type: 'dns.query' }): void {
+  const address = getClientAddress(step, 'dns', id)
+  step.context.dnsQueries = { ...step.context.dnsQueries, [id]: name }
+  const request = createRequest(step, hashString(address) >>> 10, { host: name, port: 0, record })
+  step.effects.push(spawn(address, 'network-client', request))
+}
+
+function answerDnsQuery(step: ProcessStep, id: number, { ip, records, failure }: RequestResult): void {
+  const { [id]: name = '', ...dnsQueries } = step.context.dnsQueries
+  step.context.dnsQueries = dnsQueries
+  step.effects.push(send(getClientAddress(step, 'dns', id), { type: 'client.close' }))
+  if (failure !== undefined) {
+    const error = failure.error === 'unknown-host' && !failure.isServerFailure ? 'ENOTFOUND' : 'EAI_AGAIN'
+    return void step.inputs.push({ type: 'dns.answer', id, records: [], error })
+  }
+  const hostsEntry = { name, record: 'A', ttlSeconds: 0, value: ip } as const
+  step.inputs.push({ type: 'dns.answer', id, records: records.length > 0 ? records : [hostsEntry] })
+}
+
+/** The request 0 of a socket opens its connection. */
+const createSocketRequest = (step: ProcessStep, number: number, { ip, port }: Destination, payload: PacketPayload) =>
+  createRequest(step, number, { host: ip, port, payload, keepAlive: true })
+
+export function connect(step: ProcessStep, { socket, ip, port, host }: ProgramEffect & { type: 'socket.connect' }): void {
+  const destination = { ip, port, host }
+  const peer = { process: step.delivery.self, socket, ip: step.context.source.ip, port }
+  setSocket(step, socket, { ...NEW_STREAM, destination })
+  const request = createSocketRequest(step, 0, destination, { kind: 'connect', peer })
+  step.effects.push(spawn(getClientAddress(step, 'socket', socket), 'network-client', request))
+}
+
+function finishConnecting(step: ProcessStep, id: SocketId, socket: StreamSocket, result: RequestResult): void {
+  const { peer, hops } = result
+  const destination = socket.destination as Destination
+  step.inputs.push({
+    type: 'socket.connected',
+    socket: id,
+    mode: peer === undefined ? 'http' : 'bytes',
+    localIp: isLoopback(destination.ip) ? '127.0.0.1' : step.context.source.ip,
+    localPort: toEphemeralPort(id),
+    remoteIp: destination.ip,
+    remotePort: destination.port,
+  })
+  if (peer !== undefined) return openStream(step, id, socket, peer)
+  const isExternal = hops.at(-1)?.hop === 'external'
+  setSocket(step, id, { kind: 'outgoing', destination, isExternal, requestCount: 0, isAwaitingResponse: false })
+}
+
+/** Handles what the program writes to a server that takes only whole requests. */
+export function writeToServer(step: ProcessStep, socket: OutgoingHttpSocket, message: SocketMessage): void {
+  const { destination, isExternal } = socket
+  const id = message.socket
+  const host = destination.host || destination.ip
+  if (isExternal && !socket.hasEnded && message.type === 'http.request')
+    step.report.assumptions.push({ feature: 'external-host', detail: host })
+  if (message.type === 'http.request') {
+    const { method, headers, body } = message
+    const [, path = '/', query] = /^([^?]*)(\?.*)?/s.exec(message.path) ?? []
+    const virtualHost = String(headers?.['host'] ?? host).replace(/:\d+$/, '').toLowerCase()
+    const requestCount = socket.requestCount + 1
+    const payload = { kind: 'http', host: virtualHost, path, query, method, headers, body } as const
+    setSocket(step, id, { ...socket, requestCount, isAwaitingResponse: true })
+    const request = createSocketRequest(step, requestCount, destination, payload)
+    step.effects.push(send(getClientAddress(step, 'socket', id), request))
+  } else if (message.type === 'socket.data') {
+    const detail = `a protocol other than HTTP with ${host}:${destination.port}, where no program listens`
+    step.report.assumptions.push({ feature: 'unsupported-call', detail })
+  } else if (message.type === 'socket.end' && socket.isAwaitingResponse) setSocket(step, id, { ...socket, hasEnded: true })
+  else {
+    removeSocket(step, id)
+    if (message.type === 'socket.end') step.inputs.push(message)
+  }
+}
+
+function finishHttpRequest(step: ProcessStep, id: SocketId, socket: OutgoingHttpSocket, result: RequestResult): void {
+  const { status, headers, body, failure } = result
+  if (status === undefined) return failSocket(step, id, failure?.error === 'timeout' ? 'ETIMEDOUT' : 'ECONNRESET')
+  step.inputs.push({ type: 'http.response', socket: id, status, headers, body })
+  const idle = { ...socket, isAwaitingResponse: false }
+  setSocket(step, id, idle)
+  if (socket.hasEnded) writeToServer(step, idle, { type: 'socket.end', socket: id })
+}
+
+/** Passes the result of the network client that has sent the current event to the program. */
+export function receiveResult(step: ProcessStep, result: RequestResult): void {
+  const [, purpose, digits] = /(dns|socket)-(\d+)$/.exec(step.delivery.from) ?? []
+  const id = Number(digits)
+  if (purpose === 'dns') return answerDnsQuery(step, id, result)
+  const socket = getSocket(step, id)
+  if (socket?.kind === 'outgoing') return finishHttpRequest(step, id, socket, result)
+  if (socket?.kind === 'stream' && result.failure === undefined) return finishConnecting(step, id, socket, result)
+  step.effects.push(send(getClientAddress(step, 'socket', id), { type: 'client.close' }))
+  if (result.failure !== undefined) failSocket(step, id, ERROR_CODES[result.failure.error] ?? 'ECONNRESET')
+  else if (result.peer !== undefined) sendSegment(step, result.peer, { type: 'socket.reset', socket: id })
+}

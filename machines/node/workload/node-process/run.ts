@@ -1,0 +1,143 @@
+/** Runs a program on its inputs, and turns its effects into those of the simulation. */
+import type { Packet } from '#protocol/packet'
+import type { ProgramEffect, ProgramInput, SocketMessage } from '#protocol/program'
+import {
+  type ActionResult,
+  cancelTimer,
+  type EventDeliveryMetadata,
+  getMonotonicTime,
+  type PeerLostEvent,
+  send,
+  setTimer,
+} from '#runtime/contract'
+import { withContainerFile } from '../files.ts'
+import { acknowledgeRequest, closeClientConnection, receivePacket, writeToClient } from './incoming.ts'
+import { InputLog } from './input-log.ts'
+import { connect, queryDns, writeToServer } from './outgoing.ts'
+import { failSocket, getSocket, listSockets, removeSocket } from './socket-table.ts'
+import { receiveSegment, writeToStream } from './streams.ts'
+import type { NodeProcessContext, ProcessReport, ProcessStep } from './types.ts'
+
+/** Performs one step: `handle` turns an event into inputs, which the program then handles unless it is paused. */
+export function runStep(
+  context: NodeProcessContext,
+  delivery: EventDeliveryMetadata,
+  handle?: (step: ProcessStep) => unknown,
+): ActionResult<NodeProcessContext> {
+  const report = { output: [], writes: [], kills: [], assumptions: [] }
+  const step: ProcessStep = { context: { ...context }, delivery, inputs: [...context.pendingInputs], effects: [], report }
+  handle?.(step)
+  runInputs(step)
+  const { exitCode, crash } = step.context
+  const hasNews = exitCode !== context.exitCode || Object.values(report).some((list) => list.length > 0)
+  if (hasNews) step.effects.push(send<ProcessReport>(context.container, { type: 'process.report', ...report, exitCode, crash }))
+  return [{ ...step.context, pendingInputs: exitCode === undefined ? step.inputs : [] }, step.effects]
+}
+
+function runInputs(step: ProcessStep): void {
+  const { context, delivery, inputs } = step
+  while (inputs.length > 0 && !context.faults.isPaused && context.exitCode === undefined) {
+    const { inputLog, effects, writes } = InputLog.append(context.inputLog, context.program, {
+      input: inputs.shift() as ProgramInput,
+      monotonicMs: getMonotonicTime(delivery),
+      wallClockMs: delivery.at,
+      files: context.files,
+    })
+    context.inputLog = inputLog
+    for (const write of writes) {
+      context.files = withContainerFile(context.files, write.path, write.file)[0]
+      context.writeCount++
+      step.report.writes.push(write)
+    }
+    for (const effect of effects) applyEffect(step, effect)
+  }
+}
+
+/** Virtual time has a resolution of a microsecond. Rounding up keeps a timer from firing before its time. */
+const roundUpToMicroseconds = (ms: number): number => Math.ceil(ms * 1_000) / 1_000
+
+function applyEffect(step: ProcessStep, effect: ProgramEffect): unknown {
+  const { context, report } = step
+  switch (effect.type) {
+    case 'output':
+      return report.output.push({ stream: effect.stream, text: effect.text })
+    case 'wake': {
+      if (effect.atMs === undefined) return step.effects.push(cancelTimer('program'))
+      const delayMs = roundUpToMicroseconds(Math.max(0, effect.atMs - getMonotonicTime(step.delivery)))
+      return step.effects.push(setTimer('program', delayMs, { type: 'timer.due' }))
+    }
+    case 'exit':
+      return Object.assign(context, { exitCode: effect.code, crash: effect.crash })
+    case 'kill':
+      return report.kills.push({ pid: effect.pid, name: effect.name })
+    case 'listen':
+      context.listeners = { ...context.listeners, [effect.port]: { isLoopbackOnly: effect.isLoopbackOnly } }
+      return
+    case 'unlisten': {
+      const { [effect.port]: _, ...listeners } = context.listeners
+      context.listeners = listeners
+      return
+    }
+    case 'dns.query':
+      return queryDns(step, effect)
+    case 'socket.connect':
+      return connect(step, effect)
+    case 'socket.close':
+      return closeSocket(step, effect.socket)
+    case 'unsupported':
+      return report.assumptions.push({ feature: 'unsupported-call', detail: `${effect.call} at ${effect.place}` })
+    case 'assumption':
+      return report.assumptions.push({ feature: effect.feature, detail: context.program.name })
+    case 'actor':
+      return
+    default:
+      return sendOnSocket(step, effect)
+  }
+}
+
+function sendOnSocket(step: ProcessStep, message: SocketMessage): void {
+  const socket = getSocket(step, message.socket)
+  if (socket?.kind === 'incoming') writeToClient(step, socket, message)
+  else if (socket?.kind === 'outgoing') writeToServer(step, socket, message)
+  else writeToStream(step, message)
+}
+
+/** Like close(2), sends FIN unless the program has done so. */
+function closeSocket(step: ProcessStep, id: number): void {
+  const socket = getSocket(step, id)
+  if (socket?.kind === 'incoming') writeToClient(step, socket, { type: 'socket.reset', socket: id })
+  if (socket?.kind === 'stream' && !socket.hasEnded) writeToStream(step, { type: 'socket.end', socket: id })
+  removeSocket(step, id)
+}
+
+/** Closes the sockets of a process that has ended, as the kernel does, and frees its instance. */
+export function releaseResources(step: ProcessStep): void {
+  for (const [id] of listSockets(step)) closeSocket(step, id)
+  Object.assign(step.context, { inputLog: undefined, listeners: {} })
+  step.effects.push(cancelTimer('program'))
+}
+
+/** For this long after a request, an ordinary timer keeps the next probe or request from being skipped as idle time. */
+const ACTIVE_MS = 1_000
+
+export function servePacket(step: ProcessStep, packet: Packet): void {
+  if (packet.payload.kind === 'segment') return receiveSegment(step, packet)
+  const socket = receivePacket(step, packet)
+  const nowMs = getMonotonicTime(step.delivery)
+  if (step.inputs.length > 0 && nowMs >= step.context.activeUntilMs) {
+    step.context.activeUntilMs = nowMs + ACTIVE_MS
+    step.effects.push(setTimer('program may have changed', ACTIVE_MS, { type: 'program.mayDiffer' }))
+  }
+  runInputs(step)
+  if (socket !== undefined && step.context.exitCode === undefined) acknowledgeRequest(step, socket)
+}
+
+/** Ends the connections with an actor that has gone, or that has been unreachable for too long. */
+export function handlePeerLoss(step: ProcessStep, { address, reason }: PeerLostEvent): void {
+  for (const [id, socket] of listSockets(step)) {
+    if (socket.kind === 'incoming' && socket.packet.client === address)
+      closeClientConnection(step, address, socket.packet.connection)
+    if (socket.kind === 'stream' && socket.peer?.process === address && !socket.hasPeerEnded)
+      failSocket(step, id, reason === 'unreachable' ? 'ETIMEDOUT' : 'ECONNRESET')
+  }
+}

@@ -1,0 +1,35 @@
+/** The open sockets of a process. */
+import type { SocketId } from '#protocol/program'
+import { defineChildActor, send } from '#runtime/contract'
+import type { NetworkClientProtocol } from '../network/types.ts'
+import type { ProcessStep, Socket } from './types.ts'
+
+const clientActor = defineChildActor<NetworkClientProtocol>()
+
+/** Returns the address of the network client of a DNS query, or of a connection that the program has opened. */
+export const getClientAddress = ({ delivery }: ProcessStep, purpose: 'dns' | 'socket', id: number) =>
+  clientActor.under(delivery.self, `${purpose}-${id}`)
+
+export const getSocket = ({ context }: ProcessStep, id: SocketId): Socket | undefined => context.sockets.get(String(id))
+
+export const listSockets = ({ context: { sockets } }: ProcessStep): (readonly [SocketId, Socket])[] =>
+  sockets.keys().map((key) => [Number(key), sockets.get(key) as Socket])
+
+export function setSocket({ context }: ProcessStep, id: SocketId, socket: Socket): void {
+  context.sockets = context.sockets.set(String(id), socket)
+}
+
+/** A client that is still connecting is closed once it has a result, because a server may have accepted it. */
+export function removeSocket(step: ProcessStep, id: SocketId): void {
+  const socket = getSocket(step, id)
+  if (socket === undefined) return
+  step.context.sockets = step.context.sockets.delete(String(id))
+  const isConnecting = socket.kind === 'stream' && socket.peer === undefined
+  if (id > 0 && !isConnecting) step.effects.push(send(getClientAddress(step, 'socket', id), { type: 'client.close' }))
+}
+
+export function failSocket(step: ProcessStep, id: SocketId, code: string): void {
+  if (getSocket(step, id) === undefined) return
+  removeSocket(step, id)
+  step.inputs.push({ type: 'socket.failed', socket: id, code })
+}

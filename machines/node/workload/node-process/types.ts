@@ -1,0 +1,140 @@
+/** The messages and the context of the `node-process` machine. */
+import type { ResolverConfig } from '#protocol/network'
+import type { ConnectionClosed, Packet, PacketReply, SocketPeer } from '#protocol/packet'
+import type { ProgramCrash, ProgramInput, ProgramReference, SocketMessage } from '#protocol/program'
+import type { ContainerFaults } from '#protocol/workload'
+import { type Address, defineActor, type Effect, type EventDeliveryMetadata, type Recipient } from '#runtime/contract'
+import type { SortedMap } from '#runtime/sorted-map'
+import type { ContainerFileSystem } from '../files.ts'
+import type { RequestFinished, RequestSource } from '../network/types.ts'
+import type { Mutable, NodeProcessOutput } from '../shell/process.ts'
+import type { InputLog } from './input-log.ts'
+
+/** The container's faults, and the ID and description of the fault that last set each of them. */
+export interface ActiveFaults {
+  readonly faults: ContainerFaults
+  readonly faultOrigins: { readonly [Name in keyof ContainerFaults]?: { faultId: number; description: string } }
+}
+
+export interface NodeProcessInput extends ActiveFaults {
+  readonly program: ProgramReference
+  readonly podUid: string
+  /** The pod's `namespace/name`. */
+  readonly pod: string
+  readonly containerName: string
+  readonly source: RequestSource
+  readonly files: ContainerFileSystem
+  readonly start: Omit<Extract<ProgramInput, { type: 'start' }>, 'seed'>
+}
+
+/** What one step of a process has done to its container. */
+export interface ProcessReport extends NodeProcessOutput {
+  readonly type: 'process.report'
+  readonly crash?: ProgramCrash | undefined
+}
+
+/** A connection between two programs. Its segments are numbered, because faults can reorder them. */
+export interface StreamSocket {
+  readonly kind: 'stream'
+  /** Undefined until the connection is open. */
+  readonly peer: SocketPeer | undefined
+  readonly sentCount: number
+  readonly receivedCount: number
+  /** The segments that have arrived before an earlier one, by sequence number. */
+  readonly earlySegments: Readonly<Record<number, SocketMessage>>
+  /** Whether the peer has sent FIN. */
+  readonly hasPeerEnded?: true
+  /** Whether the program has sent FIN or RST. */
+  readonly hasEnded?: true
+  /** The destination of a connection that the program has opened. */
+  readonly destination?: Destination
+}
+export interface Destination {
+  readonly ip: string
+  readonly port: number
+  readonly host: string
+}
+/** A connection from a client that sends whole requests. */
+export interface IncomingHttpSocket {
+  readonly kind: 'incoming'
+  /** The latest request. */
+  readonly packet: Packet
+  readonly isAnswered: boolean
+}
+/** A connection to a server that takes whole requests. */
+export interface OutgoingHttpSocket {
+  readonly kind: 'outgoing'
+  readonly destination: Destination
+  /** Whether the server is only assumed to exist, as a host outside the cluster is. */
+  readonly isExternal: boolean
+  readonly requestCount: number
+  readonly isAwaitingResponse: boolean
+  /** Whether the program has sent FIN. */
+  readonly hasEnded?: true
+}
+export type Socket = StreamSocket | IncomingHttpSocket | OutgoingHttpSocket
+
+export interface NodeProcessContext extends Omit<NodeProcessInput, 'start'> {
+  readonly container: Recipient<ProcessReport>
+  readonly pid: number
+  readonly resolver: ResolverConfig
+  /** Undefined before the first input and after the exit. */
+  readonly inputLog: InputLog | undefined
+  /** The inputs that the program has yet to handle. They outlast a step only during a pause. */
+  readonly pendingInputs: readonly ProgramInput[]
+  /** The number of file writes so far. */
+  readonly writeCount: number
+  readonly listeners: Readonly<Record<number, { readonly isLoopbackOnly: boolean }>>
+  /** The open sockets, by ID. */
+  readonly sockets: SortedMap<Socket>
+  readonly acceptedCount: number
+  /** The name of each DNS query in progress, by ID. */
+  readonly dnsQueries: Readonly<Record<number, string>>
+  /** The monotonic time until which a timer keeps the cluster from being idle. */
+  readonly activeUntilMs: number
+  readonly exitCode: number | undefined
+  readonly crash?: ProgramCrash | undefined
+}
+
+/** The working copy of a process during one step. */
+export interface ProcessStep {
+  readonly context: Mutable<NodeProcessContext>
+  readonly delivery: EventDeliveryMetadata
+  readonly inputs: ProgramInput[]
+  readonly effects: Effect[]
+  readonly report: { [Key in 'output' | 'writes' | 'kills' | 'assumptions']: ProcessReport[Key][number][] }
+}
+
+/** The container's files have changed. They include the first `writeCount` writes of the process. */
+export interface FilesChanged {
+  readonly type: 'process.files'
+  /** A short version label that marks the event as carrying a large value. */
+  readonly view: string
+  readonly files: ContainerFileSystem
+  readonly writeCount: number
+}
+
+/** The time has come to send a packet that a fault has delayed or dropped. */
+export interface SendDue {
+  readonly type: 'send.due'
+  readonly to: Address
+  readonly message: Packet | PacketReply
+}
+
+export interface NodeProcessProtocol {
+  readonly machine: 'node-process'
+  readonly input: NodeProcessInput
+  readonly events:
+    | { readonly type: 'process.signal'; readonly name: string }
+    /** The process has been killed, or its container has ended. */
+    | { readonly type: 'process.kill' }
+    | ({ readonly type: 'process.faults' } & ActiveFaults)
+    | FilesChanged
+    | Packet
+    | PacketReply
+    | ConnectionClosed
+    | RequestFinished
+}
+export const nodeProcessActor = defineActor<NodeProcessProtocol, [node: string, containerId: string, id: number]>(
+  'node-process',
+)
