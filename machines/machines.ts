@@ -142,10 +142,10 @@ import { statusManagerMachine } from './node/kubelet/status-manager.ts'
 import { podVolumeMachine } from './node/kubelet/volume-manager/pod-volume.ts'
 import { remoteFilesystemMachine } from './node/kubelet/volume-manager/remote-filesystem.ts'
 import { containerMachine } from './node/workload/container.ts'
-import { nodeProcessMachine } from './node/workload/node-process/node-process.ts'
 import { networkClientMachine } from './node/workload/network/client.ts'
 import { senderFinderMachine } from './node/workload/network/sender-finder.ts'
 import { trafficMachine } from './node/workload/network/traffic.ts'
+import { nodeProcessMachine } from './node/workload/node-process/node-process.ts'
 import { apiClientMachine } from './shared/client/api-client.ts'
 import { reflectorMachine } from './shared/client/cache/reflector.ts'
 import type { createControllerMachine } from './shared/client/controller/controller.ts'
@@ -377,10 +377,10 @@ export {
   mirrorPodMachine,
   netfilterMachine,
   networkClientMachine,
-  nodeProcessMachine,
   nodeHealthMachine,
   nodeLeaseMachine,
   nodeLifecycleControllerMachine,
+  nodeProcessMachine,
   nodeRangeMachine,
   nodeRouteControllerMachine,
   nodeStatusMachine,

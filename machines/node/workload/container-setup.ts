@@ -143,7 +143,9 @@ export const containerSetup = setup({
     'apply process report': updateWithEffects('process.report', applyProcessReport),
     'pass faults to Node.js processes': effect((context) => {
       const { faults, faultOrigins } = context
-      return listNodeProcesses(context).map((address) => send(address, { type: 'process.faults', faults, faultOrigins }))
+      return listNodeProcesses(context).map((address) =>
+        send(address, { type: 'process.faults', faults, faultOrigins }),
+      )
     }),
     'kill Node.js processes': effect((context) =>
       listNodeProcesses(context).map((address) => send(address, { type: 'process.kill' })),

@@ -47,7 +47,13 @@ export const containerMachine = containerSetup.createMachine({
       { guard: 'fault exceeds memory limit', actions: ['store fault', 'record OOM kill'] },
       {
         guard: 'main process is running',
-        actions: ['store fault', 'report changed usage', 'pass faults to Node.js processes', 'pause or continue processes', 'answer held requests'],
+        actions: [
+          'store fault',
+          'report changed usage',
+          'pass faults to Node.js processes',
+          'pause or continue processes',
+          'answer held requests',
+        ],
       },
       { actions: 'store fault' },
     ],

@@ -15,6 +15,7 @@ import {
   type PacketPayload,
   replyToPacket,
   type SocketBound,
+  toHttpHeaders,
 } from '#protocol/packet'
 import {
   type ActionResult,
@@ -124,7 +125,7 @@ function forwardProbe(
     host: `${host}:${port}`,
     'user-agent': 'kube-probe',
     accept: '*/*',
-    ...Object.fromEntries((probe.headers ?? []).map(({ name, value }) => [name.toLowerCase(), value])),
+    ...toHttpHeaders((probe.headers ?? []).map(({ name, value }) => [name, value])),
   }
   const payload: PacketPayload = kind === 'http' ? { kind, host, path, headers, isProbe: true } : { kind: 'connect' }
   // The kubelet uses the node's resolver, which knows no cluster names.
@@ -274,7 +275,13 @@ function respondToPacket(context: ContainerContext, received: Packet, response: 
   if (response === 'no-response')
     return [accept(explainByFault(context, `${name} accepted the connection but does not respond`, 'isPaused'))]
   const { requestCpuMs = 0 } = context.program.behaviour
-  const outcome: PacketOutcome = createFaultResponse(context, server) ?? { kind: 'response', status: response.status, body, server, ...(requestCpuMs > 0 && { isStateful: true }) }
+  const outcome: PacketOutcome = createFaultResponse(context, server) ?? {
+    kind: 'response',
+    status: response.status,
+    body,
+    server,
+    ...(requestCpuMs > 0 && { isStateful: true }),
+  }
   const requestMs = context.program.behaviour.requestMs + (context.faults.requestMs ?? 0)
   if (requestMs <= NEGLIGIBLE_REQUEST_MS) return [replyToPacket(packet, outcome)]
   const due: ResponseDue = { type: 'response.due', packet, outcome }

@@ -20,6 +20,10 @@ export interface HttpMessage {
   readonly body?: string | undefined
 }
 
+/** Returns headers by their names in lower case. Of a repeated name, the last value applies. */
+export const toHttpHeaders = (entries: readonly (readonly [name: string, value: string])[]): Record<string, string> =>
+  Object.fromEntries(entries.map(([name, value]) => [name.toLowerCase(), value]))
+
 export interface HttpRequestMessage extends HttpMessage {
   /** Default `GET`. */
   readonly method?: string | undefined

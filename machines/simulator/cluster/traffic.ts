@@ -1,6 +1,6 @@
 /** `cluster.traffic` and `cluster.request`. */
 
-import { parseUrl } from '#base/net/url'
+import { type ParsedUrl, parseUrl } from '#base/net/url'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { describeFault } from '#faults/kinds'
 import { listScheduledFaults, nameChosenPods } from '#faults/schedule'
@@ -13,10 +13,12 @@ import {
   trafficActor,
 } from '#node/workload/network/traffic'
 import type { RequestResult } from '#node/workload/network/types'
+import { type PacketPayload, toHttpHeaders } from '#protocol/packet'
 import { type ActorSystem } from '#runtime/actor-system'
 import { type ActorAddress, type Address, deriveRandom, describeActor } from '#runtime/contract'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
+import { isPlainData } from '#runtime/plain-data'
 import { reportOtherRead } from '#runtime/reads'
 import type { ClusterClock } from './clock.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
@@ -32,6 +34,12 @@ export interface RequestOptions {
   readonly namespace?: string
   /** The HTTP `Host` header. Default: the host of the URL. */
   readonly host?: string
+  /** The HTTP method. Default `'GET'`. */
+  readonly method?: string
+  /** Further HTTP headers. Default: none. */
+  readonly headers?: Readonly<Record<string, string>>
+  /** The request body, as text. Only a program reads it. Default: none. */
+  readonly body?: string
   /** The limit for each request, DNS included: milliseconds, or text such as `'90s'`. Default `'1s'`. */
   readonly timeout?: Duration
 }
@@ -43,7 +51,7 @@ export interface TrafficOptions extends RequestOptions {
   /** Reuses each connection until it fails, so requests stay with one endpoint. Default false. */
   readonly keepAlive?: boolean
 }
-const REQUEST_OPTIONS = ['from', 'namespace', 'host', 'timeout']
+const REQUEST_OPTIONS = ['from', 'namespace', 'host', 'method', 'headers', 'body', 'timeout']
 const TRAFFIC_OPTIONS = [...REQUEST_OPTIONS, 'perSecond', 'requests', 'keepAlive']
 
 /** Whether any request had finished when the counters of some traffic were last read. */
@@ -132,6 +140,33 @@ function rejectUnknownOptions(options: object, names: readonly string[]): void {
     throw new UsageError(`unknown request option "${unknown}"; choose from ${names.join(', ')}`)
 }
 
+function createPayload(url: ParsedUrl, { host, method, headers, body }: RequestOptions): PacketPayload {
+  const { scheme, path, query } = url
+  if (scheme === 'tcp') {
+    if ((method ?? headers ?? body) === undefined) return { kind: 'connect' }
+    throw new UsageError('a tcp:// request only opens a connection; for method, headers or body, use an http:// URL')
+  }
+  if (method !== undefined && !/^[a-z-]+$/i.test(method))
+    throw new UsageError(`method must be an HTTP method such as "POST", not ${JSON.stringify(method)}`)
+  if (body !== undefined && typeof body !== 'string')
+    throw new UsageError('body must be a string; for JSON, use JSON.stringify and set the content-type header')
+  if (
+    headers !== undefined &&
+    !(isPlainData(headers) && Object.values(headers).every((each) => typeof each === 'string'))
+  )
+    throw new UsageError("headers must be an object of strings, such as { 'content-type': 'application/json' }")
+  const fields = headers && toHttpHeaders(Object.entries(headers))
+  return {
+    kind: 'http',
+    host: host ?? fields?.['host']?.replace(/:\d+$/, '') ?? url.host,
+    path,
+    ...(query && { query }),
+    ...(method && { method: method.toUpperCase() }),
+    ...(fields && { headers: fields }),
+    ...(body !== undefined && { body }),
+  }
+}
+
 /** @param measurement Set by a manifest check, whose traffic from a workload ends with its first pod. */
 export function startTraffic(
   cluster: TrafficCluster,
@@ -159,10 +194,7 @@ export function startTraffic(
     destination = target,
     ...source
   } = resolveTrafficSource(cluster, target, from, namespace)
-  const payload =
-    target.scheme === 'tcp'
-      ? ({ kind: 'connect' } as const)
-      : ({ kind: 'http', host: options.host ?? target.host, path: target.path } as const)
+  const payload = createPayload(target, options)
   const input: TrafficInput = {
     ...source,
     ...(measurement ? { measurement } : workload && { workload }),

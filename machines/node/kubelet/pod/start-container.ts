@@ -285,9 +285,16 @@ export function runLifecycleHook(
     return [call(addresses.runtime, request, 'runtime')]
   }
   if (httpGet === undefined) return []
-  const { path = '/', scheme = 'HTTP' } = httpGet
+  const { path = '/', scheme = 'HTTP', httpHeaders: headers } = httpGet
   const port = resolveContainerPort(httpGet.port, container)
-  const request: ProbeRequest = { type: 'probe.request', kind: 'http', port, path, scheme: scheme as 'HTTP' }
+  const request: ProbeRequest = {
+    type: 'probe.request',
+    kind: 'http',
+    port,
+    path,
+    scheme: scheme as 'HTTP',
+    ...(headers && { headers }),
+  }
   return [call(containerActor.at(getAddressHost(addresses.self), containerId), request, 'runtime')]
 }
 /** Resolves a port number or name. A string that matches no named port is parsed as a number. */

@@ -123,7 +123,10 @@ export function sendRequestPacket(context: Context, self: Address): ActionResult
   const packetId = context.packetId + 1
   const connection = context.connection || packetId
   const first = createPacket(self, packetId, createHeader('TCP', source.ip, context.ip, port), payload)
-  return [{ packetId, connection }, send(source.firstHop, { ...first, connection, keepAlive, ...(isLoopback(context.ip) && { isLoopback: true }) })]
+  return [
+    { packetId, connection },
+    send(source.firstHop, { ...first, connection, keepAlive, ...(isLoopback(context.ip) && { isLoopback: true }) }),
+  ]
 }
 
 export const isConnectionReused = ({ connection, current }: Context): boolean =>

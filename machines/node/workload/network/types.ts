@@ -1,7 +1,15 @@
 /** The requests that a `network-client` actor performs, and their results. */
 import type { ApiRequest, ApiServerAddress } from '#protocol/api'
 import type { DnsRecord, DnsRecordType, ResolverConfig } from '#protocol/network'
-import type { HttpMessage, NetworkHop, NetworkHopKind, Packet, PacketPayload, PacketReply, SocketPeer } from '#protocol/packet'
+import type {
+  HttpMessage,
+  NetworkHop,
+  NetworkHopKind,
+  Packet,
+  PacketPayload,
+  PacketReply,
+  SocketPeer,
+} from '#protocol/packet'
 import { type ActorAddress, type Address, defineActor, type Recipient } from '#runtime/contract'
 
 export interface RequestSource {

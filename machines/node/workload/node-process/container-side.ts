@@ -3,12 +3,14 @@ import type { ProgramReference } from '#protocol/program'
 import type { ContainerInput } from '#protocol/workload'
 import { type Effect, getAddressHost, send, spawn } from '#runtime/contract'
 import { getNetfilterAddress } from '../network/container-requests.ts'
+import type { ContainerProgram } from '../program.ts'
 import type { NodeProcessWait, ShellState } from '../shell/process.ts'
 import { resolveUser } from '../shell/user.ts'
+import { reportRequestCpu } from '../usage.ts'
 import { type ActiveFaults, nodeProcessActor } from './types.ts'
 
 type Container = Pick<ContainerInput, 'id' | 'runtime' | 'network' | 'config' | 'podUid'> &
-  ActiveFaults & { readonly shell: ShellState }
+  ActiveFaults & { readonly shell: ShellState; readonly program: ContainerProgram }
 
 const getProcessAddress = ({ runtime, id }: Container, wait: NodeProcessWait) =>
   nodeProcessActor.at(getAddressHost(runtime), id, wait.id)
@@ -36,6 +38,7 @@ function spawnNodeProcess(container: Container, shell: ShellState, wait: NodePro
     files,
     faults,
     faultOrigins,
+    requestUsage: reportRequestCpu(container, container.program.behaviour),
     start: { type: 'start', ...wait.command, uid: resolveUser(shell.settings).uid, hostname, ip },
   })
 }

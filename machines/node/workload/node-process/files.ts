@@ -1,6 +1,12 @@
 /** Gives a program synchronous access to its container's files. */
 import type { ProgramFiles } from '#protocol/program'
-import { type ContainerFileSystem, findFileWriteError, getFileEntry, listDirectory, withContainerFile } from '../files.ts'
+import {
+  type ContainerFileSystem,
+  findFileWriteError,
+  getFileEntry,
+  listDirectory,
+  withContainerFile,
+} from '../files.ts'
 import type { FileWrite } from '../shell/process.ts'
 
 /** `files` sees its own writes, which it appends to `writes`. */

@@ -32,7 +32,8 @@ function isListening({ listeners }: NodeProcessContext, { port, isLoopback, prot
 
 const findConnection = (step: ProcessStep, client: Address, connection: number): SocketId | undefined =>
   listSockets(step).find(
-    ([, socket]) => socket.kind === 'incoming' && socket.packet.client === client && socket.packet.connection === connection,
+    ([, socket]) =>
+      socket.kind === 'incoming' && socket.packet.client === client && socket.packet.connection === connection,
   )?.[0]
 
 function accept({ context, inputs }: ProcessStep, packet: Packet, mode: SocketMode): SocketId {
@@ -59,6 +60,7 @@ export function receivePacket(step: ProcessStep, received: Packet): SocketId | u
   const failure = isProbe(packet) || context.faults.isPaused ? undefined : createFaultResponse(context, context.pod)
   if (failure !== undefined) return void reply(step, packet, failure)
   const { host, path, query = '', method = 'GET', headers, body } = packet.payload
+  if (!isProbe(packet)) step.effects.push(...context.requestUsage)
   const socket = established ?? accept(step, packet, 'http')
   setSocket(step, socket, { kind: 'incoming', packet, isAnswered: false })
   step.inputs.push({ type: 'http.request', socket, method, path: path + query, headers: { host, ...headers }, body })
@@ -73,7 +75,14 @@ function acceptConnection(step: ProcessStep, packet: Packet): void {
   if (client === undefined) step.inputs.push({ type: 'socket.end', socket })
   else openStream(step, socket, NEW_STREAM, client)
   const peer = client && { process: delivery.self, socket, ip: context.source.ip, port: packet.port }
-  const outcome = { kind: 'response', status: undefined, body: undefined, server: context.pod, peer } as const
+  const outcome = {
+    kind: 'response',
+    status: undefined,
+    body: undefined,
+    server: context.pod,
+    peer,
+    isStateful: true,
+  } as const
   step.effects.push(replyToPacket(packet, outcome))
 }
 
@@ -103,12 +112,16 @@ function reply(step: ProcessStep, packet: Packet, outcome: PacketOutcome): void 
 }
 
 /** Handles the program's response, or its end of the connection. */
-export function writeToClient(step: ProcessStep, { packet, isAnswered }: IncomingHttpSocket, message: SocketMessage): void {
+export function writeToClient(
+  step: ProcessStep,
+  { packet, isAnswered }: IncomingHttpSocket,
+  message: SocketMessage,
+): void {
   const { socket } = message
   if (message.type === 'socket.data') return
   if (message.type === 'http.response') {
     const { status, headers, body = '' } = message
-    const outcome = { kind: 'response', status, headers, body, server: step.context.pod } as const
+    const outcome = { kind: 'response', status, headers, body, server: step.context.pod, isStateful: true } as const
     reply(step, packet.keepAlive ? trackClient(step, packet) : packet, outcome)
     if (packet.keepAlive) return setSocket(step, socket, { kind: 'incoming', packet, isAnswered: true })
   } else if (!isAnswered) {

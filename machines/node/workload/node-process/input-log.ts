@@ -21,6 +21,7 @@ const factories = new Map<string, ProgramFactory>()
 function createInstance(reference: ProgramReference): ProgramInstance {
   const { hash, code, sourceMap } = requireProgram(reference)
   // The evaluation is indirect, so the code cannot see the variables of this module.
+  // oxlint-disable-next-line no-eval
   const factory = factories.get(hash) ?? (globalThis.eval(code) as ProgramFactory)
   factories.set(hash, factory)
   return factory(sourceMap)

@@ -28,7 +28,10 @@ const { update, effect, updateWithEffects, when } = createActionHelpers<NodeProc
 const ORPHAN_TIMEOUT_MS = 60_000
 const SIGKILL_EXIT_CODE = 137
 
-function createContext({ start, ...input }: NodeProcessInput, { from, seed }: EventDeliveryMetadata): NodeProcessContext {
+function createContext(
+  { start, ...input }: NodeProcessInput,
+  { from, seed }: EventDeliveryMetadata,
+): NodeProcessContext {
   return {
     ...input,
     container: from,
@@ -54,7 +57,10 @@ export const nodeProcessMachine = setup({
     'container is paused': when(({ faults }) => faults.isPaused === true),
     'container is not paused': when(({ faults }) => faults.isPaused === undefined),
     'segment was dropped': when('packet.reply', (_, { outcome }) => outcome.kind === 'dropped'),
-    'files include all own writes': when('process.files', (context, { writeCount }) => writeCount === context.writeCount),
+    'files include all own writes': when(
+      'process.files',
+      (context, { writeCount }) => writeCount === context.writeCount,
+    ),
   },
   actions: {
     'handle pending inputs': updateWithEffects((context, _, delivery) => runStep(context, delivery)),

@@ -49,7 +49,10 @@ function answerDnsQuery(step: ProcessStep, id: number, { ip, records, failure }:
 const createSocketRequest = (step: ProcessStep, number: number, { ip, port }: Destination, payload: PacketPayload) =>
   createRequest(step, number, { host: ip, port, payload, keepAlive: true })
 
-export function connect(step: ProcessStep, { socket, ip, port, host }: ProgramEffect & { type: 'socket.connect' }): void {
+export function connect(
+  step: ProcessStep,
+  { socket, ip, port, host }: ProgramEffect & { type: 'socket.connect' },
+): void {
   const destination = { ip, port, host }
   const peer = { process: step.delivery.self, socket, ip: step.context.source.ip, port }
   setSocket(step, socket, { ...NEW_STREAM, destination })
@@ -84,7 +87,9 @@ export function writeToServer(step: ProcessStep, socket: OutgoingHttpSocket, mes
   if (message.type === 'http.request') {
     const { method, headers, body } = message
     const [, path = '/', query] = /^([^?]*)(\?.*)?/s.exec(message.path) ?? []
-    const virtualHost = String(headers?.['host'] ?? host).replace(/:\d+$/, '').toLowerCase()
+    const virtualHost = String(headers?.['host'] ?? host)
+      .replace(/:\d+$/, '')
+      .toLowerCase()
     const requestCount = socket.requestCount + 1
     const payload = { kind: 'http', host: virtualHost, path, query, method, headers, body } as const
     setSocket(step, id, { ...socket, requestCount, isAwaitingResponse: true })
@@ -93,7 +98,8 @@ export function writeToServer(step: ProcessStep, socket: OutgoingHttpSocket, mes
   } else if (message.type === 'socket.data') {
     const detail = `a protocol other than HTTP with ${host}:${destination.port}, where no program listens`
     step.report.assumptions.push({ feature: 'unsupported-call', detail })
-  } else if (message.type === 'socket.end' && socket.isAwaitingResponse) setSocket(step, id, { ...socket, hasEnded: true })
+  } else if (message.type === 'socket.end' && socket.isAwaitingResponse)
+    setSocket(step, id, { ...socket, hasEnded: true })
   else {
     removeSocket(step, id)
     if (message.type === 'socket.end') step.inputs.push(message)

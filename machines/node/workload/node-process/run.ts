@@ -25,12 +25,19 @@ export function runStep(
   handle?: (step: ProcessStep) => unknown,
 ): ActionResult<NodeProcessContext> {
   const report = { output: [], writes: [], kills: [], assumptions: [] }
-  const step: ProcessStep = { context: { ...context }, delivery, inputs: [...context.pendingInputs], effects: [], report }
+  const step: ProcessStep = {
+    context: { ...context },
+    delivery,
+    inputs: [...context.pendingInputs],
+    effects: [],
+    report,
+  }
   handle?.(step)
   runInputs(step)
   const { exitCode, crash } = step.context
   const hasNews = exitCode !== context.exitCode || Object.values(report).some((list) => list.length > 0)
-  if (hasNews) step.effects.push(send<ProcessReport>(context.container, { type: 'process.report', ...report, exitCode, crash }))
+  if (hasNews)
+    step.effects.push(send<ProcessReport>(context.container, { type: 'process.report', ...report, exitCode, crash }))
   return [{ ...step.context, pendingInputs: exitCode === undefined ? step.inputs : [] }, step.effects]
 }
 
@@ -133,11 +140,11 @@ export function servePacket(step: ProcessStep, packet: Packet): void {
 }
 
 /** Ends the connections with an actor that has gone, or that has been unreachable for too long. */
-export function handlePeerLoss(step: ProcessStep, { address, reason }: PeerLostEvent): void {
+export function handlePeerLoss(step: ProcessStep, { address }: PeerLostEvent): void {
   for (const [id, socket] of listSockets(step)) {
     if (socket.kind === 'incoming' && socket.packet.client === address)
       closeClientConnection(step, address, socket.packet.connection)
     if (socket.kind === 'stream' && socket.peer?.process === address && !socket.hasPeerEnded)
-      failSocket(step, id, reason === 'unreachable' ? 'ETIMEDOUT' : 'ECONNRESET')
+      failSocket(step, id, 'ECONNRESET')
   }
 }

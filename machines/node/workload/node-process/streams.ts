@@ -79,7 +79,10 @@ export function receiveSegment(step: ProcessStep, packet: Packet): void {
   const id = message.socket
   const socket = getSocket(step, id)
   if (socket?.kind === 'stream') {
-    const earlySegments = { ...socket.earlySegments, [sequence === UNORDERED ? socket.receivedCount : sequence]: message }
+    const earlySegments = {
+      ...socket.earlySegments,
+      [sequence === UNORDERED ? socket.receivedCount : sequence]: message,
+    }
     return deliverSegments(step, id, { ...socket, earlySegments })
   }
   if (message.type !== 'socket.data') return
@@ -103,6 +106,7 @@ function deliverSegments(step: ProcessStep, id: SocketId, socket: StreamSocket):
   for (const message of messages) {
     const isRequest = id < 0 && message.type === 'socket.data' && HTTP_REQUEST_LINE.test(message.bytes)
     if (isRequest && httpStatus !== undefined) return respondWithFault(step, id, httpStatus)
+    if (isRequest) step.effects.push(...step.context.requestUsage)
     step.inputs.push(message)
     if (message.type === 'socket.reset') return removeSocket(step, id)
   }

@@ -24,6 +24,8 @@ export interface NodeProcessInput extends ActiveFaults {
   readonly containerName: string
   readonly source: RequestSource
   readonly files: ContainerFileSystem
+  /** The effects that account for the CPU time of one HTTP request. */
+  readonly requestUsage: readonly Effect[]
   readonly start: Omit<Extract<ProgramInput, { type: 'start' }>, 'seed'>
 }
 

@@ -11,11 +11,9 @@ import {
   findShellProcess,
   type Mutable,
   type NodeProcessOutput,
-  recordShellSimulationGap,
-  setContainerFile,
-  writeToShellOutputSink,
   type ProcessSettings,
   pushShellStackFrames,
+  recordShellSimulationGap,
   removeDescendantProcesses,
   type ShellProcess,
   type ShellRunContext,
@@ -23,7 +21,9 @@ import {
   type ShellStackFrame,
   type ShellState,
   type SignalName,
+  setContainerFile,
   type UnsimulatedProgramBehaviour,
+  writeToShellOutputSink,
 } from './process.ts'
 import { exitProcess } from './process-exit.ts'
 import { runProcessesUntilBlocked, stepWithinLimits } from './scheduler.ts'

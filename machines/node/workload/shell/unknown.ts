@@ -92,7 +92,8 @@ const isLoopOrBranchCondition = ({ frames }: ShellProcess): boolean =>
 export function precedesMainCommand({ nodeProgram }: ShellRunContext, { frames }: ShellProcess): boolean {
   const names = nodeProgram === undefined ? ['exec'] : ['exec', 'node', 'npm', 'pnpm', 'yarn']
   const isMain = ({ commands: [command] }: ShellPipeline): boolean =>
-    command?.is === 'simple' && command.words[0]?.some((part) => part.is === 'text' && names.includes(part.text)) === true
+    command?.is === 'simple' &&
+    command.words[0]?.some((part) => part.is === 'text' && names.includes(part.text)) === true
   return frames.some((frame) => {
     if (frame.is === 'andOr') return frame.rest.slice(frame.next).some(({ pipeline }) => isMain(pipeline))
     const last = frame.is === 'script' && frame.next < frame.script.length ? frame.script.at(-1) : undefined

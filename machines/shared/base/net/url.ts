@@ -4,15 +4,18 @@ export interface ParsedUrl {
   readonly port: number
   /** Without the query and the fragment. */
   readonly path: string
+  /** The query string with its `?`, if there is one. */
+  readonly query?: string
 }
 
-const URL_PATTERN = /^(?:(https?|tcp):\/\/)?(?:[^@/]*@)?([\w.-]+|\[::1\])(?::(\d+))?(\/[^?#]*)?(?:[?#].*)?$/
+const URL_PATTERN = /^(?:(https?|tcp):\/\/)?(?:[^@/]*@)?([\w.-]+|\[::1\])(?::(\d+))?(\/[^?#]*)?(\?[^#]*)?(?:#.*)?$/
 const DEFAULT_PORTS = { http: 80, https: 443, tcp: 0 }
 
 /** Parses a URL such as `http://web.default:8080/path`, `web` or `tcp://db:5432`. Returns undefined if it is malformed. */
 export function parseUrl(url: string): ParsedUrl | undefined {
-  const [, prefix = 'http', host, digits, path = '/'] = URL_PATTERN.exec(url) ?? []
+  const [, prefix = 'http', host, digits, path = '/', query] = URL_PATTERN.exec(url) ?? []
   const scheme = prefix as ParsedUrl['scheme']
   const port = Number(digits ?? DEFAULT_PORTS[scheme])
-  return host === undefined || port < 1 || port > 65_535 ? undefined : { scheme, host: host.toLowerCase(), port, path }
+  if (host === undefined || port < 1 || port > 65_535) return undefined
+  return { scheme, host: host.toLowerCase(), port, path, ...(query && { query }) }
 }

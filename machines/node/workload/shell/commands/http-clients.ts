@@ -1,12 +1,19 @@
-/** `curl` and BusyBox's `wget`. Request bodies and TLS do not affect the response, and methods only that of the API server. */
+/** `curl` and BusyBox's `wget`. TLS is assumed to succeed. Only the user's own program reads a request's body. */
 import { type ParsedUrl, parseUrl } from '#base/net/url'
+import { type PacketPayload, toHttpHeaders } from '#protocol/packet'
 import { createTextFile, findFileWriteError } from '../../files.ts'
 import type { RequestFailure, RequestResult } from '../../network/types.ts'
 import { UnsupportedScriptError } from '../limits.ts'
-import { type ProcessBlockReason, setContainerFile, writeToShellOutputSink } from '../process.ts'
+import {
+  type ProcessBlockReason,
+  recordShellSimulationGap,
+  setContainerFile,
+  writeToShellOutputSink,
+} from '../process.ts'
 import { ANONYMOUS_USER, awaitAccessReview, parseHttpAccess, readTokenUser, recordDenial } from './api-access.ts'
 import {
   failShellCommand,
+  readFileContent,
   resolveCommandPath,
   type ShellCommandInvocation,
   type ShellCommandOutcome,
@@ -46,10 +53,59 @@ function requireUrl(invocation: ShellCommandInvocation, { operands }: ClientArgu
   return url
 }
 
-function toRequest({ host, port, path }: ParsedUrl, args: ClientArguments) {
-  const hostHeader = /^host:\s*([^\s:]+)/im.exec(args.list('H', 'header').join('\n'))?.[1]
-  return { host, port, payload: { kind: 'http', host: hostHeader?.toLowerCase() ?? host, path } } as const
+const DATA_OPTIONS = ['d', 'data', 'data-ascii', 'data-binary', 'json']
+const IGNORED_CURL_OPTIONS = ['F', 'form', 'T', 'upload-file', 'data-urlencode', 'u', 'user']
+
+/** Returns the data of `-d` and its relatives. A file that the simulator lacks counts as empty. */
+function readRequestData(invocation: ShellCommandInvocation, args: ClientArguments): string | undefined {
+  const read = (name: string) => (name === '-' ? invocation.process.stdin : (readFileContent(invocation, name) ?? ''))
+  const parts = [
+    ...args.list(...DATA_OPTIONS).map((data) => (data.startsWith('@') ? read(data.slice(1)) : data)),
+    ...args.list('data-raw', 'post-data'),
+    ...args.list('post-file').map(read),
+  ]
+  return parts.length === 0 ? undefined : parts.join('&')
 }
+
+function getMethod(args: ClientArguments): string {
+  const hasBody = args.has(...DATA_OPTIONS, 'data-raw', 'post-data', 'post-file') && !args.has('G')
+  return args.list('X', 'request', 'method').at(-1) ?? (hasBody ? 'POST' : args.has('I', 'head') ? 'HEAD' : 'GET')
+}
+
+function toRequest(invocation: ShellCommandInvocation, { host, port, path, query }: ParsedUrl, args: ClientArguments) {
+  const data = readRequestData(invocation, args)
+  const isInQuery = data !== undefined && args.has('G')
+  const body = isInQuery ? undefined : data
+  const contentType = args.has('json') ? 'application/json' : 'application/x-www-form-urlencoded'
+  const headers = toHttpHeaders([
+    ...(body === undefined ? [] : [['content-type', contentType] as const]),
+    ...args.list('A', 'U', 'user-agent').map((value) => ['user-agent', value] as const),
+    ...args.list('b', 'cookie').map((value) => ['cookie', value] as const),
+    ...args.list('H', 'header').map((line) => [line.split(':', 1)[0] ?? '', line.replace(/^[^:]*:?\s*/, '')] as const),
+  ])
+  const payload: PacketPayload = {
+    kind: 'http',
+    host: headers['host']?.replace(/:.*/, '').toLowerCase() || host,
+    path,
+    query: isInQuery ? `${query ? `${query}&` : '?'}${data}` : query,
+    method: getMethod(args),
+    headers,
+    body,
+  }
+  return { host, port, payload }
+}
+
+/** Reports the options that would have changed the request that a program has got. */
+function recordIgnoredOptions(
+  { run }: ShellCommandInvocation,
+  args: ClientArguments,
+  { headers }: RequestResult,
+): void {
+  const option = IGNORED_CURL_OPTIONS.find((name) => args.has(name))
+  if (headers !== undefined && option !== undefined)
+    recordShellSimulationGap(run, 'network-client', `the option ${option} of curl`)
+}
+
 const getFileName = ({ path }: ParsedUrl): string => path.split('/').at(-1) || 'index.html'
 
 const API_SERVER_NAME = /^kubernetes(?:\.default(?:\.svc(?:\.cluster\.local)?)?)?\.?$/
@@ -60,9 +116,7 @@ function findApiCall({ process }: ShellCommandInvocation, url: ParsedUrl, args: 
   const headers = args.list('H', 'header')
   const hasOtherCredentials = args.has('E', 'cert', 'oauth2-bearer') || headers.some((each) => each.startsWith('@'))
   if (!isApiServer || hasOtherCredentials) return undefined
-  const hasBody = args.has('d', 'data', 'data-binary', 'data-raw', 'json', 'post-data', 'post-file') && !args.has('G')
-  const method = args.list('X', 'request', 'method').at(-1) ?? (hasBody ? 'POST' : 'GET')
-  const access = parseHttpAccess(method, url.path, args.operands[0] ?? '')
+  const access = parseHttpAccess(getMethod(args).replace('HEAD', 'GET'), url.path, args.operands[0] ?? '')
   const token = /^authorization:\s*bearer\s*(\S*)/im.exec(headers.join('\n'))?.[1]
   const user = token === undefined ? ANONYMOUS_USER : readTokenUser(token)
   return access && user && { access, user }
@@ -117,7 +171,8 @@ function runWget(invocation: ShellCommandInvocation): ShellCommandOutcome {
   const attempts = listAttempts(invocation, url, args)
   if ('on' in attempts) return attempts
   const [result] = attempts
-  if (result === undefined) return awaitRequest(invocation, toRequest(url, args), args.getMs('T', 'timeout'))
+  if (result === undefined)
+    return awaitRequest(invocation, toRequest(invocation, url, args), args.getMs('T', 'timeout'))
   const { failure, ip, status } = result
   const log = (line: string) => writeToShellOutputSink(invocation.run, invocation.process.err, `${line}\n`)
   const authority = url.port === 80 ? url.host : `${url.host}:${url.port}`
@@ -150,11 +205,12 @@ function runCurl(invocation: ShellCommandInvocation): ShellCommandOutcome {
   const send = (delayMs: number) =>
     awaitRequest(
       invocation,
-      { ...toRequest(url, args), delayMs, connectTimeoutMs: args.getMs('connect-timeout') },
+      { ...toRequest(invocation, url, args), delayMs, connectTimeoutMs: args.getMs('connect-timeout') },
       args.getMs('m', 'max-time'),
     )
   const result = results.at(-1)
   if (result === undefined) return send(0)
+  recordIgnoredOptions(invocation, args, result)
   const failure = toCurlError(result, url, args)
   if (results.length <= Number(args.list('retry').at(-1)) && isRetriable(result, failure, args))
     return send(args.getMs('retry-delay') ?? Math.min(500 * 2 ** results.length, 600_000))
@@ -209,7 +265,10 @@ function printCurlResponse(
   args: ClientArguments,
 ): CurlError | undefined {
   const name = args.list('o', 'output').at(-1) ?? (args.has('O', 'remote-name') ? getFileName(url) : '-')
-  const head = `${formatStatusLine(result.status)}\r\n\r\n`
+  const fields = Object.entries(result.headers ?? {}).flatMap(([field, values]) =>
+    [values].flat().map((value) => `${field}: ${value}\r\n`),
+  )
+  const head = `${formatStatusLine(result.status)}\r\n${fields.join('')}\r\n`
   if (args.has('i', 'include') && name === '-') writeStdout(invocation, head)
   const error = saveBody(invocation, args.has('I', 'head') ? { ...result, body: head } : result, name)
   return error === undefined ? undefined : [23, 'Failure writing output to destination']

@@ -525,4 +525,13 @@ describe('faults', () => {
   })
 })
 
+test("a container logs the output of the user's program, and exits with its code and crash", () => {
+  const running = startContainer({}, [{ image: 'app', program: { name: 'server.js', hash: 'a' } }])
+  const from = running.effectsOfType('spawn')[0]?.address ?? ''
+  const crash = { message: 'Error: boom', place: 'server.js:1:1' }
+  const output = [{ stream: 'stderr', text: 'boom\n' }]
+  const report = { type: 'process.report', output, writes: [], kills: [], assumptions: [], exitCode: 1, crash }
+  expect(running.on(report, { from }).context.exit).toMatchObject({ exitCode: 1, crash, log: output })
+})
+
 expectFullCoverage(containerMachine)

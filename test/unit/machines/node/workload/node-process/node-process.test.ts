@@ -1,0 +1,134 @@
+import { expect, test } from 'vitest'
+import { createTextFile, emptyFileSystem, withContainerFile } from '#node/workload/files'
+import { nodeProcessMachine } from '#node/workload/node-process/node-process'
+import type { ProcessReport } from '#node/workload/node-process/types'
+import type { Packet, PacketReply } from '#protocol/packet'
+import type { Program } from '#protocol/program'
+import { registerProgram } from '#protocol/program-registry'
+import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
+import { createTestPacket, findSentEvent, getPacketOutcome } from '#test/support/packets'
+import { createScriptedProgram } from '#test/support/scripted-program'
+
+/** Logs the number and type of each input. A signal says what else to do. */
+const logger = createScriptedProgram('logger.js', () => {
+  let count = 0
+  return (input, { files }) => {
+    const detail = input.type === 'socket.data' ? input.bytes : input.type
+    const output = { type: 'output', stream: 'stdout', text: `${++count} ${detail}` } as const
+    if (input.type === 'start') return [output, { type: 'listen', port: 80, isLoopbackOnly: false }]
+    if (input.type !== 'signal') return [output]
+    if (input.name === 'exit') return [{ type: 'exit', code: 1, crash: { message: 'boom', place: 'a.ts:1:1' } }]
+    if (input.name === 'query') return [{ type: 'dns.query', id: 1, name: 'web', record: 'A' }]
+    if (input.name === 'write') files.set('/a', { kind: 'file', content: 'own' })
+    return [{ ...output, text: files.get('/a')?.content ?? '' }]
+  }
+})
+
+const start = (program: Program = logger) =>
+  startMachine(nodeProcessMachine, {
+    program: registerProgram(program),
+    pod: 'default/a',
+    containerName: 'main',
+    source: { ip: '10.244.0.2', firstHop: 'netfilter/host' },
+    files: emptyFileSystem,
+    faults: {},
+    faultOrigins: {},
+    requestUsage: [],
+    start: { type: 'start', pid: 1 },
+  })
+type Process = ReturnType<typeof start>
+const getReport = (actor: Process) => findSentEvent<ProcessReport | undefined>(actor, 'process.report')
+const getLog = (actor: Process) => getReport(actor)?.output.map(({ text }) => text) ?? []
+const signal = (name: string) => ({ type: 'process.signal', name })
+const TIMER = { type: 'timer.due' }
+const request = createTestPacket('10.244.0.2')
+const peer = { process: 'node-process/b', socket: 1, ip: '10.244.0.9', port: 80 }
+const connect = () => start().on(createTestPacket('10.244.0.2', 80, { kind: 'connect', peer }))
+function createSegment(sequence: number, bytes: string): Packet {
+  const message = { type: 'socket.data', socket: -1, bytes }
+  return createTestPacket('10.244.0.2', 80, { kind: 'segment', to: peer.process, sequence, message })
+}
+
+test('an earlier snapshot continues from its own inputs, however many there are', () => {
+  let actor = start()
+  for (let i = 0; i < 12_000; i++) actor = actor.on(TIMER)
+  expect(getLog(actor.on(TIMER).on(TIMER))).toEqual(['12003 timer'])
+  expect(getLog(actor.on(TIMER))).toEqual(['12002 timer'])
+})
+
+test('a rebuild with other effects is an error that names the program', () => {
+  const code = '((count) => () => ({ handle: () => [{ type: "output", text: String(count++) }] }))(0)'
+  const actor = start({ name: 'leaky.js', hash: 'leaky', code, sourceMap: '' })
+  actor.on(TIMER)
+  expect(() => actor.on(TIMER)).toThrow(/leaky\.js is not deterministic.*input 1 \(start\)/)
+})
+
+test('inputs wait during a pause', () => {
+  const paused = start()
+    .on({ type: 'process.faults', faults: { isPaused: true }, faultOrigins: {} })
+    .on(TIMER)
+    .on(request)
+  expect([paused.state, getLog(paused)]).toEqual(['alive.paused', []])
+  expect(getPacketOutcome(paused)).toMatchObject({ kind: 'pending', accepted: true })
+  const resumed = paused.on({ type: 'process.faults', faults: {}, faultOrigins: {} })
+  expect(getLog(resumed)).toEqual(['2 timer', '3 socket.accepted', '4 http.request'])
+})
+
+test("the container's files replace those of the process only if they include its writes", () => {
+  const [files] = withContainerFile(emptyFileSystem, '/a', createTextFile('other'))
+  const read = (writeCount: number) =>
+    getLog(start().on(signal('write')).on({ type: 'process.files', files, writeCount }).on(signal('read')))
+  expect([read(0), read(1)]).toEqual([['own'], ['other']])
+})
+
+test('a client that gives up ends its connection', () => {
+  const actor = start().on(request).on({ type: 'connection.closed', connection: 1 }, { from: request.client })
+  expect(getLog(actor)).toEqual(['4 socket.end'])
+})
+
+test('a DNS query gets its answer', () => {
+  const querying = start().on(signal('query'))
+  const from = querying.effectsOfType('spawn')[0]?.address ?? ''
+  const result = { ip: '10.0.0.1', records: [] }
+  expect(getLog(querying.on({ type: 'request.finished', result }, { from }))).toEqual(['3 dns.answer'])
+})
+
+test('segments reach the program in order', () => {
+  const early = connect().on(createSegment(1, 'b'))
+  expect(getLog(early)).toEqual([])
+  expect(getLog(early.on(createSegment(0, 'a')))).toEqual(['3 a', '4 b'])
+})
+
+test('a dropped segment is sent again with backoff, until the connection times out', () => {
+  const drop = (id: number) =>
+    connect().on({
+      type: 'packet.reply',
+      packet: { ...createSegment(0, 'a'), id, connection: -1 },
+      outcome: { kind: 'dropped' },
+    })
+  const [timer] = drop(2).effectsOfType('setTimer')
+  expect(timer?.afterMs).toBe(800)
+  expect(findSentEvent<Packet>(drop(2).on(timer?.event ?? TIMER), 'packet').id).toBe(3)
+  expect([getLog(drop(14)), getLog(drop(15))]).toEqual([[], ['3 socket.failed']])
+})
+
+test('the loss of a peer breaks its connections', () => {
+  expect(getLog(connect().on({ type: 'peer.lost', address: peer.process }))).toEqual(['3 socket.failed'])
+})
+
+test('an exit is reported with its crash, and resets the open requests', () => {
+  const exited = start().on(request).on(signal('exit'))
+  expect(getReport(exited)).toMatchObject({ exitCode: 1, crash: { message: 'boom' } })
+  expect(findSentEvent<PacketReply>(exited, 'packet.reply').outcome.kind).toBe('reset')
+  expect(getPacketOutcome(exited.on(request))?.kind).toBe('refused')
+  expect(exited.after('orphan timeout').done).toBe(true)
+})
+
+test('a killed process sends FIN, and answers further data with a reset', () => {
+  const killed = connect().on({ type: 'process.kill' })
+  expect(findSentEvent<Packet>(killed, 'packet').payload).toMatchObject({ message: { type: 'socket.end' } })
+  const reset = findSentEvent<Packet>(killed.on(createSegment(0, 'a')), 'packet')
+  expect(reset.payload).toMatchObject({ message: { type: 'socket.reset', socket: 1 } })
+})
+
+expectFullCoverage(nodeProcessMachine)
