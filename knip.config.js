@@ -14,6 +14,8 @@ export default {
     // Bundled for the browser.
     'cli/inspector/web/{editor.ts,main.tsx,worker.ts}!',
     'cli/tools/site/{config,theme,typedoc.config,typedoc-plugin}.js!',
+    // Bundled into each program.
+    'cli/programs/runtime/index.ts!',
     // Run by hand or as child processes.
     'test/reference/releases/record.ts',
     'cli/jobs/{thread.ts,thread-from-source.js}!',

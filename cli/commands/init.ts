@@ -19,7 +19,7 @@ type PackageManifest = Partial<Record<'scripts' | 'dependencies' | 'devDependenc
   files?: string[]
 }
 
-const DEPENDENCIES = ['@types/node', '@xstate/graph', 'rxjs', 'typescript', 'vitest', 'xstate']
+const DEPENDENCIES = ['@types/node', '@xstate/graph', 'esbuild', 'rxjs', 'typescript', 'vitest', 'xstate']
 const COMPILER_OPTIONS = {
   target: 'es2023',
   module: 'preserve',

@@ -48,7 +48,16 @@ async function buildCode() {
   await Promise.all([
     build({ ...config, plugins: [peerLoaders, cachedChunks] }),
     ...Object.keys(INSPECTOR_ASSETS).map(writeAsset),
+    writeProgramRuntime(),
   ])
+}
+
+async function writeProgramRuntime() {
+  const { buildRuntime, renderLicenses } = await import('../programs/build-runtime.js')
+  const { code, files } = await buildRuntime()
+  mkdirSync(join(DIST, 'programs'))
+  writeFileSync(join(DIST, 'programs/runtime.js.gz'), gzipSync(code))
+  writeFileSync(join(DIST, 'programs/third-party-licenses.md'), renderLicenses(files))
 }
 
 async function buildTypes() {

@@ -10,6 +10,7 @@ const handlers = new Map<string, (input: never) => void>()
 const referencedHandles = new Set<Handle>()
 let effects: ProgramEffect[] = []
 let system: ProgramSystem
+let isExited = false
 
 /** Something that keeps the event loop alive while it is open and referenced, as a libuv handle does. */
 export class Handle {
@@ -40,10 +41,22 @@ export class Handle {
 export const hasReferencedHandles = (): boolean => referencedHandles.size > 0
 
 /** Returns the clocks and files for the input that is being handled. */
-export const getSystem = (): ProgramSystem => system
+export function getSystem(): ProgramSystem {
+  throwIfExited()
+  return system
+}
 
 export function emit(effect: ProgramEffect): void {
+  if (isExited) return
+  isExited = effect.type === 'exit'
   effects.push(effect)
+}
+
+export const hasExited = (): boolean => isExited
+
+/** Unwinds the stack of a process that has exited. Its `catch` and `finally` blocks still run, but have no effect. */
+export function throwIfExited(): void {
+  if (isExited) throw new Error('The process has exited.')
 }
 
 /** Sets the handler of one type of input. It runs in the poll phase of the event loop. */

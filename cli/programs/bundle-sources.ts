@@ -1,0 +1,114 @@
+/** Bundles the user's files and their dependencies with esbuild. */
+import { existsSync, realpathSync } from 'node:fs'
+import { dirname, join, relative, resolve, sep } from 'node:path'
+import type * as Esbuild from 'esbuild'
+import { InvalidInputError } from '../errors.ts'
+import { createImportPlugin } from './import-plugin.ts'
+import type { ProgramManifest } from './runtime/definition.ts'
+
+interface SourceBundle {
+  /** Statements that declare the function `__main`. */
+  readonly main: string
+  readonly sourceMap: string
+  readonly manifest: ProgramManifest
+}
+
+/** The engine would run this syntax on the host's promises. */
+const LOWERED_SYNTAX = { 'async-await': false, 'async-generator': false, 'for-await': false, 'dynamic-import': false }
+/** Stands for `import.meta` until the bundle shows which file each use is in. */
+const META = '__orrery_import_meta__'
+
+export async function bundleSources(
+  file: string,
+  name: string,
+  alias: Readonly<Record<string, string>>,
+): Promise<SourceBundle> {
+  const esbuild = await importEsbuild()
+  const entryFile = realpathSync(file)
+  // Paths in the bundle are relative to the package, so that it is the same on every machine.
+  const root = findPackageRoot(dirname(entryFile)) ?? dirname(entryFile)
+  const entry = relative(root, entryFile).replaceAll(sep, '/')
+  const { outputFiles, metafile } = await bundleAsModule(esbuild, root, entryFile, alias).catch((error) => {
+    throw 'errors' in error ? describeFailure(error, name, root) : error
+  })
+  const { text, files } = bindImportMeta(outputFiles[0]?.text ?? '', metafile)
+  const isModule = metafile.inputs[entry]?.format === 'esm' || /\.m[jt]s$/.test(entry)
+  // esbuild cannot lower an `await` at the top level, so the module becomes a function's body first.
+  const { code, map } = await esbuild.transform(`${isModule ? 'async ' : ''}function __main() {${text}\n}`, {
+    target: 'es2022',
+    supported: LOWERED_SYNTAX,
+    sourcemap: 'external',
+    sourcesContent: false,
+    legalComments: 'none',
+  })
+  const imports = Object.values(metafile.inputs).flatMap((input) => input.imports)
+  const missing = [...new Set(imports.filter(({ external }) => external).map(({ path }) => path))].sort()
+  return { main: code, sourceMap: map, manifest: { entry, isModule, files, missing } }
+}
+
+async function importEsbuild(): Promise<typeof Esbuild> {
+  try {
+    return await import('esbuild')
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error
+    throw new InvalidInputError('Programs need esbuild, which is not installed.\nRun: npm install --save-dev esbuild')
+  }
+}
+
+function findPackageRoot(folder: string): string | undefined {
+  if (existsSync(join(folder, 'package.json'))) return folder
+  return dirname(folder) === folder ? undefined : findPackageRoot(dirname(folder))
+}
+
+function bundleAsModule(esbuild: typeof Esbuild, root: string, entry: string, alias: Readonly<Record<string, string>>) {
+  return esbuild.build({
+    absWorkingDir: root,
+    // A function's body cannot have the entry's exports.
+    stdin: {
+      contents: `import ${JSON.stringify(`./${relative(root, entry).replaceAll(sep, '/')}`)}`,
+      resolveDir: root,
+    },
+    bundle: true,
+    write: false,
+    metafile: true,
+    format: 'esm',
+    platform: 'node',
+    target: 'es2022',
+    // Without the condition `module`, packages resolve as in Node.
+    conditions: [],
+    // Node runs every module that is imported, whatever `sideEffects` says.
+    ignoreAnnotations: true,
+    supported: { 'dynamic-import': false, hashbang: false },
+    keepNames: true,
+    sourcemap: 'inline',
+    sourcesContent: false,
+    legalComments: 'none',
+    logLevel: 'silent',
+    define: { 'import.meta': META, __dirname: `${META}.dirname`, __filename: `${META}.filename` },
+    plugins: [createImportPlugin(entry, alias)],
+  })
+}
+
+/** esbuild starts each file's code with its path in a comment. The replacement keeps the columns of the source map. */
+function bindImportMeta(bundle: string, { inputs }: Esbuild.Metafile): { text: string; files: string[] } {
+  const files: string[] = []
+  let current = ''
+  const text = bundle.replaceAll(new RegExp(`^// (.+)$|${META}`, 'gm'), (match, path: string | undefined) => {
+    if (path !== undefined) {
+      if (path in inputs) current = path
+      return match
+    }
+    if (!files.includes(current)) files.push(current)
+    return `__orrery.meta[${files.indexOf(current)}]`.padEnd(META.length)
+  })
+  return { text, files }
+}
+
+function describeFailure({ errors }: Esbuild.BuildFailure, name: string, root: string): InvalidInputError {
+  const lines = errors.map(({ location, text }) => {
+    const place = location && `${relative('.', resolve(root, location.file))}:${location.line}:${location.column + 1}: `
+    const advice = text.startsWith('Could not resolve') ? '. Install it, or replace it with the option alias.' : ''
+    return `  ${place ?? ''}${text}${advice}`
+  })
+  return new InvalidInputError([`Cannot load the program ${name}:`, ...lines].join('\n'))
+}

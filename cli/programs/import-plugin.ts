@@ -1,0 +1,74 @@
+/** Decides what each import of a program refers to. */
+import { readFileSync } from 'node:fs'
+import { isBuiltin } from 'node:module'
+import { basename, resolve } from 'node:path'
+import type { OnLoadResult, OnResolveArgs, OnResolveResult, Plugin, PluginBuild } from 'esbuild'
+
+/** These packages find and load a native module at run time. */
+const NATIVE_LOADERS = new Set(['bindings', 'node-gyp-build', 'node-gyp-build-optional-packages'])
+const CREATE_REQUIRE = /\b(?:const|let|var) require = (?:\w+\.)?createRequire\(import\.meta\.url\)/
+const EMPTY_ASYNC_GENERATOR = /(?<=PrototypeOf\(\(?)async function ?\* ?\(\) ?\{ ?\}/g
+const OBSERVED_XSTATE = `import * as xstate from 'xstate'; export * from 'xstate'; __orrery.observeActors(xstate)`
+/** Marks the resolutions that the plugin asks for itself. */
+const NESTED = 'nested'
+
+const withoutPrefix = (name: string): string => name.replace(/^node:/, '')
+const generate = (path: string, contents: string, resolveDir = ''): OnResolveResult => ({
+  path,
+  namespace: 'orrery',
+  pluginData: { contents, resolveDir, pluginData: NESTED },
+})
+
+export function createImportPlugin(entry: string, alias: Readonly<Record<string, string>>): Plugin {
+  const replacements = new Map(Object.entries(alias).map(([name, target]) => [withoutPrefix(name), target]))
+  return {
+    name: 'kube-orrery',
+    setup(build) {
+      build.onResolve({ filter: /^[^.]|\.node$/ }, (args) => resolveImport(build, args, replacements))
+      build.onLoad({ filter: /^/, namespace: 'orrery' }, ({ pluginData }) => pluginData)
+      build.onLoad({ filter: /\.[cm]?[jt]s$/, namespace: 'file' }, ({ path }) => rewriteSource(path, path === entry))
+    },
+  }
+}
+
+async function resolveImport(
+  build: PluginBuild,
+  { path, kind, importer, resolveDir, pluginData }: OnResolveArgs,
+  replacements: ReadonlyMap<string, string>,
+): Promise<OnResolveResult | undefined> {
+  if (pluginData === NESTED) return undefined
+  const resolveFrom = (folder: string, name: string) =>
+    build.resolve(name, { kind, resolveDir: folder, pluginData: NESTED })
+  const replacement = replacements.get(withoutPrefix(path))
+  if (replacement !== undefined && !isBuiltin(replacement)) {
+    const resolved = await resolveFrom(resolve('.'), replacement)
+    // A replacement may import what it replaces.
+    if (resolved.path !== importer) return resolved
+  }
+  const builtin = [replacement ?? path, path].find((name) => isBuiltin(name) || name.startsWith('node:'))
+  if (builtin !== undefined) {
+    const name = `node:${withoutPrefix(builtin)}`
+    return generate(name, `module.exports = __orrery.require('${name}')`)
+  }
+  if (path.endsWith('.node'))
+    return generate(basename(path), `module.exports = __orrery.createStandIn(${JSON.stringify(basename(path))})`)
+  if (NATIVE_LOADERS.has(path)) return generate(path, `module.exports = () => __orrery.createStandIn('native module')`)
+  if (path === 'xstate' && (await resolveFrom(resolveDir, path)).errors.length === 0)
+    return generate(path, OBSERVED_XSTATE, resolveDir)
+  // Libraries load their optional peers on demand, so a missing one is an error only when that code runs.
+  const isOptional = kind !== 'import-statement' && importer.includes('node_modules')
+  if (!isOptional) return undefined
+  const resolved = await resolveFrom(resolveDir, path)
+  return resolved.errors.length > 0 ? { path, external: true } : resolved
+}
+
+/** Rewrites the idioms that a bundle would break. The padding keeps the columns. */
+function rewriteSource(path: string, isEntry: boolean): OnLoadResult | undefined {
+  const source = readFileSync(path, 'utf8')
+  // esbuild follows only the calls of the global `require`.
+  let contents = source.replace(CREATE_REQUIRE, (match) => ';'.padEnd(match.length))
+  // Libraries take the prototype of async iterators from an empty generator, which must not be lowered.
+  contents = contents.replaceAll(EMPTY_ASYNC_GENERATOR, 'Function("return async function*(){}")()')
+  if (isEntry) contents = contents.replaceAll(/\brequire\.main\b/g, (match) => 'module'.padEnd(match.length))
+  return contents === source ? undefined : { contents, loader: 'default' }
+}

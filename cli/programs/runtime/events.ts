@@ -1,0 +1,92 @@
+/** `node:events`: the package `events`, with the functions that Node has gained since. */
+import { createAbortError, EventTarget } from './abort.ts'
+
+type Listener = (...args: unknown[]) => void
+type Source = NodeJS.EventEmitter | EventTarget
+interface WaitOptions {
+  readonly signal?: AbortSignal
+  readonly close?: readonly string[]
+}
+
+export const EventEmitter = require('events/')
+
+/** Adds a listener to either kind of source, and returns the function that removes it. */
+function listen(source: Source, name: string, listener: Listener): () => void {
+  if ('on' in source) {
+    source.on(name, listener)
+    return () => source.removeListener(name, listener)
+  }
+  source.addEventListener(name, listener)
+  return () => source.removeEventListener(name, listener)
+}
+
+/** Listens for an event, and for the errors and the abort that end the wait. Returns the function that stops it all. */
+function subscribe(source: Source, name: string, options: WaitOptions, onEvent: Listener, onError: Listener) {
+  const { signal } = options
+  if (signal?.aborted) throw createAbortError(signal)
+  const removers = [listen(source, name, onEvent)]
+  if (name !== 'error' && 'on' in source) removers.push(listen(source, 'error', onError))
+  if (signal) removers.push(listen(signal as never, 'abort', () => onError(createAbortError(signal))))
+  return () => {
+    for (const remove of removers) remove()
+  }
+}
+
+function once(source: Source, name: string, options: WaitOptions = {}): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    const settleWith = (settle: Listener, value: unknown) => {
+      stop()
+      settle(value)
+    }
+    const onEvent = (...args: unknown[]) => settleWith(resolve, args)
+    const stop = subscribe(source, name, options, onEvent, (error) => settleWith(reject, error))
+  })
+}
+
+function on(source: Source, name: string, options: WaitOptions = {}): AsyncGenerator<unknown> {
+  const queue: ({ args: unknown[] } | { error: unknown } | undefined)[] = []
+  let wake = () => {}
+  const push = (item: (typeof queue)[number]) => {
+    queue.push(item)
+    wake()
+  }
+  const onEvent = (...args: unknown[]) => push({ args })
+  const stop = subscribe(source, name, options, onEvent, (error) => push({ error }))
+  const removers = (options.close ?? []).map((closeEvent) => listen(source, closeEvent, () => push(undefined)))
+  return (async function* () {
+    try {
+      for (;;) {
+        if (queue.length === 0) await new Promise<void>((resolve) => (wake = resolve))
+        const item = queue.shift()
+        if (item === undefined) return
+        if ('error' in item) throw item.error
+        yield item.args
+      }
+    } finally {
+      for (const remove of [stop, ...removers]) remove()
+    }
+  })()
+}
+
+Object.assign(EventEmitter, {
+  once,
+  on,
+  errorMonitor: Symbol('events.errorMonitor'),
+  getEventListeners: (source: Source, name: string) =>
+    'on' in source ? source.listeners(name) : EventTarget.listListeners(source, name),
+  getMaxListeners: (source: Source) => ('on' in source ? source.getMaxListeners() : EventEmitter.defaultMaxListeners),
+  setMaxListeners(count: number, ...sources: Source[]) {
+    if (sources.length === 0) EventEmitter.defaultMaxListeners = count
+    for (const source of sources) if ('on' in source) source.setMaxListeners(count)
+  },
+  addAbortListener(signal: EventTarget & { aborted: boolean }, listener: Listener) {
+    if (signal.aborted) queueMicrotask(listener)
+    return { [Symbol.dispose]: listen(signal, 'abort', listener) }
+  },
+})
+
+const { emit } = EventEmitter.prototype
+EventEmitter.prototype.emit = function (name: string | symbol, ...args: unknown[]) {
+  if (name === 'error') emit.call(this, EventEmitter.errorMonitor, ...args)
+  return emit.call(this, name, ...args)
+}

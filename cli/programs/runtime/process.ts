@@ -1,0 +1,131 @@
+/** `node:process`. */
+import { EventEmitter } from 'node:events'
+import type { ProgramCrash } from '#protocol/program'
+import { getUptimeMs } from './clock.ts'
+import { getDefinition } from './definition.ts'
+import { nextTick } from './event-loop.ts'
+import { emit, getSystem, throwIfExited } from './kernel.ts'
+import { defineLazily } from './lazy.ts'
+import { HARMLESS_SIGNALS, SIGNALS } from './signals.ts'
+import { getStart } from './start.ts'
+import { createStandIn } from './unsupported.ts'
+
+/** The folder in which the program's package appears to be. Its files are bundled, and cannot be read from there. */
+export const APP_FOLDER = '/app'
+const VERSION = '20.19.0'
+const EXEC_PATH = '/usr/local/bin/node'
+const UNSUPPORTED = 'abort binding dlopen setuid setgid setgroups resourceUsage loadEnvFile getActiveResourcesInfo'
+/** Memory use is not simulated, so these are those of a small, idle process. */
+const MEMORY_USAGE = { rss: 50e6, heapTotal: 20e6, heapUsed: 10e6, external: 1e6, arrayBuffers: 1e5 }
+
+const start = getStart()
+let cwd = start.cwd
+let isExiting = false
+
+/** Runs the `exit` listeners once, and ends the process. A listener may change the code. */
+export function exitProcess(crash?: ProgramCrash): void {
+  if (!isExiting) {
+    isExiting = true
+    process.emit('exit', Number(process.exitCode ?? 0))
+  }
+  emit({ type: 'exit', code: Number(process.exitCode ?? 0) & 0xff, ...(crash && { crash }) })
+}
+
+/** Ends the process if it has no handler for a fatal signal. The kernel protects PID 1 from that. */
+export function applyDefaultAction(signal: string): void {
+  const isHandled = signal !== 'SIGKILL' && process.listenerCount(signal) > 0
+  if (isHandled || start.pid === 1 || HARMLESS_SIGNALS.has(signal)) return
+  emit({ type: 'exit', code: 128 + (SIGNALS[signal] ?? 0) })
+}
+
+function hrtime([seconds, nanoseconds] = [0, 0]): [number, number] {
+  const elapsed = hrtime.bigint() - BigInt(seconds) * 1_000_000_000n - BigInt(nanoseconds)
+  return [Number(elapsed / 1_000_000_000n), Number(elapsed % 1_000_000_000n)]
+}
+hrtime.bigint = (): bigint => BigInt(Math.round((start.monotonicMs + getUptimeMs()) * 1000)) * 1000n
+
+function createOutput(stream: 'stdout' | 'stderr', fd: number): object {
+  const { Writable } = require('node:stream')
+  const decoder = new TextDecoder()
+  const write = (chunk: string | Uint8Array, _: string, done: () => void) => {
+    emit({ type: 'output', stream, text: typeof chunk === 'string' ? chunk : decoder.decode(chunk, { stream: true }) })
+    done()
+  }
+  return Object.assign(new Writable({ write, decodeStrings: false }), { fd, _isStdio: true })
+}
+
+function createInput(): object {
+  const input = new (require('node:stream').PassThrough)()
+  return Object.assign(input.end(start.stdin), { fd: 0 })
+}
+
+function emitWarning(warning: string | Error, type?: string | { type?: string; code?: string }, code?: string): void {
+  const options = typeof type === 'object' ? type : { type: typeof type === 'string' ? type : undefined, code }
+  const fields = { name: options.type ?? 'Warning', code: typeof options.code === 'string' ? options.code : undefined }
+  const error: NodeJS.ErrnoException = typeof warning === 'string' ? Object.assign(new Error(warning), fields) : warning
+  nextTick(() => {
+    const text = `(node:${start.pid}) ${error.code ? `[${error.code}] ` : ''}${error.name}: ${error.message}\n`
+    emit({ type: 'output', stream: 'stderr', text })
+    process.emit('warning', error)
+  })
+}
+
+export const process = Object.assign(new EventEmitter(), {
+  ...Object.fromEntries(UNSUPPORTED.split(' ').map((name) => [name, createStandIn(`process.${name}`)])),
+  [Symbol.toStringTag]: 'process',
+  title: 'node',
+  version: `v${VERSION}`,
+  versions: { node: VERSION, v8: '11.3.244.8', modules: '115' },
+  release: { name: 'node' },
+  features: {},
+  platform: 'linux',
+  arch: 'x64',
+  pid: start.pid,
+  ppid: start.pid === 1 ? 0 : 1,
+  // Node converts what is assigned to a string.
+  env: new Proxy({ ...start.env }, { set: (env, name, value) => Reflect.set(env, name, String(value)) }),
+  argv: [EXEC_PATH, `${APP_FOLDER}/${getDefinition().entry}`, ...start.args],
+  argv0: 'node',
+  execArgv: [],
+  execPath: EXEC_PATH,
+  exitCode: undefined as number | string | undefined,
+  nextTick,
+  hrtime,
+  emitWarning,
+  uptime: () => getUptimeMs() / 1000,
+  cwd: () => cwd,
+  getuid: () => start.uid,
+  geteuid: () => start.uid,
+  umask: () => 0o22,
+  memoryUsage: Object.assign(() => ({ ...MEMORY_USAGE }), { rss: () => MEMORY_USAGE.rss }),
+  cpuUsage: () => ({ user: 0, system: 0 }),
+  setSourceMapsEnabled() {},
+  chdir(directory: string) {
+    const path = require('node:path').resolve(directory)
+    if (getSystem().files.get(path)?.kind !== 'directory')
+      throw Object.assign(new Error(`ENOENT: no such file or directory, chdir '${directory}'`), { code: 'ENOENT' })
+    cwd = path
+  },
+  exit(code?: number | string) {
+    if (code !== undefined) process.exitCode = code
+    exitProcess()
+    throwIfExited()
+  },
+  kill(pid: number, signal: string | number = 'SIGTERM') {
+    if (signal === 0 && pid === start.pid) return true
+    const name = Object.keys(SIGNALS).find((name) => name === signal || SIGNALS[name] === signal)
+    if (name === undefined)
+      throw Object.assign(new TypeError(`Unknown signal: ${signal}`), { code: 'ERR_UNKNOWN_SIGNAL' })
+    // A process that ends itself does not return from the call.
+    if (pid === start.pid) applyDefaultAction(name)
+    throwIfExited()
+    emit({ type: 'kill', pid, name })
+    return true
+  },
+})
+
+defineLazily(process, {
+  stdout: () => createOutput('stdout', 1),
+  stderr: () => createOutput('stderr', 2),
+  stdin: createInput,
+})

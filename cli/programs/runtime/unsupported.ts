@@ -1,0 +1,34 @@
+import { emit } from './kernel.ts'
+import { findPlace } from './stack-trace.ts'
+
+/** Libraries read these to find out what kind of value they have. */
+const PROBED_KEYS = new Set(['then', '__esModule', 'toJSON'])
+
+/** Makes the test inconclusive, even if the program catches the error. `call` is such as `child_process.spawn`. */
+export function throwUnsupported(call: string): never {
+  const error = new Error(
+    `${call} is not simulated. Replace the module that calls it with the option alias of loadProgram.`,
+  )
+  emit({ type: 'unsupported', call, place: findPlace(error) ?? 'an unknown place' })
+  throw Object.assign(error, { code: 'ERR_NOT_SIMULATED' })
+}
+
+/** Returns a value that can be imported, destructured and extended, and whose every call is unsupported. */
+export function createStandIn(name: string): object {
+  function standIn() {
+    throwUnsupported(name)
+  }
+  return withStandIns(name, standIn)
+}
+
+/** Gives a module a stand-in for every member that it lacks. */
+export function withStandIns<T extends object>(name: string, members: T): T {
+  // The fallback is a prototype, because esbuild copies a module's own properties when an ES module imports it.
+  const fallback = new Proxy(Object.getPrototypeOf(members), {
+    get(base, key, receiver) {
+      if (typeof key === 'symbol' || key in base || PROBED_KEYS.has(key)) return Reflect.get(base, key, receiver)
+      return createStandIn(`${name}.${key}`)
+    },
+  })
+  return Object.setPrototypeOf(members, fallback)
+}

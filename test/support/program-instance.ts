@@ -1,0 +1,107 @@
+/** Drives one instance of a program without a cluster. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type LoadProgramOptions, loadProgram } from '#cli/programs/load-program'
+import type {
+  Program,
+  ProgramEffect,
+  ProgramFactory,
+  ProgramFiles,
+  ProgramInput,
+  ProgramInstance,
+} from '#protocol/program'
+
+const START_TIME_MS = Date.UTC(2025, 0, 1)
+const factories = new WeakMap<Program, ProgramFactory>()
+
+/** Loads a program from text, or from files by name, of which the first is the entry. It cannot import packages. */
+export async function loadSource(source: string | Record<string, string>, options?: LoadProgramOptions) {
+  const files = Object.entries(typeof source === 'string' ? { 'main.mjs': source } : source)
+  const folder = mkdtempSync(join(tmpdir(), 'orrery-program-'))
+  try {
+    for (const [name, text] of files) writeFileSync(join(folder, name), text)
+    return await loadProgram(join(folder, files[0]?.[0] ?? ''), options)
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
+function createMemoryFiles(): ProgramFiles {
+  const entries = new Map<string, ReturnType<ProgramFiles['get']>>(
+    ['/', '/tmp'].map((path) => [path, { kind: 'directory', content: '' }]),
+  )
+  return {
+    get: (path) => entries.get(path),
+    list: (directory) =>
+      [...entries.keys()]
+        .filter((path) => path !== '/' && (path.slice(0, path.lastIndexOf('/')) || '/') === directory)
+        .map((path) => path.slice(path.lastIndexOf('/') + 1)),
+    set: (path, entry) => void (entry === undefined ? entries.delete(path) : entries.set(path, entry)),
+  }
+}
+
+export class DrivenProgram {
+  /** Every effect so far. */
+  readonly effects: ProgramEffect[] = []
+  readonly files = createMemoryFiles()
+  nowMs = 0
+  private readonly instance: ProgramInstance
+
+  constructor(program: Program) {
+    const factory = factories.get(program) ?? new Function(`return ${program.code}`)()
+    factories.set(program, factory)
+    this.instance = factory(program.sourceMap)
+  }
+
+  start(input: Partial<ProgramInput & { type: 'start' }> = {}): this {
+    const defaults = {
+      args: [],
+      env: {},
+      cwd: '/',
+      pid: 7,
+      uid: 0,
+      hostname: 'pod',
+      ip: '10.0.0.1',
+      stdin: '',
+      seed: 1,
+    }
+    this.send({ type: 'start', ...defaults, ...input })
+    return this
+  }
+
+  /** Returns the effects of this input alone. */
+  send(input: ProgramInput): readonly ProgramEffect[] {
+    const system = { monotonicMs: this.nowMs, wallClockMs: START_TIME_MS + this.nowMs, files: this.files }
+    const effects = this.instance.handle(input, system)
+    this.effects.push(...effects)
+    return effects
+  }
+
+  /** Fires the timers that are due within `durationMs`, until the program exits. */
+  run(durationMs = 60_000): this {
+    const endMs = this.nowMs + durationMs
+    while (this.exit === undefined) {
+      const atMs = this.listEffects('wake').at(-1)?.atMs
+      if (atMs === undefined || atMs <= this.nowMs || atMs > endMs) break
+      this.nowMs = atMs
+      this.send({ type: 'timer' })
+    }
+    this.nowMs = endMs
+    return this
+  }
+
+  listEffects<Type extends ProgramEffect['type']>(type: Type): (ProgramEffect & { type: Type })[] {
+    return this.effects.filter((effect): effect is ProgramEffect & { type: Type } => effect.type === type)
+  }
+
+  /** The lines of standard output and standard error. */
+  get log(): string[] {
+    const texts = this.listEffects('output').map(({ text }) => text)
+    return texts.join('').split('\n').slice(0, -1)
+  }
+
+  get exit(): (ProgramEffect & { type: 'exit' }) | undefined {
+    return this.listEffects('exit')[0]
+  }
+}
