@@ -51,7 +51,7 @@ test('every spawn names its machine, which the compiler compares with the addres
     'machines/control-plane/kube-apiserver/handlers/request-delegation.ts',
     // Either kind of unit.
     'machines/host/host.ts',
-    // The machine of a user's container profile.
+    // The machine of an add-on's container.
     'machines/node/workload/program-actors.ts',
     // The other controllers.
     'machines/shared/client/controller/enqueue.ts',

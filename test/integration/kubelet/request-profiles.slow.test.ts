@@ -54,16 +54,6 @@ describe('the CPU time of requests', () => {
     cluster.request('http://web')
     expect(cluster.assumptions.map(({ feature }) => feature)).toEqual(features)
   })
-
-  test.each([
-    ['requestCpu: 1ms', true],
-    ['requestCpu: 0s', undefined],
-  ])('with the profile "%s" keeps the traffic from being skipped: %s', (behaviour, isStateful) => {
-    const cluster = deploy(behaviour)
-    const { address } = cluster.traffic('http://web')
-    cluster.run('1s')
-    expect(cluster.system.snapshot(address)?.context).toSatisfy((context) => context.isStateful === isStateful)
-  })
 })
 
 test.each([

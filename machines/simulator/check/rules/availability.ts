@@ -187,7 +187,9 @@ const probeDependsOnOtherService = defineRule({
     findDowntimes(observation, 'unready').flatMap(({ harm, pod, target }) => {
       const { before, after } = observation
       // Only an exec probe, or a program that the user has modelled, can call another service.
-      const mayCallOut = listUnreadyContainers(pod).some((container) => container.readinessProbe?.exec)
+      const mayCallOut = listUnreadyContainers(pod).some(
+        (container) => container.readinessProbe?.exec ?? (pod && getUserProfile(after, pod, container).program),
+      )
       const events = listWarningEvents(after, target, before.cluster.revision)
       return mayCallOut ? { harm, evidence: [...formatChanges(harm.history.log, 2), ...events] } : []
     }),

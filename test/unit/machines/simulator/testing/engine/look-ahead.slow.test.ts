@@ -283,6 +283,12 @@ describe('traffic', () => {
     expect(Math.abs(requests.succeeded - 2 * seconds)).toBeLessThan(2)
   })
 
+  test('that uses CPU is never skipped', () => {
+    const { requests, seconds } = sendTo('requestCpu: 1ms')
+    expect(seconds).toBeGreaterThan(600)
+    expect(requests.servers).toEqual({ 'default/db': requests.succeeded })
+  })
+
   test.each(sampleRows([1, 2, 3], 1))('meets the one bad replica of five, with seed %i', (seed) => {
     const healthy = ['a', 'b', 'c', 'd'].map((name) => pod('').replace('"name":"db"', `"name":"${name}"`))
     const { failures } = runOn({ nodes: 1, seed }, ({ apply, waitForReady, traffic, always }) => {
