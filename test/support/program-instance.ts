@@ -33,6 +33,8 @@ function createMemoryFiles(): ProgramFiles {
   )
   return {
     get: (path) => entries.get(path),
+    findMount: () => undefined,
+    reportMissing: () => undefined,
     list: (directory) =>
       [...entries.keys()]
         .filter((path) => path !== '/' && (path.slice(0, path.lastIndexOf('/')) || '/') === directory)

@@ -14,6 +14,8 @@ const MODULES: Readonly<Record<string, () => Exports>> = {
   console: () => require('./console.ts').console,
   diagnostics_channel: () => require('unenv/node/diagnostics_channel').default,
   events: () => require('./events.ts').EventEmitter,
+  fs: () => require('./fs/index.ts').fs,
+  'fs/promises': () => requireModule('fs').promises,
   module: () => require('./module.ts').nodeModule,
   path: () => require('unenv/node/path').default,
   'path/posix': () => requireModule('path'),

@@ -1,5 +1,5 @@
 /** An HTTP request from a program in a pod to the Kubernetes API. */
-import { defineActor, type Recipient } from '#runtime/contract'
+import type { Recipient } from '#runtime/contract'
 import type { ApiServerAddress } from './api.ts'
 import type { Connection } from './network.ts'
 import type { Packet, PacketReply } from './packet.ts'
@@ -29,4 +29,3 @@ export interface InClusterRequestProtocol {
   readonly input: InClusterRequestInput
   readonly events: PacketReply
 }
-export const inClusterRequestActor = defineActor<InClusterRequestProtocol>('in-cluster-request')

@@ -54,6 +54,8 @@ export type PacketPayload =
       readonly sequence: number
       /** A `SocketMessage` with the ID of the receiver's socket. */
       readonly message: { readonly type: string; readonly socket: number }
+      /** Set on a client's first data after a response. `call` is the HTTP method and path, or `write`. */
+      readonly request?: { readonly host: string; readonly call: string } | undefined
       /** The container fault that has delayed or written the message. */
       readonly faultId?: number | undefined
     }

@@ -43,14 +43,20 @@ export interface ProgramSystem {
 
 /** The container's files and volumes. Paths are absolute and normalized. */
 export interface ProgramFiles {
-  /** `content` is text. The program's side encodes bytes that are not UTF-8 without loss. */
-  get(path: string): { readonly kind: 'file' | 'directory'; readonly content: string } | undefined
+  get(path: string): ProgramFileEntry | undefined
   list(directory: string): readonly string[]
-  /** Writes an entry, or removes it. Returns Node's error code, such as `EROFS`, if that is not allowed. */
-  set(
-    path: string,
-    entry: { readonly kind: 'file' | 'directory'; readonly content: string } | undefined,
-  ): string | undefined
+  /** Writes an entry, or removes it. Returns Node's error code if that is not allowed. */
+  set(path: string, entry: ProgramFileEntry | undefined): 'EROFS' | 'EBUSY' | undefined
+  /** Returns the path at which the volume that contains `path` is mounted, if any. */
+  findMount(path: string): string | undefined
+  /** Notes that the program takes a path to be absent. That is an assumption if the real image may have it. */
+  reportMissing(path: string): void
+}
+
+export interface ProgramFileEntry {
+  readonly kind: 'file' | 'directory'
+  /** Text. The program's side encodes bytes that are not UTF-8 without loss. */
+  readonly content: string
 }
 
 /** Bytes as text with one character for each, as in the encoding `latin1`. */

@@ -47,7 +47,7 @@ export type FaultKind = keyof typeof FAULT_TABLE
 /** Every kind of fault. */
 export const FAULT_KINDS = Object.keys(FAULT_TABLE) as readonly FaultKind[]
 
-/** Starts a fault when a request reaches an API server or an external system, before the server handles it. */
+/** Starts a fault when a request reaches an API server or an external system, before the server handles it, or when it leaves the user's own program. */
 export interface RequestTrigger {
   readonly request: RequestFilter
   /**
@@ -57,6 +57,8 @@ export interface RequestTrigger {
   readonly controller?: string | undefined
   /** Which matching request, counted from the injection. Default 1. */
   readonly nth?: number | undefined
+  /** Drops the request that starts the fault, so that a `crash` happens just before it is sent. Default false. */
+  readonly before?: boolean | undefined
 }
 export interface FaultTiming {
   /** A virtual time since power-on, a delay after the injection, or a trigger. Default: now. */
@@ -98,6 +100,7 @@ const startSchema = v.lazy((start) => {
         request: requestFilterSchema,
         controller: v.optional(nameSchema),
         nth: v.optional(wholeNumberSchema(1)),
+        before: v.optional(v.boolean()),
       })
 })
 
@@ -161,14 +164,14 @@ export function describeFault(fault: Fault): string {
     parts.push(`for ${formatElapsedTime(Math.round(toMilliseconds(fault.duration)))}`)
   const trigger = getTrigger(fault)
   if (trigger === undefined) return parts.join(' ')
-  const { nth = 1, request, controller } = trigger
+  const { nth = 1, request, controller, before } = trigger
   const crashesManager =
     fault.kind === 'crash' && 'process' in fault && getRole(fault.process) === 'kube-controller-manager'
   const isFromSimulation = controller !== undefined && controller !== OPERATOR_CONTROLLER
   if (crashesManager && isFromSimulation) parts.push('(which hosts your controllers and the built-in ones)')
   const requests = describeRequests(request)
   const affectsItsTrigger = 'times' in fault && describeRequests(fault as RequestFilter) === requests
-  parts.push(affectsItsTrigger ? `at occurrence ${nth}` : `at request ${nth} of: ${requests}`)
+  parts.push(affectsItsTrigger ? `at occurrence ${nth}` : `${before ? 'before' : 'at'} request ${nth} of: ${requests}`)
   if (controller !== undefined && controller !== request.user) parts.push(`from ${controller}`)
   return parts.join(' ')
 }

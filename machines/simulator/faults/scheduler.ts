@@ -21,7 +21,7 @@ import {
   type OpenExchange,
   type ScheduledFault,
 } from './schedule.ts'
-import { API_ENDPOINTS, findSender } from './senders.ts'
+import { API_ENDPOINTS, findOutgoingRequest, findSender } from './senders.ts'
 import { matchesRequest, type ServedRequest } from './targets.ts'
 
 /** The machine that serves each type of request. A load balancer in front of it only forwards them. */
@@ -53,6 +53,8 @@ export function createFaultScheduler(options: ClusterOptions): FaultScheduler<Ac
     },
     intercept(system, item) {
       noteShownEffects({ system, options }, item)
+      const outgoing = findOutgoingRequest({ system, options }, item.from, item.event)
+      if (outgoing && !fireTriggers(new FaultSchedule({ system, options }), item.from, outgoing, true)) return false
       if (isOnLastHop(item)) return interceptPacket(new FaultSchedule({ system, options }), item)
       if (item.number === 0) return true
       const schedule = new FaultSchedule({ system, options })
@@ -115,8 +117,11 @@ function isServer(system: ActorSystem, address: Address, request: EventObject): 
 function interceptRequest(schedule: FaultSchedule, item: EventQueueItem): boolean {
   const { system } = schedule.cluster
   const { number, from: client, to: server, event: request } = item
-  if (request.type === 'api.request' || isExternalRequest(request)) fireTriggers(schedule, item)
-  if (!isServer(system, server, request)) return true
+  const isAtServer = isServer(system, server, request)
+  const isServed = request.type === 'api.request' || isExternalRequest(request)
+  const canTrigger = isServed && (isAtServer || API_ENDPOINTS.has(system.machineId(server) ?? ''))
+  if (canTrigger && !fireTriggers(schedule, client, request as ServedRequest, isAtServer)) return false
+  if (!isAtServer) return true
   const exchange = { number, client, server, request }
   const followsStreams = ({ fault }: ScheduledFault): boolean => getInterceptor(fault)?.includesOpenStreams === true
   const { active } = schedule
@@ -139,11 +144,13 @@ function interceptPacket(schedule: FaultSchedule, item: EventQueueItem, afterRan
   return schedule.active.every(({ id, rank }) => rank <= afterRank || offer(schedule, id, exchange, item) !== false)
 }
 
-function fireTriggers(schedule: FaultSchedule, { from, to, event }: EventQueueItem): void {
+/**
+ * Returns whether the request is delivered.
+ *
+ * @param isAtServer False at the load balancer, where only the triggers that name a controller count the request.
+ */
+function fireTriggers(schedule: FaultSchedule, from: Address, request: ServedRequest, isAtServer: boolean): boolean {
   const { cluster } = schedule
-  const request = event as ServedRequest
-  const isAtServer = isServer(cluster.system, to, request)
-  if (!isAtServer && !API_ENDPOINTS.has(cluster.system.machineId(to) ?? '')) return
   const isSentBy = (controller: string | undefined): boolean =>
     controller === undefined ? isAtServer : findSender(cluster, from, request)?.controller === controller
   // The senders are determined first, because a fault may end them.
@@ -151,10 +158,15 @@ function fireTriggers(schedule: FaultSchedule, { from, to, event }: EventQueueIt
     const trigger = status === 'pending' ? getTrigger(fault) : undefined
     return trigger !== undefined && matchesRequest(trigger.request, request) && isSentBy(trigger.controller)
   }
+  let isDelivered = true
   for (const { id, fault, matched } of schedule.all.filter(isTriggered)) {
     schedule.update(id, { matched: matched + 1 })
-    if (matched + 1 === (getTrigger(fault)?.nth ?? 1)) start(schedule, id)
+    const { nth = 1, before = false } = getTrigger(fault) ?? {}
+    if (matched + 1 !== nth) continue
+    start(schedule, id)
+    if (before) isDelivered = false
   }
+  return isDelivered
 }
 
 /** Returns whether the request is delivered, or undefined if the fault does not apply to it. */

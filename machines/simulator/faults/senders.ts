@@ -1,8 +1,13 @@
 /** Attributes a request to the controller that sent it. */
+import type { EventObject } from 'xstate'
 import { toControllerUser } from '#client/controller/service-account'
 import { listClusterControllers } from '#cluster-core/topology/controllers'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
+import type { ContainerContext } from '#node/workload/container-context'
+import type { NetworkClientContext } from '#node/workload/network/client-context'
+import type { ExternalRequest } from '#protocol/external-system'
 import { unitActor } from '#protocol/host'
+import type { Packet } from '#protocol/packet'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { getRole, type ServedRequest } from './targets.ts'
 
@@ -20,8 +25,10 @@ export const FAULT_CLIENT: Address = 'fault/workstation'
 
 export interface RequestSender {
   readonly process: Address
-  /** A controller of kube-controller-manager, such as `job`, or another program, such as `kubelet`. */
+  /** A controller of kube-controller-manager, such as `job`, another program, such as `kubelet`, or the name of the user's own program. */
   readonly controller: string
+  /** The container, if the sender is the user's own program. */
+  readonly target?: { readonly pods: string; readonly container: string }
 }
 
 /** Returns undefined for a user, and for a process that serves or forwards requests. */
@@ -30,12 +37,50 @@ export function findSender(cluster: ClusterHosts, client: Address, request: Serv
   const process = system.incarnation(client)?.process
   if (process === undefined)
     return 'userAgent' in request ? { process: client, controller: OPERATOR_CONTROLLER } : undefined
+  if (system.machineId(process) === 'container') return findProgram(cluster, process)
   const role = getRole(process)
   // A process that no init system restarts, such as kubectl, plays the part of a user.
   if (API_ENDPOINTS.has(role) || system.snapshot(unitActor.at(getAddressHost(process), role)) === undefined)
     return undefined
   const controller = role === 'kube-controller-manager' ? findControllerName(cluster, client, request) : role
   return controller === undefined ? undefined : { process, controller }
+}
+
+function findProgram({ system }: ClusterHosts, process: Address): RequestSender | undefined {
+  const { shell, config, network } = system.snapshot(process)?.context as ContainerContext
+  if (shell.nodeProgram === undefined || network === undefined) return undefined
+  const target = { pods: network.pod.replace('/', '/pod/'), container: config.metadata.name }
+  return { process, controller: shell.nodeProgram.name, target }
+}
+
+/**
+ * Returns the request with which a packet leaves the user's own program for another container or host. It counts as a
+ * call, such as `POST /charges`, to the external system `host:port`.
+ */
+export function findOutgoingRequest(
+  { system }: ClusterHosts,
+  from: Address,
+  event: EventObject,
+): ExternalRequest | undefined {
+  const packet = event as Packet
+  if (event.type !== 'packet' || packet.client !== from) return undefined
+  const { payload } = packet
+  const toRequest = (host: string, call: string): ExternalRequest => ({
+    type: 'external.request',
+    user: { name: '', groups: [] },
+    system: host,
+    call,
+    args: [],
+  })
+  if (payload.kind === 'segment') {
+    // A segment's ID counts its retransmissions.
+    const isFirstToLeave =
+      packet.id === 0 && system.incarnation(payload.to)?.process !== system.incarnation(from)?.process
+    return isFirstToLeave && payload.request ? toRequest(payload.request.host, payload.request.call) : undefined
+  }
+  const { owner = '' } = (system.snapshot(from)?.context ?? {}) as Partial<NetworkClientContext>
+  if (payload.kind !== 'http' || system.machineId(owner) !== 'node-process') return undefined
+  return toRequest(`${payload.host}:${packet.port}`, `${payload.method} ${payload.path}`)
 }
 
 /** Several controllers can share a ServiceAccount, so the sending actor takes precedence over the user. */

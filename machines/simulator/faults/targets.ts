@@ -125,11 +125,15 @@ export function checkRequestFilter(filter: RequestFilter, cluster: ClusterHosts)
   throw new UnknownNameError(`unknown resource "${resource}"; did you mean "${nearest}"? A CRD must be installed first`)
 }
 
+/** Whether `system` names the destination of a program's outgoing requests instead of an external system. */
+const isHostAndPort = (system: string): boolean => /:\d+$/.test(system)
+
 function checkCallFilter(filter: RequestFilter, { options: { externalSystems } }: ClusterHosts): void {
   const { system, call } = filter
   if (system === undefined) throw new UsageError('call needs system, the name of an external system')
   const apiField = Object.keys(REQUEST_FILTER_FIELDS).find((field) => Reflect.get(filter, field) !== undefined)
   if (apiField !== undefined) throw new UsageError(`${apiField} selects API requests; it cannot be used with system`)
+  if (isHostAndPort(system)) return
   const names = externalSystems.map(({ name }) => name)
   requireName('external system', system, names)
   const calls = Object.keys(externalSystems[names.indexOf(system)]?.calls ?? {})
@@ -168,6 +172,8 @@ export function matchesRequest(filter: RequestFilter, request: ServedRequest): b
 
 /** Describes the matching requests, such as `create pods/binding in shop by system:kube-scheduler`. */
 export function describeRequests(filter: RequestFilter): string {
+  if (filter.system !== undefined && isHostAndPort(filter.system))
+    return `${filter.call ?? 'any request'} to ${filter.system}`
   if (filter.system !== undefined) return `call ${filter.system}.${filter.call ?? '*'}`
   const { verb, resource, subresource, name, namespace } = filter
   const request = [verb, [resource, subresource].filter(Boolean).join('/'), name].filter(Boolean).join(' ')

@@ -28,9 +28,9 @@ function createInstance(reference: ProgramReference): ProgramInstance {
 }
 
 function handleInput(instance: ProgramInstance, { input, monotonicMs, wallClockMs, files: fileSystem }: LoggedInput) {
-  const { files, writes } = openProgramFiles(fileSystem)
+  const { files, writes, unknownPaths } = openProgramFiles(fileSystem)
   const effects = instance.handle(input, { monotonicMs, wallClockMs, files })
-  return { effects, writes, effectsHash: hashString(JSON.stringify([effects, writes])) }
+  return { effects, writes, unknownPaths, effectsHash: hashString(JSON.stringify([effects, writes])) }
 }
 
 /** The instance that has handled exactly the inputs of a log. Whichever fork continues first takes it. */
@@ -59,10 +59,10 @@ export class InputLog {
   static append(log: InputLog | undefined, program: ProgramReference, next: LoggedInput) {
     const instance = (log && instances.get(log)) ?? InputLog.#rebuild(log, program)
     if (log !== undefined) instances.delete(log)
-    const { effects, writes, effectsHash } = handleInput(instance, next)
+    const { effectsHash, ...result } = handleInput(instance, next)
     const inputLog = new InputLog(log, next, effectsHash)
     instances.set(inputLog, instance)
-    return { inputLog, effects, writes }
+    return { inputLog, ...result }
   }
 
   static #rebuild(log: InputLog | undefined, program: ProgramReference): ProgramInstance {

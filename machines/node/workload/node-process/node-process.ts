@@ -16,7 +16,7 @@ import {
 import { SortedMap } from '#runtime/sorted-map'
 import { readResolverConfig } from '../network/resolver.ts'
 import { closeClientConnection } from './incoming.ts'
-import { receiveResult } from './outgoing.ts'
+import { receiveFromServer, receiveResult } from './outgoing.ts'
 import { handlePeerLoss, releaseResources, runStep, servePacket } from './run.ts'
 import { retransmitSegment } from './streams.ts'
 import type { NodeProcessContext, NodeProcessInput, NodeProcessProtocol, SendDue } from './types.ts'
@@ -76,6 +76,11 @@ export const nodeProcessMachine = setup({
     'handle network result': updateWithEffects('request.finished', (context, { result }, delivery) =>
       runStep(context, delivery, (step) => receiveResult(step, result)),
     ),
+    'handle API response': updateWithEffects('api.received', (context, { messages }, delivery) =>
+      runStep(context, delivery, (step) => {
+        for (const message of messages) receiveFromServer(step, message)
+      }),
+    ),
     'end connection of client': updateWithEffects('connection.closed', (context, { connection }, delivery) =>
       runStep(context, delivery, (step) => closeClientConnection(step, delivery.from, connection)),
     ),
@@ -108,6 +113,7 @@ export const nodeProcessMachine = setup({
       always: { guard: 'program has exited', target: 'exited' },
       on: {
         'timer.due': { actions: 'run timers' },
+        'api.received': { actions: 'handle API response' },
         'process.signal': { actions: 'deliver signal' },
         'process.kill': { target: 'exited', actions: 'record SIGKILL' },
         'process.faults': { actions: 'store faults' },

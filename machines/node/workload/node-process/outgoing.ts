@@ -5,6 +5,7 @@ import { hashString, send, spawn } from '#runtime/contract'
 import { isLoopback } from '../network/resolver.ts'
 import type { NetworkRequest, RequestFailure, RequestResult, RequestStarted } from '../network/types.ts'
 import { toEphemeralPort } from './incoming.ts'
+import { isApiServer, startApiRequest } from './kubernetes-api.ts'
 import { failSocket, getClientAddress, getSocket, removeSocket, setSocket } from './socket-table.ts'
 import { NEW_STREAM, openStream, sendSegment } from './streams.ts'
 import type { Destination, OutgoingHttpSocket, ProcessStep, StreamSocket } from './types.ts'
@@ -74,7 +75,14 @@ function finishConnecting(step: ProcessStep, id: SocketId, socket: StreamSocket,
   })
   if (peer !== undefined) return openStream(step, id, socket, peer)
   const isExternal = hops.at(-1)?.hop === 'external'
-  setSocket(step, id, { kind: 'outgoing', destination, isExternal, requestCount: 0, isAwaitingResponse: false })
+  setSocket(step, id, {
+    kind: 'outgoing',
+    destination,
+    isExternal,
+    isApiServer: isApiServer(destination, result),
+    requestCount: 0,
+    isAwaitingResponse: false,
+  })
 }
 
 /** Handles what the program writes to a server that takes only whole requests. */
@@ -82,7 +90,7 @@ export function writeToServer(step: ProcessStep, socket: OutgoingHttpSocket, mes
   const { destination, isExternal } = socket
   const id = message.socket
   const host = destination.host || destination.ip
-  if (isExternal && !socket.hasEnded && message.type === 'http.request')
+  if (isExternal && !socket.isApiServer && !socket.hasEnded && message.type === 'http.request')
     step.report.assumptions.push({ feature: 'external-host', detail: host })
   if (message.type === 'http.request') {
     const { method, headers, body } = message
@@ -92,8 +100,19 @@ export function writeToServer(step: ProcessStep, socket: OutgoingHttpSocket, mes
       .toLowerCase()
     const requestCount = socket.requestCount + 1
     const payload = { kind: 'http', host: virtualHost, path, query, method, headers, body } as const
-    setSocket(step, id, { ...socket, requestCount, isAwaitingResponse: true })
-    const request = createSocketRequest(step, requestCount, destination, payload)
+    setSocket(step, id, {
+      ...socket,
+      requestCount,
+      isAwaitingResponse: true,
+      ...(socket.isApiServer && { apiRequest: message }),
+    })
+    // For the API server, the packet only tests the path.
+    const request = createSocketRequest(
+      step,
+      requestCount,
+      destination,
+      socket.isApiServer ? { kind: 'connect' } : payload,
+    )
     step.effects.push(send(getClientAddress(step, 'socket', id), request))
   } else if (message.type === 'socket.data') {
     const detail = `a protocol other than HTTP with ${host}:${destination.port}, where no program listens`
@@ -109,7 +128,17 @@ export function writeToServer(step: ProcessStep, socket: OutgoingHttpSocket, mes
 function finishHttpRequest(step: ProcessStep, id: SocketId, socket: OutgoingHttpSocket, result: RequestResult): void {
   const { status, headers, body, failure } = result
   if (status === undefined) return failSocket(step, id, failure?.error === 'timeout' ? 'ETIMEDOUT' : 'ECONNRESET')
-  step.inputs.push({ type: 'http.response', socket: id, status, headers, body })
+  if (socket.isApiServer) startApiRequest(step, id, socket, result.server ?? '')
+  else receiveFromServer(step, { type: 'http.response', socket: id, status, headers, body })
+}
+
+/** Passes a response, or a part of one, from a server that takes only whole requests to the program. */
+export function receiveFromServer(step: ProcessStep, message: SocketMessage): void {
+  const id = message.socket
+  const socket = getSocket(step, id)
+  if (socket?.kind !== 'outgoing') return
+  step.inputs.push(message)
+  if (message.type === 'socket.end' || message.type === 'socket.reset') return removeSocket(step, id)
   const idle = { ...socket, isAwaitingResponse: false }
   setSocket(step, id, idle)
   if (socket.hasEnded) writeToServer(step, idle, { type: 'socket.end', socket: id })

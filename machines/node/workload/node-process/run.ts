@@ -44,13 +44,14 @@ export function runStep(
 function runInputs(step: ProcessStep): void {
   const { context, delivery, inputs } = step
   while (inputs.length > 0 && !context.faults.isPaused && context.exitCode === undefined) {
-    const { inputLog, effects, writes } = InputLog.append(context.inputLog, context.program, {
+    const { inputLog, effects, writes, unknownPaths } = InputLog.append(context.inputLog, context.program, {
       input: inputs.shift() as ProgramInput,
       monotonicMs: getMonotonicTime(delivery),
       wallClockMs: delivery.at,
       files: context.files,
     })
     context.inputLog = inputLog
+    for (const detail of unknownPaths) step.report.assumptions.push({ feature: 'program-file', detail })
     for (const write of writes) {
       context.files = withContainerFile(context.files, write.path, write.file)[0]
       context.writeCount++

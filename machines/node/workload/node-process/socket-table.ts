@@ -1,14 +1,20 @@
 /** The open sockets of a process. */
+import type { InClusterRequestProtocol } from '#protocol/in-cluster-request'
 import type { SocketId } from '#protocol/program'
-import { defineChildActor, send } from '#runtime/contract'
+import { defineChildActor, send, stop } from '#runtime/contract'
 import type { NetworkClientProtocol } from '../network/types.ts'
-import type { ProcessStep, Socket } from './types.ts'
+import type { OutgoingHttpSocket, ProcessStep, Socket } from './types.ts'
 
 const clientActor = defineChildActor<NetworkClientProtocol>()
 
 /** Returns the address of the network client of a DNS query, or of a connection that the program has opened. */
 export const getClientAddress = ({ delivery }: ProcessStep, purpose: 'dns' | 'socket', id: number) =>
   clientActor.under(delivery.self, `${purpose}-${id}`)
+
+const apiRequestActor = defineChildActor<InClusterRequestProtocol>()
+
+export const getApiRequestAddress = ({ delivery }: ProcessStep, id: SocketId, { requestCount }: OutgoingHttpSocket) =>
+  apiRequestActor.under(delivery.self, `api-${id}-${requestCount}`)
 
 export const getSocket = ({ context }: ProcessStep, id: SocketId): Socket | undefined => context.sockets.get(String(id))
 
@@ -24,6 +30,7 @@ export function removeSocket(step: ProcessStep, id: SocketId): void {
   const socket = getSocket(step, id)
   if (socket === undefined) return
   step.context.sockets = step.context.sockets.delete(String(id))
+  if (socket.kind === 'outgoing' && socket.apiRequest) step.effects.push(stop(getApiRequestAddress(step, id, socket)))
   const isConnecting = socket.kind === 'stream' && socket.peer === undefined
   if (id > 0 && !isConnecting) step.effects.push(send(getClientAddress(step, 'socket', id), { type: 'client.close' }))
 }

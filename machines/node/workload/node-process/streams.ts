@@ -32,6 +32,14 @@ export function sendAfter(step: ProcessStep, delayMs: number, to: Address, messa
   step.effects.push(setTimer<SendDue>(key, delayMs, { type: 'send.due', to, message }))
 }
 
+/** Describes the request that a message starts, if any. A fault can be triggered by it. */
+function describeRequest(step: ProcessStep, message: SocketMessage) {
+  const { destination, isRequesting } = (getSocket(step, message.socket) ?? {}) as Partial<StreamSocket>
+  if (message.type !== 'socket.data' || destination === undefined || isRequesting) return undefined
+  const call = HTTP_REQUEST_LINE.test(message.bytes) ? message.bytes.split(/[ ?]/, 2).join(' ') : 'write'
+  return { host: `${destination.host || destination.ip}:${destination.port}`, call }
+}
+
 /** Like a request, a segment has the address of the connection's client as its source, whichever side sends it. */
 export function sendSegment(
   step: ProcessStep,
@@ -53,6 +61,7 @@ export function sendSegment(
       to: peer.process,
       sequence,
       message: { ...message, socket: peer.socket },
+      request: describeRequest(step, message),
       faultId: faultId ?? (delayMs > 0 ? faultOrigins.requestMs?.faultId : undefined),
     },
   )
@@ -64,7 +73,7 @@ export function writeToStream(step: ProcessStep, message: SocketMessage, faultId
   if (socket?.kind !== 'stream' || socket.peer === undefined) return
   sendSegment(step, socket.peer, message, socket.sentCount, faultId)
   const end = message.type === 'socket.data' ? {} : ({ hasEnded: true } as const)
-  setSocket(step, message.socket, { ...socket, ...end, sentCount: socket.sentCount + 1 })
+  setSocket(step, message.socket, { ...socket, ...end, sentCount: socket.sentCount + 1, isRequesting: true })
 }
 
 export function openStream(step: ProcessStep, id: SocketId, socket: StreamSocket, peer: SocketPeer): void {
@@ -83,7 +92,7 @@ export function receiveSegment(step: ProcessStep, packet: Packet): void {
       ...socket.earlySegments,
       [sequence === UNORDERED ? socket.receivedCount : sequence]: message,
     }
-    return deliverSegments(step, id, { ...socket, earlySegments })
+    return deliverSegments(step, id, { ...socket, earlySegments, isRequesting: false })
   }
   if (message.type !== 'socket.data') return
   const ip = id < 0 ? packet.sourceIp : packet.destinationIp

@@ -1,4 +1,5 @@
 /** The messages and the context of the `node-process` machine. */
+import type { InClusterRequestInput, InClusterResponse } from '#protocol/in-cluster-request'
 import type { ResolverConfig } from '#protocol/network'
 import type { ConnectionClosed, Packet, PacketReply, SocketPeer } from '#protocol/packet'
 import type { ProgramCrash, ProgramInput, ProgramReference, SocketMessage } from '#protocol/program'
@@ -22,6 +23,7 @@ export interface NodeProcessInput extends ActiveFaults {
   /** The pod's `namespace/name`. */
   readonly pod: string
   readonly containerName: string
+  readonly origin: InClusterRequestInput['origin'] | undefined
   readonly source: RequestSource
   readonly files: ContainerFileSystem
   /** The effects that account for the CPU time of one HTTP request. */
@@ -50,6 +52,8 @@ export interface StreamSocket {
   readonly hasEnded?: true
   /** The destination of a connection that the program has opened. */
   readonly destination?: Destination
+  /** Whether the program has written since it last received something. */
+  readonly isRequesting?: boolean
 }
 export interface Destination {
   readonly ip: string
@@ -69,6 +73,9 @@ export interface OutgoingHttpSocket {
   readonly destination: Destination
   /** Whether the server is only assumed to exist, as a host outside the cluster is. */
   readonly isExternal: boolean
+  readonly isApiServer: boolean
+  /** The latest request to the API server. */
+  readonly apiRequest?: InClusterRequestInput['request']
   readonly requestCount: number
   readonly isAwaitingResponse: boolean
   /** Whether the program has sent FIN. */
@@ -136,6 +143,7 @@ export interface NodeProcessProtocol {
     | PacketReply
     | ConnectionClosed
     | RequestFinished
+    | InClusterResponse
 }
 export const nodeProcessActor = defineActor<NodeProcessProtocol, [node: string, containerId: string, id: number]>(
   'node-process',

@@ -16,7 +16,10 @@ const IN_EVERY_IMAGE =
   /^\/(?:proc|sys)\/|^\/etc\/(?:passwd|group|os-release)$|^\/bin\/(?:sh|busybox)$|^\/dev\/(?:zero|u?random)$/
 
 /** @param path An absolute path. */
-export function isUnknownFile({ files, hasOtherPrograms }: ShellRunContext, path: string): boolean {
+export function isUnknownFile(
+  { files, hasOtherPrograms }: Pick<ShellRunContext, 'files' | 'hasOtherPrograms'>,
+  path: string,
+): boolean {
   if (getFileEntry(files, path) !== undefined || files.deletedPaths?.has(path)) return false
   const mount = findMountForPath(files, path)
   if ((mount ?? files).files.has(UNKNOWN_CONTENT_KEY)) return true

@@ -301,6 +301,11 @@ export const SIMULATION_GAPS = {
     assumed: 'Scripts and probes find the files of images and unknown programs; `kubectl exec` does not.',
     override: `Mount the file from a ConfigMap. ${DESCRIBE_CONTAINER}`,
   },
+  'program-file': {
+    category: 'unmodelled',
+    assumed: 'Your own program finds none of the files of its image, because only its code is bundled.',
+    override: 'If the image has the file, import it in the program, or mount it from a ConfigMap.',
+  },
   'image-directory': {
     category: 'assumed',
     assumed: 'The directories of an image are unknown: `cd` succeeds.',

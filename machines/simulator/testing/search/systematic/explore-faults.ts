@@ -36,7 +36,7 @@ import { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind } from './writes.ts'
 export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds' | 'faults' | 'every' | 'until'> {
   /**
    * The controllers at whose writes faults are injected: names such as `job`, or processes such as `kubelet` and
-   * `kube-scheduler`. Default: your own controllers if there are any, otherwise every component that writes.
+   * `kube-scheduler`. Default: your own controllers and programs, by their `name`, if there are any, otherwise every component that writes.
    */
   readonly controllers?: readonly string[] | undefined
   /**

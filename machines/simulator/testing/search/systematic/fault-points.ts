@@ -54,11 +54,7 @@ const SYSTEMATIC_KIND_BY_OPERATOR_FAULT: Readonly<Record<string, SystematicFault
 export const getSystematicKind = ({ kind }: Fault): string => SYSTEMATIC_KIND_BY_OPERATOR_FAULT[kind] ?? kind
 
 const FAULT_BUILDERS_BY_KIND: Readonly<Record<SystematicFaultKind, (point: FaultPoint) => readonly Fault[]>> = {
-  crash: ({ write: { operator, process }, start }) => [
-    operator === undefined
-      ? { kind: 'crash', process, start }
-      : { kind: 'crash-client', ...toSingleRequestFaultFields(start) },
-  ],
+  crash: listCrashes,
   'lose-response': ({ start }) => [{ kind: 'lose-response', ...toSingleRequestFaultFields(start) }],
   conflict: ({ write, start }) =>
     isApiWrite(write) && hasVersionPrecondition(write.request) && hasSucceeded(write)
@@ -89,9 +85,9 @@ export function listFaults(observer: WriteObserver, options: FaultPointOptions):
   const points = observer.writes.map((write, i) => ({ observer, write, start: toTrigger(write, i), duration }))
   return kinds
     .flatMap((kind) => [
-      ...points.flatMap((point) =>
-        FAULT_BUILDERS_BY_KIND[kind](point).map((fault) => ({ fault, atMs: point.write.atMs })),
-      ),
+      ...points
+        .filter(({ write }) => kind === 'crash' || !isOutgoingRequest(write))
+        .flatMap((point) => FAULT_BUILDERS_BY_KIND[kind](point).map((fault) => ({ fault, atMs: point.write.atMs }))),
       ...(kind === 'hold-request' ? listScriptHoldFaults(observer) : []),
     ])
     .filter((second) => first === undefined || isUsefulFaultPair(first, second))
@@ -105,6 +101,15 @@ export const findTriggeringWrite = (
   writes
     .filter(({ controller, request }) => trigger?.controller === controller && matchesRequest(trigger.request, request))
     .at((trigger?.nth ?? 1) - 1)
+
+/** A program can change its files between two writes, so a crash before a write differs from one after the last. */
+function listCrashes({ write: { operator, process, target }, start }: FaultPoint): readonly Fault[] {
+  if (operator !== undefined) return [{ kind: 'crash-client', ...toSingleRequestFaultFields(start) }]
+  if (target === undefined) return [{ kind: 'crash', process, start }]
+  return [{ ...start, before: true }, start].map((each) => ({ kind: 'crash', ...target, start: each }))
+}
+
+const isOutgoingRequest = (write: Write): boolean => write.target !== undefined && isExternalRequest(write.request)
 
 const toSingleRequestFaultFields = (start: RequestTrigger) => ({ ...start.request, times: 1, start })
 

@@ -55,7 +55,10 @@ export function createClusterUnderTest<R extends SystemRun>(
 ): SystemUnderTest<R> {
   const placements = new Set(booted.get('nodes').flatMap(listNodeAndZoneNames))
   return {
-    ownControllers: booted.options.controllers.map(({ descriptor }) => descriptor.name),
+    ownControllers: [
+      ...booted.options.controllers.map(({ descriptor }) => descriptor.name),
+      ...booted.options.images.flatMap(({ program }) => program?.name ?? []),
+    ],
     run,
     normalize: (cluster, kinds) =>
       normalizeClusterState(cluster, ignoredFields, kinds)

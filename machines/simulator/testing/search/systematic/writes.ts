@@ -1,4 +1,4 @@
-/** Observes the API writes and external calls of a run. */
+/** Observes the API writes, external calls and programs' outgoing requests of a run. */
 import { findResourceByName } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { findLatestEtcdStore } from '#cluster-core/queries/objects'
@@ -6,7 +6,13 @@ import { listEtcdMembers } from '#cluster-core/topology/topology'
 import { getTrigger } from '#faults/kinds'
 import { chooseApiServerToFreeze } from '#faults/kinds/caches'
 import { listWatchedResources } from '#faults/kinds/clients'
-import { API_ENDPOINTS, findSender, OPERATOR_CONTROLLER, type RequestSender } from '#faults/senders'
+import {
+  API_ENDPOINTS,
+  findOutgoingRequest,
+  findSender,
+  OPERATOR_CONTROLLER,
+  type RequestSender,
+} from '#faults/senders'
 import { getRole, matchesRequest, type ServedRequest } from '#faults/targets'
 import type { ApiRequest, ApiResponse, ApiServerAddress, WatchEvents } from '#protocol/api'
 import type { ReflectorInput } from '#protocol/cache'
@@ -102,6 +108,7 @@ export class WriteObserver {
       const { machine, event } = record
       const isApiRequest = event.type === 'api.request' && API_ENDPOINTS.has(machine)
       if (isApiRequest || isExternalRequest(event)) this.recordWrite(record, call)
+      if (machine === 'node-process' || machine === 'network-client') this.recordOutgoingRequests(record)
       if (event.type === ACTOR_START_EVENT && getRole(record.to) === 'kubectl')
         this.commandStartsMs.set(record.to, record.at)
       if (this.unanswered.size > 0) this.recordResponses(record)
@@ -129,7 +136,17 @@ export class WriteObserver {
     return [...kinds, ...(options.externalSystems.length > 0 ? [EXTERNAL_SYSTEM_KIND] : [])].sort()
   }
 
-  private recordWrite({ event, from: client, at: atMs }: TraceRecord, call: number): void {
+  private recordOutgoingRequests({ to: from, at, effects }: TraceRecord): void {
+    for (const effect of effects) {
+      const event = effect.do === 'send' ? findOutgoingRequest(this.cluster, from, effect.event) : undefined
+      if (event !== undefined) this.recordWrite({ event, from, at }, 0)
+    }
+  }
+
+  private recordWrite(
+    { event, from: client, at: atMs }: Pick<TraceRecord, 'event' | 'from' | 'at'>,
+    call: number,
+  ): void {
     const request = event as ServedRequest
     if (!isExternalRequest(request) && (!MUTATING_VERBS.has(request.verb) || isBookkeeping(request))) return
     const process = this.cluster.system.incarnation(client)?.process
@@ -157,7 +174,7 @@ export class WriteObserver {
     const isOperator = user !== undefined && 'userAgent' in observed.request
     const write = {
       ...observed,
-      apiserver: isOperator ? undefined : chooseApiServerToFreeze(cluster, observed.process),
+      apiserver: isOperator || observed.target ? undefined : chooseApiServerToFreeze(cluster, observed.process),
       operator: isOperator ? { user, watchedResources: [...new Set(listWatchedResources(system, user))] } : undefined,
       scriptPosition: this.scriptWrites.length,
       store: findLatestEtcdStore(system, listEtcdMembers(options)),
@@ -205,9 +222,10 @@ const RBAC_GROUP = '.rbac.authorization.k8s.io'
 /** Whether a write is unrelated to reconciling: an Event, heartbeat, leader election, token, review or dry run. */
 function isBookkeeping({ resource, subresource, namespace, user, userAgent, options, body }: ApiRequest): boolean {
   if (user.name === LOCK_RELEASE_USER.name) return true
-  if (userAgent !== undefined && hasLeaderRecord(body as Partial<ApiObject> | undefined)) return true
+  const isUsersProcess = userAgent !== undefined || user.extra?.['authentication.kubernetes.io/pod-name'] !== undefined
+  if (isUsersProcess && hasLeaderRecord(body as Partial<ApiObject> | undefined)) return true
   if (resource === 'leases.coordination.k8s.io')
-    return namespace === 'kube-system' || namespace === 'kube-node-lease' || userAgent !== undefined
+    return namespace === 'kube-system' || namespace === 'kube-node-lease' || isUsersProcess
   const isEvent = resource === 'events' || resource === 'events.events.k8s.io'
   const isReview = REVIEW_GROUPS.test(resource) && !resource.endsWith(RBAC_GROUP)
   return isEvent || isReview || subresource === 'token' || options?.dryRun === true

@@ -63,6 +63,11 @@ test('a rebuild with other effects is an error that names the program', () => {
   expect(() => actor.on(TIMER)).toThrow(/leaky\.js is not deterministic.*input 1 \(start\)/)
 })
 
+test('a response of the API server is dropped if its socket has been closed', () => {
+  const messages = [{ type: 'http.response', socket: 1, status: 200 }]
+  expect(getLog(start().on({ type: 'api.received', messages }))).toEqual([])
+})
+
 test('inputs wait during a pause', () => {
   const paused = start()
     .on({ type: 'process.faults', faults: { isPaused: true }, faultOrigins: {} })

@@ -1,0 +1,88 @@
+/** Paths, bytes and Node's errors on top of the container's files, which hold text. */
+import { posix } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { ProgramFileEntry } from '#protocol/program'
+import { getSystem } from '../kernel.ts'
+
+export type PathLike = string | Buffer | URL
+
+/** The numbers and messages of libuv's errors on Linux. */
+const ERRORS = {
+  ENOENT: [-2, 'no such file or directory'],
+  EBADF: [-9, 'bad file descriptor'],
+  EBUSY: [-16, 'resource busy or locked'],
+  EEXIST: [-17, 'file already exists'],
+  EXDEV: [-18, 'cross-device link not permitted'],
+  ENOTDIR: [-20, 'not a directory'],
+  EISDIR: [-21, 'illegal operation on a directory'],
+  EROFS: [-30, 'read-only file system'],
+  ENOTEMPTY: [-39, 'directory not empty'],
+} as const
+
+/** A system call and its paths, as the program gave them. */
+export interface SystemCall {
+  readonly syscall: string
+  readonly path?: PathLike
+  readonly dest?: PathLike
+}
+
+export const DIRECTORY: ProgramFileEntry = { kind: 'directory', content: '' }
+
+export function throwSystemError(code: keyof typeof ERRORS, { syscall, path, dest }: SystemCall): never {
+  const [errno, description] = ERRORS[code]
+  const paths = { ...(path !== undefined && { path: toText(path) }), ...(dest !== undefined && { dest: toText(dest) }) }
+  const quoted = Object.values(paths).map((each) => ` '${each}'`)
+  const error = new Error(`${code}: ${description}, ${syscall}${quoted.join(' ->')}`)
+  throw Object.assign(error, { errno, code, syscall, ...paths })
+}
+
+function toText(path: PathLike): string {
+  if (typeof path === 'string' || Buffer.isBuffer(path)) return path.toString()
+  if (path?.protocol !== undefined) return fileURLToPath(path.href)
+  const message = `The "path" argument must be of type string or an instance of Buffer or URL. Received ${path}`
+  throw Object.assign(new TypeError(message), { code: 'ERR_INVALID_ARG_TYPE' })
+}
+
+export const resolvePath = (path: PathLike): string => posix.resolve(process.cwd(), toText(path))
+
+/** The runtime creates the working directory if the image lacks it. */
+export const findEntry = (path: string): ProgramFileEntry | undefined =>
+  getSystem().files.get(path) ?? (`${process.cwd()}/`.startsWith(`${path}/`) ? DIRECTORY : undefined)
+
+/** Returns the entry at an absolute path, or throws the error of the first component that is missing or a file. */
+export function requireEntry(path: string, call: SystemCall): ProgramFileEntry {
+  const entry = findEntry(path)
+  if (entry !== undefined) return entry
+  getSystem().files.reportMissing(path)
+  let ancestor = posix.dirname(path)
+  while (findEntry(ancestor) === undefined) ancestor = posix.dirname(ancestor)
+  return throwSystemError(findEntry(ancestor)?.kind === 'file' ? 'ENOTDIR' : 'ENOENT', call)
+}
+
+export function requireDirectory(path: string, call: SystemCall): void {
+  if (requireEntry(path, call).kind === 'file') throwSystemError('ENOTDIR', call)
+}
+
+/** Writes the entry at an absolute path, or removes it. */
+export function setEntry(path: string, entry: ProgramFileEntry | undefined, call: SystemCall): void {
+  requireDirectory(posix.dirname(path), call)
+  const code = getSystem().files.set(path, entry)
+  if (code !== undefined) throwSystemError(code, call)
+}
+
+/** A byte that is not part of UTF-8 text is stored as a lone surrogate, as with Python's `surrogateescape`. */
+const SURROGATE_BASE = 0xdc00
+
+export function encodeContent(bytes: Buffer): string {
+  const text = bytes.toString()
+  if (!text.includes('\ufffd')) return text
+  return bytes
+    .toString('latin1')
+    .replace(/[\x80-\xff]/g, (byte) => String.fromCharCode(SURROGATE_BASE + byte.charCodeAt(0)))
+}
+
+export const decodeContent = (content: string): Buffer =>
+  Buffer.concat(
+    // The encoding latin1 keeps the low byte of each code unit.
+    content.split(/(\p{Surrogate}+)/u).map((part, i) => Buffer.from(part, i % 2 === 0 ? 'utf8' : 'latin1')),
+  )
