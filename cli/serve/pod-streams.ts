@@ -90,8 +90,8 @@ export class PodStreamHandlers {
   /** Forwards Pod ports until the client disconnects. Each forwarded HTTP request becomes an API request. */
   async forward({ request }: RoutedApiRequest, upgrade: HttpUpgradeRequest): Promise<void> {
     const { servePortForward } = await import('./port-forward.ts')
-    return servePortForward(upgrade, request.name ?? '', (port, path) =>
-      this.sendRequest(toPortForwardRequest(request, port, path)),
+    return servePortForward(upgrade, request.name ?? '', (port, path, message) =>
+      this.sendRequest(toPortForwardRequest(request, port, path, message)),
     )
   }
 

@@ -2,11 +2,12 @@
  * Serves port forwarding. Each forwarded connection has a data stream and an error stream. Node's HTTP
  * server parses the requests on the data stream.
  */
-import { createServer } from 'node:http'
+import { createServer, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http'
 import { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
 import { getForwardedPorts, PORT_FORWARD_PROTOCOL } from '#control-plane/kube-apiserver/http'
 import type { ApiResponse } from '#protocol/api'
+import { omitHopByHopHeaders, type ProxiedMessage } from '#protocol/network'
 import { closeChannels, onChannelMessage, sendChannelMessage, V4_CHANNEL_PROTOCOLS } from './channel-socket.ts'
 import { SpdyConnection, type SpdyStreamListener } from './spdy/connection.ts'
 import { MAX_RESPONSE_BACKLOG_BYTES } from './transport.ts'
@@ -21,7 +22,7 @@ import {
 /**
  * Sends an HTTP request to a Pod's port through the API server. Resolves to undefined if the API server is unreachable.
  */
-export type PodHttpRequester = (port: number, path: string) => Promise<ApiResponse | undefined>
+export type PodHttpRequester = (port: number, path: string, message: ProxiedMessage) => Promise<ApiResponse | undefined>
 
 /**
  * Serves port forwarding until the client disconnects.
@@ -96,14 +97,29 @@ function serveConnection(
   { pod, port, sendRequest }: ForwardTarget,
 ): void {
   stream.once('close', () => errorStream?.end())
-  const server = createServer(async ({ url = '/' }, response) => {
-    const { response: podResponse, status } = (await sendRequest(port, url)) ?? {}
-    if (podResponse !== undefined)
-      return response.writeHead(podResponse.status, PLAIN_TEXT_HEADERS).end(podResponse.body)
+  const server = createServer(async (request, response) => {
+    const message = await readMessage(request).catch(() => undefined)
+    if (message === undefined) return stream.destroy()
+    const { response: podResponse, status } = (await sendRequest(port, request.url ?? '/', message)) ?? {}
+    if (podResponse !== undefined) {
+      const headers = omitHopByHopHeaders(podResponse.headers ?? PLAIN_TEXT_HEADERS) as OutgoingHttpHeaders
+      return response.writeHead(podResponse.status, headers).end(podResponse.body)
+    }
     errorStream?.end(`error forwarding port ${port} to pod ${pod}, uid : ${formatForwardError(status?.message)}`)
     return stream.end()
   })
   server.emit('connection', stream)
+}
+
+/** Rejects if the client disconnects, or if the body is too large to hold. */
+async function readMessage(request: IncomingMessage): Promise<ProxiedMessage> {
+  let body = ''
+  for await (const text of request.setEncoding('utf8')) {
+    body += text
+    if (body.length > MAX_RESPONSE_BACKLOG_BYTES) throw new RangeError('the request body is too large')
+  }
+  const headers = omitHopByHopHeaders(request.headers as ProxiedMessage['headers'])
+  return { method: request.method ?? 'GET', headers, body: body || undefined, isLoopback: true }
 }
 
 const PLAIN_TEXT_HEADERS = { 'content-type': 'text/plain; charset=utf-8' }

@@ -137,6 +137,26 @@ function forwardProbe(
   ]
 }
 
+/** Sends a request from the API server's proxy or a forwarded port over the data path, where programs listen. */
+function forwardHttpRequest(
+  context: ContainerContext,
+  caller: PendingContainerCaller,
+  { port, path, message }: HttpRequest,
+): ActionResult<ContainerContext> {
+  const { isLoopback: isForwardedPort, ...fields } = message ?? {}
+  const host = isForwardedPort ? '127.0.0.1' : (context.network?.ip ?? '')
+  const address = getClientAddress(context, `proxy-${caller.call}`)
+  const payload = { kind: 'http', host, path, ...fields } as const
+  const request = { host, port, payload, resolver: createClusterResolverConfig(''), timeoutMs: PROXY_TIMEOUT_MS }
+  return [
+    { probes: { ...context.probes, [address]: { ...caller, isProxy: true } } },
+    spawnNetworkClient(context, address, request),
+  ]
+}
+
+/** The kubelet's default `streamingConnectionIdleTimeout`. */
+const PROXY_TIMEOUT_MS = 4 * 3_600_000
+
 /** Passes the result of a request to the process or the probe that waits for it. */
 export function handleRequestResult(
   context: ContainerContext,
@@ -155,6 +175,15 @@ export function handleRequestResult(
   }
   const { [from]: caller, ...probes } = context.probes
   if (caller === undefined) return [{}, []]
+  if (caller.isProxy) {
+    const response: HttpResponse = {
+      type: 'http.response',
+      status: result.status ?? 0,
+      body: result.body ?? '',
+      headers: result.headers,
+    }
+    return [{ probes }, [respond(caller.from, caller.call, response), send(from, { type: 'client.close' })]]
+  }
   const { failure, status = 200, body = '', hops, ip } = result
   const reply: ProbeResponse =
     failure === undefined || failure.error === 'status'
@@ -186,6 +215,8 @@ export function recordConnection(
     ({ blocked }) => blocked?.on === 'network' && getClientAddress(context, blocked.id) === from,
   )
   const request = process?.blocked?.on === 'network' ? process.blocked.request : undefined
+  // A program's own probes only pass the data path on their way, and the kubelet reports their failures.
+  if (process === undefined && context.shell.nodeProgram !== undefined) return {}
   if (process?.isUserCommand || request?.review || (request ?? context.probes[from]) === undefined) return {}
   const destination = request === undefined ? ip : formatDestination(request)
   const consequence =
@@ -329,6 +360,7 @@ export function handleContainerHttpRequest(
   request: HttpRequest,
   clock: HostClock,
 ): ActionResult<ContainerContext> {
+  if (listNodeProcesses(context).length > 0) return forwardHttpRequest(context, caller, request)
   const [change, response, effects] = handleConnection(context, request.port, request.path, clock)
   if (response === 'no-response') return [{ ...change, ...holdIfPaused(context, { request, caller }) }, effects]
   const { httpStatus } = context.faults

@@ -45,16 +45,38 @@ export interface PodLookupResponse {
   readonly containers: readonly Callee<HttpRequest>[]
 }
 
+type HttpHeaders = Readonly<Record<string, string | readonly string[]>>
+
+/** What a proxy passes on besides the path. Only the user's own program reads it. */
+export interface ProxiedMessage {
+  readonly method: string
+  readonly headers: HttpHeaders
+  readonly body: string | undefined
+  /** Set for port forwarding, which connects to the pod's loopback interface. */
+  readonly isLoopback?: true
+}
+
+/** These describe one connection or one encoding of the body. A simulated body is whole, and is text. */
+const HOP_BY_HOP_HEADER =
+  /^(?::|(?:connection|keep-alive|upgrade|te|transfer-encoding|content-length|accept-encoding)$)/
+
+/** Returns the headers that a proxy passes on. */
+export const omitHopByHopHeaders = <Value>(headers: Readonly<Record<string, Value>>): Record<string, Value> =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !HOP_BY_HOP_HEADER.test(name)))
+
 export interface HttpRequest {
   readonly type: 'http.request'
   readonly port: number
   readonly path: string
+  readonly message?: ProxiedMessage | undefined
 }
 export interface HttpResponse {
   readonly type: 'http.response'
   /** The HTTP status code, or 0 if the connection was refused. */
   readonly status: number
   readonly body: string
+  /** Only the user's own program has them. */
+  readonly headers?: HttpHeaders | undefined
 }
 
 /** The contents of `/etc/resolv.conf` and `/etc/hosts`. */

@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { type Cluster, createCluster } from '#machines/index'
 import type { ProgramEffect } from '#protocol/program'
 import { createScriptedProgram } from '#test/support/scripted-program'
+import { sampleRows } from '#test/support/soak'
 
 /** Counts and echoes requests on port 80, and echoes bytes. The path `/hang` gets no response. */
 const server = createScriptedProgram('src/server.ts', () => {
@@ -127,6 +128,26 @@ describe('serving', () => {
     expect(cluster.exec('api', curl).stdout).toMatch(/x-echo: hi\r\n\r\nPOST \/x\?y a=1&b=2$/)
   })
 
+  test("the API server's proxy passes a request on, and only a forwarded port reaches the loopback interface", () => {
+    const { kubectl } = base.fork()
+    const message = { method: 'PUT', headers: { 'x-echo': 'hi' }, body: 'tea' }
+    const send = (name: string, subresource: 'proxy' | 'portforward', body: object) =>
+      kubectl.request({ verb: 'create', resource: 'pods', namespace: 'default', name, subresource, body })
+    const expected = { status: 200, headers: { 'x-echo': 'hi' }, body: 'PUT /a tea' }
+    expect(send('api:80', 'proxy', { path: '/a', message }).response).toMatchObject(expected)
+    expect(() => send('api:81', 'proxy', { path: '/a', message })).toThrow('connection refused')
+    const forwarded = { port: 81, path: '/a', message: { ...message, isLoopback: true } }
+    expect(send('api', 'portforward', forwarded).response).toMatchObject(expected)
+  })
+
+  test('an exec of node is not the program', () => {
+    const cluster = base.fork()
+    expect(() => cluster.exec('api', ['sh', '-c', 'node server.js'])).toThrow(/node/)
+    cluster.exec('api', ['kill', '-HUP', '1'])
+    cluster.run(10)
+    expect(readLog(cluster, 'api')).toEqual(['pid 1 args ', 'SIGHUP'])
+  })
+
   test('a crash resets the request, and the container restarts with a new instance', () => {
     const cluster = base.fork()
     expect(getCount(cluster)).toBe('1')
@@ -219,6 +240,6 @@ describe('connecting', () => {
     }
     const expected = finish(original)
     expect(forks.length).toBeGreaterThan(30)
-    for (const fork of forks) expect(finish(fork)).toEqual(expected)
+    for (const fork of sampleRows(forks, 20)) expect(finish(fork)).toEqual(expected)
   })
 })

@@ -150,8 +150,8 @@ export function spawnPodProxyHandler(
   { from: client, call, self }: CallInfo,
 ): SpawnEffect {
   const location = resolveProxyTarget(cache, request, call) as PodProxyTarget
-  const { path } = request.body as PodProxyOptions
-  const input: PodProxyHandlerInput = { client, call, location, path }
+  const { path, message } = request.body as PodProxyOptions
+  const input: PodProxyHandlerInput = { client, call, location, path, message }
   return spawnHandler({ from: client, call, self }, 'api-pod-request', input)
 }
 

@@ -23,6 +23,7 @@ export interface PodProxyHandlerInput {
   readonly call: CallId<ApiResponse>
   readonly location: PodProxyTarget
   readonly path: string
+  readonly message?: HttpRequest['message']
 }
 interface Context extends PodProxyHandlerInput {
   /** The pod's containers that have not yet refused the connection, or the kubelet. */
@@ -55,8 +56,8 @@ export const apiPodRequestMachine = setup({
     ),
     'store pod containers': update('pod.lookupResponse', (_, { containers }) => ({ containers })),
     'skip container': update(({ containers }) => ({ containers: containers.slice(1) })),
-    'send HTTP request': effect(({ containers, location: { port }, path }) =>
-      call(containers[0] as Callee<HttpRequest>, { type: 'http.request', port, path }, POD_CHANNEL),
+    'send HTTP request': effect(({ containers, location: { port }, path, message }) =>
+      call(containers[0] as Callee<HttpRequest>, { type: 'http.request', port, path, message }, POD_CHANNEL),
     ),
     'relay response': effect('http.response', ({ client, call: callId }, response) =>
       respond(client, callId, { type: 'api.response', code: response.status, response }),

@@ -6,6 +6,7 @@
 import type { ApiRequest, Status } from '#protocol/api'
 import { getRuntimeAddress, type RuntimeAddress } from '#protocol/container-runtimes'
 import { kubeletActor } from '#protocol/kubelet'
+import type { ProxiedMessage } from '#protocol/network'
 import type { Endpoints, Node, Pod, Service } from '#protocol/objects'
 import { deriveRandom } from '#runtime/contract'
 import { newBadRequest, newFailureStatus, newNotFound } from '../statuses.ts'
@@ -23,6 +24,7 @@ export interface PodProxyTarget {
 export interface PodProxyOptions {
   readonly path: string
   readonly port?: number
+  readonly message?: ProxiedMessage | undefined
 }
 
 /** @param seed Selects one of a Service's endpoints. */

@@ -10,9 +10,14 @@ import type { HttpRequest } from '../types.ts'
 /** The WebSocket subprotocol that kubectl uses for port forwarding from v1.31 on. Earlier versions use plain SPDY. */
 export const PORT_FORWARD_PROTOCOL = 'SPDY/3.1+portforward.k8s.io'
 
-export const toPortForwardRequest = (request: ApiRequest, port: number, path: string): ApiRequest => ({
+export const toPortForwardRequest = (
+  request: ApiRequest,
+  port: number,
+  path: string,
+  message?: PodProxyOptions['message'],
+): ApiRequest => ({
   ...request,
-  body: { port, path } satisfies PodProxyOptions,
+  body: { port, path, message } satisfies PodProxyOptions,
 })
 
 /**

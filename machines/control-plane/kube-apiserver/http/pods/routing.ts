@@ -1,6 +1,7 @@
 /** Routes the subresources that reach into a Pod: log, exec, attach, portforward and proxy. */
 
 import type { ApiRequest, Status } from '#protocol/api'
+import { omitHopByHopHeaders, type ProxiedMessage } from '#protocol/network'
 import { resolveExecLocation } from '../../pod-subresources/exec-location.ts'
 import type { PodProxyOptions } from '../../pod-subresources/proxy-location.ts'
 import type { WatchCache } from '../../watch-cache/watch-cache.ts'
@@ -11,6 +12,13 @@ import { parsePodLogOptions } from './log.ts'
 import { validatePortForward } from './port-forward.ts'
 
 type PodRoute = Pick<RoutedApiRequest, 'actionType' | 'request'>
+
+/** The API server removes the client's credentials once it has authenticated the request. */
+function toProxiedMessage({ method, headers, body }: HttpRequest): ProxiedMessage {
+  const entries = Object.entries(headers).filter(([name]) => !/^(?:authorization$|impersonate-)/.test(name))
+  const text = body?.length ? new TextDecoder().decode(body) : undefined
+  return { method, headers: omitHopByHopHeaders(Object.fromEntries(entries)), body: text }
+}
 
 /**
  * @param proxyPath The part of the path after `/proxy`.
@@ -40,7 +48,10 @@ export function routePodSubresource(
       return { actionType: body.isUpgrade ? subresource : 'call', request: { ...apiRequest, body } }
     }
     case 'proxy': {
-      const body: PodProxyOptions = { path: `${proxyPath}${search === '' ? '' : `?${search}`}` }
+      const body: PodProxyOptions = {
+        path: `${proxyPath}${search === '' ? '' : `?${search}`}`,
+        message: toProxiedMessage(request),
+      }
       return { actionType: 'call', request: { ...apiRequest, body } }
     }
     case 'portforward':

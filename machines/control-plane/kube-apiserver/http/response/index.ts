@@ -9,6 +9,7 @@ import type { ResourceInfo } from '#api/schema/schema'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { isLargeInteger, stringifyExactJson } from '#base/encoding/int64'
 import type { ApiResponse, ListResult, Status } from '#protocol/api'
+import { omitHopByHopHeaders } from '#protocol/network'
 import type { ApiObject } from '#protocol/objects'
 import { createProtobufItemEncoder, encodeProtobuf } from '../protobuf/encode.ts'
 import { PROTOBUF_MEDIA_TYPE } from '../protobuf/messages.ts'
@@ -47,7 +48,7 @@ export function toHttpResponse(
     ...(apiResponse.warnings ?? []),
   ]
   if (code === 503 && resourceInfo.servedBy !== undefined) return SERVICE_UNAVAILABLE_RESPONSE
-  if (apiResponse.response !== undefined) return createTextResponse(code, apiResponse.response.body)
+  if (apiResponse.response !== undefined) return createProxyResponse(code, apiResponse.response)
   if (status !== undefined) return withWarnings(statusToHttpResponse(status, format), warnings)
   const body =
     list === undefined
@@ -55,6 +56,12 @@ export function toHttpResponse(
       : buildListBody(resourceInfo, format, list, now)
   if (isErrorStatus(body)) return statusToHttpResponse(body, format)
   return withWarnings(encodeHttpResponse(code, body, format), warnings)
+}
+
+function createProxyResponse(code: number, { headers, body }: NonNullable<ApiResponse['response']>): HttpResponse {
+  if (headers === undefined) return createTextResponse(code, body)
+  const entries = Object.entries(omitHopByHopHeaders(headers)).map(([name, value]) => [name, [value].flat().join(', ')])
+  return { code, headers: Object.fromEntries(entries), body }
 }
 
 const createTextResponse = (code: number, body: string): HttpResponse => ({

@@ -104,6 +104,17 @@ test('segments reach the program in order', () => {
   expect(getLog(early.on(createSegment(0, 'a')))).toEqual(['3 a', '4 b'])
 })
 
+test('an injected error answers the HTTP request of another program', () => {
+  const failing = connect().on({ type: 'process.faults', faults: { httpStatus: 503 }, faultOrigins: {} })
+  expect(getLog(failing.on(createSegment(0, 'PING')))).toEqual(['3 PING'])
+  const answered = failing.on(createSegment(0, 'GET / HTTP/1.1\r\n\r\n'))
+  expect(getLog(answered)).toEqual(['3 socket.end'])
+  expect(findSentEvent<Packet>(answered, 'packet').payload).toHaveProperty(
+    'message.bytes',
+    expect.stringMatching(/^HTTP\/1.1 503/),
+  )
+})
+
 test('a dropped segment is sent again with backoff, until the connection times out', () => {
   const drop = (id: number) =>
     connect().on({

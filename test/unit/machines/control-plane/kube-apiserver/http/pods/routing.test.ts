@@ -15,6 +15,12 @@ test('exec streams only after an upgrade, and attach needs an existing Pod', () 
   expect(route('attach', 'tty=true')).toMatchObject({ code: 404 })
   expect(route('exec', 'command=ls', 'h2c')).toMatchObject({ actionType: 'call' })
 })
+test("a proxy request does not pass on the client's credentials", () => {
+  const headers = { authorization: 'Bearer a', 'impersonate-user': 'b', connection: 'close', 'x-a': '1' }
+  const request = { method: 'POST', path: '/', headers, body: new TextEncoder().encode('tea') }
+  const routed = routePodSubresource(makeWatchCache(), { ...baseRequest, subresource: 'proxy' }, request)
+  expect(routed).toHaveProperty('request.body.message', { method: 'POST', headers: { 'x-a': '1' }, body: 'tea' })
+})
 test('a proxy request forwards the path after /proxy and the query', () => {
   expect(route('proxy', 'a=b', '', '/x/y')).toMatchObject({
     actionType: 'call',
