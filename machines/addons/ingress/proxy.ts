@@ -139,7 +139,8 @@ export function handleUpstreamReply(
       [cancelTimer(`upstream ${id}`), replyToPacket(packet, outcome)],
     ]
   const cause = { hop: outcome.hop, reason: outcome.reason, ...(outcome.faultId && { faultId: outcome.faultId }) }
-  if (outcome.kind !== 'pending' && outcome.kind !== 'dropped') return tryNextUpstream(proxy, id, cause)
+  if (outcome.kind !== 'pending' && outcome.kind !== 'dropped')
+    return tryNextUpstream(proxy, id, cause, outcome.kind === 'reset')
   const notice = replyToPacket(packet, { kind: 'pending', accepted: true, ...cause })
   if (!('accepted' in outcome)) return [{ requests: proxy.requests.set(String(id), { ...request, cause }) }, notice]
   const requests = proxy.requests.set(String(id), { ...request, cause, server: { address: from, packetId: id } })
@@ -162,12 +163,17 @@ export function handleUpstreamExit(proxy: IngressProxy, { address, reason }: Pee
   return [next, effects]
 }
 
+/** nginx does not repeat these once a server has got them (`proxy_next_upstream` without `non_idempotent`). */
+const isNonIdempotent = ({ payload }: Packet): boolean =>
+  payload.kind === 'http' && ['POST', 'PATCH', 'LOCK'].includes(payload.method ?? '')
+
 /** @param error Undefined if the attempt timed out. */
-export function tryNextUpstream(proxy: IngressProxy, id: number, error?: FailureCause): Result {
+export function tryNextUpstream(proxy: IngressProxy, id: number, error?: FailureCause, wasReset = false): Result {
   const request = proxy.requests.get(String(id))
   if (request === undefined) return [{}, []]
   const { packet, endpoints, cause } = request
   const requests = proxy.requests.delete(String(id))
-  if (endpoints.length > 1) return sendUpstream({ ...proxy, requests }, packet, endpoints.slice(1))
+  const mayHaveActed = (wasReset || request.server !== undefined) && isNonIdempotent(packet)
+  if (endpoints.length > 1 && !mayHaveActed) return sendUpstream({ ...proxy, requests }, packet, endpoints.slice(1))
   return [{ requests }, respondWithError(proxy, packet, error === undefined ? 504 : 502, error ?? cause)]
 }

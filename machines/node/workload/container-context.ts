@@ -236,7 +236,8 @@ export function createExitStatus(
     message: '',
     terminationMessage: terminationLog?.content ?? '',
     log: getContainerLog(context, clock),
-    ...(context.crash && { crash: context.crash }),
+    // A script may outlive the crash of its program, and then succeed or be killed.
+    ...(context.crash && exitCode > 0 && exitCode < 128 && { crash: context.crash }),
   }
 }
 

@@ -102,9 +102,13 @@ describe('starting', () => {
     expect(cluster.system.now - now < 30_000).toBe(getsSigterm)
   })
 
-  test('a script of another name is assumed to be the program', () => {
-    const cluster = startPod('app', 'image: server, command: [node, index.js]')
-    expect(cluster.assumptions).toContainEqual(expect.objectContaining({ feature: 'program-entry' }))
+  test.each([
+    ['node index.js', 'program-entry'],
+    ['node server.js | cat', 'shell-limit'],
+    ['timeout 5 node server.js', 'unsupported-call'],
+  ])('%s is reported as %s', (script, feature) => {
+    const cluster = startPod('app', `image: server, command: [sh, -c, "${script}"]`)
+    expect(cluster.assumptions).toContainEqual(expect.objectContaining({ feature }))
   })
 })
 

@@ -7,7 +7,7 @@ import {
   pushShellStackFrames,
   recordShellSimulationGap,
 } from '../process.ts'
-import { precedesMainCommand, stripBinDirectory } from '../unknown.ts'
+import { isShellOutputCaptured, precedesMainCommand, stripBinDirectory } from '../unknown.ts'
 import type { ShellCommandInvocation } from './command.ts'
 
 const START_SCRIPT = /^(?:npm|pnpm|yarn)(?: run)? start(?::\S+)?(?: |$)/
@@ -42,6 +42,9 @@ export function startNodeProgram({ run, process, argv }: ShellCommandInvocation)
     if (precedesMainCommand(run, process)) return undefined
     recordShellSimulationGap(run, 'program-entry', `${script} is ${name}`)
   }
+  if (process.deadline !== undefined) recordShellSimulationGap(run, 'unsupported-call', `timeout with ${name}`)
+  if (isShellOutputCaptured(run, process))
+    recordShellSimulationGap(run, 'shell-limit', `a pipe gets the output of ${name} only when that exits`)
   const title = argv.join(' ')
   // Like ash, a shell without traps is replaced by its last command.
   if (process.isShell && (!isLastCommand(process) || Object.keys(process.traps).length > 0)) {

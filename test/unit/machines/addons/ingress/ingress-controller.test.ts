@@ -65,6 +65,15 @@ test('tries the next endpoint, then responds with 502 for an error and 504 for a
   expect(getPacketOutcome(accepted.on({ type: 'peer.lost', address: 'container/a' }))).toMatchObject({ status: 502 })
   expect(getPacketOutcome(accepted.on({ type: 'upstream.timeout', id: 2 }))).toMatchObject({ status: 504 })
 })
+test.each([
+  ['POST', 'refused', undefined],
+  ['POST', 'reset', 502],
+  ['PUT', 'reset', undefined],
+])('%s that is %s goes to the next endpoint, unless it may have had an effect', (method, kind, status) => {
+  const first = start().on(createTestPacket('', 80, { kind: 'http', host: 'web', path: '/', method }))
+  const next = first.on({ type: 'packet.reply', packet: findSentEvent<Packet>(first, 'packet'), outcome: { kind } })
+  expect(getPacketOutcome(next)).toEqual(status && expect.objectContaining({ status }))
+})
 test('repeats the status update until the cache shows it', () => {
   expect(start().after('status sync period').effectsOfType('call')).toMatchObject([
     { event: { body: { status: { loadBalancer: { ingress: [{ ip: '10.96.0.5' }] } } } } },
