@@ -30,6 +30,10 @@ const GLOBALS: Readonly<Record<string, () => unknown>> = {
   ...pick('WeakRef FinalizationRegistry', () => require('./weak-references.ts')),
   ...pick('Event CustomEvent EventTarget AbortController AbortSignal', () => require('./abort.ts')),
   ...pick('ReadableStream WritableStream TransformStream', () => requireModule('stream/web')),
+  ...pick('TextEncoderStream TextDecoderStream', () => requireModule('stream/web')),
+  ...pick('Blob File', () => require('./network/blob.ts')),
+  ...pick('Request Response Headers FormData', () => require('./network/fetch-classes.ts')),
+  fetch: () => require('./network/fetch.ts').fetch,
 }
 
 function pick(names: string, load: () => Record<string, unknown>): Record<string, () => unknown> {

@@ -1,0 +1,131 @@
+/** `http.Agent`: a pool of connections for each origin. Libraries such as agent-base override its methods. */
+import { EventEmitter } from 'node:events'
+import type { ClientRequest, RequestOptions } from './http-client.ts'
+import { connect, type Socket } from './socket.ts'
+
+export type SocketCallback = (error: Error | null, socket: Socket) => void
+type Pool<Item> = Record<string, Item[]>
+
+interface AgentOptions {
+  readonly keepAlive?: boolean
+  readonly maxSockets?: number
+  readonly maxFreeSockets?: number
+  readonly scheduling?: 'fifo' | 'lifo'
+  readonly timeout?: number
+}
+
+function add<Item>(pool: Pool<Item>, name: string, item: Item): void {
+  pool[name] = [...(pool[name] ?? []), item]
+}
+
+function remove<Item>(pool: Pool<Item>, name: string, item: Item): void {
+  pool[name] = (pool[name] ?? []).filter((other) => other !== item)
+  if (pool[name].length === 0) delete pool[name]
+}
+
+export class Agent extends EventEmitter {
+  defaultPort = 80
+  protocol = 'http:'
+  readonly options: AgentOptions
+  keepAlive: boolean
+  maxSockets: number
+  maxFreeSockets: number
+  readonly sockets: Pool<Socket> = {}
+  readonly freeSockets: Pool<Socket> = {}
+  readonly requests: Pool<ClientRequest> = {}
+
+  constructor(options: AgentOptions = {}) {
+    super()
+    this.options = { ...options }
+    this.keepAlive = this.options.keepAlive ?? false
+    this.maxSockets = this.options.maxSockets || Infinity
+    this.maxFreeSockets = this.options.maxFreeSockets || 256
+    this.on('free', (socket, options) => this.#release(socket, options))
+  }
+
+  getName({ host, port }: RequestOptions = {}): string {
+    return `${host || 'localhost'}:${port ?? ''}:`
+  }
+
+  createConnection(options: RequestOptions, _callback?: SocketCallback): Socket | undefined {
+    return connect(options)
+  }
+
+  addRequest(request: ClientRequest, requestOptions: RequestOptions): void {
+    const options = { ...requestOptions, ...this.options, path: requestOptions.socketPath }
+    const name = this.getName(options)
+    const free = this.freeSockets[name]?.filter((socket) => socket.writable)
+    const socket = free?.at(this.options.scheduling === 'fifo' ? 0 : -1)
+    if (socket) {
+      remove(this.freeSockets, name, socket)
+      add(this.sockets, name, socket)
+      this.reuseSocket(socket, request)
+      request.onSocket(socket)
+    } else if ((this.sockets[name]?.length ?? 0) < this.maxSockets) {
+      this.createSocket(request, options, (error, created) => request.onSocket(created, error))
+    } else {
+      add(this.requests, name, request)
+    }
+  }
+
+  createSocket(request: ClientRequest, options: RequestOptions, callback: SocketCallback): void {
+    const name = this.getName(options)
+    const onCreated: SocketCallback = (error, socket) => {
+      if (error) return callback(error, socket)
+      add(this.sockets, name, socket)
+      const forget = (): void => this.removeSocket(socket, options)
+      socket.on('free', () => this.emit('free', socket, options))
+      socket.on('timeout', () => this.freeSockets[name]?.includes(socket) && socket.destroy())
+      socket.once('close', forget).once('agentRemove', forget)
+      // An idle connection that breaks is only dropped.
+      socket.on('error', () => {})
+      callback(null, socket)
+    }
+    const socket = this.createConnection({ ...options, timeout: request.timeout ?? options.timeout }, onCreated)
+    if (socket) onCreated(null, socket)
+  }
+
+  removeSocket(socket: Socket, options: RequestOptions): void {
+    const name = this.getName(options)
+    remove(this.sockets, name, socket)
+    remove(this.freeSockets, name, socket)
+    const waiting = this.requests[name]?.[0]
+    if (!waiting) return
+    remove(this.requests, name, waiting)
+    this.addRequest(waiting, options)
+  }
+
+  #release(socket: Socket, options: RequestOptions): void {
+    const name = this.getName(options)
+    const waiting = this.requests[name]?.[0]
+    if (socket.writable && waiting) {
+      remove(this.requests, name, waiting)
+      return waiting.onSocket(socket)
+    }
+    const hasRoom = (this.freeSockets[name]?.length ?? 0) < this.maxFreeSockets
+    if (!socket.writable || !this.keepAlive || !hasRoom || !this.keepSocketAlive(socket)) return void socket.destroy()
+    socket._httpMessage = null
+    remove(this.sockets, name, socket)
+    add(this.freeSockets, name, socket)
+  }
+
+  /** An idle connection is closed a second before the server has said that it would close it. */
+  keepSocketAlive(socket: Socket): boolean {
+    const hint = /^timeout=(\d+)/.exec(
+      String((socket._httpMessage as ClientRequest | null)?.res?.headers['keep-alive']),
+    )
+    const serverTimeoutMs = hint ? Number(hint[1]) * 1000 - 1000 : Infinity
+    socket.unref().setTimeout(Math.min(this.options.timeout ?? 0, serverTimeoutMs))
+    return serverTimeoutMs > 0
+  }
+
+  reuseSocket(socket: Socket, request: ClientRequest): void {
+    request.reusedSocket = true
+    socket.ref()
+  }
+
+  destroy(): void {
+    for (const socket of [this.freeSockets, this.sockets].flatMap((pool) => Object.values(pool).flat()))
+      socket.destroy()
+  }
+}
