@@ -1,5 +1,6 @@
 /** Deploys manifests once, and runs each experiment on a fork (a copy) of the cluster. */
 
+import { listUnsupportedCalls } from '#testing/engine/verdict'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { bootForCheck, requireCheckableOptions } from '#cluster/checkable'
 import type { Cluster } from '#cluster/cluster'
@@ -168,9 +169,11 @@ export class ManifestCheck {
     const { violations, harms, risks = [], measurements, untested } = resolution
     const { setting, ...recording } = cluster.recording
     const settled = listSettledWhatIfs(deployed, job.experiment).filter(({ object }) => run.affected.includes(object))
+    // After a call that is not simulated, the run is inconclusive, and neither finds nor clears anything.
+    const isTrusted = listUnsupportedCalls(result).length === 0
     return {
       job,
-      violations: violations.map((violation) => addSourceLocation(deployed.manifests, violation)),
+      violations: isTrusted ? violations.map((violation) => addSourceLocation(deployed.manifests, violation)) : [],
       harms,
       risks,
       measurements: [
@@ -178,7 +181,7 @@ export class ManifestCheck {
         ...(job.experiment === 'deploy' && !job.variant ? this.absentNodes.measurements : []),
       ],
       untested,
-      workloads: run.affected.filter((id) => !untested.some(({ object }) => object === id)),
+      workloads: run.affected.filter((id) => isTrusted && !untested.some(({ object }) => object === id)),
       series: run.monitor.series,
       requests: deployed.connectivity.requests.map((request) => ({
         service: request.service,

@@ -105,8 +105,11 @@ export const createDiagnostic = (input: DiagnosticInput): Diagnostic => ({
   ...input,
 })
 
-/** Creates the result of a run that had no simulated cluster. */
-export const createRunResult = (fields: Partial<RunResult>): RunResult => ({
+/** Completes the result of a run. The defaults are those of a run that had no simulated cluster. */
+export const createRunResult = (fields: Partial<RunResult>): RunResult =>
+  applyUnsupportedCalls({ ...EMPTY_RUN_RESULT, ...fields })
+
+const EMPTY_RUN_RESULT: RunResult = {
   seed: 0,
   failures: [],
   inconclusive: [],
@@ -117,8 +120,32 @@ export const createRunResult = (fields: Partial<RunResult>): RunResult => ({
   faults: [],
   hasTestedFault: false,
   assumptions: [],
-  ...fields,
-})
+}
+
+export const listUnsupportedCalls = ({ assumptions }: RunResult): SimulatorAssumption[] =>
+  assumptions.filter(({ feature }) => feature === 'unsupported-call')
+
+/**
+ * Makes a run inconclusive if a program did something that is not simulated. The program then took a path that it
+ * would not take in Node.js, so a failure proves nothing either, and is only mentioned.
+ */
+function applyUnsupportedCalls(result: RunResult): RunResult {
+  const calls = listUnsupportedCalls(result)
+  if (calls.length === 0) return result
+  const failures = result.failures.filter(({ kind }) => kind === 'internal')
+  const doubtful = result.failures.filter((failure) => !failures.includes(failure))
+  const reasons = calls.map(({ object, detail, override }) =>
+    createDiagnostic({
+      kind: 'coverage',
+      property: `unsupported-call ${detail}`,
+      object,
+      seed: result.seed,
+      message: `the program of ${object} did something that is not simulated: ${detail}. ${override}`,
+      details: doubtful.map(({ message }) => `This may have caused a failure: ${message}`),
+    }),
+  )
+  return { ...result, failures, inconclusive: [...reasons, ...result.inconclusive] }
+}
 
 /** Returns a key that is equal for diagnostics about the same property and object. */
 export const getDiagnosticKey = ({ kind, property, object }: Diagnostic): string =>
