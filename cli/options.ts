@@ -1,5 +1,6 @@
 /** Flags that several commands share, and their parsers. */
 
+import { loadProgramFiles, type ProgramFile, type ProgramFlag } from './input/programs.ts'
 import { existsSync } from 'node:fs'
 import {
   Command,
@@ -19,7 +20,7 @@ import { toMilliseconds } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
 import { InvalidInputError } from './errors.ts'
 import { HELP_TOPICS } from './help.ts'
-import { type ConfigFlag, findDefaultConfigFile, loadConfig, withConfig } from './input/config.ts'
+import { type ConfigFlag, findDefaultConfigFile, loadConfig, overrideOptions, withConfig } from './input/config.ts'
 import { loadClusterDump, readTextFile } from './input/manifests.ts'
 import { withSuggestions } from './output/completion.ts'
 
@@ -65,6 +66,16 @@ export function parseFeatureGatesFlag(text: string, previous: FeatureGates = {})
   })
   return { ...previous, ...Object.fromEntries(gates) }
 }
+
+function parseProgramFlag(text: string, previous: readonly ProgramFile[] = []): readonly ProgramFile[] {
+  const [, image, file] = /^([^=]+)=(.+)$/.exec(text) ?? []
+  if (image === undefined || file === undefined)
+    throw new InvalidArgumentError('Expected an image and a file, for example shop/api=./src/server.ts.')
+  return [...previous, { image, file }]
+}
+
+export const createProgramOption = (description: string) =>
+  new Option('--program <image=file>', description).argParser(parseProgramFlag)
 
 function readFileFlag(file: string): string {
   if (!existsSync(file)) throw new InvalidArgumentError('No such file.')
@@ -132,6 +143,7 @@ const addClusterFlags = <Flags extends OptionValues>(command: Command<[], Flags>
     .option('--no-skip-idle', 'run every heartbeat and probe, even while nothing else happens')
     .option('--engine <name>', "what runs the statecharts: compiled (default), or xstate for XState's own transition")
     .option('--seed <n>', 'seed for all random choices', parseWholeNumberFlag)
+    .addOption(createProgramOption('run this Node.js program in the containers of the image; repeatable'))
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration', readFileFlag)
     .addOption(
       new Option('--from <dump>', 'start from a cluster dump (kubectl get nodes,pods,… -A -o yaml)')
@@ -152,6 +164,7 @@ const OPTION_NAMES_BY_FLAG: Readonly<Record<string, keyof ClusterOptions>> = {
   disableAdmissionPlugins: 'disabledAdmissionPlugins',
   schedulerConfig: 'schedulerConfiguration',
   from: 'objects',
+  program: 'images',
 }
 
 /** A hook that runs before the config file is loaded, and so runs even if that file is invalid. */
@@ -160,7 +173,7 @@ type CommandHook = (command: CommandUnknownOpts) => void
 /** Creates a command with the cluster flags, but without `--api-only`, for commands that need nodes. */
 export const createCommandWithFullClusterFlags = (name: string, beforeConfig?: CommandHook) =>
   addClusterFlags(
-    new Command<[], Pick<ConfigFlag, 'loadedConfig'>>(name)
+    new Command<[], Pick<ConfigFlag & ProgramFlag, 'loadedConfig' | 'loadedPrograms'>>(name)
       .optionsGroup(HELP_TOPICS.cluster.heading)
       .option('--config <file>', 'a file with any cluster option (default: orrery.config.ts or .yaml, if present)')
       .option('--no-config', 'do not search for a config file, or run one')
@@ -169,7 +182,12 @@ export const createCommandWithFullClusterFlags = (name: string, beforeConfig?: C
         const { config = findDefaultConfigFile() } = command.opts()
         command.setOptionValue('loadedConfig', await loadConfig(config === false ? undefined : config))
       }),
-  ).optionsGroup(DEFAULT_HEADING)
+  )
+    .hook('preAction', async (command) => {
+      const { program } = command.opts()
+      if (program !== undefined) command.setOptionValue('loadedPrograms', await loadProgramFiles(program))
+    })
+    .optionsGroup(DEFAULT_HEADING)
 
 export const createCommandWithClusterFlags = (name: string, beforeConfig?: CommandHook) =>
   addApiOnlyFlags(createCommandWithFullClusterFlags(name, beforeConfig))
@@ -221,7 +239,7 @@ export function rejectFlags(command: CommandUnknownOpts, names: readonly string[
 }
 
 type ClusterFlagValues = ReturnType<typeof clusterFlagDefinitions.opts>
-type ClusterFlags = ConfigFlag & { readonly [Name in keyof ClusterFlagValues]?: ClusterFlagValues[Name] | undefined }
+type ClusterFlags = ConfigFlag & ProgramFlag & { readonly [Name in keyof ClusterFlagValues]?: ClusterFlagValues[Name] | undefined }
 
 /** Merges `--node-pool` flags into the configured pools. For an existing pool, a flag changes only the size. */
 const mergeNodePools = (configured: readonly NodePool[], flagged: readonly NodePool[]): readonly NodePool[] => [
@@ -238,7 +256,7 @@ export function toClusterOptions(flags: ClusterFlags, base: Partial<ClusterOptio
   const overrides: Partial<ClusterOptions> = {}
   for (const flag of clusterFlagDefinitions.options) {
     const name = flag.attributeName()
-    const value: unknown = Reflect.get(flags, name)
+    const value: unknown = name === 'program' ? flags.loadedPrograms : Reflect.get(flags, name)
     // A flag such as --no-csi has a default, which must not override the base.
     if (value === undefined || value === clusterFlagDefinitions.getOptionValue(name)) continue
     const option = OPTION_NAMES_BY_FLAG[name] ?? (name as keyof ClusterOptions)
@@ -248,7 +266,7 @@ export function toClusterOptions(flags: ClusterFlags, base: Partial<ClusterOptio
   const pools = overrides.nodePools && { nodePools: mergeNodePools(configuredPools, overrides.nodePools) }
   const configuredGates = base.featureGates ?? flags.loadedConfig?.values.featureGates
   const gates = overrides.featureGates && { featureGates: { ...configuredGates, ...overrides.featureGates } }
-  return { ...base, ...overrides, ...pools, ...gates }
+  return { ...overrideOptions(base, overrides), ...pools, ...gates }
 }
 
 /** Returns the cluster options of the config file, overridden by the flags. */

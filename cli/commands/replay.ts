@@ -1,5 +1,6 @@
 /** `orrery replay`: replays a recorded run deterministically. */
 
+import { loadProgramFiles, toProgramFlags } from '../input/programs.ts'
 import { Command } from '@commander-js/extra-typings'
 import type { Cluster } from '#cluster/cluster'
 import { ClusterTimeline } from '#inspection/timeline'
@@ -12,7 +13,7 @@ import { repeatRecordedTest } from '../input/recorded-test.ts'
 import { readRecording, replayRecording } from '../input/recording.ts'
 import { createClusterForReplay, type RunRecording } from '../input/recording-setup.ts'
 import { writeRequestedReport } from '../inspector/report.ts'
-import { createStrictModeOption, parseWholeNumberFlag } from '../options.ts'
+import { createProgramOption, createStrictModeOption, parseWholeNumberFlag } from '../options.ts'
 import { applyStrictMode, printSimulatorAssumptions } from '../output/assumptions.ts'
 import { openTraceLog } from '../output/log.ts'
 import { addReporterFlags, removeStaleReports, writeTestReports } from '../output/reporters.ts'
@@ -36,6 +37,7 @@ export const replayCommand = () =>
       'the scenario or test file that made the recording; without it, its conditions are not evaluated',
     )
     .option('--config <file>', 'the config file, if the run used machines or controllers from it')
+    .addOption(createProgramOption('a Node.js program, if the run took one from this flag; repeatable'))
     .option('--operator <command>', 'the command of the operator, if the recorded run tested one')
     .option('--until <n>', 'stop after this number of event deliveries, without a verdict', parseWholeNumberFlag)
     .option('--log <file>', 'write every delivered event to a file, as JSON Lines')
@@ -43,6 +45,7 @@ export const replayCommand = () =>
     .action(async (token, scenario, flags, command) => {
       const { until, log: file, json, strict, operator, config } = flags
       const loadedConfig = await loadConfig(config)
+      const programs = await loadProgramFiles(flags.program)
       const original = readRecording(token)
       const test = until === undefined || until >= original.end.count ? original.test : undefined
       const repeated =
@@ -79,7 +82,7 @@ export const replayCommand = () =>
         for (const line of lines) printLine(line)
       }
       const codeFlags = Object.entries({ '--config': config, '--operator': operator }).filter(([, value]) => value)
-      const formatReplay = () => [`  Replay:  ${formatCommandLine('replay', command.args, codeFlags)}`]
+      const formatReplay = () => [`  Replay:  ${formatCommandLine('replay', command.args, [...codeFlags, ...toProgramFlags(programs)])}`]
       const checks = hasVerdict ? formatChecks(verdict.coverage) : 'nothing was checked'
       writeTestReports('replay', flags, [{ name, summary: checks, verdict, checked: hasVerdict, formatReplay }])
       await writeRequestedReport(

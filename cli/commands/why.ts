@@ -54,8 +54,10 @@ export const whyCommand = () =>
     .action(async (target, paths, flags, command) => {
       const [first = '', ...others] = paths
       const [token, files] = isRecordingArgument(first) && !flags.replay ? [first, others] : [flags.replay, paths]
+      // `--program` supplies the code that a recording lacks.
+      const recordedFlags = CLUSTER_FLAG_NAMES.filter((name) => name !== 'program')
       if (token !== undefined)
-        rejectFlags(command, [...CLUSTER_FLAG_NAMES, 'for'], 'cannot change a recorded run; remove it')
+        rejectFlags(command, [...recordedFlags, 'for'], 'cannot change a recorded run; remove it')
       const question = { target, messages: flags.messages }
       if (token === undefined && files.length === 0 && flags.from === undefined) {
         rejectFlags(

@@ -63,11 +63,23 @@ async function readConfig(file: string): Promise<ParsedConfig> {
   try {
     const config: unknown = module?.default ?? parse(text) ?? {}
     if (module === undefined) registerUntrustedText(config)
+    rejectPrograms(config)
     return parseConfig(config)
   } catch (error) {
     const hasLine = module === undefined && error instanceof InvalidOptionsError
     throw new InvalidInputError(`${file}${hasLine ? `:${findLine(text, error.path)}` : ''}: ${getErrorMessage(error)}`)
   }
+}
+
+/** The config file is found in the repository under test, which must not decide what code runs. */
+function rejectPrograms(config: unknown): void {
+  const { images } = Object(config)
+  const index = Array.isArray(images) ? images.findIndex((entry) => entry?.program !== undefined) : -1
+  if (index >= 0)
+    throw InvalidOptionsError.at(
+      ['images', index, 'program'],
+      'cannot be set in a config file; pass --program IMAGE=FILE, or call loadProgram in a test file',
+    )
 }
 
 /** Returns the line of the last key or list item of `path` that the YAML text contains. */
@@ -84,13 +96,22 @@ export function findLine(text: string, path: OptionPath): number {
   return lineCounter.linePos(offset).line
 }
 
+/** Applies the options of the command line. Its `images`, from `--program`, come before the others, which still apply. */
+export function overrideOptions<Base extends ClusterOptionsInput, Overrides extends ClusterOptionsInput>(
+  base: Base,
+  overrides: Overrides,
+): Base & Overrides {
+  const images = base.images && overrides.images && { images: [...overrides.images, ...base.images] }
+  return { ...base, ...overrides, ...images }
+}
+
 /** Adds the config file's cluster options as defaults. */
 export function withConfig<Options extends ClusterOptionsInput>(
   options: Options,
   config: Config | undefined,
 ): Partial<ClusterOptions> & Options {
   const { check, ...defaults } = config?.values ?? {}
-  return { ...defaults, ...options }
+  return overrideOptions(defaults, options)
 }
 
 export const containsCode = (value: unknown): boolean =>

@@ -1,4 +1,5 @@
 /** Runs the test of a recording again, so that a replay judges the present code instead of repeating an old verdict. */
+import { requireRecordedPrograms } from './programs.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { createCluster } from '#cluster/create'
 import { formatVirtualTime } from '#runtime/options/duration'
@@ -15,6 +16,8 @@ import { type Config, restoreConfigCode } from './config.ts'
 import { replayModelPath } from './recorded-model.ts'
 import {
   findScenario,
+  listProgramsFromFlags,
+  listRecordedPrograms,
   type RecordedTest,
   type RunRecording,
   recordModelPath,
@@ -49,11 +52,12 @@ export async function repeatRecordedTest(
   if (operatorCommand !== undefined && !hasOperator)
     throw new InvalidInputError('--operator needs a recording of orrery test --operator')
   if (hasOperator && operatorCommand === undefined) return undefined
+  requireRecordedPrograms(listProgramsFromFlags(original))
   const repeated = await runAgain(original, test, code)
   // An operator's timing is not recorded, so its runs always differ.
   if (repeated === undefined || hasOperator) return repeated
   const { verdict } = repeated
-  const divergence = describeDivergence(original, repeated.recording)
+  const divergence = describeChangedProgram(original, repeated.recording) ?? describeDivergence(original, repeated.recording)
   if (divergence === undefined) return repeated
   const warning = createDiagnostic({ kind: 'coverage', property: 'replay', seed: original.seed, ...divergence })
   return { ...repeated, verdict: { ...verdict, warnings: [warning, ...verdict.warnings] } }
@@ -102,6 +106,15 @@ async function runAgain(
 function repeatSearch(runner: ScenarioRunner): Verdict {
   const verdict = runner.withStrategy((strategy) => runSearch(strategy))
   return { ...verdict, failures: verdict.failures.map(({ recording, ...failure }) => failure) }
+}
+
+/** Describes a program of the test file that is no longer the recorded one, if there is any. */
+function describeChangedProgram(original: RunRecording, repeated: RunRecording): { message: string } | undefined {
+  const hashes = listRecordedPrograms(repeated.setting).map(({ program }) => program.hash)
+  const changed = listRecordedPrograms(original.setting).find(({ program }) => !hashes.includes(program.hash))
+  if (changed === undefined) return undefined
+  const name = JSON.stringify(changed.program.name)
+  return { message: `the program ${name} has changed since the recording. The verdict is that of the new run.` }
 }
 
 /** Describes where a new run first differs from its recording. Returns undefined if they are identical. */

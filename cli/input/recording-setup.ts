@@ -3,6 +3,8 @@
  * a recording that needs them names its scenario, and the user supplies the file. The recorded path is only a hint.
  */
 
+import { type ImageProgram, listImagePrograms, requireRecordedPrograms, toProgramReferences } from './programs.ts'
+import { findProgram } from '#protocol/program-registry'
 import { isDeepStrictEqual } from 'node:util'
 import type { AnyStateMachine } from 'xstate'
 import type { ExperimentJob } from '#check/types'
@@ -25,7 +27,7 @@ import { InvalidInputError } from '../errors.ts'
 import type { ModelSummary } from '../inspector/protocol.ts'
 import type { OperatorSettings } from '../operator/options.ts'
 import { applyManifestInput } from './apply-manifests.ts'
-import { type Config, containsCode, restoreConfigCode } from './config.ts'
+import { type Config, containsCode, overrideOptions, restoreConfigCode } from './config.ts'
 import { type LoadedScenario, loadScenarios } from './load.ts'
 import type { ManifestInput } from './manifests.ts'
 import { type RecordedModelPath, replayModelPath } from './recorded-model.ts'
@@ -40,6 +42,8 @@ export interface ScenarioReference {
   readonly spawnsMachines?: ManifestInput
   /** Set if the cluster's machines or controllers come from a model. To obtain them, a replay runs this path once. */
   readonly model?: RecordedModelPath
+  /** The programs that the run used, so that a replay notices if one has changed. */
+  readonly programs?: readonly ImageProgram[]
 }
 export type RecordedClusterSetup = ClusterOptionsInput | ScenarioReference
 
@@ -140,13 +144,28 @@ export function toRecordedClusterSetup(
 ): RecordedClusterSetup {
   const usedDefaults = Object.entries(defaults).filter(([option]) => !(option in scenarioOptions))
   const options = {
-    ...Object.fromEntries(usedDefaults),
-    ...overrides,
+    ...overrideOptions(Object.fromEntries(usedDefaults), overrides),
     seed: recording.seed,
     ...(!recording.setting.ready && { ready: false }),
   }
-  if (hasSpawnedMachines(recording)) return { scenario, options, spawnsMachines: initialManifests ?? { manifests: [] } }
-  return isPlainData(scenarioOptions) ? { ...scenarioOptions, ...options } : { scenario, options }
+  const reference = { scenario, options, ...recordPrograms(recording) }
+  if (hasSpawnedMachines(recording)) return { ...reference, spawnsMachines: initialManifests ?? { manifests: [] } }
+  const ownOptions = toProgramReferences(scenarioOptions)
+  return isPlainData(ownOptions) ? overrideOptions(ownOptions, options) : reference
+}
+
+function recordPrograms({ setting }: Recording<ClusterOptions>): Pick<ScenarioReference, 'programs'> {
+  const programs = listImagePrograms(setting)
+  return programs.length === 0 ? {} : { programs }
+}
+
+export const listRecordedPrograms = (setting: RecordedClusterSetup): ImageProgram[] =>
+  listImagePrograms(isScenarioReference(setting) ? { images: setting.programs } : setting)
+
+/** Lists the programs of a recording that its test file does not load, and that a replay takes from `--program`. */
+export function listProgramsFromFlags({ setting, test }: RunRecording): ImageProgram[] {
+  if (test?.kind === 'model') return []
+  return test?.kind === 'scenario' ? listImagePrograms(test.setup?.overrides) : listRecordedPrograms(setting)
 }
 
 /** Returns a recording from which `orrery replay` can run a model's path again. */
@@ -156,10 +175,12 @@ export function recordModelPath(
   failure: RunRecording['failure'],
 ): RunRecording {
   const { file, name } = test
-  const needsCode = containsCode(recording.setting) || hasSpawnedMachines(recording)
+  // A model may load its programs in `setup`, so only running it yields them.
+  const programs = recordPrograms(recording)
+  const needsCode = containsCode(recording.setting) || hasSpawnedMachines(recording) || 'programs' in programs
   return {
     ...recording,
-    ...(needsCode && { setting: { scenario: { file, name }, options: {}, model: test } }),
+    ...(needsCode && { setting: { scenario: { file, name }, options: {}, model: test, ...programs } }),
     test,
     ...(failure && { failure }),
   }
@@ -193,16 +214,25 @@ export async function createClusterForReplay(
   config: Config | undefined,
 ): Promise<Cluster> {
   try {
-    if (!isScenarioReference(setting)) return createCluster(restoreConfigCode(setting, config))
+    const programs = listRecordedPrograms(setting)
+    if (!isScenarioReference(setting)) {
+      const lacksProgram = programs.some(({ program }) => findProgram(program.hash) === undefined)
+      // Loading a scenario registers the programs in its options.
+      if (lacksProgram && typeof file === 'string') await loadScenarios(file)
+      requireRecordedPrograms(programs)
+      return createCluster(restoreConfigCode(setting, config))
+    }
     if (setting.model !== undefined && typeof file === 'string') {
       const { model } = setting
       const { options, system } = (await withoutConsoleOutput(() => replayModelPath(model, file))).cluster
+      requireRecordedPrograms(programs)
       const cluster = createCluster(options)
       cluster.system.copyMachinesFrom(system)
       return cluster
     }
     const scenario = typeof file === 'object' ? file : await findScenario(setting.scenario, file)
-    const options = { ...scenario.options, ...restoreConfigCode(setting.options, config) }
+    requireRecordedPrograms(programs)
+    const options = overrideOptions(scenario.options, restoreConfigCode(setting.options, config))
     const cluster = createCluster(options)
     const manifests = setting.spawnsMachines
     if (manifests !== undefined) {

@@ -1,5 +1,6 @@
 /** Reads and replays recordings. */
 
+import { containsInlineProgram } from './programs.ts'
 import { existsSync } from 'node:fs'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system'
@@ -62,6 +63,10 @@ export function readRecording(text: string): RunRecording {
       )
     if (recording === null || !isComplete(recording))
       throw new InvalidReplayTokenError('not a complete recording; use one from orrery run, test or check')
+    if (containsInlineProgram([recording.setting, recording.test]))
+      throw new InvalidReplayTokenError(
+        'the recording contains the code of a program, which orrery never writes and will not run',
+      )
     registerUntrustedText([recording.setting, recording.operations, recording.failure?.name])
     return recording
   } catch (error) {

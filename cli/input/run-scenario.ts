@@ -18,7 +18,7 @@ import { recordScript } from '../inspector/script.ts'
 import { type OperatorSettings, parseOperatorSettings } from '../operator/options.ts'
 import { createOperatorStrategy } from '../operator/system-under-test.ts'
 import { applyManifestInput } from './apply-manifests.ts'
-import { restoreConfigCode, toRecordedOptions, withConfig } from './config.ts'
+import { overrideOptions, restoreConfigCode, toRecordedOptions, withConfig } from './config.ts'
 import { interceptExit } from './intercept-exit.ts'
 import type { LoadedScenario } from './load.ts'
 import { type RunRecording, type ScenarioSetup, toRecordedClusterSetup, toRecordedFailure } from './recording-setup.ts'
@@ -56,7 +56,7 @@ export class ScenarioRunner {
     this.setup = setup
     this.scenario = {
       ...loaded,
-      options: { ...restoreConfigCode(defaults, loaded.config), ...loaded.options, ...overrides },
+      options: overrideOptions({ ...restoreConfigCode(defaults, loaded.config), ...loaded.options }, overrides),
       body: requireSynchronous(body),
       setup: (cluster) => initialManifests && applyManifestInput(cluster, initialManifests),
       guard: (run, script) => {

@@ -1,5 +1,6 @@
 /** Turns a recorded run into a lesson: a replay with captions in the playground, the simulator's browser page. */
 
+import { listImagePrograms } from '../input/programs.ts'
 import { MAX_TRACE_STEPS } from '#cluster/live-session'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
@@ -41,6 +42,7 @@ export async function createLesson(title: string, { recording, scenarioFile, con
 function findUnsupportedReason(options: ClusterOptions, stepCount: number): string | undefined {
   const [code] = Object.entries(options).find(([, value]) => containsCode(value)) ?? []
   if (code !== undefined) return `its option "${code}" contains code`
+  if (listImagePrograms(options).length > 0) return 'it runs a Node.js program, and the page evaluates no code'
   if (usesExternalEtcd(options)) return 'it uses an external etcd'
   return stepCount > MAX_TRACE_STEPS ? `it has ${stepCount} steps, and a trace holds ${MAX_TRACE_STEPS}` : undefined
 }

@@ -1,5 +1,6 @@
 /** Interprets the paths given to `inspect` and `draw`: manifests, a scenario, or a recording. */
 
+import { requireRecordedPrograms } from '../input/programs.ts'
 import { statSync } from 'node:fs'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
@@ -12,7 +13,7 @@ import { type Config, type ConfigFlag, getConfiguredProfile, withConfig } from '
 import { loadInputFiles } from '../input/load.ts'
 import { type InputFlags, readTextFile } from '../input/manifests.ts'
 import { readRecording } from '../input/recording.ts'
-import { type RunRecording, toRecordedFailure } from '../input/recording-setup.ts'
+import { listProgramsFromFlags, type RunRecording, toRecordedFailure } from '../input/recording-setup.ts'
 import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
 import { printErrorLine } from '../output/terminal.ts'
 import { selectFirstScenario, withOmissions } from '../test/declared-tests.ts'
@@ -74,11 +75,13 @@ export async function recordInput(
   const [first = '', scenarioFile] = paths
   const config = flags.loadedConfig
   if (isRecordingArgument(first)) {
-    if (Object.keys(options).length > 0 || !paths.slice(1).every(isModulePath))
+    // `images` comes from `--program`, which supplies the code that a recording lacks.
+    if (Object.keys(options).some((name) => name !== 'images') || !paths.slice(1).every(isModulePath))
       throw new InvalidInputError(
         'a recording has its own cluster options and manifests; add only its scenario file, if it needs one',
       )
     const recording = readRecording(first)
+    requireRecordedPrograms(listProgramsFromFlags(recording))
     const script = hasScript ? await listScriptSteps(recording, scenarioFile, config) : undefined
     return { recording, scenarioFile, config, script }
   }

@@ -34,16 +34,17 @@ function toCheckoutPath(file: string): string {
   const segments = path.split(sep)
   if (isAbsolute(path) || segments[0] === '..' || segments.includes('node_modules'))
     throw new InvalidInputError(
-      `${file} is not in the checkout ${process.cwd()}. Workers run only their own copy of a scenario or config file: start this command and orrery tools worker in the project's root.`,
+      `${file} is not in the checkout ${process.cwd()}. Workers run only their own copy of a scenario, program or config file: start this command and orrery tools worker in the project's root.`,
     )
   return segments.join('/')
 }
 
 /** Makes the paths of a context relative to the working directory. @throws {InvalidInputError} When one is outside it. */
-export const confineToCheckout = ({ config, scenario, ...context }: JobContext): JobContext => ({
+export const confineToCheckout = ({ config, scenario, programs, ...context }: JobContext): JobContext => ({
   ...context,
   config: typeof config === 'string' ? toCheckoutPath(config) : config,
   scenario: scenario && { ...scenario, file: scenario.file && toCheckoutPath(scenario.file) },
+  ...(programs && { programs: programs.map(({ name, hash }) => ({ name: toCheckoutPath(name), hash })) }),
 })
 
 /** Returns a digest of the config file and of the scenario file. Each includes the file's relative imports. */

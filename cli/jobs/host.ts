@@ -1,4 +1,5 @@
 /** Runs jobs on the current thread. Worker threads and queue workers use this class too, so their results are equal. */
+import { loadProgramsOfJob } from '../input/programs.ts'
 import { LRUCache } from 'lru-cache'
 import { createManifestJobs } from '../check/manifest-jobs.ts'
 import { describeError, InvalidInputError } from '../errors.ts'
@@ -18,6 +19,7 @@ type Handlers = ReadonlyMap<string, (input: never, onProgress: ReportProgress) =
 
 async function createHandlers(context: JobContext): Promise<Handlers> {
   const { kind, setup, scenario: reference, operatorCommand } = context
+  await loadProgramsOfJob(context.programs ?? [])
   const config = typeof context.config === 'string' ? await loadConfig(context.config) : { values: context.config }
   if (kind === 'manifests') return new Map(Object.entries(HANDLER_FACTORIES[kind](setup as never, config)))
   const hasOperator = operatorCommand !== undefined

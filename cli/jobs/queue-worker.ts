@@ -1,4 +1,5 @@
 /** Takes jobs from BullMQ and runs them on threads, so that the main thread can always renew their locks. */
+import { containsInlineProgram } from '../input/programs.ts'
 import { hostname } from 'node:os'
 import { deserialize, serialize } from 'node:v8'
 import { LRUCache } from 'lru-cache'
@@ -74,6 +75,8 @@ class JobProcessor {
       throw new InvalidInputError(
         'a worker runs only the operator on its own command line. Give orrery tools worker the same --operator as orrery test.',
       )
+    if (containsInlineProgram(context))
+      throw new InvalidInputError('a worker runs only the programs in its own checkout, and no code from the queue.')
     const digests = Object.entries(digestCodeFiles(context))
     for (const [file, digest] of digests)
       if (queued.digests[file] !== digest)

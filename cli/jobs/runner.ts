@@ -1,4 +1,5 @@
 /** Distributes the jobs of a check, shows their progress and handles Ctrl-C. */
+import type { ProgramFlag } from '../input/programs.ts'
 import { randomUUID } from 'node:crypto'
 import type { JobBatch } from '#testing/engine/jobs'
 import { InvalidInputError, JobError } from '../errors.ts'
@@ -10,7 +11,7 @@ import { type JobHandlers, JobHost, type JobSetup } from './host.ts'
 import { resolveThreadCount } from './options.ts'
 import type { JobContext, JobExecutor } from './types.ts'
 
-export interface RunnerFlags extends ConfigFlag {
+export interface RunnerFlags extends ConfigFlag, ProgramFlag {
   /** 0 runs jobs on the main thread, where nothing can time out or be interrupted. */
   readonly workers?: number | undefined
   readonly queue?: string | undefined
@@ -49,6 +50,7 @@ export class JobRunner {
       kind,
       config,
       setup,
+      programs: this.flags.loadedPrograms?.map(({ program }) => program),
       scenario: scenario && { file: scenario.file, name: scenario.name },
       operatorCommand: scenario?.operatorCommand,
     }

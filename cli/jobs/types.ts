@@ -1,4 +1,5 @@
 /** The data exchanged between a command and the threads or machines that run its jobs. It never contains code. */
+import type { ProgramReference } from '#protocol/program'
 import type { ParsedConfig } from '#cluster/options/config'
 import type { ErrorDetails } from '../errors.ts'
 import type { OutputFilterState } from '../output/filter.ts'
@@ -13,6 +14,8 @@ export interface JobContext {
   readonly scenario?: { readonly file: string; readonly name: string } | undefined
   /** The operator to run. A queue worker accepts only the command that is on its own command line. */
   readonly operatorCommand?: string | undefined
+  /** The programs of `--program`, which the worker bundles from its own disk. */
+  readonly programs?: readonly ProgramReference[] | undefined
   readonly setup: unknown
 }
 

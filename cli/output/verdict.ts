@@ -1,5 +1,6 @@
 /** How every command and the vitest integration show a verdict, and the exit code that it leads to. */
 
+import { toProgramFlags } from '../input/programs.ts'
 import { Document, visit } from 'yaml'
 import { groupBy } from '#base/collections/group-by'
 import { isBuiltInExperiment } from '#cluster/options/check-settings'
@@ -10,7 +11,7 @@ import { type Coverage, type Diagnostic, formatLookAhead, type Verdict } from '#
 import type { Counterexample } from '#testing/search/search'
 import { EXIT_CODES, INTERNAL_ERROR_ADVICE } from '../errors.ts'
 import { type Config, needsConfigCode } from '../input/config.ts'
-import { isScenarioReference, type RunRecording, toRecordedFailure } from '../input/recording-setup.ts'
+import { isScenarioReference, listProgramsFromFlags, type RunRecording, toRecordedFailure } from '../input/recording-setup.ts'
 import { encodeReplayToken } from '../input/token.ts'
 import { saveResultFile } from './results.ts'
 import { quoteForShell } from './shell.ts'
@@ -157,7 +158,8 @@ export function saveRecording(recording: RunRecording, config: Config | undefine
   const isCustomExperiment = test?.kind === 'experiment' && !isBuiltInExperiment(test.job.experiment)
   const needsConfig = isCustomExperiment || needsConfigCode(isScenarioReference(setting) ? setting.options : setting)
   const configFlag = needsConfig && config?.file !== undefined ? ['--config', config.file] : []
-  return [source, ...listTestFile(test), ...configFlag].map(quoteForShell).join(' ')
+  const programFlags = toProgramFlags(listProgramsFromFlags(recording)).flat()
+  return [source, ...listTestFile(test), ...configFlag, ...programFlags].map(quoteForShell).join(' ')
 }
 
 const listTestFile = (test: RunRecording['test']): string[] =>

@@ -67,5 +67,6 @@ export function renderConfigSchema(): string {
   })
   for (const name of CODE_OPTIONS) delete schema.properties?.[name]
   delete (schema.properties?.['check'] as JsonSchema).properties?.['customExperiments']
+  delete ((schema.properties?.['images'] as JsonSchema).items as JsonSchema).properties?.['program']
   return `${JSON.stringify({ $schema, title: 'kube-orrery configuration', ...schema }, undefined, 2)}\n`
 }

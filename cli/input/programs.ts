@@ -1,0 +1,90 @@
+/**
+ * Node.js programs on the command line. A program runs with the user's rights, so its code comes only from `--program`
+ * or from a test file that the user names. Recordings and jobs hold just its name and hash.
+ */
+import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ProgramReference } from '#protocol/program'
+import { findProgram, hasProgramNamed, registerProgram } from '#protocol/program-registry'
+import { InvalidInputError } from '../errors.ts'
+import { quoteForShell } from '../output/shell.ts'
+
+/** The value of one `--program IMAGE=FILE`. */
+export interface ProgramFile {
+  readonly image: string
+  readonly file: string
+}
+
+/** An entry of the option `images` that has a program. */
+export interface ImageProgram {
+  readonly image: string
+  readonly program: ProgramReference
+}
+
+/** A command loads the files of `--program` before its action runs, and adds the result to its flags. */
+export interface ProgramFlag {
+  readonly loadedPrograms?: readonly ImageProgram[] | undefined
+}
+
+/** The bundler is imported only when a program is named, so that other commands start as fast without it. */
+async function loadProgramFile(file: string): Promise<ProgramReference> {
+  const { loadProgram } = await import('../programs/load-program.ts')
+  return registerProgram(await loadProgram(file))
+}
+
+/** @throws {InvalidInputError} When a file is missing or cannot be bundled. */
+export const loadProgramFiles = (files: readonly ProgramFile[] = []): Promise<ImageProgram[]> =>
+  Promise.all(files.map(async ({ image, file }) => ({ image, program: await loadProgramFile(file) })))
+
+/**
+ * Bundles a worker's own copy of the programs of a job.
+ *
+ * @throws {InvalidInputError} When a copy differs from the one that the command has loaded.
+ */
+export async function loadProgramsOfJob(programs: readonly ProgramReference[]): Promise<void> {
+  for (const { name, hash } of programs) {
+    if (findProgram(hash) !== undefined) continue
+    const copy = await loadProgramFile(name)
+    if (copy.hash !== hash)
+      throw new InvalidInputError(
+        `a worker's copy of the program ${name}, or of a module that it imports, differs from the check's. Check out the same commit on both, and install the same packages.`,
+      )
+  }
+}
+
+/** The options may come from a recording, and so may be malformed. `createCluster` reports that. */
+export const listImagePrograms = ({ images }: ClusterOptionsInput = {}): ImageProgram[] =>
+  (Array.isArray(images) ? images : []).filter((entry) => typeof entry?.program?.hash === 'string')
+
+/** Replaces the code of programs with references, and keeps it where a cluster finds it. */
+export function toProgramReferences(options: ClusterOptionsInput): ClusterOptionsInput {
+  if (listImagePrograms(options).length === 0) return options
+  const images = (options.images ?? []).map((entry) =>
+    entry.program && 'code' in entry.program ? { ...entry, program: registerProgram(entry.program as never) } : entry,
+  )
+  return { ...options, images }
+}
+
+/** Whether data has the code of a program at any depth, which a cluster would run if it were given it as an option. */
+export function containsInlineProgram(data: unknown): boolean {
+  if (typeof data !== 'object' || data === null) return false
+  const program: object = Object(Reflect.get(data, 'program'))
+  return ('code' in program && 'hash' in program) || Object.values(data).some(containsInlineProgram)
+}
+
+export const toProgramFlags = (programs: readonly ImageProgram[]): [flag: string, value: string][] =>
+  programs.map(({ image, program }) => ['--program', `${image}=${program.name}`])
+
+/** @throws {InvalidInputError} When a program of a recording has not been loaded, or has changed. */
+export function requireRecordedPrograms(programs: readonly ImageProgram[]): void {
+  const missing = programs.find(({ program }) => findProgram(program.hash) === undefined)
+  if (missing === undefined) return
+  const name = JSON.stringify(missing.program.name)
+  if (hasProgramNamed(missing.program.name))
+    throw new InvalidInputError(
+      `the program ${name}, or a module that it imports, has changed since this recording was made. Restore it, or run the test again.`,
+    )
+  const flag = toProgramFlags([missing]).flat().map(quoteForShell).join(' ')
+  throw new InvalidInputError(
+    `this recording needs the program ${name}. If you trust it, add the test file that loads it to the command, or ${flag}`,
+  )
+}
