@@ -11,7 +11,7 @@ const MAX_DIFF_DEPTH = 4
 const MAX_PATCHES = 200
 /** Fields that carry credentials, or what a container may have derived from a Secret. */
 const SENSITIVE_FIELD =
-  /^(token|env|envs|environment|variables|files|stdin|stdout|stderr|output|shell|execResult|stringData|data)$/
+  /^(token|env|envs|environment|variables|files|stdin|stdout|stderr|output|shell|execResult|stringData|data|inputLog|headers)$/
 
 const isObjectLiteral = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
@@ -51,6 +51,7 @@ export function abbreviateValue(value: unknown, depth = 3): unknown {
 const isSensitive = (record: Readonly<Record<string, unknown>>, key: string): boolean =>
   SENSITIVE_FIELD.test(key) ||
   (/^(log|lines)$/.test(key) && Array.isArray(record[key])) ||
+  (/^(body|bytes)$/.test(key) && typeof record[key] === 'string') ||
   (key === 'body' && record.resource === 'secrets')
 
 /** Lists the differences between two contexts. Contexts are immutable, so shared parts are skipped by identity. */
