@@ -1,6 +1,5 @@
 /** Flags that several commands share, and their parsers. */
 
-import { loadProgramFiles, type ProgramFile, type ProgramFlag } from './input/programs.ts'
 import { existsSync } from 'node:fs'
 import {
   Command,
@@ -22,6 +21,7 @@ import { InvalidInputError } from './errors.ts'
 import { HELP_TOPICS } from './help.ts'
 import { type ConfigFlag, findDefaultConfigFile, loadConfig, overrideOptions, withConfig } from './input/config.ts'
 import { loadClusterDump, readTextFile } from './input/manifests.ts'
+import { loadProgramFiles, type ProgramFile, type ProgramFlag } from './input/programs.ts'
 import { withSuggestions } from './output/completion.ts'
 
 /** The help group of the flags that a command adds after the shared ones. */
@@ -239,7 +239,8 @@ export function rejectFlags(command: CommandUnknownOpts, names: readonly string[
 }
 
 type ClusterFlagValues = ReturnType<typeof clusterFlagDefinitions.opts>
-type ClusterFlags = ConfigFlag & ProgramFlag & { readonly [Name in keyof ClusterFlagValues]?: ClusterFlagValues[Name] | undefined }
+type ClusterFlags = ConfigFlag &
+  ProgramFlag & { readonly [Name in keyof ClusterFlagValues]?: ClusterFlagValues[Name] | undefined }
 
 /** Merges `--node-pool` flags into the configured pools. For an existing pool, a flag changes only the size. */
 const mergeNodePools = (configured: readonly NodePool[], flagged: readonly NodePool[]): readonly NodePool[] => [

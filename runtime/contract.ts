@@ -28,6 +28,9 @@ export { housekeeping, periodic } from './timer-class.ts'
 export type { PeriodicOptions } from './timer-declaration.ts'
 export { withCreateStateConfig } from './xstate/state-config.ts'
 
+/** The type of an event that reports a step of a user's XState actor inside another actor. Conditions see each one. */
+export const EMBEDDED_STEP_EVENT = 'embedded.step'
+
 /**
  * The call on `channel` will get no response. `refused`: the request was not sent, because no actor has the address or
  * connecting timed out. `reset`: the connection broke.

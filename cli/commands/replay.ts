@@ -1,6 +1,5 @@
 /** `orrery replay`: replays a recorded run deterministically. */
 
-import { loadProgramFiles, toProgramFlags } from '../input/programs.ts'
 import { Command } from '@commander-js/extra-typings'
 import type { Cluster } from '#cluster/cluster'
 import { ClusterTimeline } from '#inspection/timeline'
@@ -9,6 +8,7 @@ import { explainVerdict } from '#testing/engine/explain'
 import { createDiagnostic, createRunResult, judge, type Verdict } from '#testing/engine/verdict'
 import { formatCommandLine } from '../check/rerun.ts'
 import { loadConfig } from '../input/config.ts'
+import { loadProgramFiles, toProgramFlags } from '../input/programs.ts'
 import { repeatRecordedTest } from '../input/recorded-test.ts'
 import { readRecording, replayRecording } from '../input/recording.ts'
 import { createClusterForReplay, type RunRecording } from '../input/recording-setup.ts'
@@ -82,7 +82,9 @@ export const replayCommand = () =>
         for (const line of lines) printLine(line)
       }
       const codeFlags = Object.entries({ '--config': config, '--operator': operator }).filter(([, value]) => value)
-      const formatReplay = () => [`  Replay:  ${formatCommandLine('replay', command.args, [...codeFlags, ...toProgramFlags(programs)])}`]
+      const formatReplay = () => [
+        `  Replay:  ${formatCommandLine('replay', command.args, [...codeFlags, ...toProgramFlags(programs)])}`,
+      ]
       const checks = hasVerdict ? formatChecks(verdict.coverage) : 'nothing was checked'
       writeTestReports('replay', flags, [{ name, summary: checks, verdict, checked: hasVerdict, formatReplay }])
       await writeRequestedReport(

@@ -1,6 +1,5 @@
 /** Loads the manifests, manifest folders and scenario modules named on the command line. */
 
-import { toProgramReferences } from './programs.ts'
 import { extname } from 'node:path'
 import { withCustomResources } from '#api/schema/custom-resource'
 import type { ApiProfile } from '#api/schema/schema'
@@ -17,6 +16,7 @@ import {
   type ManifestInput,
 } from './manifests.ts'
 import { listPathScenarios, type PathScenario } from './model-scenarios.ts'
+import { toProgramReferences } from './programs.ts'
 import { type DeclaredTest, loadTestFile } from './test-file.ts'
 
 const SCENARIO_EXTENSIONS = new Set(['.ts', '.js', '.mts', '.mjs', '.cts', '.cjs'])
@@ -109,7 +109,13 @@ export async function loadScenarios(file: string, { hasOperator = false } = {}):
       `${file}: exports no scenario; for example: export default scenario('…', {}, ({ run }) => …). ` +
         'A call of scenarioTest would do too, and orrery test also takes models.',
     )
-  return scenarios.map((scenario) => ({ ...scenario, options: toProgramReferences(scenario.options), file, otherTests, usesFramework }))
+  return scenarios.map((scenario) => ({
+    ...scenario,
+    options: toProgramReferences(scenario.options),
+    file,
+    otherTests,
+    usesFramework,
+  }))
 }
 
 const listModelPaths = (tests: readonly DeclaredTest[]): PathScenario[] =>

@@ -1,5 +1,5 @@
 /** Runs the test of a recording again, so that a replay judges the present code instead of repeating an old verdict. */
-import { requireRecordedPrograms } from './programs.ts'
+
 import { isDeepStrictEqual } from 'node:util'
 import { createCluster } from '#cluster/create'
 import { formatVirtualTime } from '#runtime/options/duration'
@@ -13,6 +13,7 @@ import { pluralize } from '../output/terminal.ts'
 import { withOmissions } from '../test/declared-tests.ts'
 import { recordReadinessRun, runReadinessTest } from '../until.ts'
 import { type Config, restoreConfigCode } from './config.ts'
+import { requireRecordedPrograms } from './programs.ts'
 import { replayModelPath } from './recorded-model.ts'
 import {
   findScenario,
@@ -57,7 +58,8 @@ export async function repeatRecordedTest(
   // An operator's timing is not recorded, so its runs always differ.
   if (repeated === undefined || hasOperator) return repeated
   const { verdict } = repeated
-  const divergence = describeChangedProgram(original, repeated.recording) ?? describeDivergence(original, repeated.recording)
+  const divergence =
+    describeChangedProgram(original, repeated.recording) ?? describeDivergence(original, repeated.recording)
   if (divergence === undefined) return repeated
   const warning = createDiagnostic({ kind: 'coverage', property: 'replay', seed: original.seed, ...divergence })
   return { ...repeated, verdict: { ...verdict, warnings: [warning, ...verdict.warnings] } }

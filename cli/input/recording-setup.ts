@@ -3,8 +3,6 @@
  * a recording that needs them names its scenario, and the user supplies the file. The recorded path is only a hint.
  */
 
-import { type ImageProgram, listImagePrograms, requireRecordedPrograms, toProgramReferences } from './programs.ts'
-import { findProgram } from '#protocol/program-registry'
 import { isDeepStrictEqual } from 'node:util'
 import type { AnyStateMachine } from 'xstate'
 import type { ExperimentJob } from '#check/types'
@@ -12,6 +10,7 @@ import type { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry, createCluster } from '#cluster/create'
 import type { CheckSettings } from '#cluster/options/check-settings'
 import type { ClusterOptions, ClusterOptionsInput } from '#cluster-core/options/options'
+import { findProgram } from '#protocol/program-registry'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { getErrorMessage } from '#runtime/error-message'
 import type { Recording } from '#runtime/record'
@@ -30,6 +29,7 @@ import { applyManifestInput } from './apply-manifests.ts'
 import { type Config, containsCode, overrideOptions, restoreConfigCode } from './config.ts'
 import { type LoadedScenario, loadScenarios } from './load.ts'
 import type { ManifestInput } from './manifests.ts'
+import { type ImageProgram, listImagePrograms, requireRecordedPrograms, toProgramReferences } from './programs.ts'
 import { type RecordedModelPath, replayModelPath } from './recorded-model.ts'
 
 export interface ScenarioReference {

@@ -1,6 +1,5 @@
 /** Reads and replays recordings. */
 
-import { containsInlineProgram } from './programs.ts'
 import { existsSync } from 'node:fs'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system'
@@ -12,6 +11,7 @@ import { InvalidInputError } from '../errors.ts'
 import type { ModelSummary } from '../inspector/protocol.ts'
 import { registerUntrustedText } from '../output/filter.ts'
 import { readTextFile } from './manifests.ts'
+import { containsInlineProgram } from './programs.ts'
 import type { RunRecording } from './recording-setup.ts'
 import { decodeReplayToken, InvalidReplayTokenError } from './token.ts'
 

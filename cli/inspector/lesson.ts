@@ -1,6 +1,5 @@
 /** Turns a recorded run into a lesson: a replay with captions in the playground, the simulator's browser page. */
 
-import { listImagePrograms } from '../input/programs.ts'
 import { MAX_TRACE_STEPS } from '#cluster/live-session'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
@@ -8,6 +7,7 @@ import { ClusterTrace } from '#inspection/trace'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../errors.ts'
 import { containsCode, toRecordedOptions } from '../input/config.ts'
+import { listImagePrograms } from '../input/programs.ts'
 import { createClusterForReplay, hasSpawnedMachines } from '../input/recording-setup.ts'
 import { printErrorLine } from '../output/terminal.ts'
 import { Playground } from './playground.ts'

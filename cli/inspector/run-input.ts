@@ -1,6 +1,5 @@
 /** Interprets the paths given to `inspect` and `draw`: manifests, a scenario, or a recording. */
 
-import { requireRecordedPrograms } from '../input/programs.ts'
 import { statSync } from 'node:fs'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
@@ -12,6 +11,7 @@ import { InvalidInputError } from '../errors.ts'
 import { type Config, type ConfigFlag, getConfiguredProfile, withConfig } from '../input/config.ts'
 import { loadInputFiles } from '../input/load.ts'
 import { type InputFlags, readTextFile } from '../input/manifests.ts'
+import { requireRecordedPrograms } from '../input/programs.ts'
 import { readRecording } from '../input/recording.ts'
 import { listProgramsFromFlags, type RunRecording, toRecordedFailure } from '../input/recording-setup.ts'
 import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'

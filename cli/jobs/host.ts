@@ -1,10 +1,11 @@
 /** Runs jobs on the current thread. Worker threads and queue workers use this class too, so their results are equal. */
-import { loadProgramsOfJob } from '../input/programs.ts'
+
 import { LRUCache } from 'lru-cache'
 import { createManifestJobs } from '../check/manifest-jobs.ts'
 import { describeError, InvalidInputError } from '../errors.ts'
 import { loadConfig } from '../input/config.ts'
 import { loadScenarios } from '../input/load.ts'
+import { loadProgramsOfJob } from '../input/programs.ts'
 import type { ScenarioSetup } from '../input/recording-setup.ts'
 import { listLifecycleScenarios } from '../operator/manifests.ts'
 import { createModelJobs } from '../test/model-jobs.ts'

@@ -1,10 +1,11 @@
 /** Takes jobs from BullMQ and runs them on threads, so that the main thread can always renew their locks. */
-import { containsInlineProgram } from '../input/programs.ts'
+
 import { hostname } from 'node:os'
 import { deserialize, serialize } from 'node:v8'
 import { LRUCache } from 'lru-cache'
 import { getErrorMessage } from '#runtime/error-message'
 import { describeError, InvalidInputError } from '../errors.ts'
+import { containsInlineProgram } from '../input/programs.ts'
 import { pluralize, printErrorLine, printLine } from '../output/terminal.ts'
 import { confineToCheckout, digestCodeFiles, getBuildVersion } from './checkout.ts'
 import {

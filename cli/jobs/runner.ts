@@ -1,10 +1,11 @@
 /** Distributes the jobs of a check, shows their progress and handles Ctrl-C. */
-import type { ProgramFlag } from '../input/programs.ts'
+
 import { randomUUID } from 'node:crypto'
 import type { JobBatch } from '#testing/engine/jobs'
 import { InvalidInputError, JobError } from '../errors.ts'
 import { type ConfigFlag, containsCode } from '../input/config.ts'
 import type { LoadedScenario } from '../input/load.ts'
+import type { ProgramFlag } from '../input/programs.ts'
 import { mergeFilterState } from '../output/filter.ts'
 import { formatProgressBar, ProgressLine } from '../output/terminal.ts'
 import { type JobHandlers, JobHost, type JobSetup } from './host.ts'

@@ -1,6 +1,7 @@
 /** The data exchanged between a command and the threads or machines that run its jobs. It never contains code. */
-import type { ProgramReference } from '#protocol/program'
+
 import type { ParsedConfig } from '#cluster/options/config'
+import type { ProgramReference } from '#protocol/program'
 import type { ErrorDetails } from '../errors.ts'
 import type { OutputFilterState } from '../output/filter.ts'
 

@@ -1,6 +1,5 @@
 /** How every command and the vitest integration show a verdict, and the exit code that it leads to. */
 
-import { toProgramFlags } from '../input/programs.ts'
 import { Document, visit } from 'yaml'
 import { groupBy } from '#base/collections/group-by'
 import { isBuiltInExperiment } from '#cluster/options/check-settings'
@@ -11,7 +10,13 @@ import { type Coverage, type Diagnostic, formatLookAhead, type Verdict } from '#
 import type { Counterexample } from '#testing/search/search'
 import { EXIT_CODES, INTERNAL_ERROR_ADVICE } from '../errors.ts'
 import { type Config, needsConfigCode } from '../input/config.ts'
-import { isScenarioReference, listProgramsFromFlags, type RunRecording, toRecordedFailure } from '../input/recording-setup.ts'
+import { toProgramFlags } from '../input/programs.ts'
+import {
+  isScenarioReference,
+  listProgramsFromFlags,
+  type RunRecording,
+  toRecordedFailure,
+} from '../input/recording-setup.ts'
 import { encodeReplayToken } from '../input/token.ts'
 import { saveResultFile } from './results.ts'
 import { quoteForShell } from './shell.ts'

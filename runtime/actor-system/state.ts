@@ -163,7 +163,7 @@ export interface ActorSystemState {
   delivered: number
   started: number
   deadLetters: number
-  /** The number of events delivered to users' ordinary XState actors. */
+  /** The number of events delivered to users' ordinary XState actors, including embedded ones. */
   userDeliveries: number
   /** The number of queued timers that were cancelled, were replaced or outlived their actor. */
   staleTimers: number

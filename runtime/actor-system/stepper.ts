@@ -3,6 +3,7 @@
 import type { EventObject } from 'xstate'
 import { isAssertionError } from '../assertion.ts'
 import type { Address, Effect } from '../contract.ts'
+import { EMBEDDED_STEP_EVENT } from '../contract.ts'
 import { DiskFullError } from '../disk.ts'
 import { getErrorMessage } from '../error-message.ts'
 import type { ActorSnapshot, MachineStepResult } from '../logic.ts'
@@ -58,7 +59,7 @@ export class ActorStepper {
     const { actor, event, item, call, channel } = resolved
     const { incarnation } = actor
     state.delivered++
-    if (incarnation.logic.supportsChildren) state.userDeliveries++
+    if (incarnation.logic.supportsChildren || event.type === EMBEDDED_STEP_EVENT) state.userDeliveries++
     state.cause = ++state.count
     const at = getHostTime(state, incarnation.host)
     const skewMs = getHostSkewMs(state, incarnation.host)

@@ -6,7 +6,7 @@ import { UsageError } from '../options/usage-error.ts'
 import { formatStateValue } from './state.ts'
 
 /** Returns a copy of the snapshot whose `matches` throws a `UsageError` for a state that the machine lacks. */
-export function withCheckedMatches<S extends AnyMachineSnapshot>(snapshot: S): S {
+export function withCheckedMatches<S extends Pick<AnyMachineSnapshot, 'machine' | 'matches'>>(snapshot: S): S {
   const { machine } = snapshot
   const matches = (value: StateValue): boolean => {
     if (snapshot.matches(value)) return true

@@ -1,8 +1,15 @@
 /** Reports the steps of the program's XState actors. */
-import type { AnyActor, AnyMachineSnapshot, InspectionEvent } from 'xstate'
+
+import type { AnyActor, AnyMachineSnapshot, AnyStateMachine, AnyTransitionDefinition, InspectionEvent } from 'xstate'
+import { toMachineConfig } from '#runtime/diagrams/statechart/machine-config'
+import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { emit } from './kernel.ts'
 
-const describedMachines = new WeakSet<object>()
+const machineIds = new WeakMap<object, string>()
+/** The configurations of the machines with each ID, as JSON. */
+const configsById = new Map<string, string[]>()
+/** The transitions that each actor has taken since its last snapshot. */
+const takenTransitions = new WeakMap<object, AnyTransitionDefinition[]>()
 const observedSystems = new WeakSet<object>()
 
 /** Makes every actor system of the program's own copy of XState 5 report to the simulation when its root starts. */
@@ -16,18 +23,41 @@ export function observeActors({ Actor }: { Actor?: { prototype: AnyActor } }): v
   }
 }
 
+/** Different machines with one ID, such as the default `(machine)`, get a number. A machine is described only once. */
+function identifyMachine(machine: AnyStateMachine): { machineId: string; config?: object } {
+  const known = machineIds.get(machine)
+  if (known !== undefined) return { machineId: known }
+  const config = toJson(toMachineConfig(machine.root)) as object
+  const json = JSON.stringify(config)
+  const configs = configsById.get(machine.id) ?? []
+  const isNew = !configs.includes(json)
+  if (isNew) configsById.set(machine.id, [...configs, json])
+  const index = isNew ? configs.length : configs.indexOf(json)
+  const machineId = index === 0 ? machine.id : `${machine.id}-${index + 1}`
+  machineIds.set(machine, machineId)
+  return isNew ? { machineId, config } : { machineId }
+}
+
+function takeTransitionIds(actor: object, machine: AnyStateMachine): number[] {
+  const taken = takenTransitions.get(actor) ?? []
+  takenTransitions.delete(actor)
+  const all = taken.length === 0 ? [] : listTransitionDefinitions(machine)
+  return taken.map((transition) => all.indexOf(transition)).filter((id) => id >= 0)
+}
+
 function reportStep(inspection: InspectionEvent): void {
+  const { actorRef } = inspection
+  if (inspection.type === '@xstate.microstep')
+    takenTransitions.set(actorRef, [...(takenTransitions.get(actorRef) ?? []), ...inspection._transitions])
   if (inspection.type !== '@xstate.snapshot' || !('machine' in inspection.snapshot)) return
   const { machine, value, context, status, tags } = inspection.snapshot as AnyMachineSnapshot
-  const { sessionId, id } = inspection.actorRef as AnyActor
-  const config = describedMachines.has(machine) ? {} : { config: toJson(machine.config) as object }
-  describedMachines.add(machine)
+  const { sessionId, id } = actorRef as AnyActor
   emit({
     type: 'actor',
     sessionId,
     id,
-    machineId: machine.id,
-    ...config,
+    ...identifyMachine(machine),
+    transitions: takeTransitionIds(actorRef, machine),
     event: toJson(inspection.event) as { type: string },
     value: toJson(value),
     context: toJson(context),

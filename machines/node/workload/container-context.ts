@@ -38,6 +38,7 @@ import { pushLogLines } from './log-follow.ts'
 import { syncNetworkClients } from './network/container-requests.ts'
 import type { FailedConnection } from './network/types.ts'
 import { findNodeProcessId, syncNodeProcesses } from './node-process/container-side.ts'
+import { noteCrash, type ProgramActors } from './node-process/observation.ts'
 import type { ActiveFaults, ProcessReport } from './node-process/types.ts'
 import {
   buildContainerEnv,
@@ -111,6 +112,7 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   readonly exit: ContainerExitStatus | undefined
   /** The uncaught error of the user's program, if that is how its latest process has ended. */
   readonly crash?: ProgramCrash | undefined
+  readonly programActors?: ProgramActors | undefined
   /** The last failed request, until one to the same destination succeeds. Only explanations read it. */
   readonly failedConnection?: FailedConnection | undefined
 }
@@ -392,7 +394,8 @@ export function applyProcessReport(
   const { crash } = report
   const run = applyNodeProcessOutput(getCurrentShellState(context, delivery), getMonotonicTime(delivery), id, report)
   const [change, effects] = applyShellResult({ ...context, crash }, run, delivery)
-  return [{ ...change, crash }, effects]
+  const notes = crash === undefined ? [] : [noteCrash(context, crash, change.log ?? context.log, delivery)]
+  return [{ ...change, crash }, notes.concat(effects)]
 }
 
 /** Applies another container's writes to a shared volume. */

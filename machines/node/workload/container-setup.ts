@@ -41,6 +41,7 @@ import { type LogDue, pushWholeLog } from './log-follow.ts'
 import { readResolverConfig } from './network/resolver.ts'
 import type { RequestFinished } from './network/types.ts'
 import { listNodeProcesses } from './node-process/container-side.ts'
+import { type ProgramActorStepped, storeActorStep } from './node-process/observation.ts'
 import type { ProcessReport } from './node-process/types.ts'
 import { getProgramExit } from './program.ts'
 import { spawnProgramActors } from './program-actors.ts'
@@ -67,6 +68,7 @@ type ContainerEvent =
   | PeerLostEvent
   | RequestFinished
   | ProcessReport
+  | ProgramActorStepped
   | ResponseDue
   | ScriptDue
   | ProgramExited
@@ -141,6 +143,7 @@ export const containerSetup = setup({
     'store fault': update('container.fault', storeFault),
     'pause or continue processes': updateWithEffects((context, _, clock) => updatePause(context, clock)),
     'apply process report': updateWithEffects('process.report', applyProcessReport),
+    'store step of program actor': update('embedded.step', storeActorStep),
     'pass faults to Node.js processes': effect((context) => {
       const { faults, faultOrigins } = context
       return listNodeProcesses(context).map((address) =>

@@ -73,6 +73,7 @@ export const containerMachine = containerSetup.createMachine({
     'response.due': { actions: 'send delayed response' },
     'request.finished': { guard: 'main process is running', actions: ['record connection', 'handle request result'] },
     'process.report': { guard: 'main process is running', actions: 'apply process report' },
+    'embedded.step': { actions: 'store step of program actor' },
     'container.execute': { actions: 'reject exec' },
     'container.input': { actions: 'reject exec' },
   },

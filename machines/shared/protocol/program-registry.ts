@@ -15,6 +15,8 @@ export function registerProgram(program: Program): ProgramReference {
 
 export const findProgram = (hash: string): Program | undefined => programs.get(hash)
 
+export const hasProgramNamed = (name: string): boolean => [...programs.values()].some((each) => each.name === name)
+
 /** @throws {UsageError} When the code has not been loaded. */
 export function requireProgram({ name, hash }: ProgramReference): Program {
   const program = findProgram(hash)

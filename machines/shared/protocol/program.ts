@@ -170,12 +170,14 @@ export interface ProgramActorChanged {
   readonly type: 'actor'
   /** Unique within the instance. */
   readonly sessionId: string
-  /** The actor's own id, and that of its machine. */
+  /** The actor's own id, and that of its machine, with a number if a different machine has the same id. */
   readonly id: string
   readonly machineId: string
   /** The machine's configuration without functions. Only the first step of each machine has it. */
   readonly config?: object
   readonly event: { readonly type: string }
+  /** The transitions that were taken, as their indices in the machine's statechart. */
+  readonly transitions?: readonly number[]
   readonly value: unknown
   readonly context: unknown
   readonly status: 'active' | 'done' | 'error' | 'stopped'

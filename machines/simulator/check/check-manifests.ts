@@ -1,6 +1,5 @@
 /** Deploys manifests once, and runs each experiment on a fork (a copy) of the cluster. */
 
-import { listUnsupportedCalls } from '#testing/engine/verdict'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { bootForCheck, requireCheckableOptions } from '#cluster/checkable'
 import type { Cluster } from '#cluster/cluster'
@@ -23,6 +22,7 @@ import { findManifestSource, getManifestId } from '#manifests/source-position'
 import { explainObjectIds, tryTraceRun } from '#testing/engine/explain'
 import { createLocalBatch } from '#testing/engine/jobs'
 import { runTaskSync } from '#testing/engine/task'
+import { listUnsupportedCalls } from '#testing/engine/verdict'
 import { applyPatch } from './apply-patch.ts'
 import { type AbsentNodes, describeAbsentNodes, isAbsentNode } from './change/absent-nodes.ts'
 import { affectsNoWorkload, listChangedObjects, listUnaffectedWorkloads } from './change/affected-workloads.ts'

@@ -37,6 +37,7 @@ import { createWebhookCallMachine } from '#control-plane/kube-apiserver/webhooks
 import { emitInspectionEvents, type InspectionObserver } from '#inspection/xstate-events'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { hostActor } from '#protocol/host'
+import { requireProgram } from '#protocol/program-registry'
 import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system'
 import { describeActor } from '#runtime/contract'
 import { createCompiledLogic, createInterpretedLogic, type MachineLogic } from '#runtime/logic'
@@ -76,6 +77,7 @@ export function createCluster(
   beforeBoot?: (system: ActorSystem) => void,
 ): Cluster {
   const resolved = resolveClusterOptions(options)
+  for (const { program } of resolved.images) if (program !== undefined) requireProgram(program)
   const boot = (): Cluster => {
     const cluster = powerOn(resolved, sink, beforeBoot)
     if (resolved.ready) awaitBoot(cluster)

@@ -1,9 +1,12 @@
 /** Recognizes the steps that matter to a user although they change no API object. */
+
 import type { EventObject } from 'xstate'
+import { formatCrashCause } from '#cluster-core/queries/programs'
 import type { HpaSyncContext } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/sync'
 import type { Interception } from '#faults/interceptions'
 import type { ContainerContext } from '#node/workload/container-context'
 import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'
+import { PROGRAM_CRASH_TOPIC, type ProgramCrashNote } from '#node/workload/node-process/observation'
 import { findAwaitedClient } from '#node/workload/serving'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
@@ -89,6 +92,12 @@ export function findConnectionChange({ before, after }: ActorStepSnapshots): Tra
   }
 }
 
+/** Returns the crash of a program that a step of its container has noted. */
+export function findCrashDetails({ effects }: TraceRecord): TraceStepDetails {
+  const note = effects.find((effect) => effect.do === 'note' && effect.topic === PROGRAM_CRASH_TOPIC)
+  return note?.do === 'note' ? { crash: note.value as ProgramCrashNote } : {}
+}
+
 /** Returns what a step of a container's network client has learned about its request. */
 export function findRequestChange({ before, after }: ActorStepSnapshots): TraceStepDetails {
   const [previous, next] = [before, after].map((each) => each?.context as NetworkClientContext | undefined)
@@ -114,7 +123,7 @@ function findExternalCall(record: TraceRecord): Action | undefined {
 
 function findContainerAction(
   record: TraceRecord,
-  { config, failedConnection, shell }: ContainerContext,
+  { config, failedConnection, shell, crash }: ContainerContext,
   key: string,
 ): Action | undefined {
   const container = config.metadata.name
@@ -122,12 +131,13 @@ function findContainerAction(
   if (exit !== undefined) {
     const label = exit.reason === 'OOMKilled' ? 'OOMKilled' : `exit ${exit.exitCode}`
     const faultId = failedConnection?.exitCode === exit.exitCode ? failedConnection.failure.faultId : undefined
+    const message = shell.exitCode === undefined ? exit.message : (shell.stoppedBy ?? exit.message)
     return {
       type: 'exit',
       key,
       container,
       label,
-      detail: shell.exitCode === undefined ? exit.message : (shell.stoppedBy ?? exit.message),
+      detail: crash === undefined ? message : formatCrashCause(crash),
       ...(faultId && { faultId }),
       isFailure: exit.exitCode !== 0,
     }

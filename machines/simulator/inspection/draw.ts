@@ -1,4 +1,5 @@
 /** Diagrams of a recorded run. */
+
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import { renderSequenceMermaid, renderSequenceSvg } from '#runtime/diagrams/sequence'
 import { layoutStatechartView } from '#runtime/diagrams/statechart/layout'
@@ -8,6 +9,7 @@ import { formatShortTime } from '#runtime/diagrams/text'
 import { renderTimelineSvg, type TimelineSvgOptions } from '#runtime/diagrams/timeline/render-svg'
 import { createArchitectureView } from './architecture.ts'
 import { listPodLanes } from './object-lanes.ts'
+import { toProgramMachineId } from './program-actors.ts'
 import { type SequenceDiagramFilter, selectSequence } from './sequence.ts'
 import { selectTimeline, type TimelineFilter } from './timeline-diagram.ts'
 import type { ClusterTrace } from './trace.ts'
@@ -104,7 +106,8 @@ export function createStatechartRunOverlay(
   machineId: string,
   address?: string,
 ): StatechartOverlay {
-  const candidates = trace.actors.filter(({ machine }) => machine === machineId)
+  const tracedId = trace.statecharts.has(toProgramMachineId(machineId)) ? toProgramMachineId(machineId) : machineId
+  const candidates = trace.actors.filter(({ machine }) => machine === tracedId)
   if (candidates[0] === undefined) throw new DiagramOptionsError(`the run has no actor of machine ${machineId}`)
   const actors = candidates.filter((actor) => address === undefined || actor.address === address)
   if (actors.length === 0)

@@ -128,8 +128,13 @@ export function listPacketRows(trace: ClusterTrace, steps: readonly number[]): S
       return listReplyRows(trace, step, event).map((row) => ({ ...row, ...pod }))
     }
     const { payload, destinationIp, port, hops } = event
+    if (payload.kind === 'segment') return []
     const request =
-      payload.kind === 'dns' ? `DNS query ${payload.name}` : payload.kind === 'http' ? `GET ${payload.path}` : 'connect'
+      payload.kind === 'dns'
+        ? `DNS query ${payload.name}`
+        : payload.kind === 'http'
+          ? `${payload.method ?? 'GET'} ${payload.path}`
+          : 'connect'
     const arrow = toArrow(trace, step, request, `to ${destinationIp}:${port}`)
     const earlierHops = (trace.getDetails(cause).event as Partial<Packet> | undefined)?.hops ?? []
     const translations = hops.slice(earlierHops.length).filter(({ hop }) => hop === 'service')

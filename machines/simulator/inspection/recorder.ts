@@ -4,27 +4,27 @@ import type { EventObject } from 'xstate'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import type { ResourceInfo } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
-import { groupBy } from '#base/collections/group-by'
 import { formatSimulationGapOccurrence } from '#cluster-core/queries/assumptions'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import { getAnnouncement } from '#faults/announcement'
 import { type Interception, observeInterceptions } from '#faults/interceptions'
 import { FAULT_CLIENT, OPERATOR_ADDRESS, OPERATOR_CONTROLLER } from '#faults/senders'
+import type { ContainerContext } from '#node/workload/container-context'
 import { CLOUD_HOST } from '#protocol/cloud'
 import type { TxnRequest } from '#protocol/etcd'
 import type { KubectlFinished, KubectlInput } from '#protocol/kubectl'
 import type { Event } from '#protocol/objects'
-import type { PacketReply } from '#protocol/packet'
 import type { ActorSystem, ExternalOperation, NoteTarget } from '#runtime/actor-system'
-import { type Effect, getAddressHost } from '#runtime/contract'
+import { EMBEDDED_STEP_EVENT, getAddressHost } from '#runtime/contract'
 import { describeStatechart, listActiveStatePaths, listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { Simulation } from '#runtime/simulation/simulation'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type OperationListener, type TraceRecord } from '#runtime/trace'
-import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
+import { diffActorContexts } from './abbreviate.ts'
 import {
   describeInterception,
   findAction,
   findConnectionChange,
+  findCrashDetails,
   findRequestChange,
   findStatedReason,
 } from './actions.ts'
@@ -40,7 +40,10 @@ import {
 } from './labels.ts'
 import { type ClusterWithProfile, ObjectRecorder } from './object-recorder.ts'
 import { toOutage } from './outages.ts'
+import { ProgramActorRecorder } from './program-actors.ts'
+import { RequestTracker } from './program-requests.ts'
 import { SecretRedactor } from './redact.ts'
+import { toRequestDetails, toStepDetails } from './step-details.ts'
 import { readSystemTopology, readTopology } from './topology.ts'
 import {
   ClusterTrace,
@@ -52,6 +55,7 @@ import {
   type TraceStep,
   type TraceStepDetails,
 } from './trace.ts'
+import { addOpenStreams, endsActor, getComponentName } from './traced-actors.ts'
 
 /** The part of a `Cluster` that a recorder reads. */
 export type RecordedCluster = ClusterWithProfile & { readonly assumptions: readonly SimulatorAssumption[] }
@@ -76,12 +80,6 @@ export function recordTrace(source: RecordedCluster | Simulation, run: () => voi
   }
 }
 
-/** Returns whether an operation ends an actor, if that is running. */
-function endsActor(operation: ExternalOperation, { process, host }: TracedActor): boolean {
-  if (operation.op === 'crash' || operation.op === 'stop') return operation.process === process
-  return (operation.op === 'powerOff' || operation.op === 'removeHost') && operation.host === host
-}
-
 type ChunkLists = {
   [K in Exclude<keyof TraceChunk, 'firstStep' | 'seed' | 'epochMs' | 'isCluster'>]: TraceChunk[K][number][]
 }
@@ -95,6 +93,7 @@ const createChunkLists = (): ChunkLists => ({
   markers: [],
   actions: [],
   activities: [],
+  requests: [],
   topologies: [],
   statecharts: [],
   resources: [],
@@ -113,6 +112,8 @@ export class TraceRecorder {
   private readonly actors: TracedActor[] = []
   private readonly actorIds = new Map<string, number>()
   private readonly running = new Set<string>()
+  private readonly requests = new RequestTracker((address) => this.actors[this.actorIds.get(address) ?? -1]?.process)
+  private readonly programActors: ProgramActorRecorder
   private readonly templateIds = new Map<string, number>()
   private readonly transitionIds = new Map<string, Map<object, number>>()
   private readonly resourceNames = new Set<string>()
@@ -135,6 +136,12 @@ export class TraceRecorder {
     this.cluster = cluster
     this.objects = cluster && new ObjectRecorder(cluster)
     this.causes = this.objects && new CauseTracker(this.objects)
+    this.programActors = new ProgramActorRecorder(system, this.redactor, {
+      addStatechart: (statechart) => this.pending.statecharts.push(statechart),
+      addActor: (...actor) => this.describeActor(...actor),
+      addStep: (step, details) => this.addStep(step, payloads ? details : {}),
+      stopActor: (id) => this.pending.stops.push([id, this.stepCount - 1]),
+    })
     this.recordWrites(0)
     this.recordTopology(0)
     for (const [address, { incarnation, snapshot, timers }] of system.internals.actors) {
@@ -149,6 +156,11 @@ export class TraceRecorder {
             }
           : {},
       )
+    }
+    for (const [address, { incarnation, snapshot }] of cluster ? system.internals.actors : []) {
+      if (incarnation.logic.id !== 'container') continue
+      this.requests.addContainer(address, snapshot.context as ContainerContext)
+      this.programActors.addRunningActors(address, snapshot.context as ContainerContext)
     }
     this.pending.actors = addOpenStreams(this.pending.actors, system)
     const lacksObjects = cluster !== undefined && usesExternalEtcd(cluster.options)
@@ -195,7 +207,14 @@ export class TraceRecorder {
     const isStart = event.type === ACTOR_START_EVENT
     const actor = isStart ? this.addActor(to, machine, from, process) : (this.actorIds.get(to) ?? -1)
     if (isStart && incarnation) this.causes?.addActor(to, incarnation, after?.context, this.stepCount)
+    if (isStart && this.cluster && machine === 'container' && after)
+      this.requests.addContainer(to, after.context as ContainerContext)
     const senderStep = this.stepsByDelivery.get(snapshots.operation ?? record.cause) ?? -1
+    const sender = this.actorIds.get(from) ?? -1
+    if (this.cluster && after && event.type === EMBEDDED_STEP_EVENT) {
+      this.programActors.recordStep(record, after.context as ContainerContext, { sender, cause: senderStep })
+      return
+    }
     const resolved = this.causes?.addDelivery(record, snapshots, this.stepCount, senderStep)
     const cause = resolved?.cause ?? senderStep
     const isBackground = this.cluster && isBackgroundMessage(event)
@@ -204,7 +223,7 @@ export class TraceRecorder {
     const step = this.addStep(
       {
         actor,
-        sender: this.actorIds.get(from) ?? -1,
+        sender,
         cause,
         reason: resolved?.reason,
         label: this.cluster ? formatMessageLabel(event) : formatEventType(event.type),
@@ -215,7 +234,7 @@ export class TraceRecorder {
       },
       {
         ...details,
-        ...(machine === 'container' && findConnectionChange(snapshots)),
+        ...(machine === 'container' && { ...findConnectionChange(snapshots), ...findCrashDetails(record) }),
         ...(machine === 'network-client' && findRequestChange(snapshots)),
         ...(reason && { reason }),
         ...(from === OPERATOR_ADDRESS && { client: OPERATOR_CONTROLLER }),
@@ -229,11 +248,17 @@ export class TraceRecorder {
       const faultId = action?.type === 'probe' && action.isFailure && this.causes?.findProbeFault(to)
       if (action !== undefined) this.addAction({ ...action, step, ...(faultId && { faultId }) })
       if (this.hasPayloads) this.recordActivities(record, snapshots, step)
+      this.recordRequest(record, step)
       if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
       if (machine.startsWith('kubectl-')) this.recordCommand(record, step)
     }
     if (record.crash !== undefined)
       this.addMarker({ step, kind: 'warning', text: `${to} crashed: ${record.crash.split('\n')[0]}` })
+  }
+
+  private recordRequest(record: TraceRecord, step: number): void {
+    const request = this.requests.find(record)
+    if (request !== undefined) this.pending.requests.push({ ...JSON.parse(this.redactor.stringify(request)), step })
   }
 
   private recordInterception(interception: Interception): void {
@@ -296,6 +321,7 @@ export class TraceRecorder {
     }
     checkStopped(this.lastAddress)
     if (this.running.size !== actors.size) for (const address of this.running) checkStopped(address)
+    this.programActors.stopEndedActors(this.lastAddress)
   }
 
   private recordOperation(...[operation, atMs, { id, isScheduled }]: Parameters<OperationListener>): void {
@@ -373,7 +399,7 @@ export class TraceRecorder {
     this.pending.resources.push({ ...description, schema: {} })
   }
 
-  private addActor(address: string, machine: string, parentAddress: string, process: string): number {
+  private describeActor(address: string, machine: string, parentAddress: string, process: string): number {
     const parent = this.actorIds.get(parentAddress) ?? -1
     const runtime = machine === 'pod-sandbox' ? this.cluster?.options.runtime : undefined
     const component = this.cluster ? (runtime ?? getComponentName(address, process, this.actors[parent])) : address
@@ -388,6 +414,12 @@ export class TraceRecorder {
     }
     const id = this.actors.push(actor) - 1
     this.pending.actors.push(actor)
+    return id
+  }
+
+  /** Adds an actor of the actor system, which `catchUp` then watches. */
+  private addActor(address: string, machine: string, parentAddress: string, process: string): number {
+    const id = this.describeActor(address, machine, parentAddress, process)
     this.actorIds.set(address, id)
     this.running.add(address)
     const definition = this.system.machine(machine)
@@ -419,44 +451,4 @@ export class TraceRecorder {
   private addMarker(marker: TimelineMarker): void {
     this.pending.markers.push({ ...marker, text: this.redactor.redactText(marker.text) })
   }
-}
-
-function addOpenStreams(actors: readonly TracedActor[], { streams: openStreams }: ActorSystem): TracedActor[] {
-  const groups = groupBy([...openStreams.values()], ({ client }) => client)
-  const streamsByClient = new Map(groups.map((group) => [String(group[0].client), group]))
-  return actors.map((actor) => {
-    const streams = streamsByClient
-      .get(actor.address)
-      ?.map(({ server, request }) => [server, formatMessageLabel(request)] as const)
-    return streams === undefined ? actor : { ...actor, streams }
-  })
-}
-
-/** Its answers lie deeper than the details of other events. */
-const isDnsReply = (event: TraceRecord['event']): boolean =>
-  event.type === 'packet.reply' && (event as PacketReply).outcome.kind === 'dns'
-
-const toStepDetails = ({ event, effects, at }: TraceRecord, { before, after }: ActorStepSnapshots) => ({
-  event: event.type === ACTOR_START_EVENT ? undefined : abbreviateValue(event, isDnsReply(event) ? 5 : 3),
-  patches: after === undefined ? [] : diffActorContexts(before?.context, after.context),
-  timers: listTimerChanges(effects, at),
-})
-
-const toRequestDetails = ({ event }: TraceRecord): TraceStepDetails =>
-  event.type === 'api.request' ? { event: abbreviateValue(event, 1) } : {}
-
-const listTimerChanges = (effects: readonly Effect[], nowMs: number) =>
-  effects.flatMap((effect): NonNullable<TraceStepDetails['timers']> => {
-    if (effect.do === 'setTimer') return [[effect.key, Math.floor((nowMs + effect.afterMs) * 1_000) / 1_000]]
-    return effect.do === 'cancel' ? [[effect.key]] : []
-  })
-
-/** An actor belongs to its program, except that each controller of the controller manager is its own component. */
-function getComponentName(address: string, process: string, parent: TracedActor | undefined): string {
-  const [program = ''] = process.split('/')
-  if (program !== 'kube-controller-manager') return program
-  const [role = '', , client = ''] = address.split('/')
-  if (role === 'api-client') return client
-  if (address === process || ['reflector', 'leader-elector', 'event-recorder'].includes(role)) return program
-  return parent === undefined || parent.component === program ? role : parent.component
 }

@@ -21,6 +21,7 @@ import { resolveObjectKey } from './explanations/object-reference.ts'
 import { formatSkip } from './labels.ts'
 import { listNotes } from './notes.ts'
 import { listRevisionsWithDependents, parseRevision } from './objects.ts'
+import { listRequestRows } from './program-requests.ts'
 import { type ClusterTrace, findAtStep, findLastAtMost, type TracedActor, type TraceStep } from './trace.ts'
 
 export interface SequenceDiagramFilter {
@@ -147,11 +148,18 @@ function selectChangeRows(
   const elections = key === undefined ? [...listRaftRows(trace), ...listLeaseRows(trace)].filter(isShown) : []
   const getLane = createLaneResolver(listReplicated([...actors, ...elections.map(({ from }) => from)]))
   const changes = listChangeRows(trace, selectChanges(trace, key, filter), getLane)
-  const packets = key === undefined ? listPacketRows(trace, selectPacketSteps(trace, filter)) : []
+  const packets = key === undefined ? selectNetworkRows(trace, filter) : []
   const notes = listNotes(trace)
     .map((note): SequenceMessage => ({ ...note, from: API_SERVER, to: API_SERVER }))
     .filter(isShown)
   return [...notes, ...changes, ...elections, ...packets].sort((a, b) => a.step - b.step)
+}
+
+/** The requests of programs are drawn from pod to pod, and all others hop by hop. */
+function selectNetworkRows(trace: ClusterTrace, filter: SequenceDiagramFilter): SequenceMessage[] {
+  const requests = listRequestRows(trace, (atMs) => isInRange(atMs, filter))
+  const showsHops = requests.length === 0 || filter.actors?.includes(CLIENT_LANE)
+  return showsHops ? listPacketRows(trace, selectPacketSteps(trace, filter)) : requests
 }
 
 /** Continuous traffic would bury the changes, so it is shown only on request. */

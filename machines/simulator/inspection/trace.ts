@@ -5,7 +5,9 @@ import type { CloudLoadBalancerView } from '#cluster-core/queries/cloud-view'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import type { Interception } from '#faults/interceptions'
 import type { FailedConnection, PendingConnection } from '#node/workload/network/types'
+import type { ProgramCrashNote } from '#node/workload/node-process/observation'
 import type { NoteTarget } from '#runtime/actor-system'
+import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { DiagnosticKind, VerdictStatus } from '#runtime/verdict'
 import type { Outage } from './outages.ts'
@@ -65,6 +67,8 @@ export interface TraceStepDetails {
   readonly awaitedClient?: string | null
   /** Set when a container's network client has received a reply; null unless its request is still open. */
   readonly pendingConnection?: PendingConnection | null
+  /** Set when a container learns that its Node.js program has crashed. */
+  readonly crash?: ProgramCrashNote
 }
 
 /** One stored version of an API object. */
@@ -146,6 +150,9 @@ export interface TracedActivity extends Pick<TracedAction, 'step' | 'key' | 'lab
   readonly type: 'scheduling' | 'hook' | 'signal' | 'probe' | 'back-off' | 'rules'
 }
 
+/** A request or response between two pods, of which one runs a Node.js program. `from` and `to` are lanes. */
+export type TracedRequest = Pick<SequenceMessage, 'step' | 'from' | 'to' | 'label' | 'sublabel' | 'isFailure'>
+
 export interface TracedInterception {
   readonly message: 'request' | 'response' | 'watch event'
   readonly outcome: Interception['outcome']
@@ -198,6 +205,7 @@ export interface TraceChunk {
   readonly markers: readonly TimelineMarker[]
   readonly actions: readonly TracedAction[]
   readonly activities: readonly TracedActivity[]
+  readonly requests: readonly TracedRequest[]
   readonly topologies: readonly TopologySnapshot[]
   readonly statecharts: readonly Statechart[]
   readonly resources: readonly ResourceInfo[]
@@ -235,6 +243,7 @@ export class ClusterTrace {
   readonly markers: TimelineMarker[] = []
   readonly actions: TracedAction[] = []
   readonly activities: TracedActivity[] = []
+  readonly requests: TracedRequest[] = []
   readonly topologies: TopologySnapshot[] = []
   readonly statecharts = new Map<string, Statechart>()
   readonly resources = new Map<string, ResourceInfo>()
@@ -268,6 +277,7 @@ export class ClusterTrace {
     for (const marker of chunk.markers) this.markers.push(marker)
     for (const action of chunk.actions) this.actions.push(action)
     for (const activity of chunk.activities) this.activities.push(activity)
+    for (const request of chunk.requests) this.requests.push(request)
     for (const topology of chunk.topologies) this.topologies.push(topology)
     for (const statechart of chunk.statecharts) this.statecharts.set(statechart.id, statechart)
     for (const resource of chunk.resources) this.resources.set(resource.name, resource)

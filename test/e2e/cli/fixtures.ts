@@ -70,6 +70,8 @@ export const rejectsUnmodelled: Assertion = ({ exitCode, output }) => {
 }
 
 /** Returns the source of a scenario. Its body can use `apply`, `always`, `cluster`, `eventually`, `run` and `fs`. */
+export const IDLE_PROGRAM = { 'server.js': 'setInterval(() => {}, 3_600_000)' }
+
 export const createScenario = (body: string, options = {}): string => `import * as fs from 'node:fs'
 import { scenario } from 'kube-orrery'
 export default scenario('example', ${JSON.stringify(options)}, ({ always, apply, cluster, eventually, run }) => {

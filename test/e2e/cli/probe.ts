@@ -12,6 +12,8 @@ export type ObservedCluster = { readonly [R in (typeof RESOURCES)[number]]: read
   readonly maxObjects: number
   readonly engine: string
   readonly skipIdle: boolean
+  /** The names of the programs in the option `images`. */
+  readonly programs: readonly string[]
   /** Of all actors. */
   readonly addresses: readonly string[]
   /** The kube-proxy rules of `node-1`. */
@@ -43,10 +45,11 @@ process.on('exit', () => {
   cluster.run('2s')
   const { seed, addresses } = cluster.system
   const { maxObjects, engine } = cluster.options
+  const programs = cluster.options.images.flatMap(({ program }) => program?.name ?? [])
   const { skipIdle } = cluster.system.internals.options
   const rules = addresses.includes('kube-proxy/node-1') ? cluster.proxyRules('node-1') : ''
   const objects = Object.fromEntries(${JSON.stringify(RESOURCES)}.map((name) => [name, cluster.get(name)]))
-  writeFileSync('cluster.json', JSON.stringify({ ...objects, seed, maxObjects, engine, skipIdle, addresses, rules }))
+  writeFileSync('cluster.json', JSON.stringify({ ...objects, seed, maxObjects, engine, skipIdle, programs, addresses, rules }))
 })
 export default ${JSON.stringify(options)}`
 

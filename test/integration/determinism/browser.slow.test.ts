@@ -1,5 +1,7 @@
-/** Runs the shop scenario in headless Chromium from a bundle of the library and compares the log with Node's. */
+/** Runs the shop scenario and two programs in headless Chromium from a bundle of the library and compares the log with Node's. */
 
+import { loadCheckoutImages } from '../programs/checkout-images.ts'
+import { runCheckoutScenario } from '../programs/checkout-scenario.ts'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,7 +11,7 @@ import { build } from 'vite'
 import { afterAll, expect, test } from 'vitest'
 import { CHROMIUM } from '#test/support/chromium'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
-import { hashShopScenarioLog, SHOP_MANIFESTS } from './digest.ts'
+import { createLogHasher, hashShopScenarioLog, SHOP_MANIFESTS, simulatorLibrary } from './digest.ts'
 
 const ORIGIN = 'http://localhost'
 const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -26,6 +28,7 @@ test('a browser produces the same log as Node', async (context) => {
   const entry = {
     'kube-orrery': 'machines/index.ts',
     scenario: 'test/integration/determinism/shop-scenario.ts',
+    checkout: 'test/integration/programs/checkout-scenario.ts',
     log: 'runtime/inspect/log.ts',
   }
   await build({
@@ -42,16 +45,35 @@ test('a browser produces the same log as Node', async (context) => {
     return route.fulfill({ contentType: 'text/javascript', body: readFileSync(join(folder, pathname), 'utf8') })
   })
   await page.goto(ORIGIN)
-  expect(await page.evaluate(`(${PAGE_SCRIPT})(${JSON.stringify(SHOP_MANIFESTS)})`)).toBe(hashShopScenarioLog())
+  const images = await loadCheckoutImages()
+  const hashes = await page.evaluate(`(${PAGE_SCRIPT})(${JSON.stringify(SHOP_MANIFESTS)}, ${JSON.stringify(images)})`)
+  expect(hashes).toEqual({ shop: hashShopScenarioLog(), programs: hashProgramsLog(images) })
 })
 
+function hashProgramsLog(images: Awaited<ReturnType<typeof loadCheckoutImages>>): string {
+  const { line, hex } = createLogHasher()
+  const cluster = simulatorLibrary.createCluster({ nodes: 2, images })
+  cluster.system.observers.trace.subscribe((record) => line(simulatorLibrary.formatTraceRecord(record)))
+  runCheckoutScenario(cluster)
+  return hex()
+}
+
 /** The script is a string because it needs DOM types, which this project's Node configuration lacks. */
-const PAGE_SCRIPT = `async (manifests) => {
-  const [{ createCluster }, { formatTraceRecord }, { runShopScenario }] = await Promise.all(
-    ['kube-orrery', 'log', 'scenario'].map((name) => import('${ORIGIN}/' + name + '.js')),
+const PAGE_SCRIPT = `async (manifests, images) => {
+  const [{ createCluster }, { formatTraceRecord }, { runShopScenario }, { runCheckoutScenario }] = await Promise.all(
+    ['kube-orrery', 'log', 'scenario', 'checkout'].map((name) => import('${ORIGIN}/' + name + '.js')),
   )
-  const lines = []
-  runShopScenario({ createCluster, formatTraceRecord }, manifests, { line: (line) => lines.push(line, '\\n') })
-  const hash = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(lines.join('')))
-  return [...new Uint8Array(hash)].map((byte) => byte.toString(16).padStart(2, '0')).join('')
+  async function hashLog(run) {
+    const lines = []
+    run((line) => lines.push(line, '\\n'))
+    const hash = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(lines.join('')))
+    return [...new Uint8Array(hash)].map((byte) => byte.toString(16).padStart(2, '0')).join('')
+  }
+  const shop = await hashLog((line) => runShopScenario({ createCluster, formatTraceRecord }, manifests, { line }))
+  const programs = await hashLog((line) => {
+    const cluster = createCluster({ nodes: 2, images })
+    cluster.system.observers.trace.subscribe((record) => line(formatTraceRecord(record)))
+    runCheckoutScenario(cluster)
+  })
+  return { shop, programs }
 }`

@@ -1,9 +1,11 @@
 /** Runs a program on its inputs, and turns its effects into those of the simulation. */
+
 import type { Packet } from '#protocol/packet'
 import type { ProgramEffect, ProgramInput, SocketMessage } from '#protocol/program'
 import {
   type ActionResult,
   cancelTimer,
+  EMBEDDED_STEP_EVENT,
   type EventDeliveryMetadata,
   getMonotonicTime,
   type PeerLostEvent,
@@ -13,6 +15,7 @@ import {
 import { withContainerFile } from '../files.ts'
 import { acknowledgeRequest, closeClientConnection, receivePacket, writeToClient } from './incoming.ts'
 import { InputLog } from './input-log.ts'
+import type { ProgramActorStepped } from './observation.ts'
 import { connect, queryDns, writeToServer } from './outgoing.ts'
 import { failSocket, getSocket, listSockets, removeSocket } from './socket-table.ts'
 import { receiveSegment, writeToStream } from './streams.ts'
@@ -97,7 +100,9 @@ function applyEffect(step: ProcessStep, effect: ProgramEffect): unknown {
     case 'assumption':
       return report.assumptions.push({ feature: effect.feature, detail: context.program.name })
     case 'actor':
-      return
+      return step.effects.push(
+        send<ProgramActorStepped>(context.container, { type: EMBEDDED_STEP_EVENT, change: effect }),
+      )
     default:
       return sendOnSocket(step, effect)
   }

@@ -10,6 +10,7 @@ import type { ContainerFileSystem } from '../files.ts'
 import type { RequestFinished, RequestSource } from '../network/types.ts'
 import type { Mutable, NodeProcessOutput } from '../shell/process.ts'
 import type { InputLog } from './input-log.ts'
+import type { ProgramActorStepped } from './observation.ts'
 
 /** The container's faults, and the ID and description of the fault that last set each of them. */
 export interface ActiveFaults {
@@ -84,7 +85,7 @@ export interface OutgoingHttpSocket {
 export type Socket = StreamSocket | IncomingHttpSocket | OutgoingHttpSocket
 
 export interface NodeProcessContext extends Omit<NodeProcessInput, 'start'> {
-  readonly container: Recipient<ProcessReport>
+  readonly container: Recipient<ProcessReport | ProgramActorStepped>
   readonly pid: number
   readonly resolver: ResolverConfig
   /** Undefined before the first input and after the exit. */

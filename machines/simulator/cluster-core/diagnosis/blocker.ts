@@ -1,5 +1,7 @@
 /** What holds an object up, and the reader from which that is found. */
+
 import type { FailedConnection, PendingConnection, RequestFailure } from '#node/workload/network/types'
+import type { ProgramCrashNote } from '#node/workload/node-process/observation'
 import { type ApiObject, type Event, type ObjectTypeByResource, objectKey } from '#protocol/objects'
 import type { Workload } from '../queries/workloads.ts'
 
@@ -81,6 +83,8 @@ export interface DiagnosisReader {
   findDeletion?(key: string): object | undefined
   /** @param container The address of a container's actor. */
   findFailedConnection(container: string): FailedConnection | undefined
+  /** Finds the uncaught error of a container's Node.js program. */
+  findCrash(container: string): ProgramCrashNote | undefined
   /** Finds the connection for which the main process of a container waits, if it is overdue. */
   findPendingConnection(container: string): PendingConnection | undefined
 }

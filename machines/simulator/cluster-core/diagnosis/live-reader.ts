@@ -1,10 +1,12 @@
 /** Reads a running cluster for `diagnose`, without affecting it. */
+
 import { findResourceByName } from '#api/schema/schema'
 import type { ContainerContext } from '#node/workload/container-context'
 import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'
 import { findAwaitedClient } from '#node/workload/serving'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { ObjectReader } from '../queries/object-reader.ts'
+import { findProgramCrash } from '../queries/programs.ts'
 import { isReady } from '../queries/views.ts'
 import { assessWorkloadReadiness, WORKLOAD_RESOURCES } from '../queries/workloads.ts'
 import { type DiagnosisReader, findEvent, keepIfOverdue, type ObjectOf } from './blocker.ts'
@@ -41,6 +43,7 @@ export function createLiveReader({ system, reader, options, now }: DiagnosedClus
     },
     findFailedConnection: (container) =>
       (system.snapshot(container)?.context as ContainerContext | undefined)?.failedConnection,
+    findCrash: (container) => findProgramCrash(system, container),
     findPendingConnection(container) {
       const client = findAwaitedClient(system.snapshot(container)?.context as ContainerContext | undefined)
       const context = (client && system.snapshot(client)?.context) as NetworkClientContext | undefined

@@ -1,9 +1,11 @@
 /** Why a pod is not scheduled, not ready or not gone. What its containers connect to is left to `workloads.ts`. */
+
 import { describeUntoleratedTaints, omitPostFilterMessage } from '#api/scheduling/fit-error'
 import { findResourceClaimProblem, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import { getPodClaims } from '#api/storage/pod-claims'
 import { findMissingObjects } from '#manifests/placeholders'
 import { type Event, isTerminating, type PersistentVolumeClaim, type Pod } from '#protocol/objects'
+import { describeProgramCrash, toContainerAddress } from '../queries/programs.ts'
 import { getObjectCondition } from '../queries/views.ts'
 import { findPodProblem, getContainerStatuses } from '../queries/workloads.ts'
 import {
@@ -35,7 +37,8 @@ export function diagnosePodStatus(reader: DiagnosisReader, pod: Pod): Blocker[] 
   const { nodeName } = pod.spec
   if (isTerminating(pod))
     return block('Terminating', pod, `${name} is still Terminating: ${describeTermination(reader, pod)}`)
-  if (pod.status?.phase === 'Failed') return block('PodFailed', pod, `${name} is ${problem}`)
+  if (pod.status?.phase === 'Failed')
+    return [...block('PodFailed', pod, `${name} is ${problem}`), ...describeCrash(reader, pod)]
   const claimProblem = pod.status?.podIP
     ? undefined
     : findResourceClaimProblem(pod, (claim) => reader.get(RESOURCE_CLAIMS, claim, pod.metadata.namespace))
@@ -47,7 +50,16 @@ export function diagnosePodStatus(reader: DiagnosisReader, pod: Pod): Blocker[] 
   if (!nodeName) return diagnoseScheduling(reader, pod)
   if (reader.isNodeLost(nodeName))
     return block('NodeLost', pod, `${name} is not ready, and ${nodeName} does not report on it`)
-  return diagnoseContainer(reader, pod)
+  return [...diagnoseContainer(reader, pod), ...describeCrash(reader, pod)]
+}
+
+/** Describes the crash with which an unready container's program has last ended, if any. */
+function describeCrash(reader: DiagnosisReader, pod: Pod): Blocker[] {
+  const [crash] = getContainerStatuses(pod).flatMap(({ ready, state, lastState }) => {
+    const { containerID } = state?.terminated ?? lastState?.terminated ?? {}
+    return ready || containerID === undefined ? [] : (reader.findCrash(toContainerAddress(pod, containerID)) ?? [])
+  })
+  return crash === undefined ? [] : toDetails(pod, ...describeProgramCrash(crash))
 }
 
 function describeTermination(reader: DiagnosisReader, { metadata, spec }: Pod): string {

@@ -12,7 +12,7 @@ import {
   type Service,
   type StatefulSet,
 } from '#protocol/objects'
-import { containerActor } from '#protocol/workload'
+import { toContainerAddress } from '../queries/programs.ts'
 import type { ResourceTypes } from '../queries/resource-types.ts'
 import { isReady, toDeploymentView } from '../queries/views.ts'
 import { countReplicas, findPodProblem, type Workload } from '../queries/workloads.ts'
@@ -138,7 +138,7 @@ export function diagnosePod(reader: DiagnosisReader, pod: Pod, dependents: Depen
   const { name, containerID, state, lastState } = findUnreadyContainer(pod) ?? {}
   const awaitsContainer = blockers[0]?.reason === 'InitContainerRunning' || blockers[0]?.reason === 'ContainerNotReady'
   if (!awaitsContainer || containerID === undefined) return blockers
-  const container = containerActor.at(pod.spec.nodeName ?? '', containerID.replace(/^.*:\/\//, ''))
+  const container = toContainerAddress(pod, containerID)
   const pending = blockers[0]?.reason === 'InitContainerRunning' ? reader.findPendingConnection(container) : undefined
   const connection = pending ?? reader.findFailedConnection(container)
   const exit = state?.running ? undefined : (state?.terminated ?? lastState?.terminated)

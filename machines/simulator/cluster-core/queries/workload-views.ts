@@ -25,6 +25,7 @@ import type { ClusterOptions } from '../options/options.ts'
 import { followObjectActor } from './actors.ts'
 import { ObjectReader } from './object-reader.ts'
 import { findRemovedObject } from './objects.ts'
+import { findProgramActor, type ProgramActorSnapshot } from './programs.ts'
 import { hasTrueCondition, isReady, toDeploymentView } from './views.ts'
 import { findExpiredJob } from './workload-coverage.ts'
 import { countReplicas, getContainerStatuses, getController } from './workloads.ts'
@@ -86,6 +87,15 @@ export interface PodView extends ObjectView<Pod, typeof podWorkerMachine> {
   readonly node: string | undefined
   /** The sum over all containers. */
   readonly restarts: number
+  /**
+   * Returns the present snapshot of an XState actor inside one of the pod's Node.js programs, or undefined if no running
+   * program has started such an actor. Conditions see every step of it.
+   *
+   * @param id The ID of the actor, or of its machine. Of several that match, it is the one that took a step last.
+   * @example
+   * cluster.runUntil((c) => c.pod('api-0').machine('checkout')?.matches('paying'))
+   */
+  machine(id: string): ProgramActorSnapshot | undefined
 }
 export interface NodeView extends ObjectView<Node, typeof kubeletMachine> {
   readonly ready: boolean
@@ -214,7 +224,11 @@ export function createPodView(source: ViewSource, name: string, namespace: strin
       })
     },
   })
-  return trackView(view, 'pods', name, namespace)
+  const machine = (id: string) => object && findProgramActor(source.system, object, id)
+  // Like `actor`, the method stays out of assertion diffs.
+  const withMachine = Object.defineProperty(view, 'machine', { value: machine }) as typeof view &
+    Pick<PodView, 'machine'>
+  return trackView(withMachine, 'pods', name, namespace)
 }
 
 export function createNodeView(source: ViewSource, name: string): NodeView {

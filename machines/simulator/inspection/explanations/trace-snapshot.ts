@@ -1,10 +1,12 @@
 /** The objects, changes and outages of a trace as of one step. */
+
 import { deepEqual } from '#base/collections/equality'
 import { getControllerOf } from '#client/controller/owner-references'
 import { type DiagnosisReader, keepIfOverdue, type ObjectOf } from '#cluster-core/diagnosis/blocker'
 import { isReady } from '#cluster-core/queries/views'
 import { assessWorkloadReadiness, WORKLOAD_RESOURCES, type Workload } from '#cluster-core/queries/workloads'
 import type { FailedConnection, PendingConnection } from '#node/workload/network/types'
+import type { ProgramCrashNote } from '#node/workload/node-process/observation'
 import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import type { ApiObject } from '#protocol/objects'
 import { formatObjectKey, listChanges } from '../changes/changes.ts'
@@ -210,6 +212,10 @@ export class TraceSnapshot implements DiagnosisReader {
 
   findFailedConnection(container: string): FailedConnection | undefined {
     return this.findDetail(container, 'failedConnection')
+  }
+
+  findCrash(container: string): ProgramCrashNote | undefined {
+    return this.findDetail(container, 'crash')
   }
 
   findPendingConnection(container: string): PendingConnection | undefined {

@@ -1,5 +1,8 @@
 /** Collects what one run has checked and found. */
+
 import type { Cluster } from '#cluster/cluster'
+import { describeProgramCrash, formatCrashCause, listProgramCrashes } from '#cluster-core/queries/programs'
+import { addLabel } from '#cluster-core/queries/read-log'
 import type { LateFailures } from './late-failures.ts'
 import {
   createDiagnostic,
@@ -11,6 +14,8 @@ import {
 } from './verdict.ts'
 
 type Outcome = 'failed' | 'inconclusive' | 'warning'
+
+const MAX_LISTED_CRASHES = 3
 
 export class Diagnostics {
   /** How far the run has looked ahead, if at all. */
@@ -26,7 +31,16 @@ export class Diagnostics {
 
   /** Adds a diagnostic without ending the run. */
   report(outcome: Outcome, diagnostic: DiagnosticInput): void {
-    this.lists[outcome].push(this.addTimeAndSeed(diagnostic))
+    this.lists[outcome].push(this.addTimeAndSeed(outcome === 'failed' ? this.addCrashes(diagnostic) : diagnostic))
+  }
+
+  /** Adds the latest crashes of programs that a failure does not mention yet. They may or may not be its cause. */
+  private addCrashes(failure: DiagnosticInput): DiagnosticInput {
+    const { details = [] } = failure
+    const text = [failure.message, ...details].join('\n')
+    const crashes = listProgramCrashes(this.cluster.system).filter((crash) => !text.includes(formatCrashCause(crash)))
+    const lines = crashes.slice(-MAX_LISTED_CRASHES).flatMap(describeProgramCrash)
+    return { ...failure, details: [...details, ...addLabel('Crashed', lines)] }
   }
 
   /**

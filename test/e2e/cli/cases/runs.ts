@@ -9,6 +9,7 @@ import {
   createReporterAssertions,
   createScenario,
   createSchedulerConfiguration,
+  IDLE_PROGRAM,
   leavesExitPending,
   NEVER_RESTARTING,
   prints,
@@ -84,10 +85,11 @@ const CONFIG_WITH_CODE =
 const REPLAY: readonly Case[] = [
   {
     command: 'replay run.token',
-    files: { ...WEB, 'code.ts': CONFIG_WITH_CODE },
-    prepare: recordRun('--config=code.ts'),
+    files: { ...WEB, ...IDLE_PROGRAM, 'code.ts': CONFIG_WITH_CODE },
+    prepare: recordRun('--config=code.ts --program=nginx=server.js'),
     flags: {
       '--config=code.ts': ({ json }) => expect(json.status).toBe('passed'),
+      '--program=nginx=server.js': ({ json }) => expect(json.status).toBe('passed'),
       '--json': ({ json }) => expect(json.seed).toBe(42),
       ...createReporterAssertions('replay'),
       '--log=out.jsonl': writesLog,

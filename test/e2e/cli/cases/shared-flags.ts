@@ -9,6 +9,7 @@ import {
   createNode,
   createScenario,
   createSchedulerConfiguration,
+  IDLE_PROGRAM,
   INSPECTING,
   SERVING,
   toYaml,
@@ -36,6 +37,7 @@ const TOPOLOGY: FlagSet = {
   files: {
     'orrery.config.ts': createProbeConfig({ systemPods: false }),
     'app/app.yaml': toYaml(SETTINGS, createDeployment({}, { schedulerName: 'custom' })),
+    ...IDLE_PROGRAM,
     'scheduler.yaml': createSchedulerConfiguration({
       profiles: [{ schedulerName: 'default-scheduler' }, { schedulerName: 'custom' }],
     }),
@@ -53,6 +55,7 @@ const TOPOLOGY: FlagSet = {
     '--cni=calico': runs('felix'),
     '--proxy-mode=ipvs': ({ rules }) => expect(rules).toContain('IP Virtual Server'),
     '--ipvs-scheduler=lc': ({ rules }) => expect(rules).toContain(':443 lc'),
+    '--program=nginx=server.js': ({ programs }) => expect(programs).toEqual(['server.js']),
     '--logging': runs('log-agent'),
     '--ingress': ({ services }) => expect(listNames(services)).toContain('ingress-nginx-controller'),
     '--scheduler-config=scheduler.yaml': ({ pods }) =>

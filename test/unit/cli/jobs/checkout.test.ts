@@ -21,6 +21,8 @@ test.each([outside, 'missing.ts', 'node_modules/yaml/bin.mjs', 'data:text/javasc
   (file) => {
     expect(() => confineToCheckout(toContext(file))).toThrow('is not in the checkout')
     expect(() => confineToCheckout({ ...toContext('cli/main.ts'), config: file })).toThrow('is not in the checkout')
+    const programs = [{ name: file, hash: '' }]
+    expect(() => confineToCheckout({ ...toContext('cli/main.ts'), programs })).toThrow('is not in the checkout')
   },
 )
 

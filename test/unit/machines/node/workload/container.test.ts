@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { containerMachine } from '#node/workload/container'
+import { findActorStep } from '#node/workload/node-process/observation'
 import type { ContainerConfig, CriResponse, ExecResult, ProbeResponse } from '#protocol/cri'
 import type { ContainerInput, ImageBehaviour } from '#protocol/workload'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
@@ -532,6 +533,14 @@ test("a container logs the output of the user's program, and exits with its code
   const output = [{ stream: 'stderr', text: 'boom\n' }]
   const report = { type: 'process.report', output, writes: [], kills: [], assumptions: [], exitCode: 1, crash }
   expect(running.on(report, { from }).context.exit).toMatchObject({ exitCode: 1, crash, log: output })
+})
+
+test("a container keeps the latest step of a program's actor, with the configuration from its first", () => {
+  const step = { type: 'actor', sessionId: 'x:0', id: 'x:0', machineId: 'order' }
+  const { context } = startContainer({}, [{ image: 'app', program: { name: 'server.js', hash: 'a' } }])
+    .on({ type: 'embedded.step', change: { ...step, value: 'a', config: { id: 'order' } } })
+    .on({ type: 'embedded.step', change: { ...step, value: 'b' } })
+  expect(findActorStep(context.programActors, 'order')?.change).toMatchObject({ value: 'b', config: { id: 'order' } })
 })
 
 expectFullCoverage(containerMachine)

@@ -1,0 +1,69 @@
+/** What a container keeps of its programs for tests and explanations. Nothing in the simulation reads it. */
+import type { ProgramActorChanged, ProgramCrash } from '#protocol/program'
+import type { ContainerInput, LogLine } from '#protocol/workload'
+import type { Effect, EMBEDDED_STEP_EVENT, EventDeliveryMetadata } from '#runtime/contract'
+import { SortedMap } from '#runtime/sorted-map'
+
+/** Each step is a message of its own, so that conditions see it even if the actor takes the next one at once. */
+export interface ProgramActorStepped {
+  readonly type: typeof EMBEDDED_STEP_EVENT
+  readonly change: ProgramActorChanged
+}
+
+/** The latest step of each actor and of each machine, with its `config`, and the address of the process that took it. */
+export type ProgramActors = SortedMap<{ readonly process: string; readonly change: ProgramActorChanged }>
+
+export const findMachineStep = (actors: ProgramActors | undefined, machineId: string) =>
+  actors?.get(`machine ${machineId}`)?.change
+
+/** @param id The ID of an actor or, failing that, of a machine. */
+export const findActorStep = (actors: ProgramActors | undefined, id: string) =>
+  actors?.get(`actor ${id}`) ?? actors?.get(`machine ${id}`)
+
+export function storeActorStep(
+  { programActors }: { readonly programActors?: ProgramActors | undefined },
+  { change }: ProgramActorStepped,
+  { from: process }: EventDeliveryMetadata,
+): { programActors: ProgramActors } {
+  const { id, sessionId, machineId } = change
+  const config = change.config ?? findMachineStep(programActors, machineId)?.config ?? {}
+  const entry = { process, change: { ...change, config } }
+  const byMachine: ProgramActors = (programActors ?? SortedMap.of()).set(`machine ${machineId}`, entry)
+  // XState names an actor after its session unless the program gives it an ID.
+  return { programActors: id === sessionId ? byMachine : byMachine.set(`actor ${id}`, entry) }
+}
+
+/** The topic of the notes about crashes, whose keys are the addresses of containers. */
+export const PROGRAM_CRASH_TOPIC = 'program-crash'
+
+export interface ProgramCrashNote extends ProgramCrash {
+  /** The node's clock, in milliseconds since the epoch. */
+  readonly at: number
+  /** `namespace/name` */
+  readonly pod: string
+  readonly container: string
+  /** The end of the log before the error was printed. */
+  readonly lastLines: readonly string[]
+}
+
+const MAX_LAST_LINES = 3
+/** A longer line is left out whole, because a part of a Secret would escape redaction. */
+const MAX_LINE_LENGTH = 300
+
+/** @param log The container's log, including the error as Node prints it. */
+export function noteCrash(
+  { network, config }: Pick<ContainerInput, 'network' | 'config'>,
+  crash: ProgramCrash,
+  log: readonly Pick<LogLine, 'text'>[],
+  { self, at }: EventDeliveryMetadata,
+): Effect {
+  const error = log.findLastIndex(({ text }) => text.includes(crash.message.replace(/^\w+: /, '')))
+  const lastLines = log
+    .filter((_, i) => i !== error)
+    .flatMap(({ text }) => text.split('\n'))
+    .filter((line) => line.trim() !== '')
+    .slice(-MAX_LAST_LINES)
+    .map((line) => (line.length > MAX_LINE_LENGTH ? '…' : line))
+  const value: ProgramCrashNote = { ...crash, at, pod: network?.pod ?? '', container: config.metadata.name, lastLines }
+  return { do: 'note', topic: PROGRAM_CRASH_TOPIC, key: self, value }
+}

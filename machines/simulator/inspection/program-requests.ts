@@ -1,0 +1,93 @@
+/** The requests between pods that a Node.js program sends or serves, without the hops in between. */
+import { groupBy } from '#base/collections/group-by'
+import type { ContainerContext } from '#node/workload/container-context'
+import type { Packet, PacketReply } from '#protocol/packet'
+import type { SocketMessage } from '#protocol/program'
+import type { SequenceMessage } from '#runtime/diagrams/sequence'
+import type { TraceRecord } from '#runtime/trace'
+import type { ClusterTrace, TracedRequest } from './trace.ts'
+
+/** The start of an HTTP request without its query, which may hold a credential, or the start of a response. */
+const HTTP_START_LINE = /^(?:(?<request>[A-Z]+ [^\s?]+)\S* HTTP\/1\.[01]\r\n|HTTP\/1\.[01] (?<status>\d{3}))/
+/** With more rows than this, a diagram shows only the first of those that are alike. */
+const MAX_UNFOLDED_ROWS = 60
+
+type Request = Omit<TracedRequest, 'step'>
+
+const toLane = (pod: string): string => `pod/${pod.split('/').at(-1)}`
+const describeStatus = (status: number) => ({ label: `HTTP ${status}`, ...(status >= 500 && { isFailure: true }) })
+
+/** Recognizes the steps in which a request or a response arrives. */
+export class RequestTracker {
+  /** By the address of a container. */
+  private readonly containers = new Map<string, { readonly lane: string; readonly hasProgram: boolean }>()
+  /** The connections that have carried HTTP, whose other data is part of a message that is already shown. */
+  private readonly httpConnections = new Set<string>()
+  private readonly getProcess: (address: string) => string | undefined
+
+  constructor(getProcess: (address: string) => string | undefined) {
+    this.getProcess = getProcess
+  }
+
+  addContainer(address: string, { network, program }: ContainerContext): void {
+    if (network === undefined) return
+    this.containers.set(address, { lane: toLane(network.pod), hasProgram: program.behaviour.program !== undefined })
+  }
+
+  find(record: TraceRecord): Request | undefined {
+    const { type } = record.event
+    if (type === 'packet') return this.findRequest(record, record.event as Packet)
+    return type === 'packet.reply' ? this.findResponse(record, record.event as PacketReply) : undefined
+  }
+
+  private findContainer(address: string) {
+    return this.containers.get(this.getProcess(address) ?? '')
+  }
+
+  private findRequest({ to, effects }: TraceRecord, { client, payload }: Packet): Request | undefined {
+    const [sender, receiver] = [this.findContainer(client), this.findContainer(to)]
+    if (sender === undefined || receiver === undefined || !(sender.hasProgram || receiver.hasProgram)) return undefined
+    const ends = { from: sender.lane, to: receiver.lane }
+    if (payload.kind === 'segment') {
+      const description = this.describeSegment(to, payload.message as SocketMessage)
+      return description && { ...ends, ...description }
+    }
+    const isPassedOn = effects.some((effect) => 'event' in effect && (effect.event as Packet).payload === payload)
+    if (payload.kind !== 'http' || payload.isProbe || isPassedOn) return undefined
+    return { ...ends, label: `${payload.method ?? 'GET'} ${payload.path}` }
+  }
+
+  private describeSegment(receiver: string, message: SocketMessage) {
+    if (message.type === 'socket.reset') return { label: 'connection reset', isFailure: true }
+    if (message.type !== 'socket.data') return undefined
+    const connection = `${receiver} ${message.socket}`
+    const { request, status } = HTTP_START_LINE.exec(message.bytes)?.groups ?? {}
+    if (request === undefined && status === undefined)
+      return this.httpConnections.has(connection) ? undefined : { label: 'data' }
+    this.httpConnections.add(connection)
+    return request === undefined ? describeStatus(Number(status)) : { label: request }
+  }
+
+  private findResponse({ from, to }: TraceRecord, { packet, outcome }: PacketReply): Request | undefined {
+    const [server, client] = [this.findContainer(from), this.findContainer(to)]
+    const { payload } = packet
+    const isRequest =
+      payload.kind === 'connect' ? payload.peer !== undefined : payload.kind === 'http' && !payload.isProbe
+    if (client === undefined || !isRequest || !(client.hasProgram || server?.hasProgram)) return undefined
+    if (outcome.kind === 'pending' || outcome.kind === 'dns') return undefined
+    const ends = { from: (server ?? client).lane, to: client.lane }
+    if (outcome.kind !== 'response') return { ...ends, label: outcome.kind, sublabel: outcome.reason, isFailure: true }
+    return server && outcome.status !== undefined ? { ...ends, ...describeStatus(outcome.status) } : undefined
+  }
+}
+
+/** Lists the requests and responses in a range of time. */
+export function listRequestRows(trace: ClusterTrace, isInRange: (atMs: number) => boolean): SequenceMessage[] {
+  const rows = trace.requests
+    .map((row) => ({ ...row, atMs: trace.getTimeMs(row.step) }))
+    .filter(({ atMs }) => isInRange(atMs))
+  if (rows.length <= MAX_UNFOLDED_ROWS) return rows
+  return groupBy(rows, ({ from, to, label }) => `${from} ${to} ${label}`).map(([first, ...others]) =>
+    others.length === 0 ? first : { ...first, label: `${first.label} ×${others.length + 1}` },
+  )
+}

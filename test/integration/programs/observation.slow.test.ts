@@ -1,0 +1,115 @@
+import { beforeAll, describe, expect, test } from 'vitest'
+import { getActorState } from '#inspection/actor-state'
+import { createStatechartRunOverlay } from '#inspection/draw'
+import { recordTrace } from '#inspection/recorder'
+import { selectSequence } from '#inspection/sequence'
+import type { RecordedTrace } from '#inspection/trace'
+import { type Cluster, createCluster, scenario } from '#machines/index'
+import { createScriptedProgram } from '#test/support/scripted-program'
+import { runScenario } from '#testing/scenario/scenario'
+import { loadCheckoutImages } from './checkout-images.ts'
+import { PASSWORD, runCheckoutScenario } from './checkout-scenario.ts'
+
+let cluster: Cluster
+let trace: RecordedTrace
+beforeAll(async () => {
+  cluster = createCluster({ nodes: 2, images: await loadCheckoutImages() })
+  trace = recordTrace(cluster, () => runCheckoutScenario(cluster))
+})
+const readCheckout = (source: Cluster) => source.pod('checkout').machine('checkout')
+
+describe('pod.machine', () => {
+  test('shows conditions every step, even one that the next follows at once', () => {
+    const states = new Set<unknown>()
+    const busy = new Set<unknown>()
+    cluster.fork().runUntil((c) => {
+      const snapshot = readCheckout(c)
+      states.add(snapshot?.value)
+      if (snapshot?.hasTag('busy')) busy.add(snapshot.value)
+      return snapshot?.context.charges === 4
+    })
+    expect([...states]).toEqual(['confirming', 'idle', 'paying'])
+    expect([...busy]).toEqual(['paying'])
+  })
+  test('returns a copy, and rejects a misspelled state', () => {
+    Object.assign(readCheckout(cluster)?.context, { charges: 9 })
+    expect(readCheckout(cluster)).toMatchObject({ status: 'active', context: { charges: 2 } })
+    expect([readCheckout(cluster)?.matches('confirming'), readCheckout(cluster)?.matches('idle')]).toEqual([true, false])
+    expect(() => readCheckout(cluster)?.matches('payng')).toThrow('Did you mean "paying"?')
+  })
+  test('is undefined for another machine or pod, and once the program has ended', () => {
+    expect([cluster.pod('checkout').machine('cart'), cluster.pod('payments').machine('checkout')]).toEqual([undefined, undefined])
+    const fork = cluster.fork()
+    fork.faults.powerOff(fork.pod('checkout').node ?? '')
+    expect(readCheckout(fork)).toBeUndefined()
+  })
+})
+
+describe('a trace', () => {
+  const findCheckout = ({ actors }: RecordedTrace) => actors.findIndex(({ machine }) => machine === 'checkout (program)')
+
+  test("has a program's actors, with their transitions", () => {
+    const { activeStates, takenTransitions } = createStatechartRunOverlay(trace, 'checkout')
+    const { transitions = [] } = trace.statecharts.get('checkout (program)') ?? {}
+    const triggers = takenTransitions?.map((id) => transitions[id]?.trigger)
+    expect(activeStates).toEqual(['confirming'])
+    expect(triggers).toEqual(expect.arrayContaining(['after 1 s', 'done: charge', 'done: confirm']))
+  })
+  test('has an actor that was already running, until its pod is gone', () => {
+    const fork = cluster.fork()
+    const later = recordTrace(fork, () => {
+      fork.kubectl.delete('pod/checkout')
+      fork.run('35s')
+    })
+    const actors = later.actors.filter(({ machine }) => machine === 'checkout (program)')
+    expect(actors.map(({ stoppedAt }) => stoppedAt < Infinity)).toEqual([true])
+    expect(later.steps[actors[0]?.firstStep ?? -1]?.label).toBe('already running')
+  })
+  test('has no Secret, even encoded in a header, query or body', () => {
+    const { context } = getActorState(trace, findCheckout(trace), Infinity)
+    expect(context).toEqual({ charges: 2, account: { name: '<redacted>' } })
+    const json = JSON.stringify(trace.chunk)
+    for (const form of [PASSWORD, btoa(`a${PASSWORD}`)]) expect(json).not.toContain(form)
+  })
+  test('draws the requests between pods', () => {
+    const { messages } = selectSequence(trace, { actors: ['pod'] })
+    expect(messages.slice(-2)).toMatchObject([
+      { from: 'pod/checkout', to: 'pod/payments', label: 'POST /charges' },
+      { from: 'pod/payments', to: 'pod/checkout', label: 'HTTP 200' },
+    ])
+  })
+})
+
+describe('a verdict', () => {
+  const program = createScriptedProgram('a.js', () => (input) => {
+    if (input.type !== 'start') return []
+    if (input.args[0] === 'spawn') return [{ type: 'unsupported', call: 'child_process.exec', place: 'a.js:3:1' }]
+    return [
+      { type: 'output', stream: 'stdout', text: 'one\ntwo\nthree\nfour\n' },
+      { type: 'output', stream: 'stderr', text: 'Error: boom\n    at a.js:7:1\n' },
+      { type: 'exit', code: 1, crash: { message: 'Error: boom', place: 'a.js:7:1' } },
+    ]
+  })
+  const judgeRun = (argument: string, holds: boolean) =>
+    runScenario(
+      scenario('program', { nodes: 1, images: [{ image: 'a', program }] }, ({ apply, run, assert }) => {
+        apply(`{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: a, command: [node, a.js, ${argument}]}]}}`)
+        run('10s')
+        assert(holds)
+      }),
+    )
+
+  test.each([true, false])('is inconclusive after an unsupported call, if the assertion is %s', (holds) => {
+    const { status, inconclusive } = judgeRun('spawn', holds)
+    expect(status).toBe('inconclusive')
+    expect(inconclusive[0]?.message).toMatch(/Pod\/default\/a .*child_process\.exec at a\.js:3:1.*alias/)
+  })
+  test('mentions a crash in a failure that is about something else', () => {
+    const details = judgeRun('crash', false).failures[0]?.details.join('\n')
+    expect(details).toMatch(/Pod default\/a crashed: Error: boom at a\.js:7:1\n.*lines: two \| three \| four$/)
+  })
+  test('is not reached with a program whose code is not loaded', () => {
+    const images = [{ image: 'a', program: { name: 'b.js', hash: 'b' } }]
+    expect(() => createCluster({ images })).toThrow('the program b.js (hash b) is not loaded')
+  })
+})

@@ -1,0 +1,114 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
+import { beforeAll, describe, expect, test } from 'vitest'
+import { checkCommand } from '#cli/commands/check'
+import { replayCommand } from '#cli/commands/replay'
+import { runCommand } from '#cli/commands/run'
+import { testCommand } from '#cli/commands/test'
+import { whyCommand } from '#cli/commands/why'
+import { loadProgramsOfJob } from '#cli/input/programs'
+import { readRecording } from '#cli/input/recording'
+import { loadProgram } from '#cli/node'
+import { findProgram } from '#protocol/program-registry'
+import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
+
+const directory = createTempDirectory()
+function write(name: string, text: string): string {
+  writeFileSync(join(directory, name), text)
+  return relative('.', join(directory, name))
+}
+const manifest = write('web.yaml', WEB_DEPLOYMENT_YAML.replace('replicas: 2', 'replicas: 1'))
+const crashing = write('crashing.js', "console.log('connecting')\nthrow new TypeError('no database')")
+const crashingFlag = `nginx=${crashing}`
+const findReplayArguments = (out: string) => /Replay: +orrery replay (.*)/.exec(out)?.[1]?.split(' ') ?? []
+
+/** Writes a copy of a recording in which each hash of a program is replaced, as if the program had been another. */
+const withOtherHash = (file: string, edit = (text: string) => text) =>
+  write('other.json', edit(JSON.stringify(readRecording(file)).replaceAll(/"hash":"\w{64}"/g, '"hash":"0"')))
+
+describe('a failed run with --program', () => {
+  let out: string
+  let recording: string
+  beforeAll(async () => {
+    const flags = ['--nodes=1', '--until=ready', '--for=20s', '--program', crashingFlag]
+    out = (await runCliCommand(runCommand(), manifest, ...flags)).out
+    recording = findReplayArguments(out)[0] ?? ''
+  })
+
+  test('reports the crash with its source line and the log', () => {
+    expect(out).toMatch(/crashed: TypeError: no database at \S*crashing\.js:2:7\n.*its last log lines: connecting\n/)
+  })
+  test('is repeated by the printed command, from a recording without code', async () => {
+    expect(findReplayArguments(out)).toEqual([recording, '--program', crashingFlag])
+    expect(JSON.stringify(readRecording(recording))).not.toContain('"code":"((')
+    const replay = await runCliCommand(replayCommand(), ...findReplayArguments(out))
+    expect(replay.code).toBe(1)
+    expect(replay.out).not.toContain('diverged')
+  })
+  test('is explained by why', async () => {
+    const why = await runCliCommand(whyCommand(), 'deployment/web', recording, '--program', crashingFlag)
+    expect(why.out).toMatch(/crashed: TypeError: no database at \S*crashing\.js:2:7\n.*its last log lines: connecting/)
+  })
+  test('is not replayed with a changed program, or without it', async () => {
+    const changed = await runCliCommand(replayCommand(), withOtherHash(recording), '--program', crashingFlag)
+    expect(changed.err).toContain('has changed since this recording was made')
+    const renamed = withOtherHash(recording, (text) => text.replaceAll(crashing, 'gone.js'))
+    expect((await runCliCommand(replayCommand(), renamed)).err).toMatch(/needs the program "gone.js".*--program nginx=gone.js/)
+  })
+  test('is rejected if code is added to it', async () => {
+    const hostile = withOtherHash(recording, (text) => text.replace('"hash":"0"', '"hash":"0","code":"1"'))
+    expect((await runCliCommand(replayCommand(), hostile)).err).toContain('contains the code of a program')
+    expect(findProgram('0')).toBeUndefined()
+  })
+})
+
+const writeScenario = (name: string, images: string, body: string) =>
+  write(
+    name,
+    `import { scenario } from 'kube-orrery'
+     import { loadProgram } from 'kube-orrery/node'
+     export default scenario('s', { nodes: 1, images: ${images} }, ({ cluster, run, assert }) => { ${body} })`,
+  )
+
+test("--program adds to a scenario's profiles", async () => {
+  const body = "assert.deepEqual(cluster.options.images.map(({ image }) => image), ['nginx', 'other'])"
+  const scenario = writeScenario('profiles.mjs', "[{ image: 'other', pullMs: 1 }]", body)
+  const flags = ['--seeds=1', '--faults=none', '--program', crashingFlag]
+  expect((await runCliCommand(testCommand(), scenario, ...flags)).out).toContain('PASS')
+})
+
+test("a scenario's program is recorded as a hash, and a replay says that it has changed", async () => {
+  const program = write('own.js', 'setInterval(() => {}, 1e6)')
+  const images = `[{ image: 'nginx', program: await loadProgram(${JSON.stringify(program)}) }]`
+  const scenario = writeScenario('own.mjs', images, "run('1s'); assert(false)")
+  const replayArguments = findReplayArguments((await runCliCommand(runCommand(), scenario, manifest)).out)
+  expect(replayArguments.slice(1)).toEqual([scenario])
+  expect(JSON.stringify(readRecording(replayArguments[0] ?? ''))).not.toContain('setInterval')
+  write('own.js', `${readFileSync(program, 'utf8')}; console.log(1)`)
+  expect((await runCliCommand(replayCommand(), ...replayArguments)).out).toMatch(/own\.js" has changed since the recording/)
+})
+
+test('a check of a program that makes an unsupported call is inconclusive, and has no findings', async () => {
+  const program = write('spawning.js', "require('node:child_process').execSync('ls')")
+  const flags = ['--nodes=1', '--experiment=deploy', '--no-verify', '--json', '--program', `nginx=${program}`]
+  const { status, findings, inconclusive } = JSON.parse((await runCliCommand(checkCommand(), manifest, ...flags)).out)
+  expect([status, findings]).toEqual(['inconclusive', []])
+  expect(inconclusive[0].message).toMatch(/execSync.* at \S*spawning\.js:1:\d+.*alias/)
+})
+
+test.each([
+  ['code', '{ name: a.js, hash: inline, code: "1" }'],
+  ['a reference', '{ name: a.js, hash: inline }'],
+])('a config file cannot hold %s', async (_, program) => {
+  const config = write('config.yaml', `images:\n- image: a\n  program: ${program}`)
+  const { err } = await runCliCommand(runCommand(), manifest, '--config', config)
+  expect(err).toMatch(/config\.yaml:3: .*cannot be set in a config file; pass --program/)
+  expect(findProgram('inline')).toBeUndefined()
+})
+
+test('a worker bundles its own copy of a program, which must be the same', async () => {
+  const { name, hash } = await loadProgram(write('job.js', "console.log('job')"))
+  await loadProgramsOfJob([{ name, hash }])
+  expect(findProgram(hash)?.name).toBe(name)
+  await expect(loadProgramsOfJob([{ name, hash: 'other' }])).rejects.toThrow("differs from the check's")
+})
