@@ -70,7 +70,7 @@ export function reportFieldReads<View extends object>(view: View, viewTarget: Vi
   return new Proxy(view, {
     get(target, field) {
       const value: unknown = Reflect.get(target, field)
-      if (typeof field === 'string' && Object.hasOwn(target, field))
+      if (typeof field === 'string' && Object.hasOwn(target, field) && typeof value !== 'function')
         evaluation?.listener.onFieldRead({ target: viewTarget, field, value, isFromEarlierView: madeIn !== evaluation })
       return value
     },

@@ -1,7 +1,5 @@
 /** Runs the shop scenario and two programs in headless Chromium from a bundle of the library and compares the log with Node's. */
 
-import { loadCheckoutImages } from '../programs/checkout-images.ts'
-import { runCheckoutScenario } from '../programs/checkout-scenario.ts'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,6 +9,8 @@ import { build } from 'vite'
 import { afterAll, expect, test } from 'vitest'
 import { CHROMIUM } from '#test/support/chromium'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { loadCheckoutImages } from '../programs/checkout-images.ts'
+import { runCheckoutScenario } from '../programs/checkout-scenario.ts'
 import { createLogHasher, hashShopScenarioLog, SHOP_MANIFESTS, simulatorLibrary } from './digest.ts'
 
 const ORIGIN = 'http://localhost'

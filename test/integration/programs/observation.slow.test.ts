@@ -34,11 +34,17 @@ describe('pod.machine', () => {
   test('returns a copy, and rejects a misspelled state', () => {
     Object.assign(readCheckout(cluster)?.context, { charges: 9 })
     expect(readCheckout(cluster)).toMatchObject({ status: 'active', context: { charges: 2 } })
-    expect([readCheckout(cluster)?.matches('confirming'), readCheckout(cluster)?.matches('idle')]).toEqual([true, false])
+    expect([readCheckout(cluster)?.matches('confirming'), readCheckout(cluster)?.matches('idle')]).toEqual([
+      true,
+      false,
+    ])
     expect(() => readCheckout(cluster)?.matches('payng')).toThrow('Did you mean "paying"?')
   })
   test('is undefined for another machine or pod, and once the program has ended', () => {
-    expect([cluster.pod('checkout').machine('cart'), cluster.pod('payments').machine('checkout')]).toEqual([undefined, undefined])
+    expect([cluster.pod('checkout').machine('cart'), cluster.pod('payments').machine('checkout')]).toEqual([
+      undefined,
+      undefined,
+    ])
     const fork = cluster.fork()
     fork.faults.powerOff(fork.pod('checkout').node ?? '')
     expect(readCheckout(fork)).toBeUndefined()
@@ -46,7 +52,8 @@ describe('pod.machine', () => {
 })
 
 describe('a trace', () => {
-  const findCheckout = ({ actors }: RecordedTrace) => actors.findIndex(({ machine }) => machine === 'checkout (program)')
+  const findCheckout = ({ actors }: RecordedTrace) =>
+    actors.findIndex(({ machine }) => machine === 'checkout (program)')
 
   test("has a program's actors, with their transitions", () => {
     const { activeStates, takenTransitions } = createStatechartRunOverlay(trace, 'checkout')
@@ -93,7 +100,9 @@ describe('a verdict', () => {
   const judgeRun = (argument: string, holds: boolean) =>
     runScenario(
       scenario('program', { nodes: 1, images: [{ image: 'a', program }] }, ({ apply, run, assert }) => {
-        apply(`{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: a, command: [node, a.js, ${argument}]}]}}`)
+        apply(
+          `{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: a, command: [node, a.js, ${argument}]}]}}`,
+        )
         run('10s')
         assert(holds)
       }),

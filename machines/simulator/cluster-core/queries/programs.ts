@@ -5,11 +5,13 @@ import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { ContainerContext } from '#node/workload/container-context'
 import { findNodeProcessId } from '#node/workload/node-process/container-side'
 import { findActorStep, PROGRAM_CRASH_TOPIC, type ProgramCrashNote } from '#node/workload/node-process/observation'
-import type { Pod } from '#protocol/objects'
+import { objectKey, type Pod } from '#protocol/objects'
 import type { ProgramActorChanged, ProgramCrash } from '#protocol/program'
 import { containerActor } from '#protocol/workload'
 import type { ActorSystem } from '#runtime/actor-system'
 import { withCheckedMatches } from '#runtime/inspect/checked-matches'
+import { formatStateValue } from '#runtime/inspect/state'
+import { reportOtherRead } from '#runtime/reads'
 import { readContext } from './actor-context.ts'
 
 /** An XState actor inside a program, as it was after one of its steps. It does not update. */
@@ -38,6 +40,9 @@ export function findProgramActor(system: ActorSystem, pod: Pod, id: string): Pro
     const step = findActorStep(container.programActors, id)
     return step !== undefined && isProcessRunning(container, step.process) ? step.change : []
   })
+  const name = `the machine ${id} in Pod ${objectKey(pod)}`
+  const describeState = () => (change ? `in the state ${formatStateValue(change.value as StateValue)}` : 'not running')
+  reportOtherRead(name, () => `${name} is ${describeState()}`)
   if (change === undefined) return undefined
   const { status, tags, config = {} } = change
   const value = change.value as StateValue

@@ -53,7 +53,9 @@ describe('a failed run with --program', () => {
     const changed = await runCliCommand(replayCommand(), withOtherHash(recording), '--program', crashingFlag)
     expect(changed.err).toContain('has changed since this recording was made')
     const renamed = withOtherHash(recording, (text) => text.replaceAll(crashing, 'gone.js'))
-    expect((await runCliCommand(replayCommand(), renamed)).err).toMatch(/needs the program "gone.js".*--program nginx=gone.js/)
+    expect((await runCliCommand(replayCommand(), renamed)).err).toMatch(
+      /needs the program "gone.js".*--program nginx=gone.js/,
+    )
   })
   test('is rejected if code is added to it', async () => {
     const hostile = withOtherHash(recording, (text) => text.replace('"hash":"0"', '"hash":"0","code":"1"'))
@@ -85,7 +87,9 @@ test("a scenario's program is recorded as a hash, and a replay says that it has 
   expect(replayArguments.slice(1)).toEqual([scenario])
   expect(JSON.stringify(readRecording(replayArguments[0] ?? ''))).not.toContain('setInterval')
   write('own.js', `${readFileSync(program, 'utf8')}; console.log(1)`)
-  expect((await runCliCommand(replayCommand(), ...replayArguments)).out).toMatch(/own\.js" has changed since the recording/)
+  expect((await runCliCommand(replayCommand(), ...replayArguments)).out).toMatch(
+    /own\.js" has changed since the recording/,
+  )
 })
 
 test('a check of a program that makes an unsupported call is inconclusive, and has no findings', async () => {
