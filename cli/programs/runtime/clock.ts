@@ -49,7 +49,7 @@ function toTime(args: unknown[]): unknown {
 /** This is a function, because `Date()` can be called without `new`. */
 export function Date(...args: unknown[]): unknown {
   if (new.target === undefined) return String(Reflect.construct(Date, []))
-  return Reflect.construct(host.Date, [toTime(args)], new.target)
+  return host.Reflect.construct(host.Date, [toTime(args)], new.target)
 }
 
 const hostMethods = host.Date.prototype as unknown as Record<string, (...args: unknown[]) => string>

@@ -6,12 +6,12 @@ import { requireModule } from './modules.ts'
 declare const programGlobal: Record<string, unknown>
 
 /** These are synchronous and deterministic, and the same in Node and in browsers. */
-const SHARED = `Object Array String Number Boolean Symbol BigInt RegExp JSON Reflect Proxy Map Set WeakMap WeakSet Iterator
+const SHARED = `Object Array String Number Boolean Symbol BigInt RegExp JSON Proxy Map Set WeakMap WeakSet Iterator
   Error AggregateError EvalError RangeError ReferenceError SyntaxError TypeError URIError DOMException
   ArrayBuffer SharedArrayBuffer DataView Atomics Int8Array Uint8Array Uint8ClampedArray Int16Array Uint16Array Int32Array
   Uint32Array Float32Array Float64Array BigInt64Array BigUint64Array NaN Infinity undefined isFinite isNaN parseFloat
   parseInt decodeURI decodeURIComponent encodeURI encodeURIComponent escape unescape eval atob btoa structuredClone
-  URL URLSearchParams TextEncoder TextDecoder Intl Function`
+  URL URLSearchParams TextEncoder TextDecoder`
 
 const UNSUPPORTED = 'BroadcastChannel CompressionStream DecompressionStream MessageChannel MessagePort WebAssembly'
 
@@ -22,12 +22,13 @@ const GLOBALS: Readonly<Record<string, () => unknown>> = {
   process: () => requireModule('process'),
   console: () => requireModule('console'),
   Buffer: () => requireModule('buffer').Buffer,
+  crypto: () => requireModule('crypto').webcrypto,
   queueMicrotask: () => require('./event-loop.ts').queueMicrotask,
   ...pick('setTimeout setInterval setImmediate clearTimeout clearInterval clearImmediate', () =>
     requireModule('timers'),
   ),
   ...pick('Date Math performance', () => require('./clock.ts')),
-  ...pick('WeakRef FinalizationRegistry', () => require('./weak-references.ts')),
+  ...pick('Function Reflect Intl WeakRef FinalizationRegistry', () => require('./built-ins.ts')),
   ...pick('Event CustomEvent EventTarget AbortController AbortSignal', () => require('./abort.ts')),
   ...pick('ReadableStream WritableStream TransformStream', () => requireModule('stream/web')),
   ...pick('TextEncoderStream TextDecoderStream', () => requireModule('stream/web')),
@@ -42,7 +43,7 @@ function pick(names: string, load: () => Record<string, unknown>): Record<string
 
 export function installGlobals(): void {
   // Until this function returns, no free variable has a value, apart from the few that are bound as parameters.
-  for (const name of SHARED.split(/\s+/)) if (name in host) programGlobal[name] = Reflect.get(host, name)
+  for (const name of SHARED.split(/\s+/)) if (name in host) programGlobal[name] = host.Reflect.get(host, name)
   for (const name of UNSUPPORTED.split(' '))
     defineLazily(programGlobal, { [name]: () => require('./unsupported.ts').createStandIn(name) })
   defineLazily(programGlobal, GLOBALS)

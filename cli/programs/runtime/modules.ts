@@ -3,8 +3,8 @@
 // oxlint-disable-next-line typescript/no-explicit-any -- This is the type of Node's `require`.
 type Exports = any
 
-/** Copies the exports of an ES module into an object that programs can patch, as they can patch Node's modules. */
-const toMutable = (namespace: object): object => ({ ...namespace })
+/** The result is a copy, which programs can patch as they can patch Node's modules. */
+const complete = (name: string, members: object): object => require('./unsupported.ts').withStandIns(name, { ...members })
 
 const requireNetwork = (name: string): Exports =>
   require('./unsupported.ts').withStandIns(name, require('./network/index.ts')[name])
@@ -12,9 +12,12 @@ const requireNetwork = (name: string): Exports =>
 const MODULES: Readonly<Record<string, () => Exports>> = {
   assert: () => require('unenv/node/assert').default,
   'assert/strict': () => requireModule('assert').strict,
-  async_hooks: () => toMutable(require('./async-hooks.ts')),
+  async_hooks: () => complete('async_hooks', require('./async-hooks.ts')),
   buffer: () => require('./buffer.ts').buffer,
+  cluster: () => complete('cluster', { isPrimary: true, isMaster: true, isWorker: false, worker: undefined }),
   console: () => require('./console.ts').console,
+  constants: () => ({ ...requireModule('fs').constants, ...requireModule('os').constants.signals }),
+  crypto: () => require('./crypto.ts').crypto,
   diagnostics_channel: () => require('unenv/node/diagnostics_channel').default,
   dns: () => requireNetwork('dns'),
   'dns/promises': () => requireNetwork('dnsPromises'),
@@ -25,23 +28,28 @@ const MODULES: Readonly<Record<string, () => Exports>> = {
   https: () => requireNetwork('https'),
   module: () => require('./module.ts').nodeModule,
   net: () => requireNetwork('net'),
+  os: () => require('./os.ts').os,
   path: () => require('unenv/node/path').default,
   'path/posix': () => requireModule('path'),
+  perf_hooks: () => complete('perf_hooks', { performance }),
   process: () => require('./process.ts').process,
   punycode: () => require('unenv/node/punycode').default,
   querystring: () => require('unenv/node/querystring').default,
+  readline: () => require('./readline.ts').readline,
   stream: () => require('./stream.ts').stream,
+  'stream/consumers': () => complete('stream/consumers', require('./stream-consumers.ts')),
   'stream/promises': () => requireModule('stream').promises,
   'stream/web': () => require('./network/web-streams.ts').webStreams,
   string_decoder: () => require('string_decoder/'),
-  timers: () => toMutable(require('./timers.ts')),
-  'timers/promises': () => toMutable(require('./timers-promises.ts')),
+  timers: () => ({ ...require('./timers.ts'), promises: requireModule('timers/promises') }),
+  'timers/promises': () => ({ ...require('./timers-promises.ts') }),
   tls: () => requireNetwork('tls'),
-  tty: () => ({ isatty: () => false }),
+  tty: () => complete('tty', { isatty: () => false }),
   url: () => require('unenv/node/url').default,
   util: () => require('./util.ts').util,
   'util/types': () => require('./util-types.ts').types,
-  worker_threads: () => require('./unsupported.ts').withStandIns('worker_threads', { markAsUncloneable: undefined }),
+  worker_threads: () => complete('worker_threads', { isMainThread: true, parentPort: null, workerData: null, threadId: 0, markAsUncloneable: undefined }),
+  zlib: () => require('./zlib.ts').zlib,
 }
 
 const loaded = new Map<string, Exports>()

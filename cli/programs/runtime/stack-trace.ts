@@ -49,7 +49,7 @@ function formatFrame(frame: NodeJS.CallSite): string[] {
   const place = `${original.source}:${original.line}:${original.column + 1}`
   const name = frame.getFunctionName()
   // esbuild names the function around a CommonJS file after its path.
-  const isAnonymous = name === null || name === '' || name === original.source || name === '__main'
+  const isAnonymous = [null, '', 'eval', '__main', original.source].includes(name)
   return [isAnonymous ? place : `${name} (${place})`]
 }
 

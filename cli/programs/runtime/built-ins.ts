@@ -1,0 +1,50 @@
+/** The built-in objects of JavaScript through which a program would reach the host or another instance. */
+import { getDefinition, host } from './definition.ts'
+
+const REFLECT_FUNCTIONS = `apply construct defineProperty deleteProperty get getOwnPropertyDescriptor getPrototypeOf has
+  isExtensible ownKeys preventExtensions set setPrototypeOf`.split(/\s+/)
+
+/** reflect-metadata keeps its registry here, in the host as well as in programs. */
+export const Reflect = Object.fromEntries(
+  REFLECT_FUNCTIONS.map((name) => [name, host.Reflect[name as keyof typeof host.Reflect]]),
+)
+
+/** Generated code sees the program's globals. */
+export function Function(...args: string[]): unknown {
+  if (/^return this;?$/.test(args.join().trim())) return () => globalThis
+  return host.Function('__scope', `with (__scope) return ${host.Function(...args)}`)(getDefinition().scope)
+}
+Function.prototype = host.Function.prototype
+
+function DateTimeFormat(locale = 'en-US', options = {}): object {
+  const formatter = new host.Intl.DateTimeFormat(locale, { timeZone: 'UTC', ...options })
+  const { format, formatToParts } = formatter
+  return Object.defineProperties(formatter, {
+    format: { value: (date = Date.now()) => format(date) },
+    formatToParts: { value: (date = Date.now()) => formatToParts.call(formatter, date) },
+  })
+}
+Object.setPrototypeOf(DateTimeFormat, host.Intl.DateTimeFormat).prototype = host.Intl.DateTimeFormat.prototype
+
+export const Intl = Object.create(host.Intl, { DateTimeFormat: { value: DateTimeFormat, writable: true } })
+
+/** When the host collects garbage is not deterministic, so a program never sees it happen, which the standard allows. */
+export class WeakRef<T> {
+  readonly #target: T
+
+  constructor(target: T) {
+    this.#target = target
+  }
+
+  deref(): T {
+    return this.#target
+  }
+}
+
+export class FinalizationRegistry {
+  register(): void {}
+
+  unregister(): boolean {
+    return false
+  }
+}

@@ -1,0 +1,6 @@
+const controller = new AbortController()
+const any = AbortSignal.any([controller.signal, AbortSignal.timeout(60_000)])
+any.addEventListener('abort', (event) => console.log(event.type, event.target.reason), { once: true })
+controller.abort('first')
+controller.abort('second')
+console.log(any.aborted, controller.signal.reason, AbortSignal.abort().reason.name)

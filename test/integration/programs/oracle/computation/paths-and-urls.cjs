@@ -1,0 +1,12 @@
+const assert = require('node:assert')
+const path = require('node:path')
+const querystring = require('node:querystring')
+const url = require('node:url')
+const util = require('node:util')
+
+console.log(path.join('a', '../../b/'), path.relative('/a/b', '/a/c'), path.parse('/a/b.tar.gz'), path.extname('.env'))
+console.log(path.normalize('a\\b'), path.dirname('a'), path.resolve('/a', 'b', '..'), path.posix.basename('/a/b/'))
+console.log(url.parse('http://a:1/b?c=1', true).query, url.fileURLToPath('file:///a%20b'), url.pathToFileURL('/a b').href)
+console.log(querystring.parse('a=1&a=2&b=%20'), querystring.stringify({ a: [1, 2] }))
+console.log(util.isDeepStrictEqual(new Set([{ a: 1 }]), new Set([{ a: 1 }])), util.isDeepStrictEqual([1], ['1']))
+assert.throws(() => assert.strictEqual(1, 2), { code: 'ERR_ASSERTION' })

@@ -1,0 +1,5 @@
+process.nextTick(() => console.log('tick'))
+Promise.resolve().then(() => console.log('promise'))
+console.log('before')
+await new Promise((resolve) => setTimeout(resolve, 1))
+console.log('after', import.meta.url === `file://${process.argv[1]}`, typeof window, global === globalThis)

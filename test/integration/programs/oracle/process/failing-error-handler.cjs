@@ -1,0 +1,5 @@
+process.on('uncaughtException', () => {
+  throw new Error('second')
+})
+process.on('exit', () => console.log('never'))
+throw new Error('first')

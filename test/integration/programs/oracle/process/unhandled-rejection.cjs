@@ -1,0 +1,6 @@
+process.once('unhandledRejection', (reason) => console.log('unhandled', reason))
+process.on('uncaughtExceptionMonitor', (error, origin) => console.log(error.code, origin))
+const handledInTime = Promise.reject('in time')
+process.nextTick(() => handledInTime.catch(console.log))
+Promise.reject('first')
+setImmediate(() => Promise.reject('second'))
