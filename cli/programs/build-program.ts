@@ -10,8 +10,7 @@ import { PACKAGE_ROOT } from '../package-root.ts'
 import { bundleSources } from './bundle-sources.ts'
 
 /** A lookup through `with` is slow, so the most used globals are bound as parameters. */
-const CONSTANTS =
-  'Object,Array,String,Number,Boolean,Symbol,Error,TypeError,RegExp,Map,Set,JSON,Uint8Array,undefined'
+const CONSTANTS = 'Object,Array,String,Number,Boolean,Symbol,Error,TypeError,RegExp,Map,Set,JSON,Uint8Array,undefined'
 
 let runtimeCode: Promise<string> | undefined
 

@@ -2,7 +2,9 @@
 import { expect, test } from 'vitest'
 import { listFiles, readText } from './files.ts'
 
-const SOURCES = listFiles('cli').filter((file) => /\.[jt]s$/.test(file) && !/^cli\/(tools|inspector\/web)\//.test(file))
+/** The streams and files of a program's runtime are simulated. */
+const EXEMPT = /^cli\/(tools|inspector\/web|programs\/runtime)\//
+const SOURCES = listFiles('cli').filter((file) => /\.[jt]s$/.test(file) && !EXEMPT.test(file))
 
 const findUsers = (pattern: RegExp): string[] =>
   SOURCES.filter((file) => pattern.test(readText(file).replaceAll(/\/\*\*.*?\*\//gs, ''))).sort()

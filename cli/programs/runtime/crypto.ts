@@ -16,7 +16,8 @@ type WebKey = { readonly algorithm: Algorithm; readonly bytes: Buffer }
 
 const HASHES: Readonly<Record<string, CHash>> = { md5, sha1, sha224, sha256, sha384, sha512 }
 
-const createError = (Class: ErrorConstructor, code: string, message: string) => Object.assign(new Class(message), { code })
+const createError = (Class: ErrorConstructor, code: string, message: string) =>
+  Object.assign(new Class(message), { code })
 const getName = (algorithm: Algorithm = ''): string => (typeof algorithm === 'string' ? algorithm : algorithm.name)
 const findHash = (name: string): CHash =>
   HASHES[name.toLowerCase().replace('-', '')] ?? throwUnsupported(`The hash ${name}`)
@@ -122,12 +123,14 @@ const withCallback =
 
 /** jsonwebtoken tries every secret as an asymmetric key first, and expects an ordinary error. */
 const parseAsymmetricKey = (name: string) => (key: unknown) => {
-  if ((typeof key !== 'string' && !Buffer.isBuffer(key)) || key.includes('-----BEGIN')) throwUnsupported(`crypto.${name}`)
+  if ((typeof key !== 'string' && !Buffer.isBuffer(key)) || key.includes('-----BEGIN'))
+    throwUnsupported(`crypto.${name}`)
   throw createError(Error, 'ERR_OSSL_UNSUPPORTED', 'error:1E08010C:DECODER routines::unsupported')
 }
 
 function signWithHmac(algorithm: Algorithm, key: WebKey, data: Data): Uint8Array {
-  if (getName(algorithm) !== 'HMAC' || typeof key.algorithm === 'string') throwUnsupported(`Signing with ${getName(algorithm)}`)
+  if (getName(algorithm) !== 'HMAC' || typeof key.algorithm === 'string')
+    throwUnsupported(`Signing with ${getName(algorithm)}`)
   return hmac(findHash(getName(key.algorithm.hash)), key.bytes, toBytes(data))
 }
 

@@ -31,7 +31,7 @@ export function createImportMeta(file: string): object {
   return {
     filename,
     dirname: filename.slice(0, filename.lastIndexOf('/')),
-    url: `file://${encodeURI(filename)}`,
+    url: new URL(encodeURI(filename), 'file:///').href,
     main: file === getDefinition().entry,
     resolve: createStandIn('import.meta.resolve'),
   }

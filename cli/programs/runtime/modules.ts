@@ -4,7 +4,8 @@
 type Exports = any
 
 /** The result is a copy, which programs can patch as they can patch Node's modules. */
-const complete = (name: string, members: object): object => require('./unsupported.ts').withStandIns(name, { ...members })
+const complete = (name: string, members: object): object =>
+  require('./unsupported.ts').withStandIns(name, { ...members })
 
 const requireNetwork = (name: string): Exports =>
   require('./unsupported.ts').withStandIns(name, require('./network/index.ts')[name])
@@ -48,7 +49,14 @@ const MODULES: Readonly<Record<string, () => Exports>> = {
   url: () => require('unenv/node/url').default,
   util: () => require('./util.ts').util,
   'util/types': () => require('./util-types.ts').types,
-  worker_threads: () => complete('worker_threads', { isMainThread: true, parentPort: null, workerData: null, threadId: 0, markAsUncloneable: undefined }),
+  worker_threads: () =>
+    complete('worker_threads', {
+      isMainThread: true,
+      parentPort: null,
+      workerData: null,
+      threadId: 0,
+      markAsUncloneable: undefined,
+    }),
   zlib: () => require('./zlib.ts').zlib,
 }
 

@@ -119,7 +119,7 @@ export const process = Object.assign(new EventEmitter(), {
     // A process that ends itself does not return from the call.
     if (pid === start.pid) applyDefaultAction(name)
     throwIfExited()
-    emit({ type: 'kill', pid, name })
+    if (pid !== start.pid || process.listenerCount(name) > 0) emit({ type: 'kill', pid, name })
     return true
   },
 })

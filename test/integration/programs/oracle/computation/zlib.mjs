@@ -4,7 +4,15 @@ import { promisify } from 'node:util'
 import { createGunzip, createGzip, deflate, gunzipSync, inflateSync } from 'node:zlib'
 
 console.log(String(inflateSync(await promisify(deflate)('deflated'))))
-console.log((await text(Readable.from(['a'.repeat(100_000), 'b']).pipe(createGzip()).pipe(createGunzip()))).length)
+console.log(
+  (
+    await text(
+      Readable.from(['a'.repeat(100_000), 'b'])
+        .pipe(createGzip())
+        .pipe(createGunzip()),
+    )
+  ).length,
+)
 try {
   gunzipSync(Buffer.from('not compressed'))
 } catch (error) {
