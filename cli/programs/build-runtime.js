@@ -10,7 +10,7 @@ const PATCHES = [
   // This library takes the prototype of async iterators from an empty generator, which must not be lowered.
   { filter: /node-inspect-extracted/, from: 'async function*(){}', to: 'Function("return $&")()' },
   // On Linux, a backslash is part of a file's name.
-  { filter: /pathe.dist.shared/, from: String.raw`.replace(/\\/g, "/")`, to: '' },
+  { filter: /pathe.dist.shared/, from: String.raw`replace(/\\/g, "/")`, to: 'toString()' },
   // Node does not warn about `url.parse`.
   { filter: /unenv.dist.runtime.node.url\.mjs/, from: 'urlParseWarned = false', to: 'urlParseWarned = true' },
 ]
