@@ -45,7 +45,6 @@ describe('clients in containers', () => {
     ['client', 'getent hosts headless | wc -l', 0, '2'],
     ['client', 'getent hosts missing', 2, ''],
     ['client', 'nslookup -type=srv _http._tcp.web', 0, 'service = 0 100 80 web.default.svc.cluster.local'],
-    ['client', 'curl -s web | grep healthy', 0, 'not simulated'],
     ['pair', 'curl web', 127, 'not found'],
     ['pair', 'wget -qO- localhost', 0, 'ok'],
     ['pair', 'x=$(wget -qO- 127.0.0.1:81); echo $x$x', 0, 'hihi'],
@@ -59,6 +58,10 @@ describe('clients in containers', () => {
   ])('%s: %s exits with %i', (pod, script, code, output) => {
     const { exitCode, stdout, stderr } = base.fork().exec(pod, script)
     expect([exitCode, stdout + stderr]).toEqual([code, expect.stringContaining(output)])
+  })
+
+  test("a command that reads a profile's body has no result", () => {
+    expect(() => base.fork().exec('client', 'curl -s web | grep healthy')).toThrow('not simulated')
   })
 
   const init = (script: string, tag?: string) => `initContainers: [${busybox(script, tag)}], containers: [${APP}]`
