@@ -1,6 +1,8 @@
 /** `node:buffer`: the package `buffer`, with the encoding `base64url`, and the host's faster codec for UTF-8. */
 import { defineLazily } from './lazy.ts'
 
+const MAX_STRING_LENGTH = 2 ** 29 - 24
+
 const library = require('buffer/')
 const { Buffer } = library
 const { from, byteLength, isEncoding } = Buffer
@@ -40,7 +42,8 @@ export const buffer = defineLazily(
     ...library,
     atob,
     btoa,
-    constants: { MAX_LENGTH: library.kMaxLength, MAX_STRING_LENGTH: 2 ** 29 - 24 },
+    constants: { MAX_LENGTH: library.kMaxLength, MAX_STRING_LENGTH },
+    kStringMaxLength: MAX_STRING_LENGTH,
     isUtf8: (bytes: Uint8Array) => Buffer.from(decoder.decode(bytes)).equals(Buffer.from(bytes)),
     isAscii: (bytes: Uint8Array) => bytes.every((byte) => byte < 0x80),
   },

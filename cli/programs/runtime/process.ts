@@ -14,7 +14,7 @@ import { createStandIn } from './unsupported.ts'
 export const APP_FOLDER = '/app'
 const VERSION = '20.19.0'
 const EXEC_PATH = '/usr/local/bin/node'
-const UNSUPPORTED = 'abort binding dlopen setuid setgid setgroups resourceUsage loadEnvFile getActiveResourcesInfo'
+const UNSUPPORTED = 'abort dlopen setuid setgid setgroups resourceUsage loadEnvFile getActiveResourcesInfo'
 /** Memory use is not simulated, so these are those of a small, idle process. */
 const MEMORY_USAGE = { rss: 50e6, heapTotal: 20e6, heapUsed: 10e6, external: 1e6, arrayBuffers: 1e5 }
 
@@ -100,6 +100,8 @@ export const process = Object.assign(new EventEmitter(), {
   memoryUsage: Object.assign(() => ({ ...MEMORY_USAGE }), { rss: () => MEMORY_USAGE.rss }),
   cpuUsage: () => ({ user: 0, system: 0 }),
   setSourceMapsEnabled() {},
+  // Like a module that is not simulated, a binding can be loaded, but not called.
+  binding: (name: string) => createStandIn(`process.binding('${name}')`),
   chdir(directory: string) {
     const path = require('node:path').resolve(directory)
     if (getSystem().files.get(path)?.kind !== 'directory')
