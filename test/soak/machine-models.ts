@@ -1,12 +1,15 @@
 /** Traverses the model of every built-in machine. If no run starts a new one, extend machines/simulator/testing/model/runs. */
+
 import { builtInMachines } from '#machines/catalogue'
 import { createMachineModel } from '#machines/testing'
+import { PROGRAM_MACHINES } from '#test/support/program-machines'
 import { assertPathsReplay } from '../support/model-paths.ts'
 import type { SoakTotals } from './outcome.ts'
 
 export function checkMachineModels(totals: SoakTotals): void {
   let [reached, total] = [0, 0]
-  for (const machine of builtInMachines) {
+  const machines = builtInMachines.filter(({ id }) => !PROGRAM_MACHINES.includes(id))
+  for (const machine of machines) {
     try {
       const model = createMachineModel(machine)
       assertPathsReplay(model)
@@ -19,5 +22,5 @@ export function checkMachineModels(totals: SoakTotals): void {
     }
   }
   totals[reached >= 0.8 * total ? 'passed' : 'failed']++
-  console.log(`the models of ${builtInMachines.length} machines reach ${reached} of ${total} states (required: 80%)`)
+  console.log(`the models of ${machines.length} machines reach ${reached} of ${total} states (required: 80%)`)
 }

@@ -375,6 +375,10 @@ export function handleContainerHttpRequest(
 /** The probe response when the container is not running or not listening. */
 export const PROBE_CONNECTION_REFUSED: ProbeResponse = { type: 'probe.response', error: REFUSED }
 
+/** Nothing in such a shell listens, so a request to the user's program need not run it. */
+const runsOnlyNodeProcesses = ({ nodeProgram, servers, processes }: ContainerContext['shell']): boolean =>
+  nodeProgram !== undefined && servers.length === 0 && processes.every(({ blocked }) => blocked?.on === 'node')
+
 function handleConnection(
   context: ContainerContext,
   port: number,
@@ -382,6 +386,7 @@ function handleConnection(
   clock: HostClock,
 ): readonly [Partial<ContainerContext>, ConnectionOutcome, readonly Effect[]] {
   if (context.isListenerClosed) return [{}, 'refused', []]
+  if (runsOnlyNodeProcesses(context.shell)) return [{}, 'refused', []]
   if (context.faults.isPaused) {
     // The kernel accepts connections on the ports that the program listens on.
     const unpaused = {
