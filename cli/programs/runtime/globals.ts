@@ -10,8 +10,11 @@ const SHARED = `Object Array String Number Boolean Symbol BigInt RegExp JSON Pro
   Error AggregateError EvalError RangeError ReferenceError SyntaxError TypeError URIError DOMException
   ArrayBuffer SharedArrayBuffer DataView Atomics Int8Array Uint8Array Uint8ClampedArray Int16Array Uint16Array Int32Array
   Uint32Array Float32Array Float64Array BigInt64Array BigUint64Array NaN Infinity undefined isFinite isNaN parseFloat
-  parseInt decodeURI decodeURIComponent encodeURI encodeURIComponent escape unescape eval atob btoa structuredClone
+  parseInt decodeURI decodeURIComponent encodeURI encodeURIComponent escape unescape eval
   URL URLSearchParams TextEncoder TextDecoder`
+
+/** A browser lets these run only with its own global object as `this`. */
+const BOUND = 'atob btoa structuredClone'
 
 const UNSUPPORTED = 'BroadcastChannel CompressionStream DecompressionStream MessageChannel MessagePort WebAssembly'
 
@@ -44,6 +47,7 @@ function pick(names: string, load: () => Record<string, unknown>): Record<string
 export function installGlobals(): void {
   // Until this function returns, no free variable has a value, apart from the few that are bound as parameters.
   for (const name of SHARED.split(/\s+/)) if (name in host) programGlobal[name] = host.Reflect.get(host, name)
+  for (const name of BOUND.split(' ')) programGlobal[name] = host.Reflect.get(host, name).bind(host)
   for (const name of UNSUPPORTED.split(' '))
     defineLazily(programGlobal, { [name]: () => require('./unsupported.ts').createStandIn(name) })
   defineLazily(programGlobal, GLOBALS)

@@ -76,7 +76,10 @@ export class RequestTracker {
     if (client === undefined || !isRequest || !(client.hasProgram || server?.hasProgram)) return undefined
     if (outcome.kind === 'pending' || outcome.kind === 'dns') return undefined
     const ends = { from: (server ?? client).lane, to: client.lane }
-    if (outcome.kind !== 'response') return { ...ends, label: outcome.kind, sublabel: outcome.reason, isFailure: true }
+    // A note can be wider than its lane, so it names its pod.
+    const prefix = ends.from === ends.to ? `${client.lane}: ` : ''
+    if (outcome.kind !== 'response')
+      return { ...ends, label: prefix + outcome.kind, sublabel: outcome.reason, isFailure: true }
     return server && outcome.status !== undefined ? { ...ends, ...describeStatus(outcome.status) } : undefined
   }
 }
