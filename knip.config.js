@@ -17,6 +17,7 @@ export default {
     // Bundled into each program.
     'cli/programs/runtime/index.ts!',
     // Run by hand or as child processes.
+    'test/integration/programs/oracle/libraries/*.mjs',
     'test/reference/releases/record.ts',
     'cli/jobs/{thread.ts,thread-from-source.js}!',
     'cli/operator/{relay-thread.ts,relay-from-source.js}!',

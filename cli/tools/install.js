@@ -24,6 +24,7 @@ const PROGRAM_PACKAGES = [
   'node-inspect-extracted',
   'readable-stream',
   'string_decoder',
+  'undici',
   'unenv',
   'web-streams-polyfill',
 ]

@@ -19,7 +19,7 @@ const MODULES: Readonly<Record<string, () => Exports>> = {
   console: () => require('./console.ts').console,
   constants: () => ({ ...requireModule('fs').constants, ...requireModule('os').constants.signals }),
   crypto: () => require('./crypto.ts').crypto,
-  diagnostics_channel: () => require('unenv/node/diagnostics_channel').default,
+  diagnostics_channel: () => require('./diagnostics-channel.ts').diagnosticsChannel,
   dns: () => requireNetwork('dns'),
   'dns/promises': () => requireNetwork('dnsPromises'),
   events: () => require('./events.ts').EventEmitter,

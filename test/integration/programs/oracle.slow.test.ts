@@ -15,9 +15,14 @@ import { type Cluster, createCluster } from '#machines/index'
 import { sampleRows } from '#test/support/soak'
 
 const FOLDER = 'test/integration/programs/oracle'
-const PROGRAMS = readdirSync(FOLDER).flatMap((area) =>
-  sampleRows(readdirSync(join(FOLDER, area)), 3).map((file) => `${area}/${file}`),
-)
+
+/** Each library is a feature of its own, so none is left to the soak. */
+function listPrograms(area: string): readonly string[] {
+  const files = readdirSync(join(FOLDER, area))
+  return area === 'libraries' ? files : sampleRows(files, 3)
+}
+
+const PROGRAMS = readdirSync(FOLDER).flatMap((area) => listPrograms(area).map((file) => `${area}/${file}`))
 
 let base: Cluster
 
