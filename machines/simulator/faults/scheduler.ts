@@ -1,14 +1,16 @@
 /** Starts and ends faults on time, and passes requests and responses to the faults that intercept them. */
 import type { EventObject } from 'xstate'
 import type { ClusterOptions } from '#cluster-core/options/options'
+import { getHostIp } from '#cluster-core/topology/addresses'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import type { ApiRequest } from '#protocol/api'
 import { nodeNetworkActor } from '#protocol/cni'
 import { isExternalRequest } from '#protocol/external-system'
+import { API_SERVER_PORT } from '#protocol/in-cluster-request'
 import type { Packet } from '#protocol/packet'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { FaultScheduler } from '#runtime/actor-system/fault-scheduler'
-import type { Address } from '#runtime/contract'
+import { type Address, getAddressHost } from '#runtime/contract'
 import { deliverNow, performAs } from '#runtime/fault-operations'
 import type { Exchange, Interceptor } from './definition.ts'
 import { type Interception, reportInterception } from './interceptions.ts'
@@ -134,9 +136,14 @@ function interceptRequest(schedule: FaultSchedule, item: EventQueueItem): boolea
 }
 
 /** When a packet leaves the tables of the last node, its destination is a pod instead of a Service. A segment has one hop. */
-const isOnLastHop = ({ event, from, to }: EventQueueItem): boolean =>
-  event.type === 'packet' &&
-  ((event as Packet).payload.kind === 'segment' || (nodeNetworkActor.matches(from) && !nodeNetworkActor.matches(to)))
+function isOnLastHop({ event, from, to }: EventQueueItem): boolean {
+  if (event.type !== 'packet') return false
+  const { payload, port, destinationIp } = event as Packet
+  if (payload.kind === 'segment') return true
+  if (!nodeNetworkActor.matches(from)) return false
+  // The tables of a control plane node answer for its API server.
+  return !nodeNetworkActor.matches(to) || (port === API_SERVER_PORT && destinationIp === getHostIp(getAddressHost(to)))
+}
 
 /** A packet passes the faults in the order of their start, so a delay neither hides a partition nor another delay. */
 function interceptPacket(schedule: FaultSchedule, item: EventQueueItem, afterRank = 0): boolean {

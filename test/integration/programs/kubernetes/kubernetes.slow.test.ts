@@ -1,0 +1,116 @@
+import { readFileSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
+import { loadProgram } from '#cli/node'
+import { type Cluster, type ClusterOptionsInput, createCluster, scenario } from '#machines/index'
+import { exploreFaults } from '#machines/testing'
+import { sampleRows } from '#test/support/soak'
+
+const loadImages = async (name: string) => [
+  { image: 'own', program: await loadProgram(new URL(`${name}.mjs`, import.meta.url)) },
+]
+const MANIFESTS = readFileSync(new URL('app.yaml', import.meta.url), 'utf8')
+const createPod = (name: string, env: object[] = []) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name, labels: { app: name } },
+  spec: {
+    restartPolicy: 'OnFailure',
+    terminationGracePeriodSeconds: 1,
+    containers: [
+      {
+        name: 'app',
+        image: 'own',
+        env,
+        volumeMounts: [
+          { name: 'data', mountPath: '/data' },
+          { name: 'config', mountPath: '/config' },
+        ],
+      },
+    ],
+    volumes: [
+      { name: 'data', persistentVolumeClaim: { claimName: 'data' } },
+      { name: 'config', configMap: { name: 'report' } },
+    ],
+  },
+})
+
+async function start(program: string, options: ClusterOptionsInput = {}): Promise<Cluster> {
+  const cluster = createCluster({ nodes: 1, localVolumes: true, images: await loadImages(program), ...options })
+  cluster.apply(MANIFESTS)
+  cluster.apply([createPod('app')])
+  cluster.waitForReady()
+  cluster.run('6s')
+  return cluster
+}
+const readLines = (cluster: Cluster): string[] => cluster.logs('app').trim().split('\n')
+const setTerm = (cluster: Cluster, term: string) =>
+  cluster.apply([{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'report' }, data: { term } }])
+
+test("a program shares its container's files and volumes", async () => {
+  const cluster = await start('files')
+  expect(readLines(cluster).slice(0, 5)).toEqual(['EROFS', 'EXDEV', 'ENOENT', 'ENOENT', '0 starts'])
+  expect(cluster.assumptions.filter(({ feature }) => feature === 'program-file')).toMatchObject([
+    { detail: '/app/package.json' },
+  ])
+  cluster.exec('app', ['touch', '/data/shell'])
+  setTerm(cluster, '1')
+  cluster.run('100s')
+  expect(readLines(cluster).at(-1)).toBe('1 shell,starts')
+  cluster.kubectl.delete('pod/app')
+  cluster.runUntil(() => !cluster.exists('pods', 'app'))
+  cluster.apply([createPod('app')])
+  cluster.waitForReady()
+  expect(cluster.exec('app', ['cat', '/data/starts']).stdout).toBe('xx')
+})
+
+describe('the Kubernetes API', () => {
+  test.each(sampleRows([{ controlPlanes: 3 }, { systemPods: true }, {}], 2))(
+    'needs a valid token and a role, and a partition holds back a watch: %j',
+    async (options) => {
+      const cluster = await start('watcher', options)
+      expect(readLines(cluster)).toEqual(['403 401', '0'])
+      cluster.faults.partition('pod/app', '*')
+      setTerm(cluster, '1')
+      cluster.run('10s')
+      const fork = cluster.fork()
+      expect(readLines(fork)).toEqual(['403 401', '0'])
+      fork.faults.heal('pod/app', '*')
+      fork.run('10s')
+      expect(readLines(fork)).toEqual(['403 401', '0', '1'])
+      expect(fork.assumptions.map(({ feature }) => feature)).not.toContain('external-host')
+    },
+  )
+
+  test('serves @kubernetes/client-node', async () => {
+    const cluster = await start('client-node')
+    expect(readLines(cluster).sort()).toEqual(['MODIFIED é', 'list report', 'secrets 403'])
+    expect(cluster.assumptions.map(({ feature }) => feature)).not.toContain('unsupported-call')
+  })
+})
+
+describe('a systematic search', () => {
+  async function search(key: string) {
+    const options = { nodes: 1, localVolumes: true, images: await loadImages('charge') }
+    const payment = scenario('charges once', options, ({ cluster, apply, waitForReady, runUntil, assert }) => {
+      apply(MANIFESTS)
+      apply([createPod('payments', [{ name: 'ROLE', value: 'payments' }])])
+      waitForReady()
+      cluster.run('2s')
+      apply([createPod('app', [{ name: 'KEY', value: key }])])
+      runUntil(() => cluster.exists('pods', 'app') && cluster.pod('app').phase === 'Succeeded')
+      assert.equal(cluster.logs('payments'), 'charged\n')
+    })
+    return exploreFaults(payment, { faults: ['crash'], depth: 1 })
+  }
+
+  test('finds the crash after a request that is not idempotent', async () => {
+    const { failures } = await search('')
+    expect(failures).toHaveLength(1)
+    expect(JSON.stringify(failures)).toContain('POST /charges')
+  })
+
+  test('crashes a program before and after each request and each API write', async () => {
+    const { status, coverage } = await search('order-1')
+    expect({ status, singles: coverage.singles }).toEqual({ status: 'passed', singles: { run: 4, total: 4 } })
+  })
+})
