@@ -113,6 +113,9 @@ export class AbortSignal extends EventTarget {
   }
 }
 
+// The bundler renames a class that refers to itself, and node-fetch recognizes a signal by this name.
+Object.defineProperty(AbortSignal, 'name', { value: 'AbortSignal' })
+
 export class AbortController {
   readonly signal = new AbortSignal()
 

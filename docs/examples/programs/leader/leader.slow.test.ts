@@ -15,6 +15,8 @@ async function pauseLeader(file: string) {
       apply(readFileSync(locate('app.yaml'), 'utf8'))
       runUntil(() => readReport()['term'] === '1')
       const leader = `pod/${readReport()['writer']}`
+      // The pause falls between two writes.
+      run('500ms')
       cluster.faults.pause(leader)
       runUntil(() => readReport()['term'] === '2')
       const newTerm = always('the report stays in the new term', () => readReport()['term'] === '2')
