@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/node'
 import { type Cluster, type ClusterOptionsInput, createCluster, scenario } from '#machines/index'
 import { exploreFaults } from '#machines/testing'
-import { sampleRows } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 
 const loadImages = async (name: string) => [
   { image: 'own', program: await loadProgram(new URL(`${name}.mjs`, import.meta.url)) },
@@ -64,7 +64,7 @@ test("a program shares its container's files and volumes", async () => {
 })
 
 describe('the Kubernetes API', () => {
-  test.each(sampleRows([{ controlPlanes: 3 }, { systemPods: true }, {}], 2))(
+  test.each(sampleRows([{ controlPlanes: 3 }, { systemPods: true }, {}], 1))(
     'needs a valid token and a role, and a partition holds back a watch: %j',
     async (options) => {
       const cluster = await start('watcher', options)
@@ -104,12 +104,15 @@ describe('a systematic search', () => {
   }
 
   test('finds the crash after a request that is not idempotent', async () => {
-    const { failures } = await search('')
+    const { failures, coverage } = await search('')
+    expect(coverage.singles).toEqual({ run: 4, total: 4 })
     expect(failures).toHaveLength(1)
     expect(JSON.stringify(failures)).toContain('POST /charges')
+    // A crash before the request is tried first, and does no harm.
+    expect(JSON.stringify(failures)).not.toMatch(/"before"|before request/)
   })
 
-  test('crashes a program before and after each request and each API write', async () => {
+  test.runIf(IS_SOAK)('crashes a program before and after each request and each API write', async () => {
     const { status, coverage } = await search('order-1')
     expect({ status, singles: coverage.singles }).toEqual({ status: 'passed', singles: { run: 4, total: 4 } })
   })
