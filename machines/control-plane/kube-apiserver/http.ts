@@ -179,6 +179,14 @@ function routeResourceRequest(
   const forbidden =
     authorizeExternalRequest(cache, baseRequest) ?? authorizePodStream(cache, baseRequest, profile.features)
   if (forbidden !== undefined) return rejectWith(forbidden, format)
+  // The body and the query of a proxied request are the pod's to read.
+  const proxyRoute =
+    subresource === 'proxy'
+      ? (rejectInvalidName(baseRequest.name) ??
+        routePodSubresource(cache, baseRequest, request, resourcePath.proxyPath))
+      : undefined
+  if (proxyRoute !== undefined)
+    return 'code' in proxyRoute ? rejectWith(proxyRoute, format) : { ...proxyRoute, resourceInfo, format, warnings: [] }
   const parsed = parseRequestBody(request, profile, resourceInfo, subresource)
   const decodedBody = 'code' in parsed ? parsed : decodeTypedRequestBody(profile, request.method, resourcePath, parsed)
   if ('code' in decodedBody) return rejectWith(decodedBody, format)
@@ -207,7 +215,7 @@ function routeResourceRequest(
     ...(isWrite || isDeletion ? { wantsWarnings: true as const } : {}),
     options: isDeletion ? withDeleteOptions(requestOptions, decodedBody.body) : requestOptions,
   }
-  const podRoute = routePodSubresource(cache, apiRequest, request, resourcePath.proxyPath)
+  const podRoute = routePodSubresource(cache, apiRequest, request)
   if (podRoute !== undefined)
     return 'code' in podRoute ? rejectWith(podRoute, format) : { ...podRoute, resourceInfo, format, warnings }
   return { actionType: verb === 'watch' ? 'watch' : 'call', request: apiRequest, resourceInfo, format, warnings }

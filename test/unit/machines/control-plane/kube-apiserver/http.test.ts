@@ -225,3 +225,8 @@ describe('responses', () => {
     expect(client.send({ path: '/api/v1/nodes/n1' }).body).not.toContain('\n  "')
   })
 })
+
+test('the body of a proxied request is passed on without being decoded', () => {
+  const request = toApiRequest('POST', '/api/v1/namespaces/a/pods/web/proxy/orders', { json: [1] })
+  expect(request).toMatchObject({ body: { path: '/orders', message: { method: 'POST', body: '[1]' } } })
+})
