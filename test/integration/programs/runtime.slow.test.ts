@@ -1,0 +1,152 @@
+/** What the oracle cannot compare with Node: bundling, isolation from the host, and what is not simulated. */
+import { describe, expect, test } from 'vitest'
+import { loadProgram } from '#cli/programs/load-program'
+import { DrivenProgram, loadSource } from '#test/support/program-instance'
+
+const run = async (...args: Parameters<typeof loadSource>) => new DrivenProgram(await loadSource(...args)).start().run()
+const loadLibrary = (name: string) => loadProgram(new URL(`libraries/${name}.mjs`, import.meta.url))
+
+describe('loadProgram', () => {
+  test('bundles TypeScript, CommonJS and JSON, each file with its own location', async () => {
+    const { log } = await run({
+      'main.ts': `import { createRequire } from 'node:module'
+        const require = createRequire(import.meta.url)
+        enum Color { Red }
+        const { file } = await import('./other.cjs')
+        console.log(Color[0] as string, file, import.meta.url, require('./data.json'))`,
+      'other.cjs': 'exports.file = __filename',
+      'data.json': '[1]',
+    })
+    expect(log).toEqual(['Red /app/other.cjs file:///app/main.ts [ 1 ]'])
+  })
+
+  test('gives the same program in any folder', async () => {
+    const files = { 'main.mjs': "import 'node:os'; import './a.cjs'", 'a.cjs': 'console.log(__dirname)' }
+    const { name: _, ...first } = await loadSource(files)
+    expect(await loadSource(files)).toMatchObject(first)
+    expect(first.code).not.toContain(process.cwd())
+  })
+
+  test("replaces packages and Node's modules by alias", async () => {
+    const alias = { stripe: './package.json', child_process: 'node:os' }
+    const source = "import a from 'stripe'; import b from 'node:child_process'; console.log(a.name, b.type())"
+    expect((await run(source, { alias })).log).toEqual(['kube-orrery Linux'])
+  })
+
+  test.for([
+    ['\nconst = 1', /main\.mjs:2:7: Expected identifier/],
+    ["\n\nimport 'absent'", /main\.mjs:3:8: Could not resolve "absent"\. Install it, or .* alias/],
+  ] as const)('reports the file and line of the error in %j', async ([source, message]) => {
+    await expect(loadSource(source)).rejects.toThrow(message)
+  })
+})
+
+test('a crash is reported in terms of the source, without frames of the host', async () => {
+  const { log, exit } = await run({
+    'main.ts': "import { fail } from './fail.ts'\ntype Unused = 1\nsetTimeout(() => fail(), 5)",
+    'fail.ts': "export function fail(): never {\n  throw new RangeError('boom')\n}",
+  })
+  expect(log).toEqual(['RangeError: boom', '    at fail (fail.ts:2:9)', '    at main.ts:3:18'])
+  expect(exit).toEqual({ type: 'exit', code: 1, crash: { message: 'RangeError: boom', place: 'fail.ts:2:9' } })
+})
+
+test.for([
+  ['child_process.spawn', "import { spawn } from 'node:child_process'", "spawn('ls')"],
+  ['worker_threads.Worker', "import { Worker } from 'node:worker_threads'; class A extends Worker {}", 'new A()'],
+  ['crypto.createSign', "import crypto from 'node:crypto'", 'crypto.createSign()'],
+  ['addon.node.hash', "import addon from './addon.node'", 'addon.hash()'],
+  ["Resolving './plugin' at run time", "const name = ['.', 'plugin'].join('/')", 'require(name)'],
+  ['Waiting for the clock in a synchronous loop', '', 'while (Date.now() > 0);'],
+  ['Waiting for a promise from outside the simulation', '', "await Function('return (async () => {})()')()"],
+] as const)('%s is reported, although the program catches the error', async ([call, prelude, statement]) => {
+  const program = await run(`${prelude}\ntry { ${statement} } catch {}`)
+  expect(program.listEffects('unsupported')).toMatchObject([{ call }])
+  expect(program.exit?.code).toBe(0)
+})
+
+test.for([
+  ['promises', 'for (;;) await null'],
+  ['ticks', 'const spin = () => process.nextTick(spin); spin()'],
+])('an endless chain of %s ends the process', async ([, source = '']) => {
+  const program = await run(source)
+  expect(program.exit?.crash?.message).toContain('An endless chain')
+  expect(program.listEffects('unsupported')).toHaveLength(1)
+})
+
+test.for([
+  [1, undefined],
+  [7, 143],
+] as const)('without a handler for SIGTERM, the exit code of PID %d is %s', async ([pid, code]) => {
+  const program = new DrivenProgram(await loadSource('setInterval(() => {}, 1000)')).start({ pid })
+  program.send({ type: 'signal', name: 'SIGTERM' })
+  expect(program.exit?.code).toBe(code)
+})
+
+test('time follows the clocks of the input, and chance follows the seed', async () => {
+  const program = await loadSource(`setTimeout(() => {
+    console.log(new Date(), performance.now(), process.hrtime(), new Intl.DateTimeFormat().format())
+    console.log(Math.random(), crypto.randomUUID())
+  }, 1500)`)
+  const [first, again, other] = [1, 1, 2].map((seed) => new DrivenProgram(program).start({ seed }).run().log)
+  expect(first?.[0]).toBe('2025-01-01T00:00:01.500Z 1500 [ 1, 500000000 ] 1/1/2025')
+  expect(again).toEqual(first)
+  expect(other?.[1]).not.toBe(first?.[1])
+})
+
+describe('isolation', () => {
+  test("no promise, timer or other global of the host's is visible", async () => {
+    const names = [
+      'Promise',
+      'setTimeout',
+      'queueMicrotask',
+      'process',
+      'fetch',
+      'AbortSignal',
+      'ReadableStream',
+      'Blob',
+    ]
+    const program = await loadSource(`Object.seen = ${JSON.stringify(names)}.flatMap((name) =>
+      [globalThis[name], global[name], Function('return this')()[name], Function('return ' + name)()])
+      console.log(typeof __vitest_worker__, typeof window)`)
+    const { log } = new DrivenProgram(program).start()
+    const seen: unknown[] = Reflect.get(Object, 'seen')
+    Reflect.deleteProperty(Object, 'seen')
+    expect(log).toEqual(['undefined undefined'])
+    expect(new Set(seen).size).toBe(names.length)
+    expect(names.filter((name) => seen.includes(Reflect.get(globalThis, name)))).toEqual([])
+  })
+
+  test('instances of the supported libraries affect neither each other nor the host', async () => {
+    const shared = [globalThis, Object, Array, Function, Error, Promise, Date, String, Symbol, Reflect, JSON, Math, URL]
+    const describeHost = () =>
+      shared
+        .flatMap((object) => [object, Reflect.get(object, 'prototype') ?? {}])
+        .flatMap((object) => Reflect.ownKeys(object).map((key) => Object.getOwnPropertyDescriptor(object, key)?.value))
+    const program = await loadLibrary('frameworks')
+    const before = describeHost()
+    const first = new DrivenProgram(program).start()
+    const second = new DrivenProgram(program).start()
+    const after = describeHost()
+    expect(after.filter((value, i) => !Object.is(value, before[i]))).toEqual([])
+    expect(first.listEffects('listen').map(({ port }) => port)).toEqual([1, 2, 3, 4])
+    expect([...first.listEffects('unsupported'), ...first.listEffects('exit')]).toEqual([])
+    expect(second.effects).toEqual(first.effects)
+  })
+})
+
+test('pino logs to standard output', async () => {
+  const { log, exit } = new DrivenProgram(await loadLibrary('pino')).start().run()
+  expect(log.map((line) => JSON.parse(line))).toMatchObject([
+    { time: Date.UTC(2025, 0, 1), pid: 7, hostname: 'pod', service: 'api', password: '[Redacted]', msg: 'started' },
+    { level: 50, err: { stack: expect.stringMatching(/^Error: failed\n +at \S+pino\.mjs:5:31$/) } },
+  ])
+  expect(exit?.code).toBe(0)
+})
+
+test("XState's actors are reported, beside the program's own inspector", async () => {
+  const program = new DrivenProgram(await loadLibrary('xstate')).start().run()
+  const findLast = (id: string) => program.listEffects('actor').findLast(({ machineId }) => machineId === id)
+  expect(findLast('parent')).toMatchObject({ value: 'loaded', context: { count: 7 } })
+  expect(findLast('child')).toMatchObject({ value: 'done' })
+  expect(program.log).toEqual(['actor', 'actor', 'actor'])
+})
