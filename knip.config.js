@@ -14,8 +14,8 @@ export default {
     // Bundled for the browser.
     'cli/inspector/web/{editor.ts,main.tsx,worker.ts}!',
     'cli/tools/site/{config,theme,typedoc.config,typedoc-plugin}.js!',
-    // Bundled into each program.
-    'cli/programs/runtime/index.ts!',
+    // Bundled into each program. They load each other lazily with `require`, whose members knip does not follow.
+    'cli/programs/runtime/**/*.ts!',
     // Run by hand or as child processes.
     'test/integration/programs/oracle/libraries/*.mjs',
     'test/reference/releases/record.ts',

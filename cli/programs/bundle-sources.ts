@@ -3,7 +3,7 @@ import { existsSync, realpathSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import type * as Esbuild from 'esbuild'
 import { InvalidInputError } from '../errors.ts'
-import { createImportPlugin } from './import-plugin.ts'
+import { createImportPlugin, type MissingImports } from './import-plugin.ts'
 import type { ProgramManifest } from './runtime/definition.ts'
 
 interface SourceBundle {
@@ -28,9 +28,13 @@ export async function bundleSources(
   // Paths in the bundle are relative to the package, so that it is the same on every machine.
   const root = findPackageRoot(dirname(entryFile)) ?? dirname(entryFile)
   const entry = relative(root, entryFile).replaceAll(sep, '/')
-  const { outputFiles, metafile } = await bundleAsModule(esbuild, root, entryFile, alias).catch((error) => {
-    throw 'errors' in error ? describeFailure(error, name, root) : error
-  })
+  const bundle = (missing: MissingImports) =>
+    bundleAsModule(esbuild, root, entry, createImportPlugin(entryFile, alias, missing))
+  const { outputFiles, metafile } = await bundle(new Map())
+    .catch((error) => bundle(findMissingPeers(error, root)))
+    .catch((error) => {
+      throw 'errors' in error ? describeFailure(error, name, root) : error
+    })
   const { text, files } = bindImportMeta(outputFiles[0]?.text ?? '', metafile)
   const isModule = metafile.inputs[entry]?.format === 'esm' || /\.m[jt]s$/.test(entry)
   // esbuild cannot lower an `await` at the top level, so the module becomes a function's body first.
@@ -60,12 +64,25 @@ function findPackageRoot(folder: string): string | undefined {
   return dirname(folder) === folder ? undefined : findPackageRoot(dirname(folder))
 }
 
-function bundleAsModule(esbuild: typeof Esbuild, root: string, entry: string, alias: Readonly<Record<string, string>>) {
+/** Libraries load their optional peers on demand, so a missing one is an error only when that code runs. */
+function findMissingPeers(failure: Partial<Esbuild.BuildFailure>, root: string): MissingImports {
+  const missing = new Map<string, string[]>()
+  for (const { location, text } of failure.errors ?? []) {
+    const name = /^Could not resolve "(.+)"/.exec(text)?.[1]
+    if (name === undefined || !location?.file.includes('node_modules')) continue
+    const importer = resolve(root, location.file)
+    missing.set(importer, [...(missing.get(importer) ?? []), name])
+  }
+  if (missing.size === 0) throw failure
+  return missing
+}
+
+function bundleAsModule(esbuild: typeof Esbuild, root: string, entry: string, plugin: Esbuild.Plugin) {
   return esbuild.build({
     absWorkingDir: root,
     // A function's body cannot have the entry's exports.
     stdin: {
-      contents: `import ${JSON.stringify(`./${relative(root, entry).replaceAll(sep, '/')}`)}`,
+      contents: `import ${JSON.stringify(`./${entry}`)}`,
       resolveDir: root,
     },
     bundle: true,
@@ -85,7 +102,7 @@ function bundleAsModule(esbuild: typeof Esbuild, root: string, entry: string, al
     legalComments: 'none',
     logLevel: 'silent',
     define: { 'import.meta': META, __dirname: `${META}.dirname`, __filename: `${META}.filename` },
-    plugins: [createImportPlugin(entry, alias)],
+    plugins: [plugin],
   })
 }
 

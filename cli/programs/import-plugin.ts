@@ -4,6 +4,9 @@ import { isBuiltin } from 'node:module'
 import { basename, resolve } from 'node:path'
 import type { OnLoadResult, OnResolveArgs, OnResolveResult, Plugin, PluginBuild } from 'esbuild'
 
+/** For each file, the imports that fail only when they are evaluated. */
+export type MissingImports = ReadonlyMap<string, readonly string[]>
+
 /** These packages find and load a native module at run time. */
 const NATIVE_LOADERS = new Set(['bindings', 'node-gyp-build', 'node-gyp-build-optional-packages'])
 const CREATE_REQUIRE = /\b(?:const|let|var) require = (?:\w+\.)?createRequire\(import\.meta\.url\)/
@@ -19,12 +22,16 @@ const generate = (path: string, contents: string, resolveDir = ''): OnResolveRes
   pluginData: { contents, resolveDir, pluginData: NESTED },
 })
 
-export function createImportPlugin(entry: string, alias: Readonly<Record<string, string>>): Plugin {
+export function createImportPlugin(
+  entry: string,
+  alias: Readonly<Record<string, string>>,
+  missing: MissingImports,
+): Plugin {
   const replacements = new Map(Object.entries(alias).map(([name, target]) => [withoutPrefix(name), target]))
   return {
     name: 'kube-orrery',
     setup(build) {
-      build.onResolve({ filter: /^[^.]|\.node$/ }, (args) => resolveImport(build, args, replacements))
+      build.onResolve({ filter: /^[^.]|\.node$/ }, (args) => resolveImport(build, args, replacements, missing))
       build.onLoad({ filter: /^/, namespace: 'orrery' }, ({ pluginData }) => pluginData)
       build.onLoad({ filter: /\.[cm]?[jt]s$/, namespace: 'file' }, ({ path }) => rewriteSource(path, path === entry))
     },
@@ -35,6 +42,7 @@ async function resolveImport(
   build: PluginBuild,
   { path, kind, importer, resolveDir, pluginData }: OnResolveArgs,
   replacements: ReadonlyMap<string, string>,
+  missing: MissingImports,
 ): Promise<OnResolveResult | undefined> {
   if (pluginData === NESTED) return undefined
   const resolveFrom = (folder: string, name: string) =>
@@ -55,11 +63,8 @@ async function resolveImport(
   if (NATIVE_LOADERS.has(path)) return generate(path, `module.exports = () => __orrery.createStandIn('native module')`)
   if (path === 'xstate' && (await resolveFrom(resolveDir, path)).errors.length === 0)
     return generate(path, OBSERVED_XSTATE, resolveDir)
-  // Libraries load their optional peers on demand, so a missing one is an error only when that code runs.
-  const isOptional = kind !== 'import-statement' && importer.includes('node_modules')
-  if (!isOptional) return undefined
-  const resolved = await resolveFrom(resolveDir, path)
-  return resolved.errors.length > 0 ? { path, external: true } : resolved
+  if (kind !== 'import-statement' && missing.get(importer)?.includes(path)) return { path, external: true }
+  return undefined
 }
 
 /** Rewrites the idioms that a bundle would break. The padding keeps the columns. */

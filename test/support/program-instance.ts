@@ -1,7 +1,7 @@
 /** Drives one instance of a program without a cluster. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { type LoadProgramOptions, loadProgram } from '#cli/programs/load-program'
 import type {
   Program,
@@ -20,7 +20,10 @@ export async function loadSource(source: string | Record<string, string>, option
   const files = Object.entries(typeof source === 'string' ? { 'main.mjs': source } : source)
   const folder = mkdtempSync(join(tmpdir(), 'orrery-program-'))
   try {
-    for (const [name, text] of files) writeFileSync(join(folder, name), text)
+    for (const [name, text] of files) {
+      mkdirSync(dirname(join(folder, name)), { recursive: true })
+      writeFileSync(join(folder, name), text)
+    }
     return await loadProgram(join(folder, files[0]?.[0] ?? ''), options)
   } finally {
     rmSync(folder, { recursive: true })

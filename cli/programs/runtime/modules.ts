@@ -55,7 +55,6 @@ const MODULES: Readonly<Record<string, () => Exports>> = {
       parentPort: null,
       workerData: null,
       threadId: 0,
-      markAsUncloneable: undefined,
     }),
   zlib: () => require('./zlib.ts').zlib,
 }

@@ -3,6 +3,9 @@ import { findPlace } from './stack-trace.ts'
 
 /** Libraries read these to find out what kind of value they have. */
 const PROBED_KEYS = new Set(['then', '__esModule', 'toJSON'])
+/** Node 20 lacks these members of its modules. Libraries test for them, and must not find a stand-in. */
+const NEWER_MEMBERS =
+  /zstd|argon2|capsulate|CompileCache|^(getCallSites?|diff|markAsUncloneable|registerHooks|getCACertificates|glob(Sync)?)$/i
 
 /** Makes the test inconclusive, even if the program catches the error. `call` is such as `child_process.spawn`. */
 export function throwUnsupported(call: string): never {
@@ -27,7 +30,7 @@ export function withStandIns<T extends object>(name: string, members: T): T {
   const fallback = new Proxy(Object.getPrototypeOf(members), {
     get(base, key, receiver) {
       if (typeof key === 'symbol' || key in base || PROBED_KEYS.has(key)) return Reflect.get(base, key, receiver)
-      return createStandIn(`${name}.${key}`)
+      return NEWER_MEMBERS.test(key) ? undefined : createStandIn(`${name}.${key}`)
     },
   })
   return Object.setPrototypeOf(members, fallback)

@@ -20,6 +20,14 @@ describe('loadProgram', () => {
     expect(log).toEqual(['Red /app/other.cjs file:///app/main.ts [ 1 ]'])
   })
 
+  test("a library's missing peer is an error only when it is required", async () => {
+    const { log } = await run({
+      'main.cjs': "const load = require('library'); try { load() } catch (error) { console.log(error.code) }",
+      'node_modules/library/index.js': "module.exports = () => require('peer')",
+    })
+    expect(log).toEqual(['MODULE_NOT_FOUND'])
+  })
+
   test('gives the same program in any folder', async () => {
     const files = { 'main.mjs': "import 'node:os'; import './a.cjs'", 'a.cjs': 'console.log(__dirname)' }
     const { name: _, ...first } = await loadSource(files)
