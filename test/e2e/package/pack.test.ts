@@ -103,7 +103,19 @@ test.each(
     2,
   ),
 )('node %s leaves the dependencies of other features until they are needed', (args) => {
-  const onDemand = ['@peculiar/x509', 'bullmq', 'diff', 'elkjs', 'ioredis', 'jiti', 'lmdb', 'open', 'piscina', 'ws']
+  const onDemand = [
+    '@peculiar/x509',
+    'bullmq',
+    'diff',
+    'elkjs',
+    'esbuild',
+    'ioredis',
+    'jiti',
+    'lmdb',
+    'open',
+    'piscina',
+    'ws',
+  ]
   const { packages } = measureImports(...args.split(' '))
   expect(packages).toContain('valibot')
   expect(packages.filter((name) => onDemand.includes(name))).toEqual([])
