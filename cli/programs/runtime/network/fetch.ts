@@ -98,6 +98,7 @@ function createResponse(message: IncomingMessage, method: string, urlList: URL[]
 }
 
 export async function fetch(input: string | URL | Request, init?: RequestInit): Promise<Response> {
+  if (init?.dispatcher) throw createUnsupportedError('fetch with the option dispatcher')
   const request = new Request(input, init)
   const { signal, redirect } = request
   signal.throwIfAborted()
