@@ -279,7 +279,7 @@ export function handleContainerPacket(
   )
   const isUnanswered = response === 'no-response' && payload.kind === 'http'
   const held = isUnanswered ? holdIfPaused(context, { request: received }) : {}
-  const isServed = typeof response === 'object' && payload.kind === 'http'
+  const isServed = typeof response === 'object' && payload.kind === 'http' && !payload.isProbe
   const usage = isServed ? reportRequestCpu(context, context.program.behaviour) : []
   return [{ ...change, ...held }, [...effects, ...usage, ...respondToPacket(context, received, response)]]
 }

@@ -69,9 +69,10 @@ export const rejectsUnmodelled: Assertion = ({ exitCode, output }) => {
   expect(exitCode).toBe(2)
 }
 
-/** Returns the source of a scenario. Its body can use `apply`, `always`, `cluster`, `eventually`, `run` and `fs`. */
-export const IDLE_PROGRAM = { 'server.js': 'setInterval(() => {}, 3_600_000)' }
+/** Its timer lies beyond the look-ahead, which would otherwise spend its steps on it. */
+export const IDLE_PROGRAM = { 'server.js': 'setInterval(() => {}, 2_000_000_000)' }
 
+/** Returns the source of a scenario. Its body can use `apply`, `always`, `cluster`, `eventually`, `run` and `fs`. */
 export const createScenario = (body: string, options = {}): string => `import * as fs from 'node:fs'
 import { scenario } from 'kube-orrery'
 export default scenario('example', ${JSON.stringify(options)}, ({ always, apply, cluster, eventually, run }) => {
