@@ -41,8 +41,13 @@ return __main } }) }, globalThis, {})
 
 /** The package has the runtime ready. A source checkout bundles it on demand. */
 async function readRuntime(): Promise<string> {
-  if (!import.meta.url.endsWith('.ts'))
-    return gunzipSync(readFileSync(join(PACKAGE_ROOT, 'dist/programs/runtime.js.gz'))).toString()
+  const built = join(PACKAGE_ROOT, 'dist/programs/runtime.js.gz')
+  if (!import.meta.url.endsWith('.ts')) {
+    if (existsSync(built)) return gunzipSync(readFileSync(built)).toString()
+    throw new InvalidInputError(
+      `Programs need a part that \`npm start\` does not build. Run \`npm run build\` in ${PACKAGE_ROOT}.`,
+    )
+  }
   const { buildRuntime } = await import(
     /* @vite-ignore */ pathToFileURL(join(PACKAGE_ROOT, 'cli/programs/build-runtime.js')).href
   )

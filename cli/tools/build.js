@@ -1,5 +1,5 @@
 /**
- * `npm run build`: installs what is missing, and writes the code and the type declarations to `dist/` unless they are
+ * `npm run build`: installs what is missing, and writes the code, the type declarations and the programs' runtime to `dist/` unless they are
  * current. `--code` or `--types` selects one part. With `--prepare`, a package manager has just done the installation.
  */
 import { spawnSync } from 'node:child_process'
@@ -26,6 +26,8 @@ else installAll()
 mkdirSync(DIST, { recursive: true })
 if (!hasFlag('--types')) await buildIfOutdated('code', buildCode)
 if (!hasFlag('--code')) await buildIfOutdated('types', buildTypes)
+// `npm start` builds only the code, so it need not install the libraries that programs run on.
+if (!hasFlag('--code') && !hasFlag('--types')) await buildIfOutdated('programs', writeProgramRuntime)
 
 async function buildCode() {
   for (const name of readdirSync(DIST)) if (!name.startsWith('types')) rmSync(join(DIST, name), { recursive: true })
@@ -48,14 +50,13 @@ async function buildCode() {
   await Promise.all([
     build({ ...config, plugins: [peerLoaders, cachedChunks] }),
     ...Object.keys(INSPECTOR_ASSETS).map(writeAsset),
-    writeProgramRuntime(),
   ])
 }
 
 async function writeProgramRuntime() {
   const { buildRuntime, renderLicenses } = await import('../programs/build-runtime.js')
   const { code, files } = await buildRuntime()
-  mkdirSync(join(DIST, 'programs'))
+  mkdirSync(join(DIST, 'programs'), { recursive: true })
   writeFileSync(join(DIST, 'programs/runtime.js.gz'), gzipSync(code))
   writeFileSync(join(DIST, 'programs/third-party-licenses.md'), renderLicenses(files))
 }

@@ -13,23 +13,8 @@ const allPackages = { ...dependencies, ...devDependencies }
 
 /** The bundler, the inspector's libraries, and the loader with which `orrery` runs when its build is out of date. */
 const BUILD_PACKAGES = ['vite', 'preact', 'codemirror', '@codemirror/lang-yaml', '@codemirror/lint', 'tsx']
-/** The bundler and the libraries of cli/programs/runtime. */
-const PROGRAM_PACKAGES = [
-  '@jridgewell/trace-mapping',
-  'browserify-zlib',
-  'buffer',
-  'esbuild',
-  'events',
-  'http-parser-js',
-  'node-inspect-extracted',
-  'readable-stream',
-  'string_decoder',
-  'undici',
-  'unenv',
-  'web-streams-polyfill',
-]
 export const requiredPeers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional)
-const cliPackages = [...Object.keys(dependencies), ...requiredPeers, ...BUILD_PACKAGES, ...PROGRAM_PACKAGES]
+const cliPackages = [...Object.keys(dependencies), ...requiredPeers, ...BUILD_PACKAGES]
 
 /** npm lists the installed packages in this file, which it writes last. */
 const INSTALLED_LIST = 'node_modules/.package-lock.json'
