@@ -15,6 +15,7 @@ import { runScenario, scenario } from '#testing/scenario/scenario'
 import { measureFaultRuns } from './fault-search.ts'
 import { generateApplication } from './manifest-check.ts'
 import { measurePodFaults } from './pod-faults.ts'
+import { measureProgramForks, measureProgramStarts, measureRequests, measureShutdown } from './programs.ts'
 import { measureRandomPaths } from './random-paths.ts'
 import { type StepBaseline, updateBaseline } from './step-baseline.ts'
 import {
@@ -60,6 +61,11 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
   'scenario-tests-20': () => Array.from({ length: 4 }, () => runScenario(webStarts)),
   'faults-500': () => measureFaultRuns(18),
   'pod-faults-100': () => measurePodFaults(2),
+  'program-start': () => measureProgramStarts(1),
+  'program-requests-10000': () => measureRequests('repaired', 100),
+  'profile-requests-10000': () => measureRequests('profile', 100),
+  'program-shutdown': () => measureShutdown(['repaired']),
+  'program-fork-10': () => measureProgramForks(10),
   'model-200': () => measureRandomPaths(2, 4, ['resume', 'delete']),
   'check-shop': () => checkManifests(SHOP_MANIFESTS.join('\n---\n'), { experiments: ['rollout'], verify: false }),
   'check-12-services': () => checkManifests(application, { verify: false }),
@@ -67,7 +73,13 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
     checkManifests(application.replace(':1.0', ':1.1'), { base: application, experiments: ['upgrade'] }),
 }
 /** The first depends on real time, and the others are other sizes or inputs of a row above. */
-const UNCOUNTED = ['operator-go', 'check-50-services-base', 'check-repository-50', 'scenario-tests-1']
+const UNCOUNTED = [
+  'operator-go',
+  'check-50-services-base',
+  'check-repository-50',
+  'scenario-tests-1',
+  'program-fork-10000',
+]
 
 test('every row of the benchmark is counted', () => {
   const rows = [...WORKLOADS.keys()].filter((name) => !UNCOUNTED.includes(name))

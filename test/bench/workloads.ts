@@ -18,6 +18,7 @@ import {
 } from './manifest-check.ts'
 import { measureOperatorSearch } from './operator-search.ts'
 import { measurePodFaults } from './pod-faults.ts'
+import { measureProgramForks, measureProgramStarts, measureRequests, measureShutdown } from './programs.ts'
 import { measureRandomPaths } from './random-paths.ts'
 import { measureScenarioTests } from './scenario-tests.ts'
 import { measureServeStartup } from './serve-startup.ts'
@@ -27,8 +28,11 @@ const RATE = { perSecond: 5_000, burst: 5_000 }
 const CLIENTS = 24
 const CAPACITY = { cpu: '32', memory: '256Gi', pods: '110', 'ephemeral-storage': '100Gi' }
 
+/** A row gives its own memory if the peak of the benchmark's process is not what it measures. */
+type Measurement = number | [elapsedMs: number, memoryMb: number]
+
 /** Rows are matched across commits by name. Give a row a new name if, and only if, its work changes. */
-export const WORKLOADS = new Map<string, () => number | Promise<number> | [elapsedMs: number, childPeakMb: number]>([
+export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement>>([
   ['boot', () => measure(() => createCluster({ nodes: 0, fakeNodes: 1 }))],
   ['serve', measureServeStartup],
   ['pods-100', () => measureRollout(createCluster(), 100)],
@@ -49,6 +53,12 @@ export const WORKLOADS = new Map<string, () => number | Promise<number> | [elaps
   ['scenario-tests-20', () => measureScenarioTests(20)],
   ['faults-500', () => measureFaultRuns(500)],
   ['pod-faults-100', () => measurePodFaults(100)],
+  ['program-start', () => measureProgramStarts(20)],
+  ['program-requests-10000', () => measureRequests('repaired', 10_000)],
+  ['profile-requests-10000', () => measureRequests('profile', 10_000)],
+  ['program-shutdown', () => measureShutdown(['faulty', 'repaired'])],
+  ['program-fork-10', () => measureProgramForks(10)],
+  ['program-fork-10000', () => measureProgramForks(10_000)],
   ['operator-go', measureOperatorSearch],
   ['model-200', () => measureRandomPaths(200, 10)],
   ['check-shop', () => measureManifestCheck('docs/examples/shop')],

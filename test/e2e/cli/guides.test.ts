@@ -125,6 +125,7 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
     () => runModelCases(join(directory, 'maintenance.test.ts'), { uncordon: () => undefined }),
   ],
   'models.md': [() => runExample('site-upgrade.ts')],
+  'programs.md': [() => runExample('lost-requests.ts')],
   'README.md': [
     () => runModelCases(editExample('release.test.ts', 'k8s/', 'docs/examples/starter/k8s/')),
     () => {

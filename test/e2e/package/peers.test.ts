@@ -30,7 +30,7 @@ describe.for(
   let packageRoot: string
   beforeAll(async () => {
     const peers = Object.fromEntries(Object.keys(PEER_RANGES).map((peer) => [peer, locate(peer)]))
-    ;({ project, packageRoot } = await installPackage(['fast-check', 'kubernetes-types'], peers))
+    ;({ project, packageRoot } = await installPackage(['esbuild', 'express', 'fast-check', 'kubernetes-types'], peers))
   }, 900_000)
 
   test('the project of `orrery init` and every example in the README and guides type-check and run', () => {

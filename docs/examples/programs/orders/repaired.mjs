@@ -1,0 +1,3 @@
+import { startService } from './service.mjs'
+
+startService((order) => order.id)

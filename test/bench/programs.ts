@@ -1,0 +1,69 @@
+/** The `program-…` rows: the Express service of the shutdown example. Each returns milliseconds of CPU time. */
+import { readFileSync } from 'node:fs'
+import { loadProgram } from '#cli/node'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+
+const EXAMPLE = 'docs/examples/programs/shutdown'
+
+/** With `profile`, the same pods have no program, for comparison. */
+type Version = 'faulty' | 'repaired' | 'profile'
+
+async function deploy(version: Version): Promise<Cluster> {
+  const program = version === 'profile' ? {} : { program: await loadProgram(`${EXAMPLE}/${version}.mjs`) }
+  const cluster = createCluster({ nodes: 2, images: [{ image: 'shop/api', ...program }] })
+  cluster.apply(readFileSync(`${EXAMPLE}/app.yaml`, 'utf8'))
+  cluster.waitForReady()
+  return cluster
+}
+
+async function measureCpu(work: () => unknown): Promise<number> {
+  const start = process.cpuUsage()
+  await work()
+  const { user, system } = process.cpuUsage(start)
+  return (user + system) / 1_000
+}
+
+function sendRequests(cluster: Cluster, requests: number): void {
+  const traffic = cluster.traffic('http://api/healthz', { perSecond: 200, requests })
+  cluster.runUntil(() => traffic.succeeded + traffic.failed === requests)
+  if (traffic.failed > 0) throw new Error(`${traffic.failed} requests failed`)
+}
+
+/** Returns the cost of each further pod, which includes the work of Kubernetes. */
+export async function measureProgramStarts(count: number): Promise<[cpuMs: number, megabytes: number]> {
+  const cluster = await deploy('repaired')
+  const replicas = cluster.deployment('api').pods.length + count
+  const bytesBefore = process.memoryUsage.rss()
+  const cpuMs = await measureCpu(() => {
+    cluster.kubectl.scale('deployment/api', replicas)
+    cluster.runUntil((c) => c.deployment('api').readyReplicas === replicas)
+  })
+  return [cpuMs / count, (process.memoryUsage.rss() - bytesBefore) / 2 ** 20 / count]
+}
+
+export async function measureRequests(version: Version, requests: number): Promise<number> {
+  const cluster = await deploy(version)
+  return measureCpu(() => sendRequests(cluster, requests))
+}
+
+/** Includes bundling the programs and booting the clusters. */
+export const measureShutdown = (versions: readonly Version[]): Promise<number> =>
+  measureCpu(async () => {
+    for (const version of versions) {
+      const cluster = await deploy(version)
+      const traffic = cluster.traffic('http://api/report', { perSecond: 5, timeout: '10s' })
+      cluster.run('10s')
+      cluster.kubectl.rolloutRestart('deployment/api')
+      cluster.run('1m')
+      const hasLostRequests = traffic.failed > 0
+      if (hasLostRequests !== (version === 'faulty')) throw new Error(`${version} lost ${traffic.failed} requests`)
+    }
+  })
+
+/** Forks a cluster 100 times after its programs have logged this many requests. */
+export async function measureProgramForks(requests: number): Promise<number> {
+  const cluster = await deploy('repaired')
+  sendRequests(cluster, requests)
+  return measureCpu(() => Array.from({ length: 100 }, () => cluster.fork()))
+}
