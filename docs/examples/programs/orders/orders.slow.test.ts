@@ -20,7 +20,7 @@ const payments = await loadProgram(locate('payments.mjs'))
 
 function crash(cluster: Cluster): void {
   const { restarts } = cluster.pod('orders')
-  cluster.faults.inject({ kind: 'crash', pods: 'app=orders' })
+  cluster.faults.inject({ kind: 'crash', pods: 'pod/orders' })
   cluster.runUntil((c) => c.pod('orders').restarts > restarts && c.pod('orders').ready)
 }
 
