@@ -9,6 +9,8 @@ export type MissingImports = ReadonlyMap<string, readonly string[]>
 
 /** These packages find and load a native module at run time. */
 const NATIVE_LOADERS = new Set(['bindings', 'node-gyp-build', 'node-gyp-build-optional-packages'])
+/** An executable, such as `bin/www`, has no extension. */
+const SOURCE_FILE = /\.[cm]?[jt]s$|[\\/][^.\\/]+$/
 const CREATE_REQUIRE = /\b(?:const|let|var) require = (?:\w+\.)?createRequire\(import\.meta\.url\)/
 const EMPTY_ASYNC_GENERATOR = /(?<=PrototypeOf\(\(?)async function ?\* ?\(\) ?\{ ?\}/g
 const OBSERVED_XSTATE = `import * as xstate from 'xstate'; export * from 'xstate'; __orrery.observeActors(xstate)`
@@ -33,7 +35,7 @@ export function createImportPlugin(
     setup(build) {
       build.onResolve({ filter: /^[^.]|\.node$/ }, (args) => resolveImport(build, args, replacements, missing))
       build.onLoad({ filter: /^/, namespace: 'orrery' }, ({ pluginData }) => pluginData)
-      build.onLoad({ filter: /\.[cm]?[jt]s$/, namespace: 'file' }, ({ path }) => rewriteSource(path, path === entry))
+      build.onLoad({ filter: SOURCE_FILE, namespace: 'file' }, ({ path }) => rewriteSource(path, path === entry))
     },
   }
 }

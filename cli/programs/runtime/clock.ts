@@ -31,6 +31,12 @@ Math.random = random
 export const performance = withStandIns('performance', {
   now: getUptimeMs,
   timeOrigin: getStart().wallClockMs,
+  // Code takes no virtual time, so the event loop is always idle.
+  eventLoopUtilization: (later?: { idle: number }, earlier?: { idle: number }) => ({
+    idle: later && earlier ? later.idle - earlier.idle : getUptimeMs() - (later?.idle ?? 0),
+    active: 0,
+    utilization: 0,
+  }),
 })
 
 const now = (): number => Math.floor(readClocks().wallClockMs)

@@ -14,9 +14,12 @@ let isExited = false
 
 /** Something that keeps the event loop alive while it is open and referenced, as a libuv handle does. */
 export class Handle {
+  /** The name that `process.getActiveResourcesInfo` gives, such as `Timeout`. */
+  readonly type: string
   private isClosed = false
 
-  constructor() {
+  constructor(type: string) {
+    this.type = type
     referencedHandles.add(this)
   }
 
@@ -39,6 +42,8 @@ export class Handle {
 }
 
 export const hasReferencedHandles = (): boolean => referencedHandles.size > 0
+
+export const getActiveResourcesInfo = (): string[] => Array.from(referencedHandles, ({ type }) => type)
 
 /** Returns the clocks and files for the input that is being handled. */
 export function getSystem(): ProgramSystem {

@@ -32,7 +32,7 @@ const MODULES: Readonly<Record<string, () => Exports>> = {
   os: () => require('./os.ts').os,
   path: () => require('unenv/node/path').default,
   'path/posix': () => requireModule('path'),
-  perf_hooks: () => complete('perf_hooks', { performance }),
+  perf_hooks: () => require('./monitoring.ts').perfHooks,
   process: () => require('./process.ts').process,
   punycode: () => require('unenv/node/punycode').default,
   querystring: () => require('unenv/node/querystring').default,
@@ -49,6 +49,7 @@ const MODULES: Readonly<Record<string, () => Exports>> = {
   url: () => require('unenv/node/url').default,
   util: () => require('./util.ts').util,
   'util/types': () => require('./util-types.ts').types,
+  v8: () => require('./monitoring.ts').v8,
   worker_threads: () =>
     complete('worker_threads', {
       isMainThread: true,

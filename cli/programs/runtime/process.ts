@@ -4,7 +4,7 @@ import type { ProgramCrash } from '#protocol/program'
 import { getUptimeMs } from './clock.ts'
 import { getDefinition } from './definition.ts'
 import { nextTick } from './event-loop.ts'
-import { emit, getSystem, throwIfExited } from './kernel.ts'
+import { emit, getActiveResourcesInfo, getSystem, throwIfExited } from './kernel.ts'
 import { defineLazily } from './lazy.ts'
 import { HARMLESS_SIGNALS, SIGNALS } from './signals.ts'
 import { getStart } from './start.ts'
@@ -14,7 +14,7 @@ import { createStandIn } from './unsupported.ts'
 export const APP_FOLDER = '/app'
 const VERSION = '20.19.0'
 const EXEC_PATH = '/usr/local/bin/node'
-const UNSUPPORTED = 'abort dlopen setuid setgid setgroups resourceUsage loadEnvFile getActiveResourcesInfo'
+const UNSUPPORTED = 'abort dlopen setuid setgid setgroups resourceUsage loadEnvFile'
 /** Memory use is not simulated, so these are those of a small, idle process. */
 const MEMORY_USAGE = { rss: 50e6, heapTotal: 20e6, heapUsed: 10e6, external: 1e6, arrayBuffers: 1e5 }
 
@@ -92,6 +92,7 @@ export const process = Object.assign(new EventEmitter(), {
   nextTick,
   hrtime,
   emitWarning,
+  getActiveResourcesInfo,
   uptime: () => getUptimeMs() / 1000,
   cwd: () => cwd,
   getuid: () => start.uid,

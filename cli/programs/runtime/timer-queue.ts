@@ -32,7 +32,7 @@ abstract class Scheduled {
 
   protected setScheduled(isScheduled: boolean): void {
     this.#handle?.close()
-    this.#handle = isScheduled ? new Handle() : undefined
+    this.#handle = isScheduled ? new Handle(this instanceof Timeout ? 'Timeout' : 'Immediate') : undefined
     if (!this.#hasRef) this.#handle?.unref()
   }
 }

@@ -20,6 +20,11 @@ describe('loadProgram', () => {
     expect(log).toEqual(['Red /app/other.cjs file:///app/main.ts [ 1 ]'])
   })
 
+  test('treats an entry without an extension as JavaScript', async () => {
+    const { log } = await run({ www: "if (require.main === module) console.log('main')" })
+    expect(log).toEqual(['main'])
+  })
+
   test("a library's missing peer is an error only when it is required", async () => {
     const { log } = await run({
       'main.cjs': "const load = require('library'); try { load() } catch (error) { console.log(error.code) }",
@@ -64,6 +69,11 @@ test.for([
   ['crypto.createSign', "import crypto from 'node:crypto'", 'crypto.createSign()'],
   ['addon.node.hash', "import addon from './addon.node'", 'addon.hash()'],
   ["Resolving './plugin' at run time", "const name = ['.', 'plugin'].join('/')", 'require(name)'],
+  [
+    "Observing performance entries of the type 'http'",
+    "import { PerformanceObserver } from 'node:perf_hooks'",
+    "new PerformanceObserver(() => {}).observe({ type: 'http' })",
+  ],
   ['Waiting for the clock in a synchronous loop', '', 'while (Date.now() > 0);'],
   ['Waiting for a promise from outside the simulation', '', "await Function('return (async () => {})()')()"],
 ] as const)('%s is reported, although the program catches the error', async ([call, prelude, statement]) => {
@@ -99,6 +109,21 @@ test('time follows the clocks of the input, and chance follows the seed', async 
   expect(first?.[0]).toBe('2025-01-01T00:00:01.500Z 1500 [ 1, 500000000 ] 1/1/2025')
   expect(again).toEqual(first)
   expect(other?.[1]).not.toBe(first?.[1])
+})
+
+test('metrics are those of an idle process', async () => {
+  const { log, exit } = await run(`import { monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks'
+    import v8 from 'node:v8'
+    new PerformanceObserver(() => {}).observe({ entryTypes: ['gc'] })
+    const { heapUsed } = process.memoryUsage()
+    console.log(v8.getHeapStatistics().used_heap_size / heapUsed, v8.getHeapSpaceStatistics()[0].space_used_size / heapUsed)
+    console.log(monitorEventLoopDelay({ resolution: 20 }).percentile(99))
+    setTimeout(() => console.log(performance.eventLoopUtilization({ idle: 100 })), 500)
+    setInterval(() => {}, 1000).unref()
+    setImmediate(() => {})
+    console.log(process.getActiveResourcesInfo())`)
+  expect(log).toEqual(['1 1', '20000000', "[ 'Timeout', 'Immediate' ]", '{ idle: 400, active: 0, utilization: 0 }'])
+  expect(exit?.code).toBe(0)
 })
 
 describe('isolation', () => {

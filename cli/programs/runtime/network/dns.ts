@@ -20,7 +20,7 @@ onInput('dns.answer', ({ id, records, error }) => pendingQueries.get(id)?.(recor
 
 function query(name: string, record: DnsRecordType, onAnswer: AnswerHandler): void {
   const id = ++lastQueryId
-  const handle = new Handle()
+  const handle = new Handle('GetAddrInfoReqWrap')
   const finish: AnswerHandler = (records, code) => {
     pendingQueries.delete(id)
     handle.close()

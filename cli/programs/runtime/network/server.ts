@@ -72,7 +72,7 @@ export class Server extends EventEmitter {
     }
     servers.set(port, this)
     this.#address = { address, family: `IPv${isIP(address)}`, port }
-    this.#handle = new Handle()
+    this.#handle = new Handle('TCPServerWrap')
     if (!this.#isReferenced) this.#handle.unref()
     emit({ type: 'listen', port, isLoopbackOnly: isLoopback(address) })
     process.nextTick(() => this.listening && this.emit('listening'))

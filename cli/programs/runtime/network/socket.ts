@@ -195,7 +195,7 @@ export class Socket extends Duplex {
   }
 
   #openHandle(): void {
-    this.#handle = new Handle()
+    this.#handle = new Handle('TCPSocketWrap')
     if (!this.#isReferenced) this.#handle.unref()
   }
 
