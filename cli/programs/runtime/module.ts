@@ -12,17 +12,33 @@ const builtinModules =
 const isBuiltin = (name: string): boolean =>
   name.startsWith('node:') || builtinModules.includes(name.replace(/\/.*/, ''))
 
+const cache: Record<string, { exports: unknown }> = {}
+
+function throwNotFound(name: string): never {
+  throw Object.assign(new Error(`Cannot find module '${name}'`), { code: 'MODULE_NOT_FOUND' })
+}
+
 function resolve(name: string): string {
   if (isBuiltin(name)) return name
-  if (getDefinition().missing.includes(name))
-    throw Object.assign(new Error(`Cannot find module '${name}'`), { code: 'MODULE_NOT_FOUND' })
+  if (getDefinition().missing.includes(name)) throwNotFound(name)
   // The bundle has only the files whose names are written out, so whether Node would find this one is unknown.
   return throwUnsupported(`Resolving '${name}' at run time`)
 }
 
-export const requireAtRunTime = Object.assign((name: string): unknown => requireModule(resolve(name)), {
+/** Configuration libraries require JSON files by absolute path. One that the package may have is not known to be missing. */
+function requireJsonFile(path: string): unknown {
+  const { existsSync, readFileSync } = requireModule('fs')
+  if (!existsSync(path)) return path.startsWith(`${APP_FOLDER}/`) ? resolve(path) : throwNotFound(path)
+  cache[path] ??= { exports: JSON.parse(readFileSync(path, 'utf8')) }
+  return cache[path].exports
+}
+
+const load = (name: string): unknown =>
+  /^\/.*\.json$/.test(name) ? requireJsonFile(name) : requireModule(resolve(name))
+
+export const requireAtRunTime = Object.assign(load, {
   resolve,
-  cache: {},
+  cache,
   extensions: {},
 })
 

@@ -101,8 +101,9 @@ export const process = Object.assign(new EventEmitter(), {
   memoryUsage: Object.assign(() => ({ ...MEMORY_USAGE }), { rss: () => MEMORY_USAGE.rss }),
   cpuUsage: () => ({ user: 0, system: 0 }),
   setSourceMapsEnabled() {},
-  // Like a module that is not simulated, a binding can be loaded, but not called.
-  binding: (name: string) => createStandIn(`process.binding('${name}')`),
+  // Like a module that is not simulated, a binding can be loaded, but not called. A bundled lodash asks for `util`.
+  binding: (name: string) =>
+    name === 'util' ? require('node:util/types') : createStandIn(`process.binding('${name}')`),
   chdir(directory: string) {
     const path = require('node:path').resolve(directory)
     if (getSystem().files.get(path)?.kind !== 'directory')

@@ -74,6 +74,7 @@ test.for([
     "import { PerformanceObserver } from 'node:perf_hooks'",
     "new PerformanceObserver(() => {}).observe({ type: 'http' })",
   ],
+  ["Resolving '/app/a.json' at run time", "const name = ['/app', 'a.json'].join('/')", 'require(name)'],
   ['Waiting for the clock in a synchronous loop', '', 'while (Date.now() > 0);'],
   ['Waiting for a promise from outside the simulation', '', "await Function('return (async () => {})()')()"],
 ] as const)('%s is reported, although the program catches the error', async ([call, prelude, statement]) => {
@@ -124,6 +125,26 @@ test('metrics are those of an idle process', async () => {
     console.log(process.getActiveResourcesInfo())`)
   expect(log).toEqual(['1 1', '20000000', "[ 'Timeout', 'Immediate' ]", '{ idle: 400, active: 0, utilization: 0 }'])
   expect(exit?.code).toBe(0)
+})
+
+test.for([
+  [
+    'stream is the base class',
+    "const S = require('stream'); console.log(S === S.Stream, new S() instanceof S.Readable)",
+    'true false',
+  ],
+  ['the binding util tests types', "console.log(process.binding('util').isSet(new Set()))", 'true'],
+  [
+    "require reads the container's JSON files once",
+    `const path = ['/tmp', 'a.json'].join('/')
+    const read = (text) => (require('fs').writeFileSync(path, text), require(path))
+    try { require(path) } catch ({ code }) { console.log(code, read('1'), read('2')) }`,
+    'MODULE_NOT_FOUND 1 1',
+  ],
+])('as libraries expect, %s', async ([, source = '', line]) => {
+  const program = await run({ 'main.cjs': source })
+  expect(program.log).toEqual([line])
+  expect(program.listEffects('unsupported')).toEqual([])
 })
 
 describe('isolation', () => {
