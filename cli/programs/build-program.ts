@@ -22,13 +22,25 @@ export async function buildProgram(file: string | URL, alias: Readonly<Record<st
   runtimeCode ??= readRuntime()
   // `scope` hides every global of the host. `createOrigin` is on the line before `main`, which tells the runtime where
   // the source map begins, however the expression is evaluated.
+  // A name that neither global object has must miss `scope`, so that reading it throws. Assigning to it then creates a
+  // global of the host, which `adopt` moves to the program before the next lookup.
   const code = `((link, host, shared) => (sourceMap) => {
 const global = {}
-const scope = new Proxy(global, { has: (_, name) => name in global || name in host })
+let missed
+const adopt = () => {
+  if (missed !== undefined && missed in host) { global[missed] = host[missed]; delete host[missed] }
+  missed = undefined
+}
+const scope = new Proxy(global, { has(_, name) {
+  adopt()
+  if (!(name in global || name in host)) missed = name
+  return missed === undefined
+} })
 const { defineRuntime, ...program } = link(scope)(${CONSTANTS})
 const runtime = {}
 defineRuntime(runtime, (name) => runtime.exports.requireModule(name), host, global)
-return runtime.exports.createInstance({ ...${JSON.stringify(manifest)}, ...program, sourceMap, shared, scope })
+const { handle } = runtime.exports.createInstance({ ...${JSON.stringify(manifest)}, ...program, sourceMap, shared, scope })
+return { handle(input, system) { try { return handle(input, system) } finally { adopt() } } }
 })((__scope) => { with (__scope) return (${CONSTANTS}) => ({
 defineRuntime(module, require, hostGlobal, programGlobal) {${await runtimeCode}
 }, createOrigin: () => new Error(), defineMain(require, __orrery, Promise) {

@@ -37,6 +37,12 @@ Object.assign(Buffer.prototype, {
   },
 })
 
+// Node does not document these methods, but busboy, which parses uploads, calls them.
+for (const encoding of ['utf8', 'latin1', 'ascii', 'ucs2', 'hex', 'base64'])
+  Buffer.prototype[`${encoding}Slice`] = function (start?: number, end?: number): string {
+    return this.toString(encoding, start, end)
+  }
+
 export const buffer = defineLazily(
   {
     ...library,

@@ -1,5 +1,6 @@
 /** The built-in objects of JavaScript through which a program would reach the host or another instance. */
 import { getDefinition, host } from './definition.ts'
+import { createStandIn } from './unsupported.ts'
 
 const REFLECT_FUNCTIONS = `apply construct defineProperty deleteProperty get getOwnPropertyDescriptor getPrototypeOf has
   isExtensible ownKeys preventExtensions set setPrototypeOf`.split(/\s+/)
@@ -16,8 +17,8 @@ export function Function(...args: string[]): unknown {
 }
 Function.prototype = host.Function.prototype
 
-function DateTimeFormat(locale = 'en-US', options = {}): object {
-  const formatter = new host.Intl.DateTimeFormat(locale, { timeZone: 'UTC', ...options })
+function DateTimeFormat(locale = 'en-US', options: { timeZone?: string } = {}): object {
+  const formatter = new host.Intl.DateTimeFormat(locale, { ...options, timeZone: options.timeZone ?? 'UTC' })
   const { format, formatToParts } = formatter
   return Object.defineProperties(formatter, {
     format: { value: (date = Date.now()) => format(date) },
@@ -27,6 +28,12 @@ function DateTimeFormat(locale = 'en-US', options = {}): object {
 Object.setPrototypeOf(DateTimeFormat, host.Intl.DateTimeFormat).prototype = host.Intl.DateTimeFormat.prototype
 
 export const Intl = Object.create(host.Intl, { DateTimeFormat: { value: DateTimeFormat, writable: true } })
+
+/** A wait would take the host's time, or block the host forever. */
+export const Atomics = Object.create(host.Atomics, {
+  wait: { value: createStandIn('Atomics.wait') },
+  waitAsync: { value: createStandIn('Atomics.waitAsync') },
+})
 
 /** When the host collects garbage is not deterministic, so a program never sees it happen, which the standard allows. */
 export class WeakRef<T> {

@@ -75,8 +75,8 @@ const methods: Record<string, unknown> & ThisType<globalThis.Date> = {
 for (const name of Object.getOwnPropertyNames(hostMethods)) {
   if (!Object.hasOwn(methods, name)) methods[name] = hostMethods[name.replace(/^[gs]et/, '$&UTC')] ?? hostMethods[name]
   if (name.startsWith('toLocale'))
-    methods[name] = function (this: unknown, locale = 'en-US', options = {}) {
-      return hostMethods[name]?.call(this, locale, { timeZone: 'UTC', ...options })
+    methods[name] = function (this: unknown, locale = 'en-US', options: { timeZone?: string } = {}) {
+      return hostMethods[name]?.call(this, locale, { ...options, timeZone: options.timeZone ?? 'UTC' })
     }
 }
 Object.setPrototypeOf(Date.prototype, host.Date.prototype)

@@ -8,7 +8,7 @@ declare const programGlobal: Record<string, unknown>
 /** These are synchronous and deterministic, and the same in Node and in browsers. */
 const SHARED = `Object Array String Number Boolean Symbol BigInt RegExp JSON Proxy Map Set WeakMap WeakSet Iterator
   Error AggregateError EvalError RangeError ReferenceError SyntaxError TypeError URIError DOMException
-  ArrayBuffer SharedArrayBuffer DataView Atomics Int8Array Uint8Array Uint8ClampedArray Int16Array Uint16Array Int32Array
+  ArrayBuffer SharedArrayBuffer DataView Int8Array Uint8Array Uint8ClampedArray Int16Array Uint16Array Int32Array
   Uint32Array Float32Array Float64Array BigInt64Array BigUint64Array NaN Infinity undefined isFinite isNaN parseFloat
   parseInt decodeURI decodeURIComponent encodeURI encodeURIComponent escape unescape eval
   URL URLSearchParams TextEncoder TextDecoder`
@@ -16,7 +16,7 @@ const SHARED = `Object Array String Number Boolean Symbol BigInt RegExp JSON Pro
 /** A browser lets these run only with its own global object as `this`. */
 const BOUND = 'atob btoa structuredClone'
 
-const UNSUPPORTED = 'BroadcastChannel CompressionStream DecompressionStream MessageChannel MessagePort WebAssembly'
+const UNSUPPORTED = 'BroadcastChannel CompressionStream DecompressionStream MessageChannel MessagePort'
 
 const GLOBALS: Readonly<Record<string, () => unknown>> = {
   globalThis: () => programGlobal,
@@ -31,12 +31,13 @@ const GLOBALS: Readonly<Record<string, () => unknown>> = {
     requireModule('timers'),
   ),
   ...pick('Date Math performance', () => require('./clock.ts')),
-  ...pick('Function Reflect Intl WeakRef FinalizationRegistry', () => require('./built-ins.ts')),
+  ...pick('Function Reflect Intl Atomics WeakRef FinalizationRegistry', () => require('./built-ins.ts')),
   ...pick('Event CustomEvent EventTarget AbortController AbortSignal', () => require('./abort.ts')),
   ...pick('ReadableStream WritableStream TransformStream', () => requireModule('stream/web')),
   ...pick('TextEncoderStream TextDecoderStream', () => requireModule('stream/web')),
   ...pick('Blob File', () => require('./network/blob.ts')),
   ...pick('Request Response Headers FormData', () => require('./network/fetch-classes.ts')),
+  WebAssembly: () => require('./web-assembly.ts').webAssembly,
   fetch: () => require('./network/fetch.ts').fetch,
 }
 

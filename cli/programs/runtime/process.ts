@@ -8,13 +8,14 @@ import { emit, getActiveResourcesInfo, getSystem, throwIfExited } from './kernel
 import { defineLazily } from './lazy.ts'
 import { HARMLESS_SIGNALS, SIGNALS } from './signals.ts'
 import { getStart } from './start.ts'
-import { createStandIn } from './unsupported.ts'
+import { createStandIn, throwUnsupported } from './unsupported.ts'
 
 /** The folder in which the program's package appears to be. Its files are bundled, and cannot be read from there. */
 export const APP_FOLDER = '/app'
 const VERSION = '20.19.0'
 const EXEC_PATH = '/usr/local/bin/node'
-const UNSUPPORTED = 'abort dlopen setuid setgid setgroups resourceUsage loadEnvFile'
+const UNSUPPORTED = `abort dlopen setuid setgid setgroups getgid getegid getgroups resourceUsage loadEnvFile
+  setUncaughtExceptionCaptureCallback`
 /** Memory use is not simulated, so these are those of a small, idle process. */
 const MEMORY_USAGE = { rss: 50e6, heapTotal: 20e6, heapUsed: 10e6, external: 1e6, arrayBuffers: 1e5 }
 
@@ -71,7 +72,7 @@ function emitWarning(warning: string | Error, type?: string | { type?: string; c
 }
 
 export const process = Object.assign(new EventEmitter(), {
-  ...Object.fromEntries(UNSUPPORTED.split(' ').map((name) => [name, createStandIn(`process.${name}`)])),
+  ...Object.fromEntries(UNSUPPORTED.split(/\s+/).map((name) => [name, createStandIn(`process.${name}`)])),
   [Symbol.toStringTag]: 'process',
   title: 'node',
   version: `v${VERSION}`,
@@ -116,7 +117,7 @@ export const process = Object.assign(new EventEmitter(), {
     throwIfExited()
   },
   kill(pid: number, signal: string | number = 'SIGTERM') {
-    if (signal === 0 && pid === start.pid) return true
+    if (signal === 0) return pid === start.pid || throwUnsupported('process.kill of another process with the signal 0')
     const name = Object.keys(SIGNALS).find((name) => name === signal || SIGNALS[name] === signal)
     if (name === undefined)
       throw Object.assign(new TypeError(`Unknown signal: ${signal}`), { code: 'ERR_UNKNOWN_SIGNAL' })

@@ -35,3 +35,13 @@ export function withStandIns<T extends object>(name: string, members: T): T {
   })
   return Object.setPrototypeOf(members, fallback)
 }
+
+/** Node's classes are functions, which programs also call without `new`. */
+export function allowCall<Class extends new (...args: never[]) => object>(Type: Class): Class {
+  return new Proxy(Type, {
+    apply: (_, self, args) =>
+      self instanceof Type
+        ? throwUnsupported(`inheriting from ${Type.name} without \`class\``)
+        : Reflect.construct(Type, args),
+  })
+}

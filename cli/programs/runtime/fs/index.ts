@@ -1,5 +1,5 @@
 /** `node:fs` and `node:fs/promises`. Their asynchronous functions are derived from the synchronous ones. */
-import { withStandIns } from '../unsupported.ts'
+import { allowCall, withStandIns } from '../unsupported.ts'
 import * as descriptors from './descriptors.ts'
 import * as paths from './paths.ts'
 import type { PathLike } from './storage.ts'
@@ -69,8 +69,8 @@ export const fs = withStandIns('fs', {
       (_, exists) => callback(exists),
     ),
   constants,
-  ReadStream,
-  WriteStream,
+  ReadStream: allowCall(ReadStream),
+  WriteStream: allowCall(WriteStream),
   createReadStream: (path: PathLike, options?: StreamOptions) => new ReadStream(path, options),
   createWriteStream: (path: PathLike, options?: StreamOptions) => new WriteStream(path, options),
   promises: withStandIns('fs.promises', {

@@ -1,5 +1,5 @@
 /** The exports of Node's network modules. */
-import { throwUnsupported } from '../unsupported.ts'
+import { allowCall, throwUnsupported } from '../unsupported.ts'
 import { isIP, isIPv4, isIPv6 } from './address.ts'
 import { Agent } from './http-agent.ts'
 import { ClientRequest } from './http-client.ts'
@@ -12,16 +12,6 @@ import { connect, Socket } from './socket.ts'
 import { connectSecurely, HttpsAgent, HttpsServer, TlsServer } from './tls.ts'
 
 export { dns, dnsPromises } from './dns.ts'
-
-/** Node's classes are functions, which programs also call without `new`. */
-function allowCall<Class extends new (...args: never[]) => object>(Type: Class): Class {
-  return new Proxy(Type, {
-    apply: (_, self, args) =>
-      self instanceof Type
-        ? throwUnsupported(`inheriting from ${Type.name} without \`class\``)
-        : Reflect.construct(Type, args),
-  })
-}
 
 const describeServer = <Class extends new (...args: never[]) => object>(Type: Class) => ({
   Server: allowCall(Type),

@@ -216,7 +216,11 @@ export class Socket extends Duplex {
   }
 
   override _writev(chunks: { chunk: string | Buffer; encoding: BufferEncoding }[], callback: Callback): void {
-    if (this.connecting) return void this.once('connect', () => this._writev(chunks, callback))
+    if (this.connecting) {
+      const message = 'Socket closed before the connection was established'
+      const fail = (): void => callback(createError('ERR_SOCKET_CLOSED_BEFORE_CONNECTION', message))
+      return void this.once('close', fail).once('connect', () => this.off('close', fail)._writev(chunks, callback))
+    }
     if (!this.#transport) return callback(createError('ERR_SOCKET_CLOSED', 'Socket is closed'))
     const bytes = chunks.reduce((text, { chunk, encoding }) => text + toBytes(chunk, encoding), '')
     this.bytesWritten += bytes.length
