@@ -17,7 +17,7 @@ export default {
     // Bundled into each program. They load each other lazily with `require`, whose members knip does not follow.
     'cli/programs/runtime/**/*.ts!',
     // Run by hand or as child processes.
-    'test/integration/programs/oracle/libraries/*.mjs',
+    'test/integration/programs/{libraries,oracle/libraries}/*.mjs',
     'test/reference/releases/record.ts',
     'cli/jobs/{thread.ts,thread-from-source.js}!',
     'cli/operator/{relay-thread.ts,relay-from-source.js}!',

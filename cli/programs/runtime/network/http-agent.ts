@@ -1,10 +1,30 @@
 /** `http.Agent`: a pool of connections for each origin. Libraries such as agent-base override its methods. */
 import { EventEmitter } from 'node:events'
-import type { ClientRequest, RequestOptions } from './http-client.ts'
-import { connect, type Socket } from './socket.ts'
+import { connect, type Socket, type SocketOptions } from './socket.ts'
 
 export type SocketCallback = (error: Error | null, socket: Socket) => void
 type Pool<Item> = Record<string, Item[]>
+
+export interface RequestOptions extends SocketOptions {
+  readonly protocol?: string
+  readonly hostname?: string
+  readonly defaultPort?: number
+  readonly socketPath?: string
+  readonly method?: string
+  readonly headers?: object
+  readonly auth?: string
+  readonly setHost?: boolean
+  readonly agent?: Agent | false
+  readonly createConnection?: (options: RequestOptions, callback: SocketCallback) => Socket | undefined
+}
+
+/** What an agent uses of a `ClientRequest`. */
+interface PooledRequest {
+  readonly timeout: number | undefined
+  readonly res: { readonly headers: Readonly<Record<string, unknown>> } | null
+  reusedSocket: boolean
+  onSocket(socket: Socket | undefined, error?: Error | null): void
+}
 
 interface AgentOptions {
   readonly keepAlive?: boolean
@@ -32,7 +52,7 @@ export class Agent extends EventEmitter {
   maxFreeSockets: number
   readonly sockets: Pool<Socket> = {}
   readonly freeSockets: Pool<Socket> = {}
-  readonly requests: Pool<ClientRequest> = {}
+  readonly requests: Pool<PooledRequest> = {}
 
   constructor(options: AgentOptions = {}) {
     super()
@@ -51,7 +71,7 @@ export class Agent extends EventEmitter {
     return connect(options)
   }
 
-  addRequest(request: ClientRequest, requestOptions: RequestOptions): void {
+  addRequest(request: PooledRequest, requestOptions: RequestOptions): void {
     const options = { ...requestOptions, ...this.options, path: requestOptions.socketPath }
     const name = this.getName(options)
     const free = this.freeSockets[name]?.filter((socket) => socket.writable)
@@ -68,7 +88,7 @@ export class Agent extends EventEmitter {
     }
   }
 
-  createSocket(request: ClientRequest, options: RequestOptions, callback: SocketCallback): void {
+  createSocket(request: PooledRequest, options: RequestOptions, callback: SocketCallback): void {
     const name = this.getName(options)
     const onCreated: SocketCallback = (error, socket) => {
       if (error) return callback(error, socket)
@@ -112,14 +132,14 @@ export class Agent extends EventEmitter {
   /** An idle connection is closed a second before the server has said that it would close it. */
   keepSocketAlive(socket: Socket): boolean {
     const hint = /^timeout=(\d+)/.exec(
-      String((socket._httpMessage as ClientRequest | null)?.res?.headers['keep-alive']),
+      String((socket._httpMessage as PooledRequest | null)?.res?.headers['keep-alive']),
     )
     const serverTimeoutMs = hint ? Number(hint[1]) * 1000 - 1000 : Infinity
     socket.unref().setTimeout(Math.min(this.options.timeout ?? 0, serverTimeoutMs))
     return serverTimeoutMs > 0
   }
 
-  reuseSocket(socket: Socket, request: ClientRequest): void {
+  reuseSocket(socket: Socket, request: PooledRequest): void {
     request.reusedSocket = true
     socket.ref()
   }

@@ -1,25 +1,12 @@
 /** `http.ClientRequest`. */
 import { AsyncResource } from 'node:async_hooks'
 import { createError } from './errors.ts'
-import type { Agent, SocketCallback } from './http-agent.ts'
+import type { Agent, RequestOptions, SocketCallback } from './http-agent.ts'
 import { IncomingMessage } from './http-incoming.ts'
 import { OutgoingMessage, validateHeaderName } from './http-outgoing.ts'
 import { createParser, hasNoBody, type MessageHead, NEXT } from './http-parser.ts'
 import type { Listener } from './server.ts'
-import type { Socket, SocketOptions } from './socket.ts'
-
-export interface RequestOptions extends SocketOptions {
-  readonly protocol?: string
-  readonly hostname?: string
-  readonly defaultPort?: number
-  readonly socketPath?: string
-  readonly method?: string
-  readonly headers?: object
-  readonly auth?: string
-  readonly setHost?: boolean
-  readonly agent?: Agent | false
-  readonly createConnection?: (options: RequestOptions, callback: SocketCallback) => Socket | undefined
-}
+import type { Socket } from './socket.ts'
 
 function convertUrl(url: URL): RequestOptions {
   const { protocol, port, username, password } = url

@@ -1,7 +1,7 @@
 /** TLS is assumed to succeed: a secure socket is an ordinary one, and no certificate is checked. */
 import { emit } from '../kernel.ts'
+import type { RequestOptions } from './http-agent.ts'
 import { Agent } from './http-agent.ts'
-import type { RequestOptions } from './http-client.ts'
 import { HttpServer } from './http-server.ts'
 import { type Listener, Server } from './server.ts'
 import { connect, parseAddressArguments, type Socket } from './socket.ts'
