@@ -5,7 +5,7 @@ import { resolveClusterOptions } from '#cluster-core/options/options'
 import type { ImageBehaviour } from '#protocol/workload'
 import { InvalidOptionsError, type OptionPath } from '#runtime/options/invalid-options-error'
 
-const PROFILE: Required<ImageBehaviour> = {
+const PROFILE: Required<Omit<ImageBehaviour, 'program'>> = {
   image: 'shop/*',
   command: '*',
   sizeBytes: 1,
