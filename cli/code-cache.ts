@@ -25,7 +25,11 @@ const userId = process.getuid?.()
 /** One function for each chunk that had no valid cache. */
 const pendingWrites: (() => void)[] = []
 
-/** Evaluates the body of a chunk as a script, since Node.js 20 cannot cache modules. Returns its exports, in order. */
+/**
+ * Evaluates the body of a chunk as a script, since Node.js 20 cannot cache modules. Returns its exports, in order.
+ *
+ * @public The loaders that the build writes import it.
+ */
 export function evaluateChunk(url: URL, { importLines, imports, exports }: ChunkLayout): unknown[] {
   const bytes = readFileSync(url)
   const head = `(function (${Object.keys(imports)}) { 'use strict'\n`
