@@ -95,6 +95,11 @@ export default {
       { path: '/etcd/raft/', pathNot: '^test/' },
       { path: '^machines/', pathNot: '/etcd/raft/', dependencyTypesNot: ['type-only'] },
     ),
+    forbid(
+      'input-is-below-its-users',
+      { path: '^cli/input/' },
+      { path: '^cli/(check|inspector|operator|test|library)/' },
+    ),
     forbid('every-module-has-a-layer', {}, { path: '^machines/', pathNot: LAYERS.map(([, path]) => path) }),
     forbid('runtime-packages', { path: '^runtime/' }, packagesExcept(RUNTIME_PACKAGES)),
     forbid('machine-packages', { path: '^machines/' }, packagesExcept(MACHINE_PACKAGES)),

@@ -5,15 +5,16 @@ export default {
   // patterns that end in `!`, and so finds the code that only tests use.
   entry: [
     'machines/{index,diagrams,machines,testing,shared/client/index}.ts!',
-    'cli/{index,node,node-test,peers,testing,vitest/index}.ts!',
+    'cli/library/{index,node,node-test,testing,vitest/index}.ts!',
+    'cli/peers.ts!',
     'runtime/index.ts!',
     'cli/{main.ts,orrery.js,start.js}!',
-    'cli/tools/{build.js,version.js,pack-docs.ts,site/build.ts}!',
-    'cli/tools/generate/{api-data/index,api-report,decision,fidelity,references,time-zones}.ts!',
+    'cli/dev/{build.js,version.js,pack-docs.ts,site/build.ts}!',
+    'cli/dev/generate/{api-data/index,api-report,decision,fidelity,references,time-zones}.ts!',
     'docs/examples/**/*.{ts,js,mjs}',
     // Bundled for the browser.
     'cli/inspector/web/{editor.ts,main.tsx,worker.ts}!',
-    'cli/tools/site/{config,theme,typedoc.config,typedoc-plugin}.js!',
+    'cli/dev/site/{config,theme,typedoc.config,typedoc-plugin}.js!',
     // Bundled into each program. They load each other lazily with `require`, whose members knip does not follow.
     'cli/programs/runtime/**/*.ts!',
     // Run by hand or as child processes.

@@ -3,7 +3,7 @@ import { loadCommands } from './commands/index.ts'
 import { HELP_TOPIC_NAMES } from './help.ts'
 import { quoteForShell } from './output/shell.ts'
 import { printErrorLine, printLine } from './output/terminal.ts'
-import { createProgram } from './program.ts'
+import { createProgram } from './root-command.ts'
 
 // A closed pipe (`| head`) must not change the exit code.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {

@@ -38,7 +38,7 @@ function receiveSignals() {
 }
 
 /** An installed package has no source. In a clone, the build may be missing, unfinished or older than the source. */
-const isBuildCurrent = async () => !existsSync(sourceEntry) || (await import('./tools/build-stamp.js')).isBuilt('code')
+const isBuildCurrent = async () => !existsSync(sourceEntry) || (await import('./dev/build-stamp.js')).isBuilt('code')
 
 if (!isMainThread) receiveSignals()
 if (process.argv[2] === 'serve' && isMainThread) {

@@ -1,9 +1,9 @@
 /** `npm start`: installs and builds what the CLI needs, then runs `orrery demo`, or checks or tests the given paths. */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { ROOT } from './tools/install.js'
+import { ROOT } from './dev/install.js'
 
-const { status } = spawnSync(process.execPath, [join(ROOT, 'cli/tools/build.js'), '--code'], { stdio: 'inherit' })
+const { status } = spawnSync(process.execPath, [join(ROOT, 'cli/dev/build.js'), '--code'], { stdio: 'inherit' })
 if (status !== 0) process.exit(status ?? 1)
 
 const [cli, args] = [join(ROOT, 'cli/orrery.js'), process.argv.slice(2)]

@@ -19,8 +19,8 @@ import { InvalidInputError } from './errors.ts'
 import { applyManifestInput } from './input/apply-manifests.ts'
 import { recordCluster } from './input/config.ts'
 import type { ManifestInput } from './input/manifests.ts'
-import { type ReadinessWaitFlags, type RunRecording, toRecordedFailure } from './input/recording-setup.ts'
 import { pluralize } from './output/terminal.ts'
+import { type ReadinessWaitFlags, type RunRecording, toRecordedFailure } from './test/recording-setup.ts'
 
 /** A cluster is quiet when nothing but heartbeats was written for this long. */
 const QUIET_PERIOD_MS = 30_000

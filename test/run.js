@@ -3,7 +3,7 @@
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { installAll, ROOT } from '../cli/tools/install.js'
+import { installAll, ROOT } from '../cli/dev/install.js'
 
 installAll()
 const args = process.argv.slice(2)

@@ -11,8 +11,8 @@ import type { Diagnostic } from '#testing/engine/verdict'
 import { InvalidInputError, trackRunForCrashReport } from '../errors.ts'
 import { type Config, restoreConfigCode, toRecordedOptions, withConfig } from '../input/config.ts'
 import type { ManifestInput } from '../input/manifests.ts'
-import { type RecordedTest, type RunRecording, toRecordedFailure } from '../input/recording-setup.ts'
-import { decodeReplayToken, encodeReplayToken } from '../input/token.ts'
+import { type RecordedTest, type RunRecording, toRecordedFailure } from '../test/recording-setup.ts'
+import { decodeReplayToken, encodeReplayToken } from '../test/token.ts'
 
 export interface ManifestJobSetup {
   readonly input: ManifestInput

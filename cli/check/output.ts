@@ -12,8 +12,6 @@ import { readChartFiles } from '../input/chart-files.ts'
 import type { Config, ConfigFlag } from '../input/config.ts'
 import { toRelativePath } from '../input/confine.ts'
 import type { InputFlags, ManifestInput } from '../input/manifests.ts'
-import type { RunRecording } from '../input/recording-setup.ts'
-import { decodeReplayToken } from '../input/token.ts'
 import { renderReportPage } from '../inspector/page.ts'
 import { replayRecordingToTrace } from '../inspector/report.ts'
 import { writeOutputFile } from '../output/files.ts'
@@ -28,6 +26,8 @@ import {
   getExitCode,
   saveRecording,
 } from '../output/verdict.ts'
+import type { RunRecording } from '../test/recording-setup.ts'
+import { decodeReplayToken } from '../test/token.ts'
 import { fixFiles, formatFixResult, isFixable } from './fix/fix.ts'
 import { createPatchLocator } from './fix/placement.ts'
 import {

@@ -9,14 +9,14 @@ import type { StateFunction } from '#inspection/lifecycle/states'
 import { createDiagnostic, createRunResult, type Diagnostic, judge } from '#testing/engine/verdict'
 import { ConformanceChecker } from '#testing/lifecycle/conformance'
 import { InvalidInputError } from '../errors.ts'
-import { loadMachine } from '../input/machine.ts'
-import { createStateOption, importStateFunction, loadStateFunction } from '../input/state-function.ts'
 import { formatLogName, readWatchLog } from '../input/watch-log.ts'
 import { isModulePath } from '../inspector/run-input.ts'
 import { toSingleLine } from '../output/filter.ts'
 import { addReporterFlags, removeStaleReports, writeStatechartReport, writeTestReports } from '../output/reporters.ts'
 import { colorize, pluralize, printJson, printLine } from '../output/terminal.ts'
 import { formatVerdict, formatWarningsAndUnchecked, getExitCode } from '../output/verdict.ts'
+import { loadMachine } from '../test/machine.ts'
+import { createStateOption, importStateFunction, loadStateFunction } from '../test/state-function.ts'
 
 export const conformCommand = () =>
   addReporterFlags(new Command('conform'))

@@ -17,9 +17,6 @@ import { checkDiagramOptions, type DiagramSource, type DiagramView } from '#runt
 import { formatShortTime } from '#runtime/diagrams/text'
 import { InvalidInputError } from '../errors.ts'
 import { getConfiguredProfile } from '../input/config.ts'
-import { loadLifecycle } from '../input/lifecycle.ts'
-import { loadMachine } from '../input/machine.ts'
-import { createStateOption } from '../input/state-function.ts'
 import { isWatchLog } from '../input/watch-log.ts'
 import { isRecordingArgument, runInputAndRecordTrace, warnAboutUnmatchedNotes } from '../inspector/run-input.ts'
 import {
@@ -42,6 +39,9 @@ import { renderPng } from '../output/png.ts'
 import { renderStatechartHtml, renderStatechartReference } from '../output/statechart-pages.ts'
 import { printDocument, printErrorLine } from '../output/terminal.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
+import { loadLifecycle } from '../test/lifecycle.ts'
+import { loadMachine } from '../test/machine.ts'
+import { createStateOption } from '../test/state-function.ts'
 
 const FORMATS = ['svg', 'mermaid', 'dot', 'plantuml', 'json', 'html', 'png', 'ts'] as const
 type Format = (typeof FORMATS)[number]

@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
 import { getErrorMessage } from '#runtime/error-message'
+import { unlinkSourcesInPlace } from '../dev/doc-links.ts'
 import { InvalidInputError } from '../errors.ts'
 import { findDefaultConfigFile } from '../input/config.ts'
 import { createOutputFolder, writeUnfilteredFile } from '../output/files.ts'
 import { quoteForShell } from '../output/shell.ts'
 import { printLine } from '../output/terminal.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
-import { unlinkSourcesInPlace } from '../tools/doc-links.ts'
 
 type PackageManifest = Partial<Record<'scripts' | 'dependencies' | 'devDependencies', Record<string, string>>> & {
   type?: string
@@ -83,7 +83,7 @@ function readPackageManifest(path: string): PackageManifest {
 
 /** Builds the package if it runs from a Git clone. The build of `npm start` lacks the type declarations. */
 function buildIfRunFromSource(): void {
-  const script = join(PACKAGE_ROOT, 'cli/tools/build.js')
+  const script = join(PACKAGE_ROOT, 'cli/dev/build.js')
   if (!existsSync(script)) return
   printLine('Building the package with its type declarations. The first time takes about a minute.')
   try {

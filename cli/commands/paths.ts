@@ -15,9 +15,9 @@ import {
 } from '#testing/model/machine-model'
 import { formatModelEvent } from '#testing/model/path'
 import { EXIT_CODES, InvalidInputError } from '../errors.ts'
-import { loadMachine } from '../input/machine.ts'
 import { parseWholeNumberFlag } from '../options.ts'
 import { colorize, pluralize, printErrorLine, printJson, printLine } from '../output/terminal.ts'
+import { loadMachine } from '../test/machine.ts'
 
 type Options = MachineModelOptions<AnyStateMachine>
 

@@ -9,9 +9,6 @@ import { createDiagnostic, createRunResult, judge, type Verdict } from '#testing
 import { formatCommandLine } from '../check/rerun.ts'
 import { loadConfig } from '../input/config.ts'
 import { loadProgramFiles, toProgramFlags } from '../input/programs.ts'
-import { repeatRecordedTest } from '../input/recorded-test.ts'
-import { readRecording, replayRecording } from '../input/recording.ts'
-import { createClusterForReplay, type RunRecording } from '../input/recording-setup.ts'
 import { writeRequestedReport } from '../inspector/report.ts'
 import { createProgramOption, createStrictModeOption, parseWholeNumberFlag } from '../options.ts'
 import { applyStrictMode, printSimulatorAssumptions } from '../output/assumptions.ts'
@@ -27,6 +24,9 @@ import {
   formatVerdictLines,
   getExitCode,
 } from '../output/verdict.ts'
+import { repeatRecordedTest } from '../test/recorded-test.ts'
+import { readRecording, replayRecording } from '../test/recording.ts'
+import { createClusterForReplay, type RunRecording } from '../test/recording-setup.ts'
 
 export const replayCommand = () =>
   addReporterFlags(new Command('replay'))

@@ -4,10 +4,10 @@ import { awaitReadiness } from '#cluster/readiness'
 import { InvalidInputError } from '../errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
 import { getConfiguredProfile } from '../input/config.ts'
-import { loadInputFiles } from '../input/load.ts'
 import { createCommandWithFullClusterFlags, toClusterOptions, toConfiguredOptions } from '../options.ts'
 import { printDocument, printErrorLine } from '../output/terminal.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
+import { loadInputFiles } from '../test/load.ts'
 
 export const rulesCommand = () =>
   createCommandWithFullClusterFlags('rules')

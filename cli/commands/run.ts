@@ -13,11 +13,6 @@ import { parseRunOptions } from '#testing/engine/run-options'
 import { judge, type RunResult, type Verdict } from '#testing/engine/verdict'
 import { InvalidInputError, trackRunForCrashReport } from '../errors.ts'
 import { getConfiguredProfile, recordCluster } from '../input/config.ts'
-import { type LoadedInputFiles, type LoadedScenario, loadInputFiles } from '../input/load.ts'
-import { readRecording } from '../input/recording.ts'
-import type { ReadinessWaitFlags, RunRecording } from '../input/recording-setup.ts'
-import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
-import { encodeReplayToken } from '../input/token.ts'
 import type { ScriptStep } from '../inspector/protocol.ts'
 import { writeRequestedReport } from '../inspector/report.ts'
 import {
@@ -50,6 +45,11 @@ import {
   getExitCode,
 } from '../output/verdict.ts'
 import { selectScenarios, withOmissions } from '../test/declared-tests.ts'
+import { type LoadedInputFiles, type LoadedScenario, loadInputFiles } from '../test/load.ts'
+import { readRecording } from '../test/recording.ts'
+import type { ReadinessWaitFlags, RunRecording } from '../test/recording-setup.ts'
+import { createScenarioSetup, ScenarioRunner } from '../test/run-scenario.ts'
+import { encodeReplayToken } from '../test/token.ts'
 import { evaluateCurrentReadiness, recordReadinessRun, runReadinessTest, waitsForReadiness } from '../until.ts'
 
 export const runCommand = () =>

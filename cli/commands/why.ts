@@ -9,11 +9,7 @@ import { formatVirtualTime } from '#runtime/options/duration'
 import { InvalidInputError, trackRunForCrashReport } from '../errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
 import { type Config, getConfiguredProfile, recordCluster } from '../input/config.ts'
-import { loadInputFiles } from '../input/load.ts'
 import { isManifestFile } from '../input/manifests.ts'
-import { readRecording } from '../input/recording.ts'
-import { createClusterForReplay } from '../input/recording-setup.ts'
-import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
 import {
   answerQuestion,
   type MessagesAnswer,
@@ -34,6 +30,10 @@ import { formatSchedulingExplanation } from '../output/scheduling-explanation.ts
 import { colorize, printErrorLine, printJson, printLine } from '../output/terminal.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
 import { selectFirstScenario } from '../test/declared-tests.ts'
+import { loadInputFiles } from '../test/load.ts'
+import { readRecording } from '../test/recording.ts'
+import { createClusterForReplay } from '../test/recording-setup.ts'
+import { createScenarioSetup, ScenarioRunner } from '../test/run-scenario.ts'
 
 export const whyCommand = () =>
   createCommandWithClusterFlags('why')

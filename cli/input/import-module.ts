@@ -64,10 +64,10 @@ async function createLoader(filename: string, loaders: ModuleLoaders) {
     'kube-orrery/runtime': await import('#runtime/index'),
   }
   // When run from source, this entry point is shared, or each importing file would transpile the whole library.
-  const shared = IS_RUN_FROM_SOURCE && { 'kube-orrery/node': () => importEntryPoint('cli/node') }
+  const shared = IS_RUN_FROM_SOURCE && { 'kube-orrery/node': () => importEntryPoint('cli/library/node') }
   for (const [name, get] of Object.entries({ ...shared, ...loaders }))
     Object.defineProperty(virtualModules, name, { get })
-  const alias = { 'kube-orrery/node': locateEntryPoint('cli/node') }
+  const alias = { 'kube-orrery/node': locateEntryPoint('cli/library/node') }
   return createJiti(filename, { alias, virtualModules, fsCache: false, interopDefault: false })
 }
 

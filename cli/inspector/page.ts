@@ -16,9 +16,7 @@ const builtAssets = new Map<string, string>()
 async function loadAsset(name: 'app.js' | 'editor.js' | 'worker.js' | 'style.css'): Promise<string> {
   if (!import.meta.url.endsWith('.ts'))
     return gunzipSync(readFileSync(join(PACKAGE_ROOT, 'dist/inspector', `${name}.gz`))).toString()
-  const builder = await import(
-    /* @vite-ignore */ pathToFileURL(join(PACKAGE_ROOT, 'cli/inspector/build-assets.js')).href
-  )
+  const builder = await import(/* @vite-ignore */ pathToFileURL(join(PACKAGE_ROOT, 'cli/dev/build-assets.js')).href)
   const asset: string = builtAssets.get(name) ?? (await builder.buildInspectorAsset(name))
   builtAssets.set(name, asset)
   return asset

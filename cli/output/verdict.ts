@@ -17,8 +17,8 @@ import {
   listProgramsFromFlags,
   type RunRecording,
   toRecordedFailure,
-} from '../input/recording-setup.ts'
-import { encodeReplayToken } from '../input/token.ts'
+} from '../test/recording-setup.ts'
+import { encodeReplayToken } from '../test/token.ts'
 import { saveResultFile } from './results.ts'
 import { quoteForShell } from './shell.ts'
 import { colorize, pluralize } from './terminal.ts'

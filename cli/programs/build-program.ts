@@ -63,7 +63,7 @@ async function readRuntime(): Promise<string> {
     )
   }
   const { buildRuntime } = await import(
-    /* @vite-ignore */ pathToFileURL(join(PACKAGE_ROOT, 'cli/programs/build-runtime.js')).href
+    /* @vite-ignore */ pathToFileURL(join(PACKAGE_ROOT, 'cli/dev/build-runtime.js')).href
   )
   return (await buildRuntime()).code
 }

@@ -6,11 +6,11 @@ import { createDiagnostic, type Verdict } from '#testing/engine/verdict'
 import { formatModelCoverage } from '#testing/model/coverage'
 import type { ModelTestCoverage } from '#testing/model/run-model'
 import { InvalidInputError } from '../errors.ts'
-import type { LoadedScenario } from '../input/load.ts'
-import type { ScenarioSetup } from '../input/recording-setup.ts'
+import { resolveScenarioTestOptions } from '../library/scenario-test-options.ts'
 import { rejectFlags } from '../options.ts'
 import { pluralize, printErrorLine } from '../output/terminal.ts'
-import { resolveScenarioTestOptions } from '../scenario-test-options.ts'
+import type { LoadedScenario } from './load.ts'
+import type { ScenarioSetup } from './recording-setup.ts'
 
 export type SearchSetup = Exclude<ScenarioSetup['strategy'], { readonly kind: 'once' }>
 

@@ -7,12 +7,12 @@ import { type ModelFailure, ModelRunner } from '#testing/model/run-model'
 import type { PathOutcome } from '#testing/model/run-path'
 import { type ModelPlan, planModelTest } from '#testing/model/test-plan'
 import { InvalidInputError } from '../errors.ts'
-import type { LoadedScenario } from '../input/load.ts'
-import { applyModelOverrides, type ModelOverrides } from '../input/model-overrides.ts'
-import { runModelCode } from '../input/recorded-model.ts'
-import { recordModelPath, toRecordedModelFailure } from '../input/recording-setup.ts'
-import { encodeReplayToken } from '../input/token.ts'
 import type { ReportProgress } from '../jobs/types.ts'
+import type { LoadedScenario } from './load.ts'
+import { applyModelOverrides, type ModelOverrides } from './model-overrides.ts'
+import { runModelCode } from './recorded-model.ts'
+import { recordModelPath, toRecordedModelFailure } from './recording-setup.ts'
+import { encodeReplayToken } from './token.ts'
 
 export function createModelJobs(overrides: ModelOverrides, { model, name, file }: LoadedScenario) {
   if (model === undefined) throw new InvalidInputError(`${file}: "${name}" is not a model`)

@@ -2,9 +2,9 @@
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { parseOptions } from '#runtime/options/parse'
 import type { ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
-import type { LoadedInputFiles } from '../input/load.ts'
 import { listLifecycleScenarios } from '../operator/manifests.ts'
 import { commandSchema, type OperatorOptions, parseOperatorSettings } from '../operator/options.ts'
+import type { LoadedInputFiles } from './load.ts'
 import { checkScenarios, type ScenarioCheckFlags } from './scenarios.ts'
 
 export function checkOperator(

@@ -11,10 +11,6 @@ import { warnOfUnusedAcceptedFindings } from '#testing/search/systematic/accepte
 import { type FaultCoverage, formatFaultCoverage } from '#testing/search/systematic/coverage'
 import { describeError, EXIT_CODES } from '../errors.ts'
 import type { ConfigFlag } from '../input/config.ts'
-import type { LoadedScenario } from '../input/load.ts'
-import { readRecording } from '../input/recording.ts'
-import type { RunRecording, ScenarioSetup } from '../input/recording-setup.ts'
-import { createScenarioSetup } from '../input/run-scenario.ts'
 import type { ScriptStep } from '../inspector/protocol.ts'
 import { writeRequestedReport } from '../inspector/report.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
@@ -31,6 +27,10 @@ import {
   getExitCode,
 } from '../output/verdict.ts'
 import { formatModelTestCoverage, type SearchSetup, withOmissions, withTestOptions } from './declared-tests.ts'
+import type { LoadedScenario } from './load.ts'
+import { readRecording } from './recording.ts'
+import type { RunRecording, ScenarioSetup } from './recording-setup.ts'
+import { createScenarioSetup } from './run-scenario.ts'
 import type { RecordedJobResult, SearchJobs } from './search-jobs.ts'
 import { parseBudget, SearchTimer } from './search-timer.ts'
 

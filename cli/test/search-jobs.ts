@@ -8,12 +8,12 @@ import {
   type SearchJob,
   type SearchJobResult,
 } from '#testing/search/search'
-import type { LoadedScenario } from '../input/load.ts'
-import type { RunRecording, ScenarioSetup } from '../input/recording-setup.ts'
-import { ScenarioRunner } from '../input/run-scenario.ts'
-import { encodeReplayToken } from '../input/token.ts'
 import type { ScriptStep } from '../inspector/protocol.ts'
 import type { ReportProgress } from '../jobs/types.ts'
+import type { LoadedScenario } from './load.ts'
+import type { RunRecording, ScenarioSetup } from './recording-setup.ts'
+import { ScenarioRunner } from './run-scenario.ts'
+import { encodeReplayToken } from './token.ts'
 
 export interface RecordedJobResult extends SearchJobResult<unknown, RunRecording> {
   /** The scenario's calls, if the search is one run. */

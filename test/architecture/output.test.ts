@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { listFiles, readText } from './files.ts'
 
 /** The streams and files of a program's runtime are simulated. */
-const EXEMPT = /^cli\/(tools|inspector\/web|programs\/runtime)\//
+const EXEMPT = /^cli\/(dev|inspector\/web|programs\/runtime)\//
 const SOURCES = listFiles('cli').filter((file) => /\.[jt]s$/.test(file) && !EXEMPT.test(file))
 
 const findUsers = (pattern: RegExp): string[] =>

@@ -1,7 +1,7 @@
 import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { listDocPages } from '#cli/tools/doc-links'
+import { listDocPages } from '#cli/dev/doc-links'
 import { runCommand } from '#test/support/installed-package'
 import { findBrokenLinks } from '#test/support/links'
 import { createTempDirectory } from '#test/unit/cli/helpers'

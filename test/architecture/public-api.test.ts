@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { type AnyStateMachine, StateMachine } from 'xstate'
-import { renderCliReference } from '#cli/tools/generate/cli-reference'
-import { CONFIG_SCHEMA_PATH, renderConfigSchema } from '#cli/tools/generate/config-schema'
-import { toExportName } from '#cli/tools/generate/machine-exports'
+import { renderCliReference } from '#cli/dev/generate/cli-reference'
+import { CONFIG_SCHEMA_PATH, renderConfigSchema } from '#cli/dev/generate/config-schema'
+import { toExportName } from '#cli/dev/generate/machine-exports'
 import { builtInMachines } from '#machines/catalogue'
 import * as entryPoint from '#machines/machines'
 import tsconfig from '../../tsconfig.json' with { type: 'json' }

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'vite'
-import { createNodeBuildConfig } from '../../cli/tools/bundle.js'
+import { createNodeBuildConfig } from '../../cli/dev/bundle.js'
 
 const entry = fileURLToPath(new URL('./worker.ts', import.meta.url))
 await build(createNodeBuildConfig(process.cwd(), resolve('dist/bench'), Object.fromEntries([['worker', entry]])))

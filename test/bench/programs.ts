@@ -1,6 +1,6 @@
 /** The `program-…` rows: the Express service of the shutdown example. Each returns milliseconds of CPU time. */
 import { readFileSync } from 'node:fs'
-import { loadProgram } from '#cli/node'
+import { loadProgram } from '#cli/library/node'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 

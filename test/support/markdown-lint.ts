@@ -1,5 +1,5 @@
 /** Lints Markdown with markdownlint, which `npm run tools` installs. */
-import { importTool } from '#cli/tools/optional-tools'
+import { importTool } from '#cli/dev/optional-tools'
 
 /** A node of the syntax tree that markdownlint passes to a rule. */
 interface Token {

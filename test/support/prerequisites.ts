@@ -1,7 +1,7 @@
 /** Handles tests that depend on optional external tools, or on a POSIX system. */
 import { statSync, symlinkSync } from 'node:fs'
 import { expect, type TestContext, TestRunner } from 'vitest'
-import { areToolsInstalled } from '#cli/tools/optional-tools'
+import { areToolsInstalled } from '#cli/dev/optional-tools'
 
 /**
  * Skips the test if a tool is missing.

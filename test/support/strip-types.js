@@ -18,7 +18,7 @@ const COLLECTOR_MODULES = /\/node_modules\/(vitest|@vitest\/runner)\/dist\/[\w-]
 export async function resolve(specifier, context, nextResolve) {
   const resolved = await nextResolve(specifier, context)
   const { parentURL = '' } = context
-  const isForCli = parentURL.endsWith('/cli/input/vitest-collector.ts') || parentURL.endsWith(COPY)
+  const isForCli = parentURL.endsWith('/cli/test/vitest-collector.ts') || parentURL.endsWith(COPY)
   if (!isForCli || !COLLECTOR_MODULES.test(resolved.url)) return resolved
   if (specifier !== 'vitest') return { ...resolved, url: resolved.url + COPY }
   // `TestRunner` is in the module of the global `expect`, which must not be copied, but it must read the copy's hooks.

@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url'
 import { createContext, runInContext } from 'node:vm'
 import { buildSync } from 'esbuild'
 import { expect, test } from 'vitest'
-import { API_REPORT_PATH, renderApiReport } from '#cli/tools/generate/api-report'
-import { TOOL_MODULES } from '#cli/tools/optional-tools'
+import { API_REPORT_PATH, renderApiReport } from '#cli/dev/generate/api-report'
+import { TOOL_MODULES } from '#cli/dev/optional-tools'
 import { extractExamples } from '#test/support/guides'
 import { installPackage, runCommand as run } from '#test/support/installed-package'
 import { findBrokenLinks } from '#test/support/links'
@@ -95,7 +95,7 @@ test.each(
   sampleRows(
     [
       'dist/machines/index.js',
-      'dist/cli/node-test.js',
+      'dist/cli/library/node-test.js',
       'dist/cli/jobs/thread.js',
       'cli/orrery.js draw --help',
       'cli/orrery.js serve --help',

@@ -16,8 +16,8 @@ import { PACKAGE_ROOT } from '#cli/package-root'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/unit/cli/helpers'
-import { buildRuntime } from '../../../cli/programs/build-runtime.js'
-import { createNodeBuildConfig } from '../../../cli/tools/bundle.js'
+import { buildRuntime } from '../../../cli/dev/build-runtime.js'
+import { createNodeBuildConfig } from '../../../cli/dev/bundle.js'
 import { createClient } from '../serve/client.ts'
 
 const directory = createTempDirectory()

@@ -1,7 +1,7 @@
 import { instance } from '@viz-js/viz'
 import { expect, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
-import { importTool } from '#cli/tools/optional-tools'
+import { importTool } from '#cli/dev/optional-tools'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { drawStatechart } from '#machines/diagrams'
 import { layoutStatechart } from '#runtime/diagrams/statechart/layout'

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { expect, onTestFinished, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
-import { decodeReplayToken, encodeReplayToken } from '#cli/input/token'
+import { decodeReplayToken, encodeReplayToken } from '#cli/test/token'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { formatTraceRecord } from '#runtime/inspect/log'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { toRecordedFailure } from '#cli/input/recording-setup'
 import { traceCluster } from '#cli/inspector/report'
+import { toRecordedFailure } from '#cli/test/recording-setup'
 import { listChanges } from '#inspection/changes/changes'
 import { explainRun, findDefaultSelection, findOpeningStep } from '#inspection/summary'
 import { ClusterTrace } from '#inspection/trace'

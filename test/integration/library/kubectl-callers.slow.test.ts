@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { type Cluster, createCluster } from '#cli/index'
+import { type Cluster, createCluster } from '#cli/library/index'
 import { LiveSession } from '#cluster/live-session'
 import { listChanges } from '#inspection/changes/changes'
 import { recordTrace } from '#inspection/recorder'

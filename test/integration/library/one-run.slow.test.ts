@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
 import { testCommand } from '#cli/commands/test'
-import { assertScenario } from '#cli/vitest/scenario-test'
+import { assertScenario } from '#cli/library/vitest/scenario-test'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import { runModel } from '#testing/model/run-model'
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { FINDINGS_PAGE, RULES } from '#check/rules/index'
-import { renderFindingsReference } from '#cli/tools/generate/findings'
+import { renderFindingsReference } from '#cli/dev/generate/findings'
 
 describe('the table of rules', () => {
   test('has its generated reference page', () => {

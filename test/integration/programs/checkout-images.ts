@@ -1,4 +1,4 @@
-import { loadProgram } from '#cli/node'
+import { loadProgram } from '#cli/library/node'
 
 /** Returns the option `images` for `runCheckoutScenario`. */
 export const loadCheckoutImages = () =>

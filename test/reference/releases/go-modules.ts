@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { GoField, GoMarkers, GoType, ProtoField, ReleaseRecording } from '#cli/tools/generate/api-data/recording'
+import type { GoField, GoMarkers, GoType, ProtoField, ReleaseRecording } from '#cli/dev/generate/api-data/recording'
 
 /** The stable API packages, and the packages of the types that they use. */
 const PACKAGE_PATTERN =

@@ -11,7 +11,7 @@ import {
   getReleaseFolder,
   type ReleaseRecording,
   readRecording,
-} from '#cli/tools/generate/api-data/recording'
+} from '#cli/dev/generate/api-data/recording'
 import { isolateScript } from '#test/support/real-kubernetes'
 import { readGoModules } from './go-modules.ts'
 import { recordServer } from './server.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { loadCommands } from '#cli/commands/index'
 import { formatHelpTopic } from '#cli/output/help-topics'
-import { createProgram } from '#cli/program'
+import { createProgram } from '#cli/root-command'
 
 const program = createProgram(await loadCommands())
 const commands = program.commands.flatMap((command) => [command, ...command.commands])

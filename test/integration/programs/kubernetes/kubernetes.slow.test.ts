@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { loadProgram } from '#cli/node'
+import { loadProgram } from '#cli/library/node'
 import { type Cluster, type ClusterOptionsInput, createCluster, scenario } from '#machines/index'
 import { exploreFaults } from '#machines/testing'
 import { IS_SOAK, sampleRows } from '#test/support/soak'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { KUBECTL_PAGE, renderKubectlReference } from '#cli/tools/generate/kubectl-reference'
+import { KUBECTL_PAGE, renderKubectlReference } from '#cli/dev/generate/kubectl-reference'
 import { parseCommandLine } from '#machines/kubectl/command-line'
 import { FLAGS, type Flag, GLOBAL_FLAGS } from '#machines/kubectl/flags'
 import { VERBS } from '#machines/kubectl/verbs/index'

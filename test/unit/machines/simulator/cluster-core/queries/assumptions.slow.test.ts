@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { FIDELITY_DOC_URL, updateFidelityDocTable } from '#cli/tools/generate/fidelity'
+import { FIDELITY_DOC_URL, updateFidelityDocTable } from '#cli/dev/generate/fidelity'
 import { defineController } from '#cluster/controller-runtime/define-controller'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { type Cluster, createCluster, UnmodelledFeatureError } from '#machines/index'

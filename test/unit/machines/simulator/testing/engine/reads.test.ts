@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
-import { matchers } from '#cli/vitest/matchers'
+import { matchers } from '#cli/library/vitest/matchers'
 import { type Cluster, createCluster, defineExternalSystem, type ScenarioContext, scenario } from '#machines/index'
 import { runTest } from '#testing/engine/run'
 import { runModel } from '#testing/model/run-model'

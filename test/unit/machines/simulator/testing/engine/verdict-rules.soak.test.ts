@@ -1,7 +1,7 @@
 /** Further tests that aim at the rules of the engine, through each kind of test. */
 import { describe, expect, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
-import { matchers } from '#cli/vitest/matchers'
+import { matchers } from '#cli/library/vitest/matchers'
 import type { Cluster } from '#cluster/cluster'
 import type { ClusterOptionsInput } from '#cluster-core/options/options'
 import { checkScenario, runModel } from '#machines/testing'

@@ -1,0 +1,71 @@
+/** `npm run docs:site`: builds the documentation site with TypeDoc and VitePress, from a temporary copy of the pages. */
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join, resolve } from 'node:path'
+import { Command } from '@commander-js/extra-typings'
+import { renderPlaygroundPage } from '../../inspector/page.ts'
+import { recordWalkthroughs } from '../../inspector/walkthroughs.ts'
+import { PACKAGE_ROOT } from '../../package-root.ts'
+import { listDocFiles } from '../doc-links.ts'
+import { areToolsInstalled, importTool, TOOL_MODULES } from '../optional-tools.ts'
+import { API_FOLDER, createSidebar, isImage, renderSitePages } from './pages.ts'
+
+const command = new Command('npm run docs:site --')
+  .description('build the documentation site into the folder `site`')
+  .option('--base <path>', 'the URL path at which the site is served, such as /kube-orrery/', '/')
+const flags = command.parse().opts()
+if (!areToolsInstalled()) command.error('TypeDoc and VitePress are missing. Run `npm run tools` first.')
+
+const SOURCES = join(PACKAGE_ROOT, 'cli/dev/site')
+/** The build folder. The site's tools are linked into it, so any file that imports them must be copied here. */
+const temporary = realpathSync(mkdtempSync(join(tmpdir(), 'orrery-site-')))
+const docsRoot = join(temporary, 'markdown')
+const staging = join(temporary, 'site')
+
+/** Copies the documentation, and replaces the API index with the generated reference. */
+function collectDocs(): void {
+  for (const path of ['docs', 'README.md', 'LICENSE'])
+    cpSync(join(PACKAGE_ROOT, path), join(docsRoot, path), { recursive: true })
+  const plugin = join(temporary, 'typedoc-plugin.mjs')
+  cpSync(join(SOURCES, 'typedoc-plugin.js'), plugin)
+  const args = [
+    ['--options', join(SOURCES, 'typedoc.config.js')],
+    ['--plugin', 'typedoc-plugin-markdown'],
+    ['--plugin', plugin],
+    ['--out', join(docsRoot, API_FOLDER)],
+  ]
+  execFileSync(process.execPath, [join(TOOL_MODULES, 'typedoc/bin/typedoc'), ...args.flat()], { stdio: 'inherit' })
+}
+
+function stageFile(path: string, content: string): void {
+  mkdirSync(dirname(join(staging, path)), { recursive: true })
+  writeFileSync(join(staging, path), content)
+}
+
+try {
+  symlinkSync(TOOL_MODULES, join(temporary, 'node_modules'), 'junction')
+  collectDocs()
+  const pages = renderSitePages(docsRoot)
+  for (const [path, markdown] of pages) stageFile(path, markdown)
+  // Images keep their paths, because the statecharts link to each other.
+  for (const image of listDocFiles(PACKAGE_ROOT).filter(isImage))
+    cpSync(join(PACKAGE_ROOT, image), join(staging, 'public', image))
+  cpSync(join(TOOL_MODULES, 'mermaid/dist/mermaid.min.js'), join(staging, 'public/mermaid.min.js'))
+  stageFile('public/playground.html', await renderPlaygroundPage(recordWalkthroughs()))
+  const settings = {
+    base: `/${flags.base}/`.replaceAll(/\/+/g, '/'),
+    description: JSON.parse(readFileSync(join(PACKAGE_ROOT, 'package.json'), 'utf8')).description,
+    sidebar: createSidebar(pages.get('docs/index.md') ?? ''),
+  }
+  stageFile(
+    '.vitepress/config.mjs',
+    `import { createConfig } from ${JSON.stringify(join(SOURCES, 'config.js'))}\nexport default createConfig(${JSON.stringify(settings)})`,
+  )
+  cpSync(join(SOURCES, 'theme.js'), join(staging, '.vitepress/theme/index.js'))
+  cpSync(join(SOURCES, 'theme.css'), join(staging, '.vitepress/theme/theme.css'))
+  const { build } = await importTool<{ build(root: string, options: { outDir: string }): Promise<void> }>('vitepress')
+  await build(staging, { outDir: resolve(PACKAGE_ROOT, 'site') })
+} finally {
+  rmSync(temporary, { recursive: true })
+}

@@ -1,0 +1,52 @@
+/**
+ * Scenarios as test cases of Node.js's own test runner, `node --test`.
+ *
+ * @module kube-orrery/node-test
+ */
+import { test } from 'node:test'
+import { stripVTControlCharacters } from 'node:util'
+import { enableKubectlFiles } from '../input/kubectl-files.ts'
+import { filterText } from '../output/filter.ts'
+import { showLookAheadProgress } from '../output/look-ahead-progress.ts'
+import { runScenarioTest } from './scenario-test.ts'
+import { createScenarioTest, type ScenarioTest } from './scenario-test-options.ts'
+import { createNameNumbering } from './vitest/tasks.ts'
+
+export type { ScenarioTestOptions } from './scenario-test-options.ts'
+
+showLookAheadProgress()
+enableKubectlFiles()
+
+/** Numbers duplicate test names. One counter is enough, because Node.js runs each test file in its own process. */
+const makeTestNameUnique = createNameNumbering()
+
+/**
+ * Declares a `node:test` case that runs a scenario. Its options, verdicts and reports are those of `scenarioTest` in
+ * `kube-orrery/vitest`. An inconclusive verdict fails the case too. See docs/guides/scenarios.md.
+ *
+ * @example
+ * scenarioTest('web starts', { nodes: 2 }, ({ apply, eventually }) => {
+ *   apply(manifests)
+ *   eventually('web is available', (c) => c.deployment('web').available)
+ * }, { faults: ['crash'] })
+ */
+export const scenarioTest: ScenarioTest = createScenarioTest((scenario, options, timeout) => {
+  const name = makeTestNameUnique(scenario.name)
+  void test(scenario.name, { timeout }, async (context) => {
+    // Node.js 20 has no `filePath`, but runs each test file as the main module of a process.
+    const { filePath = process.argv[1] ?? '' } = context as typeof context & { readonly filePath?: string }
+    try {
+      await runScenarioTest({ ...scenario, name, file: filePath }, options)
+    } catch (error) {
+      throw toPrintableError(error)
+    }
+  })
+})
+
+/** The runner prints every property of an error, such as an assertion's `actual`, so only filtered text is passed on. */
+function toPrintableError(error: unknown): Error {
+  const { name, message, stack = '' } = error instanceof Error ? error : new Error(String(error))
+  const filter = (text: string): string => filterText(stripVTControlCharacters(text))
+  const printable = Object.assign(new Error(filter(message)), { stack: filter(stack) })
+  return Object.defineProperty(printable, 'name', { value: name })
+}

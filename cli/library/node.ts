@@ -1,0 +1,68 @@
+/**
+ * The functions that read files, write files or open ports.
+ *
+ * @module kube-orrery/node
+ */
+import { fileURLToPath } from 'node:url'
+import { resolveFeatures } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
+import type { Cluster } from '#cluster/cluster'
+import type { RecordedTrace } from '#inspection/trace'
+import { attachManifestSource } from '#manifests/source-position'
+import type { ApiObject } from '#protocol/objects'
+import { Simulation } from '#runtime/simulation/simulation'
+import type { HelmOptions } from '../input/helm.ts'
+import { enableKubectlFiles } from '../input/kubectl-files.ts'
+import { loadManifestPaths } from '../input/manifests.ts'
+import { traceCluster, writeTraceReport } from '../inspector/report.ts'
+
+export { InvalidInputError } from '../errors.ts'
+export { createKubeconfigTarget } from '../kubeconfig-target.ts'
+export { type LoadProgramOptions, loadProgram } from '../programs/load-program.ts'
+export type { SnapshotInfo, Snapshots } from '../serve/snapshots.ts'
+export {
+  type RunningServer,
+  type ServerSpeed,
+  type ServerTime,
+  type StartServerOptions,
+  startServer,
+} from '../serve/start-server.ts'
+
+enableKubectlFiles()
+
+/**
+ * Reads YAML and JSON manifests from files, folders (recursively), standard input (`-`), kustomizations and Helm charts.
+ * The objects remember their file and line for later errors. See docs/reference/inputs.md.
+ *
+ * @param options.cluster Reads for this cluster's release instead of the default one, and accepts the custom resources
+ * that it serves. CRDs among the files always count.
+ * @throws {InvalidInputError} When a path is missing or a manifest is malformed; gives file, line and field.
+ * @example
+ * cluster.apply(await loadManifests('k8s/'))
+ */
+export async function loadManifests(
+  paths: string | URL | readonly (string | URL)[],
+  { cluster, ...options }: HelmOptions & { readonly cluster?: Cluster } = {},
+): Promise<ApiObject[]> {
+  const files = [paths].flat().map((path) => (path instanceof URL ? fileURLToPath(path) : path))
+  return loadManifestPaths(files, cluster?.profile ?? getApiProfile(resolveFeatures()), options).manifests.map(
+    attachManifestSource,
+  )
+}
+
+/**
+ * Writes the inspector as one self-contained HTML file, showing a cluster's run so far or the result of `recordTrace`.
+ * Secrets are redacted.
+ *
+ * @example
+ * await writeReport(cluster, 'orrery-results/rollout.html')
+ */
+export async function writeReport(
+  source: Cluster | RecordedTrace,
+  file: string,
+  { title }: { readonly title?: string } = {},
+): Promise<void> {
+  if (source instanceof Simulation) throw new TypeError('writeReport: pass recordTrace(simulation, () => { … })')
+  const chunk = 'chunk' in source ? source.chunk : traceCluster(source)
+  await writeTraceReport(file, title ?? (chunk.isCluster ? 'Cluster' : 'Simulation'), chunk)
+}

@@ -1,0 +1,34 @@
+/** Scenarios as test cases, for any test framework. */
+import type { Cluster } from '#cluster/cluster'
+import { runLocalSearch } from '#testing/search/search'
+import { saveCodeCache } from '../code-cache.ts'
+import type { ScriptStep } from '../inspector/protocol.ts'
+import { recordScript } from '../inspector/script.ts'
+import type { LoadedScenario } from '../test/load.ts'
+import { createScenarioSetup, ScenarioRunner } from '../test/run-scenario.ts'
+import { resolveScenarioTestOptions, type ScenarioTestOptions } from './scenario-test-options.ts'
+import { assertVerdict } from './vitest/report.ts'
+
+/**
+ * Runs a scenario.
+ *
+ * @param around Wraps the synchronous runs.
+ * @throws {Error} With the failure report, unless it passes. The caller filters the error.
+ */
+export async function runScenarioTest(
+  scenario: LoadedScenario,
+  testOptions: ScenarioTestOptions,
+  around: <T>(run: () => T) => T = (run) => run(),
+): Promise<void> {
+  const strategy = { kind: 'seeds', options: resolveScenarioTestOptions(scenario, testOptions) } as const
+  const scripts = new WeakMap<Cluster, () => ScriptStep[]>()
+  const setup = createScenarioSetup(scenario, {}, strategy)
+  const runner = new ScenarioRunner(scenario, setup, (run) => scripts.set(run.cluster, recordScript(run)))
+  const { verdict } = around(() => runner.withStrategy((search) => runLocalSearch(search)))
+  saveCodeCache()
+  await assertVerdict(scenario.name, verdict, ({ run, ...failure }) => ({
+    ...run,
+    recording: runner.recordSearchRun(run, failure),
+    script: scripts.get(run.cluster)?.() ?? [],
+  }))
+}

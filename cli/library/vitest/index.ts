@@ -1,0 +1,40 @@
+/**
+ * Scenarios and models as test cases. Importing this module also registers the matchers.
+ *
+ * @module kube-orrery/vitest
+ */
+import { expect, test } from 'vitest'
+import type { AnyStateMachine } from 'xstate'
+import type { TestModelOptions } from '#testing/model/test-model'
+import { enableKubectlFiles } from '../../input/kubectl-files.ts'
+import { showLookAheadProgress } from '../../output/look-ahead-progress.ts'
+import { withFilteredMessages } from './filter.ts'
+import { type ClusterMatchers, matchers } from './matchers.ts'
+import { testModelWithReports } from './model-test.ts'
+
+export type { OperatorOptions } from '../../operator/options.ts'
+export type { ScenarioTestOptions } from '../scenario-test-options.ts'
+export { type OperatorTestOptions, operatorTest } from './operator-test.ts'
+export { scenarioTest } from './scenario-test.ts'
+export type { ClusterMatchers }
+
+/**
+ * Declares a vitest case for each path of a model, and a last one that judges the whole model. A failing path is shrunk,
+ * and its message gives the steps, the seed, a replay command and an inspector report in `orrery-results/`. An
+ * inconclusive verdict fails a case too. See docs/guides/model-based-testing.md.
+ *
+ * @throws {UsageError} When an option is invalid, an event has no action, a state has neither a condition nor an
+ *   assertion, or the model is unbounded.
+ * @example
+ * testModel(createRolloutModel())
+ */
+export const testModel = <M extends AnyStateMachine, S>(options: TestModelOptions<M, S>): void =>
+  testModelWithReports({ test, ...options })
+
+expect.extend(withFilteredMessages(matchers))
+showLookAheadProgress()
+enableKubectlFiles()
+
+declare module 'vitest' {
+  interface Matchers extends ClusterMatchers {}
+}

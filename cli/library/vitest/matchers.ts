@@ -1,0 +1,212 @@
+import * as v from 'valibot'
+import { type MatcherState, onTestFailed } from 'vitest'
+import type { StateValue } from 'xstate'
+import { closedObject } from '#base/schema'
+import { WaitTimeoutError } from '#cluster/checked-waits'
+import { Cluster } from '#cluster/cluster'
+import { resolveWait, type WaitOptions } from '#cluster/waiting'
+import { getObjectCondition } from '#cluster-core/queries/views'
+import type { ApiObject } from '#protocol/objects'
+import { ActorHandle } from '#runtime/actor-handle'
+import { parseOptions } from '#runtime/options/parse'
+import { UsageError } from '#runtime/options/usage-error'
+import { explainFailure } from '#testing/engine/explain'
+import type { RetriedCondition } from '#testing/engine/goal'
+import { canLookAhead } from '#testing/engine/look-ahead'
+import type { ClusterPredicate } from '#testing/engine/properties'
+import { runTest, type TestRun } from '#testing/engine/run'
+import { type RunOptions, runOptionsSchema } from '#testing/engine/run-options'
+import {
+  createDiagnostic,
+  type Diagnostic,
+  getDiagnosticKey,
+  judge,
+  type RunResult,
+  warnOfStepBudget,
+} from '#testing/engine/verdict'
+import { containsCode } from '../../input/config.ts'
+import { traceCluster, writeTraceReport } from '../../inspector/report.ts'
+import { filterText } from '../../output/filter.ts'
+import { getResultPath } from '../../output/results.ts'
+import { formatFailure, formatReplayCommands, formatWarningsAndUnchecked } from '../../output/verdict.ts'
+import { hasSpawnedMachines, toRecordedFailure } from '../../test/recording-setup.ts'
+import { printUnreachedTime } from './report.ts'
+
+/**
+ * The matchers that `kube-orrery/vitest` adds to `expect`. The first three advance virtual time. An inconclusive
+ * result, as for a misspelled name, fails the test with or without `.not`.
+ */
+export interface ClusterMatchers {
+  /** Every workload of the cluster becomes ready and stays ready, as for `Cluster.waitForReady`. */
+  toBecomeReady(options?: WaitOptions): void
+  /** The condition becomes true and stays true, as for a scenario's `eventually`. */
+  toEventuallySatisfy(condition: RetriedCondition, options?: WaitOptions): void
+  /**
+   * The condition holds from now on, as for a scenario's `always()`. It is checked for one stability window, and then
+   * in a copy of the cluster that runs ahead to later timers, so it must query the cluster that it receives. With
+   * `stableFor`, the copy runs only if `lookAhead` is given too.
+   */
+  toAlwaysSatisfy(condition: ClusterPredicate, options?: Pick<RunOptions, 'stableFor' | 'lookAhead'>): void
+  /** The cluster has an Event with this reason, optionally about one object such as `pod/web-0`. */
+  toHaveEvent(reason: string, object?: string): void
+  /** The object or view has this status condition. `status` defaults to `'True'`. */
+  toHaveCondition(type: string, status?: 'True' | 'False' | 'Unknown'): void
+  /** The actor handle's snapshot matches the state. A state that its machine lacks is an error. */
+  toBeInState(state: StateValue): void
+}
+
+let isInScenario = false
+
+/**
+ * Stops matchers from writing failure reports during `run`, because the scenario writes one for the minimized failure.
+ */
+export function withoutFailureReports<T>(run: () => T): T {
+  isInScenario = true
+  try {
+    return run()
+  } finally {
+    isInScenario = false
+  }
+}
+
+const isInTestRun = (cluster: Cluster): boolean => isInScenario || cluster.queries.listener !== undefined
+
+function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: Diagnostic): string {
+  if (isInTestRun(cluster)) return [diagnostic.message, ...diagnostic.details].join('\n  ')
+  const failure = toRecordedFailure(name ?? 'expectation', diagnostic)
+  const lines = formatFailure(failure.name, explainFailure(cluster, diagnostic))
+  if (!containsCode(cluster.options) && !hasSpawnedMachines(cluster.recording))
+    lines.push(formatReplayCommands({ ...cluster.recording, failure })[0])
+  if (name === undefined) return lines.join('\n')
+  const [report, failed] = [getResultPath(name, failure, 'html'), cluster.fork()]
+  onTestFailed(() => writeTraceReport(report, name, traceCluster(failed, failure)), 600_000)
+  return [...lines, `  Inspect: ${report}`].join('\n')
+}
+
+/** A scenario runs its matchers once for each seed, so each warning is printed only once in a test. */
+const printedWarnings = new Set<string>()
+
+/** Prints the warnings of a matcher, even after a failure, because `.not` turns that failure into a pass. */
+function printWarnings({ currentTestName }: MatcherState, cluster: Cluster, result: RunResult): void {
+  const missed = result.requirements.flatMap(({ unmet }) => (unmet?.outcome === 'warning' ? [unmet.diagnostic] : []))
+  // Inside a scenario or model, coverage warnings are left to that test, which does not see the matcher's look-ahead.
+  const reported = result.warnings.filter(({ kind }) => kind !== 'coverage' || !isInTestRun(cluster))
+  for (const warning of [...reported, ...warnOfStepBudget([result]), ...missed]) {
+    const key = `${currentTestName} ${getDiagnosticKey(warning)}`
+    if (printedWarnings.has(key)) continue
+    printedWarnings.add(key)
+    console.warn(filterText(formatWarningsAndUnchecked({ inconclusive: [], warnings: [warning] }).join('\n')))
+  }
+}
+
+/** The failures that mean that the condition was false. Others, such as exceptions, must not satisfy `.not`. */
+const CONDITION_FAILURE_KINDS: readonly Diagnostic['kind'][] = ['always', 'eventually', 'wait']
+
+function runClusterMatcher(
+  state: MatcherState,
+  received: unknown,
+  expectation: string,
+  script: (run: TestRun) => void,
+  options: RunOptions = {},
+) {
+  if (!(received instanceof Cluster)) throw new UsageError('this matcher needs a cluster: expect(cluster)')
+  // Unused faults and webhooks are not reported, because the rest of the test may still use them.
+  const { result, error } = runTest(received, script, {
+    invariants: false,
+    scope: 'matcher',
+    lookAhead: 0,
+    ...options,
+  })
+  const verdict = judge([result])
+  const { failures, inconclusive } = verdict
+  const [failure] = failures
+  if (failure !== undefined && !CONDITION_FAILURE_KINDS.includes(failure.kind)) throw error
+  const lastException = failure?.kind === 'eventually' ? (error as Error).cause : undefined
+  if (state.isNot && lastException !== undefined) throw lastException
+  const remarks = formatWarningsAndUnchecked({ inconclusive, warnings: [] })
+  if (inconclusive.length > 0 && (failure === undefined || state.isNot)) throw new UsageError(remarks.join('\n'))
+  printWarnings(state, received, result)
+  const pass = failure === undefined
+  const hasLookedAhead = 'lookAhead' in options
+  if (hasLookedAhead && !isInTestRun(received)) printUnreachedTime(state.currentTestName ?? expectation, verdict)
+  const message = `expected the cluster ${pass ? 'not ' : ''}to ${expectation}`
+  const details = [...remarks, ...(failure?.details ?? [])]
+  const diagnostic = createDiagnostic({
+    kind: 'wait',
+    property: expectation,
+    seed: result.seed,
+    atMs: received.now,
+    message,
+    details,
+    object: failure?.object ?? null,
+    ...(failure?.reads && { reads: failure.reads }),
+  })
+  return { pass, message: () => reportFailure(received, state.currentTestName, diagnostic) }
+}
+
+const alwaysOptionsSchema = closedObject(v.pick(runOptionsSchema, ['stableFor', 'lookAhead']).entries)
+
+type MatcherImplementations = {
+  [Name in keyof ClusterMatchers]: (
+    this: MatcherState,
+    received: unknown,
+    ...args: Parameters<ClusterMatchers[Name]>
+  ) => { pass: boolean; message: () => string }
+}
+
+export const matchers: MatcherImplementations = {
+  toBecomeReady(received, options) {
+    return runClusterMatcher(this, received, 'become ready', ({ cluster }) => cluster.waitForReady(options))
+  },
+  toEventuallySatisfy(received, condition, options) {
+    const { within } = resolveWait('toEventuallySatisfy', options)
+    const script = (run: TestRun): void => run.conditions.eventually(String(condition), condition, options)
+    return runClusterMatcher(this, received, `satisfy ${condition} within ${within}`, script)
+  },
+  toAlwaysSatisfy(received, condition, options = {}) {
+    const { stableFor, lookAhead } = parseOptions(alwaysOptionsSchema, options, 'toAlwaysSatisfy')
+    const script = (run: TestRun): void => void run.conditions.always(String(condition), condition)
+    const expectation = `satisfy ${condition} for ${stableFor ?? 'a stability window'}`
+    const result = runClusterMatcher(this, received, expectation, script, { stableFor })
+    const cluster = received as Cluster
+    const looksAhead = stableFor === undefined ? lookAhead !== 0 : Boolean(lookAhead)
+    if (!result.pass || !looksAhead || !canLookAhead(cluster)) return result
+    const later = { stableFor: 0, lookAhead }
+    return runClusterMatcher(this, cluster.fork(), `${expectation} and the look-ahead`, script, later)
+  },
+  toHaveEvent(received, reason, object) {
+    const expectation = `have an Event ${reason} for ${object ?? 'any object'}`
+    return runClusterMatcher(this, received, expectation, (run) => {
+      run.diagnostics.countCheck('events')
+      if (!run.cluster.events(object).some((event) => event.reason === reason))
+        throw new WaitTimeoutError(expectation, run.cluster)
+    })
+  },
+  toHaveCondition(received, type, status = 'True') {
+    const object = ((received as { object?: unknown } | undefined)?.object ?? received) as ApiObject | undefined
+    if (object?.metadata === undefined) throw new Error(`cannot check the condition ${type}: the object does not exist`)
+    const actual = getObjectCondition(object, type)
+    const expectation = `expected ${object.kind} ${object.metadata.name} ${this.isNot ? 'not ' : ''}to have ${type}=${status}`
+    return {
+      pass: actual?.status === status,
+      message: () => `${expectation}; it has ${JSON.stringify(actual) ?? 'no such condition'}`,
+    }
+  },
+  toBeInState(received, state) {
+    if (!(received instanceof ActorHandle))
+      throw new UsageError("toBeInState needs a handle: expect(cluster.actor('kubelet/node-1'))")
+    const value =
+      typeof state === 'string'
+        ? (state.split('.') as StateValue[]).reduceRight((child, parent) => ({ [String(parent)]: child }))
+        : state
+    // XState throws for an unknown state, which would otherwise make `.not` pass.
+    received.machine.resolveState({ value, context: {} })
+    const snapshot = received.getSnapshot()
+    const actual = snapshot.status === 'stopped' ? 'not running' : `in ${JSON.stringify(snapshot.value)}`
+    return {
+      pass: snapshot.matches(value),
+      message: () =>
+        `expected ${received.id} ${this.isNot ? 'not ' : ''}to be in ${JSON.stringify(state)}; it is ${actual}`,
+    }
+  },
+}

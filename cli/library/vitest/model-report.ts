@@ -1,0 +1,55 @@
+/** Turns the verdicts of a model into the outcomes of its test cases. */
+import { relative } from 'node:path'
+import type { RunnerTask } from 'vitest'
+import type { AnyStateMachine } from 'xstate'
+import { listEventKeys } from '#testing/model/path'
+import type { JudgedPaths, ModelFailure } from '#testing/model/run-model'
+import type { PathOutcome } from '#testing/model/run-path'
+import { recordCluster } from '../../input/config.ts'
+import { formatWarningsAndUnchecked } from '../../output/verdict.ts'
+import { type RunRecording, recordModelPath, toRecordedModelFailure } from '../../test/recording-setup.ts'
+import { assertVerdict } from './report.ts'
+import { countEarlierWithSameName } from './tasks.ts'
+
+/** @param task The case, if the framework is vitest. @throws {Error} With the report, unless the verdict is a pass. */
+export type AssertModelVerdict = (judged: JudgedPaths, task: RunnerTask | undefined) => Promise<void>
+
+/** Creates the assertion for a model's test cases. They share steps, so each assumption and report is produced once. */
+export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdict {
+  const name = machine.id
+  const shownAssumptions = new Set<string>()
+  const reports = new Map<PathOutcome | undefined, string>()
+  return async ({ verdict, failed }, task) => {
+    const report = reports.get(failed)
+    if (report !== undefined)
+      throw new Error([report, ...formatWarningsAndUnchecked({ ...verdict, warnings: [] })].join('\n'))
+    const assumptions = verdict.assumptions.filter((each) => !shownAssumptions.has(JSON.stringify(each)))
+    for (const each of assumptions) shownAssumptions.add(JSON.stringify(each))
+    try {
+      await assertVerdict(name, { ...verdict, assumptions }, (failure) => {
+        const outcome = failed as PathOutcome
+        const { cluster, error } = outcome
+        if (cluster === undefined) return { error }
+        return { error, cluster, recording: recordFailedPath(machine, { ...outcome, cluster }, failure, task) }
+      })
+    } catch (error) {
+      if (failed !== undefined) reports.set(failed, (error as Error).message)
+      throw error
+    }
+  }
+}
+
+/** Records a failed path. Only vitest's `task` names the test file, which a replay needs to evaluate the conditions. */
+function recordFailedPath(
+  machine: AnyStateMachine,
+  { cluster, path, result, faults }: PathOutcome & Required<Pick<PathOutcome, 'cluster'>>,
+  failure: ModelFailure,
+  task: RunnerTask | undefined,
+): RunRecording {
+  const recorded = toRecordedModelFailure(machine, failure)
+  if (task?.file === undefined) return { ...recordCluster(cluster), failure: recorded }
+  const testCase = { name: task.name, index: countEarlierWithSameName(task) }
+  const file = relative(process.cwd(), task.file.filepath)
+  const run = { events: listEventKeys(path), ...(faults && { faults: result.faults }) }
+  return recordModelPath(cluster, { kind: 'model', file, name: machine.id, testCase, ...run }, recorded)
+}

@@ -1,0 +1,107 @@
+import * as v from 'valibot'
+import { test } from 'vitest'
+import type { AnyStateMachine } from 'xstate'
+import type { Duration } from '#runtime/options/duration'
+import { parseOptions } from '#runtime/options/parse'
+import type { Diagnostic, Verdict } from '#testing/engine/verdict'
+import type { ModelTest } from '#testing/model/test-options'
+import type { Scenario } from '#testing/scenario/scenario'
+import { runLocalSearch, type SearchPacer } from '#testing/search/search'
+import { warnOfUnusedAcceptedFindings } from '#testing/search/systematic/accepted'
+import { formatAcceptedFindings } from '#testing/search/systematic/coverage'
+import type { ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
+import { readAcceptedFindings } from '../../input/accepted.ts'
+import { getConfiguredProfile } from '../../input/config.ts'
+import { loadManifestPaths } from '../../input/manifests.ts'
+import { listLifecycleScenarios } from '../../operator/manifests.ts'
+import { commandSchema, type OperatorOptions, parseOperatorSettings } from '../../operator/options.ts'
+import { printErrorLine } from '../../output/terminal.ts'
+import type { LoadedScenario } from '../../test/load.ts'
+import { listPathScenarios } from '../../test/model-scenarios.ts'
+import type { ScenarioSetup } from '../../test/recording-setup.ts'
+import { createScenarioSetup, ScenarioRunner } from '../../test/run-scenario.ts'
+import { parseBudget, SearchTimer } from '../../test/search-timer.ts'
+import { withoutFailureReports } from './matchers.ts'
+import { assertVerdict } from './report.ts'
+import { withFilteredErrors } from './scenario-test.ts'
+import { countEarlierWithSameName, toUniqueName } from './tasks.ts'
+
+/** The options of `operatorTest`. Without a scenario or a model, the custom resources are created, deleted and recreated. */
+export interface OperatorTestOptions<M extends AnyStateMachine = AnyStateMachine, S = unknown>
+  extends OperatorOptions,
+    Omit<ExploreFaultsOptions, 'accepted' | 'budget'> {
+  /** The path of a YAML list of known findings, which do not fail a case. A failure prints its entry. */
+  readonly accepted?: string | undefined
+  /** The maximum number of runs with faults per case, or the real time for all cases, such as `'5m'`. Default 500. */
+  readonly budget?: Duration | undefined
+  /** Files, folders, charts or kustomizations, with the operator's CRDs, roles, webhooks and custom resources. */
+  readonly manifests?: readonly string[] | undefined
+  readonly scenario?: Scenario | undefined
+  /** Each path becomes a case. Its `setup` and actions must be synchronous. */
+  readonly model?: ModelTest<M, S> | undefined
+  /** The limit in real time for one case. Default 1,800,000. */
+  readonly timeoutMs?: number | undefined
+}
+
+/**
+ * Declares vitest cases that run an operator's process under a fault at each of its writes, as
+ * `orrery test --operator` does. See docs/guides/external-operator.md.
+ *
+ * @throws {UsageError} When an option, a manifest or the model is invalid.
+ * @example
+ * operatorTest({ command: 'bin/manager', manifests: ['config/crd/bases', 'config/samples'] })
+ */
+export function operatorTest<M extends AnyStateMachine, S>(input: OperatorTestOptions<M, S>): void {
+  const { command, manifests, scenario, model, accepted, budget, timeoutMs = 1_800_000, ...others } = input
+  const { serviceAccount, quietTime, requeueTime, operatorTimeout, webhookPort, ...searchOptions } = others
+  const { runs, timeMs } = parseBudget(budget)
+  const acceptedFile = parseOptions(v.optional(v.string()), accepted, 'operatorTest: accepted')
+  const options = { ...searchOptions, budget: runs, accepted: readAcceptedFindings(acceptedFile) }
+  const operator = parseOperatorSettings({ serviceAccount, quietTime, requeueTime, operatorTimeout, webhookPort })
+  const operatorCommand = parseOptions(commandSchema, command, 'operatorTest: command')
+  const paths = parseOptions(v.optional(v.array(v.string())), manifests, 'operatorTest: manifests')
+  const initialManifests =
+    paths === undefined
+      ? { manifests: [] }
+      : loadManifestPaths(paths, getConfiguredProfile(), { allowsUpdates: !scenario && !model })
+  const scripted = [...(scenario ? [scenario] : []), ...(model ? listPathScenarios(model) : [])]
+  const cases = scripted.length > 0 ? scripted : listLifecycleScenarios(initialManifests)
+  const timer = new SearchTimer(timeMs)
+  const verdicts: Verdict[] = []
+  const listWarnings = (verdict: Verdict): readonly Diagnostic[] => {
+    verdicts.push(verdict)
+    return verdicts.length === cases.length ? warnOfUnusedAcceptedFindings(verdicts, options) : []
+  }
+  for (const [i, each] of cases.entries())
+    test(each.name, { timeout: timeoutMs }, ({ task }) => {
+      const name = each === scenario ? toUniqueName(each.name, countEarlierWithSameName(task)) : each.name
+      const loaded = { file: task.file.filepath, ...each, name, initialManifests, operatorCommand }
+      const strategy = { kind: 'systematic', options, operator } as const
+      timer.startSearch(each.name, cases.length - i)
+      return withFilteredErrors(() => assertOperator(loaded, strategy, timer, listWarnings))
+    })
+}
+
+/**
+ * Runs the fault search for one scenario of an operator, and throws unless it passes.
+ *
+ * @param listWarnings Returns the warnings that depend on the other cases too.
+ */
+export async function assertOperator(
+  scenario: LoadedScenario,
+  strategy: ScenarioSetup['strategy'],
+  pacer?: SearchPacer,
+  listWarnings: (verdict: Verdict) => readonly Diagnostic[] = () => [],
+): Promise<void> {
+  const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, {}, strategy))
+  const { verdict } = withoutFailureReports(() =>
+    runner.withStrategy((search) => runLocalSearch(search, undefined, pacer)),
+  )
+  for (const line of formatAcceptedFindings(verdict.coverage)) printErrorLine(line)
+  const warnings = [...verdict.warnings, ...listWarnings(verdict)]
+  await assertVerdict(scenario.name, { ...verdict, warnings }, ({ run, ...failure }) => ({
+    cluster: run.cluster,
+    recording: runner.recordSearchRun(run, failure),
+    error: undefined,
+  }))
+}

@@ -1,0 +1,73 @@
+/** Turns a verdict into the outcome of a test case. The caller filters the error. It does not import vitest. */
+import { stripVTControlCharacters } from 'node:util'
+import { explainFailure } from '#testing/engine/explain'
+import type { FinishedRun } from '#testing/engine/run'
+import { type Diagnostic, formatLookAhead, type Verdict } from '#testing/engine/verdict'
+import type { ScriptStep } from '../../inspector/protocol.ts'
+import { traceCluster, writeTraceReport } from '../../inspector/report.ts'
+import { formatAssumptionSummary } from '../../output/assumptions.ts'
+import { filterText } from '../../output/filter.ts'
+import { UnsafeLinkError } from '../../output/links.ts'
+import { getResultPath } from '../../output/results.ts'
+import { formatFailure, formatReplayCommands, formatWarningsAndUnchecked } from '../../output/verdict.ts'
+import type { RunRecording } from '../../test/recording-setup.ts'
+
+type RecordedRun = Pick<FinishedRun, 'cluster' | 'error'> & {
+  readonly recording: RunRecording
+  readonly script?: readonly ScriptStep[]
+}
+
+/**
+ * Prints the assumptions and warnings, and throws unless the test has passed.
+ *
+ * @param reproduce Returns the run of the first failure, or only its error if it had no simulated cluster.
+ * @throws {Error} With the report. After a failed assertion it is that assertion's error, so vitest shows its diff.
+ */
+export async function assertVerdict<F extends Diagnostic>(
+  name: string,
+  verdict: Omit<Verdict, 'failures'> & { readonly failures: readonly F[] },
+  reproduce: (failure: F) => RecordedRun | Pick<FinishedRun, 'error'>,
+): Promise<void> {
+  const notes = [
+    ...formatAssumptionSummary(verdict.assumptions),
+    ...formatWarningsAndUnchecked({ ...verdict, inconclusive: [] }),
+  ]
+  if (notes.length > 0) console.warn(filterText(notes.join('\n')))
+  if (verdict.ok) return printUnreachedTime(name, verdict)
+  const reasons = formatWarningsAndUnchecked({ ...verdict, warnings: [] })
+  const [failure] = verdict.failures
+  if (failure === undefined) throw new Error([`INCONCLUSIVE  ${name}`, ...reasons].join('\n'))
+  const run = reproduce(failure)
+  const { error } = run
+  const lines =
+    'cluster' in run
+      ? [...formatFailure(name, explainFailure(run.cluster, failure)), ...reasons, ...(await saveResults(name, run))]
+      : [`FAIL  ${name}`, ...[failure.message, ...failure.details].map((line) => `  ${line}`), ...reasons]
+  // A systematic search can find several independent bugs, so all of them are shown.
+  const others = verdict.failures.slice(1).filter(({ harms }) => harms !== undefined)
+  const message = [...lines, ...others.flatMap((other) => formatFailure(name, other))].join('\n')
+  throw failure.kind === 'assertion' && error instanceof Error ? withMessage(error, message) : new Error(message)
+}
+
+/** Says how far a test that has passed looked ahead, unless no timer was left. */
+export function printUnreachedTime(name: string, { coverage }: Pick<Verdict, 'coverage'>): void {
+  if (coverage.pending.length > 0) console.info(filterText(`PASS  ${name} (${formatLookAhead(coverage).join()})`))
+}
+
+/** Writes the recording and the report, and returns the lines that name them. */
+async function saveResults(name: string, { cluster, recording, script }: RecordedRun): Promise<string[]> {
+  const report = getResultPath(name, recording, 'html')
+  const [replay] = formatReplayCommands(recording)
+  try {
+    await writeTraceReport(report, name, { ...traceCluster(cluster, recording.failure), script })
+  } catch (error) {
+    if (!(error instanceof UnsafeLinkError)) throw error
+    return [replay, `  The report was not saved: ${error.message}`]
+  }
+  return [replay, `  Inspect: ${report}`]
+}
+
+function withMessage(error: Error, message: string): Error {
+  const stack = error.stack?.replace(error.message, () => stripVTControlCharacters(message))
+  return Object.assign(error, { message, stack })
+}

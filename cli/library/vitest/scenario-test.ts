@@ -1,0 +1,36 @@
+import { onTestFailed, test } from 'vitest'
+import type { LoadedScenario } from '../../test/load.ts'
+import { runScenarioTest } from '../scenario-test.ts'
+import { createScenarioTest, type ScenarioTest, type ScenarioTestOptions } from '../scenario-test-options.ts'
+import { filterTestErrors } from './filter.ts'
+import { withoutFailureReports } from './matchers.ts'
+import { countEarlierWithSameName, toUniqueName } from './tasks.ts'
+
+/**
+ * Declares a vitest case that runs a scenario. A failure is shrunk, and its message gives the property, seed, virtual
+ * time, unready workloads, faults, a replay command and an inspector report in `orrery-results/`. An
+ * inconclusive verdict fails the case too. Assumptions and warnings are printed.
+ *
+ * @example
+ * scenarioTest('web starts', { nodes: 2 }, ({ apply, run, eventually }) => {
+ *   apply(manifests)
+ *   run('2m')
+ *   eventually('web is available', (c) => c.deployment('web').available)
+ * }, { faults: ['crash'] })
+ */
+export const scenarioTest: ScenarioTest = createScenarioTest((scenario, options, timeout) =>
+  test(scenario.name, { timeout }, ({ task }) => {
+    const name = toUniqueName(scenario.name, countEarlierWithSameName(task))
+    return assertScenario({ ...scenario, name, file: task.file.filepath }, options)
+  }),
+)
+
+/** Runs a scenario. @throws {Error} With the failure report, unless it passes. */
+export const assertScenario = (scenario: LoadedScenario, options: ScenarioTestOptions): Promise<void> =>
+  withFilteredErrors(() => runScenarioTest(scenario, options, withoutFailureReports))
+
+/** Keeps Secret values out of the errors of the running test, including those of `expect.soft`, which are not thrown. */
+export function withFilteredErrors(body: () => Promise<void>): Promise<void> {
+  onTestFailed(filterTestErrors)
+  return body()
+}

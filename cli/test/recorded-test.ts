@@ -1,0 +1,146 @@
+/** Runs the test of a recording again, so that a replay judges the present code instead of repeating an old verdict. */
+
+import { isDeepStrictEqual } from 'node:util'
+import { createCluster } from '#cluster/create'
+import { getScriptHash } from '#protocol/program-registry'
+import { formatVirtualTime } from '#runtime/options/duration'
+import type { Recording } from '#runtime/record'
+import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
+import { runSearch } from '#testing/search/search'
+import { repeatExperiment } from '../check/manifest-jobs.ts'
+import { InvalidInputError } from '../errors.ts'
+import { type Config, restoreConfigCode } from '../input/config.ts'
+import { type ImageProgram, replacePrograms, requireRecordedPrograms } from '../input/programs.ts'
+import { listLifecycleScenarios } from '../operator/manifests.ts'
+import { pluralize } from '../output/terminal.ts'
+import { recordReadinessRun, runReadinessTest } from '../until.ts'
+import { withOmissions } from './declared-tests.ts'
+import { replayModelPath } from './recorded-model.ts'
+import {
+  findScenario,
+  listProgramsFromFlags,
+  listRecordedPrograms,
+  type RecordedTest,
+  type RunRecording,
+  recordModelPath,
+  toRecordedModelFailure,
+} from './recording-setup.ts'
+import { ScenarioRunner } from './run-scenario.ts'
+
+/** The verdict on a new run of a recorded test, and the recording of that run. */
+export interface RepeatedTest {
+  readonly verdict: Verdict
+  readonly recording: RunRecording
+  /** False if the run had no workload or condition to check. */
+  readonly checked?: boolean
+}
+
+/** The code that the user has named on the command line. A recording never loads code by itself. */
+interface TrustedCode {
+  /** The scenario or test file. */
+  readonly file: string | undefined
+  readonly operatorCommand: string | undefined
+  readonly config: Config | undefined
+  readonly programs: readonly ImageProgram[]
+}
+
+/** @returns Undefined if the test needs a file or an operator that `code` lacks. */
+export async function repeatRecordedTest(
+  original: RunRecording,
+  test: RecordedTest,
+  code: TrustedCode,
+): Promise<RepeatedTest | undefined> {
+  const { operatorCommand } = code
+  const hasOperator = test.kind === 'scenario' && test.operatorCommand !== undefined
+  if (operatorCommand !== undefined && !hasOperator)
+    throw new InvalidInputError('--operator needs a recording of orrery test --operator')
+  if (hasOperator && operatorCommand === undefined) return undefined
+  const isGiven = ({ image }: ImageProgram) => code.programs.some((each) => each.image === image)
+  requireRecordedPrograms(listProgramsFromFlags(original).filter((each) => !isGiven(each)))
+  const repeated = await runAgain(original, withPrograms(test, code.programs), code)
+  // An operator's timing is not recorded, so its runs always differ.
+  if (repeated === undefined || hasOperator) return repeated
+  const { verdict } = repeated
+  const divergence =
+    describeChangedProgram(original, repeated.recording) ?? describeDivergence(original, repeated.recording)
+  if (divergence === undefined) return repeated
+  const warning = createDiagnostic({ kind: 'coverage', property: 'replay', seed: original.seed, ...divergence })
+  return { ...repeated, verdict: { ...verdict, warnings: [warning, ...verdict.warnings] } }
+}
+
+function withPrograms(test: RecordedTest, programs: readonly ImageProgram[]): RecordedTest {
+  if (programs.length === 0) return test
+  if (test.kind === 'model')
+    throw new InvalidInputError('--program does not apply to a model; load the program in its setup')
+  if (test.kind !== 'scenario') return { ...test, options: replacePrograms(test.options, programs) }
+  return { ...test, setup: { ...test.setup, overrides: replacePrograms(test.setup.overrides, programs) } }
+}
+
+async function runAgain(
+  original: RunRecording,
+  test: RecordedTest,
+  { file, operatorCommand, config }: TrustedCode,
+): Promise<RepeatedTest | undefined> {
+  switch (test.kind) {
+    case 'readiness': {
+      const run = runReadinessTest(createCluster(restoreConfigCode(test.options, config)), test.input, test.flags)
+      return { verdict: run.verdict, checked: run.checked, recording: recordReadinessRun(run, test.input, test.flags) }
+    }
+    case 'model': {
+      if (file === undefined) return undefined
+      const { verdict, cluster, machine, hasHooks } = await replayModelPath(test, file)
+      const [failure] = verdict.failures
+      const recording = recordModelPath(cluster, test, failure && toRecordedModelFailure(machine, failure))
+      return { verdict: withOmissions(verdict, { file, hasHooks }), recording }
+    }
+    case 'experiment':
+      return repeatExperiment(test, config)
+    case 'scenario': {
+      if (file === undefined && test.file !== '') return undefined
+      const scenario =
+        test.file === ''
+          ? listLifecycleScenarios(test.setup.initialManifests).find(({ name }) => name === test.name)
+          : await findScenario(test, file)
+      if (scenario === undefined)
+        throw new InvalidInputError(`the recorded manifests have no default scenario "${test.name}"`)
+      const runner = new ScenarioRunner({ ...scenario, operatorCommand, config }, test.setup)
+      const { result, cluster } = runner.run(test.job)
+      const missed = (test.job.faults?.length ?? 0) - result.faults.length
+      const message = `${pluralize(missed, 'recorded fault')} did not fire, so the failure was not tried again. Run orrery test.`
+      const inconclusive =
+        missed > 0 ? [createDiagnostic({ kind: 'coverage', property: 'faults', seed: original.seed, message })] : []
+      const verdict = test.needsSearch ? repeatSearch(runner) : judge([result], { isSample: true, inconclusive })
+      const recording = runner.record(cluster.recording, test.job, verdict.failures[0])
+      return { verdict: withOmissions(verdict, { file: scenario.file, hasHooks: scenario.hasHooks }), recording }
+    }
+  }
+}
+
+function repeatSearch(runner: ScenarioRunner): Verdict {
+  const verdict = runner.withStrategy((strategy) => runSearch(strategy))
+  return { ...verdict, failures: verdict.failures.map(({ recording, ...failure }) => failure) }
+}
+
+/** Describes a program of the new run whose code the recorded run did not have, if there is any. */
+function describeChangedProgram(original: RunRecording, repeated: RunRecording): { message: string } | undefined {
+  const hashes = listRecordedPrograms(original.setting).map(({ program }) => getScriptHash(program.hash))
+  const changed = listRecordedPrograms(repeated.setting).find(
+    ({ program }) => !hashes.includes(getScriptHash(program.hash)),
+  )
+  if (changed === undefined) return undefined
+  const name = JSON.stringify(changed.program.name)
+  return { message: `the program ${name} differs from the one in the recording. The verdict is that of the new run.` }
+}
+
+/** Describes where a new run first differs from its recording. Returns undefined if they are identical. */
+function describeDivergence(original: Recording, repeated: Recording): { atMs: number; message: string } | undefined {
+  const [before, after] = [original, JSON.parse(JSON.stringify(repeated)) as Recording]
+  const index = before.operations.findIndex((operation, i) => !isDeepStrictEqual(operation, after.operations[i]))
+  const position = index < 0 ? before.operations.length : index
+  const [recorded, actual] = [before.operations[position], after.operations[position]]
+  if (recorded === undefined && actual === undefined && isDeepStrictEqual(before.end, after.end)) return undefined
+  const atMs = Math.min(recorded?.at ?? before.end.at, actual?.at ?? after.end.at)
+  const place = recorded === undefined && actual === undefined ? 'its end' : `its operation ${position + 1}`
+  const message = `the run diverged from the recording by ${formatVirtualTime(atMs)}, at ${place}. The verdict is that of the new run.`
+  return { atMs, message }
+}

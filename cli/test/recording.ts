@@ -1,0 +1,101 @@
+/** Reads and replays recordings. */
+
+import { existsSync } from 'node:fs'
+import type { ConditionReads } from '#cluster-core/queries/read-log'
+import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system'
+import { isAssertionError } from '#runtime/contract'
+import { timeOrderedDriver } from '#runtime/drivers/time-ordered'
+import { getErrorMessage } from '#runtime/error-message'
+import { RECORDING_VERSION, replayRecording as replay } from '#runtime/record'
+import { InvalidInputError } from '../errors.ts'
+import { readTextFile } from '../input/manifests.ts'
+import { containsInlineProgram } from '../input/programs.ts'
+import type { ModelSummary } from '../inspector/protocol.ts'
+import { registerUntrustedText } from '../output/filter.ts'
+import type { RunRecording } from './recording-setup.ts'
+import { decodeReplayToken, InvalidReplayTokenError } from './token.ts'
+
+/** @throws {InvalidInputError} When the run does not match the recording. */
+export function replayRecording(
+  system: ActorSystem,
+  recording: RunRecording,
+  until?: number,
+  beforeStep?: () => void,
+): void {
+  const { end, failure } = recording
+  const mayBeRecordedFailure = (error: unknown): boolean =>
+    failure !== undefined && (error instanceof MachineCrashedError || isAssertionError(error))
+  try {
+    replay(system, recording, until, () => {
+      beforeStep?.()
+      try {
+        return system.now <= end.at && timeOrderedDriver(system)
+      } catch (error) {
+        // The replay continues, as the scenario may have caught this error. A new error makes the replay diverge.
+        if (mayBeRecordedFailure(error)) return true
+        throw error
+      }
+    })
+  } catch (error) {
+    // The recorded failure can also come from an operation, such as starting a machine, rather than from a step.
+    if (mayBeRecordedFailure(error)) return
+    throw new InvalidInputError(
+      `the recording cannot be replayed: ${getErrorMessage(error)}. It needs the kube-orrery version and the scenario options that produced it.`,
+    )
+  }
+}
+
+/**
+ * Reads a replay token, or a file that contains a token or a recording.
+ *
+ * @throws {InvalidInputError} When the recording is malformed or has another format version.
+ */
+export function readRecording(text: string): RunRecording {
+  const isFile = existsSync(text) || text.endsWith('.json')
+  const content = (isFile ? readTextFile(text) : text).trim()
+  try {
+    const recording = (
+      content.startsWith('{') ? JSON.parse(content) : decodeReplayToken(content)
+    ) as Partial<RunRecording> | null
+    if (typeof recording?.version === 'number' && recording.version !== RECORDING_VERSION)
+      throw new InvalidReplayTokenError(
+        `the recording has version ${recording.version}; this orrery reads version ${RECORDING_VERSION}`,
+      )
+    if (recording === null || !isComplete(recording))
+      throw new InvalidReplayTokenError('not a complete recording; use one from orrery run, test or check')
+    if (containsInlineProgram([recording.setting, recording.test]))
+      throw new InvalidReplayTokenError(
+        'the recording contains the code of a program, which orrery never writes and will not run',
+      )
+    registerUntrustedText([recording.setting, recording.operations, recording.failure?.name])
+    return recording
+  } catch (error) {
+    if (error instanceof SyntaxError)
+      throw new InvalidInputError(
+        `${isFile ? `${text}: ` : ''}${error.message}. The recording is corrupt or incomplete; copy it again or repeat the run.`,
+      )
+    if (error instanceof InvalidReplayTokenError)
+      throw new InvalidInputError(`${isFile ? `${text}: ` : ''}${error.message}`)
+    throw error
+  }
+}
+
+function isComplete(recording: Partial<RunRecording>): recording is RunRecording {
+  const { version, seed, setting, operations, end, failure } = recording
+  return (
+    [version, seed, end?.at, end?.count, end?.steps].every(Number.isFinite) &&
+    typeof setting === 'object' &&
+    Array.isArray(operations) &&
+    (failure === undefined ||
+      (Array.isArray(failure?.messages) &&
+        [failure.name, failure.object ?? '', ...failure.messages].every((field) => typeof field === 'string') &&
+        (failure.reads === undefined || isConditionReads(failure.reads)) &&
+        (failure.model === undefined || isModelSummary(failure.model))))
+  )
+}
+
+const isConditionReads = (reads: Partial<ConditionReads> | null): boolean =>
+  Array.isArray(reads?.objects) && [...reads.objects, reads.write?.object ?? ''].every((id) => typeof id === 'string')
+
+const isModelSummary = (model: Partial<ModelSummary> | null): boolean =>
+  [model?.statechart?.transitions, model?.overlay?.activeStates].every(Array.isArray)
