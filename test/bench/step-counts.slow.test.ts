@@ -68,7 +68,7 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
   'program-fork-10': () => measureProgramForks(10),
   'model-200': () => measureRandomPaths(2, 4, ['resume', 'delete']),
   'check-shop': () => checkManifests(SHOP_MANIFESTS.join('\n---\n'), { experiments: ['rollout'], verify: false }),
-  'check-12-services': () => checkManifests(application, { verify: false }),
+  'check-12-services': () => checkManifests(application),
   'check-12-services-base': () =>
     checkManifests(application.replace(':1.0', ':1.1'), { base: application, experiments: ['upgrade'] }),
 }

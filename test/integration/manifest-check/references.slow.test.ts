@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#machines/testing'
-import { configMap, object, release, service, web } from './fixtures.ts'
+import { configMap, cronJob, job, object, release, service, statefulSet, web } from './fixtures.ts'
 import { app, calling, KEEP, rename } from './upgrade-cases.ts'
 
 const SMALL: CheckManifestsOptions = { verify: false, timeout: '30s', lookAhead: 0, cluster: { nodes: 1, zones: 1 } }
@@ -128,6 +128,70 @@ describe('an address', () => {
     const { findings } = checkManifests([alias, moved], { ...SMALL, experiments: ['deploy'], base: [alias, client] })
     expect(findings).toMatchObject([{ cause: 'dependency', severity: 'error', detail: 'web:80' }])
   })
+})
+
+describe('a host that is changed', () => {
+  const cache = rename(service({ selector: undefined }), 'cache')
+  const [ERROR, WARNING] = [['error dependency web'], ['warning dependency web']]
+  const using = (container: object, pod = {}) => web({ replicas: 1 }, pod, container)
+  const withUrl = (host: string, pod = {}) => using({ env: [{ name: 'A', value: `redis://${host}:80` }] }, pod)
+  const misspelling = (title: string, build: (host: string) => Manifest[], findings = ERROR): Case => [
+    title,
+    [cache, ...build('cache')],
+    [cache, ...build('cahce')],
+    findings,
+  ]
+  const before = [cache, withUrl('cache')]
+  const after = [cache, withUrl('cahce')]
+  const member = (host: string) => [statefulSet({ replicas: 1 }), service({ clusterIP: 'None' }), calling(`${host}:80`)]
+  const secret = (A: string) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'web' }, stringData: { A } })
+  const initContainers = [
+    { name: 'init', image: 'busybox', command: ['true'], env: [{ name: 'A', value: 'redis://cache:80' }] },
+  ]
+  testCases(
+    [
+      misspelling('is an error with its namespace', (host) => [withUrl(`${host}.n0`)]),
+      misspelling('is an error as a full name', (host) => [withUrl(`${host}.n1.svc.cluster.local`)]),
+      misspelling('is an error in a URL', (host) => [withUrl(host)]),
+      misspelling('is an error as a single word', (value) => [using({ env: [{ name: 'CACHE_HOST', value }] })]),
+      misspelling('is an error in the second of two arguments', (host) => [
+        using({ args: ['--a=cache:80', `--b=${host}:80`] }),
+      ]),
+      misspelling('is an error in one of two containers', (host) => [withUrl(host, { initContainers })]),
+      misspelling('is an error in a file with other edits', (host) => [
+        mounting(),
+        withData(`title: ${host}\nurl: ${host}:80`),
+      ]),
+      misspelling('is an error in a Secret', (host) => [
+        using({ envFrom: [{ secretRef: { name: 'web' } }] }),
+        secret(`redis://jo:pw@${host}:80`),
+      ]),
+      misspelling('is an error in a CronJob', (host) => [cronJob(`echo ${host}:80`)]),
+      misspelling('is an error in a Job', (host) => [object('batch/v1', 'Job', job(`echo ${host}:80`))]),
+      ['is an error with an underscore', before, [cache, withUrl('ca_che')], ERROR],
+      ['is an error in the name of a pod', member('web-0.web'), member('wbe-0.web'), ['error dependency client']],
+      ['is an error in the Service of a pod', member('web-0.web'), member('web-0.wbe'), ['error dependency client']],
+      ['is nothing if it corrects the name of a pod', member('wbe-0.web'), member('web-0.web'), []],
+      misspelling('is a warning as a default', (host) => [mounting(), withData(`\${URL:tcp://${host}:80}`)], WARNING),
+      misspelling('is a warning if the base uses the host', (host) => [withUrl(host), calling('cahce:80')], WARNING),
+      misspelling(
+        'is a warning with a search domain',
+        (host) => [withUrl(host, { dnsConfig: { searches: ['a.svc.cluster.local'] } })],
+        WARNING,
+      ),
+      ['is a warning if an operator may provide it', before, [...after, release], WARNING],
+      ['is a warning if it moves to a numbered host', before, [cache, withUrl('cache2')], WARNING],
+      ['is a warning if the old host is gone', before, [withUrl('cahce')], [...WARNING, 'warning mixed-versions web']],
+      ['is a warning if its Service is only in the base', [...before, rename(cache, 'cahce', KEEP)], after, WARNING],
+      ['is nothing if a Service provides it', before, [...after, rename(cache, 'cahce')], []],
+      misspelling(
+        'is nothing with a host alias',
+        (host) => [withUrl(host, { hostAliases: [{ ip: '192.0.2.7', hostnames: ['cahce'] }] })],
+        [],
+      ),
+    ],
+    'deploy',
+  )
 })
 
 describe('a field of a custom resource', () => {

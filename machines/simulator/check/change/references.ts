@@ -11,7 +11,15 @@ import type { DeployedApplication } from '../deployed-application.ts'
 import { getClientOptions, tryRequest } from '../observation/connectivity.ts'
 import { type BadReference, describeFailure, listFacts } from '../observation/facts.ts'
 import type { Observation } from '../observation/observation.ts'
-import { findAddresses, findDependencies, listConfiguration, losesHost } from '../queries/dependencies.ts'
+import {
+  type Dependency,
+  findAddresses,
+  findDependencies,
+  findServiceByHost,
+  listConfiguration,
+  losesHost,
+  mentionsHost,
+} from '../queries/dependencies.ts'
 import { findDenyingPolicy, findStored, getId, getNamespace, getTemplatePod, selectsPod } from '../queries/objects.ts'
 import { listCustomObjects, listCustomResources } from '../queries/operators.ts'
 import { listSelectedWorkloads } from '../queries/selectors.ts'
@@ -44,6 +52,63 @@ export const mayBeProvided = ({ cluster, change }: Observation['before'], { meta
     .filter((each) => change?.objects.map(getId).includes(getId(each)))
     .some((each) => getNotRenderedReason(each) || [metadata.namespace, undefined].includes(each.metadata.namespace))
 
+/** Whether a Service of the base exists after the change: it is in the input, or it is exempt from pruning. */
+const isKept = ({ change }: DeployedApplication, service: Service): boolean =>
+  !change?.removed.some(({ object }) => getId(object) === getId(service))
+
+/** Whether no Service, pod, host alias, search domain or external host gives the client an address for the host. */
+function isUnknownHost(input: DeployedApplication, client: ApiObject, { host, service }: Dependency): boolean {
+  const { cluster, change } = input
+  const { hostAliases = [], dnsConfig } = getTemplatePod(client).spec
+  const otherHosts = [...cluster.options.externalHosts, ...hostAliases.flatMap(({ hostnames = [] }) => hostnames)]
+  if (otherHosts.includes(host) || dnsConfig?.searches?.length || dnsConfig?.nameservers?.length) return false
+  // A lookup would not settle this, because a name with a dot might pass for an external host.
+  if (service === undefined) {
+    const kept = change?.base?.cluster.get('services').filter((each) => isKept(input, each)) ?? []
+    return findServiceByHost(host, client.metadata.namespace, kept) === undefined
+  }
+  const [label] = host.split('.')
+  if (label === service.metadata.name || !service.spec.selector || hasKnownFailure(input, service)) return false
+  return !cluster.get('pods').some((pod) => selectsPod(service, pod) && pod.spec.hostname === label)
+}
+
+/** The base is assumed to work, so a host that it uses in the Service's namespace may exist outside the input. */
+function isUsedInBase({ change }: DeployedApplication, { metadata }: Service, host: string): boolean {
+  const base = change?.base
+  if (base === undefined) return false
+  const hasNamespace = host.split('.').includes(metadata.namespace ?? '', 1)
+  return listDeclaredWorkloads(base)
+    .filter((each) => hasNamespace || each.metadata.namespace === metadata.namespace)
+    .flatMap((object) => listConfiguration(base.cluster, { object }))
+    .some((text) => mentionsHost(text, host))
+}
+
+/** Reports an address whose host was changed to an unknown near miss of a host that is still provided. */
+function findMisspeltHost(
+  input: DeployedApplication,
+  client: ApiObject,
+  dependency: Dependency,
+): BadReference | undefined {
+  const { host, address, origin, intended, isDefault } = dependency
+  if (!intended?.service || !isKept(input, intended.service) || !isUnknownHost(input, client, dependency))
+    return undefined
+  const mayWork = isDefault || mayBeProvided(input, intended.service) || isUsedInBase(input, intended.service, host)
+  const workload = getId(client)
+  return {
+    cause: 'dependency',
+    object: workload,
+    workload,
+    detail: address,
+    message: `${workload} cannot reach ${address}, which ${origin} names`,
+    evidence: [
+      `Nothing in the input has the name ${host}`,
+      `In the base, the address is ${intended.address}, and ${getId(intended.service)} still exists`,
+    ],
+    assumption: mayWork ? CONNECTION_ASSUMPTION : undefined,
+    fix: `Correct the host to ${intended.host}. If ${host} is meant, add its Service to the input.`,
+  }
+}
+
 /**
  * Lists the addresses that fail for the new pods of a workload, or for its old ones until they are replaced.
  *
@@ -51,13 +116,15 @@ export const mayBeProvided = ({ cluster, change }: Observation['before'], { meta
  */
 function compareAddresses(input: DeployedApplication, after: ApiObject, before?: ApiObject): BadReference[] {
   const { cluster, change, objects, settings } = input
-  const { base, removed = [] } = change ?? {}
+  const base = change?.base
   const old = base && before ? findDependencies(base.cluster, { object: before }).filter(({ service }) => service) : []
   const current = findDependencies(cluster, { object: after }, old)
   const dropped = old.filter(({ address }) => !current.some((each) => each.address === address))
   const workload = getId(after)
   const hasPods = after.kind !== 'CronJob'
   return [...current, ...(hasPods && before && getId(before) === workload ? dropped : [])].flatMap((dependency) => {
+    const misspelt = findMisspeltHost(input, after, dependency)
+    if (misspelt !== undefined) return misspelt
     const { host, address, origin, kind, isExplicit } = dependency
     const previous = old.find((each) => each.address === address) ?? dropped.find((each) => each.host === host)
     const provider = previous?.service
@@ -65,7 +132,7 @@ function compareAddresses(input: DeployedApplication, after: ApiObject, before?:
     const service = dependency.service && (findStored(cluster, dependency.service) as Service | undefined)
     const isLost = provider !== undefined && service === undefined
     const hasMoved = before?.metadata.namespace !== after.metadata.namespace
-    const isUnpruned = isLost && !hasMoved && !removed.some(({ object }) => getId(object) === getId(provider))
+    const isUnpruned = isLost && !hasMoved && isKept(input, provider)
     // The clients of a headless Service connect to the ports of its pods, and not to its own.
     const port = service?.spec.clusterIP === 'None' ? undefined : Number(address.split(':')[1])
     // The server behind a Service without a selector, such as an ExternalName, is not simulated.

@@ -5,6 +5,7 @@ import type { Workload } from '#cluster-core/queries/workloads'
 import { getKeys, listPodReferences } from '#manifests/placeholders'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
+import { isMisspeltHost } from './misspelt-hosts.ts'
 import { type ClusterView, getId, getTemplatePod, selectsPod } from './objects.ts'
 import { describeSetting, listWorkloadSettings, ROOT_CA_CONFIG_MAP, type Setting } from './settings.ts'
 
@@ -74,7 +75,7 @@ export const mentionsPort = (text: string, port: number): boolean =>
 
 /** An optional scheme, which ends in three slashes for gRPC's `dns:///`, credentials, a host name, and a port. */
 const ADDRESS_PATTERN =
-  /(?:\b([a-zA-Z][\w+]{1,24}):\/\/(?:[^\s/@]*@|(?<=dns:\/\/)\/)?|@(?=[\w.-]+:\d)|(?<![\w./$})*@:-]))([a-z][a-z0-9.-]{0,250})(?::(\d{2,5}))?(?![\w.:@$({-])/g
+  /(?:\b([a-zA-Z][\w+]{1,24}):\/\/(?:[^\s/@]*@|(?<=dns:\/\/)\/)?|@(?=[\w.-]+:\d)|(?<![\w./$})*@:-]))([a-z][a-z0-9._-]{0,250})(?::(\d{2,5}))?(?![\w.:@$({-])/g
 /** Schemes that are followed by the name of a bucket or a file, and not by a host. */
 const STORAGE_SCHEME = /^(s3[an]?|gc?s|az|azblob|oss|file|unix|sqlite3?)$/
 /** The start of a default value, as in `${DB_URL:jdbc:mysql://db}`, which a variable may override. */
@@ -100,8 +101,12 @@ export interface Dependency extends Pick<ConfigurationText, 'origin' | 'kind'> {
   readonly service: Service | undefined
   /** Whether it is written as a URL, as `host:port` or as a cluster DNS name, and not as a single word or a default. */
   readonly isExplicit: boolean
-  /** The setting, the text before the address and its form, by which it is found again if its host changes. */
-  readonly place: string
+  /** Whether it is only a default value, which a variable may override. */
+  readonly isDefault: boolean
+  /** For each mention, the setting, the preceding text and the form, by which it is found again if its host changes. */
+  readonly places: readonly string[]
+  /** The address of the base that this one replaces, if the new host is a near miss of the old one. */
+  readonly intended: Dependency | undefined
 }
 
 const SERVICE_SUFFIX = /\.svc(\.cluster\.local)?\.?$/
@@ -141,6 +146,11 @@ const listHostMentions = (configuration: ConfigurationText) =>
   })
 type HostMention = ReturnType<typeof listHostMentions>[number]
 
+/** Whether the text is the host, or has it in a URL or before a port, whether or not a Service provides it. */
+export const mentionsHost = (configuration: ConfigurationText, host: string): boolean =>
+  configuration.text === host ||
+  listHostMentions(configuration).some((each) => each.host === host && (each.scheme ?? each.port))
+
 /** Whether the form of the word, or the name of its setting, shows that it is an address in the cluster. */
 function isAddress(mention: HostMention, service: Service | undefined, owner: ApiObject, all: readonly Service[]) {
   const { kind, name, text, scheme, host, port, prefix } = mention
@@ -175,22 +185,37 @@ export function findAddresses(
   previous: readonly Dependency[] = [],
 ): Dependency[] {
   const mentions = texts.flatMap(listHostMentions).filter(({ host }) => !/^(localhost|kubernetes)(\.|$)/.test(host))
-  const replaced = previous.filter(
-    (old) => !mentions.some(({ host, place }) => host === old.host && place === old.place),
-  )
+  const listLostPlaces = ({ host, places }: Dependency) => {
+    // Two containers can have the same setting, of which only one changes.
+    const remaining = mentions.filter((each) => each.host === host).map(({ place }) => place)
+    const count = (all: readonly string[], place: string) => all.filter((each) => each === place).length
+    return places.filter((place) => count(remaining, place) < count(places, place))
+  }
+  const replaced = previous
+    .map((old) => ({ ...old, places: listLostPlaces(old) }))
+    .filter(({ places }) => places.length > 0)
+  const { namespace } = owner.metadata
   const found = mentions.flatMap((mention) => {
     const { host, origin, kind, scheme, prefix, place } = mention
-    const service = findServiceByHost(host, owner.metadata.namespace, services)
-    const predecessor = replaced.find((each) => each.place === place && isVariantOf(host, each))
+    const service = findServiceByHost(host, namespace, services)
+    const intended = replaced.find((old) => old.service && isMisspeltHost(host, old.host, old.service, namespace))
+    // No Service has an underscore in its name, so such a word is an address only by mistake.
+    if (host.includes('_') && intended === undefined) return []
+    const predecessor = intended ?? replaced.find((old) => old.places.includes(place) && isVariantOf(host, old))
     const former = previous.find((each) => each.host === host)?.service
     const known = service ?? former ?? predecessor?.service
     if (!isAddress(mention, known, owner, services)) return []
     const port = Number(mention.port ?? inferPort(mention, [known, former], texts))
     const isUdp = known?.spec?.ports?.some((each) => each.port === port && (each.protocol ?? 'TCP') !== 'TCP')
-    const isExplicit = Boolean(scheme ?? mention.port ?? host.includes('.')) && !OPEN_DEFAULT.test(prefix)
-    return port > 65_535 || isUdp ? [] : { host, address: `${host}:${port}`, origin, kind, service, isExplicit, place }
+    if (port > 65_535 || isUdp) return []
+    const isDefault = OPEN_DEFAULT.test(prefix)
+    const isExplicit = Boolean(scheme ?? mention.port ?? host.includes('.')) && !isDefault
+    return { host, address: `${host}:${port}`, origin, kind, service, isExplicit, isDefault, intended, places: [place] }
   })
-  return groupBy(found, ({ address }) => address).map((all) => all.find(({ isExplicit }) => isExplicit) ?? all[0])
+  return groupBy(found, ({ address }) => address).map((all) => ({
+    ...(all.find(({ isExplicit }) => isExplicit) ?? all[0]),
+    places: all.flatMap(({ places }) => places),
+  }))
 }
 
 /** Finds the addresses in a workload's variables, arguments and mounted files. */

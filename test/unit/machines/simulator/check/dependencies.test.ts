@@ -52,6 +52,7 @@ test.each([
   ['A_URL', 'http://localhost', []],
   ['A_URL', 'https://kubernetes.default.svc', []],
   ['A_URL', 'dns:53', []],
+  ['A_URL', 'http://my_upstream', []],
 ])('%s=%s names the addresses %j', (name, value, addresses) => {
   const workload = toWorkload(web({}, {}, { env: [{ name, value }] }))
   expect(findDependencies(cluster, workload).map(({ address }) => address)).toEqual(addresses)
@@ -105,6 +106,7 @@ test.each([
   ['url: http://db:5432', 'url: http://db.example.com:5432', []],
   ['url: http://db:5432', 'url: none', []],
   ['host: db', 'host: localhost', []],
+  ['db:5432', 'db:5432 bd:5432', ['db:5432']],
 ])('after a change from %j, %j names the addresses %j', (before, after, addresses) => {
   const previous = findDependencies(cluster, toWorkload(web({}, {}, { args: [before] })))
   const found = findDependencies(cluster, toWorkload(web({}, {}, { args: [after] })), previous)

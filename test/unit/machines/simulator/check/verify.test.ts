@@ -12,18 +12,35 @@ const patch = (object: string, name: string): SuggestedPatch => ({ object, descr
 const violation = (object: string, names: string[] = [], cause = 'single-replica') =>
   ({ object, cause, severity: 'warning', patches: names.map((name) => patch(object, name)) }) as unknown as Violation
 
+interface Circumstances extends Partial<Pick<RunOutcome, 'harms' | 'risks'>> {
+  /** The workloads that the patches cannot affect. */
+  readonly skipped?: string[]
+}
+
 /** @param simulate Returns the violations of an experiment, given the fields that the patches set. */
-function verify(simulate: (experiment: string, fields: string[]) => Violation[], harms: RunOutcome['harms'] = []) {
+function verify(
+  simulate: (experiment: string, fields: string[]) => Violation[],
+  { harms = [], risks, skipped }: Circumstances = {},
+) {
   const run = (job: ExperimentJob, { patches = [], fromInput }: InputVersion) => {
     const violations = simulate(
       fromInput ? 'release' : job.experiment,
       patches.flatMap((each) => Object.keys(each.patch)),
     )
-    return { job, violations, harms, workloads: [], untested: [], result: { failures: [] } } as unknown as RunOutcome
+    return {
+      job,
+      violations,
+      harms,
+      risks,
+      workloads: [],
+      untested: [],
+      result: { failures: [] },
+    } as unknown as RunOutcome
   }
   let trials = 0
   const batch = createLocalBatch({
-    plan() {
+    plan({ fromInput }: InputVersion) {
+      if (fromInput) return { base: { skipped } }
       trials++
       return { jobs: JOBS }
     },
@@ -69,6 +86,21 @@ test('a patch that turns another warning into an error is not verified', () => {
   expect(verified).toEqual([])
 })
 
+test.for<[string, Circumstances, Violation['severity'], string[]]>([
+  ['the input has the same risk', { risks: [{ object: 'z', cause: 'no-budget' }] }, 'warning', ['a']],
+  ['another workload has the risk', { risks: [{ object: 'y', cause: 'no-budget' }] }, 'warning', []],
+  ['the workload has another risk', { risks: [{ object: 'z', cause: 'skew' }] }, 'warning', []],
+  ['the patch cannot affect the workload', { skipped: ['z'] }, 'warning', ['a']],
+  ['it is an error in an unaffected workload', { skipped: ['z'] }, 'error', []],
+])('a finding that appears with a patch is judged as with a base: %s', ([, circumstances, severity, verified]) => {
+  const appeared: Violation = { ...violation('z', [], 'no-budget'), property: 'available', severity }
+  const result = verify((experiment, fields) => {
+    if (experiment === 'drain' && fields.includes('a')) return [appeared]
+    return inRollout(['a'], fields)
+  }, circumstances)
+  expect(result).toMatchObject({ trials: 1, verified })
+})
+
 test('a patch that uncovers another problem is verified only with the patch for that', () => {
   const { verified } = verify((_, fields) => {
     if (!fields.includes('replicas')) return [violation('a', ['replicas'])]
@@ -89,8 +121,8 @@ test('of two patches that give a field different values, only the first is tried
 test('a patch that removes the finding and leaves its harm is not verified', () => {
   const simulate = (experiment: string, fields: string[]) =>
     (experiment === 'rollout' ? inRollout(['a'], fields) : []).map((each) => ({ ...each, harm: 'downtime' as const }))
-  expect(verify(simulate, [{ kind: 'downtime', workload: 'a' }]).verified).toEqual([])
-  expect(verify(simulate, [{ kind: 'downtime', workload: 'b' }]).verified).toEqual(['a'])
+  expect(verify(simulate, { harms: [{ kind: 'downtime', workload: 'a' }] }).verified).toEqual([])
+  expect(verify(simulate, { harms: [{ kind: 'downtime', workload: 'b' }] }).verified).toEqual(['a'])
 })
 
 describe('the release of a patch', () => {

@@ -1,0 +1,48 @@
+/** Tells a misspelt host name from a deliberate move to another host. */
+
+import { distance } from 'fastest-levenshtein'
+import type { ApiObject } from '#protocol/objects'
+import { MAX_TYPO_EDITS } from './objects.ts'
+
+/** In a shorter name, two edits can give an unrelated word, as from `db` to `mq`, or from `mysql` to `pgsql`. */
+const MIN_LENGTH_FOR_TWO_EDITS = 6
+/** The numbers and short suffixes by which related Services differ, as in `db2`, `api-v2` and `db-ro`. */
+const QUALIFIER = /-[a-z\d]{1,2}$|v?\d+/g
+const SEPARATOR = /[-_]/g
+
+const areEqualWithout = (pattern: RegExp, a: string, b: string): boolean =>
+  a.replace(pattern, '') === b.replace(pattern, '')
+
+/** Whether two neighbouring characters have changed places, other than two digits of a number. */
+function isTransposition(label: string, intended: string): boolean {
+  const index = [...label].findIndex((character, i) => character !== intended[i])
+  const swapped = label.charAt(index + 1) + label.charAt(index)
+  return /\D/.test(swapped) && label.slice(0, index) + swapped + label.slice(index + 2) === intended
+}
+
+/** Whether a DNS label is the intended one, apart from a possible typo. */
+function isNearLabel(label: string, intended: string): boolean {
+  if (areEqualWithout(SEPARATOR, label, intended) || isTransposition(label, intended)) return true
+  if (areEqualWithout(QUALIFIER, label, intended)) return false
+  const maxEdits = intended.length < MIN_LENGTH_FOR_TWO_EDITS ? 1 : MAX_TYPO_EDITS
+  return distance(label, intended) <= maxEdits
+}
+
+/**
+ * Whether `host` is a near miss of `intended` in the same namespace. Each may be short or qualified.
+ *
+ * @param intended A name of `service`, or of one of its pods.
+ * @param from The namespace of the client, in which short names resolve.
+ */
+export function isMisspeltHost(host: string, intended: string, service: ApiObject, from: string | undefined): boolean {
+  const { name, namespace = '' } = service.metadata
+  const [first = ''] = intended.split('.')
+  const shortName = first === name ? [name] : [first, name]
+  const fullName = [...shortName, namespace, 'svc', 'cluster', 'local']
+  const labels = host.replace(/\.$/, '').split('.')
+  if (labels.length < shortName.length || labels.length > fullName.length) return false
+  // The input rarely has all namespaces, so a similar one may well exist.
+  if ((labels[shortName.length] ?? from) !== namespace) return false
+  const isCorrect = labels.every((label, i) => label === fullName[i])
+  return !isCorrect && labels.every((label, i) => isNearLabel(label, fullName[i] ?? ''))
+}
