@@ -4,9 +4,9 @@ import { deepEqual } from '#base/collections/equality'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiObject, apps, core, Deployment, ReplicaSet } from '#protocol/objects'
 import { LAST_APPLIED_ANNOTATION } from '../apply-patch.ts'
-import { type Edit, editObjects, updateField } from '../editing.ts'
+import { type Edit, sendEdit, updateField } from '../editing.ts'
 import { formatObject } from '../formats.ts'
-import { formatKind, printResult } from '../printing.ts'
+import { formatKind, printNoResources, printResult } from '../printing.ts'
 import { type LiveTarget, selectObjects, toRequestFields } from '../selection.ts'
 import { CommandError, type Request, type Session, type Steps } from '../session.ts'
 import type { Verb, Verbs } from '../verb.ts'
@@ -18,12 +18,22 @@ const REVISION_ANNOTATION = 'deployment.kubernetes.io/revision'
 export const CHANGE_CAUSE_ANNOTATION = 'kubernetes.io/change-cause'
 const SELECTION = { listsByDefault: true }
 
+/** In kubectl, only `rollout history` and `rollout undo` are silent about an empty selection. */
+function* selectOrReportNone(session: Session): Steps<LiveTarget[]> {
+  const targets = yield* selectObjects(session, SELECTION)
+  if (targets.length === 0 && session.exitCode === 0) printNoResources(session)
+  return targets
+}
+
 /** The operands of these verbs may be a type alone, which selects all its objects. */
 const defineEdit = (description: string, example: string, edit: (target: LiveTarget, now: number) => Edit): Verb => ({
   description,
   example,
   flags: ['selector', 'filename', 'output'],
-  run: (session) => editObjects(session, SELECTION, (target) => edit(target, session.now)),
+  *run(session) {
+    const targets = yield* selectOrReportNone(session)
+    yield* session.forEach(targets, (target) => sendEdit(session, target, edit(target, session.now)))
+  },
 })
 const defineVisit = (visit: (session: Session, target: LiveTarget) => Steps): Verb['run'] =>
   function* (session) {
@@ -39,9 +49,7 @@ export const rolloutVerbs: Verbs = {
     isCheck: true,
     *run(session) {
       const { timeout, watch = true } = session.flags
-      const targets = yield* selectObjects(session, SELECTION)
-      if (targets.length === 0 && session.exitCode === 0)
-        session.writeError(`No resources found in ${session.namespace} namespace.\n`)
+      const targets = yield* selectOrReportNone(session)
       const until = { for: 'rollout' } as const
       if (watch) return yield* waitForEach(session, targets, { timeoutMs: timeout, getCondition: () => until })
       for (const target of targets) {

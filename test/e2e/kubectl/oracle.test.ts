@@ -6,6 +6,7 @@ import { createCluster } from '#cluster/create'
 import { CommandLineError } from '#machines/kubectl/command-line'
 import { splitWords } from '#machines/node/workload/shell/lexer'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { EMPTY_RESULTS } from '#test/unit/machines/kubectl/verbs/empty-results'
 import { hasKubectl, KubectlSession } from './session.ts'
 
 const read = (name: string): string => readFileSync(new URL(`oracle/${name}`, import.meta.url), 'utf8')
@@ -79,5 +80,16 @@ test('every line has the exit code, stdout and effect of the real kubectl', { ti
     for (const cluster of clusters) cluster.run('15s')
     // A difference would be reported again for every later line.
     expect(listObjects(simulated), entry).toEqual(listObjects(real.cluster))
+  }
+})
+
+test('the real kubectl prints the empty results that the unit tests expect', async (context) => {
+  skipUnlessInstalled(context, 'kubectl v1.32', hasKubectl())
+  const real = await KubectlSession.start('20x', { nodes: 1, metricsServer: true })
+  context.onTestFinished(() => real.end())
+  real.cluster.run('70s')
+  for (const [line, expected] of EMPTY_RESULTS) {
+    const { code, out, err } = await real.run(line.split(' '), 60_000, { input: '' })
+    expect.soft({ exitCode: code, stdout: out, stderr: err }, line).toEqual(expected)
   }
 })

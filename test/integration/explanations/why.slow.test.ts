@@ -8,7 +8,7 @@ import type { Fault } from '#faults/kinds'
 import { listChanges } from '#inspection/changes/changes'
 import { explainChange, explainObject } from '#inspection/explanations/explain'
 import { formatExplanation } from '#inspection/explanations/format'
-import { TraceRecorder } from '#inspection/recorder'
+import { recordTrace, TraceRecorder } from '#inspection/recorder'
 import { explainRun, findOpeningStep } from '#inspection/summary'
 import { ClusterTrace } from '#inspection/trace'
 import { service } from '#test/integration/manifest-check/fixtures'
@@ -19,6 +19,28 @@ import { forkCluster, testQuestions } from './ask.ts'
 import { web } from './questions.ts'
 
 describe('why names the root cause of', () => testQuestions(1))
+
+test('a run without a failure opens where the most pods had lost their readiness', () => {
+  const cluster = forkCluster()
+  const containers = [{ name: 'app', image: 'nginx:1', readinessProbe: { httpGet: { port: 80 }, periodSeconds: 1 } }]
+  for (const name of ['a', 'b', 'c'])
+    cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { containers } })
+  cluster.run('15s')
+  // The outages of a and b overlap, and have ended before that of c.
+  const trace = recordTrace(cluster, () => {
+    for (const [name, wait] of [
+      ['a', '2s'],
+      ['b', '15s'],
+      ['c', '15s'],
+    ] as const) {
+      cluster.faults.inject({ kind: 'fail-probe', pods: `pod/${name}`, probe: 'readiness', duration: '10s' })
+      cluster.run(wait)
+    }
+  })
+  const losses = listChanges(trace).filter(({ topic, isFailure }) => topic === 'readiness' && isFailure)
+  expect(losses.map(({ key }) => key)).toEqual(['pods/default/a', 'pods/default/b', 'pods/default/c'])
+  expect(findOpeningStep(trace)).toBe(losses[1]?.step)
+})
 
 describe('with many Deployments on one slow disk', () => {
   const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']

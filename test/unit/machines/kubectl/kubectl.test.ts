@@ -37,6 +37,18 @@ test('gives each reply to a state of its own, as forks need', () => {
   })
 })
 
+test('throws a defect in a verb, instead of reporting it as a failed command', () => {
+  const defect = new TypeError('defect')
+  const list = {
+    objects: {
+      values() {
+        throw defect
+      },
+    },
+  }
+  expect(() => start('get pods').on({ ...apiSuccess(pod), list })).toThrow(defect)
+})
+
 test('asks for custom resources only if the type is not built in', () => {
   const discovering = start('delete widget a')
   expect(getSentRequest(discovering.effects)).toEqual({ type: 'api.discover' })

@@ -45,6 +45,7 @@ test.each([
   ['get pods', 0, 'No resources found in default namespace.'],
   ['get pv', 0, 'No resources found\n'],
   ['get cm a none', 1, 'configmaps "none" not found'],
+  ['get cm -o custom-columns=NAME', 1, 'unexpected custom-columns spec: NAME'],
   ['get cm --sort-by=.x', 1, "couldn't find any field"],
   ['get cm -o jsonpath={.items', 1, 'unclosed action'],
   ['get cm -o jsonpath={.items[9]}', 1, 'out of bounds'],
@@ -61,4 +62,15 @@ test('sorts, quotes and folds as kubectl does, and hides managedFields', () => {
   expect(formatObject('json', { metadata: object.metadata, kind: 'A' })).toBe(
     '{\n    "kind": "A",\n    "metadata": {\n        "name": "\\u003ca\\u003e"\n    }\n}\n',
   )
+})
+
+test('-A adds no NAMESPACE column for a cluster-scoped resource', () => {
+  expect(kubectl('get nodes -A')).toMatch(/^NAME +STATUS /)
+})
+
+test('--sort-by compares a quantity with other text as text', () => {
+  const fork = cluster.fork()
+  fork.kubectl('annotate cm a size=large')
+  fork.kubectl('annotate cm b size=5Mi')
+  expect(fork.kubectl('get cm a b -o name --sort-by=.metadata.annotations.size')).toBe('configmap/b\nconfigmap/a\n')
 })

@@ -53,3 +53,12 @@ test('auth can-i exits with 1 for no', () => {
   expect(kubectl.attempt('auth can-i list pods --as=ada')).toMatchObject({ exitCode: 1, stdout: 'no\n' })
   expect(kubectl.attempt('auth can-i list pods --as=ada -q')).toMatchObject({ exitCode: 1, stdout: '' })
 })
+
+test.each([
+  ['b', 'b\n'],
+  ['missing', '1\n2\n'],
+])('logs uses the annotated default container only if it exists: %s', (name, log) => {
+  const fork = cluster.fork()
+  fork.kubectl(`annotate pod two kubectl.kubernetes.io/default-container=${name}`)
+  expect(fork.kubectl('logs two')).toBe(log)
+})

@@ -18,6 +18,7 @@ const logger = createScriptedProgram('logger.js', () => {
     if (input.type === 'start') return [output, { type: 'listen', port: 80, isLoopbackOnly: false }]
     if (input.type !== 'signal') return [output]
     if (input.name === 'exit') return [{ type: 'exit', code: 1, crash: { message: 'boom', place: 'a.ts:1:1' } }]
+    if (input.name === 'sleep') return [{ type: 'wake', atMs: Number.MAX_SAFE_INTEGER }]
     if (input.name === 'query') return [{ type: 'dns.query', id: 1, name: 'web', record: 'A' }]
     if (input.name === 'write') files.set('/a', { kind: 'file', content: 'own' })
     return [{ ...output, text: files.get('/a')?.content ?? '' }]
@@ -138,6 +139,12 @@ test('an exit is reported with its crash, and resets the open requests', () => {
   expect(findSentEvent<PacketReply>(exited, 'packet.reply').outcome.kind).toBe('reset')
   expect(getPacketOutcome(exited.on(request))?.kind).toBe('refused')
   expect(exited.after('orphan timeout').done).toBe(true)
+})
+
+test.each([{ type: 'process.kill' }, signal('exit')])('no timer of the program is pending after %j', (end) => {
+  const sleeping = start().on(signal('sleep'))
+  expect(sleeping.effectsOfType('setTimer')).toMatchObject([{ key: 'program' }])
+  expect(sleeping.on(end).effectsOfType('cancel')).toContainEqual({ do: 'cancel', key: 'program' })
 })
 
 test('a killed process sends FIN, and answers further data with a reset', () => {
