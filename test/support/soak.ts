@@ -6,6 +6,9 @@ import { sampleEvenly } from './sample-evenly.ts'
 
 export const IS_SOAK = Boolean(process.env['ORRERY_SOAK'])
 
-/** Returns every row in the soak, and otherwise `count` evenly spaced rows, starting with the first. */
+/**
+ * Returns every row in the soak, and otherwise `count` evenly spaced rows, starting with the first. Use it only for
+ * repetitions, such as seeds: a row that reaches code which the others do not is a feature, and must run in CI.
+ */
 export const sampleRows = <const T>(rows: readonly T[], count: number): readonly T[] =>
   IS_SOAK ? rows : sampleEvenly(rows, count)

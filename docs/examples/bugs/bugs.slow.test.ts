@@ -1,7 +1,6 @@
 /** Finds each bug of the gallery by search. The searches are narrowed to keep the test short. */
 import { exploreFaults, formatDiagnostics } from 'kube-orrery/testing'
 import { expect, test } from 'vitest'
-import { sampleRows } from '#test/support/soak'
 import { movePod, runJob } from './kubernetes.ts'
 import { buggy, fixed } from './operators.ts'
 
@@ -19,18 +18,13 @@ test('finds kubernetes#130103 and shortens the fault', () => {
   expect(failure?.faults[0]?.duration).toBeLessThan(10_000)
 })
 
-test.each(
-  sampleRows(
-    [
-      ['crash', 'the database has a claim'],
-      ['lose-response', 'at most one password'],
-      ['stale-cache', 'at most one password'],
-      ['missed-event', 'unexpected PersistentVolumeClaim default/db'],
-      ['stale-restart', 'the new claim is kept'],
-    ],
-    1,
-  ),
-)('%s exposes an operator bug, and the fix passes', (kind, message) => {
+test.each([
+  ['crash', 'the database has a claim'],
+  ['lose-response', 'at most one password'],
+  ['stale-cache', 'at most one password'],
+  ['missed-event', 'unexpected PersistentVolumeClaim default/db'],
+  ['stale-restart', 'the new claim is kept'],
+] as const)('%s exposes an operator bug, and the fix passes', (kind, message) => {
   const options = { faults: [kind], depth: 1 }
   const found = exploreFaults(buggy[kind], options)
   expect(found.failures).toMatchObject([{ faults: [{ kind }] }])

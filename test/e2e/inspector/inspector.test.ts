@@ -18,7 +18,7 @@ import { createCluster } from '#cluster/create'
 import { recordTrace } from '#inspection/recorder'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { createSimulation } from '#runtime/index'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import { listNotes } from './notes.ts'
 import { click, closeBrowser, enterCommand, expectText, getRegion, listMapDefects, openPage, poll } from './pages.ts'
@@ -233,7 +233,7 @@ test('the playground runs its walkthroughs and lists every statechart, with no s
     /netfilter\/node-\d → Pod default\/web-/,
   ]
   const caption = getRegion(page, 'Map').locator('.caption')
-  for (const [i, { title, recording }] of sampleRows([...lessons.entries()], 2)) {
+  for (const [i, { title, recording }] of lessons.entries()) {
     // The walkthroughs take turns, so that each theme is seen at each width.
     await page.emulateMedia({ colorScheme: i % 2 === 0 ? 'light' : 'dark' })
     await page.setViewportSize({ width: i % 4 < 2 ? 1_024 : 1_440, height: 768 })

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url'
 import type { Locator, Page } from 'playwright-core'
 import { afterAll, expect, test } from 'vitest'
 import { runCommand } from '#cli/commands/run'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import { createScenarioSource, KNOWN_FAILURES } from './failures.ts'
 import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
@@ -28,7 +28,7 @@ async function createReport(name: string, scenario: Parameters<typeof createScen
 
 const getQuestion = (page: Page) => getRegion(page, 'Why').getByRole('heading')
 
-test.for(sampleRows(Object.entries(KNOWN_FAILURES), 1))(
+test.for(Object.entries(KNOWN_FAILURES))(
   'the first screen of %s has the root cause and the source lines',
   async ([name, failure], context) => {
     const page = await openPage(context, await createReport(name, failure), { viewport: { width: 1_024, height: 600 } })

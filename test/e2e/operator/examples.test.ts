@@ -91,7 +91,7 @@ describe.concurrent.each(sampleRows(OPERATORS, 1))(
       return JSON.parse(output)[0]
     }
 
-    test.for(sampleRows(bugs, 1))('has a bug that %s exposes', async (bug, { annotate, expect, signal }) => {
+    test.for(bugs)('has a bug that %s exposes', async (bug, { annotate, expect, signal }) => {
       const verdict = await search(`--bug ${bug}`, signal, ...(IS_SOAK ? [] : ['--faults', bug]))
       const kinds = verdict.failures.flatMap(({ exposedBy = [] }) => exposedBy)
       expect(kinds, formatDiagnostics(verdict)).toContain(bug)

@@ -13,7 +13,7 @@ import { listPathScenarios } from '#cli/test/model-scenarios'
 import { createScenarioSetup, ScenarioRunner } from '#cli/test/run-scenario'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 import { runCliCommand } from '#test/unit/cli/helpers'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { type Scenario, scenario } from '#testing/scenario/scenario'
@@ -151,12 +151,9 @@ describe('a search', { timeout: 600_000 }, () => {
     )
   })
 
-  test.each(sampleRows(['leader', 'configmap-leader'], 1))(
-    'ignores renewals, and releases the lock of a killed %s',
-    (behaviour) => {
-      expectPass(search(provisioning, getCommand(behaviour), { faults: ['crash'] }, PATIENT), 3)
-    },
-  )
+  test.each(['leader', 'configmap-leader'])('ignores renewals, and releases the lock of a killed %s', (behaviour) => {
+    expectPass(search(provisioning, getCommand(behaviour), { faults: ['crash'] }, PATIENT), 3)
+  })
 
   test.runIf(IS_SOAK)('shows the log around a stale restart, not around the earlier freeze', () => {
     const { failures } = search(provisioning, getCommand('restart-harm', 'informer'), {
@@ -324,17 +321,12 @@ test.runIf(IS_SOAK)(
 )
 
 describe('an operator that cannot be tested', () => {
-  test.each(
-    sampleRows(
-      [
-        ['./no-such-operator', /exited with code 127 before it sent a request.*was not found.*no-such-operator/s],
-        ['echo bad flag >&2; exit 3', /exited with code 3.*end of the operator's log:\n.*bad flag$/s],
-        ['echo waiting; sleep 100', /sent no request within 10s.*KUBECONFIG.*waiting$/s],
-        [getCommand('loop'), /did not become idle within 10s/],
-      ],
-      1,
-    ),
-  )('%s', (command, message) => {
+  test.each([
+    ['./no-such-operator', /exited with code 127 before it sent a request.*was not found.*no-such-operator/s],
+    ['echo bad flag >&2; exit 3', /exited with code 3.*end of the operator's log:\n.*bad flag$/s],
+    ['echo waiting; sleep 100', /sent no request within 10s.*KUBECONFIG.*waiting$/s],
+    [getCommand('loop'), /did not become idle within 10s/],
+  ])('%s', (command, message) => {
     expect(() => search(provisioning, command, {}, { operatorTimeout: '10s', quietTime: '5s' })).toThrow(message)
   })
 

@@ -13,7 +13,7 @@ import { extractExamples } from '#test/support/guides'
 import { installPackage, runCommand as run } from '#test/support/installed-package'
 import { findBrokenLinks } from '#test/support/links'
 import { skipWithoutTools } from '#test/support/prerequisites'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const { project: folder, tarball, packageRoot: installed, executable } = await installPackage()
@@ -91,18 +91,13 @@ test.each(['--help', '--version'])('orrery %s loads neither the simulator nor a 
   expect(ownBytes).toBeLessThan(100_000)
 })
 
-test.each(
-  sampleRows(
-    [
-      'dist/machines/index.js',
-      'dist/cli/library/node-test.js',
-      'dist/cli/jobs/thread.js',
-      'cli/orrery.js draw --help',
-      'cli/orrery.js serve --help',
-    ],
-    2,
-  ),
-)('node %s leaves the dependencies of other features until they are needed', (args) => {
+test.each([
+  'dist/machines/index.js',
+  'dist/cli/library/node-test.js',
+  'dist/cli/jobs/thread.js',
+  'cli/orrery.js draw --help',
+  'cli/orrery.js serve --help',
+])('node %s leaves the dependencies of other features until they are needed', (args) => {
   const onDemand = [
     '@peculiar/x509',
     'bullmq',
@@ -146,7 +141,7 @@ function checkReadmeScenario(project: string): string {
   return run(process.execPath, [join(installed, 'cli/orrery.js'), ...args, '--seeds', '1'], project)
 }
 
-test.for(sampleRows(['commonjs', 'module'], 1))("the README's scenario passes in a project of type %s", (type) => {
+test.for(['commonjs', 'module'])("the README's scenario passes in a project of type %s", (type) => {
   expect(checkReadmeScenario(createReadmeProject(type, { type }))).toMatch(/^PASS .*2 conditions, waits, [1-9]/m)
 })
 

@@ -140,18 +140,15 @@ describe('with unsupported peers', () => {
     expect(code.filter((file) => unchecked.test(readFileSync(join(dist, file), 'utf8')))).toEqual([])
   })
 
-  test.for(sampleRows(['4.38.3', '5.18.2', '6.0.0-alpha.3', '6.0.0', undefined], 2))(
-    'the CLI rejects xstate %s',
-    (version) => {
-      replacePeer('xstate', version)
-      expect(runNode(join(installed.packageRoot, 'cli/orrery.js'), 'check', 'k8s')).toMatchObject({
-        status: 2,
-        stderr: `kube-orrery needs xstate ^5.19.0, but ${version ?? 'none'} is installed.
+  test.for(['4.38.3', '5.18.2', '6.0.0-alpha.3', '6.0.0', undefined])('the CLI rejects xstate %s', (version) => {
+    replacePeer('xstate', version)
+    expect(runNode(join(installed.packageRoot, 'cli/orrery.js'), 'check', 'k8s')).toMatchObject({
+      status: 2,
+      stderr: `kube-orrery needs xstate ^5.19.0, but ${version ?? 'none'} is installed.
 Run: npm install --save-dev "xstate@^5.19.0"
 `,
-      })
-    },
-  )
+    })
+  })
 
   test('every entry point names each unmet peer', () => {
     replacePeer('xstate', '4.38.3')

@@ -11,7 +11,6 @@ import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { readKubeconfig } from '#cli/serve/kubeconfig'
 import { installPackage } from '#test/support/installed-package'
 import { createSymbolicLink, expectFileMode, skipOnWindows } from '#test/support/prerequisites'
-import { sampleRows } from '#test/support/soak'
 import { createClient } from '../serve/client.ts'
 
 const { project, executable } = await installPackage()
@@ -68,7 +67,7 @@ test('serve --record saves the run on each signal, replaces its own file, and ca
   expect(stdout).toContain('ConfigMap default/settings: Done: before SIGTERM')
 })
 
-test.each(sampleRows(['--control-planes=1', '--control-planes=3'], 1))(
+test.each(['--control-planes=1', '--control-planes=3'])(
   'serve --speed paused %s delivers each acknowledged write to a watch, without a further request',
   async (flag) => {
     const { client } = await serve(createFolder(), '--speed=paused', flag)

@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { type StartServerOptions, startServer } from '#cli/serve/start-server'
 import { expectFileMode } from '#test/support/prerequisites'
-import { sampleRows } from '#test/support/soak'
 import { CONFIG_MAPS, createClient } from './client.ts'
 
 const DATABASE = `
@@ -30,32 +29,29 @@ async function start(options: StartServerOptions) {
 const poll = <T>(read: () => T) => expect.poll(read, { timeout: 20_000, interval: 5 })
 
 describe('snapshots', () => {
-  test.each(sampleRows([1, 3], 1))(
-    'restore pods, files, hosts and the clock with %i control planes',
-    async (controlPlanes) => {
-      const { cluster, snapshots, faults } = await start({ nodes: 1, controlPlanes })
-      cluster.apply(DATABASE)
-      cluster.waitForReady()
-      const [pods, savedAt] = [cluster.get('pods'), cluster.now]
-      snapshots.save('ready')
-      for (let round = 0; round < 2; round++) {
-        cluster.exec('db-0', 'touch /data/dirty')
-        faults.powerOff('node-1')
-        cluster.run('1m')
-        const { revision } = cluster
-        faults.powerOff('cp-1')
-        snapshots.restore('ready')
-        expect(cluster.now - savedAt).toBeLessThan(100)
-        faults.crash('etcd/cp-1')
-        cluster.run('30s')
-        expect(cluster.revision).toBeGreaterThan(revision)
-        expect(cluster.get('pods')).toEqual(pods)
-        expect(cluster.exec('db-0', 'ls /data').stdout).toBe('')
-      }
-      cluster.kubectl.scale('statefulset/db', 2)
-      cluster.runUntil(() => cluster.pod('db-1').ready)
-    },
-  )
+  test.each([1, 3])('restore pods, files, hosts and the clock with %i control planes', async (controlPlanes) => {
+    const { cluster, snapshots, faults } = await start({ nodes: 1, controlPlanes })
+    cluster.apply(DATABASE)
+    cluster.waitForReady()
+    const [pods, savedAt] = [cluster.get('pods'), cluster.now]
+    snapshots.save('ready')
+    for (let round = 0; round < 2; round++) {
+      cluster.exec('db-0', 'touch /data/dirty')
+      faults.powerOff('node-1')
+      cluster.run('1m')
+      const { revision } = cluster
+      faults.powerOff('cp-1')
+      snapshots.restore('ready')
+      expect(cluster.now - savedAt).toBeLessThan(100)
+      faults.crash('etcd/cp-1')
+      cluster.run('30s')
+      expect(cluster.revision).toBeGreaterThan(revision)
+      expect(cluster.get('pods')).toEqual(pods)
+      expect(cluster.exec('db-0', 'ls /data').stdout).toBe('')
+    }
+    cluster.kubectl.scale('statefulset/db', 2)
+    cluster.runUntil(() => cluster.pod('db-1').ready)
+  })
 
   test('watchers must relist, and resource versions are not reused', async () => {
     const { client, snapshots } = await start({ apiOnly: true })

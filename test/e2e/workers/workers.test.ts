@@ -14,7 +14,7 @@ import { checkCommand } from '#cli/commands/check'
 import { testCommand } from '#cli/commands/test'
 import { PACKAGE_ROOT } from '#cli/package-root'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/unit/cli/helpers'
 import { buildRuntime } from '../../../cli/dev/build-runtime.js'
 import { createNodeBuildConfig } from '../../../cli/dev/bundle.js'
@@ -168,7 +168,7 @@ describe('on a queue', () => {
   })
   beforeEach((context) => skipUnlessInstalled(context, 'redis-server', hasRedis))
 
-  test.each(sampleRows([MANIFESTS, SEEDS, FAULTS], 1))('%s gives the result of the main thread', async (args) => {
+  test.each([MANIFESTS, SEEDS, FAULTS])('%s gives the result of the main thread', async (args) => {
     expect(await enqueue(args).result).toMatchObject({ code: 1, out: (await checkInProcess(args)).out })
   })
 

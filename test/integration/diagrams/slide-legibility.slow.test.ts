@@ -41,7 +41,7 @@ test.each(sampleRows([...builtInMachines, ...lifecycleMachines], 5))(
   },
 )
 
-test.each(sampleRows([...LESSONS.map(([, line = '']) => line), ...OTHER_VIEWS], 2))(
+test.each([...sampleRows(LESSONS, 1).map(([, line = '']) => line), ...OTHER_VIEWS])(
   'the slides of %s are legible',
   async (line) => {
     const { code, out } = await runCliCommand(drawCommand(), ...line.split(' '), '--slide', '--format', 'html')

@@ -8,7 +8,6 @@ import {
 } from '#test/support/etcd/generate-schedule'
 import { BUG_ACK_BEFORE_SYNC, INJECTABLE_ETCD_BUGS } from '#test/support/etcd/injectable-bugs'
 import { runEtcdSchedule } from '#test/support/etcd/run-schedule'
-import { sampleRows } from '#test/support/soak'
 
 const seeds = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => i + 1)
 
@@ -45,7 +44,7 @@ describe('under random schedules of requests and faults', () => {
   })
 })
 
-describe.each(sampleRows(INJECTABLE_ETCD_BUGS, 1))('the injected bug %s', (bug) => {
+describe.each(INJECTABLE_ETCD_BUGS)('the injected bug %s', (bug) => {
   test('is detected within 400 schedules, by a schedule that passes without the bug', () => {
     const failingSeed = seeds(400).find(
       (seed) => runEtcdSchedule(generateScheduleForBug(bug, seed)).violations.length > 0,

@@ -4,7 +4,6 @@
  */
 
 import { expect, test } from 'vitest'
-import { sampleRows } from '#test/support/soak'
 import type { IntentCase } from './case.ts'
 import { cases as controllersAndModels } from './controllers-and-models.ts'
 import { cases as faultsAndLongRuns } from './faults-and-long-runs.ts'
@@ -35,11 +34,6 @@ const cases = [
   infrastructure,
 ].flat()
 
-test.each(
-  sampleRows(
-    cases.map((each) => [each.name, each] as const),
-    6,
-  ),
-)('%s', async (_, each) => {
+test.each(cases.map((each) => [each.name, each] as const))('%s', async (_, each) => {
   expect(await isAsIntended(each)).toBe(!KNOWN_FALSE_PASSES.includes(each.name))
 })

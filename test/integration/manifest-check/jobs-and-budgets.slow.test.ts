@@ -3,7 +3,7 @@ import { createCluster } from '#cluster/create'
 import type { ExperimentName } from '#cluster/options/check-settings'
 import type { Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 import { budget, cronJob, job, object, web } from './fixtures.ts'
 
 const check = (manifests: Manifest[], experiment: ExperimentName, options: CheckManifestsOptions = {}) =>
@@ -17,7 +17,7 @@ const LONG_JOBS = [
   [0, '24h', [], []],
 ] as const
 
-test.for(sampleRows(LONG_JOBS, 1))(
+test.for(LONG_JOBS)(
   'a long Job that exits with %i is followed for up to %s',
   ([code, lookAhead, findings, measurements]) => {
     const spec = { ...job(`sleep 420; exit ${code}`), backoffLimit: 2 }

@@ -4,7 +4,7 @@ import type { Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { NOT_RENDERED_ANNOTATION } from '#manifests/applications'
 import { attachManifestSource } from '#manifests/source-position'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 import {
   autoscaler,
   budget,
@@ -25,7 +25,7 @@ const checkUpgrade = (base: Manifest[], manifests: Manifest[], options: CheckMan
 const listNew = ({ findings }: ReturnType<typeof checkManifests>) =>
   findings.filter(({ status }) => status === 'new').map((each) => `${each.severity} ${each.cause} ${each.object}`)
 
-test.for(sampleRows(UPGRADE_CASES, 3))('the upgrade fails when %s', ([, finding, base, faulty, sound, options]) => {
+test.for(UPGRADE_CASES)('the upgrade fails when %s', ([, finding, base, faulty, sound, options]) => {
   const report = checkUpgrade(base, faulty, options)
   expect(listNew(report)).toContain(finding)
   expect(new Set(report.findings.map(({ experiment }) => experiment))).toEqual(new Set(['upgrade']))

@@ -13,7 +13,6 @@ import {
   type ExperimentName,
   type ExperimentResult,
 } from '#machines/testing'
-import { sampleRows } from '#test/support/soak'
 import { CAUSE_CASES, INCIDENTS } from './cause-cases.ts'
 import {
   annotatePods,
@@ -135,26 +134,21 @@ describe('a check without a tested workload is inconclusive', () => {
 describe('a named experiment that cannot act is inconclusive, and no finding', () => {
   const withoutAnnotations = policy('CREATE', 'pods', '!has(object.metadata.annotations)')
   const onDelete = statefulSet({ updateStrategy: { type: 'OnDelete' } })
-  test.each(
-    sampleRows<[ExperimentName, string, Manifest[], CheckManifestsOptions?]>(
-      [
-        ['drain', 'only one worker', [web()]],
-        ['zone-loss', 'not in several zones', [web()], { cluster: { nodes: 2, zones: 1 } }],
-        ['rollout', 'the API rejected a rollout', [web(), ...policy('UPDATE', 'deployments')]],
-        ['rollout', 'the annotation that starts the rollout is not admitted', [web(), ...withoutAnnotations]],
-        ['bad-release', 'no pod tried the broken image', [onDelete]],
-        ['config-change', 'is immutable', [configured(), configMap({ immutable: true })]],
-        [
-          'scale',
-          'no additional pod became ready (quota)',
-          [object('v1', 'ResourceQuota', { hard: { pods: '2' } }), web()],
-        ],
-        ['pod-loss', 'the API rejected', [web(), ...policy('DELETE', 'pods')]],
-        ['drain', 'the API rejected', [web(), ...policy('CREATE', 'pods/eviction')], TWO_NODES],
-      ],
-      2,
-    ),
-  )('%s: %s', (experiment, reason, manifests, options) => {
+  test.each<[ExperimentName, string, Manifest[], CheckManifestsOptions?]>([
+    ['drain', 'only one worker', [web()]],
+    ['zone-loss', 'not in several zones', [web()], { cluster: { nodes: 2, zones: 1 } }],
+    ['rollout', 'the API rejected a rollout', [web(), ...policy('UPDATE', 'deployments')]],
+    ['rollout', 'the annotation that starts the rollout is not admitted', [web(), ...withoutAnnotations]],
+    ['bad-release', 'no pod tried the broken image', [onDelete]],
+    ['config-change', 'is immutable', [configured(), configMap({ immutable: true })]],
+    [
+      'scale',
+      'no additional pod became ready (quota)',
+      [object('v1', 'ResourceQuota', { hard: { pods: '2' } }), web()],
+    ],
+    ['pod-loss', 'the API rejected', [web(), ...policy('DELETE', 'pods')]],
+    ['drain', 'the API rejected', [web(), ...policy('CREATE', 'pods/eviction')], TWO_NODES],
+  ])('%s: %s', (experiment, reason, manifests, options) => {
     const report = check(manifests, experiment, options)
     expect(report).toMatchObject({
       status: 'inconclusive',

@@ -17,7 +17,7 @@ function getModel(id: string): MachineModel<AnyStateMachine> {
 
 describe('models of built-in machines', { timeout: 120_000 }, () => {
   // `npm run soak -- --only machine-models` checks all machines.
-  it.each(sampleRows(['etcd', 'api-request', 'scheduler', 'deployment', 'kubelet', 'pod-worker', 'kube-proxy'], 1))(
+  it.each(['etcd', 'api-request', 'scheduler', 'deployment', 'kubelet', 'pod-worker', 'kube-proxy'])(
     '%s reaches four fifths of its states on paths that replay',
     (id) => {
       assertPathsReplay(getModel(id))

@@ -13,7 +13,6 @@ import {
   createRolloutModel,
   type ModelTest,
 } from '#machines/testing'
-import { sampleRows } from '#test/support/soak'
 import { createTempDirectory } from '#test/unit/cli/helpers'
 import { mergeNames } from '#testing/engine/names'
 import { listActiveKeys, type PlannedPath } from '#testing/model/path'
@@ -37,18 +36,13 @@ const misspell = (cluster: Cluster): Cluster =>
     object: (resource: string, name: string, namespace?: string) => cluster.object(resource, `${name}x`, namespace),
   })
 
-test.each(
-  sampleRows(
-    [
-      ['pod-lifecycle', createPodLifecycleModel, 6],
-      ['rollout', createRolloutModel, 0],
-      ['node-failure', createNodeFailureModel, 2],
-      ['leader-election', createLeaderElectionModel, 6],
-      ['guide', loadGuideModel, 3],
-    ],
-    2,
-  ),
-)('%s', async (_, create, conditionsWithNames) => {
+test.each([
+  ['pod-lifecycle', createPodLifecycleModel, 6],
+  ['rollout', createRolloutModel, 0],
+  ['node-failure', createNodeFailureModel, 2],
+  ['leader-election', createLeaderElectionModel, 6],
+  ['guide', loadGuideModel, 3],
+] as const)('%s', async (_, create, conditionsWithNames) => {
   const model = (await create()) as unknown as ModelTest<AnyStateMachine, System>
   const { test: original, paths } = planModelTest({ within: '1m', ...model })
   const forks = new Map<unknown, System>([[undefined, await model.setup()]])

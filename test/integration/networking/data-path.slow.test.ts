@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { type Cluster, type ClusterOptions, createCluster, type TrafficOptions } from '#machines/index'
 import { replayRecording } from '#runtime/record'
-import { sampleRows } from '#test/support/soak'
 
 const manifest = (kind: string, name: string, spec: string, behaviour = '') =>
   `{apiVersion: ${/Ingress|Policy/.test(kind) ? 'networking.k8s.io/' : ''}v1, kind: ${kind}, metadata: {name: ${name}, annotations: {orrery.dev/behaviour: "${behaviour}"}}, spec: {${spec}}}`
@@ -204,7 +203,7 @@ test.each([false, true])('an egress policy must allow DNS (systemPods: %s)', (sy
   expect(cluster.exec('client', 'wget web').exitCode).toBe(0)
 })
 
-test.each(sampleRows<Partial<ClusterOptions>>([{}, { cloud: 'aws' }], 1))(
+test.each<Partial<ClusterOptions>>([{}, { cloud: 'aws' }])(
   'an Ingress serves through a rollout of its controller with %j',
   (options) => {
     const cluster = deployWeb(

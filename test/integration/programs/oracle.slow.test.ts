@@ -12,18 +12,11 @@ import { basename, join } from 'node:path'
 import { beforeAll, expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
 import { type Cluster, createCluster } from '#machines/index'
-import { sampleRows } from '#test/support/soak'
 
 const FOLDER = 'test/integration/programs/oracle'
 
-/** Each library is a feature of its own, so none is left to the soak. */
-function listPrograms(area: string): readonly string[] {
-  const files = readdirSync(join(FOLDER, area))
-  return area === 'libraries' ? files : sampleRows(files, 3)
-}
-
 const AREAS = readdirSync(FOLDER).filter((name) => name !== 'package.json' && name !== 'public')
-const PROGRAMS = AREAS.flatMap((area) => listPrograms(area).map((file) => `${area}/${file}`))
+const PROGRAMS = AREAS.flatMap((area) => readdirSync(join(FOLDER, area)).map((file) => `${area}/${file}`))
 
 let base: Cluster
 

@@ -2,7 +2,6 @@
 
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { sampleRows } from '#test/support/soak'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario } from '#testing/scenario/scenario'
 import { VARIANTS } from '../../../docs/examples/fault-recipes/variants.ts'
@@ -20,7 +19,7 @@ const REASONS: Readonly<Record<keyof typeof VARIANTS, RegExp>> = {
   lostConfigMap: /configmap "settings" not found.*fault: delete configmap\/settings/s,
 }
 
-describe.each(sampleRows(Object.keys(REASONS) as (keyof typeof VARIANTS)[], 1))('%s', (name) => {
+describe.each(Object.keys(REASONS) as (keyof typeof VARIANTS)[])('%s', (name) => {
   test('passes with one setting', () => {
     const verdict = runScenario(VARIANTS[name].passing)
     expect([verdict.status, formatDiagnostics(verdict)]).toEqual(['passed', ''])

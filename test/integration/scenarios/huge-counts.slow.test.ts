@@ -7,7 +7,6 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { type Cluster, createCluster } from '#machines/index'
 import type { ApiObject } from '#protocol/objects'
 import { UsageError } from '#runtime/options/usage-error'
-import { sampleRows } from '#test/support/soak'
 
 const MAX = 2 ** 31 - 1
 const labels = { app: 'a' }
@@ -67,7 +66,7 @@ const HUGE_WORKLOADS: readonly [string, readonly ApiObject[], number][] = [
   ['HorizontalPodAutoscaler bounds', [workload('Deployment', {}), autoscaler], 40],
 ]
 
-test.each(sampleRows(HUGE_WORKLOADS, 2))('pods are created gradually with huge %s', (_, objects, count) => {
+test.each(HUGE_WORKLOADS)('pods are created gradually with huge %s', (_, objects, count) => {
   const cluster = base.fork()
   const countPods = (): number => cluster.get('pods', 'default').length
   cluster.apply(objects)

@@ -4,7 +4,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 
 const CLI = ['--import', './test/support/strip-types.js', 'cli/main.ts']
 const orrery = (...args: readonly string[]) => spawnSync(process.execPath, [...CLI, ...args], { encoding: 'utf8' })
@@ -23,7 +23,7 @@ test.runIf(IS_SOAK)('an invalid flag exits with 2 and describes the expected val
   })
 })
 
-test.for(sampleRows(['rnu', 'rnu --help'], 1))('the unknown command in "%s" exits with 2', (line) => {
+test.for(['rnu', 'rnu --help'])('the unknown command in "%s" exits with 2', (line) => {
   const stderr = expect.stringMatching(/^orrery: unknown command 'rnu'.*Did you mean run/s)
   expect(orrery(...line.split(' '))).toMatchObject({ status: 2, stderr })
 })
@@ -40,15 +40,10 @@ test('a subcommand without its group prints the right command line', () => {
   expect(orrery('time', 'advance', '1h')).toMatchObject({ status: 2, stderr })
 })
 
-test.each(
-  sampleRows(
-    [
-      ['help cluster', '--control-planes'],
-      ['help control time', 'Usage: orrery control time'],
-    ],
-    1,
-  ),
-)('orrery %s prints its page', (line, text) => {
+test.each([
+  ['help cluster', '--control-planes'],
+  ['help control time', 'Usage: orrery control time'],
+])('orrery %s prints its page', (line, text) => {
   expect(orrery(...line.split(' '))).toMatchObject({ status: 0, stdout: expect.stringContaining(text) })
 })
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/library/node'
 import { type Cluster, type ClusterOptionsInput, createCluster, scenario } from '#machines/index'
 import { exploreFaults } from '#machines/testing'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 
 const loadImages = async (name: string) => [
   { image: 'own', program: await loadProgram(new URL(`${name}.mjs`, import.meta.url)) },
@@ -65,7 +65,7 @@ test("a program shares its container's files and volumes", async () => {
 })
 
 describe('the Kubernetes API', () => {
-  test.each(sampleRows([{ controlPlanes: 3 }, { systemPods: true }, {}], 1))(
+  test.each([{ controlPlanes: 3 }, { systemPods: true }, {}])(
     'needs a valid token and a role, and a partition holds back a watch: %j',
     async (options) => {
       const cluster = await start('watcher', options)

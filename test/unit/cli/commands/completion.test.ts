@@ -8,7 +8,6 @@ import { completionCommand } from '#cli/commands/completion'
 import { loadCommands } from '#cli/commands/index'
 import { findOnPath } from '#test/support/find-on-path'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
-import { sampleRows } from '#test/support/soak'
 import { createTempDirectory, runCliCommand } from '../helpers.ts'
 
 const directory = createTempDirectory()
@@ -59,7 +58,7 @@ const SHELLS = {
   },
 } as const
 
-test.for(sampleRows(['bash', 'zsh', 'fish', 'powershell'] as const, 1))(
+test.for(['bash', 'zsh', 'fish', 'powershell'] as const)(
   '%s completes commands, flags and choices',
   async (shell, context) => {
     const [program, ...flags] = SHELLS[shell].command

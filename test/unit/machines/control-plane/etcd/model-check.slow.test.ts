@@ -109,57 +109,51 @@ function collectMemberStates(assembly: CompositionalModel) {
   return { states, ends: terminalStates, met }
 }
 
-test.each(
-  sampleRows<[string, EtcdModelBounds, object]>(
-    [
-      ['unlimited elections', { ...BASE_BOUNDS, terms: 3 }, { states: 46_517, steps: 169_287 }],
-      ['an election and a write', { ...BASE_BOUNDS, writes: 1 }, { states: 27_581, steps: 105_600 }],
-      ['an election and a crash', { ...BASE_BOUNDS, crashes: 1 }, { states: 23_492, steps: 90_530 }],
-      [
-        'two election attempts and a crash',
-        { ...BASE_BOUNDS, terms: 3, elections: 2, crashes: 1 },
-        { states: 24_102, steps: 84_748 },
-      ],
-      [
-        'two election attempts and a write',
-        { ...BASE_BOUNDS, terms: 3, elections: 2, writes: 1 },
-        { states: 57_831, steps: 201_513 },
-      ],
-    ],
-    1,
-  ),
-)("raft's guarantees hold in every state: %s", (_, bounds, counts) => {
+const REPEATED_ELECTIONS: [string, EtcdModelBounds, object][] = [
+  [
+    'two election attempts and a crash',
+    { ...BASE_BOUNDS, terms: 3, elections: 2, crashes: 1 },
+    { states: 24_102, steps: 84_748 },
+  ],
+  [
+    'two election attempts and a write',
+    { ...BASE_BOUNDS, terms: 3, elections: 2, writes: 1 },
+    { states: 57_831, steps: 201_513 },
+  ],
+]
+
+test.each<[string, EtcdModelBounds, object]>([
+  ['unlimited elections', { ...BASE_BOUNDS, terms: 3 }, { states: 46_517, steps: 169_287 }],
+  ['an election and a write', { ...BASE_BOUNDS, writes: 1 }, { states: 27_581, steps: 105_600 }],
+  ['an election and a crash', { ...BASE_BOUNDS, crashes: 1 }, { states: 23_492, steps: 90_530 }],
+  ...(IS_SOAK ? REPEATED_ELECTIONS : []),
+])("raft's guarantees hold in every state: %s", (_, bounds, counts) => {
   expect(checkModel(createBoundedEtcdModel(bounds))).toMatchObject({ ...counts, complete: true, violation: undefined })
 })
 
 describe('detects a bug injected into the statechart', () => {
   const isHigherTerm = (context: EtcdMemberContext, request: EtcdEventByType<'MsgVote'>): boolean =>
     request.term > context.term
-  test.each(
-    sampleRows<[string, object, EtcdModelBounds, RegExp]>(
-      [
-        [
-          'voting twice in a term',
-          { 'vote can be granted': when('MsgVote', () => true) },
-          BASE_BOUNDS,
-          /^election safety: etcd\/m-\d and etcd\/m-\d both lead in term 2$/,
-        ],
-        [
-          'voting for a candidate that lacks committed entries',
-          { 'vote can be granted in a higher term': when('MsgVote', isHigherTerm) },
-          { ...BASE_BOUNDS, terms: 3 },
-          /^leader completeness|^state machine safety/,
-        ],
-        [
-          'sending a vote before persisting it',
-          { 'raft state needs persisting': when(({ log, stable }) => log.last.index > stable) },
-          { ...BASE_BOUNDS, crashes: 1 },
-          /^election safety/,
-        ],
-      ],
-      1,
-    ),
-  )('%s', (_, guards, bounds, pattern) => {
+  test.each<[string, object, EtcdModelBounds, RegExp]>([
+    [
+      'voting twice in a term',
+      { 'vote can be granted': when('MsgVote', () => true) },
+      BASE_BOUNDS,
+      /^election safety: etcd\/m-\d and etcd\/m-\d both lead in term 2$/,
+    ],
+    [
+      'voting for a candidate that lacks committed entries',
+      { 'vote can be granted in a higher term': when('MsgVote', isHigherTerm) },
+      { ...BASE_BOUNDS, terms: 3 },
+      /^leader completeness|^state machine safety/,
+    ],
+    [
+      'sending a vote before persisting it',
+      { 'raft state needs persisting': when(({ log, stable }) => log.last.index > stable) },
+      { ...BASE_BOUNDS, crashes: 1 },
+      /^election safety/,
+    ],
+  ])('%s', (_, guards, bounds, pattern) => {
     const { violation } = checkModel(createBoundedEtcdModel(bounds, etcdMachine.provide({ guards })))
     expect(violation?.message).toMatch(pattern)
     expect(violation?.path.length).toBeGreaterThan(5)

@@ -7,7 +7,6 @@ import type { Fault } from '#faults/kinds'
 import { TraceRecorder } from '#inspection/recorder'
 import { defineController } from '#machines/index'
 import { replayRecording } from '#runtime/record'
-import { sampleRows } from '#test/support/soak'
 
 const MINUTE_MS = 60_000
 
@@ -166,17 +165,12 @@ describe('the same run', () => {
     return cluster
   }
 
-  test.for(
-    sampleRows<readonly [string, (cluster: Cluster) => unknown]>(
-      [
-        ['an observer that reads the time and the Leases', (c) => c.addObserver(() => void [c.now, c.get('leases')])],
-        ['watch$', (c) => c.watch$('nodes').subscribe(() => undefined)],
-        ['trace$', (c) => c.trace$.subscribe(() => undefined)],
-        ['a trace recorder', (c) => new TraceRecorder(c)],
-      ],
-      1,
-    ),
-  )('%s does not change the skips', ([, observe]) => {
+  test.for<readonly [string, (cluster: Cluster) => unknown]>([
+    ['an observer that reads the time and the Leases', (c) => c.addObserver(() => void [c.now, c.get('leases')])],
+    ['watch$', (c) => c.watch$('nodes').subscribe(() => undefined)],
+    ['trace$', (c) => c.trace$.subscribe(() => undefined)],
+    ['a trace recorder', (c) => new TraceRecorder(c)],
+  ])('%s does not change the skips', ([, observe]) => {
     const expected = loseNode(startIdleCluster())
     const observed = startIdleCluster()
     observe(observed)

@@ -9,7 +9,7 @@ import type { Change } from '#inspection/changes/types'
 import { explainChange, explainObject } from '#inspection/explanations/explain'
 import { recordTrace } from '#inspection/recorder'
 import { type Recording, replayRecording } from '#runtime/record'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 import { checkScenario } from '#testing/search/seeds'
 
@@ -80,16 +80,11 @@ function explain(cluster: Cluster, reference: string, fault: Fault, duration: `$
 }
 
 describe('crash', () => {
-  test.each(
-    sampleRows(
-      [
-        [{}, { exitCode: 137, reason: 'Error' }],
-        [{ exitCode: 2 }, { exitCode: 2, reason: 'Error' }],
-        [{ oom: true }, { exitCode: 137, reason: 'OOMKilled' }],
-      ],
-      2,
-    ),
-  )('with %j restarts the container once', (fields, exit) => {
+  test.each([
+    [{}, { exitCode: 137, reason: 'Error' }],
+    [{ exitCode: 2 }, { exitCode: 2, reason: 'Error' }],
+    [{ oom: true }, { exitCode: 137, reason: 'OOMKilled' }],
+  ] as const)('with %j restarts the container once', (fields, exit) => {
     const cluster = forkApp()
     const fault = cluster.faults.inject({ kind: 'crash', ...API, ...fields })
     cluster.run('30s')
@@ -104,13 +99,10 @@ describe('crash', () => {
     const { faults } = forkApp()
     expect([first, { kind: 'crash', ...API } as const].map((fault) => faults.inject(fault).injected)).toEqual([1, 0])
   })
-  test.each(sampleRows(['default/deployment/web', 'app=web', 'pods=app=web'], 1))(
-    'accepts the selector %s',
-    (selector) => {
-      const fault = runFaultCommand(forkApp(), { fault: 'crash', args: [selector] })
-      expect(fault?.pods).toEqual([expect.stringContaining('default/web-')])
-    },
-  )
+  test.each(['default/deployment/web', 'app=web', 'pods=app=web'])('accepts the selector %s', (selector) => {
+    const fault = runFaultCommand(forkApp(), { fault: 'crash', args: [selector] })
+    expect(fault?.pods).toEqual([expect.stringContaining('default/web-')])
+  })
   test('is named beside the failed requests of a test', () => {
     const crashing = scenario('crashing', { nodes: 1 }, ({ apply, waitForReady, traffic, faults, always, run }) => {
       apply(APP)
@@ -267,15 +259,10 @@ describe('requests', () => {
   })
 })
 
-test.each(
-  sampleRows<Fault>(
-    [
-      { kind: 'fail-http', ...WEB, count: 'all' },
-      { kind: 'slow-http', ...WEB, count: 'all', latency: '1s' },
-    ],
-    1,
-  ),
-)('$kind counts as injected only when a request has met it', (fields) => {
+test.each<Fault>([
+  { kind: 'fail-http', ...WEB, count: 'all' },
+  { kind: 'slow-http', ...WEB, count: 'all', latency: '1s' },
+])('$kind counts as injected only when a request has met it', (fields) => {
   const cluster = forkApp()
   const fault = cluster.faults.inject(fields)
   cluster.run('5s')
@@ -316,16 +303,11 @@ test('consume-cpu needs metrics, and is no random fault without them', () => {
   expect(faults.map(({ kind }) => kind)).not.toContain('consume-cpu')
 })
 
-test.each(
-  sampleRows<Fault>(
-    [
-      { kind: 'power', host: 'node-1', duration: '5s' },
-      { kind: 'crash', process: 'containerd/node-1' },
-      { kind: 'crash', process: 'kubelet/node-1' },
-    ],
-    1,
-  ),
-)('a fault in a pod outlasts %j, and can still be ended', (outage) => {
+test.each<Fault>([
+  { kind: 'power', host: 'node-1', duration: '5s' },
+  { kind: 'crash', process: 'containerd/node-1' },
+  { kind: 'crash', process: 'kubelet/node-1' },
+])('a fault in a pod outlasts %j, and can still be ended', (outage) => {
   const cluster = forkApp()
   const fault = cluster.faults.inject({ kind: 'fail-probe', ...API, probe: 'readiness' })
   cluster.faults.inject(outage)
@@ -355,19 +337,14 @@ test('a recording file replays the faults in and around pods', () => {
 })
 
 describe('why leads to the fault', () => {
-  test.each(
-    sampleRows<[Fault, string]>(
-      [
-        [{ kind: 'crash', ...API }, 'exit'],
-        [{ kind: 'pause', ...API }, 'probe'],
-        [{ kind: 'fail-probe', ...API, probe: 'readiness' }, 'probe'],
-        [{ kind: 'fail-probe', ...API, probe: 'liveness' }, 'probe'],
-        [{ kind: 'consume-memory', ...API, quantity: '65Mi' }, 'OOM'],
-        [{ kind: 'consume-disk', ...API, quantity: '2Gi' }, 'began to stop'],
-      ],
-      2,
-    ),
-  )('%j', (fault, symptom) => {
+  test.each<[Fault, string]>([
+    [{ kind: 'crash', ...API }, 'exit'],
+    [{ kind: 'pause', ...API }, 'probe'],
+    [{ kind: 'fail-probe', ...API, probe: 'readiness' }, 'probe'],
+    [{ kind: 'fail-probe', ...API, probe: 'liveness' }, 'probe'],
+    [{ kind: 'consume-memory', ...API, quantity: '65Mi' }, 'OOM'],
+    [{ kind: 'consume-disk', ...API, quantity: '2Gi' }, 'began to stop'],
+  ])('%j', (fault, symptom) => {
     const text = explain(forkApp(), 'pod/api', fault, '30s')
     expect(text.split('\n')[0]).toContain(describeFault(fault))
     expect(text).toContain(symptom)
@@ -385,16 +362,11 @@ describe('why leads to the fault', () => {
     cluster.runUntil(() => !cluster.pod('old').ready)
     expect(ask().join()).not.toContain('fault')
   })
-  test.each(
-    sampleRows<Fault>(
-      [
-        { kind: 'fail-http', ...WEB, count: 'all' },
-        { kind: 'slow-http', ...WEB, count: 'all', latency: '3s' },
-        { kind: 'pause', ...WEB, count: 'all' },
-      ],
-      1,
-    ),
-  )('$kind of a server that a probe calls', (fault) => {
+  test.each<Fault>([
+    { kind: 'fail-http', ...WEB, count: 'all' },
+    { kind: 'slow-http', ...WEB, count: 'all', latency: '3s' },
+    { kind: 'pause', ...WEB, count: 'all' },
+  ])('$kind of a server that a probe calls', (fault) => {
     const readinessProbe = { exec: { command: ['wget', '-qO-', 'http://web'] }, periodSeconds: 2, failureThreshold: 1 }
     const cluster = forkApp(toPod('front', { image: 'busybox', command: ['sleep', '999'], readinessProbe }))
     const text = explain(cluster, 'pod/front', fault, '5s')

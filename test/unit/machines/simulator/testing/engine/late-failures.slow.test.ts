@@ -6,7 +6,6 @@ import { replayCommand } from '#cli/commands/replay'
 import { runCommand } from '#cli/commands/run'
 import { matchers } from '#cli/library/vitest/matchers'
 import type { Cluster } from '#cluster/cluster'
-import { sampleRows } from '#test/support/soak'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import { deployed } from './fixtures.ts'
 
@@ -46,22 +45,13 @@ describe('orrery run', () => {
   const run = async (manifest: string, ...flags: string[]) => JSON.parse((await invoke(manifest, ...flags)).out)
   const replay = async (token: string) => JSON.parse((await runCliCommand(replayCommand(), token, '--json')).out)
 
-  test.each(
-    sampleRows(
-      [
-        ['a crash', CRASHING, /container db of Pod db exited with 1/],
-        [
-          'a crash without a restart',
-          pod('exitAfter: 120m; exitCode: 1', {}, { restartPolicy: 'Never' }),
-          /exited with 1/,
-        ],
-        ['an eviction', FILLING, /Pod db was evicted/],
-        ['a preemption', PREEMPTING, /Pod db was evicted.*preempt/],
-        ['a Job that fails', cronJob('exit 1'), /Job report-\d+ failed \(BackoffLimitExceeded\)/],
-      ],
-      2,
-    ),
-  )('fails at %s, and moves on to it', async (_, manifest, message) => {
+  test.each([
+    ['a crash', CRASHING, /container db of Pod db exited with 1/],
+    ['a crash without a restart', pod('exitAfter: 120m; exitCode: 1', {}, { restartPolicy: 'Never' }), /exited with 1/],
+    ['an eviction', FILLING, /Pod db was evicted/],
+    ['a preemption', PREEMPTING, /Pod db was evicted.*preempt/],
+    ['a Job that fails', cronJob('exit 1'), /Job report-\d+ failed \(BackoffLimitExceeded\)/],
+  ] as const)('fails at %s, and moves on to it', async (_, manifest, message) => {
     const { failures, virtualMs, workloads } = await run(manifest)
     expect(failures).toMatchObject([{ details: [expect.stringContaining('This came after the wait')] }])
     expect(failures[0].message).toMatch(message)
@@ -69,20 +59,15 @@ describe('orrery run', () => {
     expect(workloads[0]).toMatchObject({ object: failures[0].object, ready: false })
   })
 
-  test.each(
-    sampleRows(
-      [
-        ['a Job that succeeds', cronJob('true'), 'ready'],
-        ['a stand-in', pod('', script('sleep 3600')), 'late exit'],
-        [
-          'a sidecar that is a stand-in',
-          pod('', {}, { initContainers: [{ name: 'side', restartPolicy: 'Always', ...script('sleep 3600') }] }),
-          'late exit',
-        ],
-      ],
-      1,
-    ),
-  )('passes %s, and keeps its time', async (_, manifest, property) => {
+  test.each([
+    ['a Job that succeeds', cronJob('true'), 'ready'],
+    ['a stand-in', pod('', script('sleep 3600')), 'late exit'],
+    [
+      'a sidecar that is a stand-in',
+      pod('', {}, { initContainers: [{ name: 'side', restartPolicy: 'Always', ...script('sleep 3600') }] }),
+      'late exit',
+    ],
+  ] as const)('passes %s, and keeps its time', async (_, manifest, property) => {
     const { status, warnings, virtualMs } = await run(manifest)
     expect([status, warnings, virtualMs < 100_000]).toMatchObject(['passed', [{ property }], true])
   })

@@ -9,7 +9,6 @@ import { formatDiagnostics } from '#machines/testing'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import { LEADER_ANNOTATION } from '#protocol/leader-election'
 import type { ApiObject } from '#protocol/objects'
-import { sampleRows } from '#test/support/soak'
 import { executeScenario, type Scenario } from '#testing/scenario/scenario'
 import { runSearch } from '#testing/search/search'
 import { createWriteFaultStrategy, type ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
@@ -87,7 +86,7 @@ function search(booted: Cluster, kind: SystematicFaultKind) {
   return { coverage: verdict.coverage, faults, logs: logs.slice(3).map((log) => log.slice(2).join(', ')) }
 }
 
-describe.each(sampleRows([1, 3], 1))('an external client of %i API servers', (controlPlanes) => {
+describe.each([1, 3])('an external client of %i API servers', (controlPlanes) => {
   const booted = createCluster({ seed: 1, nodes: 0, controlPlanes })
 
   test('is killed after each write has been applied, and gets no response', () => {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { ApiError, type Cluster, createCluster, defineController, scenario } from '#machines/index'
 import { type ExploreFaultsOptions, exploreFaults, formatDiagnostics } from '#machines/testing'
 import type { ApiRequest } from '#protocol/api'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 import type { SearchHints } from '#testing/search/search'
 import { createSystematicStrategy, createWriteFaultStrategy } from '#testing/search/systematic/explore-faults'
@@ -221,13 +221,10 @@ describe('the run without faults', () => {
   }
   const REJECTION = { property: 'no write is rejected without faults', object: 'ConfigMap/default/a' }
 
-  test.each(sampleRows([422, 400, 403], 1))(
-    'is inconclusive if a last attempt got %i, unless that is accepted',
-    (code) => {
-      expect(searchRejection(code, 1).inconclusive).toMatchObject([REJECTION])
-      expect(searchRejection(code, 1, accept(REJECTION.property, REJECTION.object)).status).toBe('passed')
-    },
-  )
+  test.each([422, 400, 403])('is inconclusive if a last attempt got %i, unless that is accepted', (code) => {
+    expect(searchRejection(code, 1).inconclusive).toMatchObject([REJECTION])
+    expect(searchRejection(code, 1, accept(REJECTION.property, REJECTION.object)).status).toBe('passed')
+  })
 
   test('passes if a later attempt succeeds', () => {
     expect(searchRejection(422, 2).status).toBe('passed')
