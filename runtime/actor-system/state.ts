@@ -267,7 +267,7 @@ export function getWritableActor(
 ): ActorRecord {
   if (actor.owner === owner) return actor
   const { incarnation, snapshot, timers, channels, children, busyUntil, mailbox } = actor
-  const copy = {
+  const copy: Required<ActorRecord> = {
     incarnation,
     owner,
     snapshot,

@@ -31,7 +31,7 @@ export function allocatePodIp(pool: PodIpPool): readonly [ip: string, pool: PodI
   let { next } = pool
   let ip = formatIpv4(first + next++)
   while (used.has(ip)) ip = formatIpv4(first + next++)
-  return [ip, { cidr, first, used: used.set(ip, true), free, next }]
+  return [ip, { cidr, first, used: used.set(ip, true), free, next } satisfies Required<PodIpPool>]
 }
 
 /** Reserves an address that a pod already has. */

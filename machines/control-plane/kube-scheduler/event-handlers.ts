@@ -2,7 +2,7 @@
 
 import { findResourceClaimProblem, hasResourceClaims, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
-import { type ApiObject, type Namespace, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
+import { type Namespace, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
 import {
   forgetAssumedPod,
@@ -223,7 +223,7 @@ function findGatingPlugin(
 ): string | undefined {
   if (schedulingGatesPlugin.preEnqueue?.(toPodInfo(pod)) !== undefined) return schedulingGatesPlugin.name
   if (pod.spec.resourceClaims === undefined || !hasResourceClaims(profile?.features)) return undefined
-  return findResourceClaimProblem(pod, (name) => resourceClaims?.get(`${pod.metadata.namespace}/${name}`)) === undefined
+  return findResourceClaimProblem(pod, (name) => resourceClaims.get(`${pod.metadata.namespace}/${name}`)) === undefined
     ? undefined
     : 'DynamicResources'
 }
@@ -234,7 +234,7 @@ function handleResourceClaimChange(
   { key, current }: CacheDelta,
   { profiles, at }: SchedulerHandlerOptions,
 ): SchedulerHandlerState {
-  const resourceClaims = (state.cache.resourceClaims ?? SortedMap.of<ApiObject>()).update(key, () => current)
+  const resourceClaims = state.cache.resourceClaims.update(key, () => current)
   const cache = { ...state.cache, resourceClaims }
   let { queue } = state
   for (const podKey of listPodsRejectedByPlugins(queue, ['DynamicResources', schedulingGatesPlugin.name])) {

@@ -140,7 +140,7 @@ function runPreEnqueuePlugins(
     const verdict = preEnqueue?.(pod)
     if (verdict !== undefined) return { plugin: name, ...verdict }
   }
-  const problem = findResourceClaimProblem(pod.pod, (name) => cache.resourceClaims?.get(`${pod.namespace}/${name}`))
+  const problem = findResourceClaimProblem(pod.pod, (name) => cache.resourceClaims.get(`${pod.namespace}/${name}`))
   return problem === undefined ? undefined : { plugin: 'DynamicResources', ...createUnresolvableStatus(problem) }
 }
 

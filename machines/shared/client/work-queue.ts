@@ -50,7 +50,7 @@ const copyQueue = (
   waiting: WorkQueue['waiting'],
   keyStates: WorkQueue['keyStates'],
   processingCount: number,
-): WorkQueue => ({ waiting, keyStates, processingCount, failures, due, bucket })
+): Required<WorkQueue> => ({ waiting, keyStates, processingCount, failures, due, bucket })
 
 /** Dequeues the oldest key and marks it as processing (`Get`). */
 export function getNextWorkQueueKey(queue: WorkQueue): readonly [key: string, queue: WorkQueue] | undefined {

@@ -217,6 +217,20 @@ describe('dynamic resource allocation', () => {
     expect(getCondition(cluster, 'Ready')?.status).toBe('True')
   })
 
+  test.each([
+    ['resourceClaimName', define('ResourceClaim', DEVICES)],
+    ['resourceClaimTemplateName', define('ResourceClaimTemplate', `spec: {${DEVICES}}`)],
+  ])('every replica with a %s is scheduled, also after other pods have come and gone', (field, manifest) => {
+    const cluster = deploy('1.34', manifest)
+    const template = `{metadata: {labels: {app: a}}, spec: {resourceClaims: [{name: g, ${field}: gpu}], ${NGINX}}}`
+    for (const replicas of [3, 1, 4]) {
+      const spec = `{replicas: ${replicas}, selector: {matchLabels: {app: a}}, template: ${template}}`
+      cluster.apply(`{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: ${spec}}`)
+      cluster.run('30s')
+      expect(cluster.deployment('a').availableReplicas).toBe(replicas)
+    }
+  })
+
   test('an existing claim is not reported as missing while no scheduler runs', () => {
     const cluster = deploy('1.34', define('ResourceClaim', DEVICES))
     cluster.faults.stop('kube-scheduler/cp-1')

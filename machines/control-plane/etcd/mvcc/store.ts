@@ -72,7 +72,7 @@ export function checkReadRevision({ revision, compactRevision }: MvccStore, read
  * Discards the versions and deleted keys that reads at `revision` or later do not need. Only keys changed since the
  * last compaction are visited. The changes of `revision` itself are kept for watches that start there.
  */
-export function compactMvccStore(store: MvccStore, revision: number): MvccStore {
+export function compactMvccStore(store: MvccStore, revision: number): Required<MvccStore> {
   const touched = new Set<string>()
   store.changes.range(0, (entry) => {
     if (entry.revision > revision) return false

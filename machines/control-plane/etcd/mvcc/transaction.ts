@@ -37,7 +37,7 @@ export function commitTransaction({ base, keys, changes }: WriteTransaction): Mv
     keys,
     // The array is retained, so it is copied to drop its spare capacity.
     changes: base.changes.with({ revision, changes: changes.slice() }),
-  }
+  } satisfies Required<MvccStore>
 }
 
 /** Returns the revision that the transaction's own reads see, which increases by one after its first change. */

@@ -117,7 +117,13 @@ export function applyEtcdEvents(
     else list.push(cacheEvent)
   }
   return [
-    { view: `cache@${revision}`, revision, resources, listRevision: cache.listRevision, nextPruneAt },
+    {
+      view: `cache@${revision}`,
+      revision,
+      resources,
+      listRevision: cache.listRevision,
+      nextPruneAt,
+    } satisfies Required<WatchCache>,
     eventsByResource,
   ]
 }
@@ -177,7 +183,7 @@ function applyCacheEvent(cache: ResourceCache, cacheEvent: WatchCacheEvent, at: 
     older,
     recentSince: recent.size === 0 ? at : recentSince,
     completeFrom,
-  }
+  } satisfies Required<ResourceCache>
 }
 
 /** Stores `object` under the key, or deletes the key if `object` is undefined. */
@@ -230,7 +236,7 @@ function pruneHistory(cache: ResourceCache, at: number): ResourceCache {
     older: retained,
     recentSince: at,
     completeFrom: getOldestRevision(retained) - 1,
-  }
+  } satisfies Required<ResourceCache>
 }
 
 /** Merges both generations, keeping the last `MIN_HISTORY_LENGTH` events. */

@@ -44,8 +44,7 @@ export interface SchedulerSnapshot {
   readonly nominations: PodNominations
   readonly budgets: SortedMap<PodDisruptionBudget>
   readonly storage: SchedulerStorageCache
-  /** Undefined until the first one is seen. */
-  readonly resourceClaims?: SortedMap<ApiObject>
+  readonly resourceClaims: SortedMap<ApiObject>
   readonly namespaces: SortedMap<Namespace>
   /** Services by namespace, then key. Their selectors define the default topology spread constraints. */
   readonly services: SortedMap<SortedMap<Service>>
@@ -79,6 +78,7 @@ export const EMPTY_SCHEDULER_CACHE: SchedulerCache = {
   nominations: NO_POD_NOMINATIONS,
   budgets: SortedMap.of(),
   storage: EMPTY_STORAGE_CACHE,
+  resourceClaims: SortedMap.of(),
   namespaces: SortedMap.of(),
   services: SortedMap.of(),
   owners: SortedMap.of(),
@@ -162,6 +162,7 @@ const rebuildCache = (
     images,
     nominations,
     budgets,
+    resourceClaims,
     namespaces,
     services,
     owners,
@@ -170,7 +171,7 @@ const rebuildCache = (
   { podsByLabel, antiAffinityTerms, scoringTerms }: PodIndexes,
   storage: SchedulerStorageCache,
   podStates: SchedulerCache['podStates'],
-): SchedulerCache => ({
+): Required<SchedulerCache> => ({
   nodes,
   topologyNodes,
   podsByLabel,
@@ -183,6 +184,7 @@ const rebuildCache = (
   nominations,
   budgets,
   storage,
+  resourceClaims,
   namespaces,
   services,
   owners,

@@ -118,7 +118,7 @@ type PodAggregates = Pick<
 const withPodAggregates = (
   { name, node, labels, taints, allocatable, allowedPods }: NodeInfo,
   aggregates: PodAggregates,
-): NodeInfo => ({
+): Required<NodeInfo> => ({
   name,
   node,
   labels,
