@@ -7,7 +7,7 @@ import { forEachKeyVersion, getKeyAtRevision, isLiveKeyVersion } from '#control-
 import { getLogTerm } from '#control-plane/etcd/raft/log'
 import type { ServedApi } from '#control-plane/kube-apiserver/served-resources'
 import type { KubeApiserverProtocol } from '#control-plane/kube-apiserver/setup'
-import { ETCD_REGISTRY_PREFIX, getStoragePrefix, toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
+import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
 import { getResourceCache, type WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import { getPrefixRangeEnd } from '#protocol/etcd'
@@ -125,27 +125,4 @@ export function findRemovedObject(
     if (!isLiveKeyVersion(version)) removalRevision ??= version.modRevision
   })
   return removalRevision === undefined ? undefined : getStoredObject(store, resourceInfo, path, removalRevision - 1)
-}
-
-/** Lists a resource's objects in an etcd store, optionally in one namespace, sorted by `namespace/name`. */
-export function listStoredObjects(
-  store: MvccStore | undefined,
-  resourceInfo: ResourceInfo,
-  namespace?: string,
-  revision = Infinity,
-): SortedMap<ApiObject> {
-  const prefix = `${ETCD_REGISTRY_PREFIX}${getStoragePrefix(resourceInfo)}/`
-  const from = namespace === undefined ? prefix : `${prefix}${namespace}/`
-  let objects = SortedMap.of<ApiObject>()
-  store?.keys.range(from, undefined, (history, key) => {
-    if (!key.startsWith(from)) return false
-    const latest = getKeyAtRevision(history, revision)
-    if (latest !== undefined)
-      objects = objects.set(
-        key.slice(prefix.length),
-        withResourceVersion(latest.value as ApiObject, latest.modRevision),
-      )
-    return true
-  })
-  return objects
 }

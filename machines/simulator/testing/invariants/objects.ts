@@ -6,13 +6,15 @@
 import { findResourceByKind } from '#api/schema/schema'
 import { toControllerUser } from '#client/controller/service-account'
 import { readContext } from '#cluster-core/queries/actor-context'
-import { findLatestEtcdStore, getStoredObject, listStoredObjects } from '#cluster-core/queries/objects'
+import { LiveList } from '#cluster-core/queries/live-list'
+import { findLatestEtcdStore, getStoredObject } from '#cluster-core/queries/objects'
 import {
   getRequestedResourceOrThrow,
   isEtcdWriteStep,
   type WriteRequestContext,
 } from '#control-plane/kube-apiserver/request/context'
 import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
+import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { isTxnSuccessful } from '#control-plane/kube-apiserver/storage/etcd-requests'
 import type { GcAttemptContext } from '#control-plane/kube-controller-manager/controllers/garbage-collector/attempt-setup'
 import type { SandboxRecord } from '#node/container-runtime/containerd/records'
@@ -130,12 +132,10 @@ export class ObjectInvariants {
     if (request.resource !== 'services' || step?.actionType !== 'store') return undefined
     const ip = (step.value as Service).spec?.clusterIP
     if (!ip || ip === 'None') return undefined
-    const holders = listStoredObjects(
-      findLatestEtcdStore(this.system, this.members),
-      getRequestedResourceOrThrow(context),
-    )
-      .values()
-      .filter((service) => (service as Service).spec?.clusterIP === ip)
+    const store = findLatestEtcdStore(this.system, this.members)
+    if (store === undefined) return undefined
+    const services = new LiveList(toEtcdKey(getRequestedResourceOrThrow(context), '')).read(store)
+    const holders = services.filter((service) => (service as Service).spec?.clusterIP === ip)
     if (holders.length < 2) return undefined
     const cause = 'the simulator picks cluster IPs from a watch cache that may be stale; Kubernetes prevents duplicates'
     return ['Services have unique cluster IPs', `${holders.map(objectKey).join(' and ')} both have ${ip}; ${cause}`]

@@ -1,9 +1,11 @@
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   computeLastChangeTriggerTime,
   EMPTY_ENDPOINT_TRIGGER_TIMES,
   withTriggerTimeAnnotation,
 } from '#control-plane/kube-controller-manager/endpoint-tracking/trigger-time'
+import { SortedMap } from '#runtime/sorted-map'
 import { CREATION_TIMESTAMP, makePod, makeService } from '../controllers/fixtures.ts'
 
 const LAST_CHANGE_TRIGGER_TIME_ANNOTATION = 'endpoints.kubernetes.io/last-change-trigger-time'
@@ -45,4 +47,24 @@ test('sets the annotation, or removes it when there is no trigger time', () => {
   expect(
     withTriggerTimeAnnotation({ [LAST_CHANGE_TRIGGER_TIME_ANNOTATION]: CREATION_TIMESTAMP }, undefined),
   ).toBeUndefined()
+})
+
+test('pods that an earlier sync has seen give the same result as copies of them, also in a fork', () => {
+  const versionsOf = (name: string) =>
+    ['', '2026-01-01T00:00:05Z', '2026-01-01T00:00:07Z'].map((at) => readyAt(name, at))
+  const podLists = fc.tuple(...['a', 'b', 'c'].map((name) => fc.subarray(versionsOf(name), { maxLength: 1 })))
+  const service = makeService('web')
+  fc.assert(
+    fc.property(fc.array(fc.tuple(fc.nat(), podLists)), (syncs) => {
+      const history = [EMPTY_ENDPOINT_TRIGGER_TIMES]
+      for (const [parent, lists] of syncs) {
+        const before = history[parent % history.length] ?? EMPTY_ENDPOINT_TRIGGER_TIMES
+        const copy = { ...before, pods: SortedMap.of(before.pods.entries()) }
+        const actual = computeLastChangeTriggerTime(before, service, lists.flat())
+        const expected = computeLastChangeTriggerTime(copy, service, structuredClone(lists.flat()))
+        expect(JSON.stringify(actual)).toBe(JSON.stringify(expected))
+        history.push(actual[0])
+      }
+    }),
+  )
 })

@@ -6,10 +6,9 @@ import {
   findLatestWatchCache,
   getStoredObject,
   listCachedObjects,
-  listStoredObjects,
 } from '#cluster-core/queries/objects'
 
-const { system, profile } = createCluster({ nodes: 1 })
+const { system, profile, reader } = createCluster({ nodes: 1 })
 const store = findLatestEtcdStore(system, ['etcd/cp-1'])
 const getResourceInfo = (name: string) =>
   findResourceByName(profile, name) as NonNullable<ReturnType<typeof findResourceByName>>
@@ -20,14 +19,13 @@ test('findLatestEtcdStore ignores members that are not running', () => {
 })
 
 test('reads objects with their resourceVersion, from all namespaces or one', () => {
-  const allConfigMaps = listStoredObjects(store, getResourceInfo('configmaps'))
-  const systemConfigMaps = listStoredObjects(store, getResourceInfo('configmaps'), 'kube-system')
-  expect(systemConfigMaps.size).toBeGreaterThan(0)
-  expect(allConfigMaps.size).toBeGreaterThan(systemConfigMaps.size)
-  expect(systemConfigMaps.keys().every((key) => key.startsWith('kube-system/'))).toBe(true)
+  const allConfigMaps = reader.list('configmaps')
+  const systemConfigMaps = reader.list('configmaps', 'kube-system')
+  expect(systemConfigMaps.length).toBeGreaterThan(0)
+  expect(allConfigMaps.length).toBeGreaterThan(systemConfigMaps.length)
+  expect(systemConfigMaps.every(({ metadata }) => metadata.namespace === 'kube-system')).toBe(true)
   expect(getStoredObject(store, getResourceInfo('namespaces'), 'default')?.metadata.resourceVersion).toMatch(/^\d+$/)
   expect(getStoredObject(store, getResourceInfo('namespaces'), 'none')).toBeUndefined()
-  expect(listStoredObjects(undefined, getResourceInfo('namespaces')).size).toBe(0)
 })
 
 test('the watch cache has the same objects as the etcd store', () => {
@@ -35,8 +33,8 @@ test('the watch cache has the same objects as the etcd store', () => {
   expect(cache?.revision).toBeGreaterThan(1)
   expect(findLatestWatchCache(system, ['kube-apiserver/cp-9'])).toBeUndefined()
   for (const namespace of [undefined, 'kube-system', 'kube-s'])
-    expect(listCachedObjects(cache, getResourceInfo('configmaps'), namespace).entries()).toEqual(
-      listStoredObjects(store, getResourceInfo('configmaps'), namespace).entries(),
+    expect(listCachedObjects(cache, getResourceInfo('configmaps'), namespace).values()).toEqual(
+      reader.list('configmaps', namespace),
     )
   expect(listCachedObjects(undefined, getResourceInfo('namespaces')).size).toBe(0)
 })

@@ -88,3 +88,14 @@ test('truncates subsets proportionally to 1000 addresses, preferring ready ones'
   expect(ready.map((subset) => subset.addresses?.length)).toEqual([750, 250])
   expect(ready[0]?.notReadyAddresses).toBeUndefined()
 })
+
+test('an unchanged pod keeps its address object, until the Service changes', () => {
+  const service = makeService('web')
+  const pod = makePod('a', { ready: false })
+  const [first] = computeEndpointSubsets(service, [pod])
+  const [second] = computeEndpointSubsets(service, [pod, makePod('b', { ip: '10.244.0.3' })])
+  expect(ips(second?.notReadyAddresses)).toEqual(['10.244.0.2'])
+  expect(second?.notReadyAddresses?.[0]).toBe(first?.notReadyAddresses?.[0])
+  const [published] = computeEndpointSubsets(makeService('web', { publishNotReadyAddresses: true }), [pod])
+  expect(ips(published?.addresses)).toEqual(['10.244.0.2'])
+})

@@ -105,3 +105,24 @@ describe('a Service', () => {
     })
   })
 })
+
+test('an unchanged pod keeps its endpoints, until its node or the Service changes', () => {
+  const pod = makePod('a', { ready: false, status: { podIPs: [{ ip: '10.244.0.2' }, { ip: 'fd00::2' }] } })
+  const inZone = (zone: string) =>
+    makeNode('node-1', 'True', { metadata: { labels: { 'topology.kubernetes.io/zone': zone } } })
+  const listEndpoints = (service: Service, node: Node) => {
+    const { create } = planEndpointSlices(service, [pod], [], {
+      getNode: () => node,
+      getZoneCpuRatios: () => undefined,
+    })
+    return create.flatMap(({ endpoints }) => endpoints)
+  }
+  const dualStack = makeService('web', { ipFamilies: ['IPv4', 'IPv6'] })
+  const node = inZone('a')
+  const first = listEndpoints(dualStack, node)
+  expect(first).toMatchObject([{ addresses: ['10.244.0.2'], conditions: { ready: false } }, { addresses: ['fd00::2'] }])
+  expect(listEndpoints(dualStack, node)[0]).toBe(first[0])
+  expect(listEndpoints(dualStack, inZone('b'))).toMatchObject([{ zone: 'b' }, { zone: 'b' }])
+  const publishing = makeService('web', { publishNotReadyAddresses: true })
+  expect(listEndpoints(publishing, node)).toMatchObject([{ zone: 'a', conditions: { ready: true } }])
+})
