@@ -39,6 +39,10 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['pods-100', () => measureRollout(createCluster(), 100)],
   ['pods-5000', () => measureRollout(createLargeCluster({ fakeNodes: 1_000 }), 5_000)],
   ['pods-5000-kubelets', () => measureRollout(createLargeCluster({ nodes: 100 }), 5_000)],
+  ['pods-200-always', () => measureRolloutWithAlways(200)],
+  ['pods-800-always', () => measureRolloutWithAlways(800)],
+  ['pods-250-service', () => measureRolloutBehindService(250)],
+  ['pods-1000-service', () => measureRolloutBehindService(1_000)],
   ['deployments-1000', () => measureManyDeployments(1_000)],
   ['nodes-5000', () => measureNodeRegistration(5_000)],
   ['idle-10', () => measureIdle({ nodes: 10 }, '1h')],
@@ -79,6 +83,13 @@ function measure(work: () => unknown): number {
   return performance.now() - startedAt
 }
 
+function measureCpu(work: () => unknown): number {
+  const before = process.cpuUsage()
+  work()
+  const { user, system } = process.cpuUsage(before)
+  return (user + system) / 1_000
+}
+
 export const createLargeCluster = (options: Partial<ClusterOptions>): Cluster =>
   createCluster({ nodes: 0, capacity: CAPACITY, controllerRate: RATE, schedulerRate: RATE, ...options })
 
@@ -89,6 +100,35 @@ export function measureRollout(cluster: Cluster, replicas: number): number {
     cluster.kubectl.runner.start({ command: 'apply', objects })
     cluster.runUntil(() => cluster.deployment('web').available, { within: '1h' })
   })
+}
+
+/** Returns the CPU time of a rollout during which a condition lists the pods after every write. */
+export function measureRolloutWithAlways(replicas: number): number {
+  const cluster = createLargeCluster({ fakeNodes: 10 })
+  const rollout = scenario('web starts', {}, ({ always, apply, eventually }) => {
+    always('no pod fails', hasNoFailedPod)
+    apply(deployment('web', replicas))
+    eventually('web is available', (c) => c.deployment('web').available)
+  })
+  return measureCpu(() => {
+    const verdict = runScenario(rollout, { cluster })
+    if (!verdict.ok) throw new Error(formatDiagnostics(verdict))
+  })
+}
+
+const hasNoFailedPod = (cluster: Pick<Cluster, 'get'>): boolean =>
+  cluster.get('pods').every(({ status }) => status?.phase !== 'Failed')
+
+/** Returns CPU time. At the default rate limits the pods become ready one by one, and each changes the endpoints. */
+export function measureRolloutBehindService(replicas: number): number {
+  const cluster = createCluster({ nodes: 0, fakeNodes: 10, capacity: CAPACITY })
+  cluster.apply({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'web' },
+    spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
+  })
+  return measureCpu(() => measureRollout(cluster, replicas))
 }
 
 export function measureManyDeployments(count: number): number {
@@ -117,18 +157,15 @@ export function measureNodeRegistration(count: number): number {
   return register(1, count / 5) + register(count / 5, count)
 }
 
-function measureCreation(cluster: Cluster, manifests: readonly ApiObject[], isDone: () => boolean): number {
-  const objects = cluster.read(manifests).map(({ object }) => object)
-  return measure(() => {
-    for (let client = 0; client < CLIENTS; client++)
-      cluster.kubectl.runner.start(
-        createCommandLine(
-          'create -f -',
-          objects.filter((_, i) => i % CLIENTS === client),
-        ),
-      )
-    cluster.runUntil(isDone, { within: '1h' })
-  })
+function measureCreation(cluster: Cluster, objects: readonly ApiObject[], isDone: () => boolean): number {
+  for (let client = 0; client < CLIENTS; client++) {
+    const share = objects.filter((_, i) => i % CLIENTS === client)
+    cluster.kubectl.runner.start(createCommandLine('create -f -', share))
+  }
+  // The rows measure the control plane. By the first write, the clients have parsed their manifests.
+  const { kind, metadata } = objects[0] as ApiObject
+  cluster.runUntil(() => cluster.exists(kind.toLowerCase(), metadata.name))
+  return measure(() => cluster.runUntil(isDone, { within: '1h' }))
 }
 
 export function measureIdle(options: Partial<ClusterOptions>, duration: Duration): number {
@@ -150,7 +187,7 @@ const runUnchecked = (cluster: Cluster, duration: Duration): void => cluster.run
 /** Runs the cluster inside a scenario, which also checks the invariants and tracks names. */
 export function runWithAlways(cluster: Cluster, duration: Duration): void {
   const waiting = scenario('time passes', {}, ({ always, run }) => {
-    always('no pod fails', (c) => c.get('pods').every(({ status }) => status?.phase !== 'Failed'))
+    always('no pod fails', hasNoFailedPod)
     run(duration)
   })
   const verdict = runScenario(waiting, { cluster })
@@ -175,10 +212,7 @@ export function measureDailyCronJob(duration: Duration, run = runUnchecked): num
       jobTemplate: { spec: { template: { spec: { containers, restartPolicy: 'Never' } } } },
     },
   })
-  const before = process.cpuUsage()
-  run(cluster, duration)
-  const { user, system } = process.cpuUsage(before)
-  return (user + system) / 1_000
+  return measureCpu(() => run(cluster, duration))
 }
 
 function measureForks(): number {
