@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { build } from 'vite'
+import { collectNotices, listBundledFiles } from './licenses/notices.js'
 
 export const INSPECTOR_ASSETS = {
   'app.js': 'main.tsx',
@@ -13,7 +14,7 @@ export const INSPECTOR_ASSETS = {
 /** @param {keyof typeof INSPECTOR_ASSETS} name */
 export async function buildInspectorAsset(name) {
   const entry = fileURLToPath(new URL(`../inspector/web/${INSPECTOR_ASSETS[name]}`, import.meta.url))
-  if (name.endsWith('.css')) return readFileSync(entry, 'utf8')
+  if (name.endsWith('.css')) return { code: readFileSync(entry, 'utf8'), notices: [] }
   // Only the editor has exports, which the page reads from this global variable.
   const lib = { entry, name: 'orreryEditor', formats: ['iife'] }
   const [{ output }] = await build({
@@ -22,5 +23,5 @@ export async function buildInspectorAsset(name) {
     oxc: { jsx: { development: false } },
     build: { lib, write: false, target: 'es2022', minify: true },
   })
-  return output[0].code
+  return { code: output[0].code, notices: collectNotices(listBundledFiles(output)) }
 }

@@ -1,6 +1,5 @@
 /** Bundles cli/programs/runtime, the stand-in for Node.js that every program includes, with its libraries. */
-import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 
@@ -45,16 +44,4 @@ export async function buildRuntime() {
     plugins: [patchLibraries],
   })
   return { code: outputFiles[0].text, files: Object.keys(metafile.inputs) }
-}
-
-/** Returns the licences of the packages that `files` belong to, as Markdown. */
-export function renderLicenses(files) {
-  const folders = new Set(files.flatMap((file) => file.match(/^.*node_modules\/(@[^/]+\/)?[^/]+/)?.[0] ?? []))
-  const sections = [...folders].sort().map((folder) => {
-    const read = (name) => readFileSync(join(ROOT, folder, name), 'utf8')
-    const { name, version, license } = JSON.parse(read('package.json'))
-    const texts = readdirSync(join(ROOT, folder)).filter((file) => /^licen[cs]e/i.test(file))
-    return [`## ${name} - ${version} (${license})`, ...texts.map(read)].join('\n\n')
-  })
-  return ['# Licenses', ...sections].join('\n\n')
 }

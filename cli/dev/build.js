@@ -10,6 +10,7 @@ import { buildIfOutdated } from './build-stamp.js'
 import { createNodeBuildConfig } from './bundle.js'
 import { cachedChunks } from './cached-chunks.js'
 import { installAll, installForCli, ROOT, readJson } from './install.js'
+import { collectNotices, licenseNotices, NOTICES_FILE, renderNotices } from './licenses/notices.js'
 import { peerLoaders } from './peer-loaders.js'
 
 const DIST = join(ROOT, 'dist')
@@ -31,9 +32,7 @@ if (!hasFlag('--code') && !hasFlag('--types')) await buildIfOutdated('programs',
 
 async function buildCode() {
   for (const name of readdirSync(DIST)) if (!name.startsWith('types')) rmSync(join(DIST, name), { recursive: true })
-  mkdirSync(join(DIST, 'inspector'))
   const { build } = await import('vite')
-  const { buildInspectorAsset, INSPECTOR_ASSETS } = await import('./build-assets.js')
   const { paths } = readJson('tsconfig.json').compilerOptions
   const entries = [
     ...Object.values(paths).map(([file]) => file.slice('./'.length, -'.ts'.length)),
@@ -46,20 +45,32 @@ async function buildCode() {
     'cli/operator/relay-thread',
   ]
   const config = createNodeBuildConfig(ROOT, DIST, Object.fromEntries(entries.map((name) => [name, `${name}.ts`])))
-  const writeAsset = async (name) =>
-    writeFileSync(join(DIST, 'inspector', `${name}.gz`), gzipSync(await buildInspectorAsset(name)))
   await Promise.all([
-    build({ ...config, plugins: [peerLoaders, cachedChunks] }),
-    ...Object.keys(INSPECTOR_ASSETS).map(writeAsset),
+    build({ ...config, plugins: [peerLoaders, cachedChunks, licenseNotices] }),
+    writeInspectorAssets(),
   ])
 }
 
+async function writeInspectorAssets() {
+  const { buildInspectorAsset, INSPECTOR_ASSETS } = await import('./build-assets.js')
+  const folder = join(DIST, 'inspector')
+  mkdirSync(folder)
+  const writeAsset = async (name) => {
+    const { code, notices } = await buildInspectorAsset(name)
+    writeFileSync(join(folder, `${name}.gz`), gzipSync(code))
+    writeFileSync(join(folder, `${name}.notices.gz`), gzipSync(JSON.stringify(notices)))
+    return notices
+  }
+  const noticesByAsset = await Promise.all(Object.keys(INSPECTOR_ASSETS).map(writeAsset))
+  writeFileSync(join(folder, NOTICES_FILE), renderNotices(noticesByAsset.flat()))
+}
+
 async function writeProgramRuntime() {
-  const { buildRuntime, renderLicenses } = await import('./build-runtime.js')
+  const { buildRuntime } = await import('./build-runtime.js')
   const { code, files } = await buildRuntime()
   mkdirSync(join(DIST, 'programs'), { recursive: true })
   writeFileSync(join(DIST, 'programs/runtime.js.gz'), gzipSync(code))
-  writeFileSync(join(DIST, 'programs/third-party-licenses.md'), renderLicenses(files))
+  writeFileSync(join(DIST, 'programs', NOTICES_FILE), renderNotices(collectNotices(files)))
 }
 
 async function buildTypes() {

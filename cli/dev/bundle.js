@@ -1,23 +1,8 @@
 /** The Vite configuration of the package's code. */
 import { resolve, sep } from 'node:path'
-import { readJson } from './install.js'
+import { BUNDLED, readJson } from './install.js'
 
 const PEERS = Object.keys(readJson('package.json').peerDependencies)
-/**
- * The libraries that every cluster loads, and that are slow to load from their own files. `yaml` is not among them,
- * because its code for Node.js does not run in a browser.
- */
-const BUNDLED = [
-  '@bufbuild/protobuf',
-  '@marcbachmann/cel-js',
-  '@noble/curves',
-  '@noble/hashes',
-  '@peculiar/utils',
-  'asn1js',
-  'ipaddr.js',
-  're2js',
-  'semver',
-]
 
 /**
  * Node.js loads a few large files faster than many small ones. Each of these entries gets one chunk for each folder,
@@ -71,7 +56,6 @@ export const createNodeBuildConfig = (root, outDir, entries) => ({
     emptyOutDir: false,
     target: 'node20',
     minify: false,
-    license: { fileName: 'third-party-licenses.md' },
     rolldownOptions: {
       // For 'node', the bundler imports node:module into a chunk that the browser-safe entry points share.
       platform: 'neutral',

@@ -11,8 +11,31 @@ export const readJson = (path) => JSON.parse(readFileSync(join(ROOT, path), 'utf
 const { dependencies, devDependencies, peerDependencies, peerDependenciesMeta } = readJson('package.json')
 const allPackages = { ...dependencies, ...devDependencies }
 
-/** The bundler, the inspector's libraries, and the loader with which `orrery` runs when its build is out of date. */
-const BUILD_PACKAGES = ['vite', 'preact', 'codemirror', '@codemirror/lang-yaml', '@codemirror/lint', 'tsx']
+/**
+ * The libraries that every cluster loads, and that are slow to load from their own files. `yaml` is not among them,
+ * because its code for Node.js does not run in a browser.
+ */
+export const BUNDLED = [
+  '@bufbuild/protobuf',
+  '@marcbachmann/cel-js',
+  '@noble/curves',
+  '@noble/hashes',
+  '@peculiar/utils',
+  'asn1js',
+  'ipaddr.js',
+  're2js',
+  'semver',
+]
+/** The bundler, what it bundles, and the loader with which `orrery` runs when its build is out of date. */
+const BUILD_PACKAGES = [
+  'vite',
+  ...BUNDLED.filter((name) => name in devDependencies),
+  'preact',
+  'codemirror',
+  '@codemirror/lang-yaml',
+  '@codemirror/lint',
+  'tsx',
+]
 export const requiredPeers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional)
 const cliPackages = [...Object.keys(dependencies), ...requiredPeers, ...BUILD_PACKAGES]
 

@@ -10,22 +10,41 @@ import { filterText, toSanitizedJson } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 import type { CheckSummary, InspectorPageConfig, Lesson, ReportTrace } from './protocol.ts'
 
-const builtAssets = new Map<string, string>()
+interface Asset {
+  readonly code: string
+  /** The licence notices of what `code` includes, as sections of Markdown. */
+  readonly notices: readonly string[]
+}
+
+const builtAssets = new Map<string, Asset>()
+
+const readBuiltFile = (name: string): string =>
+  gunzipSync(readFileSync(join(PACKAGE_ROOT, 'dist/inspector', `${name}.gz`))).toString()
 
 /** Reads a built asset. When the CLI runs from source, the asset is built from source too. */
-async function loadAsset(name: 'app.js' | 'editor.js' | 'worker.js' | 'style.css'): Promise<string> {
+async function loadAsset(name: 'app.js' | 'editor.js' | 'worker.js' | 'style.css'): Promise<Asset> {
   if (!import.meta.url.endsWith('.ts'))
-    return gunzipSync(readFileSync(join(PACKAGE_ROOT, 'dist/inspector', `${name}.gz`))).toString()
+    return { code: readBuiltFile(name), notices: JSON.parse(readBuiltFile(`${name}.notices`)) }
   const builder = await import(/* @vite-ignore */ pathToFileURL(join(PACKAGE_ROOT, 'cli/dev/build-assets.js')).href)
-  const asset: string = builtAssets.get(name) ?? (await builder.buildInspectorAsset(name))
+  const asset: Asset = builtAssets.get(name) ?? (await builder.buildInspectorAsset(name))
   builtAssets.set(name, asset)
   return asset
 }
 
-async function renderPage(config: InspectorPageConfig, payload = ''): Promise<string> {
-  const editor = config.source === 'report' ? '' : `${await loadAsset('editor.js')};\n`
+async function renderPage(
+  config: InspectorPageConfig,
+  payload = '',
+  payloadNotices: readonly string[] = [],
+): Promise<string> {
+  const scripts = [await loadAsset('app.js')]
+  if (config.source !== 'report') scripts.unshift(await loadAsset('editor.js'))
+  const style = await loadAsset('style.css')
+  const notices = new Set([...scripts.flatMap((asset) => asset.notices), ...payloadNotices])
   // The HTML parser would act on these sequences even inside a JavaScript string.
-  const script = (editor + (await loadAsset('app.js'))).replaceAll(/<(?=\/?script|!--)/gi, '\\x3c')
+  const script = scripts
+    .map(({ code }) => code)
+    .join(';\n')
+    .replaceAll(/<(?=\/?script|!--)/gi, '\\x3c')
   const policy = [
     "default-src 'none'",
     `script-src 'sha256-${createHash('sha256').update(script).digest('base64')}'`,
@@ -40,8 +59,9 @@ async function renderPage(config: InspectorPageConfig, payload = ''): Promise<st
 <meta name="viewport" content="width=device-width">
 <link rel="icon" href="data:,">
 <title>${escapeXml(filterText(config.title))} · kube-orrery</title>
-<style>${await loadAsset('style.css')}</style>
+<style>${style.code}</style>
 <div id="app" data-config="${escapeXml(toSanitizedJson(config))}"><p class="empty">Loading… If this message stays, the file is incomplete or JavaScript is disabled.</p></div>
+<pre id="licenses" popover tabindex="0">${escapeXml([...notices].join('\n'))}</pre>
 <script id="payload" type="application/gzip">${gzipSync(payload).toString('base64')}</script>
 <script>${script}</script>
 </html>
@@ -71,8 +91,11 @@ export const renderReportPage = (
 export const renderLivePage = (title: string): Promise<string> => renderPage({ source: 'live', title })
 
 /** The first line of the payload holds the lessons, which are not redacted. The worker's code follows. */
-export const renderPlaygroundPage = async (lessons: readonly Lesson[]): Promise<string> =>
-  renderPage(
+export async function renderPlaygroundPage(lessons: readonly Lesson[]): Promise<string> {
+  const worker = await loadAsset('worker.js')
+  return renderPage(
     { source: 'playground', title: 'A cluster in your browser', lessons: lessons.map(({ title }) => title) },
-    `${JSON.stringify(lessons)}\n${await loadAsset('worker.js')}`,
+    `${JSON.stringify(lessons)}\n${worker.code}`,
+    worker.notices,
   )
+}

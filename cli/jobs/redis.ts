@@ -5,6 +5,7 @@
 
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../errors.ts'
+import { loadOptionalPeer } from '../optional-peers.ts'
 import type { JobContext } from './types.ts'
 
 export const QUEUE_NAME = 'orrery'
@@ -26,14 +27,11 @@ export interface QueuedContext {
   readonly digests: Readonly<Record<string, string>>
 }
 
-async function importQueuePackages() {
-  try {
-    return await Promise.all([import('bullmq'), import('ioredis')])
-  } catch (error) {
-    if (!(error as NodeJS.ErrnoException).code?.endsWith('MODULE_NOT_FOUND')) throw error
-    throw new InvalidInputError('--queue needs two optional packages: npm install bullmq ioredis')
-  }
-}
+const importQueuePackages = () =>
+  loadOptionalPeer(
+    () => Promise.all([import('bullmq'), import('ioredis')]),
+    '--queue needs two optional packages: npm install bullmq ioredis',
+  )
 
 /**
  * Once connected, the client reconnects by itself. `address` is the URL without its password.

@@ -1,6 +1,7 @@
 /** Converts a diagram to PNG with resvg, an optional package. */
 import { FONT_FAMILY } from '#runtime/diagrams/text'
 import { InvalidInputError } from '../errors.ts'
+import { loadOptionalPeer } from '../optional-peers.ts'
 
 /** The PNG has twice the size of the SVG, so that it stays sharp when enlarged. */
 const ZOOM = 2
@@ -10,10 +11,10 @@ const PNG_FONT_FAMILY = FONT_FAMILY.replaceAll("'", '').replace('sans-serif', 'N
 
 /** @throws {InvalidInputError} When resvg is not installed, or the machine has no font. */
 export async function renderPng(svg: string): Promise<Uint8Array> {
-  const { Resvg } = await import('@resvg/resvg-js').catch((error: NodeJS.ErrnoException) => {
-    if (!error.code?.endsWith('MODULE_NOT_FOUND')) throw error
-    throw new InvalidInputError('PNG output needs an optional package: npm install @resvg/resvg-js')
-  })
+  const { Resvg } = await loadOptionalPeer(
+    () => import('@resvg/resvg-js'),
+    'PNG output needs an optional package: npm install @resvg/resvg-js',
+  )
   const render = (source: string) =>
     new Resvg(source.replace(FONT_FAMILY, PNG_FONT_FAMILY), {
       fitTo: { mode: 'zoom', value: ZOOM },

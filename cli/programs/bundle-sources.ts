@@ -3,6 +3,7 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { dirname, relative, resolve, sep } from 'node:path'
 import type * as Esbuild from 'esbuild'
 import { InvalidInputError } from '../errors.ts'
+import { loadOptionalPeer } from '../optional-peers.ts'
 import { createImportPlugin, findPackageRoot, type MissingImports, START } from './import-plugin.ts'
 import type { ProgramManifest } from './runtime/definition.ts'
 
@@ -77,14 +78,11 @@ const removeAddedStrictMode = (bundle: string, root: string): string =>
     return existsSync(file) && !saysUseStrict(file) ? '' : directive
   })
 
-async function importEsbuild(): Promise<typeof Esbuild> {
-  try {
-    return await import('esbuild')
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error
-    throw new InvalidInputError('Programs need esbuild, which is not installed.\nRun: npm install --save-dev esbuild')
-  }
-}
+const importEsbuild = (): Promise<typeof Esbuild> =>
+  loadOptionalPeer(
+    () => import('esbuild'),
+    'Programs need esbuild, which is not installed.\nRun: npm install --save-dev esbuild',
+  )
 
 /** Libraries load their optional peers on demand, so a missing one is an error only when that code runs. */
 function findMissingPeers(failure: Partial<Esbuild.BuildFailure>, root: string): MissingImports {

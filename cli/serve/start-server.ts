@@ -31,7 +31,7 @@ export interface StartServerOptions extends Partial<ClusterOptions> {
   readonly maxLead?: Duration
   /** With `speed: 'lockstep'`, starts the clock at the current time instead of 2026-01-01. Default false. */
   readonly wallClock?: boolean
-  /** A directory that keeps the cluster and its credentials across restarts. */
+  /** A directory that keeps the cluster and its credentials across restarts. Needs the optional package `lmdb`. */
   readonly dataDir?: string
   /** Hosts whose webhook and scheduler extender URLs may be called, in addition to loopback addresses. */
   readonly allowedWebhookHosts?: readonly string[]

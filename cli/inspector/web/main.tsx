@@ -150,6 +150,7 @@ function Page({ config, source, speed, faults, terminal, error, ...chosen }: Pag
             Manifests
           </button>
         )}
+        <button popovertarget="licenses">Licences</button>
         <span class="badge">{config.source}</span>
       </header>
       {error && (

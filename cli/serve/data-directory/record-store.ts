@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import type { RootDatabase } from 'lmdb'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../../errors.ts'
+import { loadOptionalPeer } from '../../optional-peers.ts'
 import { createOutputFolder } from '../../output/files.ts'
 import { resolveOutputPath } from '../../output/links.ts'
 import { lockDirectory } from './lock.ts'
@@ -49,7 +50,7 @@ const DUMP_TIMEOUT_MS = 120_000
 export type RecordChanges = Map<string, string | undefined>
 
 const require = createRequire(import.meta.url)
-/** The native module is loaded on demand, so that other commands work on platforms without it. */
+/** The native module is an optional peer dependency, so it is loaded on demand. */
 const openDatabase = (file: string): RootDatabase<string, string> =>
   (require('lmdb') as typeof import('lmdb')).open(file, LMDB_OPTIONS)
 
@@ -71,9 +72,11 @@ export class RecordStore {
   /**
    * Locks and reads a directory, creating it if necessary. An existing one is not modified before the first commit.
    *
-   * @throws {InvalidInputError} When the directory is locked, corrupt, of another format or not writable.
+   * @throws {InvalidInputError} When `lmdb` is not installed, or the directory is locked, corrupt, of another format or
+   *   not writable.
    */
   static async open(path: string): Promise<{ store: RecordStore; records: Map<string, unknown> }> {
+    await loadOptionalPeer(() => require.resolve('lmdb'), '--data-dir needs an optional package: npm install lmdb')
     let unlock: (() => void) | undefined
     try {
       createOutputFolder(path, 0o700)

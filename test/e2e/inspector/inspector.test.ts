@@ -54,6 +54,20 @@ beforeAll(async () => {
 })
 afterAll(closeBrowser)
 
+test('a report shows its licence notices on request', async (context) => {
+  const page = await openPage(context, reportUrl)
+  const notices = page.getByText('Eclipse Public License')
+  expect(await notices.isVisible()).toBe(false)
+  await click(page, 'Licences')
+  expect(await notices.isVisible()).toBe(true)
+})
+
+test('the served inspector and the playground have one notice for each library that they include', async () => {
+  const listLibraries = (html: string) => html.match(/(?<=^## )(codemirror|elkjs|@noble\/curves)(?= )/gm)?.sort()
+  expect(listLibraries(await renderLivePage('live'))).toEqual(['codemirror', 'elkjs'])
+  expect(listLibraries(await renderPlaygroundPage([]))).toEqual(['@noble/curves', 'codemirror', 'elkjs'])
+})
+
 test('a report opens at the failure, and the map follows the timeline', async (context) => {
   const page = await openPage(context, reportUrl)
   await expectText(page.getByRole('alert')).toContain(`FAIL outage ${MARKUP}`)

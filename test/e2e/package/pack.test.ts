@@ -1,7 +1,7 @@
 /** Installs the output of `npm pack` in an empty folder and tests the CLI, the types and bundling for browsers. */
 
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createContext, runInContext } from 'node:vm'
@@ -125,6 +125,40 @@ test.runIf(IS_SOAK)('the installed CLI runs the bundled example', () => {
 test('--queue names the optional packages that are missing', () => {
   const args = [join(installed, 'cli/orrery.js'), 'check', 'k8s', '--queue=redis://127.0.0.1:1']
   expect(() => run(process.execPath, args, folder)).toThrow(/ended with 2:.*npm install bullmq ioredis/s)
+})
+
+test('--data-dir names the optional package that is missing, and creates no directory', () => {
+  const args = [join(installed, 'cli/orrery.js'), 'serve', '--api-only', '--port=0', '--data-dir=data']
+  const { status, stderr } = spawnSync(process.execPath, args, {
+    cwd: folder,
+    encoding: 'utf8',
+    env: {},
+    timeout: 60_000,
+  })
+  expect(stderr).toContain('--data-dir needs an optional package: npm install lmdb')
+  expect(status).toBe(2)
+  expect(existsSync(join(folder, 'data'))).toBe(false)
+})
+
+const UPSTREAM_NOTICES = ['The Kubernetes Authors', 'The etcd Authors', 'David Khourshid', 'Version 2.0, January 2004']
+const REPORT_NOTICES = ['## elkjs ', 'Eclipse Public License - v 2.0', 'https://github.com/kieler/elkjs', '## preact ']
+
+function findMissingNotices(file: string, notices: readonly string[]): string[] {
+  const text = readFileSync(file, 'utf8')
+  return [...UPSTREAM_NOTICES, ...notices].filter((notice) => !text.includes(notice))
+}
+
+test.each([
+  ['dist', ['## re2js ', 'Buf Technologies', 'Copyright 2008 Google Inc.']],
+  ['dist/inspector', [...REPORT_NOTICES, '## codemirror ', '## re2js ']],
+  ['dist/programs', ['## undici ', 'Jean-loup Gailly']],
+])('%s has the licence notices of its bundle', (path, notices) => {
+  expect(findMissingNotices(join(installed, path, 'third-party-licenses.md'), notices)).toEqual([])
+})
+
+test("a report has the licence notices, and says where to get ELK's source", () => {
+  run(executable, ['run', 'k8s', '--report=notices.html'], folder)
+  expect(findMissingNotices(join(folder, 'notices.html'), REPORT_NOTICES)).toEqual([])
 })
 
 /** Creates a project with the starter's manifests and the README's examples. */

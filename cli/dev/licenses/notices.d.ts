@@ -1,0 +1,1 @@
+export declare function collectNotices(files: readonly string[]): string[]
