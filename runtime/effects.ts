@@ -96,6 +96,8 @@ export interface WriteDiskEffect {
   readonly do: 'write'
   readonly key: string
   readonly value: unknown
+  /** Whether this write and all earlier ones survive a power loss at once, without a sync. */
+  readonly isDurable?: true
 }
 /** Makes earlier disk writes durable. See {@link syncDisk}. */
 export interface SyncDiskEffect {

@@ -86,9 +86,11 @@ export const hostMachine = setup({
   },
 })
 
-/** The kubelet reports a boot ID, which must survive its own restarts. */
-const withBootSeed = (unit: HostUnitInput, bootSeed: number): HostUnitInput =>
-  unit.machine === 'kubelet' ? { ...unit, input: { ...(unit.input as object), bootSeed } } : unit
+/** The kubelet's boot ID and the runtime's tmpfs volumes survive a restart of the process, but not a reboot. */
+function withBootSeed(unit: HostUnitInput, bootSeed: number): HostUnitInput {
+  if (unit.machine !== 'kubelet' && unit.machine !== 'containerd') return unit
+  return { ...unit, input: { ...(unit.input as object), bootSeed } }
+}
 
 /** For example, `unit/node-1/kubelet` supervises `kubelet/node-1`. */
 const getUnitAddress = (self: string, { address }: HostUnitInput) =>

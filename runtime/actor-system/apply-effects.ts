@@ -10,7 +10,7 @@ import type {
   WriteDiskEffect,
 } from '../contract.ts'
 import { getAddressHost, MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '../contract.ts'
-import { applyDiskWrite, applyPowerLoss, DiskFullError, EMPTY_DISK } from '../disk.ts'
+import { applyDiskWrite, applyPowerLoss, DiskFullError, EMPTY_DISK, syncDiskUpTo } from '../disk.ts'
 import { roundToMicroseconds } from '../network.ts'
 import { SortedMap } from '../sorted-map.ts'
 import {
@@ -135,8 +135,9 @@ function applyMonitor(
   enqueueMessage(state, address, { kind: 'message', from: address, to: from, event })
 }
 
-function applyWrite(state: ActorSystemState, process: Address, { key, value }: WriteDiskEffect): void {
-  state.disks.set(process, applyDiskWrite(state.disks.get(process) ?? EMPTY_DISK, key, value))
+function applyWrite(state: ActorSystemState, process: Address, { key, value, isDurable }: WriteDiskEffect): void {
+  const disk = applyDiskWrite(state.disks.get(process) ?? EMPTY_DISK, key, value)
+  state.disks.set(process, isDurable ? syncDiskUpTo(disk, disk.writeCount) : disk)
 }
 
 function applySync(state: ActorSystemState, from: Address, actor: ActorRecord, key: string): void {

@@ -91,9 +91,11 @@ function reportExit({ id, runtime, exit }: ContainerContext) {
   return send(runtime, { type: 'container.exited', id, ...exit })
 }
 
-function createInspectResponse({ id, startedAt, exit }: ContainerContext): ContainerInspectResponse {
-  if (exit !== undefined) return { type: 'container.inspected', id, state: 'EXITED', startedAt, exit }
-  return { type: 'container.inspected', id, state: startedAt > 0 ? 'RUNNING' : 'CREATED', startedAt }
+function createInspectResponse({ id, startedAt, exit, shell }: ContainerContext): ContainerInspectResponse {
+  const mounts = shell.files.mounts.filter(({ readOnly }) => !readOnly)
+  const response = { type: 'container.inspected', id, startedAt, ...(mounts.length > 0 && { mounts }) } as const
+  if (exit !== undefined) return { ...response, state: 'EXITED', exit }
+  return { ...response, state: startedAt > 0 ? 'RUNNING' : 'CREATED' }
 }
 
 export const containerSetup = setup({

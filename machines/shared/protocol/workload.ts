@@ -353,6 +353,8 @@ export interface ContainerInspectResponse {
   readonly state: 'CREATED' | 'RUNNING' | 'EXITED'
   readonly startedAt: number
   readonly exit?: ContainerExitStatus
+  /** The writable volumes as the container sees them. Absent if it has none. */
+  readonly mounts?: readonly { readonly volume: string; readonly files: SortedMap<VolumeFile> }[]
 }
 
 /** Requests a container's log from the runtime or from the container itself. Returns `log.response`. */

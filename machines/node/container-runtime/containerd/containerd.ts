@@ -68,7 +68,7 @@ import {
   runPodSandbox,
   stopPodSandbox,
 } from './sandboxes.ts'
-import { applyRemoteVolumeChange, propagateVolumeChange } from './volumes.ts'
+import { applyRemoteVolumeChange, propagateVolumeChange, recoverVolumeWrites } from './volumes.ts'
 
 type ContainerPrepared = { readonly type: 'container.prepared'; readonly id: string }
 type Events =
@@ -140,6 +140,7 @@ export const containerdMachine = setup({
   },
   actions: {
     'inspect containers and sandboxes': effect(inspectContainersAndSandboxes),
+    'recover volume writes': updateWithEffects('container.inspected', recoverVolumeWrites),
     'recover container state': updateWithEffects('container.inspected', recoverContainer),
     'recover sandbox state': updateWithEffects('sandbox.ready', (runtime, { id }) => recoverSandbox(runtime, id)),
     'mark missing process stopped': updateWithEffects('call.lost', (runtime, { channel }, { at }) =>
@@ -246,7 +247,7 @@ export const containerdMachine = setup({
       on: {
         'cri.request': { actions: 'reject as not initialized' },
         'cni.configured': { actions: 'configure the network' },
-        'container.inspected': { actions: 'recover container state' },
+        'container.inspected': { actions: ['recover volume writes', 'recover container state'] },
         'sandbox.ready': { actions: 'recover sandbox state' },
         'call.lost': { actions: 'mark missing process stopped' },
       },

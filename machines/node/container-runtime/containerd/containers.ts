@@ -141,7 +141,7 @@ function buildContainerInput(
   const { uid } = sandbox.config.metadata
   const volumes: Record<string, SortedMap<VolumeFile>> = {}
   for (const mount of config.mounts) {
-    const files = runtime.volumes.get(getVolumeKey(uid, mount))
+    const files = runtime.volumes.get(getVolumeKey(runtime, uid, mount))
     if (files !== undefined) volumes[mount.volume] = files
   }
   const { hostname, metadata, portMappings } = sandbox.config

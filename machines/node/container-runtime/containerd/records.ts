@@ -85,8 +85,11 @@ export const persistSandboxRecord = (record: SandboxRecord): Effect => writeDisk
 export const persistContainerRecord = (record: ContainerRecord): Effect => writeDisk(`container/${record.id}`, record)
 export const persistImageRecord = (name: string, image: Image | undefined): Effect => writeDisk(`image/${name}`, image)
 export const persistIpAllocations = (allocations: CniAttachments): Effect => writeDisk('allocations', allocations)
-export const persistVolumeFiles = (name: string, files: SortedMap<VolumeFile>): Effect =>
-  writeDisk(`volume/${name}`, files)
+/** A container does not wait for the disk, so a sync would complete after its `fsync` has returned. */
+export const persistVolumeFiles = (name: string, files: SortedMap<VolumeFile>): Effect => ({
+  ...writeDisk(`volume/${name}`, files),
+  isDurable: true,
+})
 export const deleteContainerdRecord = (kind: 'sandbox' | 'container', id: string): Effect =>
   writeDisk(`${kind}/${id}`, undefined)
 

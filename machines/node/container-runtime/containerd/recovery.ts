@@ -11,11 +11,14 @@ import { loadContainerdRecords, persistContainerRecord } from './records.ts'
 import { handleSandboxExit, handleSandboxReady } from './sandboxes.ts'
 
 export function createContainerdContext(
-  { node, nodeIP, podCIDR, images }: ContainerdInput,
+  { node, nodeIP, podCIDR, images, bootSeed = 0 }: ContainerdInput,
   { disk, self }: EventDeliveryMetadata,
 ): ContainerdContext {
+  const records = loadContainerdRecords(disk)
   const runtime: ContainerdContext = {
-    ...loadContainerdRecords(disk),
+    ...records,
+    volumesAtStart: records.volumes,
+    bootSeed,
     name: parseRuntimeName(self),
     node,
     nodeIP,

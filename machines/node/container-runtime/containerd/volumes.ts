@@ -1,15 +1,24 @@
 /** The files that containers write to volumes. The runtime stands in for the node's file system. */
+
+import { deepEqual } from '#base/collections/equality'
 import type { Mount } from '#protocol/cri'
 import type { RemoteVolumeChanged } from '#protocol/storage'
-import type { VolumeChanged, VolumeFile } from '#protocol/workload'
-import { type ActionResult, type Effect, type EventDeliveryMetadata, send, syncDisk } from '#runtime/contract'
+import type { ContainerInspectResponse, VolumeChanged, VolumeFile } from '#protocol/workload'
+import { type ActionResult, type Effect, type EventDeliveryMetadata, send } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { type ContainerdContext, getContainerAddress } from './context.ts'
 import { persistVolumeFiles } from './records.ts'
 
 /** Mounts with the same key share their files. */
-export const getVolumeKey = (podUid: string, { source, volume }: Pick<Mount, 'source' | 'volume'>): string =>
-  source?.id ?? `${podUid}/${volume}`
+export function getVolumeKey(
+  { bootSeed }: ContainerdContext,
+  podUid: string,
+  { source, volume, isTmpfs }: Pick<Mount, 'source' | 'volume' | 'isTmpfs'>,
+): string {
+  // A tmpfs outlives the runtime's process, so it is stored like the other volumes, but each boot has its own.
+  if (isTmpfs) return `${podUid}/${volume}/${bootSeed}`
+  return source?.id ?? `${podUid}/${volume}`
+}
 
 /** Stores changes, and passes them to the containers that mount the volume, except for the mount that made them. */
 function writeVolume(
@@ -25,7 +34,7 @@ function writeVolume(
   const effects: Effect[] = [persistVolumeFiles(key, files)]
   runtime.containers.forEach(({ id, pod, exit, config }) => {
     if (exit !== undefined) return
-    const mounts = config.mounts.filter((mount) => getVolumeKey(pod.uid, mount) === key)
+    const mounts = config.mounts.filter((mount) => getVolumeKey(runtime, pod.uid, mount) === key)
     for (const volume of new Set(mounts.map((mount) => mount.volume)))
       if (id !== writer?.id || volume !== writer.volume)
         effects.push(
@@ -39,28 +48,48 @@ function writeVolume(
   return [{ volumes: runtime.volumes.set(key, files) }, effects] as const
 }
 
-/** Handles a container's write. Writes to a volume that outlives the pod are durable. */
-export function propagateVolumeChange(
+/** Handles a container's write. */
+export const propagateVolumeChange = (
   runtime: ContainerdContext,
   event: VolumeChanged,
   { from }: EventDeliveryMetadata,
-): ActionResult<ContainerdContext> {
-  const container = runtime.containers.get(from.slice(from.lastIndexOf('/') + 1))
-  if (container === undefined) return [{}, []]
-  const { id, pod, config } = container
-  const mount = config.mounts.find(({ volume }) => volume === event.volume)
-  const [change, effects] = writeVolume(runtime, getVolumeKey(pod.uid, mount ?? event), event.files, {
-    id,
-    volume: event.volume,
-  })
-  if (mount?.source === undefined) return [change, effects]
-  return [
-    change,
-    [
-      ...effects,
-      mount.source.filesystem === undefined ? syncDisk() : send<VolumeChanged>(mount.source.filesystem, event),
-    ],
-  ]
+): ActionResult<ContainerdContext> => applyContainerWrite(runtime, from.slice(from.lastIndexOf('/') + 1), event)
+
+type VolumeUpdate = readonly [Pick<ContainerdContext, 'volumes'>, readonly Effect[]]
+
+function applyContainerWrite(runtime: ContainerdContext, id: string, event: VolumeChanged): VolumeUpdate {
+  const container = runtime.containers.get(id)
+  if (container === undefined) return [{ volumes: runtime.volumes }, []]
+  const mount = container.config.mounts.find(({ volume }) => volume === event.volume)
+  const key = getVolumeKey(runtime, container.pod.uid, mount ?? event)
+  const [change, effects] = writeVolume(runtime, key, event.files, { id, volume: event.volume })
+  const filesystem = mount?.source?.filesystem
+  if (filesystem === undefined) return [change, effects]
+  return [change, [...effects, send<VolumeChanged>(filesystem, event)]]
+}
+
+/** Stores what a container wrote while the runtime was down. */
+export function recoverVolumeWrites(
+  runtime: ContainerdContext,
+  { id, mounts = [] }: ContainerInspectResponse,
+): VolumeUpdate {
+  const container = runtime.containers.get(id)
+  let { volumes } = runtime
+  const effects: Effect[] = []
+  for (const { volume, files: current } of mounts) {
+    const mount = container?.config.mounts.find((each) => each.volume === volume)
+    if (container === undefined || mount === undefined) continue
+    // A comparison with the latest files would undo the writes of the containers that were recovered earlier.
+    const known = runtime.volumesAtStart.get(getVolumeKey(runtime, container.pod.uid, mount))
+    const files = [...new Set([...(known?.keys() ?? []), ...current.keys()])]
+      .map((path) => ({ path, file: current.get(path) }))
+      .filter(({ path, file }) => !deepEqual(file, known?.get(path)))
+    if (files.length === 0) continue
+    const [change, writes] = applyContainerWrite({ ...runtime, volumes }, id, { type: 'volume.changed', volume, files })
+    volumes = change.volumes
+    effects.push(...writes)
+  }
+  return [{ volumes }, effects]
 }
 
 export function applyRemoteVolumeChange(

@@ -7,6 +7,7 @@ import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ContainerConfig, ContainerResources, Image, Mount, PodSandboxConfig } from '#protocol/cri'
 import type { core, Pod } from '#protocol/objects'
+import { isTmpfsVolume } from '../eviction/stats.ts'
 import {
   createExpansionBudget,
   type DownwardApiContext,
@@ -161,6 +162,7 @@ export function buildContainerMounts(
       volume: name,
       containerPath: mountPath,
       readonly: readOnly || files !== undefined || volume?.image !== undefined,
+      ...(volume !== undefined && isTmpfsVolume(volume) && { isTmpfs: true }),
       ...(volume?.image !== undefined && { image: volume.image.reference ?? '' }),
       ...(path === undefined || path === '' ? {} : { subPath: path }),
       ...(files === undefined ? {} : { files }),

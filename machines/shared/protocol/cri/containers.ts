@@ -62,6 +62,8 @@ export interface Mount {
   readonly volume: string
   /** Undefined if the volume's data ends with the pod. */
   readonly source?: VolumeSource
+  /** Whether the volume is in memory, so that a reboot empties it. */
+  readonly isTmpfs?: true
   /** The image whose files an image volume holds. */
   readonly image?: string
   readonly containerPath: string
