@@ -170,7 +170,7 @@ function findContainerAction(
 function findProbeAction(record: TraceRecord, { pod, container, kind }: ProbeWorkerInput): Action | undefined {
   const result = findSentEvent<ProbeResultUpdate>(record, 'probe.result')?.result
   const message = findSentEvent<RecordEventMessage>(record, 'event.record')?.message
-  const probe = { type: 'probe', key: getPodKey(pod), container: container.name } as const
+  const probe = { type: 'probe', probe: kind, key: getPodKey(pod), container: container.name } as const
   if (result === 'success' && kind !== 'liveness') return { ...probe, label: `${kind} probe passed` }
   if (result !== 'failure' || message === undefined) return undefined
   return { ...probe, label: `${kind} probe failed`, detail: message.replace(/^[^:]*: /, ''), isFailure: true }

@@ -42,13 +42,13 @@ export function findWatchedWrite(trace: ClusterTrace, change: SequenceEvent): Ch
 
 /** Separates a request from its outcome if that is a rejection, or the several writes of an eviction. */
 function splitRequests(trace: ClusterTrace, changes: readonly Change[]): SequenceEvent[] {
-  const evictions = new Set(changes.flatMap(({ label, decisionStep }) => (label === 'evict' ? decisionStep : [])))
+  const evictions = new Set(changes.flatMap(({ isEviction, decisionStep }) => (isEviction ? decisionStep : [])))
   return changes.flatMap((change): SequenceEvent[] => {
     const { kind, topic, label, verb = label, decisionStep: step } = change
     const isSideEffect = kind === 'write' && evictions.has(step)
     if (!isSideEffect && topic !== 'rejection') return [change]
     const outcome = isSideEffect ? { ...change, isSideEffect, isFailure: false } : change
-    if (isSideEffect && label !== 'evict') return [outcome]
+    if (isSideEffect && !change.isEviction) return [outcome]
     const sent = { step, atMs: trace.getTimeMs(step), label: verb, reason: '', detail: '', isFailure: false }
     return [{ ...change, ...sent, topic: 'request' }, isSideEffect ? { ...outcome, label: 'delete' } : outcome]
   })

@@ -139,6 +139,8 @@ export interface TracedAction {
   readonly isFailure?: boolean
   /** What a rejected or intercepted request was to do, such as `create`, `evict` or `call storage.create`. */
   readonly verb?: string
+  /** The kind of probe whose result this is. */
+  readonly probe?: 'startup' | 'readiness' | 'liveness'
   /** The program that a call goes to. */
   readonly callee?: string
   /** What a fault did to the request, or to its response. */

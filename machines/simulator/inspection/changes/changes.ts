@@ -14,8 +14,8 @@ type UnlinkedChange = Omit<Change, 'id' | 'cause'>
 const RELAY_COMPONENTS = new Set(['etcd', 'kube-apiserver', 'load-balancer'])
 const RELAY_MACHINES = new Set(['api-client', 'status-manager'])
 const BACKGROUND_RESOURCES = new Set(['leases.coordination.k8s.io', 'events'])
-const READINESS_TAINT = /^(add|remove) taint .*node\.kubernetes\.io\/(not-ready|unreachable):/
-const OUT_OF_SERVICE_TAINT = /^add taint .*node\.kubernetes\.io\/out-of-service:/
+const READINESS_TAINTS = new Set(['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'])
+const OUT_OF_SERVICE_TAINT = 'node.kubernetes.io/out-of-service'
 
 const builders = new WeakMap<ClusterTrace, ChangeListBuilder>()
 
@@ -151,7 +151,7 @@ class ChangeListBuilder {
     key,
     container,
     topic,
-    label,
+    taints,
     revision,
     step,
   }: UnlinkedChange): number | undefined {
@@ -163,10 +163,10 @@ class ChangeListBuilder {
     switch (component) {
       case 'node-lifecycle-controller':
         if (key.startsWith('pods/')) return this.lastChanges.get(`readiness nodes//${getPod()?.spec.nodeName}`)
-        return READINESS_TAINT.test(label) ? this.findTaintCause(key, revision) : undefined
+        return hasReadinessTaint(taints) ? this.findTaintCause(key, revision) : undefined
       case 'pod-garbage-collector-controller': {
         const node = `nodes//${getPod()?.spec?.nodeName}`
-        const isOutOfService = (each: Change): boolean => each.key === node && OUT_OF_SERVICE_TAINT.test(each.label)
+        const isOutOfService = (each: Change) => each.key === node && each.taints?.added.includes(OUT_OF_SERVICE_TAINT)
         return this.findDeletion(node) ?? this.changes.findLast(isOutOfService)?.id
       }
       case 'garbage-collector-controller': {
@@ -197,7 +197,7 @@ class ChangeListBuilder {
   private findFailedProbe(container: string): number | undefined {
     const probe = this.changes[this.lastChanges.get(`probe ${container}`) ?? -1]
     const isCurrent = probe !== undefined && probe.id > (this.lastChanges.get(`start ${container}`) ?? -1)
-    return isCurrent && probe.isFailure && probe.label !== 'readiness probe failed' ? probe.id : undefined
+    return isCurrent && probe.isFailure && probe.probe !== 'readiness' ? probe.id : undefined
   }
 
   /** The node monitor's periodic pass sets and removes NoExecute taints. Other taints follow from a watch event. */
@@ -208,6 +208,9 @@ class ChangeListBuilder {
       : this.lastChanges.get(`readiness ${key}`)
   }
 }
+
+const hasReadinessTaint = (taints: Change['taints']): boolean =>
+  taints !== undefined && [...taints.added, ...taints.removed].some((key) => READINESS_TAINTS.has(key))
 
 /** Returns the object of a revision or, for a removal, its last state. */
 function readObject(trace: ClusterTrace, revision: ObjectRevision) {
@@ -267,6 +270,7 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
     ...(isFailure && { isFailure }),
     ...(verb !== undefined && { verb }),
     ...(callee !== undefined && { callee }),
+    ...(action.probe && { probe: action.probe }),
     ...(action.faultId && { faultId: action.faultId }),
     isBackground: BACKGROUND_RESOURCES.has(key.split('/')[0] ?? ''),
   }
@@ -303,7 +307,7 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
       ? ROUTINE_WRITE
       : describeWrite(previous && parseRevision(previous), parseRevision(revision))
   const object = isRoutineResource ? undefined : parseRevision(revision)
-  const isEviction = description.label === 'delete' && isEvictionRequest(trace, revision.cause, location.decisionStep)
+  const isEviction = description.topic === 'delete' && isEvictionRequest(trace, revision.cause, location.decisionStep)
   const { label, predicate } = isEviction ? { label: 'evict', predicate: `evicted ${OBJECT}` } : description
   const statedReason = description.topic === 'spec' ? trace.getDetails(location.decisionStep).reason : undefined
   const reason = trace.steps[location.decisionStep]?.reason ?? description.reason ?? statedReason
@@ -318,6 +322,8 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
     sentence: `${location.component} ${predicate.replace(OBJECT, () => objectName)}`,
     ownerUid: object && getControllerOf(object)?.uid,
     ...(reason && { reason }),
+    ...description.facts,
+    ...(isEviction && { isEviction }),
     ...(description.detail && { detail: description.detail }),
     ...(description.isNewTemplate && { isNewTemplate: true }),
     ...(description.isFailure && { isFailure: true }),

@@ -5,7 +5,22 @@ import { deepEqual } from '#base/collections/equality'
 import { isObjectLike } from '#base/collections/records'
 import type { ApiObject, core, EndpointSlice, Endpoints, Lease, Pod } from '#protocol/objects'
 
+/** What a write did, as data. Decisions read these fields, so that a label can be reworded freely. */
+export interface WriteFacts {
+  /** The keys of the taints that the write added to a node and removed from it. */
+  readonly taints?: { readonly added: readonly string[]; readonly removed: readonly string[] }
+  /** The `status.phase` that the write reports, such as `Failed`. */
+  readonly phase?: string
+  /** The condition that the write reports. */
+  readonly condition?: { readonly type: string; readonly status: string }
+  /** The new `spec.unschedulable` of a node. */
+  readonly isUnschedulable?: boolean
+  /** The new `spec.paused` of a workload. */
+  readonly isPaused?: boolean
+}
+
 export interface WriteDescription {
+  readonly facts?: WriteFacts
   readonly label: string
   /** The predicate of a sentence about the writer, in which {@link OBJECT} stands for the object. */
   readonly predicate: string
@@ -119,13 +134,26 @@ const describeSpec: Describer = (previous, current) => {
     return describe('spec', `scale to ${after.replicas}`, `scaled ${OBJECT} to ${after.replicas}`)
   if (!before.unschedulable !== !after.unschedulable) {
     const verb = after.unschedulable ? 'cordon' : 'uncordon'
-    return describe('spec', verb, `${verb}ed ${OBJECT}`)
+    return {
+      ...describe('spec', verb, `${verb}ed ${OBJECT}`),
+      facts: { isUnschedulable: Boolean(after.unschedulable) },
+    }
   }
   if (!before.paused !== !after.paused) {
     const verb = after.paused ? 'pause' : 'resume'
-    return describe('spec', verb, `${verb}d ${OBJECT}`)
+    return { ...describe('spec', verb, `${verb}d ${OBJECT}`), facts: { isPaused: Boolean(after.paused) } }
   }
-  return describeListChange('spec', 'taint', listTaints(previous), listTaints(current))
+  const description = describeListChange('spec', 'taint', listTaints(previous), listTaints(current))
+  if (description === undefined) return undefined
+  const taints = { added: listNewTaintKeys(previous, current), removed: listNewTaintKeys(current, previous) }
+  return { ...description, facts: { taints } }
+}
+
+function listNewTaintKeys(before: CommonObject, after: CommonObject): string[] {
+  const previous = toList(before.spec?.taints)
+  return toList(after.spec?.taints)
+    .filter(({ key, effect }) => !previous.some((taint) => taint.key === key && taint.effect === effect))
+    .map(({ key }) => key)
 }
 
 const describeLease: Describer = (before, after) => {
@@ -186,7 +214,7 @@ function describeCondition({ type, status, reason, message }: Condition): WriteD
   const isProblem = (status === 'True') === NEGATIVE_CONDITIONS.test(type)
   const label = `${type}=${status}`
   const topic = type === 'Ready' ? 'readiness' : 'status'
-  const description = describe(topic, label, `set ${OBJECT} to ${label}`)
+  const description = { ...describe(topic, label, `set ${OBJECT} to ${label}`), facts: { condition: { type, status } } }
   return isProblem ? { ...description, reason: message || reason, isFailure: true } : description
 }
 
@@ -218,7 +246,7 @@ const describePhase: Describer = (before, after) => {
   const disruption = findDisruption(after)
   const reason = status.message ?? status.reason ?? (disruption && `it was evicted: ${disruption}`)
   const isFailure = phase === 'Failed' || disruption !== undefined
-  return { ...describe('status', phase, `reported ${OBJECT} as ${phase}`, reason), isFailure }
+  return { ...describe('status', phase, `reported ${OBJECT} as ${phase}`, reason), isFailure, facts: { phase } }
 }
 
 const listWaitingStates = ({ status }: Pod) =>

@@ -1,10 +1,10 @@
 /** What happened in a run, in terms of objects and decisions. `why`, the diagrams and the inspector all read it. */
 import type { Outage } from '../outages.ts'
 import type { ObjectRevision, TracedAction } from '../trace.ts'
-import type { WriteDescription } from './describe-write.ts'
+import type { WriteDescription, WriteFacts } from './describe-write.ts'
 
 /** One thing that happened: who changed which object, how, and because of what. */
-export interface Change {
+export interface Change extends WriteFacts, Pick<TracedAction, 'probe'> {
   /** The index in the list of changes, which is ordered by step. */
   readonly id: number
   /** `action` is a decision that changes no API object, such as the start of a container or a call of an external system. */
@@ -44,6 +44,8 @@ export interface Change {
   readonly cause: number
   /** Whether a write changed the pod template of a workload. */
   readonly isNewTemplate?: boolean
+  /** Whether a pod was deleted through the Eviction API. */
+  readonly isEviction?: boolean
   /** What a rejected or intercepted request was to do, such as `create` or `evict`. */
   readonly verb?: string
   /** What a fault takes out of service or restores. */

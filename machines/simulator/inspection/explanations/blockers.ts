@@ -86,7 +86,7 @@ function diagnoseNode(snapshot: TraceSnapshot, node: Node): Diagnosis | undefine
 
 /** A drain waits for the pods that it could not evict, and for those that are terminating, whoever deleted them. */
 function traceDrain(snapshot: TraceSnapshot, node: Node): History | undefined {
-  const cordon = snapshot.findChange(node, ({ label }) => label === 'cordon')
+  const cordon = snapshot.findChange(node, ({ isUnschedulable }) => isUnschedulable === true)
   const pods = snapshot.list('pods').filter(({ spec }) => spec.nodeName === node.metadata.name)
   for (const pod of pods.filter((each) => !isTerminating(each))) {
     const attempt = snapshot.findChange(pod, isFailedEviction)

@@ -58,13 +58,13 @@ export function explainProblem(trace: ClusterTrace, keys: readonly string[]): Ex
   return explainBlockers(trace, keys) ?? (setback && explainChange(trace, setback))
 }
 
-function askAbout({ key, topic, objectName, label, isFailure }: Change): string {
+function askAbout({ key, topic, objectName, label, phase, condition, isFailure }: Change): string {
   if (objectName === '') return `Why did this happen: ${label}?`
   if (topic === 'create') return `Why was ${objectName} created?`
   if (topic === 'delete' || topic === 'removal') return `Why was ${objectName} deleted?`
-  if (FINAL_LABELS.has(label)) return `Why is ${objectName} ${label}?`
+  if (isFinalPhase(phase)) return `Why is ${objectName} ${phase}?`
   if (topic !== 'readiness') return `Why did ${objectName} change (${label})?`
-  if (label.startsWith('Ready='))
+  if (condition?.type === 'Ready')
     return `Why ${isFailure ? 'was' : 'is'} ${objectName} ${isFailure ? 'not ' : ''}ready?`
   if (/^endpoints(lices\.|\/)|^services\//.test(key)) return `Why does ${objectName} have ${label}?`
   return isFailure ? `Why did ${objectName} drop to ${label}?` : `Why is ${objectName} ${label}?`
@@ -116,12 +116,13 @@ function findResult(snapshot: TraceSnapshot, key: string): Change | undefined {
   const uid = key.startsWith('services/') ? snapshot.read(key)?.metadata.uid : undefined
   const endpoints = uid && snapshot.changes.findLast(({ ownerUid, topic }) => ownerUid === uid && topic === 'readiness')
   const hasReadiness = snapshot.findChange(key, ({ topic }) => topic === 'readiness') !== undefined
-  const isOutcome = ({ kind, topic, label }: Change) =>
-    kind === 'write' && topic !== 'metadata' && !(hasReadiness && topic === 'status' && !FINAL_LABELS.has(label))
+  const isOutcome = ({ kind, topic, phase }: Change) =>
+    kind === 'write' && topic !== 'metadata' && !(hasReadiness && topic === 'status' && !isFinalPhase(phase))
   const own = snapshot.findChange(key, isOutcome) ?? snapshot.findChange(key)
   return endpoints && endpoints.id > (own?.id ?? -1) ? endpoints : own
 }
-const FINAL_LABELS = new Set(['Succeeded', 'Failed'])
+
+const isFinalPhase = (phase: string | undefined): boolean => phase === 'Succeeded' || phase === 'Failed'
 
 /** Returns the step at which an actor last changed its state, or else its first step. */
 export function findLastTransition(trace: ClusterTrace, actor: number, step = Infinity): number {

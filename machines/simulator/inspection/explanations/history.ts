@@ -76,7 +76,7 @@ function traceBlocker(snapshot: TraceSnapshot, blocker: Blocker, all: readonly B
     case 'PodFailed':
       return from(
         snapshot.findChange(pod, ({ topic, isFailure }) => topic === 'exit' && isFailure === true),
-        snapshot.findChange(pod, ({ label }) => label === 'Failed'),
+        snapshot.findChange(pod, ({ phase }) => phase === 'Failed'),
       )
     case 'NodeLost':
       return traceNodeLoss(snapshot, pod)
@@ -93,7 +93,7 @@ function traceBlocker(snapshot: TraceSnapshot, blocker: Blocker, all: readonly B
       return from(snapshot.findChange(object, ({ isNewTemplate }) => isNewTemplate === true))
     case 'Paused':
       return from(
-        snapshot.findChange(object, ({ label }) => label === 'pause'),
+        snapshot.findChange(object, ({ isPaused }) => isPaused === true),
         snapshot.findChange(object, isIntent),
       )
     case 'Suspended':

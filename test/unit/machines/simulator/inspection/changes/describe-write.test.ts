@@ -25,3 +25,18 @@ test.each([
 ])('a write is labelled "%s"', (label, before, after) => {
   expect(describeWrite(before, after).label).toBe(label)
 })
+
+const node = (spec: object) => create('Node', { spec })
+const tainted = (...keys: string[]) => node({ taints: keys.map((key) => ({ key, effect: 'NoExecute' })) })
+const ready = { type: 'Ready', status: 'True' }
+
+test.each([
+  [{ taints: { added: ['c'], removed: ['a'] } }, tainted('a', 'b'), tainted('b', 'c')],
+  [{ phase: 'Failed' }, pod({}), pod({ phase: 'Failed' })],
+  [{ condition: ready }, pod({}), pod({ conditions: [ready] })],
+  [{ isUnschedulable: true }, node({}), node({ unschedulable: true })],
+  [{ isUnschedulable: false }, node({ unschedulable: true }), node({})],
+  [{ isPaused: true }, create('Deployment', {}), create('Deployment', { spec: { paused: true } })],
+])('a write has the facts %j', (facts, before, after) => {
+  expect(describeWrite(before, after).facts).toEqual(facts)
+})
