@@ -1,11 +1,11 @@
 /** `orrery tools schedule`: explains where the scheduler would place a pod, without running a cluster. */
 
 import { Command, Option } from '@commander-js/extra-typings'
-import { parse } from 'yaml'
 import { applyDefaults } from '#api/defaults/defaults'
 import { type ApiProfile, findResourceByAlias } from '#api/schema/schema'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
+import { parseYamlInput } from '#base/encoding/syntax-errors'
 import { type ClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
 import { resolveSchedulerConfiguration } from '#cluster-core/options/scheduler-options'
 import { toSimulatorAssumption } from '#cluster-core/queries/assumptions'
@@ -117,7 +117,7 @@ function loadSchedulerProfiles(options: ClusterOptions, file: string | undefined
 function readYaml(file: string): unknown {
   const text = readTextFile(file)
   try {
-    return parse(text, { version: '1.1' })
+    return parseYamlInput(text, { version: '1.1' })
   } catch (error) {
     throw new InvalidInputError(`${file}: ${getErrorMessage(error)}`)
   }

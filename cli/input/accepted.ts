@@ -1,5 +1,6 @@
 /** Reads the `--accepted` file, which lists the known findings that do not fail a systematic fault search. */
-import { parse } from 'yaml'
+
+import { parseYamlInput } from '#base/encoding/syntax-errors'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidOptionsError } from '#runtime/options/invalid-options-error'
 import { parseOptions } from '#runtime/options/parse'
@@ -14,7 +15,7 @@ export function readAcceptedFindings(file: string | undefined): readonly Accepte
   if (file === undefined) return undefined
   const text = readTextFile(file)
   try {
-    const entries: unknown = parse(text) ?? []
+    const entries: unknown = parseYamlInput(text) ?? []
     registerUntrustedText(entries)
     return parseOptions(acceptedFindingsSchema, entries)
   } catch (error) {

@@ -2,12 +2,13 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { isMap, isNode, isSeq, LineCounter, parse, parseDocument } from 'yaml'
+import { isMap, isNode, isSeq, LineCounter, parseDocument } from 'yaml'
 import { withCustomResources } from '#api/schema/custom-resource'
 import type { ApiProfile } from '#api/schema/schema'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
 import { DEFAULT_KUBERNETES_VERSION } from '#api/versions/releases'
+import { parseYamlInput } from '#base/encoding/syntax-errors'
 import type { Cluster } from '#cluster/cluster'
 import { type ParsedConfig, parseConfig } from '#cluster/options/config'
 import {
@@ -61,7 +62,7 @@ async function readConfig(file: string): Promise<ParsedConfig> {
   if (module !== undefined && module.default === undefined)
     throw new InvalidInputError(`${file}: has no default export; use export default defineConfig({ nodes: 3 })`)
   try {
-    const config: unknown = module?.default ?? parse(text) ?? {}
+    const config: unknown = module?.default ?? parseYamlInput(text) ?? {}
     if (module === undefined) registerUntrustedText(config)
     rejectPrograms(config)
     return parseConfig(config)

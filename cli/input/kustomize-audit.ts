@@ -5,9 +5,11 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { type Document, isAlias, isMap, isScalar, isSeq, parseAllDocuments } from 'yaml'
+import { QUIET_YAML_OPTIONS, requireValidYaml } from '#base/encoding/syntax-errors'
+import { pairToSecret } from '#machines/kubectl/secret-data'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../errors.ts'
-import { registerUntrustedText } from '../output/filter.ts'
+import { registerManifestWithFilter, registerUntrustedText } from '../output/filter.ts'
 import { hasExternalSchemaReference } from './chart-schemas.ts'
 import { findUnsafeReason, isInside, listFolder } from './confine.ts'
 import { type InputPermissions, UnavailableSourceError } from './run-tool.ts'
@@ -54,7 +56,7 @@ const YAML_OPTIONS = {
   resolveKnownTags: false,
   merge: false,
   uniqueKeys: false,
-  prettyErrors: false,
+  ...QUIET_YAML_OPTIONS,
 } as const
 
 /** kustomize reads a `!!binary` scalar as a string. */
@@ -78,13 +80,23 @@ function listFields(document: Document, node: unknown, keys: readonly string[]):
   return value === '' ? [] : [{ keys, key: keys.at(-1) ?? '', value }]
 }
 
+/** If a generator fails, kustomize quotes all of its literals, and renders no Secret that the filter could learn. */
+function registerSecretLiterals(document: Document): void {
+  const generators = document.get('secretGenerator')
+  if (!isSeq(generators)) return
+  for (const generator of generators.items.filter(isMap))
+    for (const { value } of listFields(document, generator.get('literals', true), []))
+      registerManifestWithFilter(pairToSecret(value))
+}
+
 /** @throws {InvalidInputError} When the text is not YAML, because kustomize might still make sense of it. */
 function parseFields(text: string, file: string): Field[] {
   try {
     return parseAllDocuments(text, YAML_OPTIONS).flatMap((document) => {
-      if (document.errors[0] !== undefined) throw document.errors[0]
+      requireValidYaml(document, text)
       // This throws if aliases expand without bound.
       document.toJS({ mapAsMap: true })
+      registerSecretLiterals(document)
       return listFields(document, document.contents, [])
     })
   } catch (error) {

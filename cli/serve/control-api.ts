@@ -6,6 +6,7 @@
 import type { EventEmitter } from 'node:events'
 import { MAX_BODY_BYTES } from '#api/meta/request-limits'
 import { getOwnProperty } from '#base/collections/own-property'
+import { parseJsonInput } from '#base/encoding/syntax-errors'
 import { formatRfc3339 } from '#base/time/time'
 import type { Cluster } from '#cluster/cluster'
 import { endFaults, type FaultCommandLine, runFaultCommand } from '#cluster/fault-commands'
@@ -77,7 +78,7 @@ async function dispatchControlRequest(
   control: ControlApiContext,
   client: EventEmitter,
 ): Promise<unknown> {
-  const request = body === undefined || body.length === 0 ? {} : JSON.parse(new TextDecoder().decode(body))
+  const request = body === undefined || body.length === 0 ? {} : parseJsonInput(new TextDecoder().decode(body))
   if (typeof request !== 'object' || request === null || Array.isArray(request))
     throw new Error('the body must be a JSON object')
   const handle = getOwnProperty(ENDPOINTS, endpoint)

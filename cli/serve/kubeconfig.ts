@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { type Document, isMap, isSeq, parseDocument } from 'yaml'
 import { isRecord } from '#base/collections/records'
+import { QUIET_YAML_OPTIONS, requireValidYaml } from '#base/encoding/syntax-errors'
 import { InvalidInputError } from '../errors.ts'
 import { updateOwnerOnlyFile } from '../output/private-file.ts'
 import type { ClusterCertificates, PemCertificateAndKey } from './certificates.ts'
@@ -111,8 +112,8 @@ function loadKubeconfig(file: string): Config {
 
 function parseKubeconfig(file: string, content: string): { readonly document: Document; readonly config: Config } {
   try {
-    const document = parseDocument(content, { merge: true })
-    if (document.errors[0] !== undefined) throw document.errors[0]
+    const document = parseDocument(content, { ...QUIET_YAML_OPTIONS, merge: true })
+    requireValidYaml(document, content)
     const config: unknown = document.toJS() ?? {}
     if (
       !isRecord(config) ||
@@ -125,10 +126,8 @@ function parseKubeconfig(file: string, content: string): { readonly document: Do
     }
     return { document, config }
   } catch (error) {
-    // Only the first line of a YAML error is shown. The others quote the file, which may hold credentials.
-    const [reason] = (error as Error).message.split(/:?\n/)
     throw new InvalidInputError(
-      `${file}: is not a valid kubeconfig (${reason}); repair it or choose another file with --kubeconfig`,
+      `${file}: is not a valid kubeconfig (${(error as Error).message}); repair it or choose another file with --kubeconfig`,
     )
   }
 }

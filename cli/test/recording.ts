@@ -1,6 +1,7 @@
 /** Reads and replays recordings. */
 
 import { existsSync } from 'node:fs'
+import { parseJsonInput } from '#base/encoding/syntax-errors'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system'
 import { isAssertionError } from '#runtime/contract'
@@ -55,7 +56,7 @@ export function readRecording(text: string): RunRecording {
   const content = (isFile ? readTextFile(text) : text).trim()
   try {
     const recording = (
-      content.startsWith('{') ? JSON.parse(content) : decodeReplayToken(content)
+      content.startsWith('{') ? parseJsonInput(content) : decodeReplayToken(content)
     ) as Partial<RunRecording> | null
     if (typeof recording?.version === 'number' && recording.version !== RECORDING_VERSION)
       throw new InvalidReplayTokenError(

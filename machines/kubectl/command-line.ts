@@ -117,8 +117,11 @@ function describeUnknownVerb(words: readonly string[]): string {
   if (word === undefined) return `"${parent}" needs one of these commands: ${choices.join(', ')}`
   const similar = findSimilarName(word, choices)
   const hint = similar ? `did you mean "${similar}"?` : `use ${choices.join(', ')}, or for a plugin ${USE_REAL_KUBECTL}`
-  return `unknown command "${word}" for "${parent}"; ${hint}`
+  return `unknown command "${shortenArgument(word)}" for "${parent}"; ${hint}`
 }
+
+/** A rejected argument may be a misplaced `KEY=VALUE`, a patch or a whole line, so an error quotes only its start. */
+const shortenArgument = (arg: string): string => arg.replace(/(?<=[\s=:{]).+/s, '…')
 
 const getImpliedValue = ({ type, implied }: Flag): string | undefined => (type === 'boolean' ? 'true' : implied)
 
@@ -158,7 +161,7 @@ function describeUnknownFlag(verbName: string, accepted: readonly FlagName[], wr
       names.map((name) => name.slice(2)),
     )
   const hint = similar ? `did you mean --${similar}?` : `use ${names.join(', ')}, or ${USE_REAL_KUBECTL}`
-  return `unknown flag ${written} for "kubectl ${verbName}"; ${hint}`
+  return `unknown flag ${shortenArgument(written)} for "kubectl ${verbName}"; ${hint}`
 }
 
 const VALUE_PARSERS: Readonly<Record<Flag['type'], readonly [expected: string, parse: (text: string) => unknown]>> = {
@@ -174,7 +177,7 @@ const VALUE_PARSERS: Readonly<Record<Flag['type'], readonly [expected: string, p
 
 function parseFlagValue(name: FlagName, text: string): unknown {
   const { type, values } = getFlag(name)
-  const problem = `invalid argument "${text}" for ${formatFlagName(name)}`
+  const problem = `invalid argument "${shortenArgument(text)}" for ${formatFlagName(name)}`
   const isKnown = values?.some((value) => (value.endsWith('=') ? text.startsWith(value) : text === value))
   if (values !== undefined && !isKnown) {
     const otherwise = name === 'output' ? `, or for another format ${USE_REAL_KUBECTL}` : ''

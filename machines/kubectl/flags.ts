@@ -21,6 +21,8 @@ export interface Flag {
   readonly implied?: string
   /** The value is a path, or `KEY=PATH`, whose content the caller must supply. */
   readonly isPath?: true
+  /** The form in which the value, or the file that it names, can carry the data of a Secret. Redaction reads this. */
+  readonly secretData?: 'pairs' | 'content' | 'patch' | 'manifests'
 }
 
 /** Keyed by the long name in camel case, which is also the option of a typed method. */
@@ -65,6 +67,7 @@ export const FLAGS = {
     type: 'list',
     short: 'f',
     isPath: true,
+    secretData: 'manifests',
     description: 'A file or directory of manifests, or `-` for stdin.',
   },
   for: {
@@ -81,9 +84,19 @@ export const FLAGS = {
     type: 'string',
     description: 'The object to take the content from, such as `configmap/settings` or `cronjob/backup`.',
   },
-  fromEnvFile: { type: 'list', isPath: true, description: 'A file with one `KEY=VALUE` per line.' },
-  fromFile: { type: 'list', isPath: true, description: 'A text file as `[KEY=]PATH`, or a directory of them.' },
-  fromLiteral: { type: 'list', description: 'An entry, as `KEY=VALUE`.' },
+  fromEnvFile: {
+    type: 'list',
+    secretData: 'pairs',
+    isPath: true,
+    description: 'A file with one `KEY=VALUE` per line.',
+  },
+  fromFile: {
+    type: 'list',
+    secretData: 'content',
+    isPath: true,
+    description: 'A text file as `[KEY=]PATH`, or a directory of them.',
+  },
+  fromLiteral: { type: 'list', secretData: 'pairs', description: 'An entry, as `KEY=VALUE`.' },
   gracePeriod: { type: 'integer', description: "The grace period in seconds. Default: the pod's own." },
   group: { type: 'list', description: 'A group to bind.' },
   ignoreDaemonsets: { type: 'boolean', description: 'Leaves the pods of DaemonSets on the node.' },
@@ -112,8 +125,8 @@ export const FLAGS = {
   },
   overwrite: { type: 'boolean', description: 'Replaces a value that exists.' },
   ownSelector: { type: 'string', long: 'selector', description: 'The selector of the new Service.' },
-  patch: { type: 'string', short: 'p', description: 'The patch, in JSON or YAML.' },
-  patchFile: { type: 'string', isPath: true, description: 'A file that holds the patch.' },
+  patch: { type: 'string', secretData: 'patch', short: 'p', description: 'The patch, in JSON or YAML.' },
+  patchFile: { type: 'string', secretData: 'patch', isPath: true, description: 'A file that holds the patch.' },
   podSelector: { type: 'string', description: 'Evicts only the pods with these labels.' },
   port: { type: 'integer', description: 'The port of the container or Service.' },
   prefix: { type: 'string', description: 'Goes before the names of the variables.' },

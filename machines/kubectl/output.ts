@@ -56,8 +56,8 @@ export function toApiFailure({ status }: Pick<ApiResponse, 'status'>): KubectlFa
 function formatApiError(status: Status | undefined): string {
   const { reason = '', message = '', details } = status ?? {}
   const causes = new Set(details?.causes?.map((cause) => `${cause.field ?? ''}: ${cause.message}`))
-  if (reason === 'Invalid' && causes.size > 0)
-    return formatMultilineError(`The ${details?.kind} "${details?.name}" is invalid: `, causes)
+  const subject = details?.kind || details?.name ? `${details.kind ?? ''} "${details.name ?? ''}"` : 'request'
+  if (reason === 'Invalid' && causes.size > 0) return formatMultilineError(`The ${subject} is invalid: `, causes)
   return reason === '' ? `Error from server: ${message}` : `Error from server (${reason}): ${message}`
 }
 

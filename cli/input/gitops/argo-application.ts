@@ -5,6 +5,7 @@ import validRange from 'semver/ranges/valid.js'
 import * as v from 'valibot'
 import { parseDocument } from 'yaml'
 import { applyJsonMergePatch } from '#api/patch/merge'
+import { QUIET_YAML_OPTIONS } from '#base/encoding/syntax-errors'
 import type { ManifestText } from '#manifests/manifests'
 import { matchesWildcard } from '#node/workload/wildcard'
 import { InvalidInputError } from '../../errors.ts'
@@ -198,7 +199,7 @@ function resolveSource(declared: Source, application: Definition, context: Rende
   const names = ['', `-${application.name}`, `-${application.namespace}_${application.name}`]
   const files = names.map((name) => join(folder.path, `.argocd-source${name}.yaml`)).filter((file) => existsSync(file))
   const source = files.reduce((previous, file) => {
-    const document = parseDocument(readRepositoryFile(folder.root, file), { version: '1.1' })
+    const document = parseDocument(readRepositoryFile(folder.root, file), { ...QUIET_YAML_OPTIONS, version: '1.1' })
     const merged = document.errors.length === 0 && applyJsonMergePatch(previous, document.toJS() ?? {})
     const { success, output } = v.safeParse(sourceSchema, merged && 'value' in merged && merged.value)
     if (!success) throw new InvalidInputError(`${file}: expected YAML with the helm or kustomize fields of a source`)

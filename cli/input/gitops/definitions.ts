@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { LineCounter, parseAllDocuments } from 'yaml'
 import { withExactYamlIntegers } from '#base/encoding/int64'
+import { QUIET_YAML_OPTIONS } from '#base/encoding/syntax-errors'
 import type { ManifestText } from '#manifests/manifests'
 import { getYamlNodeOffset } from '#manifests/problems'
 import { InvalidInputError } from '../../errors.ts'
@@ -62,6 +63,7 @@ export function readDefinitions(input: ManifestText, defaultNamespace = 'default
   }
   try {
     return parseAllDocuments(input.text, {
+      ...QUIET_YAML_OPTIONS,
       version: '1.1',
       merge: true,
       uniqueKeys: false,

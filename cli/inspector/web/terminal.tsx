@@ -38,7 +38,8 @@ export function Terminal({ select, source, entries, isPaused }: TerminalProps) {
     setError('')
     select({ step: undefined })
     const line = input.value
-    source.send?.({ type: 'kubectl', line }).catch(({ message }: Error) => setError(`$ ${line}\nerror: ${message}`))
+    // A rejected line is not echoed, because it has not been redacted. The up arrow recalls it.
+    source.send?.({ type: 'kubectl', line }).catch(({ message }: Error) => setError(`error: ${message}`))
     input.value = ''
   }
   const onKeyDown = (event: KeyboardEvent) => {

@@ -108,10 +108,14 @@ export function requireFlag<Name extends FlagName>(flags: Flags, name: Name): No
   return value
 }
 
-/** Splits `KEY=VALUE` at the first `=`. */
-export function splitPair(text: string): [key: string, value: string] {
+/**
+ * Splits `KEY=VALUE` at the first `=`.
+ *
+ * @param source Names the text in an error. The text is not quoted, because it may be a password.
+ */
+export function splitPair(text: string, source: string): [key: string, value: string] {
   const [, key, value] = /^([^=]+)=(.*)$/s.exec(text) ?? []
-  if (key === undefined || value === undefined) throw new CommandError(`invalid argument "${text}", expected key=value`)
+  if (key === undefined || value === undefined) throw new CommandError(`invalid ${source}, expected key=value`)
   return [key, value]
 }
 
@@ -166,7 +170,7 @@ function buildData(session: Session, encode: (value: string) => string): Content
     throw new CommandError('from-env-file cannot be combined with from-file or from-literal')
   const entries = [
     ...fromFile.flatMap((source) => readFileSource(session, source)),
-    ...fromLiteral.map(splitPair),
+    ...fromLiteral.map((pair, i) => splitPair(pair, `--from-literal number ${i + 1}`)),
     ...fromEnvFile.flatMap((path) => readEnvFile(session, path)),
   ]
   const [repeated] = entries.find(([key], i) => entries.findIndex(([other]) => other === key) < i) ?? []
@@ -176,7 +180,7 @@ function buildData(session: Session, encode: (value: string) => string): Content
 }
 
 function readFileSource(session: Session, source: string): [key: string, value: string][] {
-  const [key, path] = source.includes('=') ? splitPair(source) : [undefined, source]
+  const [key, path] = source.includes('=') ? splitPair(source, '--from-file') : [undefined, source]
   const content = session.readFile(path)
   if (typeof content === 'string') return [[key ?? path.replace(/.*\//, ''), content]]
   if (key !== undefined) throw new CommandError('cannot give a key name for a directory path')
@@ -187,7 +191,10 @@ function readEnvFile(session: Session, path: string): [key: string, value: strin
   const content = session.readFile(path)
   if (typeof content !== 'string') throw new CommandError('env config file cannot be a directory')
   const lines = content.split(/\r?\n/).map((line) => line.trimStart())
-  return lines.filter((line) => line !== '' && !line.startsWith('#')).map(splitPair)
+  return lines.flatMap((line, i) => {
+    if (line === '' || line.startsWith('#')) return []
+    return [splitPair(line, `line ${i + 1} of ${path}`)]
+  })
 }
 
 /** Gives one rule to each API group. */

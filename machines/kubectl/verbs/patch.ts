@@ -1,11 +1,11 @@
 /** `kubectl patch` (kubectl/pkg/cmd/patch). */
-import { parseDocument } from 'yaml'
 import { applyJsonPatch } from '#api/patch/json'
 import { applyJsonMergePatch } from '#api/patch/merge'
 import type { PatchResult } from '#api/patch/result'
 import { applyStrategicMergePatch } from '#api/patch/strategic'
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
+import { parseYamlInput } from '#base/encoding/syntax-errors'
 import type { PatchType, Subresource } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { printResult } from '../printing.ts'
@@ -52,10 +52,11 @@ function readPatch(session: Session): unknown {
     throw new CommandError('must specify one of --patch and --patch-file, containing the contents of the patch')
   const text = patch ?? session.readFile(patchFile as string)
   if (typeof text !== 'string') throw new CommandError(`unable to read patch file: ${patchFile} is a directory`)
-  const document = parseDocument(text, { version: '1.1', prettyErrors: false })
-  const [error] = document.errors
-  if (error !== undefined) throw new CommandError(`unable to parse the patch: ${error.message}`)
-  return JSON.parse(JSON.stringify(document.toJS()))
+  try {
+    return JSON.parse(JSON.stringify(parseYamlInput(text, { version: '1.1' })))
+  } catch (error) {
+    throw new CommandError(`unable to parse the patch: ${(error as Error).message}`)
+  }
 }
 
 function requirePatched(result: PatchResult): unknown {

@@ -44,7 +44,7 @@ export const runVerbs: Verbs = {
 }
 
 const parseLabels = (text: string | undefined) =>
-  text === undefined ? undefined : Object.fromEntries(text.split(',').map(splitPair))
+  text === undefined ? undefined : Object.fromEntries(text.split(',').map((pair) => splitPair(pair, `label "${pair}"`)))
 
 function* runPod(session: Session): Steps {
   const { stdin, tty, rm, restart = 'Always', port, env = [], labels, command, dryRun = 'none' } = session.flags
@@ -61,7 +61,7 @@ function* runPod(session: Session): Steps {
     name,
     image: requireFlag(session.flags, 'image').at(-1),
     [command ? 'command' : 'args']: omitEmpty(args),
-    env: omitEmpty(env.map(splitPair).map(([key, value]) => ({ name: key, value }))),
+    env: omitEmpty(env.map((pair) => splitPair(pair, '--env')).map(([key, value]) => ({ name: key, value }))),
     ports: port === undefined ? undefined : [{ containerPort: port }],
     resources: {},
   }

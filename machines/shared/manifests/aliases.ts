@@ -2,6 +2,7 @@
 
 import { type Document, visit } from 'yaml'
 import { exceedsNestingDepth } from '#api/meta/request-limits'
+import { UNRESOLVED_ALIAS_MESSAGE } from '#base/encoding/syntax-errors'
 import { explainStackOverflow, MAX_MANIFEST_DEPTH, TOO_DEEP_MESSAGE } from './nesting.ts'
 import { getYamlNodeOffset } from './problems.ts'
 
@@ -17,9 +18,8 @@ export function findYamlAliasProblem(document: Document): { offset: number; mess
       Alias: (_, alias, ancestors) => {
         const target = anchors.get(alias.source)
         if (target !== undefined && !ancestors.some((ancestor) => ancestor === target)) return
-        const cause =
-          target === undefined ? 'has no anchor earlier in this document; quote it if it is text' : 'contains itself'
-        problem ??= { offset: getYamlNodeOffset(alias), message: `the alias *${alias.source} ${cause}` }
+        const message = target === undefined ? UNRESOLVED_ALIAS_MESSAGE : `the alias *${alias.source} contains itself`
+        problem ??= { offset: getYamlNodeOffset(alias), message }
       },
     })
     if (problem === undefined && exceedsNestingDepth(document.toJS(), MAX_MANIFEST_DEPTH))

@@ -27,6 +27,7 @@ import {
 } from '#api/schema/schema'
 import { describeSimulatedVersion, getKindReleaseHint, isBuiltInGroup } from '#api/versions/other-releases'
 import { withExactYamlIntegers } from '#base/encoding/int64'
+import { describeYamlError, QUIET_YAML_OPTIONS } from '#base/encoding/syntax-errors'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import { findYamlAliasProblem } from './aliases.ts'
@@ -141,7 +142,7 @@ function parseDocuments(text: string, lineCounter: LineCounter, uniqueKeys: bool
       ...parseAllDocuments(text, {
         version: '1.1',
         lineCounter,
-        prettyErrors: false,
+        ...QUIET_YAML_OPTIONS,
         merge: true,
         customTags: withExactYamlIntegers,
         uniqueKeys,
@@ -158,8 +159,8 @@ function parseValidDocuments(context: ManifestParseContext, uniqueKeys: boolean)
   const documents = parseDocuments(context.text, context.lines, uniqueKeys)
   if (documents === undefined) reportManifestProblem(context, 0, '', TOO_DEEP_MESSAGE)
   return (documents ?? []).filter((document) => {
-    for (const { pos, message } of document.errors)
-      reportManifestProblem(context, pos[0], '', explainStackOverflow(message))
+    for (const error of document.errors)
+      reportManifestProblem(context, error.pos[0], '', explainStackOverflow(describeYamlError(error)))
     if (document.errors.length > 0 || !isNode(document.contents)) return false
     const problem = findYamlAliasProblem(document)
     if (problem !== undefined) reportManifestProblem(context, problem.offset, '', problem.message)

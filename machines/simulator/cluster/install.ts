@@ -24,7 +24,7 @@ import type { ConfigMap, PersistentVolume, Pod } from '#protocol/objects'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import type { Kubectl } from './kubectl.ts'
 import { toDeleteCommand } from './kubectl-line.ts'
-import { KubectlError, type KubectlResult, toFailedResult } from './kubectl-result.ts'
+import { createRedactor, KubectlError, type KubectlResult, toFailedResult } from './kubectl-result.ts'
 import { DEFAULT_WITHIN } from './waiting.ts'
 
 export interface ApplyOptions {
@@ -60,14 +60,16 @@ export class ManifestRejectedError extends KubectlError {
 
   /** @param manifests The objects of the command that gave `result`. */
   constructor(result: KubectlResult, manifests: readonly LocatedManifest[]) {
-    super('kubectl apply', result)
+    const objects = manifests.map(({ object }) => object)
+    super('kubectl apply', result, objects)
     const rejections = listRejections(result, manifests)
     this.rejections = rejections.map(({ manifest, failure }) => ({ ...failure, object: getManifestId(manifest) }))
     this.problems = rejections.flatMap(({ manifest, failure }) => formatRejection(manifest, failure))
     this.hasServerFields = rejections
       .map(({ manifest }) => manifest.object.metadata)
       .some(({ resourceVersion, uid }) => Boolean(resourceVersion || uid))
-    this.message += this.problems.map((problem) => `\n  ${problem}`).join('')
+    const redactor = createRedactor(result, objects)
+    this.message += this.problems.map((problem) => `\n  ${redactor.redactText(problem)}`).join('')
   }
 }
 

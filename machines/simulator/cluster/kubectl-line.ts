@@ -25,7 +25,9 @@ export function setKubectlFileReader(reader: FileReader): void {
 export function createCommandLine(line: CommandLine, stdin?: Stdin, reader = readHostFile): KubectlCommandLine {
   const words = typeof line === 'string' ? splitLine(line) : line
   if (!Array.isArray(words) || words.some((word) => typeof word !== 'string'))
-    throw new CommandLineError(`kubectl takes a command line or an array of strings, not ${JSON.stringify(line)}`)
+    throw new CommandLineError(
+      'kubectl takes a command line or an array of strings; check that every argument is a string',
+    )
   const argv = words[0] === 'kubectl' ? words.slice(1) : words
   const invocation = parseCommandLine(argv)
   const needsStdin = invocation.flags.filename?.includes('-')
@@ -57,7 +59,9 @@ function splitLine(line: string): readonly string[] {
   } catch (error) {
     if (!(error instanceof ShellSyntaxError)) throw error
     const hint = 'No shell runs the line: pass one command, use its result in place of a pipe, and "stdin" for input'
-    throw new CommandLineError(`${error.message} in "${line}". ${hint}`)
+    // The rest of the line may hold a Secret, which cannot be found without parsing it.
+    const start = /^(?:kubectl\s+)?(?:[a-z]+ ){0,2}/.exec(line.trim())?.[0]
+    throw new CommandLineError(`${error.message} in "${start}…". ${hint}`)
   }
 }
 
@@ -70,7 +74,7 @@ function readFile(
   isManifest: boolean,
 ): (readonly [path: string, content: KubectlFile])[] {
   if (/^https?:\/\//.test(path))
-    throw new CommandLineError(`the simulator has no network, so it cannot read ${path}; download the file first`)
+    throw new CommandLineError(`the simulator has no network, so it cannot read a URL; download the file first`)
   if (reader === undefined)
     throw new CommandLineError(
       `only Node.js has files, so "${path}" cannot be read; use "-f -" with the option "stdin"`,

@@ -1,7 +1,9 @@
 /** How a kubectl command ends. */
 import { isUnavailable } from '#client/errors'
+import { SecretRedactor } from '#inspection/redact'
 import type { Status } from '#protocol/api'
 import type { KubectlFailure, KubectlFinished } from '#protocol/kubectl'
+import type { ApiObject } from '#protocol/objects'
 
 /** The exit code and output of a kubectl command. The optional fields are absent on success. */
 export interface KubectlResult {
@@ -40,6 +42,14 @@ export function toResult({
 export const toFailedResult = (failure: KubectlFailure): KubectlResult =>
   toResult({ exitCode: 1, stdout: '', stderr: `${failure.message}\n`, warnings: [], failures: [failure] })
 
+/** Returns a redactor for the Secrets that a command sent. It keeps the names of the objects that failed. */
+export function createRedactor({ failures = [] }: KubectlResult, secrets: readonly ApiObject[]): SecretRedactor {
+  const redactor = new SecretRedactor()
+  for (const secret of secrets) redactor.learnSecret(secret)
+  for (const { status } of failures) if (status?.details?.name) redactor.addPublicName(status.details.name)
+  return redactor
+}
+
 /**
  * Thrown when a kubectl command exits with a non-zero code. Use `Kubectl.attempt` when a failure is expected.
  * Classify it with `isNotFound`, `isConflict`, `isUnavailable` and the like, not by its message.
@@ -56,10 +66,14 @@ export class KubectlError extends Error {
   /** The entry of `result.failures` that `reason` and `status` come from. */
   declare readonly cause: KubectlFailure | undefined
 
-  /** @param title The command line. */
-  constructor(title: string, result: KubectlResult) {
+  /**
+   * @param title The command line.
+   * @param secrets The Secrets that the command sent. Their values are redacted in the message, but not in `result`.
+   */
+  constructor(title: string, result: KubectlResult, secrets: readonly ApiObject[] = []) {
+    const redactor = createRedactor(result, secrets)
     // A drain repeats its lines every five seconds.
-    const lines = new Set(`${result.stdout}${result.stderr}`.trimEnd().split('\n'))
+    const lines = new Set(redactor.redactText(`${result.stdout}${result.stderr}`).trimEnd().split('\n'))
     const message = `${title} ended with ${result.exitCode}: ${[...lines].join('\n')}`
     super([message, ...(result.details ?? [])].join('\n  '), { cause: selectMainFailure(result.failures) })
     this.result = result

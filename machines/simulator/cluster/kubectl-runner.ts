@@ -2,11 +2,13 @@
 import { formatDuration } from '#base/time/duration'
 import { isConflict, isNotFound } from '#client/errors'
 import { getControlPlaneEndpoint } from '#cluster-core/topology/topology'
+import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
 import { redactCommandLine } from '#inspection/redact'
 import { CommandLineError, parseCommandLine } from '#machines/kubectl/command-line'
 import type { Progress } from '#machines/kubectl/execution'
 import { findApiRequest } from '#machines/kubectl/kubectl'
 import { appendFailure, appendOutput, NO_OUTPUT, toApiFailure, toConnectionFailure } from '#machines/kubectl/output'
+import { listBodySecrets, listSentSecrets } from '#machines/kubectl/secret-data'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import {
   ADMIN_USER,
@@ -120,7 +122,7 @@ export class KubectlRunner {
       this.recordWarnings(command, result)
       const unknown = result.failures?.find(({ reason }) => reason === 'NotSimulated')
       if (unknown !== undefined) throw new CommandLineError(unknown.message)
-      if (result.exitCode !== 0) throw new KubectlError(getTitle(command), result)
+      if (result.exitCode !== 0) throw new KubectlError(getTitle(command), result, listSentSecrets(command))
       return result
     }
     try {
@@ -176,6 +178,9 @@ export class KubectlRunner {
     const replies = new Map<number, ApiResponse | CallLostEvent>()
     system.bindExternal(CLIENT_ADDRESS, ({ number, event }) => replies.set(number, event as ApiResponse))
     const event = { type: 'api.request', user: ADMIN_USER, ...JSON.parse(JSON.stringify(request)) }
+    const sendsSecret = request.resource === 'secrets' && !request.verb.startsWith('delete')
+    const secrets = sendsSecret ? listBodySecrets(event.body) : []
+    for (const secret of secrets) notifyStorageWriteListeners(secret)
     const id = system.call(getControlPlaneEndpoint(options), event, CLIENT_ADDRESS)
     clock.advance(() => replies.has(id), { withinMs, every: 'step' })
     const reply = replies.get(id)
@@ -187,11 +192,13 @@ export class KubectlRunner {
         : reply.type === 'call.lost'
           ? toConnectionFailure(reply)
           : toApiFailure(reply)
-    throw new KubectlError(`kubectl ${request.subresource ?? request.verb}`, toFailedResult(failure))
+    throw new KubectlError(`kubectl ${request.subresource ?? request.verb}`, toFailedResult(failure), secrets)
   }
 
   /** Starts a command without waiting for it. Returns an id for `getResult`. */
   start(command: KubectlCommand, awaitsRetry = false): number {
+    // The output filter must also know the Secrets that are rejected, or sent as a dry run.
+    for (const secret of listSentSecrets(command)) notifyStorageWriteListeners(secret)
     const commandId = ++this.commandCount
     const input: KubectlInput = {
       apiserver: getControlPlaneEndpoint(this.cluster.options),

@@ -120,7 +120,7 @@ export function createKubectl(runner: KubectlRunner): Kubectl {
     options?: LimitOptions,
   ): KubectlResult => {
     if (typeof object !== 'string' || !/^[^-\s]\S*$/.test(object))
-      throw new CommandLineError(`kubectl ${verb} needs the name of one object, not ${JSON.stringify(object)}`)
+      throw new CommandLineError(`kubectl ${verb} needs the name of one object, not ${describeArgument(object)}`)
     return runMethod([...verb.split(' '), object, ...args], options)
   }
   const methods: Pick<Kubectl, keyof Kubectl> = {
@@ -146,9 +146,17 @@ export function createKubectl(runner: KubectlRunner): Kubectl {
   return Object.assign(kubectl, methods)
 }
 
+/** Quotes only what is too simple to be a manifest, a patch or a flag, any of which may hold a Secret. */
+function describeArgument(value: unknown): string {
+  if (Array.isArray(value)) return 'a list'
+  if (isRecord(value)) return 'an object'
+  if (typeof value !== 'string') return String(value)
+  return /[:=]/.test(value) ? 'this string' : JSON.stringify(value)
+}
+
 function requireOptions<Options>(options: Options): Options {
   if (isRecord(options)) return options
-  throw new CommandLineError(`kubectl's options must be an object, not ${JSON.stringify(options)}`)
+  throw new CommandLineError(`kubectl's options must be an object, not ${describeArgument(options)}`)
 }
 
 /** The parser of command lines then checks the flag and its value. */
@@ -164,18 +172,18 @@ function formatOption([name, value]: readonly [string, unknown]): readonly strin
 
 function formatPairs(pairs: KeyValues): string[] {
   if (!isRecord(pairs))
-    throw new CommandLineError(`expected an object of keys and values, not ${JSON.stringify(pairs)}`)
+    throw new CommandLineError(`expected an object of keys and values, not ${describeArgument(pairs)}`)
   return Object.entries(pairs).map(([key, value]) => {
     if (/^-|=/.test(key)) throw new CommandLineError(`"${key}" is not a valid key`)
     if (value !== null && typeof value !== 'string')
-      throw new CommandLineError(`the value of "${key}" must be a string, not ${JSON.stringify(value)}`)
+      throw new CommandLineError(`the value of "${key}" must be a string, not ${describeArgument(value)}`)
     return value === null ? `${key}-` : `${key}=${value}`
   })
 }
 
 function formatPatch(patch: object): string {
   if (typeof patch === 'object' && patch !== null) return JSON.stringify(patch, requireJsonValue)
-  throw new CommandLineError(`a patch must be an object or a list of operations, not ${JSON.stringify(patch)}`)
+  throw new CommandLineError(`a patch must be an object or a list of operations, not ${describeArgument(patch)}`)
 }
 
 /** JSON would leave out `undefined`, and turn `NaN` into `null`, which removes the field. */

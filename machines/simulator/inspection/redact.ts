@@ -2,6 +2,7 @@
 import { base64 } from '@scure/base'
 import { encodeBase64 } from '#base/encoding/base64'
 import { joinShellWords } from '#base/encoding/shell-words'
+import { listSecretSuffixes, listSentSecrets } from '#machines/kubectl/secret-data'
 import type { KubectlCommandLine } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 
@@ -45,24 +46,12 @@ const IDENTIFYING_FIELDS = new Set([
   'reason',
 ])
 
-/** An operand that names the type, such as `secret/db` or `cm,secrets`, or a file, which may hold a Secret. */
-const MAY_NAME_SECRET = /(?:^|,)secrets?(?:$|[,./])|^-f|^--filename/i
-/** Matches the part of `FLAG VALUE`, `FLAG=VALUE` or `-pVALUE` that precedes the data of a Secret. */
-const BEFORE_SECRET_DATA = /^(?:--from-literal[= ](?:[^=]*=)?|--patch[= ]|-p[= ]?)(?=.)/s
-
-/** Returns for each argument the Secret data that it ends with, or `''`. */
-function listSecretData({ argv }: KubectlCommandLine): string[] {
-  if (!argv.some((arg) => MAY_NAME_SECRET.test(arg))) return []
-  return argv.map((arg, i) => {
-    const flag = argv[i - 1] ?? ''
-    const text = /^(?:--from-literal|--patch|-p)$/.test(flag) ? `${flag} ${arg}` : arg
-    return text.slice(BEFORE_SECRET_DATA.exec(text)?.[0].length ?? text.length)
-  })
-}
+/** A key such as `password:abc` is a pair with the wrong separator. The API server quotes it as an invalid key. */
+const VALUE_IN_KEY = /(?<=[:=\s]).+/s
 
 /** Returns a command line as written, or without the data that it gives to a Secret, which may never be stored. */
 export function redactCommandLine(line: KubectlCommandLine): string {
-  const data = listSecretData(line)
+  const data = listSecretSuffixes(line.argv)
   if (!data.some(Boolean)) return line.text
   const argv = line.argv.map((arg, i) => (data[i] ? arg.slice(0, -data[i].length) + REDACTED : arg))
   return joinShellWords(['kubectl', ...argv])
@@ -94,6 +83,7 @@ export class SecretRedactor {
   learnSecret(object: ApiObject): void {
     if (object.kind !== 'Secret') return
     const { data, stringData } = object as SecretValues
+    for (const key of Object.keys({ ...data, ...stringData })) this.addValue(VALUE_IN_KEY.exec(key)?.[0].trim() ?? '')
     for (const [key, encoded] of Object.entries(data ?? {}))
       if (!PUBLIC_KEYS.has(key)) this.learnValue(decodeText(String(encoded)), String(encoded))
     for (const [key, text] of Object.entries(stringData ?? {}))
@@ -102,11 +92,8 @@ export class SecretRedactor {
 
   /** Remembers the values that a command line gives to a Secret, which an error or a dry run may print. */
   learnCommandLine(line: KubectlCommandLine): void {
-    for (const data of listSecretData(line).filter(Boolean)) {
-      this.learnValue(data, encodeBase64(data))
-      for (const [, key, value = ''] of data.matchAll(/"([^"]*)":\s*"((?:[^"\\]|\\.)*)"/g))
-        if (key !== 'op' && key !== 'path') this.learnValue(value, encodeBase64(value))
-    }
+    for (const secret of listSentSecrets(line)) this.learnSecret(secret)
+    for (const text of listSecretSuffixes(line.argv)) this.addValue(text)
   }
 
   private learnValue(text: string, encoded: string): void {

@@ -1,6 +1,6 @@
 /** Converts cluster options into the scheduler's configuration. */
 
-import { parse } from 'yaml'
+import { parseYamlInput } from '#base/encoding/syntax-errors'
 import {
   parseSchedulerConfiguration,
   type SchedulerConfiguration,
@@ -53,7 +53,7 @@ const UNLIMITED: SchedulerConfiguration['client'] = { qps: 1_000_000, burst: 1_0
 function parseConfiguration(source: string | object): unknown {
   if (typeof source !== 'string') return source
   try {
-    return parse(source, { version: '1.1' })
+    return parseYamlInput(source, { version: '1.1' })
   } catch (error) {
     throw InvalidOptionsError.at(PATH, getErrorMessage(error))
   }

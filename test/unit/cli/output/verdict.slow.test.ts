@@ -183,7 +183,7 @@ const CONFIG_MAP_YAML = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n'
 const ALIAS_BOMB_YAML = Array.from({ length: 9 }, (_, i) => `k${i + 1}: &k${i + 1} [${`*k${i},`.repeat(9)}]`).join('\n')
 
 test.each<[string, Parameters<typeof orrery>]>([
-  ['alias.yaml:4:7: the alias *missing', ['run', write('alias.yaml', `${CONFIG_MAP_YAML}data: *missing`)]],
+  ['alias.yaml:4:7: the alias has no anchor', ['run', write('alias.yaml', `${CONFIG_MAP_YAML}data: *missing`)]],
   ['contains itself', ['run', write('cycle.yaml', `${CONFIG_MAP_YAML}data: &a {b: *a}`)]],
   ['bomb.yaml:1:1: Excessive', ['run', write('bomb.yaml', `k0: &k0 [CustomResourceDefinition]\n${ALIAS_BOMB_YAML}`)]],
   ['no Kubernetes objects', ['run', write('empty.yaml', '---\n# nothing\n')]],

@@ -1,0 +1,145 @@
+/** Finds the Secret data that a command sends. The server may never store it, and still quote it in an error. */
+
+import { distance } from 'fastest-levenshtein'
+import { isObjectLike, isRecord } from '#base/collections/records'
+import { isJson } from '#base/encoding/json'
+import { parseYamlInput } from '#base/encoding/syntax-errors'
+import type { KubectlCommand, KubectlCommandLine } from '#protocol/kubectl'
+import type { ApiObject } from '#protocol/objects'
+import { CommandLineError, parseCommandLine } from './command-line.ts'
+import { FLAGS, type Flag, type FlagName } from './flags.ts'
+import type { Invocation } from './session.ts'
+
+const SECRET_KIND = /\bkind["']?\s*:\s*["']?Secret\b/
+/** Any other field counts as data, because it may be a misspelling of `data` or `stringData`. */
+const PUBLIC_FIELDS = new Set(['apiVersion', 'kind', 'metadata', 'type', 'immutable', 'spec', 'status', '$patch'])
+
+/** A misspelt type counts too, because its error repeats the command line. So does a file, which may hold a Secret. */
+function mayConcernSecret({ name, operands, flags }: Invocation): boolean {
+  if (name.startsWith('create ')) return name.startsWith('create secret')
+  const references = operands.filter((operand, i) => i === 0 || operand.includes('/'))
+  const types = references.flatMap((operand) => operand.split(',')).map((each) => each.replace(/[./].*/s, ''))
+  return (
+    flags.filename !== undefined || types.some((type) => distance(type.toLowerCase().replace(/s$/, ''), 'secret') <= 2)
+  )
+}
+
+/** Lists the given flags that carry Secret data, also those of a kubectl that the line runs in a container. */
+function listSecretFlags(invocation: Invocation): (Flag & { readonly value: string })[] {
+  const [program, ...args] = invocation.command
+  if (program === 'kubectl') return listNestedSecretFlags(args)
+  if (!mayConcernSecret(invocation)) return []
+  return Object.entries(invocation.flags).flatMap(([name, values]) => {
+    const flag: Flag = FLAGS[name as FlagName]
+    if (flag.secretData === undefined) return []
+    return [values].flat().map((value) => ({ ...flag, value: String(value) }))
+  })
+}
+
+function listNestedSecretFlags(argv: readonly string[]): ReturnType<typeof listSecretFlags> {
+  try {
+    return listSecretFlags(parseCommandLine(argv))
+  } catch (error) {
+    if (error instanceof CommandLineError) return []
+    throw error
+  }
+}
+
+/** Returns the value of `KEY=VALUE`, or all of a text without a key. */
+const removeKey = (pair: string): string => pair.slice(pair.indexOf('=') + 1)
+
+/** Returns for each argument the Secret data that it ends with, or `''`. */
+export function listSecretSuffixes(argv: readonly string[]): string[] {
+  const invocation = parseCommandLine(argv)
+  const inline = listSecretFlags(invocation).filter(({ isPath }) => !isPath)
+  // One value can be the end of another.
+  inline.sort((a, b) => b.value.length - a.value.length)
+  const strays = listStrayOperands(invocation)
+  return argv.map((arg) => {
+    if (strays.includes(arg)) return arg
+    const flag = inline.find(({ value }) => arg === value || (arg.startsWith('-') && arg.endsWith(value)))
+    if (flag === undefined) return ''
+    return flag.secretData === 'pairs' ? removeKey(flag.value) : flag.value
+  })
+}
+
+/** Lists the operands that may be data whose quotes or flag were forgotten. */
+function listStrayOperands(invocation: Invocation): readonly string[] {
+  const { name, operands } = invocation
+  if (!mayConcernSecret(invocation)) return []
+  if (name === 'patch') return operands.slice(operands[0]?.includes('/') ? 1 : 2)
+  return name.startsWith('create ') && operands.length > 1 ? operands : []
+}
+
+/** Returns the data in a command's arguments, files, stdin and objects, as Secrets without names. */
+export function listSentSecrets(command: KubectlCommand): ApiObject[] {
+  if (command.command === 'apply') return command.objects.flatMap(({ object }) => listManifestSecrets(object))
+  if (command.command !== 'line') return []
+  return listSecretFlags(parseCommandLine(command.argv)).flatMap(({ secretData, isPath, value }) => {
+    const texts = isPath ? readTexts(command, value) : [value]
+    if (secretData === 'manifests') return texts.flatMap(parseSecretDocuments).flatMap(listManifestSecrets)
+    if (secretData === 'patch') return texts.map(tryParse).flatMap(listBodySecrets)
+    if (secretData === 'content') return texts.map((text) => toSecret('stringData', 'value', text))
+    const pairs = isPath ? texts.flatMap((text) => text.match(/^[^#=\n]+=.*/gm) ?? []) : texts
+    return pairs.map(pairToSecret)
+  })
+}
+
+/** Returns a Secret without a name that holds `KEY=VALUE`. */
+export function pairToSecret(pair: string): ApiObject {
+  const key = pair.slice(0, Math.max(0, pair.indexOf('=')))
+  return toSecret('stringData', key, removeKey(pair))
+}
+
+function readTexts({ stdin = '', files = {} }: KubectlCommandLine, source: string): string[] {
+  if (source === '-') return [stdin]
+  const content = files[source] ?? files[removeKey(source)] ?? {}
+  return typeof content === 'string' ? [content] : Object.values(content)
+}
+
+const parseSecretDocuments = (text: string): unknown[] =>
+  text
+    .split(/^---(?=\s)/m)
+    .filter((document) => SECRET_KIND.test(document))
+    .map(tryParse)
+
+function tryParse(text: string): unknown {
+  try {
+    // Serializing rejects an alias that contains itself.
+    return JSON.parse(isJson(text) ? text : JSON.stringify(parseYamlInput(text, { version: '1.1' })))
+  } catch {
+    // The command reports the syntax error, which quotes nothing.
+    return undefined
+  }
+}
+
+function listManifestSecrets(manifest: unknown): ApiObject[] {
+  if (!isRecord(manifest)) return []
+  if (Array.isArray(manifest['items'])) return manifest['items'].flatMap(listManifestSecrets)
+  return manifest['kind'] === 'Secret' && manifest['apiVersion'] === 'v1' ? listBodySecrets(manifest) : []
+}
+
+/** Returns the data in a Secret or in a patch of one, however malformed, as Secrets without names. */
+export function listBodySecrets(body: unknown): ApiObject[] {
+  if (!isObjectLike(body)) return listFieldSecrets('stringData', '', body)
+  if (!Array.isArray(body)) return Object.entries(body).flatMap(([field, value]) => listFieldSecrets(field, '', value))
+  return body.flatMap((operation: unknown) => {
+    if (!isRecord(operation) || operation['path'] === undefined) return listBodySecrets(operation)
+    const [, field = '', key = ''] = String(operation['path']).split('/')
+    return listFieldSecrets(field, key, operation['value'])
+  })
+}
+
+function listFieldSecrets(field: string, key: string, value: unknown): ApiObject[] {
+  // The metadata of SOPS is dropped before a manifest is sent.
+  if (PUBLIC_FIELDS.has(field) || field === 'sops' || value === undefined || typeof value === 'boolean') return []
+  if (isObjectLike(value)) return Object.entries(value).flatMap(([name, each]) => listFieldSecrets(field, name, each))
+  return [toSecret(field === 'data' ? 'data' : 'stringData', key, value ?? '')]
+}
+
+const toSecret = (field: 'data' | 'stringData', key: string, value: unknown): ApiObject => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: {},
+  [field]: { [key]: value },
+})
