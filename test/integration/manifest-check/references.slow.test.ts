@@ -192,6 +192,11 @@ describe('a host that is changed', () => {
     ],
     'deploy',
   )
+
+  test('is nothing if it is declared as an external host', () => {
+    const cluster = { ...SMALL.cluster, externalHosts: ['cahce'] }
+    expect(checkManifests(after, { ...SMALL, cluster, experiments: ['deploy'], base: before }).findings).toEqual([])
+  })
 })
 
 describe('a field of a custom resource', () => {
