@@ -9,15 +9,16 @@ export interface Pacing {
   readonly beforeFailureMs: number
   /** How long to wait for the operator to retry a failed request or to reopen a broken watch. */
   readonly retryMs: number
-  /** How long to wait for the retry of a failed request, once restarts have not helped and the test is about to fail. */
-  readonly lastRetryMs?: number
+  /** How long to wait for the retry of a failed request when the test is about to fail, if a slow retry is allowed. */
+  readonly slowRetryMs?: number
   /** Whether the operator uses watches. If so, its start-up is complete only once it has opened one. */
   readonly usesWatches: boolean
   /**
-   * When to restart an idle operator to force a reconcile. `after-failed-request` does so only if one of its requests has
-   * failed and the test is about to fail.
+   * When to restart an idle operator to force a reconcile. `before-slow-retry` and `after-slow-retry` do so only if one
+   * of its requests has failed and the test is about to fail. A restart before the wait for a slow retry usually saves
+   * that wait, but only a restart after it tells a slow retry from a missing one.
    */
-  readonly restarts: 'always' | 'after-failed-request' | 'never'
+  readonly restarts: 'always' | 'before-slow-retry' | 'after-slow-retry' | 'never'
 }
 
 /** What the runs so far have shown about an operator. */
@@ -33,13 +34,19 @@ export const TIMER_WAIT_FACTOR = 1.5
 /** How long to wait for the timers of a restarted operator, unless it is known to pause for longer. */
 export const WAIT_AFTER_RESTART_MS = 500
 /** How long to wait for a retry, to distinguish a slow retry from a missing one. */
-export const SLOW_RETRY_WAIT_MS = 15_000
+const SLOW_RETRY_WAIT_MS = 15_000
 
-/** Chooses the wait times for a run. `behaviour` is undefined for the first run, which measures it. */
+/**
+ * Chooses the wait times for a run.
+ *
+ * @param behaviour Undefined for the first run, which measures it.
+ * @param isRetryKnown Whether an earlier run has shown what comes of waiting for a slow retry.
+ */
 export function choosePacing(
   { requeueTime }: OperatorSettings,
   behaviour: OperatorBehaviour | undefined,
   hasFaults: boolean,
+  isRetryKnown = false,
 ): Pacing {
   const retryMs = requeueTime ?? DEFAULT_REQUEUE_TIME_MS
   if (behaviour === undefined)
@@ -49,10 +56,18 @@ export function choosePacing(
   const sleepMs = longestSleepMs > 0 && !hasFaults ? retryMs : Math.min(retryMs, longestSleepMs * TIMER_WAIT_FACTOR)
   // With `--requeue-time`, a slower retry is a failure.
   const allowsSlowRetry = hasFaults && requeueTime === undefined
-  const common = { sleepMs, retryMs, usesWatches, ...(allowsSlowRetry && { lastRetryMs: SLOW_RETRY_WAIT_MS }) }
+  const common = { sleepMs, retryMs, usesWatches, ...(allowsSlowRetry && { slowRetryMs: SLOW_RETRY_WAIT_MS }) }
   if (changesAfterRestart.length > 0) return { ...common, beforeFailureMs: sleepMs, restarts: 'always' }
-  // A restart forces the reconcile that a slow retry would run.
-  return { ...common, beforeFailureMs: retryMs, restarts: allowsSlowRetry ? 'after-failed-request' : 'never' }
+  if (!allowsSlowRetry) return { ...common, beforeFailureMs: retryMs, restarts: 'never' }
+  return { ...common, beforeFailureMs: retryMs, restarts: isRetryKnown ? 'before-slow-retry' : 'after-slow-retry' }
+}
+
+/** Returns whether a run has shown a slow retry or a missing one, or undefined if it has shown neither. */
+export function detectSlowRetry(pacing: Pacing, behaviour: OperatorBehaviour): boolean | undefined {
+  if (pacing.restarts !== 'after-slow-retry') return undefined
+  if (behaviour.changesAfterRestart.length > 0) return false
+  if (behaviour.longestSleepMs > pacing.beforeFailureMs) return true
+  return undefined
 }
 
 const MAX_LISTED_OBJECT_CHANGES = 3

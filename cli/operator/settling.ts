@@ -61,19 +61,25 @@ export class Settler {
     } while (cluster.now < deadlineMs && isStarting())
   }
 
+  /** Gives the operator more time when the test is about to fail. Returns whether it has more work. */
   awaitLateWork(): boolean {
-    const { beforeFailureMs, lastRetryMs, restarts } = this.pacing
-    const { idleness } = this.operator
-    const mayRestart = restarts === 'after-failed-request' ? idleness.hasFailedRequest : restarts === 'always'
-    if (this.wakeUp(beforeFailureMs, mayRestart)) return true
-    // kopf stores the time of its next try in the object, so a restart does not bring that try forward.
-    return lastRetryMs !== undefined && idleness.hasFailedRequest && this.wakeUp(lastRetryMs, false)
+    const { beforeFailureMs, slowRetryMs, restarts } = this.pacing
+    const { idleness, wakeUpRestarts } = this.operator
+    if (slowRetryMs === undefined || !idleness.hasFailedRequest)
+      return this.wakeUp(beforeFailureMs, restarts === 'always')
+    // A restart stays pending throughout the long wait, so that its late work is not taken for a retry.
+    const restartsFirst = restarts === 'always' || (restarts === 'before-slow-retry' && !wakeUpRestarts.isPending)
+    if (restartsFirst && this.wakeUp(beforeFailureMs, true)) return true
+    // A restart cannot always replace this wait: kopf stores the time of its next try in the object.
+    return this.wakeUp(beforeFailureMs, true, slowRetryMs)
   }
 
   /**
    * Waits for the operator's timers, and may then restart it to force a reconcile. Returns whether it has more work.
+   *
+   * @param minWaitMs Unlike `sleepMs`, this wait is not shortened after a restart.
    */
-  private wakeUp(sleepMs: number, mayRestart: boolean): boolean {
+  private wakeUp(sleepMs: number, mayRestart: boolean, minWaitMs = 0): boolean {
     const { idleness, wakeUpRestarts } = this.operator
     if (this.wakeups.size >= MAX_AWAITED_REQUEUES) {
       const message = `the operator's timers kept triggering work, so the test stopped waiting for them after ${MAX_AWAITED_REQUEUES} changes`
@@ -85,12 +91,10 @@ export class Settler {
       return false
     }
     const afterRestartMs = Math.max(WAIT_AFTER_RESTART_MS, idleness.longestSleepMs * TIMER_WAIT_FACTOR)
-    // Late work of a restarted operator must count as the work of the restart, or a missing retry would pass.
-    const { restarts, lastRetryMs = 0 } = this.pacing
-    const lateRetryMs = restarts === 'after-failed-request' && idleness.hasFailedRequest ? lastRetryMs : 0
-    const waitMs = wakeUpRestarts.isPending ? Math.max(Math.min(sleepMs, afterRestartMs), lateRetryMs) : sleepMs
+    const timerWaitMs = wakeUpRestarts.isPending ? Math.min(sleepMs, afterRestartMs) : sleepMs
+    const retryWaitMs = idleness.expectsRetry ? this.pacing.retryMs : 0
     const { lastChangeAt } = idleness
-    if (this.operator.awaitTimers(lastChangeAt + Math.max(waitMs, idleness.expectsRetry ? this.pacing.retryMs : 0))) {
+    if (this.operator.awaitTimers(lastChangeAt + Math.max(timerWaitMs, retryWaitMs, minWaitMs))) {
       if (this.operator.isAwake) this.wakeups.add(lastChangeAt)
       return true
     }

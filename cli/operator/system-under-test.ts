@@ -32,9 +32,9 @@ import {
   choosePacing,
   createForcedRestartWarning,
   createUnseenRetryDiagnostic,
+  detectSlowRetry,
   type OperatorBehaviour,
   type Pacing,
-  SLOW_RETRY_WAIT_MS,
   WAIT_AFTER_RESTART_MS,
 } from './pacing.ts'
 import { Relay } from './relay.ts'
@@ -124,6 +124,8 @@ class OperatorRunner implements ExternalOperator {
   private samples: Calibration['samples'] = []
   /** Whether the operator retried a failed write when it was given more time. Undefined until that has been tried. */
   private retriesSlowly: boolean | undefined
+  /** The faults of the last run that failed, as JSON. The search repeats that run, in which waiting has not helped. */
+  private lastFailingFaults: string | undefined
 
   constructor(systemUnderTest: SystemUnderTest, setup: OperatorSetup, script: string) {
     this.script = script
@@ -159,19 +161,16 @@ class OperatorRunner implements ExternalOperator {
     const { faults = [] } = options
     this.behaviour ??= this.calibration?.behaviour
     this.samples = this.calibration?.samples ?? this.samples
-    const pacing = choosePacing(this.setup.settings, this.behaviour, faults.length > 0)
+    const isRetryKnown = this.retriesSlowly !== undefined || this.lastFailingFaults === JSON.stringify(faults)
+    const pacing = choosePacing(this.setup.settings, this.behaviour, faults.length > 0, isRetryKnown)
     const { finished, behaviour, sample } = this.runOnce(options, pacing)
     if (this.calibration === undefined) this.samples = [...this.samples, sample]
     this.behaviour ??= behaviour
     if (faults.length === 0 && behaviour.longestSleepMs > this.behaviour.longestSleepMs)
       this.behaviour = { ...this.behaviour, longestSleepMs: behaviour.longestSleepMs }
-    const neededRestart = pacing.restarts === 'after-failed-request' && behaviour.changesAfterRestart.length > 0
-    if (!neededRestart || this.retriesSlowly !== undefined) return finished
-    const patient = this.runOnce(options, { ...pacing, beforeFailureMs: SLOW_RETRY_WAIT_MS })
-    // A run in which the fault did not fire shows nothing about the retry.
-    if (patient.finished.result.faults.length < finished.result.faults.length) return finished
-    this.retriesSlowly = patient.behaviour.changesAfterRestart.length === 0
-    return patient.finished
+    this.retriesSlowly ??= detectSlowRetry(pacing, behaviour)
+    if (finished.result.failures.length > 0) this.lastFailingFaults = JSON.stringify(faults)
+    return finished
   }
 
   private runOnce(options: RunScenarioOptions, pacing: Pacing) {
