@@ -46,9 +46,9 @@ export function getObjectTable(
 /** Finds the resources that a name such as `deploy`, `deployments` or `deployment.apps` stands for. */
 export const findResourceNames = (trace: ClusterTrace, alias: string): string[] =>
   [...trace.resources.values()]
-    .filter(({ plural, kind, group, shortNames = [] }) =>
+    .filter(({ plural, kind, group, version, shortNames = [] }) =>
       [plural, kind.toLowerCase(), ...shortNames].some((name) =>
-        [name, `${name}.${group}`].includes(alias.toLowerCase()),
+        [name, `${name}.${group}`, `${name}.${version}.${group}`].includes(alias.toLowerCase()),
       ),
     )
     .map(({ name }) => name)

@@ -45,6 +45,19 @@ test('a lifecycle', async () => {
   expect(await draw({ actors: ['kube-scheduler'] })).toMatch(/^(?!.*kubelet).*first seen here.*kube-scheduler ×2/s)
 })
 
+test.each([
+  ['pdos', {}, 'the run has no objects of the kind "pdos"; did you mean pods?'],
+  ['pods', { fromMs: 1e9 }, 'the filter matches no change in the state of pods'],
+  ['leases.v1.coordination.k8s.io', {}, /never changed their state.*the option `state`/],
+  ['events', {}, 'the events never changed their state'],
+])('an empty lifecycle of %s is explained', async (resource, filter, message) => {
+  await expect(drawLifecycle(trace, resource, filter)).rejects.toThrow(message)
+})
+
+test('a lifecycle has the states that a function names', async () => {
+  expect(await drawLifecycle(trace, 'po', { format: 'dot', state: () => 'Custom' })).toContain('Custom')
+})
+
 test('the architecture', async () => {
   const listBoxes = async (filter = {}) => (await drawArchitecture(trace, filter)).match(/(?<=heading"[^>]*>)[a-z-]+/g)
   expect((await listBoxes({ actors: ['kube-scheduler'] }))?.sort()).toEqual(['kube-apiserver', 'kube-scheduler'])

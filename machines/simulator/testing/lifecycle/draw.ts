@@ -1,14 +1,10 @@
 /** The lifecycle as a view of a recorded run. */
-import { StateTracker } from '#inspection/lifecycle/history'
 import type { StateFunction } from '#inspection/lifecycle/states'
-import { listTracedVersions } from '#inspection/lifecycle/trace'
-import { findResourceNames } from '#inspection/objects'
 import type { RunFilter } from '#inspection/run-filter'
 import type { ClusterTrace } from '#inspection/trace'
-import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import { type DrawStatechartOptions, drawStatechart } from '#runtime/diagrams/statechart/draw'
 import { checkDiagramOptions, type Drawing, type PageOptions } from '#runtime/diagrams/steps'
-import { ObservedLifecycle } from './observe.ts'
+import { loadTracedLifecycle } from './load.ts'
 
 export interface DrawLifecycleOptions<Slide = boolean | undefined>
   extends RunFilter,
@@ -31,11 +27,6 @@ export async function drawLifecycle<Slide extends boolean | undefined = undefine
 ): Promise<Drawing<Slide>> {
   checkDiagramOptions('run', 'lifecycle', options)
   const { object, actors, fromMs, toMs, state, ...page } = options
-  const [name = resource] = findResourceNames(trace, resource)
-  const versions = listTracedVersions(trace, name, { object, actors, fromMs, toMs })
-  const tracker = new StateTracker(state)
-  const lifecycle = new ObservedLifecycle(versions[0]?.object.kind ?? '')
-  for (const change of versions.flatMap((version) => tracker.add(version))) lifecycle.add(change)
-  if (lifecycle.transitions.length === 0) throw new DiagramOptionsError(`no ${resource} changed their state`)
+  const lifecycle = loadTracedLifecycle(trace, resource, { object, actors, fromMs, toMs }, state)
   return drawStatechart(lifecycle.machine, page)
 }
