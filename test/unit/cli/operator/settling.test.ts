@@ -10,7 +10,7 @@ const RETRY_UNKNOWN = choosePacing(SETTINGS, BEHAVIOUR, true)
 const RETRY_KNOWN = choosePacing(SETTINGS, BEHAVIOUR, true, true)
 
 /** Lists the waits, in milliseconds, and the restarts that a silent operator gets before the test fails. */
-function listSteps(pacing: Pacing, hasFailedRequest: boolean): unknown[] {
+function listSteps(pacing: Pacing, hasFailedRequest: boolean, expectsRetry = false): unknown[] {
   const steps: unknown[] = []
   const wakeUpRestarts = {
     isPending: false,
@@ -22,7 +22,7 @@ function listSteps(pacing: Pacing, hasFailedRequest: boolean): unknown[] {
   }
   const operator = {
     wakeUpRestarts,
-    idleness: { hasFailedRequest, lastChangeAt: 0, longestSleepMs: 0 },
+    idleness: { hasFailedRequest, expectsRetry, lastChangeAt: 0, longestSleepMs: 0 },
     process: { kill: () => steps.push('restart') },
     awaitTimers(deadline: number) {
       steps.push(deadline)
@@ -46,6 +46,10 @@ test.each([
 
 test('without a failed request, there is neither a long wait nor a restart', () => {
   expect(listSteps(RETRY_UNKNOWN, false)).toEqual([3_000])
+})
+
+test('an operator that has sent nothing since a failed request gets the requeue time before a restart', () => {
+  expect(listSteps(choosePacing(SETTINGS, NEEDS_RESTART, true), true, true)[0]).toBe(3_000)
 })
 
 test('only a run that waits before it restarts tells a slow retry from a missing one', () => {
