@@ -14,7 +14,7 @@ import { builtInMachines as machines } from '#machines/catalogue'
 import { drawStatechart } from '#runtime/diagrams/statechart/draw'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { checkDiagramOptions, type DiagramSource, type DiagramView } from '#runtime/diagrams/steps'
-import { formatShortTime } from '#runtime/diagrams/text'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { InvalidInputError } from '../errors.ts'
 import { getConfiguredProfile } from '../input/config.ts'
 import { isWatchLog } from '../input/watch-log.ts'
@@ -303,7 +303,7 @@ function reportOmittedStart(trace: ClusterTrace, filter: SequenceDiagramFilter):
   const note = isOverviewFilter(trace, filter) ? findOpeningNote(trace, filter) : undefined
   if (note !== undefined && listChanges(trace).some(({ step, kind }) => step < note.step && kind === 'command'))
     printErrorLine(
-      `The diagram begins at the first note, at ${formatShortTime(note.atMs)}. For all of the run, add --since 0s`,
+      `The diagram begins at the first note, at ${formatVirtualTime(note.atMs)}. For all of the run, add --since 0s`,
     )
 }
 

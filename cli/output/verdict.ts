@@ -46,7 +46,7 @@ export function formatVerdict(exitCode: number): string {
 }
 
 /**
- * Names what was checked and for how long, such as `2 conditions, waits; held until 2m; no timer is left`.
+ * Names what was checked and for how long, such as `2 conditions, waits; held until 2m00.000s; no timer is left`.
  *
  * @param counts Further items of the list, such as `3 generated faults`.
  */

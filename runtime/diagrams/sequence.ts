@@ -1,5 +1,6 @@
 /** Renders messages between named lanes as a sequence diagram. */
-import { formatSeconds } from '../options/duration.ts'
+
+import { formatVirtualTime } from '../options/duration.ts'
 import { type Figure, MAX_FIGURE_SIZE, splitIntoSlides } from './slides.ts'
 import { type DiagramTheme, type Point, renderArrow, renderRect, renderSvgDocument, renderText } from './svg.ts'
 import { LINE_HEIGHT_PX, measureText, truncateText, wrapText } from './text.ts'
@@ -143,7 +144,7 @@ function layoutSequence(
   const slide = options.isSlide ? MAX_FIGURE_SIZE : undefined
   const headerPx = 12 + LINE_HEIGHT_PX * Math.max(1, ...lanes.map((lane) => wrapLaneName(lane).length))
   const timeColumnPx = messages.reduce(
-    (widest, { atMs }) => Math.max(widest, measureText(formatSeconds(atMs, 3)) + 12),
+    (widest, { atMs }) => Math.max(widest, measureText(formatVirtualTime(atMs)) + 12),
     MIN_TIME_COLUMN_PX,
   )
   // A few lanes spread out beneath the widest label.
@@ -179,7 +180,7 @@ function layoutSequence(
       const y = getY(row)
       const laneXs = [message.from, message.to].map(getX)
       const time =
-        hasTimes && message.kind !== 'watch' && message.kind !== 'note' ? [formatSeconds(message.atMs, 3)] : []
+        hasTimes && message.kind !== 'watch' && message.kind !== 'note' ? [formatVirtualTime(message.atMs)] : []
       return [
         `<g${message === current ? ` class="taken${message.from === message.to ? ' active' : ''}"` : ''} data-step="${message.step}">`,
         renderText(time, { x: 10, y: y - 13 }, 'muted'),
@@ -215,7 +216,7 @@ export function renderSequenceMermaid({ lanes, messages, omitted }: SequenceDiag
     'sequenceDiagram',
     ...lanes.map((lane, i) => `  participant p${i} as ${clean(lane)}`),
     ...messages.map((message) => {
-      const time = message.kind === 'watch' ? '' : `${formatSeconds(message.atMs, 3)} `
+      const time = message.kind === 'watch' ? '' : `${formatVirtualTime(message.atMs)} `
       const sublabel = message.sublabel === undefined ? '' : ` (${message.sublabel})`
       return `  ${formatEnds(message)}: ${time}${clean(message.label + sublabel)}`
     }),

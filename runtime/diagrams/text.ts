@@ -1,5 +1,4 @@
 /** Text measurement and wrapping without a DOM, so that a diagram has the same layout everywhere. */
-import { formatElapsedTime, isLongDuration } from '../options/duration.ts'
 
 /** Fonts that share the metrics of Helvetica. */
 export const FONT_FAMILY = "Helvetica, Arial, 'Liberation Sans', sans-serif"
@@ -54,12 +53,4 @@ export function truncateText(text: string, widthPx: number, side: 'start' | 'end
     if (measureText(shortened) <= widthPx) return shortened
   }
   return ''
-}
-
-/** Formats a virtual time or a duration, such as `4.5s`, `1m24s`, `2h5m` or `3d2h5m7s`. */
-export function formatShortTime(ms: number): string {
-  const seconds = Math.round(ms / 1_000)
-  if (seconds < 60) return `${Math.round(ms / 100) / 10}s`
-  if (isLongDuration(seconds * 1_000)) return formatElapsedTime(seconds * 1_000)
-  return `${Math.floor(seconds / 60)}m${String(seconds % 60).padStart(2, '0')}s`
 }

@@ -52,8 +52,15 @@ export function formatElapsedTime(ms: number): string {
   return `${days}d${hours}h${minutes}m${seconds}s`.replace(/^(0[dhm])+/, '').replace(/(?<=[dhm])(0[hms])+$/, '')
 }
 
+/** Formats a measured span of time, rounded as in `4ms`, `1.6s` or `5m10s`. */
+export function formatRoundedDuration(ms: number): string {
+  if (ms < 1_000) return formatElapsedTime(Math.ceil(ms))
+  const unitMs = ms < 10_000 ? 100 : 1_000
+  return formatElapsedTime(Math.round(ms / unitMs) * unitMs)
+}
+
 /**
- * Formats milliseconds as `1.5s`, or as a long duration.
+ * Formats a span of time as `1.5s`, or as a long duration.
  *
  * @param digits The number of decimals. Default: as many as are needed.
  */
@@ -62,7 +69,10 @@ export function formatSeconds(ms: number, digits?: number): string {
   return `${digits === undefined ? ms / 1_000 : (ms / 1_000).toFixed(digits)}s`
 }
 
-/** Formats a point in virtual time as `2.300s` or `1m05.000s`, or as a long duration. */
+/**
+ * Formats a point in virtual time as `2.300s` or `1m05.000s`, or as a long duration. The terminal, the pictures and the
+ * inspector all use this format, so that a time that is read in one of them can be found in the others.
+ */
 export function formatVirtualTime(ms: number): string {
   const wholeMs = Math.round(ms)
   if (isLongDuration(wholeMs)) return formatElapsedTime(wholeMs)

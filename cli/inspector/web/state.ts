@@ -5,7 +5,7 @@ import { listChanges } from '#inspection/changes/changes'
 import type { Change } from '#inspection/changes/types'
 import { findDefaultSelection } from '#inspection/summary'
 import type { ClusterTrace } from '#inspection/trace'
-import { formatShortTime } from '#runtime/diagrams/text'
+import { formatVirtualTime } from '#runtime/options/duration'
 import type { InspectorSelection } from '../protocol.ts'
 
 export interface PanelProps {
@@ -92,5 +92,5 @@ export const showObject = (object: string): InspectorSelection => ({ view: 'obje
 
 /** Makes the times of a list share the width of the longest one. */
 export const getTimeColumnStyle = (timesMs: readonly number[]) => ({
-  '--time-length': timesMs.reduce((longest, atMs) => Math.max(longest, formatShortTime(atMs).length), 0),
+  '--time-length': timesMs.reduce((longest, atMs) => Math.max(longest, formatVirtualTime(atMs).length), 0),
 })

@@ -2,7 +2,7 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { listSummaryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace'
-import { formatShortTime } from '#runtime/diagrams/text'
+import { formatRoundedDuration, formatVirtualTime } from '#runtime/options/duration'
 import type { ScriptStep } from '../protocol.ts'
 import { getTimeColumnStyle, type PanelProps, VERDICT_LABELS } from './state.ts'
 import { TraceTimeline } from './timeline-view.tsx'
@@ -39,7 +39,7 @@ export function VerdictBanner({
             class="link"
             onClick={() => select({ view: 'summary', step: String(marker.step), object: undefined })}
           >
-            at {formatShortTime(trace.getTimeMs(marker.step))}
+            at {formatVirtualTime(trace.getTimeMs(marker.step))}
           </button>
         )}
       </div>
@@ -129,11 +129,11 @@ function StepList({ trace, step, select, script }: PanelProps & { script: readon
             aria-current={start + i === index}
             onClick={() => select({ step: String(target), object: undefined, why: cause?.toString() })}
           >
-            <time>{formatShortTime(timesMs[i] ?? 0)}</time>
+            <time>{formatVirtualTime(timesMs[i] ?? 0)}</time>
             <span class={`kind ${kind}`}>{kind}</span>
             <span class="wrap" title={text}>
               {call ? <code>{text}</code> : text}
-              {call?.kind === 'wait' && <span class="muted"> {formatShortTime(call.endMs - call.startMs)}</span>}
+              {call?.kind === 'wait' && <span class="muted"> {formatRoundedDuration(call.endMs - call.startMs)}</span>}
             </span>
             {call && (
               <small class="muted clip" title={call.location}>

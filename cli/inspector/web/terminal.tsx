@@ -1,13 +1,13 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { TerminalEntry } from '#cluster/live-session'
-import { formatShortTime } from '#runtime/diagrams/text'
+import { formatRoundedDuration } from '#runtime/options/duration'
 import type { TraceSource } from './sources.ts'
 import type { PanelProps } from './state.ts'
 
 const HISTORY_KEYS: Readonly<Record<string, number>> = { ArrowUp: 1, ArrowDown: -1 }
 
 function Entry({ text, stdout, stderr, exitCode, limitMs, isPaused }: TerminalEntry & { isPaused: boolean }) {
-  const running = `running, for at most ${formatShortTime(limitMs)}${isPaused ? '; the cluster is paused' : ''}`
+  const running = `running, for at most ${formatRoundedDuration(limitMs)}${isPaused ? '; the cluster is paused' : ''}`
   return (
     <div class={exitCode === undefined ? 'running' : exitCode === 0 ? 'succeeded' : 'failed'}>
       <pre>

@@ -5,7 +5,7 @@ import type { Explanation } from '#inspection/changes/types'
 import { explainObject } from '#inspection/explanations/explain'
 import { explainRun, explainStep } from '#inspection/summary'
 import type { ClusterTrace } from '#inspection/trace'
-import { formatShortTime } from '#runtime/diagrams/text'
+import { formatVirtualTime } from '#runtime/options/duration'
 import type { InspectorSelection } from '../protocol.ts'
 import { usePaging } from './paged.tsx'
 import { getTimeColumnStyle, type PanelProps, showActor, showObject } from './state.ts'
@@ -75,7 +75,7 @@ export function WhyPanel({ question, ...props }: PanelProps & { question: Questi
             aria-current={target === step && change >= 0}
             onClick={() => visit(target, { change: String(change) })}
           >
-            <time>{formatShortTime(atMs)}</time>
+            <time>{formatVirtualTime(atMs)}</time>
             <span class={`wrap ${kind} ${kind === 'fault' || isBlocker ? 'root-cause' : ''}`}>{text}</span>
           </button>
         )
@@ -126,7 +126,7 @@ function Messages({ trace, step, last, isOpenAtFirst, onVisit }: MessagesProps) 
       {chain.length === 0 && isOpen && <p class="muted">This happened before the trace started.</p>}
       {messages.map(({ id, label, actor, sender }) => (
         <button key={id} class="row" aria-current={id === step} onClick={() => onVisit(id, actor?.address ?? '')}>
-          <time>{formatShortTime(trace.getTimeMs(id))}</time>
+          <time>{formatVirtualTime(trace.getTimeMs(id))}</time>
           <span class="wrap">
             {label}{' '}
             <span class="muted">

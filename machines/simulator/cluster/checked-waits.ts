@@ -5,7 +5,7 @@ import { evaluateClusterPredicate } from '#cluster-core/condition'
 import { PreconditionError } from '#cluster-core/precondition'
 import { isUnmodelledBehaviour, UnmodelledFeatureError } from '#cluster-core/queries/assumptions'
 import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
-import { formatSeconds } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { awaitReadiness, describeUnmetCondition, type ObservedCluster } from './readiness.ts'
 import type { TrackedQueries } from './tracked-queries.ts'
@@ -42,7 +42,7 @@ export class WaitTimeoutError extends Error {
     options: TimeoutDetails = {},
   ) {
     const { details = [], object, isStale = false, reads } = options
-    const heading = `${summary} (seed ${cluster.system.seed}, at ${formatSeconds(cluster.now, 1)})`
+    const heading = `${summary} (seed ${cluster.system.seed}, at ${formatVirtualTime(cluster.now)})`
     super([heading, ...details].join('\n  '))
     this.summary = summary
     this.details = details

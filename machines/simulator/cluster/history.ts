@@ -4,7 +4,7 @@ import type { RecordedCluster } from '#inspection/recorder'
 import { traceRecording } from '#inspection/replay'
 import type { ClusterTrace } from '#inspection/trace'
 import type { ActorSystem } from '#runtime/actor-system'
-import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { createRecording, type Recording } from '#runtime/record'
 import { rewindToTime } from '#runtime/rewind'
@@ -59,7 +59,7 @@ export class RunHistory<Cluster extends HistoryOwner<Cluster>> {
     const { origin = system } = this
     if (atMs < origin.now || atMs > now)
       throw new UsageError(
-        `rewind: ${formatElapsedTime(atMs)} is out of range; this run covers ${formatElapsedTime(origin.now)} to ${formatElapsedTime(now)} after power-on`,
+        `rewind: ${formatVirtualTime(atMs)} is out of range; this run covers ${formatVirtualTime(origin.now)} to ${formatVirtualTime(now)} after power-on`,
       )
     return this.branch(rewindToTime(origin, system, atMs))
   }

@@ -9,7 +9,7 @@ import { CLOUD_API_ADDRESS } from '#protocol/cloud'
 import { objectKey } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import { type Address, getAddressHost } from '#runtime/contract'
-import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { reportRead } from '#runtime/reads'
 import { assignClients, avoidFrozenApiServers, listReplicas, planRestartAgainst } from './kinds/caches.ts'
@@ -387,7 +387,7 @@ export class FaultInjector {
     const startMs = getStartMs(fault, now) ?? now
     if (startMs < now)
       throw new PreconditionError(
-        `${fault.kind}: start is ${formatElapsedTime(startMs)} after power-on, but it is already ${formatElapsedTime(now)}; for a delay, write start: { after: '10s' }`,
+        `${fault.kind}: start is ${formatVirtualTime(startMs)} after power-on, but it is already ${formatVirtualTime(now)}; for a delay, write start: { after: '10s' }`,
       )
   }
 

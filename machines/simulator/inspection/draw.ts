@@ -10,8 +10,8 @@ import {
 } from '#runtime/diagrams/statechart/render-svg'
 import { layoutViewSlides } from '#runtime/diagrams/statechart/slide-layout'
 import { checkDiagramOptions, type Drawing, type PageOptions, renderSlides } from '#runtime/diagrams/steps'
-import { formatShortTime } from '#runtime/diagrams/text'
 import { layoutTimelineSlides, renderTimelineSvg, type TimelineSvgOptions } from '#runtime/diagrams/timeline/render-svg'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { compactArchitectureView, createArchitectureView } from './architecture.ts'
 import { toProgramMachineId } from './labels.ts'
 import { listPodLanes } from './object-lanes.ts'
@@ -104,7 +104,7 @@ export function drawTimeline<Slide extends boolean | undefined = undefined>(
   if ((object ?? actors) !== undefined && diagram.sections.every(({ title }) => title === REQUESTS_TITLE))
     throw new DiagramOptionsError('the filter matches no node or pod, so a timeline is empty; draw a sequence diagram')
   if (diagram.sections.length === 0) {
-    const [first, last] = [0, trace.steps.length - 1].map((step) => formatShortTime(trace.getTimeMs(step)))
+    const [first, last] = [0, trace.steps.length - 1].map((step) => formatVirtualTime(trace.getTimeMs(step)))
     throw new DiagramOptionsError(`no node or pod exists in the time range; the run lasts from ${first} to ${last}`)
   }
   if (slide) return renderSlides(layoutTimelineSlides(diagram, getSlideTitle(trace, 'Timeline', options)), options)

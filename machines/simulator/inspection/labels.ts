@@ -6,8 +6,7 @@ import { getAnnouncement } from '#faults/announcement'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { KubectlCommand } from '#protocol/kubectl'
 import type { ExternalOperation } from '#runtime/actor-system'
-import { formatShortTime } from '#runtime/diagrams/text'
-import { formatElapsedTime } from '#runtime/options/duration'
+import { formatElapsedTime, formatRoundedDuration } from '#runtime/options/duration'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import { redactCommandLine } from './redact.ts'
 
@@ -67,7 +66,7 @@ export function formatKubectlCommand(command: KubectlCommand): string {
   return ['kubectl', command.command, ...operands].join(' ')
 }
 
-export const formatSkip = (durationMs: number): string => `skipped ${formatShortTime(durationMs)} of idle time`
+export const formatSkip = (durationMs: number): string => `skipped ${formatRoundedDuration(durationMs)} of idle time`
 
 /** Labels a fault or a recovery, for example `power off node-2`. Returns undefined for other operations. */
 export function formatFaultOperation(operation: ExternalOperation): string | undefined {

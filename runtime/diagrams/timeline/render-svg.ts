@@ -1,7 +1,9 @@
 /** Renders a timeline diagram. */
+
+import { formatRoundedDuration, formatVirtualTime } from '../../options/duration.ts'
 import { type Figure, MAX_FIGURE_SIZE, splitIntoSlides } from '../slides.ts'
 import { type Box, type DiagramTheme, renderRect, renderSvgDocument, renderText, round } from '../svg.ts'
-import { escapeXml, formatShortTime, LINE_HEIGHT_PX, measureText, truncateText } from '../text.ts'
+import { escapeXml, LINE_HEIGHT_PX, measureText, truncateText } from '../text.ts'
 import { TimeScale, type TimeSpan } from './scale.ts'
 import type { TimelineDiagram, TimelineLane, TimelineMark, TimelinePlot, TimelineTone } from './types.ts'
 
@@ -107,7 +109,7 @@ function renderLane({ label, detail = '', object, segments }: TimelineLane, scal
     const width = Math.max(2, scale.toX(endMs) - x - 1)
     const text = renderText([truncateText(state, width - 8)].filter(Boolean), { x: x + 4, y: y + 2 })
     return [
-      `<g data-step="${step}"><title>${escapeXml(`${label}: ${state}, ${formatShortTime(startMs)} to ${formatShortTime(endMs)}`)}</title>`,
+      `<g data-step="${step}"><title>${escapeXml(`${label}: ${state}, ${formatVirtualTime(startMs)} to ${formatVirtualTime(endMs)}`)}</title>`,
       renderFill({ x, y: y + 1, width, height: LANE_HEIGHT_PX - 3 }, tone),
       text.replace('<text', `<text style="fill:${SEGMENT_INK}"`),
       '</g>',
@@ -181,7 +183,7 @@ function chooseTicks(scale: TimeScale, widthPx: number): Tick[] {
   const ticks: Tick[] = []
   for (const atMs of [...ends.slice(0, 1), ...listDayTicks(spans), ...ends, ...spans.flatMap(listTicks)]) {
     const x = scale.toX(atMs)
-    const label = formatShortTime(atMs)
+    const label = formatVirtualTime(atMs)
     const labelPx = measureText(label) + TICK_LABEL_GAP_PX
     const labelX = Math.min(x, widthPx - labelPx / 2)
     const width = Math.max(MIN_TICK_DISTANCE_PX, labelPx)
@@ -198,7 +200,7 @@ function renderAxis(scale: TimeScale, top: number, bottom: number, widthPx: numb
     ...spans
       .filter(({ isShortened }) => isShortened)
       .map(({ startMs, endMs, left, right }) => {
-        const label = `≈ ${formatShortTime(endMs - startMs)}`
+        const label = `≈ ${formatRoundedDuration(endMs - startMs)}`
         const lines = measureText(label) <= right - left ? [label] : []
         return [
           `<rect class="head" opacity="0.13" x="${round(left)}" y="${gridTop}" width="${round(right - left)}" height="${bottom - gridTop}"/>`,
@@ -239,7 +241,7 @@ function placeMarks(marks: readonly TimelineMark[], scale: TimeScale, widthPx: n
       const label = isSlide ? mark.label : truncateText(mark.label, MAX_MARK_LABEL_PX[mark.kind])
       const fitsOnRight = x + measureText(label) + 8 <= widthPx
       // A label to the left of its line begins above an earlier time, so it states its own time and points to the line.
-      const timedLabel = `at ${formatShortTime(mark.atMs)}: ${label}`
+      const timedLabel = `at ${formatVirtualTime(mark.atMs)}: ${label}`
       const crossesLine = isSlide && measureText(timedLabel) > x - 2 * MARGIN_PX
       const leftText = crossesLine
         ? truncateText(timedLabel, widthPx - 2 * MARGIN_PX)
@@ -269,7 +271,7 @@ function renderMark(
     isSetback ? `<text style="fill:${FAULT_COLOR}"` : '<text',
   )
   return [
-    `<g class="${kind}" data-step="${step}"><title>${escapeXml(`${formatShortTime(atMs)} ${label}`)}</title>`,
+    `<g class="${kind}" data-step="${step}"><title>${escapeXml(`${formatVirtualTime(atMs)} ${label}`)}</title>`,
     // The line is interrupted by the times of the axis.
     `<path class="line${kind === 'failure' ? '' : ' dashed'}"${style} d="M${round(x)} ${y + 2}V${axisY + 2}M${round(x)} ${axisY + LINE_HEIGHT_PX}V${bottom}"/>`,
     row < 0 ? '' : renderRect(textBox, 'paper', 0) + labelSvg,

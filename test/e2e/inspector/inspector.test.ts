@@ -199,7 +199,7 @@ test('the controls act on a live cluster', async (context) => {
   const terminal = getRegion(page, 'Terminal')
   const prompt = page.getByLabel('kubectl command')
   await enterCommand(page, 'kubectl scale deploy/wbe --replicas=1')
-  await expectText(terminal).toContain('running, for at most 10m00s; the cluster is paused')
+  await expectText(terminal).toContain('running, for at most 10m; the cluster is paused')
   await click(page, '10×')
   await expectText(terminal.locator('.failed')).toMatch(/exit code 1.*"wbe" not found/)
   await enterCommand(page, 'sacle deploy/web')

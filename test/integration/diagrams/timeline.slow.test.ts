@@ -121,7 +121,7 @@ test('a label to the left of its line states its time, and a lane shows its last
     marks: [0, 5_000].map((atMs) => ({ atMs, step: 0, kind: 'command', label: 'kubectl cordon' })),
     sections: [{ title: 'Pods', plots: [], lanes }],
   })
-  expect(svg).toMatch(/>kubectl cordon<.*>at 5s: kubectl cordon →</s)
+  expect(svg).toMatch(/>kubectl cordon<.*>at 5\.000s: kubectl cordon →</s)
   expect(svg).toMatch(/>node-1 → node-2<.*>…[^<]*node-2</s)
 })
 

@@ -5,7 +5,7 @@ import { getObjectCondition } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { TrafficOutage } from '#node/workload/network/outages'
 import { isTerminating, type Pod } from '#protocol/objects'
-import { formatSeconds } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/options/duration'
 import {
   countRestarts,
   getControllerId,
@@ -75,7 +75,7 @@ interface PodChange {
 }
 /** Formats the first few changes as evidence. */
 export const formatChanges = (changes: readonly PodChange[], limit = 4): string[] =>
-  changes.slice(0, limit).map(({ atMs, text }) => `${formatSeconds(atMs, 2)}: ${text}`)
+  changes.slice(0, limit).map(({ atMs, text }) => `${formatVirtualTime(atMs)}: ${text}`)
 
 export interface WorkloadHistory {
   readonly workload: Workload

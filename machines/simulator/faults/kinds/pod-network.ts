@@ -2,7 +2,6 @@
 
 import * as v from 'valibot'
 import { resolveRecursively } from '#addons/coredns/resolve'
-import { formatDuration } from '#base/time/duration'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { ObjectReader } from '#cluster-core/queries/object-reader'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
@@ -14,7 +13,7 @@ import type { Pod } from '#protocol/objects'
 import { addPacketHop, type Packet, type PacketOutcome, replyToPacket } from '#protocol/packet'
 import type { PodSandboxInput } from '#protocol/workload'
 import { getAddressHost } from '#runtime/contract'
-import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import {
@@ -168,7 +167,7 @@ export const POD_PARTITION = defineFault<typeof PARTITION_FIELDS, Packet>(PARTIT
 })
 
 const describeDelay = (link: Link & { readonly latency: Duration }): string =>
-  `delay ${describePods(link)} to ${describeSide(getPeerSide(link))} by ${formatDuration(toMilliseconds(link.latency))}`
+  `delay ${describePods(link)} to ${describeSide(getPeerSide(link))} by ${formatElapsedTime(toMilliseconds(link.latency))}`
 
 /** The sockets that a program opens have positive IDs. */
 const isResponseSegment = ({ payload }: Packet): boolean => payload.kind === 'segment' && payload.message.socket > 0

@@ -2,10 +2,9 @@
 
 import * as v from 'valibot'
 import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
-import { formatDuration } from '#base/time/duration'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import { toMilliseconds } from '#runtime/options/duration'
+import { formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema } from '#runtime/options/parse'
 import { defineContainerFault, planContainerFault, planResponseFault } from '../containers.ts'
 import { quantitySchema, sizeSchema, wholeNumberSchema } from '../definition.ts'
@@ -105,7 +104,7 @@ export const POD_FAULTS = {
       survivesRestarts: true,
       affectsTraffic: true,
       describe: ({ latency }, target) =>
-        `slow HTTP responses of ${target} by ${formatDuration(toMilliseconds(latency))}`,
+        `slow HTTP responses of ${target} by ${formatElapsedTime(toMilliseconds(latency))}`,
       planContainer: ({ latency }, container) => planResponseFault(container, 'requestMs', toMilliseconds(latency)),
       pickRandomForPods: ({ pods, pick }) => ({ pods, latency: pick('latency', [200, 2_000, 10_000]) }),
     },

@@ -1,7 +1,7 @@
 /** Answers why something happened to an object, or why it is not happening. */
 import { describeUndeclaredPorts, diagnosePod } from '#cluster-core/diagnosis/workloads'
 import type { Pod, Service } from '#protocol/objects'
-import { formatSeconds } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
 import { type ClusterTrace, findLastAtMost } from '../trace.ts'
@@ -89,7 +89,7 @@ function describeRoutineHistory({ trace, step }: TraceSnapshot, key: string): st
   const revisions = (trace.objects.get(key) ?? []).filter((revision) => revision.step <= step)
   const last = revisions.at(-1)
   if (last === undefined) return 'does not exist yet'
-  const time = formatSeconds(trace.getTimeMs(last.step), 1)
+  const time = formatVirtualTime(trace.getTimeMs(last.step))
   if (last.json === undefined) return `was deleted at ${time}`
   if (last.step === 0) return 'existed when the run began, and has not changed since'
   const skipped = trace.listSkips().some((skip) => skip.step <= step) ? '; none are made in skipped idle time' : ''

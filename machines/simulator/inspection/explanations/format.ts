@@ -1,7 +1,9 @@
 /** Explanations as text. */
 import { addLabel } from '#cluster-core/queries/read-log'
-import { formatShortTime } from '#runtime/diagrams/text'
+import { formatVirtualTime } from '#runtime/options/duration'
 import type { Explanation } from '../changes/types.ts'
+
+const MIN_TIME_WIDTH = '59m59.999s'.length
 
 /**
  * Formats an explanation: the question, and then each line with its virtual time. For a failed condition, it gives the
@@ -13,8 +15,11 @@ import type { Explanation } from '../changes/types.ts'
 export function formatExplanation({ question, lines }: Explanation): string {
   const select = (label: string): string[] => lines.filter((line) => line.label === label).map(({ text }) => text)
   const [write] = select('Changed by')
-  if (write === undefined)
-    return [question, ...lines.map(({ atMs, text }) => `${formatShortTime(atMs).padStart(8)}  ${text}`)].join('\n')
+  if (write === undefined) {
+    const width = Math.max(MIN_TIME_WIDTH, ...lines.map(({ atMs }) => formatVirtualTime(atMs).length))
+    const rows = lines.map(({ atMs, text }) => `${formatVirtualTime(atMs).padStart(width)}  ${text}`)
+    return [question, ...rows].join('\n')
+  }
   const causes = lines.length > 1 ? select('Because') : ['no earlier cause is known']
   return [...addLabel('Changed by', [write]), ...addLabel('Because', causes)].join('\n')
 }

@@ -1,10 +1,10 @@
 /** Detects a regression: an `eventually` condition that passed, but that a later write made false again. */
 import { formatObjectId } from '#api/assumptions/assumption'
-import { formatDuration } from '#base/time/duration'
 import type { Cluster } from '#cluster/cluster'
 import type { MvccKeyChange } from '#control-plane/etcd/mvcc/store'
 import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import type { ApiObject } from '#protocol/objects'
+import { formatVirtualTime } from '#runtime/options/duration'
 import type { Goal } from './goal.ts'
 import type { DiagnosticInput } from './verdict.ts'
 
@@ -37,7 +37,7 @@ export class RegressionMonitor {
     const writes = cluster.reader.listChangesAfter(revision)
     if (writes.length === 0) return
     if (goal.holds()) this.cause = undefined
-    else this.cause ??= `since ${formatDuration(Math.round(cluster.now))}, when ${writes.map(describeWrite).join(', ')}`
+    else this.cause ??= `since ${formatVirtualTime(cluster.now)}, when ${writes.map(describeWrite).join(', ')}`
     if (isLookingAhead) this.lateCause ??= this.cause
   }
 

@@ -5,7 +5,7 @@ import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Explanation } from '#inspection/changes/types'
 import { formatExplanation } from '#inspection/explanations/format'
-import { formatElapsedTime, isLongDuration } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/options/duration'
 import {
   type Coverage as BaseCoverage,
   type DiagnosticFields,
@@ -216,15 +216,12 @@ function findShortestLookAhead(results: readonly RunResult[]): LookAheadResult |
   return all.find(({ pending }) => pending.length > 0) ?? all[0]
 }
 
-/** Rounds down to seconds, and from one hour on to minutes. */
-const formatRoughTime = (ms: number): string => formatElapsedTime(ms - (ms % (isLongDuration(ms) ? 60_000 : 1_000)))
-
-/** Says how far a test has looked ahead, if at all, as in `held until 1d0h1m; next: Trial/a is requeued at 2d`. */
+/** Says how far a test has looked ahead, if at all, as in `held until 1d0h1m7s; next: Trial/a is requeued at 2d`. */
 export function formatLookAhead({ heldUntilMs, pending }: Pick<Coverage, 'heldUntilMs' | 'pending'>): string[] {
   if (heldUntilMs === null) return []
   const [next] = pending
-  const rest = next === undefined ? 'no timer is left' : `next: ${next.description} at ${formatRoughTime(next.atMs)}`
-  return [`held until ${formatRoughTime(heldUntilMs)}; ${rest}`]
+  const rest = next === undefined ? 'no timer is left' : `next: ${next.description} at ${formatVirtualTime(next.atMs)}`
+  return [`held until ${formatVirtualTime(heldUntilMs)}; ${rest}`]
 }
 
 /** Returns one warning for all runs whose look-ahead used up its steps, if there are any. */

@@ -8,7 +8,7 @@ import { type StateChange, StateTracker } from '#inspection/lifecycle/history'
 import { ABSENT, DELETED, type StateFunction } from '#inspection/lifecycle/states'
 import { SecretRedactor } from '#inspection/redact'
 import type { ApiObject } from '#protocol/objects'
-import { formatElapsedTime } from '#runtime/options/duration'
+import { formatRoundedDuration } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
 import { watchVersions } from './watch-cluster.ts'
 
@@ -132,12 +132,10 @@ function formatEdgeLabel({ writer, count, medianMs }: ObservedTransition): strin
   return [writer, `×${count}`, timeInState].filter(Boolean).join(' ')
 }
 
-/** Rounds to `4ms`, `1.6s` or `5m10s`. 0 becomes `<1s`, because watch logs have only whole seconds. */
+/** A median of 0 becomes `<1s`, because watch logs have only whole seconds. */
 function formatMedian(ms: number): string {
   if (ms === 0) return '<1s'
-  if (ms < 1_000) return formatElapsedTime(Math.ceil(ms))
-  const unitMs = ms < 10_000 ? 100 : 1_000
-  return formatElapsedTime(Math.round(ms / unitMs) * unitMs)
+  return formatRoundedDuration(ms)
 }
 
 /** Lists the states that are reachable from `start`, in breadth-first order. */

@@ -306,5 +306,5 @@ test('a warning that is not a finding is counted', () => {
 test('JUnit says how far the check has looked ahead', () => {
   const report = createReport([])
   const coverage = { ...report.coverage, heldUntilMs: 60_000 }
-  expect(formatJunit({ ...report, coverage }, [])).toContain('held until 1m; no timer is left')
+  expect(formatJunit({ ...report, coverage }, [])).toContain('held until 1m00.000s; no timer is left')
 })

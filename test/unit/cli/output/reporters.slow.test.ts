@@ -152,5 +152,5 @@ test('the HTML report says how far the test has looked ahead', async () => {
   const page = join(directory, 'held.html')
   const pod = '{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: nginx}]}}'
   await runCliCommand(runCommand(), write('pod.yaml', pod), '--nodes=1', '--report', page)
-  expect(read(page)).toMatch(/Look-ahead: held until \w+; no timer is left/)
+  expect(read(page)).toMatch(/Look-ahead: held until [\w.]+; no timer is left/)
 })

@@ -2,8 +2,13 @@ import { expect, test } from 'vitest'
 import { parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { parseDuration } from '#base/time/duration'
 import { resolveWait } from '#cluster/waiting'
-import { formatShortTime } from '#runtime/diagrams/text'
-import { formatElapsedTime, formatSeconds, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
+import {
+  formatElapsedTime,
+  formatRoundedDuration,
+  formatSeconds,
+  formatVirtualTime,
+  toMilliseconds,
+} from '#runtime/options/duration'
 
 test.each([
   ['90s', 90_000],
@@ -57,8 +62,14 @@ test.each([
 })
 
 test.each([
+  [0, '0s'],
+  [3.2, '4ms'],
+  [999, '999ms'],
+  [1_049, '1s'],
+  [9_940, '9.9s'],
+  [10_400, '10s'],
   [86_340_000, '23h59m'],
   [86_400_000, '1d'],
   [2_599_500_000, '30d2h5m'],
   [2_599_507_300, '30d2h5m7s'],
-])('a diagram labels %i ms as %s', (ms, text) => expect(formatShortTime(ms)).toBe(text))
+])('the span of %d ms is rounded to %s', (ms, text) => expect(formatRoundedDuration(ms)).toBe(text))

@@ -193,7 +193,7 @@ describe('a timer that repeats', () => {
       always('it exists', (c) => c.exists('trials', 'a'))
     })
     expect(warnings).toEqual([])
-    expect(formatLookAhead(coverage)[0]).toMatch(/^held until 1d0h1m; next: Trial\/default\/a is requeued at 2d/)
+    expect(formatLookAhead(coverage)[0]).toMatch(/^held until 1d0h1m[\d.]+s; next: Trial\/default\/a is requeued at 2d/)
   })
 })
 
