@@ -2,17 +2,20 @@
 
 import { type Counterexample, formatDiagnostics } from '#machines/testing'
 import { checkConvergence } from '#test/support/convergence/check-convergence'
-import { CONVERGENCE_FIXTURES, getConvergenceTest } from '../integration/convergence/fixtures.ts'
+import { getConvergenceTest } from '../integration/convergence/fixtures.ts'
 import { isKnownFailure } from '../integration/convergence/known-failures.ts'
 import { type SoakTotals, ThrottledLogger } from './outcome.ts'
 
-export function checkAllControllersConverge(outcome: SoakTotals, only: readonly string[] | undefined): void {
+/** @param injectionPoints The number of steps to inject each fault after. Default: all. */
+export function checkControllersConverge(
+  outcome: SoakTotals,
+  names: readonly string[],
+  injectionPoints?: number,
+): void {
   const logger = new ThrottledLogger()
-  for (const name of Object.keys(CONVERGENCE_FIXTURES).filter(
-    (controller) => only === undefined || only.includes(controller),
-  )) {
+  for (const name of names) {
     const progress = (description: string): void => logger.log(() => `${name}: ${description}`)
-    const verdict = checkConvergence(getConvergenceTest(name), { progress })
+    const verdict = checkConvergence(getConvergenceTest(name), { progress, injectionPoints })
     const { runs, steps } = verdict.coverage
     const unexpected = verdict.failures.filter((failure) => !isKnownFailure(name, failure))
     const failed = countRuns(unexpected) + verdict.inconclusive.length
@@ -20,7 +23,9 @@ export function checkAllControllersConverge(outcome: SoakTotals, only: readonly 
     outcome.failed += failed
     if (failed > 0) console.log(formatDiagnostics({ ...verdict, failures: unexpected }))
     const known = countRuns(verdict.failures) - countRuns(unexpected)
-    console.log(`${name}: ${runs} runs at ${steps} steps, ${failed} failed${known ? `, ${known} known failures` : ''}`)
+    console.log(
+      `${name}: ${runs} runs at ${injectionPoints ?? steps} steps, ${failed} failed${known ? `, ${known} known failures` : ''}`,
+    )
   }
 }
 

@@ -8,16 +8,27 @@ import { generateEtcdRequests } from '../e2e/differential/operations.ts'
 import { crashesRealEtcd, type RecordedEtcdSequence, replayAgainstRealEtcd } from '../e2e/differential/recorded.ts'
 import { getRecordingsDir, readJsonLines } from '../reference/recording-files.ts'
 import { getInstalledEtcdVersion, startEtcd } from '../support/real-etcd.ts'
+import { sampleEvenly } from '../support/sample-evenly.ts'
 
-/** These give 20,400 operations in total. */
-const [SEQUENCE_COUNT, SEQUENCE_LENGTH] = [510, 40]
+const SEQUENCE_LENGTH = 40
+
+export interface EtcdComparisonSize {
+  readonly firstSeed: number
+  /** The number of random sequences. */
+  readonly randomCount: number
+  /** The number of recorded sequences, or undefined for all. */
+  readonly recordedCount: number | undefined
+}
 
 export interface EtcdComparisonResult {
   readonly passed: number
   readonly failures: readonly string[]
 }
 
-export async function compareWithRealEtcd(log: (text: string) => void): Promise<EtcdComparisonResult> {
+export async function compareWithRealEtcd(
+  { firstSeed, randomCount, recordedCount }: EtcdComparisonSize,
+  log: (text: string) => void,
+): Promise<EtcdComparisonResult> {
   if (getInstalledEtcdVersion() === undefined) {
     log('etcd is not installed: skipping the differential tests')
     return { passed: 0, failures: [] }
@@ -27,13 +38,17 @@ export async function compareWithRealEtcd(log: (text: string) => void): Promise<
   const recorded = ['kv-1', 'kv-2'].flatMap(
     (name) => readJsonLines<RecordedEtcdSequence>(join(getRecordingsDir(), 'etcd', `${name}.jsonl`)) ?? [],
   )
-  const safeSequences = recorded.filter((sequence) => !crashesRealEtcd(sequence))
+  const safeSequences = sampleEvenly(
+    recorded.filter((sequence) => !crashesRealEtcd(sequence)),
+    recordedCount,
+  )
   try {
-    for (let seed = 1; seed <= SEQUENCE_COUNT; seed++) {
+    for (let count = 1; count <= randomCount; count++) {
+      const seed = firstSeed + count - 1
       const mismatch = await findFirstEtcdDifference(store, generateEtcdRequests(seed, SEQUENCE_LENGTH))
       if (mismatch !== undefined) failures.push(`operations ${seed}: ${JSON.stringify(mismatch)}`)
-      if (seed % 50 === 0)
-        log(`${seed * SEQUENCE_LENGTH} operations compared with a real etcd, ${failures.length} differ`)
+      if (count % 50 === 0)
+        log(`${count * SEQUENCE_LENGTH} operations compared with a real etcd, ${failures.length} differ`)
     }
     for (const [i, sequence] of safeSequences.entries()) {
       failures.push(...(await replayAgainstRealEtcd(sequence, store)))
@@ -42,5 +57,5 @@ export async function compareWithRealEtcd(log: (text: string) => void): Promise<
   } finally {
     stop()
   }
-  return { passed: SEQUENCE_COUNT + safeSequences.length - failures.length, failures }
+  return { passed: randomCount + safeSequences.length - failures.length, failures }
 }

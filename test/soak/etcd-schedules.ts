@@ -24,7 +24,7 @@ export function runRandomEtcdSchedules(
     if (performance.now() - lastLoggedAt < LOG_INTERVAL_MS && seed < lastSeed) continue
     lastLoggedAt = performance.now()
     log(
-      `schedule ${seed} of ${lastSeed}, ${failures.length} failed, ${responseCount} responses checked (resume with --schedules-from ${seed + 1})`,
+      `schedule ${seed} of ${lastSeed}, ${failures.length} failed, ${responseCount} responses checked (resume with --from ${seed + 1})`,
     )
   }
   return failures

@@ -42,10 +42,11 @@ const CROSS_CHECK_BOUNDS: readonly EtcdModelBounds[] = [
 /**
  * @param maxStates The limit per search. A search that reaches it is reported as `incomplete`, and neither passes nor
  *   fails.
+ * @param boundsCount The number of searches, and of cross-checks. Default: all.
  */
-export function modelCheckEtcd(outcome: SoakTotals, maxStates: number): void {
+export function modelCheckEtcd(outcome: SoakTotals, maxStates: number, boundsCount?: number): void {
   const progress = new ThrottledLogger()
-  for (const bounds of SEARCH_BOUNDS) {
+  for (const bounds of SEARCH_BOUNDS.slice(0, boundsCount)) {
     const label = formatBounds(bounds)
     const result = checkModel(createBoundedEtcdModel(bounds), {
       limit: maxStates,
@@ -56,7 +57,7 @@ export function modelCheckEtcd(outcome: SoakTotals, maxStates: number): void {
     if (violation !== undefined) fail(outcome, formatViolation(violation))
     else if (complete) outcome.passed++
   }
-  for (const bounds of CROSS_CHECK_BOUNDS) {
+  for (const bounds of CROSS_CHECK_BOUNDS.slice(0, boundsCount)) {
     const naiveStates = enumerateEtcdStates(bounds)
     const [{ states }, distinctCount] = [
       checkModel(createBoundedEtcdModel(bounds)),

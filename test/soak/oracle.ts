@@ -14,8 +14,9 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 /** Each batch gets a new process, because the CLI keeps every scenario module that it has loaded. */
 const BATCH_SIZE = CYCLE_LENGTH
 
-export function compareWithOracle(outcome: SoakTotals, folder: string, first: number, last: number): void {
-  compareScenarioTests(outcome, folder, first)
+export function compareWithOracle(outcome: SoakTotals, folder: string, first: number, caseCount: number): void {
+  const last = first + caseCount - 1
+  compareScenarioTests(outcome, folder, first, Math.min(caseCount, THEME_COUNT))
   for (let from = first; from <= last; from += BATCH_SIZE) {
     const to = Math.min(from + BATCH_SIZE - 1, last)
     const env = { ORRERY_ORACLE_CASES: `${from}-${to}` }
@@ -25,12 +26,12 @@ export function compareWithOracle(outcome: SoakTotals, folder: string, first: nu
       env,
     ))
       if (status !== 'skipped') count(outcome, status === 'passed', `${title}: ${failureMessages?.join('\n')}`)
-    console.log(`oracle: ${to} of ${last} cases, ${outcome.failed} failed`)
+    console.log(`oracle: cases ${first} to ${to}, ${outcome.failed} failed`)
   }
 }
 
-function compareScenarioTests(outcome: SoakTotals, folder: string, first: number): void {
-  const cases = Array.from({ length: THEME_COUNT }, (_, offset) => generateCase(first + offset))
+function compareScenarioTests(outcome: SoakTotals, folder: string, first: number, caseCount: number): void {
+  const cases = Array.from({ length: caseCount }, (_, offset) => generateCase(first + offset))
   const declarations = cases.map((testCase, index) => {
     const file = join(folder, `case-${index}.mjs`)
     writeFileSync(file, formatScenarioModule(`case ${first + index}`, testCase))

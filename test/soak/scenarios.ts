@@ -14,8 +14,8 @@ import { type SoakTotals, ThrottledLogger } from './outcome.ts'
 export interface ScenarioSoakOptions {
   readonly seeds: number
   readonly from: number
-  /** The names of the scenarios to run. Default: all. */
-  readonly only: readonly string[] | undefined
+  /** The names of the scenarios to run. */
+  readonly only: readonly string[]
 }
 
 const requirePodLifecycle = (scenario: Scenario): Scenario => ({
@@ -45,10 +45,12 @@ const SOAKS = [
   },
 ]
 
+export const SCENARIO_NAMES: readonly string[] = SOAKS.map(({ name }) => name)
+
 export function soakExampleScenarios(outcome: SoakTotals, { seeds, from, only }: ScenarioSoakOptions): void {
   const progress = new ThrottledLogger()
   for (const { name, scenario, settings } of SOAKS) {
-    if (only !== undefined && !only.includes(name)) continue
+    if (!only.includes(name)) continue
     const options = { ...settings, seeds, seed: from }
     const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, {}, { kind: 'seeds', options }))
     const verdict = runner.withStrategy((search) => runSearch(search, (text) => progress.log(() => `${name}: ${text}`)))

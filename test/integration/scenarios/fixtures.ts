@@ -24,6 +24,3 @@ export const getScenarioPath = (name: string): string =>
   fileURLToPath(new URL(`../../../docs/examples/scenarios/${name}.ts`, import.meta.url))
 
 export const SOAK_OPTIONS: CheckScenarioOptions = { every: '15s', settles: true }
-
-/** Seeds per scenario in `npm run soak`. */
-export const SOAK_SEED_COUNT = 200

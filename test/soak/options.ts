@@ -1,0 +1,67 @@
+/** The flags of `npm run soak`. */
+import { parseArgs } from 'node:util'
+
+/** The defaults of the numeric flags. The quick soak starts after the seeds and cases that CI runs. */
+const DEFAULTS = {
+  from: { full: 1, quick: 101 },
+  batch: { full: 1, quick: 101 },
+  runs: { full: 1_000, quick: 1 },
+  schedules: { full: 10_000, quick: 6 },
+  sequences: { full: 510, quick: 5 },
+  seeds: { full: 200, quick: 1 },
+  cases: { full: 100_000, quick: 100 },
+  'real-cases': { full: 50_000, quick: 200 },
+  'oracle-cases': { full: 5_000, quick: 4 },
+  'cause-cases': { full: 300, quick: 2 },
+  'idle-cases': { full: 1_000, quick: 1 },
+  kills: { full: 200, quick: 2 },
+  searches: { full: 10, quick: 1 },
+  states: { full: 20_000_000, quick: 100_000 },
+}
+type NumericFlag = keyof typeof DEFAULTS
+const NUMERIC_FLAGS = Object.keys(DEFAULTS) as NumericFlag[]
+
+const NAME_FLAGS = ['only', 'scenario', 'controller', 'release'] as const
+type NameFlag = (typeof NAME_FLAGS)[number]
+
+export interface SoakOptions {
+  readonly isQuick: boolean
+  readonly numbers: Readonly<Record<NumericFlag, number>>
+  /** The names that each flag selects. A flag that was not given has no entry. */
+  readonly names: Readonly<Partial<Record<NameFlag, readonly string[]>>>
+}
+
+/**
+ * @param knownNames The names that each flag accepts, as a comma-separated list.
+ * @throws {Error} For an unknown flag or name, and for a number that is not a positive integer.
+ */
+export function parseSoakOptions(args: string[], knownNames: Record<NameFlag, readonly string[]>): SoakOptions {
+  const flags: Record<string, { type: 'string' | 'boolean' }> = { quick: { type: 'boolean' } }
+  for (const flag of [...NUMERIC_FLAGS, ...NAME_FLAGS]) flags[flag] = { type: 'string' }
+  const { values } = parseArgs({ args, options: flags })
+  const isQuick = values['quick'] === true
+
+  const numbers = {} as Record<NumericFlag, number>
+  for (const flag of NUMERIC_FLAGS) {
+    const number = Number(values[flag] ?? DEFAULTS[flag][isQuick ? 'quick' : 'full'])
+    if (!Number.isInteger(number) || number < 1)
+      throw new Error(`--${flag} ${values[flag]}: expected a positive integer`)
+    numbers[flag] = number
+  }
+
+  const names: Partial<Record<NameFlag, readonly string[]>> = {}
+  for (const flag of NAME_FLAGS) {
+    const selected = values[flag]?.toString().split(',')
+    if (selected === undefined) continue
+    const unknown = selected.find((name) => !knownNames[flag].includes(name))
+    if (unknown !== undefined) throw new Error(`--${flag} ${unknown}: expected one of ${knownNames[flag].join(', ')}`)
+    names[flag] = selected
+  }
+  return { isQuick, numbers, names }
+}
+
+/** Returns `count` consecutive items, wrapping around. Each increment of `turn` selects the next ones. */
+export function takeTurn<T>(items: readonly T[], count: number, turn: number): readonly T[] {
+  const start = (turn * count) % items.length
+  return [...items.slice(start), ...items.slice(0, start)].slice(0, count)
+}

@@ -1,0 +1,68 @@
+import { describe, expect, test } from 'vitest'
+import { parseSoakOptions, takeTurn } from './options.ts'
+import { runParts, type SoakPart } from './run-parts.ts'
+import { findSoakOnlyTests } from './soak-only-tests.ts'
+
+describe('the flags of the soak', () => {
+  const knownNames = { only: ['fuzz', 'oracle'], scenario: ['drain'], controller: ['job'], release: ['1.34'] }
+  const parse = (...args: string[]) => parseSoakOptions(args, knownNames)
+
+  test('--quick changes the defaults, and a flag overrides them', () => {
+    expect(parse()).toMatchObject({ isQuick: false, numbers: { cases: 100_000, kills: 200 } })
+    expect(parse('--quick', '--kills=7')).toMatchObject({ isQuick: true, numbers: { cases: 100, kills: 7 } })
+  })
+
+  test('names are separated by commas', () => {
+    expect(parse('--only=oracle,fuzz').names).toEqual({ only: ['oracle', 'fuzz'] })
+  })
+
+  test.each([
+    ['--controller=job,jobs', '--controller jobs: expected one of job'],
+    ['--seeds=0', '--seeds 0: expected a positive integer'],
+    ['--seeds=many', '--seeds many: expected a positive integer'],
+  ])('%s is rejected', (flag, message) => {
+    expect(() => parse(flag)).toThrow(message)
+  })
+})
+
+test('successive turns reach every item', () => {
+  expect([0, 1, 2].map((turn) => takeTurn(['a', 'b', 'c'], 2, turn).join(''))).toEqual(['ab', 'ca', 'bc'])
+})
+
+test('only the tests that CI leaves out are selected', () => {
+  const source = ["test('a', run)", "  test.runIf(IS_SOAK)('b', run)", "test.each(rows)('c', run)"].join('\n')
+  expect(findSoakOnlyTests('a.slow.test.ts', source)).toEqual(['a.slow.test.ts:2'])
+  expect(findSoakOnlyTests('a.soak.test.ts', source)).toEqual(['a.soak.test.ts:1'])
+})
+
+describe('the summary of the soak', () => {
+  const passing: SoakPart = { name: 'passing', quickOmits: 'the rest', run: (totals) => void totals.passed++ }
+  const throwing: SoakPart = { name: 'throwing', run: () => Promise.reject(new Error('no such file')) }
+  const skipped: SoakPart = { name: 'skipped', run: () => undefined }
+
+  async function run(parts: readonly SoakPart[], isQuick = false) {
+    const lines: string[] = []
+    const hasPassed = await runParts(parts, isQuick, (line: string) => lines.push(line))
+    return { hasPassed, output: lines.join('\n') }
+  }
+
+  test('counts an exception as a failure, and includes the parts after it', async () => {
+    const { hasPassed, output } = await run([throwing, passing])
+    expect(hasPassed).toBe(false)
+    expect(output).toContain('FAIL: throwing: Error: no such file')
+    expect(output).toMatch(/\n1 passed, 1 failed$/)
+  })
+
+  test('names a part that checked nothing, which alone is no pass', async () => {
+    expect(await run([skipped, passing])).toEqual({
+      hasPassed: true,
+      output: expect.stringContaining('skipped: SKIPPED'),
+    })
+    expect((await run([skipped])).hasPassed).toBe(false)
+  })
+
+  test('says what the quick size leaves out', async () => {
+    expect((await run([passing], true)).output).toContain('Left out: the rest')
+    expect((await run([passing])).output).not.toContain('Left out')
+  })
+})
