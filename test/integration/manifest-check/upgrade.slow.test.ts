@@ -38,9 +38,9 @@ test.for(UPGRADE_CASES)('the upgrade fails when %s', ([, finding, base, faulty, 
 test.runIf(IS_SOAK).each([
   ['selector-mismatch', service({ selector: { app: 'wbe' } })],
   ['port-not-served', service({ ports: [{ port: 80, targetPort: 'http' }] })],
-])('the upgrade shares the finding %s with the deployment', (cause, broken) => {
+])('a change that breaks a Service has the one new finding %s', (cause, broken) => {
   const { findings } = checkUpgrade([web(), service()], [web(), broken])
-  expect(findings).toMatchObject([{ cause, severity: 'error', experiments: ['deploy', 'upgrade'] }])
+  expect(findings).toMatchObject([{ cause, severity: 'error', status: 'new', experiments: ['deploy'] }])
 })
 
 test.runIf(IS_SOAK)('a new policy may deny all but the clients in the input', () => {
