@@ -1,7 +1,12 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { createTempDirectory } from '#test/unit/cli/helpers'
 import { parseSoakOptions, takeTurn } from './options.ts'
 import { runParts, type SoakPart } from './run-parts.ts'
-import { findSoakOnlyTests } from './soak-only-tests.ts'
+import { listSoakOnlyTestsByFile } from './soak-only-tests.ts'
+
+const root = createTempDirectory()
 
 describe('the flags of the soak', () => {
   const knownNames = { only: ['fuzz', 'oracle'], scenario: ['drain'], controller: ['job'], release: ['1.34'] }
@@ -31,8 +36,14 @@ test('successive turns reach every item', () => {
 
 test('only the tests that CI leaves out are selected', () => {
   const source = ["test('a', run)", "  test.runIf(IS_SOAK)('b', run)", "test.each(rows)('c', run)"].join('\n')
-  expect(findSoakOnlyTests('a.slow.test.ts', source)).toEqual(['a.slow.test.ts:2'])
-  expect(findSoakOnlyTests('a.soak.test.ts', source)).toEqual(['a.soak.test.ts:1'])
+  const soakFile = join('test', 'integration', 'a.soak.test.ts')
+  const slowFile = join('test', 'unit', 'cli', 'b.slow.test.ts')
+  for (const file of [soakFile, slowFile]) {
+    mkdirSync(dirname(join(root, file)), { recursive: true })
+    writeFileSync(join(root, file), source)
+  }
+  writeFileSync(join(root, 'test', 'unit', 'c.test.ts'), "test('a', run)")
+  expect(listSoakOnlyTestsByFile(root)).toEqual([[`${soakFile}:1`], [`${slowFile}:2`]])
 })
 
 describe('the summary of the soak', () => {

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** Returns a Vitest filter, `file:line`, for each test of a file that only the soak runs and that is not a table. */
-export function findSoakOnlyTests(file: string, source: string): readonly string[] {
+function findSoakOnlyTests(file: string, source: string): readonly string[] {
   const declaration = file.endsWith('.soak.test.ts') ? 'test(' : 'test.runIf(IS_SOAK)('
   return source
     .split('\n')
