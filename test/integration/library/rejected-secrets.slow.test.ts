@@ -52,6 +52,7 @@ test.each<[string | string[], string]>([
 test.each([
   [`${CREATE} --from-literal=a=b --from-literal ${VALUE}`, 'invalid --from-literal number 2'],
   [`${CREATE} --from-literal=a=the ${VALUE}`, 'exactly one NAME'],
+  [`${CREATE} --from-literal=a=b --from-literal=a=${VALUE},a=b`, 'another key by that name'],
   [`patch secret old -p {stringData: {a: ${VALUE} }}`, 'unable to parse'],
   [`patch secert/old -p 'stringData: {a: ${VALUE}}'`, 'resource type "secert"'],
   [`patch secret/old -p 'stringData: {a: [${VALUE}]}'`, '<redacted>'],

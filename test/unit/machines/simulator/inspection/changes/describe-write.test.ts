@@ -32,6 +32,7 @@ const ready = { type: 'Ready', status: 'True' }
 
 test.each([
   [{ taints: { added: ['c'], removed: ['a'] } }, tainted('a', 'b'), tainted('b', 'c')],
+  [{ taints: { added: ['a'], removed: ['a'] } }, tainted('a'), node({ taints: [{ key: 'a', effect: 'NoSchedule' }] })],
   [{ phase: 'Failed' }, pod({}), pod({ phase: 'Failed' })],
   [{ condition: ready }, pod({}), pod({ conditions: [ready] })],
   [{ isUnschedulable: true }, node({}), node({ unschedulable: true })],
