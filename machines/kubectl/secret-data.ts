@@ -140,6 +140,6 @@ function listFieldSecrets(field: string, key: string, value: unknown): ApiObject
 const toSecret = (field: 'data' | 'stringData', key: string, value: unknown): ApiObject => ({
   apiVersion: 'v1',
   kind: 'Secret',
-  metadata: {},
+  metadata: { name: '' },
   [field]: { [key]: value },
 })
