@@ -1,26 +1,28 @@
 /**
- * Runs the convergence tests of the controllers, of which CI takes a sample. Each fault is injected at a few steps here;
+ * Runs the convergence tests of every controller. Each fault is injected at a few steps here;
  * `npm run soak -- --only convergence` injects it at every step.
  */
 
 import { describe, expect, test } from 'vitest'
 import { checkConvergence } from '#test/support/convergence/check-convergence'
+import { PER_STEP_FAULT_SCENARIOS } from '#test/support/convergence/fault-scenarios'
 import { sampleRows } from '#test/support/soak'
 import { CONTROLLERS_UNDER_TEST, CONVERGENCE_FIXTURES, getConvergenceTest } from './fixtures.ts'
 import { isKnownFailure, KNOWN_CONVERGENCE_FAILURES } from './known-failures.ts'
 
-const INJECTION_POINTS = 3
 const names = CONTROLLERS_UNDER_TEST.map(({ descriptor }) => descriptor.name)
+/** Every controller meets every fault, and these meet each fault at several steps. */
+const repeated = sampleRows(names, 3)
 
-describe.each(sampleRows(names, 3))('%s', (name) => {
+describe.each(names)('%s', (name) => {
   test('converges to the same state under every fault and sends no unnecessary writes', () => {
-    const { failures, inconclusive, coverage } = checkConvergence(getConvergenceTest(name), {
-      injectionPoints: INJECTION_POINTS,
-    })
+    const injectionPoints = repeated.includes(name) ? 3 : 1
+    const { failures, inconclusive, coverage } = checkConvergence(getConvergenceTest(name), { injectionPoints })
     const unknown = failures.filter((failure) => !isKnownFailure(name, failure))
     expect(unknown.map(({ variant, message, details, faults }) => ({ variant, message, details, faults }))).toEqual([])
     expect(inconclusive).toEqual([])
-    expect([coverage.steps > 5, coverage.runs > 20]).toEqual([true, true])
+    expect(coverage.steps).toBeGreaterThan(5)
+    expect(coverage.runs).toBeGreaterThan(injectionPoints === 1 ? PER_STEP_FAULT_SCENARIOS.length : 20)
   })
 })
 

@@ -13,6 +13,8 @@ import { recordMachineSamples } from './record-samples.ts'
 
 const { samples, getDelivery } = recordMachineSamples()
 const machines = machineCatalog.map(({ machine }) => machine)
+/** Every machine takes a few walks, and these take enough to measure their coverage. */
+const repeated = sampleRows(machines, 5)
 
 test('the scenarios exercise every machine', () => {
   const unexercised = machines.map(({ id }) => id).filter((id) => samples.get(id) === undefined)
@@ -20,16 +22,18 @@ test('the scenarios exercise every machine', () => {
 })
 
 describe('interpreted, compiled and createActor runs agree', () => {
-  for (const machine of sampleRows(machines, 5)) {
+  for (const machine of machines) {
     test(machine.id, () => {
+      const isRepeated = repeated.includes(machine)
       const machineSamples = samples.get(machine.id) as MachineSamples
       const events = [...machineSamples.events, ...listMalformedEvents(machine)]
       const { steps, covered } = assertCompiledMatchesXState(
         machine,
         { ...machineSamples, events },
-        { walks: 60, steps: 50, getDelivery },
+        { walks: isRepeated ? 60 : 4, steps: 50, getDelivery },
       )
-      expect(steps).toBeGreaterThan(50)
+      expect(steps).toBeGreaterThan(isRepeated ? 50 : 0)
+      if (!isRepeated) return
       // Covering under half of the states would mean that the samples are no longer representative.
       expect(covered.states.taken, covered.missing.join('\n')).toBeGreaterThan(covered.states.total / 2)
     })

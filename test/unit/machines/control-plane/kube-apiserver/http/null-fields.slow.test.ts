@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { BUNDLED_RECORDINGS_DIR, readJsonLines } from '#test/reference/recording-files'
-import { sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 import { ApiServerHttpHarness, type TestHttpRequest } from './http-harness.ts'
 
 type Json = Readonly<Record<string, unknown>>
@@ -14,15 +14,20 @@ interface Case {
 /** Manifests of nearly all kinds, from requests recorded against a real API server. */
 const cases = readJsonLines<Case>(join(BUNDLED_RECORDINGS_DIR, 'api/defaults/create.jsonl')) ?? []
 
+/** Many manifests share a field of their kind. Only the soak tries such a field again. */
+const triedFields = new Set<string>()
+
 /** Yields copies of `value`, each with a different field set to null. */
-function* generateNullVariants(value: unknown): Generator<unknown> {
+function* generateNullVariants(value: unknown, parent: string): Generator<unknown> {
   if (typeof value !== 'object' || value === null) return
   for (const key of Object.keys(value)) {
     const child = (value as Json)[key]
     const withChild = (replacement: unknown) =>
       Array.isArray(value) ? value.with(Number(key), replacement) : { ...value, [key]: replacement }
-    yield withChild(null)
-    for (const replacement of generateNullVariants(child)) yield withChild(replacement)
+    const field = `${parent}.${Array.isArray(value) ? '*' : key}`
+    if (IS_SOAK || !triedFields.has(field)) yield withChild(null)
+    triedFields.add(field)
+    for (const replacement of generateNullVariants(child, field)) yield withChild(replacement)
   }
 }
 
@@ -38,18 +43,13 @@ function createServer(): ApiServerHttpHarness {
 }
 
 describe('a null field never crashes the API server', () => {
-  test.each(
-    sampleRows(
-      cases.map((testCase) => [testCase.name, testCase] as const),
-      12,
-    ),
-  )('%s', (_, { steps }) => {
+  test.each(cases.map((testCase) => [testCase.name, testCase] as const))('%s', (_, { steps }) => {
     const server = createServer()
     for (const { request } of steps) {
       const { path, body } = request
       const { name } = (body as { readonly metadata?: { readonly name?: string } }).metadata ?? {}
       const wasCreated = server.send(request).code === 201 && name !== undefined
-      for (const variant of generateNullVariants(body)) {
+      for (const variant of generateNullVariants(body, `${path} ${wasCreated}`)) {
         expect(server.send({ method: 'POST', path: `${path}?dryRun=All`, body: variant }).code).toBeGreaterThan(0)
         if (!wasCreated) continue
         expect(server.send({ method: 'PUT', path: `${path}/${name}?dryRun=All`, body: variant }).code).toBeGreaterThan(
