@@ -4,10 +4,11 @@ import { distance } from 'fastest-levenshtein'
 import type { ApiObject } from '#protocol/objects'
 import { MAX_TYPO_EDITS } from './objects.ts'
 
-/** In a shorter name, two edits can give an unrelated word, as from `db` to `mq`, or from `mysql` to `pgsql`. */
+/** In a shorter word, two edits can give an unrelated one, as from `east` to `west`, or from `mysql` to `pgsql`. */
 const MIN_LENGTH_FOR_TWO_EDITS = 6
 /** The numbers and short suffixes by which related Services differ, as in `db2`, `api-v2` and `db-ro`. */
 const QUALIFIER = /-[a-z\d]{1,2}$|v?\d+/g
+const MAX_QUALIFIER_LENGTH = 2
 const SEPARATOR = /[-_]/g
 
 const areEqualWithout = (pattern: RegExp, a: string, b: string): boolean =>
@@ -24,8 +25,25 @@ function isTransposition(label: string, intended: string): boolean {
 function isNearLabel(label: string, intended: string): boolean {
   if (areEqualWithout(SEPARATOR, label, intended) || isTransposition(label, intended)) return true
   if (areEqualWithout(QUALIFIER, label, intended)) return false
+  return isWithinTypoDistance(label, intended) && !replacesWord(label, intended)
+}
+
+function isWithinTypoDistance(text: string, intended: string): boolean {
   const maxEdits = intended.length < MIN_LENGTH_FOR_TWO_EDITS ? 1 : MAX_TYPO_EDITS
-  return distance(label, intended) <= maxEdits
+  return distance(text, intended) <= maxEdits
+}
+
+/** Whether one word of a longer name has become another, as from `db-east` to `db-west` or `pg-rw-svc` to `pg-ro-svc`. */
+function replacesWord(label: string, intended: string): boolean {
+  const words = label.split(SEPARATOR)
+  const intendedWords = intended.split(SEPARATOR)
+  if (words.length === 1 || words.length !== intendedWords.length) return false
+  return words.some((word, i) => {
+    const intendedWord = intendedWords[i] ?? ''
+    if (word === intendedWord) return false
+    const areQualifiers = Math.max(word.length, intendedWord.length) <= MAX_QUALIFIER_LENGTH
+    return areQualifiers || !isWithinTypoDistance(word, intendedWord)
+  })
 }
 
 /**

@@ -11,6 +11,9 @@ test.each([
   ['orders', ['oder'], ['ord', 'ordersv2', 'orders-2']],
   ['orders-db', ['orders-bd', 'ordersdb', 'orders_db', 'order-db'], ['orders-mq']],
   ['pg-rw', ['gp-rw'], ['pg-ro', 'pg-r']],
+  ['db-east', ['db-eats', 'db-est'], ['db-west']],
+  ['eu-orders-mysql', ['eu-oder-mysql', 'eu-order-mysq'], ['us-orders-mysql', 'eu-orders-pgsql']],
+  ['pg-rw-svc', ['pg-rww-svc', 'pg-rw-svx'], ['pg-ro-svc']],
   ['shard-12', ['shrad-12'], ['shard-21', 'shard-13']],
   [
     'cache',
