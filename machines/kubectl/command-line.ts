@@ -29,8 +29,8 @@ const REAL_COMMANDS =
   create secret tls, create service, create token, set selector, set serviceaccount, set subject`.split(/,\s+/)
 const REAL_FLAGS = `-k -R -v -w --allow-missing-template-keys --applyset --chunk-size --cluster --context --edit
   --field-manager --follow --help --insecure-skip-tls-verify --interactive --kubeconfig --kustomize --local --overrides
-  --prune --raw --record --recursive --request-timeout --save-config --server --show-managed-fields --template --token
-  --user --validate --watch --watch-only`.split(/\s+/)
+  --password --prune --raw --record --recursive --request-timeout --save-config --server --show-managed-fields
+  --template --token --user --username --validate --watch --watch-only`.split(/\s+/)
 const REAL_VERB_FLAGS = ['logs -f', 'logs --since-time', 'set env --list', 'auth can-i --list']
 
 export interface ParsedCommandLine extends Invocation {

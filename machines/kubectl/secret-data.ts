@@ -14,20 +14,38 @@ const SECRET_KIND = /\bkind["']?\s*:\s*["']?Secret\b/
 /** Any other field counts as data, because it may be a misspelling of `data` or `stringData`. */
 const PUBLIC_FIELDS = new Set(['apiVersion', 'kind', 'metadata', 'type', 'immutable', 'spec', 'status', '$patch'])
 
+/** No name has these characters, so an argument with one is a pair or a patch. */
+const DATA_SYNTAX = /[=:{]/
+/** The key of a well-formed pair. In `a:b=` and `YQ==`, the first `=` is the padding of base64. */
+const PAIR_KEY = /^[\w.-]+=(?!=$)/
+
 /** A misspelt type counts too, because its error repeats the command line. So does a file, which may hold a Secret. */
 function mayConcernSecret({ name, operands, flags }: Invocation): boolean {
   if (name.startsWith('create ')) return name.startsWith('create secret')
+  const isTypeMisplaced = operands.includes('secret') || flags.patch?.includes('stringData')
+  if (isTypeMisplaced || flags.filename !== undefined) return true
   const references = operands.filter((operand, i) => i === 0 || operand.includes('/'))
   const types = references.flatMap((operand) => operand.split(',')).map((each) => each.replace(/[./].*/s, ''))
-  return (
-    flags.filename !== undefined || types.some((type) => distance(type.toLowerCase().replace(/s$/, ''), 'secret') <= 2)
-  )
+  return types.some((type) => distance(type.toLowerCase().replace(/s$/, ''), 'secret') <= 2)
 }
 
-/** Lists the given flags that carry Secret data, also those of a kubectl that the line runs in a container. */
+/** Returns the kubectl that the line runs in a container, if there is one and it can be parsed, or else the line. */
+function parseInnermostLine(argv: readonly string[]): Invocation {
+  const invocation = parseCommandLine(argv)
+  const index = invocation.command.findIndex(isKubectl)
+  if (index < 0) return invocation
+  try {
+    return parseInnermostLine(invocation.command.slice(index + 1))
+  } catch (error) {
+    if (error instanceof CommandLineError) return invocation
+    throw error
+  }
+}
+
+const isKubectl = (word: string): boolean => word === 'kubectl' || word.endsWith('/kubectl')
+
+/** Lists the given flags that carry Secret data. */
 function listSecretFlags(invocation: Invocation): (Flag & { readonly value: string })[] {
-  const [program, ...args] = invocation.command
-  if (program === 'kubectl') return listNestedSecretFlags(args)
   if (!mayConcernSecret(invocation)) return []
   return Object.entries(invocation.flags).flatMap(([name, values]) => {
     const flag: Flag = FLAGS[name as FlagName]
@@ -36,30 +54,21 @@ function listSecretFlags(invocation: Invocation): (Flag & { readonly value: stri
   })
 }
 
-function listNestedSecretFlags(argv: readonly string[]): ReturnType<typeof listSecretFlags> {
-  try {
-    return listSecretFlags(parseCommandLine(argv))
-  } catch (error) {
-    if (error instanceof CommandLineError) return []
-    throw error
-  }
-}
-
 /** Returns the value of `KEY=VALUE`, or all of a text without a key. */
 const removeKey = (pair: string): string => pair.slice(pair.indexOf('=') + 1)
 
 /** Returns for each argument the Secret data that it ends with, or `''`. */
 export function listSecretSuffixes(argv: readonly string[]): string[] {
-  const invocation = parseCommandLine(argv)
+  const invocation = parseInnermostLine(argv)
   const inline = listSecretFlags(invocation).filter(({ isPath }) => !isPath)
   // One value can be the end of another.
   inline.sort((a, b) => b.value.length - a.value.length)
-  const strays = listStrayOperands(invocation)
+  const strays = [...listStrayOperands(invocation), ...listMisplacedData(invocation)]
   return argv.map((arg) => {
     if (strays.includes(arg)) return arg
     const flag = inline.find(({ value }) => arg === value || (arg.startsWith('-') && arg.endsWith(value)))
     if (flag === undefined) return ''
-    return flag.secretData === 'pairs' ? removeKey(flag.value) : flag.value
+    return flag.secretData === 'pairs' ? flag.value.replace(PAIR_KEY, '') : flag.value
   })
 }
 
@@ -71,11 +80,24 @@ function listStrayOperands(invocation: Invocation): readonly string[] {
   return name.startsWith('create ') && operands.length > 1 ? operands : []
 }
 
+/** Lists the pairs and patches that stand in place of a name, or in a kubectl line that could not be parsed. */
+function listMisplacedData(invocation: Invocation): string[] {
+  const { name, operands, flags, command } = invocation
+  const isData = (arg: string) => DATA_SYNTAX.test(arg)
+  if (command.some(isKubectl) && command.some((arg) => /^secrets?\b/i.test(arg))) return command.filter(isData)
+  const takesData = name === 'patch' || name.startsWith('create ')
+  if (!takesData || !mayConcernSecret(invocation)) return []
+  // If a variable for the namespace is empty, `-n` takes the next argument.
+  return [...operands, flags.namespace ?? ''].filter(isData)
+}
+
 /** Returns the data in a command's arguments, files, stdin and objects, as Secrets without names. */
 export function listSentSecrets(command: KubectlCommand): ApiObject[] {
   if (command.command === 'apply') return command.objects.flatMap(({ object }) => listManifestSecrets(object))
   if (command.command !== 'line') return []
-  return listSecretFlags(parseCommandLine(command.argv)).flatMap(({ secretData, isPath, value }) => {
+  const invocation = parseInnermostLine(command.argv)
+  const misplaced = listMisplacedData(invocation).map((text) => toSecret('stringData', 'value', text))
+  const given = listSecretFlags(invocation).flatMap(({ secretData, isPath, value }) => {
     const texts = isPath ? readTexts(command, value) : [value]
     if (secretData === 'manifests') return texts.flatMap(parseSecretDocuments).flatMap(listManifestSecrets)
     if (secretData === 'patch') return texts.map(tryParse).flatMap(listBodySecrets)
@@ -83,6 +105,7 @@ export function listSentSecrets(command: KubectlCommand): ApiObject[] {
     const pairs = isPath ? texts.flatMap((text) => text.match(/^[^#=\n]+=.*/gm) ?? []) : texts
     return pairs.map(pairToSecret)
   })
+  return [...given, ...misplaced]
 }
 
 /** Returns a Secret without a name that holds `KEY=VALUE`. */

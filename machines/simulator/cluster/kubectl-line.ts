@@ -2,6 +2,7 @@
 import type { Manifests } from '#cluster-core/queries/resource-types'
 import { CommandLineError, listPaths, parseCommandLine } from '#machines/kubectl/command-line'
 import { MANIFEST_EXTENSION } from '#machines/kubectl/selection'
+import { VERBS } from '#machines/kubectl/verbs/index'
 import { ShellSyntaxError, splitWords } from '#machines/node/workload/shell/lexer'
 import { listApiObjects } from '#manifests/typed-objects'
 import { formatCommandLine, type KubectlCommandLine, type KubectlFile } from '#protocol/kubectl'
@@ -60,7 +61,10 @@ function splitLine(line: string): readonly string[] {
     if (!(error instanceof ShellSyntaxError)) throw error
     const hint = 'No shell runs the line: pass one command, use its result in place of a pipe, and "stdin" for input'
     // The rest of the line may hold a Secret, which cannot be found without parsing it.
-    const start = /^(?:kubectl\s+)?(?:[a-z]+ ){0,2}/.exec(line.trim())?.[0]
+    const [prefix = '', verb = ''] = /^(?:kubectl\s+)?([a-z]+ )(?:[a-z]+ )?/.exec(line.trim()) ?? []
+    // After another program, such as `echo`, the second word is already data.
+    const isKnownVerb = Object.keys(VERBS).some((name) => `${name} `.startsWith(verb))
+    const start = isKnownVerb ? prefix : verb
     throw new CommandLineError(`${error.message} in "${start}…". ${hint}`)
   }
 }

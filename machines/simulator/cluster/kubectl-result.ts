@@ -46,7 +46,11 @@ export const toFailedResult = (failure: KubectlFailure): KubectlResult =>
 export function createRedactor({ failures = [] }: KubectlResult, secrets: readonly ApiObject[]): SecretRedactor {
   const redactor = new SecretRedactor()
   for (const secret of secrets) redactor.learnSecret(secret)
-  for (const { status } of failures) if (status?.details?.name) redactor.addPublicName(status.details.name)
+  for (const { status } of failures) {
+    const name = status?.details?.name ?? ''
+    // What the server quotes as a name may be a misplaced `KEY=VALUE`.
+    if (/^[a-z\d.-]+$/.test(name)) redactor.addPublicName(name)
+  }
   return redactor
 }
 
