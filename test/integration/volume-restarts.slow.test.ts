@@ -127,3 +127,12 @@ test('the writes and deletions of several containers while the runtime is down a
   expectLost(cluster, ['tmp', 'memory'])
   expect(exec(cluster, 'ls /disk')).toBe('log\nnew\n')
 })
+
+test('a container sees the files that are written while it starts, and a restart of the runtime keeps them', () => {
+  const cluster = start('for i in $(seq 100); do touch /disk/$i; sleep 0.02; done', 'true')
+  cluster.run('5s')
+  crashRuntime(cluster)
+  cluster.run('30s')
+  const counts = ['c0', 'c1'].map((container) => Number(exec(cluster, 'ls /disk | wc -l', container)))
+  expect(counts).toEqual([100, 100])
+})

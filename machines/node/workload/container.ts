@@ -104,7 +104,11 @@ export const containerMachine = containerSetup.createMachine({
           },
         ],
       },
-      on: { 'container.delete': 'deleted' },
+      on: {
+        'container.delete': 'deleted',
+        'volume.changed': { actions: 'apply volume change' },
+        'mounts.renewed': { actions: 'refresh mounts' },
+      },
     },
     running: {
       entry: ['stream the log', 'monitor runtime without live restore'],
