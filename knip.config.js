@@ -27,7 +27,6 @@ export default {
     'test/e2e/differential/{admission,api,webhooks}/record.ts',
     'test/integration/fuzz/record.ts',
     'test/reference/controllers/recorder/record.ts',
-    'test/support/strip-types.js',
     'test/integration/determinism/print.ts',
   ],
   project: ['{cli,machines,runtime}/**/*.{ts,tsx,js}!', 'test/**/*.{ts,tsx,js}'],

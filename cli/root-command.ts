@@ -8,6 +8,13 @@ import { PACKAGE_VERSION } from './package-root.ts'
 /** The value is repeated here, because importing `errors.ts` would load the whole simulator. */
 const INVALID_INPUT_EXIT_CODE: typeof EXIT_CODES.invalidInput = 2
 
+/** Commander quotes an unknown option with its value, which may be a password that redaction has not seen. */
+const formatUsageError = (text: string): string =>
+  text
+    .trimEnd()
+    .replace(/^error: /, 'orrery: ')
+    .replace(/(?<=unknown option '[^=']+=).*'/s, "…'")
+
 export function createProgram(commands: readonly CommandUnknownOpts[]): CommandUnknownOpts {
   const program = new Command('orrery')
     .description('A deterministic Kubernetes simulator: draw state diagrams, run model-based tests and scenarios.')
@@ -15,7 +22,7 @@ export function createProgram(commands: readonly CommandUnknownOpts[]): CommandU
     .showHelpAfterError('(orrery --help shows the commands)')
     .helpCommand(false)
     .configureHelp({ ...HELP_CONFIGURATION, helpWidth: getHelpWidth() })
-    .configureOutput({ outputError: (text) => printErrorLine(text.trimEnd().replace(/^error: /, 'orrery: ')) })
+    .configureOutput({ outputError: (text) => printErrorLine(formatUsageError(text)) })
     .hook('preAction', (_, command) => {
       if (command.getOptionValue('json') === true) reserveStdout()
       else bindStreams()

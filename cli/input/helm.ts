@@ -1,7 +1,7 @@
 /** Renders Helm charts, and traces each object to its template. */
 
 import { hash } from 'node:crypto'
-import { cpSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, join, relative, resolve } from 'node:path'
 import { isMap, isSeq, LineCounter, parseDocument } from 'yaml'
 import type { ApiProfile } from '#api/schema/schema'
@@ -84,7 +84,8 @@ export function renderChart(
   // Helm follows every link, so it gets a copy without the unsafe ones.
   for (const { path, reason } of unsafe) if (!quiet && basename(path) !== '.git') reportSkipped(path, reason)
   return withTemporaryFolder((copy) => {
-    for (const file of files) cpSync(file, join(copy, relative(chart, file)), { dereference: true })
+    // On Node.js 24, the option `dereference` does not copy the file behind a link.
+    for (const file of files) cpSync(realpathSync(file), join(copy, relative(chart, file)))
     return run(copy)
   })
 }

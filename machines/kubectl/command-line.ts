@@ -82,7 +82,8 @@ export function takesNextArgument(arg: string): boolean {
   const flags = Object.entries<Flag>(FLAGS).filter(([name, { short }]) =>
     [formatFlagName(name), `-${short}`].includes(arg),
   )
-  return REAL_FLAGS.includes(arg) || flags.some(([, flag]) => getImpliedValue(flag) === undefined)
+  const isUnknown = flags.length === 0 && /^--[^=]+$/.test(arg)
+  return isUnknown || REAL_FLAGS.includes(arg) || flags.some(([, flag]) => getImpliedValue(flag) === undefined)
 }
 
 const VERB_ALIASES: Readonly<Record<string, string>> = {
