@@ -7,6 +7,7 @@ import type { TraceChunk } from '#inspection/trace'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import type { Recording } from '#runtime/record'
+import type { VerdictStatus } from '#runtime/verdict'
 
 export interface InspectorPageConfig {
   readonly source: 'report' | 'live' | 'playground'
@@ -95,6 +96,7 @@ export interface TraceUpdate {
   readonly speed?: number | undefined
   readonly faults?: FaultMenu | undefined
   readonly terminal?: readonly TerminalEntry[]
+  readonly model?: ModelSummary | undefined
   /** Where the next request to the server continues. */
   readonly cursor?: number
 }
@@ -107,8 +109,44 @@ export interface Lesson {
 
 export type WorkerMessage = TraceUpdate | { readonly error: string | undefined }
 
-/** The model of a failed model test, with its failing path. */
+/** A model and its paths. The steps of the path that the page shows are the `modelSteps` of its trace. */
 export interface ModelSummary {
   readonly statechart: Statechart
+  /** What the paths that have run cover. */
   readonly overlay: StatechartOverlay
+  readonly paths?: readonly ModelPathSummary[]
+  /** The index in `paths` of the path that the trace shows. Absent if the user has taken other events. */
+  readonly tracedPath?: number | undefined
+  /** The lines that the terminal prints if the traced path does not pass. */
+  readonly failure?: readonly string[] | undefined
+  /** The traced path as source code, which is a value for the option `paths`. */
+  readonly pathSource?: string
+  /** The events that can follow the last step. Only a live inspector has them. */
+  readonly enabledEvents?: readonly EnabledModelEvent[]
 }
+
+export interface ModelPathSummary {
+  /** The events with their payloads, as text. */
+  readonly events: readonly string[]
+  /** Absent if the path has not run. */
+  readonly status?: VerdictStatus | undefined
+  /** Why the path did not pass, in one line. */
+  readonly message?: string | undefined
+}
+
+export interface EnabledModelEvent {
+  readonly name: string
+  /** The index of the payload among the model's samples for this event. */
+  readonly sample: number
+  /** The event with its payload, as text. */
+  readonly label: string
+  /** The ids of the transitions that the event would take. */
+  readonly transitions: readonly number[]
+}
+
+/** What the page can ask of a model. It never sends code or payloads. */
+export type ModelCommand =
+  | ({ readonly type: 'take-event' } & Pick<EnabledModelEvent, 'name' | 'sample'>)
+  /** Drops the steps after the one at `index`. The setup has the index 0. */
+  | { readonly type: 'go-back'; readonly index: number }
+  | { readonly type: 'run-path'; readonly index: number }

@@ -87,6 +87,7 @@ const createChunkLists = (): ChunkLists => ({
   actions: [],
   activities: [],
   requests: [],
+  modelSteps: [],
   topologies: [],
   statecharts: [],
   resources: [],

@@ -166,6 +166,25 @@ export interface TracedInterception {
   readonly revisions?: readonly number[]
 }
 
+/** One step of a model's path. Every view of a model's run reads these entries. */
+export interface TracedModelStep {
+  /** The step of the trace at which the event's action began. The model is in `states` from here to the next entry. */
+  readonly step: number
+  /** The virtual time at which the action began. */
+  readonly startMs: number
+  /** The event with its payload, as text. The first entry of a path has `setup`. */
+  readonly event: string
+  /** The state value that the event leads to, as text. */
+  readonly state: string
+  /** The paths of the model's active states after the event. */
+  readonly states: readonly string[]
+  /** The ids of the transitions that the event took in the model's statechart. */
+  readonly transitions: readonly number[]
+  /** The virtual time from which the state's conditions were true. Absent if it has none, or if they did not hold. */
+  readonly reachedAtMs?: number | undefined
+  readonly status: VerdictStatus
+}
+
 /** The hosts and active faults from a step onwards. */
 export interface TopologySnapshot {
   readonly step: number
@@ -210,6 +229,7 @@ export interface TraceChunk {
   readonly actions: readonly TracedAction[]
   readonly activities: readonly TracedActivity[]
   readonly requests: readonly TracedRequest[]
+  readonly modelSteps: readonly TracedModelStep[]
   readonly topologies: readonly TopologySnapshot[]
   readonly statecharts: readonly Statechart[]
   readonly resources: readonly ResourceInfo[]
@@ -248,6 +268,7 @@ export class ClusterTrace {
   readonly actions: TracedAction[] = []
   readonly activities: TracedActivity[] = []
   readonly requests: TracedRequest[] = []
+  readonly modelSteps: TracedModelStep[] = []
   readonly topologies: TopologySnapshot[] = []
   readonly statecharts = new Map<string, Statechart>()
   readonly resources = new Map<string, ResourceInfo>()
@@ -282,6 +303,7 @@ export class ClusterTrace {
     for (const action of chunk.actions) this.actions.push(action)
     for (const activity of chunk.activities) this.activities.push(activity)
     for (const request of chunk.requests) this.requests.push(request)
+    for (const modelStep of chunk.modelSteps) this.modelSteps.push(modelStep)
     for (const topology of chunk.topologies) this.topologies.push(topology)
     for (const statechart of chunk.statecharts) this.statecharts.set(statechart.id, statechart)
     for (const resource of chunk.resources) this.resources.set(resource.name, resource)
