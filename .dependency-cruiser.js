@@ -49,6 +49,7 @@ const MACHINE_PACKAGES = [
   '@xstate/graph',
   'lru-cache',
   're2js',
+  'unbash',
   'valibot',
   'yaml',
 ]

@@ -25,6 +25,7 @@ export const BUNDLED = [
   'ipaddr.js',
   're2js',
   'semver',
+  'unbash',
 ]
 /** The bundler, what it bundles, and the loader with which `orrery` runs when its build is out of date. */
 const BUILD_PACKAGES = [
