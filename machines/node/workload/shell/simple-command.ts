@@ -1,4 +1,5 @@
 /** Runs a simple command: expands its words, applies redirections, then finds and invokes the program. */
+import { getOwnProperty } from '#base/collections/own-property'
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
 import type { RequestResult } from '../network/types.ts'
 import { shellBuiltins } from './commands/builtins.ts'
@@ -21,6 +22,8 @@ import { grepAndSedCommands } from './commands/search.ts'
 import { shellSystemCommands } from './commands/system.ts'
 import { tarCommands } from './commands/tar.ts'
 import { shellTextCommands } from './commands/text.ts'
+import { runTool } from './commands/tool.ts'
+import { SHELL_TOOLS } from './commands/tools.ts'
 import { ShellWordExpander } from './expansion.ts'
 import { checkShellLimit, UnsupportedScriptError } from './limits.ts'
 import {
@@ -49,8 +52,6 @@ const PROGRAMS: SimulatedPrograms = {
   ...outputGeneratorShellCommands,
   ...programLaunchingShellCommands,
   ...grepAndSedCommands,
-  true: () => 0,
-  false: () => 1,
 }
 
 /** In their arguments, `?` and `[` belong to URLs and JSONPath expressions. */
@@ -61,7 +62,9 @@ export function findSimulatedProgram(name: string, hasOtherPrograms = true): Sim
   const base = stripBinDirectory(name)
   // No base image includes curl or kubectl.
   if (['curl', 'kubectl'].includes(base) && !hasOtherPrograms) return undefined
-  return Object.hasOwn(PROGRAMS, base) ? PROGRAMS[base] : undefined
+  const tool = getOwnProperty(SHELL_TOOLS, base)
+  if (tool !== undefined) return (invocation) => runTool(tool, invocation)
+  return getOwnProperty(PROGRAMS, base)
 }
 
 export function runSimpleCommand(

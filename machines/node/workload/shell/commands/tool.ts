@@ -36,6 +36,8 @@ export interface Tool<Options extends ToolOptions = ToolOptions> {
   run(invocation: ToolInvocation<Options>): ShellCommandOutcome
 }
 
+export type Tools = Readonly<Record<string, Tool>>
+
 export const defineTool = <const Options extends ToolOptions>(tool: Tool<Options>): Tool => tool as Tool
 
 /**
