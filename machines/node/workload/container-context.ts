@@ -56,6 +56,7 @@ import {
   INITIAL_IDLE_LOOP_DETECTOR,
   type ShellIdleLoopDetector,
 } from './shell/idle-loop.ts'
+import { isExecutionDenied } from './shell/permissions.ts'
 import {
   applyNodeProcessOutput,
   createShellState,
@@ -208,8 +209,13 @@ const scheduleHealthChanges = ({ behaviour }: ContainerContext['program']): Effe
   )
 
 /** Creates the exit status of a container whose command runc cannot execute. */
-export function createStartErrorStatus({ program }: ContainerContext, clock: HostClock): ContainerExitStatus {
-  const message = `failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: ${formatRuncExecError(program.argv[0] ?? '')}`
+export function createStartErrorStatus(
+  { program, shell, config }: ContainerContext,
+  clock: HostClock,
+): ContainerExitStatus {
+  const [name = ''] = program.argv
+  const error = formatRuncExecError(name, isExecutionDenied(shell, name, config.workingDir))
+  const message = `failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: ${error}`
   return {
     startedAt: 0,
     finishedAt: clock.at,

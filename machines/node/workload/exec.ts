@@ -15,6 +15,7 @@ import {
 } from './container-context.ts'
 import { findServerProgram } from './images.ts'
 import { formatRuncExecError, runsInShell } from './program.ts'
+import { isExecutionDenied } from './shell/permissions.ts'
 import {
   closeTerminal,
   interruptTerminal,
@@ -37,9 +38,11 @@ export function execInContainer(
   const isUserCommand = tty !== undefined
   if (probe !== undefined && faults[probe] === 'failing')
     return [{}, respond(caller.from, caller.call, FAILED_PROBE_RESPONSE)]
+  const [name = ''] = command
+  if (!faults.isPaused && isExecutionDenied(context.shell, name, config.workingDir))
+    return [{}, respond(caller.from, caller.call, createExecError(formatRuncExecError(name, true), seed + caller.call))]
   // In a paused container, every command waits in the shell.
   if (!faults.isPaused && !runsInShell(command, program.behaviour, context.shell.files, config.workingDir)) {
-    const [name = ''] = command
     const reply = simulateUnknownCommand(context, { name, isUserCommand }, clock, seed + caller.call)
     const assumptions = reply.type === 'cri.failed' ? [] : [{ feature: classifyUnsimulatedProgram(name), detail: name }]
     return [
@@ -138,16 +141,18 @@ function simulateUnknownCommand(
   clock: HostClock,
   seed: number,
 ): CriResponse | CriErrorResponse {
-  if (!context.shell.hasOtherPrograms) {
-    const id = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => deriveRandom(seed, 'exec', i).toString(16).padStart(8, '0')).join('')
-    const reason = `OCI runtime exec failed: exec failed: ${formatRuncExecError(name)}`
-    return createCriError('Unknown', `failed to exec in container: failed to start exec "${id}": ${reason}`)
-  }
+  if (!context.shell.hasOtherPrograms) return createExecError(formatRuncExecError(name, false), seed)
   const exitCode = getAssumedExitCode(context, clock)
   return {
     type: 'cri.response',
     reply: { exitCode, stdout: '', stderr: '', ...(isUserCommand && { unsimulated: name }) },
   }
+}
+
+function createExecError(runcError: string, seed: number): CriErrorResponse {
+  const id = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => deriveRandom(seed, 'exec', i).toString(16).padStart(8, '0')).join('')
+  const reason = `OCI runtime exec failed: exec failed: ${runcError}`
+  return createCriError('Unknown', `failed to exec in container: failed to start exec "${id}": ${reason}`)
 }
 
 const getAssumedExitCode = (context: ContainerContext, clock: HostClock): number =>

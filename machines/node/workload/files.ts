@@ -9,6 +9,8 @@ export interface FileEntry {
   readonly content: string
   /** The size in bytes. It can exceed the stored content, as after `dd if=/dev/zero`. */
   readonly size: number
+  /** The permission bits. `getFileMode` supplies the default. */
+  readonly mode?: number
 }
 export interface MountedVolume {
   readonly path: string
@@ -16,6 +18,8 @@ export interface MountedVolume {
   /** The mount's `subPath` with a leading slash, or empty for the whole volume. */
   readonly subPath: string
   readonly readOnly: boolean
+  /** Set if the kubelet wrote the files. They then belong to root and to this group. */
+  readonly ownerGroup?: number
   /** The files by their path within the volume, such as `/key`. */
   readonly files: SortedMap<FileEntry>
 }
@@ -37,6 +41,9 @@ export interface VolumeFileChange {
 
 export const createTextFile = (content: string): FileEntry => ({ kind: 'file', content, size: content.length })
 export const DIRECTORY_ENTRY: FileEntry = { kind: 'directory', content: '', size: 0 }
+
+/** The defaults are those that the umask 022 gives. */
+export const getFileMode = ({ kind, mode }: FileEntry): number => mode ?? (kind === 'directory' ? 0o755 : 0o644)
 
 export const emptyFileSystem: ContainerFileSystem = { readOnly: false, files: SortedMap.of<FileEntry>(), mounts: [] }
 

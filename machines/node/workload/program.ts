@@ -1,9 +1,10 @@
 /**
  * Decides what a container runs: a script in the simulated shell, an image behaviour, or nothing if its command is
- * missing.
+ * missing or not executable.
  */
 
 import { getBehaviourAnnotation, parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
+import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerConfig } from '#protocol/cri'
 import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
 import { ASSUMED_RUN_MS, type ContainerInput, type ImageBehaviour } from '#protocol/workload'
@@ -20,9 +21,11 @@ import {
   UNKNOWN_CONTENT_KEY,
 } from './files.ts'
 import { findBuiltInImageBehaviour, findMissingPasswordVariable, startsBuiltInServer } from './images.ts'
+import { isExecutionDenied } from './shell/permissions.ts'
 import type { ContainerSimulationGap, UnsimulatedProgramBehaviour } from './shell/process.ts'
 import { isSimulatedCommand } from './shell/shell.ts'
 import { classifyUnsimulatedProgram, isBaseImageTool, mayStartNodeProgram } from './shell/unknown.ts'
+import { toProcessSettings } from './shell/user.ts'
 
 export interface ContainerProgram {
   readonly runs: 'script' | 'behaviour' | 'nothing'
@@ -81,6 +84,10 @@ function chooseRunner(
 ): ContainerProgram['runs'] {
   const annotation = getBehaviourAnnotation(config.annotations, config.metadata.name)
   if (replacesCommand(profile, annotation, config)) return 'behaviour'
+  if (isExecutionDenied({ files, settings: toProcessSettings(config, behaviour) }, argv[0] ?? '', config.workingDir)) {
+    // An unknown entry point may only read the file that its arguments name.
+    return config.command !== undefined || behaviour.toolsOnly ? 'nothing' : 'behaviour'
+  }
   // As an argument of an unknown entry point, `test` is a subcommand and not test(1).
   const isSubcommand = !behaviour.toolsOnly && argv[0] === 'test' && argv.length === config.args?.length
   if (!isSubcommand && runsInShell(argv, behaviour, files, config.workingDir)) return 'script'
@@ -181,11 +188,11 @@ const getDefaultCommand = (
 ): readonly string[] => (toolsOnly === true && args !== undefined ? [] : entrypoint)
 
 /** Returns runc's error for a command that is missing from the image or not executable. */
-export const formatRuncExecError = (name: string): string =>
-  `unable to start container process: exec: "${name}": ${describeExecFailure(name)}: unknown`
-function describeExecFailure(name: string): string {
+export const formatRuncExecError = (name: string, isDenied: boolean): string =>
+  `unable to start container process: exec: "${name}": ${describeExecFailure(name, isDenied)}: unknown`
+function describeExecFailure(name: string, isDenied: boolean): string {
   if (!name.includes('/')) return 'executable file not found in $PATH'
-  return NON_EXECUTABLE_FILES.has(name) ? 'permission denied' : `stat ${name}: no such file or directory`
+  return isDenied || NON_EXECUTABLE_FILES.has(name) ? 'permission denied' : `stat ${name}: no such file or directory`
 }
 /** Non-executable files that every image has or that the kubelet mounts. */
 const NON_EXECUTABLE_FILES: ReadonlySet<string> = new Set(
@@ -238,14 +245,20 @@ export function toMountedVolume({
   containerPath,
   subPath,
   readonly,
-  files = {},
+  files,
+  modes,
+  fsGroup = 0,
 }: ContainerConfig['mounts'][number]): MountedVolume {
-  const entries = Object.entries(files).map(([path, content]) => [`/${path}`, createTextFile(content)] as const)
+  const entries = Object.entries(files ?? {}).map(([path, content]) => {
+    const mode = getOwnProperty(modes, path)
+    return [`/${path}`, { ...createTextFile(content), ...(mode !== undefined && { mode }) }] as const
+  })
   return {
     path: containerPath.replace(/(.)\/$/, '$1'),
     volume,
     subPath: subPath === undefined || subPath === '' ? '' : `/${subPath}`,
     readOnly: readonly,
+    ...(files !== undefined && { ownerGroup: fsGroup }),
     files: SortedMap.of(entries),
   }
 }

@@ -285,6 +285,7 @@ export interface VolumeFile {
   readonly kind: 'file' | 'directory'
   readonly content: string
   readonly size: number
+  readonly mode?: number
 }
 /** The kubelet refreshed the contents of the mounted volumes. */
 export interface VolumeMountsRefreshed {

@@ -18,7 +18,12 @@ import {
   resolveResourceFieldRef,
 } from './environment.ts'
 import { formatHostsFile, formatResolvConf, getPodKernelHostname } from './etc-files.ts'
-import { type ConfigMapsAndSecrets, listDownwardApiVolumeItems, resolveVolumeFiles } from './references.ts'
+import {
+  type ConfigMapsAndSecrets,
+  listDownwardApiVolumeItems,
+  listProjections,
+  resolveVolumeFiles,
+} from './references.ts'
 
 /** Formats a pod as `web_default(<uid>)` for kubelet messages (`format.Pod`). */
 export const formatPodWithUid = ({ metadata }: Pod): string => `${metadata.name}_${metadata.namespace}(${metadata.uid})`
@@ -166,8 +171,29 @@ export function buildContainerMounts(
       ...(volume?.image !== undefined && { image: volume.image.reference ?? '' }),
       ...(path === undefined || path === '' ? {} : { subPath: path }),
       ...(files === undefined ? {} : { files }),
+      ...(volume !== undefined && resolvePermissions(pod, volume, Object.keys(files ?? {}))),
     }
   })
+}
+
+const DEFAULT_FILE_MODE = 0o644
+/** What `fsGroup` adds to the files of a read-only volume (`roMask` in pkg/volume/volume_linux.go). */
+const FS_GROUP_READ_MASK = 0o440
+
+function resolvePermissions(pod: Pod, volume: core.Volume, paths: readonly string[]): Pick<Mount, 'modes' | 'fsGroup'> {
+  const fsGroup = pod.spec.securityContext?.fsGroup
+  const source = volume.configMap ?? volume.secret ?? volume.downwardAPI ?? volume.projected
+  const items = [...listProjections(volume).flatMap((each) => each.items), ...listDownwardApiVolumeItems(volume)]
+  const modes: [string, number][] = []
+  for (const path of paths) {
+    let mode = items.findLast((item) => item.path === path)?.mode ?? source?.defaultMode ?? DEFAULT_FILE_MODE
+    if (fsGroup !== undefined) mode |= FS_GROUP_READ_MASK
+    if (mode !== DEFAULT_FILE_MODE) modes.push([path, mode])
+  }
+  return {
+    ...(modes.length > 0 && { modes: Object.fromEntries(modes) }),
+    ...(fsGroup !== undefined && { fsGroup }),
+  }
 }
 
 /**

@@ -369,7 +369,9 @@ export function setContainerFile(run: ShellRunContext, path: string, file: FileE
   checkShellLimit('characters in a pipe or file', file?.content.length ?? 0)
   checkShellLimit('characters in all files', storedSize)
   run.storedSize = storedSize
-  const [files, change] = withContainerFile(run.files, path, file)
+  // Writing to a file does not change its mode.
+  const mode = getFileEntry(run.files, path)?.mode
+  const [files, change] = withContainerFile(run.files, path, file && mode !== undefined ? { mode, ...file } : file)
   const { deletedPaths = SortedMap.of<true>() } = files
   const isTracked = file === undefined && deletedPaths.size < MAX_DELETED_PATHS
   run.files = isTracked ? { ...files, deletedPaths: deletedPaths.set(path, true) } : files

@@ -1,4 +1,5 @@
 /** Runs a simple command: expands its words, applies redirections, then finds and invokes the program. */
+
 import { getOwnProperty } from '#base/collections/own-property'
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
 import type { RequestResult } from '../network/types.ts'
@@ -26,6 +27,7 @@ import { runTool } from './commands/tool.ts'
 import { SHELL_TOOLS } from './commands/tools.ts'
 import { ShellWordExpander } from './expansion.ts'
 import { checkShellLimit, UnsupportedScriptError } from './limits.ts'
+import { isExecutionDenied } from './permissions.ts'
 import {
   type Mutable,
   recordShellSimulationGap,
@@ -155,6 +157,10 @@ function invokeCommand(
   const nodeProcess = startNodeProgram(invocation)
   if (nodeProcess !== undefined) return nodeProcess
   rejectUnsupportedBuiltin(name)
+  if (isExecutionDenied(run, name, process.directory)) {
+    writeToShellOutputSink(run, process.err, `sh: ${name}: Permission denied\n`)
+    return 126
+  }
   const isPath = name.includes('/')
   const content = isPath ? readFileContent(invocation, name) : undefined
   if (content !== undefined) return runScriptFile(invocation, content)

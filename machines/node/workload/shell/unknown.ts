@@ -21,7 +21,7 @@ const setOf = (names: string): ReadonlySet<string> => new Set(names.split(/\s+/)
 const NETWORK_CLIENTS = setOf('dig grpcurl host ncat netcat ping ssh telnet traceroute')
 const PACKAGE_MANAGERS = setOf('apk apt apt-get dpkg')
 /** Tools of base images that finish at once. Their effects and output are not modelled. */
-const SHORT_LIVED_TOOLS = setOf(`addgroup adduser awk base64 basename chgrp chmod chown cmp cut df diff dirname du expr
+const SHORT_LIVED_TOOLS = setOf(`addgroup adduser awk base64 basename chgrp chown cmp cut df diff dirname du expr
   find free getent groupadd gunzip gzip ifconfig install ip killall ln md5sum mkfifo mktemp modprobe mount netstat od pgrep
   pidof ping pkill readlink realpath rmdir sha1sum sha256sum shuf sync sysctl tee telnet traceroute truncate
   ulimit umount unzip uptime useradd which xargs`)

@@ -70,6 +70,10 @@ export interface Mount {
   readonly subPath?: string
   readonly readonly: boolean
   readonly files?: Readonly<Record<string, string>>
+  /** The permission bits of those `files` that do not have 0644. */
+  readonly modes?: Readonly<Record<string, number>>
+  /** The pod's `fsGroup`, which becomes the group of the volume's files. */
+  readonly fsGroup?: number
 }
 
 /** Storage that outlives a pod. */

@@ -1,11 +1,19 @@
 /** Simulated file utilities, such as `ls`, `cp`, `rm` and `test`. */
 
-import { createTextFile, DIRECTORY_ENTRY, findFileWriteError, getFileEntry, listDirectory } from '../../files.ts'
+import {
+  createTextFile,
+  DIRECTORY_ENTRY,
+  findFileWriteError,
+  getFileEntry,
+  getFileMode,
+  listDirectory,
+} from '../../files.ts'
 import {
   CHARACTERS_PER_SHELL_INTERPRETER_STEP,
   consumeShellStepBudgetForText,
   UnsupportedScriptError,
 } from '../limits.ts'
+import { mayExecute } from '../permissions.ts'
 import { appendToFile, setContainerFile } from '../process.ts'
 import { isShellOutputCaptured } from '../unknown.ts'
 import {
@@ -15,6 +23,7 @@ import {
   recordUnknownWrites,
   rejectUnknownFile,
 } from '../unknown-files.ts'
+import { chmodTool } from './chmod.ts'
 import {
   failShellCommand,
   getCommandFlags,
@@ -27,6 +36,7 @@ import {
   type SimulatedPrograms,
   writeStdout,
 } from './command.ts'
+import { runTool } from './tool.ts'
 
 export const shellFileCommands: SimulatedPrograms = {
   touch: (invocation) =>
@@ -100,6 +110,7 @@ export const shellFileCommands: SimulatedPrograms = {
       return 0
     }),
   dd: runDd,
+  chmod: (invocation) => runTool(chmodTool, invocation),
   test: (invocation) => runTest(invocation, invocation.argv.slice(1)),
   '['(invocation) {
     if (invocation.argv.at(-1) !== ']') return failShellCommand(invocation, 'missing ]', 2)
@@ -146,7 +157,7 @@ function copyTree(invocation: ShellCommandInvocation, from: string, to: string, 
     return failShellCommand(invocation, `can't copy '${from}' into itself`)
   const error = checkFileWrite(run, target)
   if (error !== undefined) return failWrite(invocation, to, error)
-  if (file !== undefined) setContainerFile(run, target, file)
+  if (file !== undefined) setContainerFile(run, target, { ...file, mode: getFileMode(file) })
   if (file === undefined || (file.kind === 'directory' && assumeFileExists(run, `${source}/*`)))
     recordUnknownWrites(run, target)
   const statuses = listDirectory(run.files, source).map((name) =>
@@ -239,8 +250,9 @@ function evaluateUnaryTest(invocation: ShellCommandInvocation, operator: string,
       return word === ''
     case '-e':
     case '-r':
-    case '-x':
       return file !== undefined
+    case '-x':
+      return mayExecute(invocation.run, path)
     case '-w':
       return file !== undefined && !isReadOnly(invocation, path)
     case '-f':

@@ -7,6 +7,7 @@ import {
   DIRECTORY_ENTRY,
   findFileWriteError,
   getFileEntry,
+  getFileMode,
   listDirectory,
   resolveAbsolutePath,
 } from '../../files.ts'
@@ -64,11 +65,10 @@ function extractArchive(invocation: ShellCommandInvocation, directory: string): 
     if (kind === '5') setContainerFile(run, path, DIRECTORY_ENTRY)
     else if (reason !== undefined) return failShellCommand(invocation, `can't open '${name}': ${reason}`)
     else if (kind === '' || kind === '0')
-      setContainerFile(
-        run,
-        path,
-        createTextFile(new TextDecoder().decode(archive.subarray(at + BLOCK_SIZE, at + BLOCK_SIZE + size))),
-      )
+      setContainerFile(run, path, {
+        ...createTextFile(new TextDecoder().decode(archive.subarray(at + BLOCK_SIZE, at + BLOCK_SIZE + size))),
+        mode: Number.parseInt(field(100, 8), 8) || 0,
+      })
     at += BLOCK_SIZE + roundUpToBlock(size)
   }
   return 0
@@ -86,17 +86,18 @@ function createParentDirectories(run: ShellRunContext, path: string): void {
 function archivePath(run: ShellRunContext, path: string, name: string): readonly string[] {
   const file = getFileEntry(run.files, path)
   consumeShellStepBudgetForText(run, BLOCK_SIZE + name.length + (file?.content.length ?? 0))
-  if (file?.kind !== 'directory') return [encodeEntry(name, '0', file?.content ?? '')]
+  if (file === undefined) return []
+  if (file.kind === 'file') return [encodeEntry(name, '0', file.content, getFileMode(file))]
   const children = listDirectory(run.files, path).flatMap((child) =>
     archivePath(run, `${path}/${child}`, `${name}/${child}`),
   )
-  return [encodeEntry(`${name}/`, '5', ''), ...children]
+  return [encodeEntry(`${name}/`, '5', '', getFileMode(file)), ...children]
 }
 
-function encodeEntry(name: string, kind: '0' | '5', content: string): string {
+function encodeEntry(name: string, kind: '0' | '5', content: string, permissions: number): string {
   const size = new TextEncoder().encode(content).length
   const octal = (value: number, digits: number): string => `${value.toString(8).padStart(digits, '0')}\0`
-  const mode = octal(kind === '0' ? 0o644 : 0o755, 7)
+  const mode = octal(permissions, 7)
   const owner = octal(0, 7).repeat(2)
   const before = `${name.padEnd(100, '\0')}${mode}${owner}${octal(size, 11)}${octal(0, 11)}`
   const after = `${kind}${'\0'.repeat(100)}ustar\x0000`.padEnd(BLOCK_SIZE - 156, '\0')
