@@ -2,7 +2,8 @@
 import { relative } from 'node:path'
 import type { RunnerTask } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
-import { listEventKeys } from '#testing/model/path'
+import { getDiagnosticKey } from '#testing/engine/verdict'
+import { formatPath, getPathKey, listEventKeys } from '#testing/model/path'
 import type { JudgedPaths, ModelFailure } from '#testing/model/run-model'
 import type { PathOutcome } from '#testing/model/run-path'
 import { recordCluster } from '../../input/config.ts'
@@ -18,24 +19,29 @@ export type AssertModelVerdict = (judged: JudgedPaths, task: RunnerTask | undefi
 export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdict {
   const name = machine.id
   const shownAssumptions = new Set<string>()
-  const reports = new Map<PathOutcome | undefined, string>()
+  /** The case that has printed each failure. Several paths can fail at one step, or shrink to one path. */
+  const reportingCases = new Map<string, RunnerTask | undefined>()
   return async ({ verdict, failed }, task) => {
-    const report = reports.get(failed)
-    if (report !== undefined)
-      throw new Error([report, ...formatWarningsAndUnchecked({ ...verdict, warnings: [] })].join('\n'))
+    const [first] = verdict.failures
+    if (failed !== undefined && first !== undefined) {
+      const key = `${getPathKey(failed.path)}\n${getDiagnosticKey(first)}`
+      const earlier = reportingCases.get(key)
+      const isRetry = task !== undefined && task === earlier
+      if (reportingCases.has(key) && !isRetry) {
+        const place = earlier ? `The case "${earlier.name}"` : 'An earlier case'
+        const reference = `The path "${formatPath(failed.path)}" fails. ${place} has the report.`
+        throw new Error([reference, ...formatWarningsAndUnchecked({ ...verdict, warnings: [] })].join('\n'))
+      }
+      reportingCases.set(key, task)
+    }
     const assumptions = verdict.assumptions.filter((each) => !shownAssumptions.has(JSON.stringify(each)))
     for (const each of assumptions) shownAssumptions.add(JSON.stringify(each))
-    try {
-      await assertVerdict(name, { ...verdict, assumptions }, (failure) => {
-        const outcome = failed as PathOutcome
-        const { cluster, error } = outcome
-        if (cluster === undefined) return { error }
-        return { error, cluster, recording: recordFailedPath(machine, { ...outcome, cluster }, failure, task) }
-      })
-    } catch (error) {
-      if (failed !== undefined) reports.set(failed, (error as Error).message)
-      throw error
-    }
+    await assertVerdict(name, { ...verdict, assumptions }, (failure) => {
+      const outcome = failed as PathOutcome
+      const { cluster, error } = outcome
+      if (cluster === undefined) return { error }
+      return { error, cluster, recording: recordFailedPath(machine, { ...outcome, cluster }, failure, task) }
+    })
   }
 }
 

@@ -120,7 +120,8 @@ export class Conditions {
   awaitGoals(...requests: readonly GoalRequest[]): void {
     const goals = requests.map((request) => this.createGoal(request))
     this.run.generatedFaults.suspend()
-    awaitTimedFaults(this.run.cluster)
+    // A condition that is expected to turn false could be over by the time that the faults end.
+    if (requests.every(({ stableUntilMs }) => stableUntilMs === undefined)) awaitTimedFaults(this.run.cluster)
     this.goals.add(goals)
     this.goals.complete()
   }

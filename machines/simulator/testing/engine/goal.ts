@@ -24,6 +24,10 @@ export interface GoalDefinition {
   readonly predicate: RetriedCondition
   readonly wait: ResolvedWait
   readonly explain?: ExplainFailure | undefined
+  /** The virtual time from which the condition is expected to turn false. Its stability window ends there. */
+  readonly stableUntilMs?: number
+  /** Returns the error to throw in place of the failure for an expired timeout. @internal */
+  readonly replaceFailure?: (error: RunEndedError) => RunEndedError
 }
 
 /** The parts of `TestRun` that a `Goal` uses. */
@@ -89,9 +93,11 @@ export class Goal {
     this.restartOnNewFault(faults)
     if (faults.some(isActiveGeneratedFault)) return false
     const { withinMs, stableForMs } = this.definition.wait
+    const { stableUntilMs = Infinity } = this.definition
     if (this.startMs === undefined) {
       this.startMs = cluster.now
       cluster.clock.scheduleObservation(this.startMs + withinMs)
+      if (stableUntilMs > cluster.now && stableUntilMs < Infinity) cluster.clock.scheduleObservation(stableUntilMs)
     }
     const deadlineMs = this.startMs + withinMs
     this.updateStabilityWindow(freshness, cluster.now <= deadlineMs)
@@ -100,7 +106,7 @@ export class Goal {
       throw this.isStale(freshness) ? this.createStaleError(freshness) : this.createTimeoutError()
     }
     this.isReached = true
-    if (stableForMs === 0) return true
+    if (stableForMs === 0 || cluster.now >= stableUntilMs) return true
     if (faults.some(isScheduledByScript) || !this.window.hasEnded(freshness)) return false
     return this.isStatusConfirmed(freshness, this.startMs)
   }
@@ -198,7 +204,7 @@ export class Goal {
       details: [...this.describeLastAttempt(), ...(explained.details ?? []), ...(unmet?.details ?? [])],
     })
     if ('error' in lastAttempt) error.cause = lastAttempt.error
-    return error
+    return this.definition.replaceFailure?.(error) ?? error
   }
 
   private describeLastAttempt(): string[] {

@@ -87,6 +87,9 @@ export const listActiveKeys = ({ _nodes }: AnyMachineSnapshot): string[] => [
   '*',
 ]
 
+/** Whether the event is that of an `after` transition. */
+export const isTimerEvent = ({ type }: EventObject): boolean => type.startsWith('xstate.after.')
+
 /** Lists the event keys of a path, from which `followEvents` can rebuild the path. */
 export const listEventKeys = (path: readonly ModelEdge[]): string[] => path.slice(1).map(({ key }) => key)
 

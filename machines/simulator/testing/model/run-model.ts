@@ -22,7 +22,7 @@ import {
 } from '../engine/verdict.ts'
 import { hasFailed, hasPassed } from '../search/search.ts'
 import { type ModelCoverage, toCoverageOverlay } from './coverage.ts'
-import { getPathKey, type PlannedPath, type PlannedStep } from './path.ts'
+import { getPathKey, isTimerEvent, type PlannedPath, type PlannedStep } from './path.ts'
 import { createPathOverlay, formatPathChart } from './path-chart.ts'
 import {
   combineFaultCoverage,
@@ -307,7 +307,9 @@ export class ModelRunner {
     for (let next = shrinking.next(), i = 0; !next.done && i < MAX_SHRINK_CANDIDATES; i++) {
       const key = getPathKey(next.value)
       // A new candidate path may contain an event for which the test defines no action. Such a path is skipped.
-      const hasActions = next.value.slice(1).every(({ event }) => Object.hasOwn(this.plan.test.events, event.type))
+      const hasActions = next.value
+        .slice(1)
+        .every(({ event }) => isTimerEvent(event) || Object.hasOwn(this.plan.test.events, event.type))
       if (hasActions && !tried.has(key)) {
         const attempt = hasRunWithFaults ? this.tryWithFaults(next.value, smallest) : this.tryPath(next.value)
         const outcome = await attempt.catch(ignoreAuthoringError)

@@ -1,4 +1,5 @@
 /** Runs the steps of one path. This is asynchronous so that the system can be a real cluster. */
+import type { AnyMachineSnapshot } from 'xstate'
 import { Cluster } from '#cluster/cluster'
 import { MIN_WINDOW_MS, resolveWait, type WaitOptions } from '#cluster/waiting'
 import { evaluateClusterPredicate } from '#cluster-core/condition'
@@ -24,9 +25,17 @@ import {
   type RunResult,
 } from '../engine/verdict.ts'
 import { explainIgnoredEvent } from './ignored-events.ts'
-import { formatModelEvent, formatSnapshot, listActiveKeys, type PlannedPath, type PlannedStep } from './path.ts'
+import {
+  formatModelEvent,
+  formatSnapshot,
+  isTimerEvent,
+  listActiveKeys,
+  type PlannedPath,
+  type PlannedStep,
+} from './path.ts'
 import type { ModelClock } from './target.ts'
 import type { ParsedModelTest } from './test-options.ts'
+import { hasTimers, TimedStep, type TimerState } from './timers.ts'
 
 /** The outcome of running one path. */
 export interface PathOutcome {
@@ -64,9 +73,16 @@ interface PathRun extends Pick<TestRun, 'hasEnded' | 'end'> {
   addInvariant(name: string, evaluate: () => unknown): void
   /** Evaluates the `always` conditions now. */
   verify(): void | Promise<void>
+  /** Prepares a step before its action. */
+  beginStep(test: ParsedModelTest, system: unknown, step: PlannedStep): void
+  /** Whether generated faults have made the path overrun a timer, so that the step's state cannot be checked. */
+  readonly hasMissedState?: boolean
   awaitConditions(conditions: readonly StateCondition[]): void | Promise<void>
   finish(): Omit<PathOutcome, 'path'>
 }
+
+/** A run that resumes from a fork of the system needs the timers that were pending when the fork was made. */
+const timersAfterStep = new WeakMap<PlannedStep, TimerState>()
 
 /**
  * @param start The index of the first step that `system` has not taken yet.
@@ -82,12 +98,14 @@ export async function runPath(
 ): Promise<PathOutcome> {
   const cluster = findCluster(system)
   const run = cluster === undefined ? new ExternalRun(system) : new SimulatedRun(cluster, test)
+  if (run instanceof SimulatedRun && start > 0) run.timerState = timersAfterStep.get(path[start - 1] as PlannedStep)
   let end = start
   while (end < path.length && !run.hasEnded) {
     const step = path[end++] as PlannedStep
     try {
       if (end === start + 1) addInvariants(test, system, run)
       await runTaskAsync(runStep(test, system, step, run))
+      if (run instanceof SimulatedRun && run.timerState) timersAfterStep.set(step, run.timerState)
       if (!run.hasEnded) await onPassed(step)
     } catch (error) {
       run.end(error)
@@ -131,6 +149,18 @@ export function requireSynchronous(result: unknown, description: string): unknow
   throw new UsageError(`with faults, ${description} must not be async. A simulated cluster needs no await.`)
 }
 
+const selectActive = <T>(table: Readonly<Record<string, T>>, state: AnyMachineSnapshot): (readonly [string, T])[] =>
+  listActiveKeys(state).flatMap((key) => (Object.hasOwn(table, key) ? [[key, table[key] as T] as const] : []))
+
+function listConditions(test: ParsedModelTest, system: unknown, snapshot: AnyMachineSnapshot): StateCondition[] {
+  const state = withCheckedMatches(snapshot)
+  return selectActive(test.states, state).map(([key, { condition, within, stableFor }]) => ({
+    key,
+    evaluate: () => condition(system, state),
+    wait: { within: within ?? test.within, stableFor: stableFor ?? test.stableFor },
+  }))
+}
+
 export function* runStep(
   test: ParsedModelTest,
   system: unknown,
@@ -140,20 +170,16 @@ export function* runStep(
 ): Task {
   const { event } = step
   const state = withCheckedMatches(step.state)
-  const selectActive = <T>(table: Readonly<Record<string, T>>): (readonly [string, T])[] =>
-    listActiveKeys(state).flatMap((key) => (Object.hasOwn(table, key) ? [[key, table[key] as T] as const] : []))
   yield run.verify()
+  run.beginStep(test, system, step)
+  if (run.hasMissedState) return
   yield test.events[event.type]?.(system, event, state)
   if (run.hasEnded) return
   yield run.verify()
   afterAction?.()
-  const conditions = selectActive(test.states).map(([key, { condition, within, stableFor }]) => ({
-    key,
-    evaluate: () => condition(system, state),
-    wait: { within: within ?? test.within, stableFor: stableFor ?? test.stableFor },
-  }))
-  if (conditions.length > 0) yield run.awaitConditions(conditions)
-  for (const [key, assertion] of selectActive(test.assertions)) {
+  yield run.awaitConditions(listConditions(test, system, step.state))
+  if (run.hasMissedState) return
+  for (const [key, assertion] of selectActive(test.assertions, state)) {
     run.countCheck('assertions')
     if ((yield assertion(system, state)) === false)
       throw new UsageError(
@@ -183,6 +209,10 @@ const explainUndefinedCondition = (result: unknown): string[] =>
 
 export class SimulatedRun implements PathRun {
   readonly testRun: TestRun
+  timerState: TimerState | undefined
+  hasMissedState = false
+  private timedStep: TimedStep | undefined
+  private isCutShort = false
 
   constructor(cluster: Cluster, test: ParsedModelTest) {
     this.testRun = new TestRun(cluster, { ...parseRunOptions(test), scope: 'path' })
@@ -208,20 +238,38 @@ export class SimulatedRun implements PathRun {
     this.testRun.conditions.always(name, () => this.evaluate(`always: "${name}"`, evaluate))
   }
 
-  awaitConditions(conditions: readonly StateCondition[]): void {
-    const toRequest = ({ key, evaluate, wait }: StateCondition): GoalRequest => {
-      let result: boolean | undefined
-      const predicate = (): boolean | undefined => {
-        const assertions = new AssertionCounter()
-        // If the condition throws, the failure must not claim that it returned undefined.
-        result = false
-        result = this.evaluate(`states: "${key}"`, () => treatPassedAssertionsAsTrue(evaluate(), assertions))
-        return result
-      }
-      const explain = () => ({ details: explainUndefinedCondition(result) })
-      return { name: key, predicate, options: wait, explain }
+  beginStep(test: ParsedModelTest, system: unknown, step: PlannedStep): void {
+    // The timers of a built-in machine's recorded events are no claims of the user.
+    if (this.isCutShort || !hasTimers(test.machine) || '$delivery' in step.event) {
+      this.timedStep = undefined
+      return
     }
-    this.testRun.conditions.awaitGoals(...conditions.map(toRequest))
+    const listRequests = (snapshot: AnyMachineSnapshot) =>
+      listConditions(test, system, snapshot).map((each) => this.toRequest(each))
+    this.timedStep = new TimedStep(this.testRun, test, listRequests, this.timerState, step)
+    this.isCutShort = !this.timedStep.begin()
+    this.hasMissedState = this.isCutShort
+  }
+
+  awaitConditions(conditions: readonly StateCondition[]): void {
+    if (this.timedStep !== undefined) {
+      this.timerState = this.timedStep.awaitState()
+      this.hasMissedState = this.timedStep.hasMissedState(this.timerState)
+    } else if (conditions.length > 0)
+      this.testRun.conditions.awaitGoals(...conditions.map((each) => this.toRequest(each)))
+  }
+
+  private toRequest({ key, evaluate, wait }: StateCondition): GoalRequest {
+    let result: boolean | undefined
+    const predicate = (): boolean | undefined => {
+      const assertions = new AssertionCounter()
+      // If the condition throws, the failure must not claim that it returned undefined.
+      result = false
+      result = this.evaluate(`states: "${key}"`, () => treatPassedAssertionsAsTrue(evaluate(), assertions))
+      return result
+    }
+    const explain = () => ({ details: explainUndefinedCondition(result) })
+    return { name: key, predicate, options: wait, explain }
   }
 
   /** Ends the run of a path. While the cluster settles, only `always` conditions and invariants are checked. */
@@ -295,6 +343,13 @@ class ExternalRun implements PathRun {
         throw new RunEndedError('failed', createInvariantDiagnostic(name, 'violated: the condition became undefined'))
       invariant.wasTrue = result === true
     }
+  }
+
+  beginStep(test: ParsedModelTest, _system: unknown, { event }: PlannedStep): void {
+    if (isTimerEvent(event) && !Object.hasOwn(test.events, event.type))
+      throw new UsageError(
+        `events: add an action for "${event.type}". Only on a simulated cluster does a timer need none.`,
+      )
   }
 
   async awaitConditions(conditions: readonly StateCondition[]): Promise<void> {

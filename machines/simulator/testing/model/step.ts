@@ -98,11 +98,27 @@ function adoptSnapshot(machine: AnyStateMachine, given: AnyMachineSnapshot): Any
   return { ...machine.resolveState({ value, context, historyValue }), children }
 }
 
-/** Lists the `after` timers of the active states. A named or computed delay is treated as 0. */
-const listStateTimers = ({ _nodes }: AnyMachineSnapshot): Effect[] =>
-  _nodes
+/** Lists the `after` timers of the active states. */
+function listStateTimers(snapshot: AnyMachineSnapshot): Effect[] {
+  return snapshot._nodes
     .flatMap((state) => state.after)
-    .map(({ eventType: type, delay }) => ({ do: 'setTimer', key: type, afterMs: Number(delay) || 0, event: { type } }))
+    .map(({ eventType: type, delay }) => ({
+      do: 'setTimer',
+      key: type,
+      afterMs: resolveDelayMs(snapshot, delay),
+      event: { type },
+    }))
+}
+
+/** Returns 0 for a delay that is computed from the entering event, which a given start state does not have. */
+function resolveDelayMs({ machine, context }: AnyMachineSnapshot, delay: unknown): number {
+  const definition = typeof delay === 'string' ? machine.implementations.delays[delay] : delay
+  try {
+    return Number(typeof definition === 'function' ? definition({ context, event: {} }) : definition) || 0
+  } catch {
+    return 0
+  }
+}
 
 interface Microstep {
   readonly type: string

@@ -75,7 +75,10 @@ export interface ModelTest<M extends AnyStateMachine, S>
   readonly setup: () => S | PromiseLike<S>
   /** Releases the system, or its fork, at the end of each path. */
   readonly teardown?: (system: S) => unknown
-  /** The action for each event type, which may be async. `next` is the model's snapshot after the event. */
+  /**
+   * The action for each event type, which may be async. `next` is the model's snapshot after the event. On a simulated
+   * cluster, the event of an `after` needs no action.
+   */
   readonly events: {
     readonly [T in EventType<M>]?: (
       system: S,
@@ -99,6 +102,11 @@ export interface ModelTest<M extends AnyStateMachine, S>
    * evaluated.
    */
   readonly always?: Readonly<Record<string, (system: S) => boolean | undefined | PromiseLike<boolean | undefined>>>
+  /**
+   * How much earlier or later than the delay of an `after` a simulated cluster may change: milliseconds or a Go
+   * duration. Default: 10 s or a tenth of the delay, whichever is more. See docs/reference/models.md#timers.
+   */
+  readonly timerTolerance?: WaitOptions['within']
   /** The states (with their children) and events that may stay untested. Any others make the test inconclusive. */
   readonly allowUnreached?: readonly string[]
   /**
@@ -171,6 +179,7 @@ const modelTestSchema = closedObject({
   ),
   assertions: v.optional(mapOf(callbackSchema), {}),
   always: v.optional(mapOf(callbackSchema), {}),
+  timerTolerance: waitEntries.within,
   allowUnreached: v.optional(listOf(stringSchema), []),
   paths: v.optional(
     v.lazy((input) => (Array.isArray(input) ? givenPathsSchema : oneOf(PATH_KINDS))),

@@ -8,7 +8,7 @@ import { enumeratePaths } from './enumerated-paths.ts'
 import { followGivenPaths } from './given-paths.ts'
 import { IgnoredEvents } from './ignored-events.ts'
 import { createMachineModel, type MachineModelOptions, resolveSettings, startMachine } from './machine-model.ts'
-import { listActiveKeys, type PathSource, type PlannedPath, type PlannedStep } from './path.ts'
+import { isTimerEvent, listActiveKeys, type PathSource, type PlannedPath, type PlannedStep } from './path.ts'
 import { generateRandomPaths, type WalkOptions } from './random-paths.ts'
 import type { SearchSettings } from './search.ts'
 import { type ModelTest, type ParsedModelTest, parseModelTest } from './test-options.ts'
@@ -191,7 +191,7 @@ function findUnknownState({
   const used = {
     states: Object.keys(states),
     assertions: Object.keys(assertions),
-    allowUnreached: allowUnreached.filter((name) => !Object.hasOwn(events, name)),
+    allowUnreached: allowUnreached.filter((name) => !Object.hasOwn(events, name) && !isTimerEvent({ type: name })),
   }
   for (const [option, keys] of Object.entries(used)) {
     const unknown = keys.find((key) => !names.includes(key))
@@ -200,14 +200,14 @@ function findUnknownState({
   return undefined
 }
 
-/** Checks that every event has an action, and that every visited state has a condition or an assertion. */
+/** Checks that every event but a timer has an action, and that every visited state has a condition or an assertion. */
 function findMissingActionOrCheck(
   test: ParsedModelTest,
   steps: readonly PlannedStep[],
   taken: ReadonlySet<string>,
 ): string | undefined {
   for (const { event, state } of steps) {
-    if (event.type !== 'xstate.init' && !Object.hasOwn(test.events, event.type))
+    if (event.type !== 'xstate.init' && !isTimerEvent(event) && !Object.hasOwn(test.events, event.type))
       return `events: add an action for "${event.type}"`
     const keys = listActiveKeys(state)
     if (!keys.some((key) => hasConditionOrAssertion(test, key)))

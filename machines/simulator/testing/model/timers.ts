@@ -1,0 +1,336 @@
+/** Tests what the `after` transitions of a model claim against the virtual clock. See docs/reference/models.md#timers. */
+import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
+import { resolveWait } from '#cluster/waiting'
+import { formatStatePath, listStateNodes } from '#runtime/coverage'
+import { formatElapsedTime, formatRoundedDuration, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
+import { observeActions } from '../engine/actions.ts'
+import type { GoalRequest } from '../engine/conditions.ts'
+import { RunEndedError } from '../engine/errors.ts'
+import { Goal } from '../engine/goal.ts'
+import type { TestRun } from '../engine/run.ts'
+import type { DiagnosticInput } from '../engine/verdict.ts'
+import { startMachine } from './machine-model.ts'
+import { isTimerEvent, type PlannedStep } from './path.ts'
+import { type ModelNode, stepMachine } from './step.ts'
+import type { ParsedModelTest } from './test-options.ts'
+
+const MIN_DEFAULT_TOLERANCE_MS = 10_000
+
+/** A pending `after`. It has started at an unknown moment between `earliestStartMs` and `latestStartMs`. */
+interface Timer {
+  readonly event: EventObject
+  /** The path of the state that declares the timer. */
+  readonly state: string
+  readonly delayMs: number
+  readonly toleranceMs: number
+  readonly earliestStartMs: number
+  /** Infinity until the state's conditions have been seen to be true. */
+  readonly latestStartMs: number
+}
+
+/** The model and its pending timers after a step. */
+export interface TimerState {
+  readonly node: ModelNode
+  readonly timers: readonly Timer[]
+}
+
+/** Returns the conditions of a snapshot's active states, each named by its key in `states`. */
+type ListConditions = (snapshot: AnyMachineSnapshot) => readonly GoalRequest[]
+
+export const hasTimers = (machine: AnyStateMachine): boolean =>
+  listStateNodes(machine).some(({ after }) => after.length > 0)
+
+const getLowerBoundMs = (timer: Timer): number => timer.earliestStartMs + timer.delayMs - timer.toleranceMs
+
+/** @param withinMs The `within` of the target. If it is less than the delay, it can only mean the time after that. */
+function getUpperBoundMs({ latestStartMs, delayMs, toleranceMs }: Timer, withinMs?: number): number {
+  if (withinMs !== undefined && withinMs >= delayMs) return latestStartMs + withinMs
+  return latestStartMs + delayMs + (withinMs ?? toleranceMs)
+}
+
+/** Selects the conditions of the timer's state and its children or, if those have none, all of them. */
+function selectOwn<T extends { readonly name: string }>({ state }: Timer, conditions: readonly T[]): readonly T[] {
+  const own = conditions.filter(({ name }) => name === state || name.startsWith(`${state}.`))
+  return own.length > 0 ? own : conditions
+}
+
+/** Notes when a condition becomes true and false, without requiring either. */
+class ConditionWatch {
+  readonly name: string
+  /** When the condition last became true. */
+  reachedAtMs: number | undefined
+  /** When the condition first turned from true to false, and what it read then. */
+  end: (Pick<DiagnosticInput, 'details' | 'reads'> & { readonly atMs: number }) | undefined
+  private readonly run: TestRun
+  private readonly goal: Goal
+  private isTrue: boolean
+
+  /** @param isTrue Whether an earlier step has seen the condition to be true. */
+  constructor(run: TestRun, { name, predicate }: GoalRequest, isTrue = false) {
+    this.name = name
+    this.run = run
+    this.isTrue = isTrue
+    this.goal = new Goal(run, run.names, { name, predicate, wait: resolveWait(name) })
+  }
+
+  /** Evaluates the condition, and returns whether it is true. */
+  update(): boolean {
+    const { now } = this.run.cluster
+    const { condition } = this.goal
+    const wasTrue = this.isTrue
+    this.isTrue = this.goal.holds()
+    if (this.isTrue && !wasTrue) this.reachedAtMs = now
+    // As for an `always`, the write that ended the state explains it, so the objects that were read are left out.
+    if (wasTrue && !this.isTrue)
+      this.end ??= { atMs: now, details: condition.describeReads(), reads: { ...condition.summarize(), objects: [] } }
+    return this.isTrue
+  }
+}
+
+/** One step of a model that has timers. Call `begin`, run the event's action, and then call `awaitState`. */
+export class TimedStep {
+  private readonly run: TestRun
+  private readonly test: ParsedModelTest
+  private readonly listConditions: ListConditions
+  private readonly previous: TimerState | undefined
+  private readonly node: ModelNode
+  private readonly startMs: number
+  /** The timer whose event this step takes. It is cleared if the event's action issues a command. */
+  private due: Timer | undefined
+  private readonly sources: readonly ConditionWatch[]
+  private readonly targets: readonly ConditionWatch[]
+  private readonly cleanups: (() => void)[] = []
+
+  /** @param previous Undefined for the first step, whose action is the setup. */
+  constructor(
+    run: TestRun,
+    test: ParsedModelTest,
+    listConditions: ListConditions,
+    previous: TimerState | undefined,
+    { event, state }: PlannedStep,
+  ) {
+    this.run = run
+    this.test = test
+    this.listConditions = listConditions
+    this.previous = previous
+    this.startMs = previous ? run.cluster.now : 0
+    this.node = previous ? this.send(previous.node, event) : startMachine(test.machine, undefined, state)
+    this.due = previous?.timers.find((timer) => timer.event.type === event.type)
+    const sources = previous ? listConditions(previous.node.snapshot) : []
+    this.sources = sources.map((condition) => new ConditionWatch(run, condition, true))
+    this.targets = listConditions(state).map((condition) => new ConditionWatch(run, condition))
+  }
+
+  /** Generated faults shift times, so no bound applies once one has fired. */
+  private get hasBounds(): boolean {
+    return this.run.generatedFaults.fired.length === 0
+  }
+
+  /**
+   * @returns False if a generated fault has made the path overrun a timer, so that the step cannot be taken.
+   * @throws {RunEndedError} When the path has overrun a timer by itself.
+   */
+  begin(): boolean {
+    const { run, due } = this
+    const overrun = this.previous?.timers.find((timer) => timer !== due && this.hasFired(timer, this.sources))
+    if (overrun !== undefined) {
+      const error = createOverrunError(overrun)
+      if (this.hasBounds) throw error
+      run.diagnostics.report('warning', error.diagnostic)
+      return false
+    }
+    if (due === undefined) return true
+    this.watch([...selectOwn(due, this.sources), ...this.targets])
+    const stopObserving = observeActions(run.cluster, () => {
+      this.due = undefined
+    })
+    this.cleanups.push(stopObserving)
+    run.onFinish(stopObserving)
+    return true
+  }
+
+  /**
+   * Advances time until the conditions of the step's state have held, and judges when that happened.
+   *
+   * @throws {RunEndedError} When a condition or a bound does not hold, or the step overruns a timer.
+   */
+  awaitState(): TimerState {
+    const { due, node } = this
+    const timers = this.listPendingTimers()
+    if (due !== undefined) this.awaitLowerBound(due)
+    else if (timers.length > 0) this.watch(this.targets)
+    const actionEndMs = this.run.cluster.now
+    const requests = this.listConditions(node.snapshot).map((request) => this.toGoal(request, timers))
+    if (requests.length > 0) this.run.conditions.awaitGoals(...requests)
+    // Assertions are not retried, so they must not run before the change is certain.
+    else if (due !== undefined) this.advanceTo(getUpperBoundMs(due))
+    for (const cleanup of this.cleanups) cleanup()
+    if (due !== undefined) this.requireUpperBound(due)
+    const reachedAtMs = Math.max(this.startMs, ...this.targets.map((watch) => watch.reachedAtMs ?? actionEndMs))
+    let latestStartMs = Math.max(reachedAtMs, due ? 0 : actionEndMs)
+    // If the conditions do not tell the two states apart, only the claim says when the change happened.
+    if (due !== undefined && reachedAtMs === this.startMs) latestStartMs = due.latestStartMs + due.delayMs
+    return { node, timers: timers.map((timer) => (this.wasPending(timer) ? timer : { ...timer, latestStartMs })) }
+  }
+
+  /** Whether a generated fault has kept the run from seeing the state before one of its timers fired. */
+  hasMissedState({ timers }: TimerState): boolean {
+    return !this.hasBounds && timers.some((timer) => this.hasFired(timer, this.targets))
+  }
+
+  private send(node: ModelNode, event: EventObject): ModelNode {
+    return stepMachine(this.test.machine, node, { event, cause: `timer:${event.type}` })
+  }
+
+  private wasPending(timer: Timer): boolean {
+    return this.previous?.timers.includes(timer) === true
+  }
+
+  private listPendingTimers(): Timer[] {
+    const { node, previous, due, test } = this
+    return [...node.pending].flatMap(([key, pending]) => {
+      const { effect } = pending
+      if (effect.do !== 'setTimer' || !isTimerEvent(effect.event)) return []
+      const { event, afterMs: delayMs } = effect
+      const isRestarted = previous?.node.pending.get(key) !== pending
+      if (!isRestarted) return previous.timers.filter((timer) => timer.event.type === event.type)
+      const source = node.snapshot._nodes.find(({ after }) => after.some(({ eventType }) => eventType === event.type))
+      if (source === undefined) return []
+      return {
+        event,
+        state: formatStatePath(source),
+        delayMs,
+        toleranceMs: toMilliseconds(test.timerTolerance ?? Math.max(MIN_DEFAULT_TOLERANCE_MS, delayMs / 10)),
+        earliestStartMs: due ? Math.max(due.earliestStartMs, getLowerBoundMs(due)) : this.startMs,
+        latestStartMs: Infinity,
+      }
+    })
+  }
+
+  private watch(watches: readonly ConditionWatch[]): void {
+    const stop = this.run.monitor(() => {
+      for (const watch of watches) watch.update()
+    })
+    this.cleanups.push(stop)
+  }
+
+  /** Whether the timer's state has ended at a time at which the timer may have been the reason. */
+  private hasFired(timer: Timer, watches: readonly ConditionWatch[]): boolean {
+    const { now } = this.run.cluster
+    if (watches.length === 0) return now > getUpperBoundMs(timer)
+    if (this.hasBounds && now < getLowerBoundMs(timer)) return false
+    return selectOwn(timer, watches).some((watch) => !watch.update())
+  }
+
+  private advanceTo(atMs: number, isDone = (): boolean => false): void {
+    const { clock, now } = this.run.cluster
+    if (atMs > now) clock.advance(isDone, { withinMs: atMs - now, wakeAtMs: () => Infinity })
+  }
+
+  private awaitLowerBound(due: Timer): void {
+    const hasEnded = (): boolean => selectOwn(due, this.sources).some(({ end }) => end !== undefined)
+    this.advanceTo(getLowerBoundMs(due), hasEnded)
+    const error = this.findEarlyEnd(due, this.sources)
+    if (error === undefined) return
+    // The timer of a child or a parent can end the same conditions.
+    const other = this.previous?.timers.find((timer) => timer !== due && this.hasFired(timer, this.sources))
+    throw other ? createOverrunError(other) : error
+  }
+
+  private findEarlyEnd(timer: Timer, watches: readonly ConditionWatch[]): RunEndedError | undefined {
+    const ends = selectOwn(timer, watches).flatMap(({ end }) => end ?? [])
+    const early = ends.find(({ atMs }) => atMs < getLowerBoundMs(timer))
+    if (early === undefined || !this.hasBounds) return undefined
+    const { atMs, ...cause } = early
+    return createTimerError(timer, `the state ended ${describeTime(atMs, timer.earliestStartMs)}`, cause)
+  }
+
+  private getDeadlineMs(due: Timer, key: string): number {
+    const within = this.test.states[key]?.within
+    return getUpperBoundMs(due, within === undefined ? undefined : toMilliseconds(within))
+  }
+
+  private requireUpperBound(due: Timer): void {
+    if (!this.hasBounds) return
+    const late = this.targets.filter(({ name, reachedAtMs = 0 }) => reachedAtMs > this.getDeadlineMs(due, name))
+    for (const { name, reachedAtMs = 0 } of late)
+      if (reachedAtMs > this.startMs)
+        throw createTimerError(due, `"${name}" became true ${describeTime(reachedAtMs, due.latestStartMs)}`)
+    // The target was true when this step began, but nothing has watched since when.
+    if (late.length > 0 && late.length === this.targets.length) throw createOverrunError(due)
+  }
+
+  private toGoal(request: GoalRequest, timers: readonly Timer[]): GoalRequest {
+    const { due } = this
+    const { now } = this.run.cluster
+    const { name, options } = request
+    // A timer that is long overdue has had no effect, for example because its guard was false.
+    const expected = timers.filter((timer) => !this.hasBounds || now <= getUpperBoundMs(timer))
+    const goal: GoalRequest = {
+      ...request,
+      predicate: (cluster) => this.hasReachedTargetUnderFaults(name, timers) || request.predicate(cluster),
+      ...(expected.length > 0 && { stableUntilMs: Math.min(...expected.map(getLowerBoundMs)) }),
+      replaceFailure: (error) => this.judgeTimeout(name, timers, error),
+    }
+    if (due === undefined) return goal
+    // The wait goes on beyond the upper bound, so that a failure can give the observed time.
+    const extraMs = resolveWait(name, { within: this.test.within }).withinMs
+    const remainingMs = this.hasBounds ? Math.max(0, this.getDeadlineMs(due, name) - now) : due.delayMs
+    return { ...goal, options: { ...options, within: Math.ceil(remainingMs + extraMs) } }
+  }
+
+  /** A state can come and go while the run waits for a generated fault to end. Its timer's target then stands in. */
+  private hasReachedTargetUnderFaults(key: string, timers: readonly Timer[]): boolean {
+    if (this.hasBounds) return false
+    const visited = new Set<string>()
+    const leadsToPresent = (from: ModelNode, event: EventObject): boolean => {
+      if (!isTimerEvent(event) || visited.has(event.type)) return false
+      visited.add(event.type)
+      const node = this.send(from, event)
+      const conditions = this.listConditions(node.snapshot)
+      if (conditions.length > 0 && conditions.every((each) => new ConditionWatch(this.run, each).update())) return true
+      return [...node.pending.values()].some(
+        ({ effect }) => effect.do === 'setTimer' && leadsToPresent(node, effect.event),
+      )
+    }
+    const ending = timers.filter((timer) => selectOwn(timer, this.targets).some(({ name }) => name === key))
+    return ending.some(({ event }) => leadsToPresent(this.node, event))
+  }
+
+  /** Returns the error for a condition that has timed out, in terms of a timer if one is involved. */
+  private judgeTimeout(key: string, timers: readonly Timer[], error: RunEndedError): RunEndedError {
+    if (!this.hasBounds) return error
+    const affected = timers.filter((timer) => selectOwn(timer, this.targets).some(({ name }) => name === key))
+    const [first] = affected.sort((a, b) => getLowerBoundMs(a) - getLowerBoundMs(b))
+    const earlyEnd = first && this.findEarlyEnd(first, this.targets)
+    if (earlyEnd !== undefined) return earlyEnd
+    const overrun = affected.find((timer) => this.wasPending(timer) && this.hasFired(timer, this.targets))
+    if (overrun !== undefined) return createOverrunError(overrun, error.diagnostic.message)
+    const wasReached = this.targets.some(({ name, reachedAtMs }) => name === key && reachedAtMs !== undefined)
+    if (this.due === undefined || wasReached) return error
+    const time = describeTime(this.run.cluster.now, this.due.latestStartMs)
+    return createTimerError(this.due, `"${key}" was still false ${time}`, error.diagnostic)
+  }
+}
+
+const describeTime = (atMs: number, startMs: number): string =>
+  `after ${formatRoundedDuration(atMs - startMs)}, at ${formatVirtualTime(atMs)}`
+
+function createTimerError(timer: Timer, observation: string, cause: Partial<DiagnosticInput> = {}): RunEndedError {
+  const claim = `${formatElapsedTime(timer.delayMs)} ± ${formatElapsedTime(timer.toleranceMs)}`
+  return new RunEndedError('failed', {
+    ...cause,
+    kind: 'eventually',
+    property: timer.event.type,
+    message: `after: the model leaves "${timer.state}" after ${claim}, but ${observation}`,
+    details: [...(cause.details ?? []), 'If the system is right, correct the delay, or set timerTolerance.'],
+  })
+}
+
+const createOverrunError = ({ event, state, delayMs }: Timer, ...details: string[]): RunEndedError =>
+  new RunEndedError('inconclusive', {
+    kind: 'coverage',
+    property: event.type,
+    message: `a path overran the timer of "${state}" (after ${formatElapsedTime(delayMs)}), so the rest of that path was not checked. Shorten its steps, for example with stableFor, or leave it out with traversal.filterEvents.`,
+    details,
+  })

@@ -1,0 +1,124 @@
+import { expect, test } from 'vitest'
+import { type AnyStateMachine, createMachine } from 'xstate'
+import { type Cluster, createCluster } from '#machines/index'
+import { formatDiagnostics, type ModelTest, runModel } from '#machines/testing'
+
+const origin = createCluster({ nodes: 1 })
+const complete = (c: Cluster) => c.job('work').complete
+const timerOf = (seconds: number) => `xstate.after.${seconds * 1_000}.job.running`
+
+/** Runs a model that claims one duration, in seconds, of a Job that takes another. */
+async function run(
+  claimed: number,
+  actual: number,
+  changes: Partial<ModelTest<AnyStateMachine, Cluster>> = {},
+  on = {},
+) {
+  const running = { after: { [claimed * 1_000]: 'complete' }, on }
+  const verdict = await runModel<AnyStateMachine, Cluster>({
+    machine: createMachine({
+      id: 'job',
+      initial: 'absent',
+      states: { absent: { on: { create: 'running' } }, running, complete: {} },
+    }),
+    setup: () => origin.fork(),
+    ...changes,
+    events: {
+      create: (c: Cluster) => c.kubectl(`create job work --image=busybox -- sleep ${actual}`),
+      ...changes.events,
+    },
+    states: {
+      absent: (c) => !c.exists('jobs', 'work'),
+      running: (c) => c.job('work').active === 1,
+      complete,
+      ...changes.states,
+    },
+  })
+  return `${verdict.status}: ${formatDiagnostics(verdict)}`
+}
+
+test.each([
+  [30, 30, /^passed: $/],
+  [30, 20, /^passed: $/],
+  [5, 5, /^passed: $/],
+  [600, 645, /^passed: $/],
+  [30, 10, /^failed: .*leaves "running" after 30s ± 10s, but the state ended after 1\ds/s],
+  [30, 40, /^failed: .*after 30s ± 10s, but "complete" became true after 4\ds/s],
+  [600, 520, /^failed: .*after 10m ± 1m, but the state ended after 8m4\ds.*active = 0/s],
+  [30, 9_000, /^failed: .*"complete" was still false after 10m40s/s],
+])('a claim of %d s about a Job of %d s', async (claimed, actual, expected) => {
+  expect(await run(claimed, actual)).toMatch(expected)
+})
+
+test('timerTolerance moves both bounds', async () => {
+  expect(await run(30, 10, { timerTolerance: '25s' })).toBe('passed: ')
+  expect(await run(30, 45, { timerTolerance: '25s' })).toBe('passed: ')
+})
+
+test.each([
+  [120, /^passed/],
+  [80, /^failed: .*the state ended after 1m2\ds/s],
+  [200, /^failed: .*became true after 3m2\ds/s],
+])('an action that lets time pass does not hide when a Job of %d s ends', async (actual, expected) => {
+  expect(await run(120, actual, { events: { [timerOf(120)]: (c: Cluster) => c.run('10m') } })).toMatch(expected)
+})
+
+test('no bound applies to an action that issues a command', async () => {
+  const events = { [timerOf(600)]: (c: Cluster) => c.kubectl('delete job work') }
+  expect(await run(600, 9_000, { events, states: { complete: (c) => !c.exists('jobs', 'work') } })).toBe('passed: ')
+})
+
+test.each([
+  ['2m', 100, /^passed/],
+  ['2m', 130, /^failed: .*became true/s],
+  ['2m', 10, /^failed: .*the state ended/s],
+  ['25s', 45, /^passed/],
+] as const)('a within of %s replaces only the upper bound, for a Job of %d s', async (within, actual, expected) => {
+  expect(await run(30, actual, { states: { complete: { condition: complete, within } } })).toMatch(expected)
+})
+
+test('a path that resumes from a checkpoint keeps the timer', async () => {
+  const events = { cancel: (c: Cluster) => c.kubectl('delete job work') }
+  expect(await run(120, 120, { events }, { cancel: 'absent' })).toBe('passed: ')
+  expect(await run(120, 150, { events }, { cancel: 'absent' })).toMatch(/^failed: .*became true after 2m3\ds/s)
+})
+
+test('another step does not restart the timer, and is not checked if it overruns the timer', async () => {
+  const paths = [['create', 'look', timerOf(120)].map((type) => ({ type }))]
+  const lookFor = (ms: number) => run(120, 120, { paths, events: { look: (c: Cluster) => c.run(ms) } }, { look: {} })
+  expect(await lookFor(1_000)).toBe('passed: ')
+  expect(await lookFor(300_000)).toMatch(/^inconclusive: .*overran the timer of "running"/s)
+})
+
+test('generated faults break no bound', async () => {
+  expect(await run(30, 30, { faults: ['pause'], seeds: 4, every: '10s' })).toMatch(/^passed/)
+})
+
+test('a named delay of the first state, and the timer of its target, are judged in turn', async () => {
+  const runChain = (secondEndsAtMs: number) =>
+    runModel({
+      machine: createMachine(
+        {
+          initial: 'first',
+          states: { first: { after: { warmUp: 'second' } }, second: { after: { 100000: 'third' } }, third: {} },
+        },
+        { delays: { warmUp: () => 100_000 } },
+      ),
+      setup: () => origin.fork(),
+      events: {},
+      states: {
+        first: (c) => c.now < 100_000,
+        second: (c) => c.now >= 100_000 && c.now < secondEndsAtMs,
+        third: (c) => c.now >= secondEndsAtMs,
+      },
+    })
+  expect((await runChain(200_000)).status).toBe('passed')
+  expect((await runChain(170_000)).failures[0]?.message).toContain('"second" after 1m40s ± 10s, but the state ended')
+})
+
+test('without a simulated cluster, a timer needs an action', async () => {
+  const machine = createMachine({ initial: 'a', states: { a: { after: { 5: 'b' } }, b: {} } })
+  await expect(runModel({ machine, setup: () => ({}), events: {}, states: { '*': () => true } })).rejects.toThrow(
+    'add an action',
+  )
+})
