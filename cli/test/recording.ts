@@ -99,4 +99,4 @@ const isConditionReads = (reads: Partial<ConditionReads> | null): boolean =>
   Array.isArray(reads?.objects) && [...reads.objects, reads.write?.object ?? ''].every((id) => typeof id === 'string')
 
 const isModelSummary = (model: Partial<ModelSummary> | null): boolean =>
-  [model?.statechart?.transitions, model?.overlay?.activeStates].every(Array.isArray)
+  [model?.statechart?.transitions, model?.overlay?.coveredStates].every(Array.isArray)

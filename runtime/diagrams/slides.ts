@@ -1,5 +1,5 @@
 /** Splits any picture into slides of 1,280 × 720 px, and renders them. */
-import { type DiagramTheme, renderSvgDocument, renderText, round, type Size } from './svg.ts'
+import { type DiagramTheme, type ExtraRules, renderSvgDocument, renderText, round, type Size } from './svg.ts'
 import { escapeXml, LINE_HEIGHT_PX, measureText, truncateText, wrapText } from './text.ts'
 
 /** What goes on one slide. Its size is that before scaling. */
@@ -11,6 +11,7 @@ export interface SlideContent extends Size {
 }
 export interface Figure extends SlideContent {
   readonly elements: readonly string[]
+  readonly listExtraRules?: ExtraRules | undefined
 }
 
 const SLIDE_SIZE = { width: 1_280, height: 720 }
@@ -122,7 +123,7 @@ export function renderSlideSvg(figure: Figure, pageNumber: string, theme: Diagra
     place(left, BODY.y + (topPx + heightPx - figure.height * scale) / 2, scale, figure.elements.join('\n')),
     place(BODY.x, BODY.y + heightPx, MIN_SCALE, notes.join('')),
   ]
-  return renderSvgDocument(figure.title, SLIDE_SIZE, elements, theme)
+  return renderSvgDocument(figure.title, SLIDE_SIZE, elements, theme, figure.listExtraRules)
 }
 
 const SLIDESHOW_SCRIPT = `const slides = [...document.querySelectorAll('svg')]

@@ -24,8 +24,16 @@ const LIGHT = {
   link: '#2457c5',
   accent: '#b45309',
   highlight: '#fde9c4',
+  good: '#17753a',
+  goodFill: '#e9f7ed',
+  bad: '#c22a2a',
+  badFill: '#fde7e7',
 }
-const DARK: typeof LIGHT = {
+export type DiagramColors = typeof LIGHT
+/** Returns the CSS rules that only some diagrams need. */
+export type ExtraRules = (colors: DiagramColors) => readonly string[]
+
+const DARK: DiagramColors = {
   paper: '#0f141b',
   ink: '#e4eaf3',
   muted: '#9aa8bc',
@@ -34,10 +42,14 @@ const DARK: typeof LIGHT = {
   link: '#8ab4ff',
   accent: '#f5b04c',
   highlight: '#4d3814',
+  good: '#5fd38a',
+  goodFill: '#143322',
+  bad: '#ff8585',
+  badFill: '#3d1a1e',
 }
 
 /** Colours are written out because slide and image tools often do not support CSS variables. */
-const formatColorRules = (scope: string, colors: typeof LIGHT): string =>
+const formatColorRules = (scope: string, colors: DiagramColors, listExtraRules: ExtraRules): string =>
   [
     `text{fill:${colors.ink}}`,
     `.muted{fill:${colors.muted}}`,
@@ -53,6 +65,7 @@ const formatColorRules = (scope: string, colors: typeof LIGHT): string =>
     `.active>.group{stroke:${colors.accent};stroke-width:2}`,
     `.taken>.line{stroke:${colors.accent};stroke-width:2.5}`,
     `.taken>.head{fill:${colors.accent}}`,
+    ...listExtraRules(colors),
   ]
     .map((rule) => `${scope} ${rule}`)
     .join('')
@@ -63,13 +76,14 @@ export function renderSvgDocument(
   size: Size,
   elements: readonly string[],
   theme: DiagramTheme = 'auto',
+  listExtraRules: ExtraRules = () => [],
 ): string {
   const scope = `.orrery-${theme}`
   const [width, height] = [Math.ceil(size.width), Math.ceil(size.height)]
   const style = [
     `${scope} .heading{font-size:${HEADING_SIZE_PX}px;font-weight:700}${scope} .dashed{stroke-dasharray:5 4}`,
-    formatColorRules(scope, theme === 'dark' ? DARK : LIGHT),
-    theme === 'auto' ? `@media(prefers-color-scheme:dark){${formatColorRules(scope, DARK)}}` : '',
+    formatColorRules(scope, theme === 'dark' ? DARK : LIGHT, listExtraRules),
+    theme === 'auto' ? `@media(prefers-color-scheme:dark){${formatColorRules(scope, DARK, listExtraRules)}}` : '',
   ]
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" class="orrery-${theme}" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" font-family="${FONT_FAMILY}" font-size="${FONT_SIZE_PX}" aria-label="${escapeXml(title)}">`,

@@ -4,14 +4,20 @@ import { summarizeHosts } from '#inspection/hosts'
 import type { TraceSource } from './sources.ts'
 import type { PanelProps } from './state.ts'
 
+/** The label is beside the control rather than around it, so that the options are not part of its text. */
+const Label = ({ name }: { name: string }) => <label for={name}>{name}</label>
+
 const Choice = ({ name, options }: { name: string; options: readonly string[] }) => (
-  <select name={name} aria-label={name}>
-    {options.map((option) => (
-      <option key={option} value={option}>
-        {option === '*' ? 'all others' : option.split('/').slice(-2).join('/')}
-      </option>
-    ))}
-  </select>
+  <>
+    <Label name={name} />
+    <select id={name} name={name}>
+      {options.map((option) => (
+        <option key={option} value={option}>
+          {option === '*' ? 'all others' : option.split('/').slice(-2).join('/')}
+        </option>
+      ))}
+    </select>
+  </>
 )
 
 /** Injects a fault of any kind, and ends the open ones. */
@@ -23,14 +29,16 @@ function FaultPicker({ menu, send }: { menu: FaultMenu; send: (command: Inspecto
   return (
     <>
       <p>
-        <select aria-label="Fault" onChange={({ currentTarget }) => setIndex(currentTarget.selectedIndex)}>
+        <Label name="Fault" />
+        <select id="Fault" onChange={({ currentTarget }) => setIndex(currentTarget.selectedIndex)}>
           {menu.kinds.map((kind) => (
             <option key={kind.name}>{kind.name}</option>
           ))}
         </select>
       </p>
       <p>
-        <input ref={input} aria-label="Arguments" placeholder={usage || 'name=value'} />
+        <Label name="Arguments" />
+        <input ref={input} id="Arguments" placeholder={usage || 'name=value'} />
         <button onClick={inject}>Inject</button>
       </p>
       <p class="muted">{summary}</p>
@@ -51,9 +59,8 @@ export function Controls({
   trace,
   select,
   source,
-  speed,
   faults,
-}: PanelProps & { source: TraceSource; speed: number | undefined; faults: FaultMenu | undefined }) {
+}: PanelProps & { source: TraceSource; faults: FaultMenu | undefined }) {
   const [error, setError] = useState('')
   const form = useRef<HTMLFormElement>(null)
   const read = (name: string) => String(new FormData(form.current ?? undefined).get(name) ?? '')
@@ -85,18 +92,13 @@ export function Controls({
           {error}
         </pre>
       )}
-      <h2>Cluster speed</h2>
-      <p>
-        {[0, 1, 10, 60].map((factor) => (
-          <button aria-pressed={factor === speed} onClick={() => send({ type: 'speed', factor })}>
-            {factor === 0 ? 'Paused' : `${factor}×`}
-          </button>
-        ))}
-      </p>
       <h2>Workloads</h2>
       <p>
         <Choice name="Workload" options={workloads} />
-        <input name="Replicas" aria-label="Replicas" type="number" min={0} defaultValue="5" />
+      </p>
+      <p>
+        <Label name="Replicas" />
+        <input name="Replicas" id="Replicas" type="number" min={0} defaultValue="5" />
         <button
           disabled={workloads.length === 0}
           onClick={() => runOnObject('scale', read('Workload'), `--replicas=${read('Replicas')}`)}
@@ -121,7 +123,7 @@ export function Controls({
         <button onClick={() => sendFault('power', 'on', read('Host'))}>Power on</button>
       </p>
       <p>
-        from <Choice name="Peer" options={['*', ...hostNames]} />
+        <Choice name="Peer" options={['*', ...hostNames]} />
         <button onClick={() => sendFault('partition', read('Host'), read('Peer'))}>Partition</button>
         <button onClick={() => sendFault('heal', read('Host'), read('Peer'))}>Heal</button>
       </p>

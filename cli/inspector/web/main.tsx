@@ -5,7 +5,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { FaultMenu, TerminalEntry } from '#cluster/live-session'
 import { findOpeningStep } from '#inspection/summary'
 import { ClusterTrace } from '#inspection/trace'
-import type { InspectorPageConfig } from '../protocol.ts'
+import type { InspectorPageConfig, ModelSummary } from '../protocol.ts'
 import { ActorPanel } from './actor-panel.tsx'
 import { ActorTree } from './actor-tree.tsx'
 import { Controls } from './controls.tsx'
@@ -14,6 +14,7 @@ import { LessonBar } from './lesson-bar.tsx'
 import { ManifestPanel } from './manifest-panel.tsx'
 import { MapPanel } from './map-panel.tsx'
 import { ModelPanel } from './model-panel.tsx'
+import { hasActors, type ModelRunner, useModelRunner } from './model-state.ts'
 import { ObjectsPanel } from './objects-panel.tsx'
 import { Playback } from './playback.tsx'
 import { SequencePanel } from './sequence-panel.tsx'
@@ -40,20 +41,29 @@ type View = keyof typeof VIEW_LABELS
 const MIN_EDITING_WIDTH_PX = 1_280
 
 /** The first view is the default. */
-function listViews({ check, model, source }: InspectorPageConfig, trace: ClusterTrace): readonly [View, ...View[]] {
+function listViews(config: InspectorPageConfig, trace: ClusterTrace): readonly [View, ...View[]] {
+  if (config.model === undefined) return listTraceViews(config, trace)
+  return hasActors(trace) ? ['model', ...listTraceViews(config, trace)] : ['model']
+}
+
+function listTraceViews({ check, source }: InspectorPageConfig, trace: ClusterTrace): readonly [View, ...View[]] {
   if (!trace.isCluster) return ['sequence', 'map', 'actor', 'statecharts']
   const details = ['objects', 'sequence', 'actor', 'statecharts'] as const
   if (source !== 'report') return ['map', 'summary', ...details]
-  if (model !== undefined) return ['model', 'summary', 'map', ...details]
   return check === undefined ? ['summary', 'map', ...details] : ['findings', 'summary', 'map', ...details]
 }
 
-function Panel({ view, config, ...props }: PanelProps & { view: View; config: InspectorPageConfig }) {
+function Panel({
+  view,
+  config,
+  runner,
+  ...props
+}: PanelProps & { view: View; runner: ModelRunner | undefined; config: InspectorPageConfig }) {
   switch (view) {
     case 'findings':
       return config.check ? <FindingsPanel {...props} check={config.check} /> : null
     case 'model':
-      return config.model ? <ModelPanel {...props} {...config.model} /> : null
+      return config.model ? <ModelPanel {...props} model={config.model} runner={runner} /> : null
     case 'summary':
       return <SummaryPanel {...props} script={config.script ?? []} />
     case 'map':
@@ -75,11 +85,18 @@ const ifChanged =
   (current: T): T =>
     JSON.stringify(current) === JSON.stringify(next) ? current : next
 
+/** Keeps the identity of the statechart, which never changes, because its layouts are cached by that. */
+function updateModel(current: ModelSummary | undefined, next: ModelSummary): ModelSummary {
+  if (current === undefined) return next
+  return ifChanged({ ...next, statechart: current.statechart })(current)
+}
+
 function App({ config, source }: { config: InspectorPageConfig; source: TraceSource }) {
   const { selection, select } = useSelection()
   const [faults, setFaults] = useState<FaultMenu>()
   const [terminal, setTerminal] = useState<readonly TerminalEntry[]>([])
   const [{ trace, speed }, setData] = useState<{ trace?: ClusterTrace; speed?: number | undefined }>({})
+  const [model, setModel] = useState(config.model)
   const [error, setError] = useState('')
   useEffect(() => {
     let current = new ClusterTrace()
@@ -93,6 +110,7 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
           current.append(chunk)
         }
         const hasSteps = update.chunks.some(({ steps }) => steps.length > 0)
+        setModel((previous) => (update.model ? updateModel(previous, update.model) : previous))
         setFaults(ifChanged(update.faults))
         setTerminal(ifChanged(update.terminal ?? []))
         setData((data) => (hasSteps || data.speed !== update.speed ? { trace: current, speed: update.speed } : data))
@@ -100,7 +118,10 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
       .catch((failure: Error) => setError(failure.message))
   }, [])
   const isLive = source.send !== undefined
-  const openingStep = useMemo(() => (trace === undefined || isLive ? Infinity : findOpeningStep(trace)), [trace])
+  const openingStep = useMemo(
+    () => (trace === undefined || isLive || model ? Infinity : findOpeningStep(trace)),
+    [trace],
+  )
   if (trace === undefined)
     return (
       <p class="empty" role={error ? 'alert' : 'status'}>
@@ -110,7 +131,12 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
 
   const requested = /^\d+$/.test(selection.step ?? '') ? Number(selection.step) : openingStep
   const step = Math.min(requested, trace.steps.length - 1)
-  return <Page {...{ config, source, trace, step, selection, select, speed, faults, terminal, error }} />
+  return (
+    <Page
+      config={{ ...config, model }}
+      {...{ source, trace, step, selection, select, speed, faults, terminal, error }}
+    />
+  )
 }
 
 interface PageProps extends PanelProps {
@@ -125,7 +151,9 @@ interface PageProps extends PanelProps {
 function Page({ config, source, speed, faults, terminal, error, ...chosen }: PageProps) {
   const { trace, selection, select } = chosen
   const [isEditing, setEditing] = useState(config.source === 'playground' && innerWidth >= MIN_EDITING_WIDTH_PX)
-  const isLive = source.send !== undefined
+  // Only its events may change the cluster of a model. Otherwise a copied path would not repeat the run.
+  const isLive = source.send !== undefined && config.model === undefined
+  const runner = useModelRunner(source, select)
   const views = listViews(config, trace)
   const view = views.find((id) => id === selection.view) ?? views[0]
   const props = useDefaultSelection(chosen, view)
@@ -143,7 +171,8 @@ function Page({ config, source, speed, faults, terminal, error, ...chosen }: Pag
           ))}
         </nav>
         <span class="muted clip">
-          {config.title} · seed {trace.seed}
+          {config.title}
+          {hasActors(trace) && ` · seed ${trace.seed}`}
         </span>
         {isLive && (
           <button aria-pressed={isEditing} onClick={() => setEditing(!isEditing)}>
@@ -160,24 +189,28 @@ function Page({ config, source, speed, faults, terminal, error, ...chosen }: Pag
       )}
       {isObjectUnknown && view !== 'objects' && <p class="banner">This run has no object {selection.object}.</p>}
       {view !== 'findings' && (
-        <VerdictBanner {...props} caveats={config.caveats ?? []} hasDetails={view === views[0] || view === 'summary'} />
+        <VerdictBanner
+          {...props}
+          caveats={config.caveats ?? []}
+          hasDetails={view === 'summary' || (view === views[0] && view !== 'model')}
+        />
       )}
       {config.lessons && <LessonBar {...props} source={source} titles={config.lessons} />}
       <div class="split">
         {isLive && <ManifestPanel {...props} source={source} isOpen={isEditing} />}
         <div class="workspace">
-          {(view === 'actor' || (!trace.isCluster && view !== 'map')) && <ActorTree {...props} />}
+          {(view === 'actor' || (!trace.isCluster && view !== 'map' && view !== 'model')) && <ActorTree {...props} />}
           <main class={`view-${view}`}>
-            <Panel {...props} view={view} config={config} />
+            <Panel {...props} view={view} config={config} runner={runner} />
           </main>
           <aside class="side">
             {question && <WhyPanel {...props} question={question} />}
-            {isLive && <Controls {...props} source={source} speed={speed} faults={faults} />}
+            {isLive && <Controls {...props} source={source} faults={faults} />}
           </aside>
         </div>
       </div>
       {isLive && <Terminal {...props} source={source} entries={terminal} isPaused={speed === 0} />}
-      {view !== 'findings' && <Playback {...props} isLive={isLive} />}
+      {view !== 'findings' && hasActors(trace) && <Playback {...props} live={isLive ? { source, speed } : undefined} />}
     </>
   )
 }

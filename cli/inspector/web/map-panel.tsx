@@ -13,8 +13,9 @@ import { StatechartView } from './statechart-view.tsx'
 
 const MAX_LISTED_TRANSITIONS = 4
 
-export function MapPanel(props: PanelProps) {
-  const { trace, step, select } = props
+/** Returns the change at the time cursor, and the arrows that show it or the current message. */
+export function useFlow(props: PanelProps) {
+  const { trace, step } = props
   const change = isByMessage(props) ? undefined : findCurrentChange(props)
   const message = isByMessage(props) ? step : undefined
   // The arrows of a recent change are recomputed, because a live cluster may still be reacting to it.
@@ -23,28 +24,41 @@ export function MapPanel(props: PanelProps) {
     () => (message === undefined ? change && getChangeFlow(trace, change) : getMessageFlow(trace, message)),
     [trace, change, message, isRecent && trace.steps.length],
   )
+  return { change, flow }
+}
+
+export function SystemMap({ change, flow, ...props }: PanelProps & ReturnType<typeof useFlow>) {
+  const { trace, select } = props
   const Hosts = trace.isCluster ? ClusterMap : SimulationMap
   return (
+    <section class="column map-panel" aria-label="Map">
+      <div class="caption">
+        {flow && <time>{formatVirtualTime(flow.atMs)}</time>}
+        <span class={flow?.isFailure ? 'bad' : ''} title={flow?.sentence}>
+          {flow?.sentence ?? 'Nothing has changed yet.'}
+        </span>
+        {change && (
+          <button class="link" onClick={() => select({ why: String(change.step), change: String(change.id) })}>
+            Why?
+          </button>
+        )}
+      </div>
+      <div class="scroll" tabIndex={0}>
+        <div class="map">
+          <Hosts {...props} flow={flow} />
+          {flow && <FlowOverlay key={`${flow.step} ${change?.id}`} flow={flow} />}
+        </div>
+      </div>
+    </section>
+  )
+}
+
+export function MapPanel(props: PanelProps) {
+  const { trace, select } = props
+  const { change, flow } = useFlow(props)
+  return (
     <>
-      <section class="column map-panel" aria-label="Map">
-        <div class="caption">
-          {flow && <time>{formatVirtualTime(flow.atMs)}</time>}
-          <span class={flow?.isFailure ? 'bad' : ''} title={flow?.sentence}>
-            {flow?.sentence ?? 'Nothing has changed yet.'}
-          </span>
-          {change && (
-            <button class="link" onClick={() => select({ why: String(change.step), change: String(change.id) })}>
-              Why?
-            </button>
-          )}
-        </div>
-        <div class="scroll" tabIndex={0}>
-          <div class="map">
-            <Hosts {...props} flow={flow} />
-            {flow && <FlowOverlay key={`${flow.step} ${change?.id}`} flow={flow} />}
-          </div>
-        </div>
-      </section>
+      <SystemMap {...props} change={change} flow={flow} />
       <section class="column active-chart" aria-label="Active statechart">
         <ActiveStatechart trace={trace} step={flow?.step ?? -1} select={select} />
       </section>

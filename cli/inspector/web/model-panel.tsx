@@ -1,13 +1,40 @@
-/** The view of a failed model test: the model's statechart, with the failing path. */
-import type { ModelSummary } from '../protocol.ts'
-import type { PanelProps } from './state.ts'
-import { StatechartView } from './statechart-view.tsx'
+/** The Model view: a model's paths, its statechart and the map of the system that it drives. */
+import { SystemMap, useFlow } from './map-panel.tsx'
+import { ModelChart } from './model-chart.tsx'
+import { ModelPaths, ModelSteps } from './model-paths.tsx'
+import { hasActors, type ModelProps } from './model-state.ts'
+import { type PanelProps, VERDICT_LABELS } from './state.ts'
+import { findQuestion, WhyPanel } from './why-panel.tsx'
 
-export const ModelPanel = (props: PanelProps & ModelSummary) => (
-  <>
-    <div class="toolbar muted model-note">
-      The failing path is highlighted, with the state that the cluster did not match.
-    </div>
-    <StatechartView {...props} />
-  </>
-)
+export function ModelPanel(props: ModelProps) {
+  const question = findQuestion(props)
+  return (
+    <>
+      <div class="column model-lists">
+        <ModelSteps {...props} />
+        <ModelPaths {...props} />
+      </div>
+      <ModelChart {...props} />
+      <div class="column model-system">
+        {hasActors(props.trace) && <ModelMap {...props} />}
+        {question === undefined ? <Failure {...props} /> : <WhyPanel {...props} question={question} />}
+      </div>
+    </>
+  )
+}
+
+const ModelMap = (props: PanelProps) => <SystemMap {...props} {...useFlow(props)} />
+
+function Failure({ model, trace }: ModelProps) {
+  if (model.failure === undefined) return null
+  const [message, ...details] = model.failure.flatMap((text) => text.split('\n'))
+  const status = trace.modelSteps.at(-1)?.status === 'inconclusive' ? 'inconclusive' : 'failed'
+  return (
+    <section class="verdict" aria-label="Cause" role="alert" data-status={VERDICT_LABELS[status]} tabIndex={0}>
+      <h3 class="wrap">{message}</h3>
+      {details.map((line) => (
+        <pre>{line}</pre>
+      ))}
+    </section>
+  )
+}

@@ -4,11 +4,19 @@ import { shortenAddress } from '#inspection/labels'
 import { listSummaryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost } from '#inspection/trace'
 import { formatVirtualTime } from '#runtime/options/duration'
+import { findModelStepIndex, showModelStep } from './model-state.ts'
+import type { TraceSource } from './sources.ts'
 import { isByMessage, type PanelProps } from './state.ts'
 
 const RATES_PER_SECOND = [0.5, 1, 2, 5, 20, 60]
+const CLUSTER_SPEEDS = [0, 1, 10, 60]
 const SLIDER_MARKS = new Set(['command', 'fault', 'failure'])
 const MARK_POSITIONS = 400
+
+interface LiveCluster {
+  readonly source: TraceSource
+  readonly speed: number | undefined
+}
 
 interface Stop {
   readonly step: number
@@ -20,6 +28,7 @@ interface Stop {
 function listPlaybackStops(trace: ClusterTrace): Stop[] {
   const texts = new Map([0, trace.steps.length - 1].map((step) => [step, '']))
   for (const { step, kind, text } of trace.markers) if (kind === 'failure' || kind === 'note') texts.set(step, text)
+  for (const { step, event } of trace.modelSteps) texts.set(step, event)
   const changes = listChanges(trace).filter(({ isBackground }) => !isBackground)
   for (const { step } of changes) texts.delete(step)
   return [
@@ -49,7 +58,7 @@ function usePosition(props: PanelProps) {
 }
 
 /** The playback controls. The slider is spaced by change or by message, not by time, so idle periods take no room. */
-export function Playback({ isLive, ...props }: PanelProps & { isLive: boolean }) {
+export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | undefined }) {
   const { trace, step, selection, select } = props
   const [isPlaying, setPlaying] = useState(false)
   const [rate, setRate] = useState(1)
@@ -102,16 +111,13 @@ export function Playback({ isLive, ...props }: PanelProps & { isLive: boolean })
         <option value="change">by change</option>
         <option value="message">by message</option>
       </select>
-      <select aria-label="Playback rate" value={rate} onChange={(event) => setRate(Number(event.currentTarget.value))}>
-        {RATES_PER_SECOND.map((option) => (
-          <option value={option}>{option}/s</option>
-        ))}
-      </select>
+      {live && !isPlaying ? <ClusterSpeed {...live} select={select} /> : <PlaybackSpeed {...{ rate, setRate, unit }} />}
       <b role="timer">{formatVirtualTime(trace.getTimeMs(step))}</b>
       <div class="scrubber">
         <output class="clip" title={text}>
           {text}
         </output>
+        {trace.modelSteps.length > 0 && <StateLane {...props} toPercent={toPercent} />}
         {[...ticks].map(([key, mark]) => (
           <i key={key} class={mark.kind} style={{ left: `${toPercent(mark.step)}%` }} />
         ))}
@@ -124,12 +130,74 @@ export function Playback({ isLive, ...props }: PanelProps & { isLive: boolean })
           onInput={(event) => moveTo(Number(event.currentTarget.value))}
         />
       </div>
-      {isLive && (
+      {live && (
         <button aria-pressed={selection.step === undefined} onClick={() => select({ step: undefined })}>
           Follow live
         </button>
       )}
     </footer>
+  )
+}
+
+const PlaybackSpeed = ({ rate, setRate, unit }: { rate: number; setRate: (rate: number) => void; unit: string }) => (
+  <select
+    aria-label="Speed"
+    title={`The ${unit}s to play per second`}
+    value={rate}
+    onChange={(event) => setRate(Number(event.currentTarget.value))}
+  >
+    {RATES_PER_SECOND.map((option) => (
+      <option value={option}>{option}/s</option>
+    ))}
+  </select>
+)
+
+/** The speed control belongs to a live cluster, except while its history is being played. */
+function ClusterSpeed({ source, speed, select }: LiveCluster & Pick<PanelProps, 'select'>) {
+  const setSpeed = (factor: number) => {
+    if (factor > 0) select({ step: undefined })
+    // This command fails only if the connection is lost, which the page reports already.
+    source.send?.({ type: 'speed', factor }).catch(() => undefined)
+  }
+  return (
+    <select
+      class="cluster-speed"
+      aria-label="Speed"
+      title="The speed of the cluster's clock"
+      value={speed ?? ''}
+      onChange={(event) => setSpeed(Number(event.currentTarget.value))}
+    >
+      {speed === undefined && (
+        <option value="" disabled>
+          Variable speed
+        </option>
+      )}
+      {[...new Set([...CLUSTER_SPEEDS, speed ?? 0])].map((factor) => (
+        <option value={factor}>{factor === 0 ? 'Cluster paused' : `Cluster at ${factor}×`}</option>
+      ))}
+    </select>
+  )
+}
+
+/** The states of a model along the slider. */
+function StateLane({ toPercent, ...props }: PanelProps & { toPercent: (step: number) => number }) {
+  const { trace, select } = props
+  const current = findModelStepIndex(props)
+  const starts = trace.modelSteps.map(({ step }, index) => (index === 0 ? 0 : toPercent(step)))
+  return (
+    <div class="state-lane">
+      {trace.modelSteps.map(({ event, state, status }, index) => (
+        <button
+          class={status}
+          style={{ width: `${(starts[index + 1] ?? 100) - (starts[index] ?? 0)}%` }}
+          title={`${event} → ${state}: ${status}`}
+          aria-current={index === current}
+          onClick={() => select(showModelStep(trace, index))}
+        >
+          {state}
+        </button>
+      ))}
+    </div>
   )
 }
 

@@ -1,13 +1,13 @@
 /** The three origins of a trace, behind one interface: a report file, a live server and a Web Worker. */
 import type { InspectorCommand } from '#cluster/live-session'
 import type { TraceChunk } from '#inspection/trace'
-import type { InspectorPageConfig, Lesson, TraceUpdate, WorkerMessage } from '../protocol.ts'
+import type { InspectorPageConfig, Lesson, ModelCommand, TraceUpdate, WorkerMessage } from '../protocol.ts'
 
 export interface TraceSource {
   /** Delivers updates for as long as there are any. Rejects with a message for the user. */
   connect(onUpdate: (update: TraceUpdate) => void): Promise<void>
-  /** Sends a command, such as a fault or a manifest, to the running cluster. Absent for a recorded run. */
-  readonly send?: (command: InspectorCommand) => Promise<void>
+  /** Sends a command, such as a fault or a manifest, to the running cluster or model. Absent for a recorded run. */
+  readonly send?: (command: InspectorCommand | ModelCommand) => Promise<void>
   /** Replaces the playground's cluster with that of a lesson. */
   readonly startLesson?: (index: number) => Promise<void>
 }
@@ -47,16 +47,32 @@ function createServerSource(): TraceSource {
     if (!response.ok) throw new Error(await response.text())
     return response
   }
+  let cursor = 0
+  let listener: ((update: TraceUpdate) => void) | undefined
+  let lastRead = Promise.resolve()
+  const read = async () => {
+    const update = (await (await request(`/trace?cursor=${cursor}`)).json()) as TraceUpdate
+    cursor = update.cursor ?? 0
+    listener?.(update)
+  }
+  // Concurrent reads would have the same cursor, and deliver a chunk twice.
+  const queueRead = () => {
+    lastRead = lastRead.then(read)
+    return lastRead
+  }
   return {
     async connect(onUpdate) {
-      for (let cursor = 0; ; ) {
-        const update = (await (await request(`/trace?cursor=${cursor}`)).json()) as TraceUpdate
-        cursor = update.cursor ?? 0
-        onUpdate(update)
+      listener = onUpdate
+      for (;;) {
+        await queueRead()
         await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS))
       }
     },
-    send: async (command) => void (await request('/command', { method: 'POST', body: JSON.stringify(command) })),
+    async send(command) {
+      await request('/command', { method: 'POST', body: JSON.stringify(command) })
+      // The page must show the result before it offers the next command.
+      await queueRead()
+    },
   }
 }
 

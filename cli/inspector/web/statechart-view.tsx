@@ -1,5 +1,7 @@
+import type { RefObject } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { layoutStatechartToFit } from '#runtime/diagrams/statechart/fit'
 import { layoutStatechart, type StatechartLayout } from '#runtime/diagrams/statechart/layout'
 import {
   formatTransitionLabel,
@@ -10,6 +12,7 @@ import {
 import { layoutStatechartOutline } from '#runtime/diagrams/statechart/outline'
 import { renderStatechartSvg, type StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
+import type { Point } from '#runtime/diagrams/svg'
 import type { PanelProps } from './state.ts'
 
 const ZOOM_FACTOR = 1.25
@@ -17,6 +20,10 @@ const ZOOM_FACTOR = 1.25
 const OUTLINE_ZOOM = 1.3
 /** An actor's chart that would be smaller than this opens as an outline. */
 const MIN_LEGIBLE_ZOOM = 0.55
+/** A chart with all its levels is enlarged this much if there is room. */
+const ALL_LEVELS_ZOOM = 1.5
+/** If such a chart is illegible as a whole, it is shown at this size and scrolls to its active state. */
+const SCROLLING_ZOOM = 0.85
 
 /** Caches the layouts of each statechart, because computing one takes longer than a playback step. */
 const getLayouts = memoizeByIdentity((_statechart: Statechart) => new Map<string, Promise<StatechartLayout>>())
@@ -25,15 +32,19 @@ function useLayout(
   statechart: Statechart,
   focus: string,
   outlined: readonly number[] | undefined,
+  panel: RefObject<Element | null> | undefined,
 ): { layout: StatechartLayout | undefined; isPending: boolean } {
   const [result, setResult] = useState<{ statechart: Statechart; key: string; layout: StatechartLayout }>()
   const key = `${focus} ${outlined}`
   useEffect(() => {
     let isCurrent = true
     const layouts = getLayouts(statechart)
-    const pending =
-      layouts.get(key) ??
-      (outlined ? layoutStatechartOutline(statechart, focus, outlined) : layoutStatechart(statechart, { focus }))
+    const layOut = () => {
+      if (outlined) return layoutStatechartOutline(statechart, focus, outlined)
+      if (panel?.current) return layoutStatechartToFit(statechart, focus, panel.current.getBoundingClientRect())
+      return layoutStatechart(statechart, { focus })
+    }
+    const pending = layouts.get(key) ?? layOut()
     layouts.set(key, pending)
     void pending.then((layout) => isCurrent && setResult({ statechart, key, layout }))
     return () => void (isCurrent = false)
@@ -45,40 +56,59 @@ function useLayout(
 const measureZoom = (canvas: Element, { width }: StatechartLayout): number =>
   (canvas.querySelector('.paper')?.getBoundingClientRect().width ?? width) / width
 
+const readTransitions = (arrow: Element): number[] =>
+  arrow.getAttribute('data-transitions')?.match(/\d+/g)?.map(Number) ?? []
+
+function markEnabledArrows(canvas: Element | null, enabled: readonly number[] = []): void {
+  for (const arrow of canvas?.querySelectorAll('[data-transitions]') ?? []) {
+    const isEnabled = readTransitions(arrow).some((id) => enabled.includes(id))
+    arrow.classList.toggle('enabled', isEnabled)
+  }
+}
+
+interface StatechartViewProps extends Pick<PanelProps, 'selection' | 'select'> {
+  readonly statechart: Statechart
+  readonly overlay?: StatechartOverlay
+  readonly startsAsOutline?: boolean
+  /** Draws nested states and every label, even if the chart then has to scroll. */
+  readonly showsAllLevels?: boolean
+  /** The ids of the transitions whose arrows can be clicked. */
+  readonly enabledTransitions?: readonly number[]
+  readonly onArrowClick?: (transitions: readonly number[], at: Point) => void
+}
+
 /** A statechart that fits its panel, and can be panned, zoomed and opened one compound state at a time. */
-export function StatechartView({
-  statechart,
-  overlay,
-  startsAsOutline,
-  selection,
-  select,
-}: Pick<PanelProps, 'selection' | 'select'> & {
-  statechart: Statechart
-  overlay?: StatechartOverlay
-  startsAsOutline?: boolean
-}) {
+export function StatechartView(props: StatechartViewProps) {
+  const { statechart, overlay, startsAsOutline, showsAllLevels, selection, select } = props
   const ancestors = listFocusableStates(statechart).filter(({ path }) => isWithinState(selection.focus ?? '', path))
   const focus = ancestors.at(-1)?.path ?? ''
   const [chosenOutline, setOutline] = useState(startsAsOutline)
   const isOutline = chosenOutline ?? false
-  const { layout, isPending } = useLayout(statechart, focus, isOutline ? (overlay?.takenTransitions ?? []) : undefined)
+  const canvas = useRef<HTMLDivElement>(null)
+  const outlined = isOutline ? (overlay?.takenTransitions ?? []) : undefined
+  const { layout, isPending } = useLayout(statechart, focus, outlined, showsAllLevels ? canvas : undefined)
+  const maxZoom = isOutline ? OUTLINE_ZOOM : 1
   /** Undefined while the chart fits its panel. */
   const [zoom, setZoom] = useState<number>()
   const [showTable, setShowTable] = useState(false)
-  const canvas = useRef<HTMLDivElement>(null)
   const getZoom = () => zoom ?? (layout && canvas.current ? measureZoom(canvas.current, layout) : 1)
   useLayoutEffect(() => {
-    if (chosenOutline === undefined && overlay !== undefined && getZoom() < MIN_LEGIBLE_ZOOM) setOutline(true)
+    if (overlay === undefined || getZoom() >= MIN_LEGIBLE_ZOOM) return
+    if (showsAllLevels) setZoom(SCROLLING_ZOOM)
+    else if (chosenOutline === undefined) setOutline(true)
   }, [layout])
+  useLayoutEffect(() => markEnabledArrows(canvas.current, props.enabledTransitions))
   useEffect(() => setZoom(undefined), [statechart, focus])
   useLayoutEffect(() => {
     if (zoom === undefined) return
     canvas.current?.querySelector('.active > .box')?.scrollIntoView({ block: 'center', inline: 'center' })
   }, [zoom === undefined, String(overlay?.activeStates)])
-  const openState = (event: MouseEvent) => {
+  const handleClick = (event: MouseEvent) => {
     event.preventDefault()
     const state = (event.target as Element).closest('a')?.querySelector('[data-state]')
     if (state) select({ focus: state.getAttribute('data-state') ?? '' })
+    const arrow = (event.target as Element).closest('.enabled')
+    if (arrow) props.onArrowClick?.(readTransitions(arrow), { x: event.clientX, y: event.clientY })
   }
   const pan = ({ buttons, movementX, movementY }: PointerEvent) =>
     buttons === 1 && canvas.current?.scrollBy(-movementX, -movementY)
@@ -119,14 +149,14 @@ export function StatechartView({
         tabIndex={0}
         aria-label="Statechart"
         aria-busy={isPending}
-        onClick={openState}
+        onClick={handleClick}
         onPointerMove={pan}
         onWheel={zoomWithWheel}
       >
         {layout && (
           <div
             class={zoom === undefined ? 'fit' : ''}
-            style={{ zoom: String(zoom ?? (isOutline ? OUTLINE_ZOOM : 1)) }}
+            style={{ zoom: String(zoom ?? (showsAllLevels ? ALL_LEVELS_ZOOM : maxZoom)) }}
             dangerouslySetInnerHTML={{ __html: renderStatechartSvg(layout, { overlay, linkTo: () => '#' }) }}
           />
         )}

@@ -85,7 +85,12 @@ function listSteps(trace: ClusterTrace, script: readonly ScriptStep[]): SummaryR
     return { step: previousStep, kind: call.kind, text: call.source, call }
   })
   const others = [...markers].map((marker) => ({ ...marker, text: marker.text.split('\n')[0] ?? '' }))
-  return [...calls, ...others].sort((a, b) => a.step - b.step)
+  const events = trace.modelSteps.map(({ step, event, state }) => ({
+    step,
+    kind: 'model',
+    text: `${event} → ${state}`,
+  }))
+  return [...events, ...calls, ...others].sort((a, b) => a.step - b.step)
 }
 
 function StepList({ trace, step, select, script }: PanelProps & { script: readonly ScriptStep[] }) {

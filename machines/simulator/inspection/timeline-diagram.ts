@@ -1,4 +1,4 @@
-/** Selects what the timeline diagram of a run shows: nodes, workloads, requests, commands and faults. */
+/** Selects what the timeline diagram of a run shows: a model's states, nodes, workloads, requests, commands and faults. */
 import { groupBy } from '#base/collections/group-by'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type {
@@ -32,6 +32,7 @@ const MAX_EXAMPLE_LANES = 4
 const MAX_REQUEST_SAMPLES = 600
 const [MIN_FINAL_STATE_MS, MAX_FINAL_STATE_MS] = [1_000, 7_000]
 const READY_TONES: readonly TimelineTone[] = ['superseded', 'healthy']
+const MODEL_TONES = { passed: 'healthy', failed: 'failed', inconclusive: 'waiting' } as const
 const ALL_TONES: readonly TimelineTone[] = ['completed', ...READY_TONES, 'starting', 'waiting', 'ending', 'failed']
 
 export function selectTimeline(trace: ClusterTrace, filter: TimelineFilter = {}): TimelineDiagram {
@@ -44,14 +45,18 @@ export function selectTimeline(trace: ClusterTrace, filter: TimelineFilter = {})
       .map((lane) => ({ ...lane, segments: clipSegments(lane.segments, startMs, endMs) }))
       .filter(({ segments }) => segments.length > 0)
   const [nodes, pods] = [clip(allNodes), clip(allPods)]
+  const model = clip([createModelLane(trace)])
   const requests = startMs <= endMs ? plotRequests(trace, startMs, endMs) : []
   const marks = listMarks(trace).filter(({ atMs }) => atMs >= startMs && atMs <= endMs)
   const changesMs = [
-    ...[...nodes, ...pods].flatMap(({ segments }) => segments.flatMap((segment) => [segment.startMs, segment.endMs])),
+    ...[...model, ...nodes, ...pods].flatMap(({ segments }) =>
+      segments.flatMap((segment) => [segment.startMs, segment.endMs]),
+    ),
     ...requests.flatMap(listOutageBoundsMs),
     ...marks.map(({ atMs }) => atMs),
   ]
   const sections = [
+    { title: 'Model', plots: [], lanes: model },
     nodes.length > MAX_NODE_LANES
       ? summarizeLanes('Nodes', 'nodes', nodes)
       : { title: 'Nodes', plots: [], lanes: nodes },
@@ -65,6 +70,18 @@ export function selectTimeline(trace: ClusterTrace, filter: TimelineFilter = {})
     marks,
     sections: sections.filter(({ plots, lanes }) => plots.length + lanes.length > 0),
   }
+}
+
+/** Each state of a model is awaited from the start of its event until its conditions are true. */
+function createModelLane({ modelSteps }: ClusterTrace): TimelineLane {
+  const segments = modelSteps.flatMap(({ step, startMs, reachedAtMs, state, status }, i): TimelineSegment[] => {
+    const endMs = modelSteps[i + 1]?.startMs ?? Infinity
+    const label = status === 'passed' ? state : `${state}: ${status}`
+    const result = { step, startMs: reachedAtMs ?? startMs, endMs, label, tone: MODEL_TONES[status] }
+    if (result.startMs <= startMs) return [result]
+    return [{ step, startMs, endMs: result.startMs, label: `awaiting ${state}`, tone: 'waiting' }, result]
+  })
+  return { label: 'State', segments }
 }
 
 /** The selected pods come with their nodes, and a node that is the selected object comes with its pods. */

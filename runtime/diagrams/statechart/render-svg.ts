@@ -2,6 +2,7 @@ import type { Figure } from '../slides.ts'
 import { type DiagramTheme, renderArrow, renderRect, renderSvgDocument, renderText } from '../svg.ts'
 import { escapeXml, LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
 import type { PositionedStatechartEdge, PositionedStatechartNode, StatechartLayout } from './layout.ts'
+import { listMarkRules, renderStateMark } from './marks.ts'
 import { isWithinState } from './model.ts'
 
 /** The parts of a statechart to highlight for a run. */
@@ -10,6 +11,14 @@ export interface StatechartOverlay {
   readonly activeStates?: readonly string[]
   /** The ids of the transitions that were taken. */
   readonly takenTransitions?: readonly number[]
+  /** The dotted paths of the states that a test has covered. They get a tick, and the others a dotted border. */
+  readonly coveredStates?: readonly string[]
+  /** The ids of the transitions that a test has covered. The arrows of the others are dotted. */
+  readonly coveredTransitions?: readonly number[]
+  /** The dotted paths of the states in which a test failed. They get a cross. */
+  readonly failedStates?: readonly string[]
+  /** The ids of the transitions that led to the failure. Their arrows are thick and dashed. */
+  readonly failedTransitions?: readonly number[]
 }
 
 export interface StatechartSvgOptions {
@@ -40,17 +49,50 @@ export function renderStatechartSvg(layout: StatechartLayout, options: Statechar
       renderText([line], { x: MARGIN_PX, y: layout.height + i * LINE_HEIGHT_PX }, className),
     ),
   ]
-  return renderSvgDocument(layout.title, size, elements, options.theme)
+  return renderSvgDocument(layout.title, size, elements, options.theme, figure.listExtraRules)
 }
 
 export function toStatechartFigure(layout: StatechartLayout, options: StatechartSvgOptions = {}): Figure {
   const isTaken = (ids: readonly number[]) => ids.some((id) => options.overlay?.takenTransitions?.includes(id))
   const elements = [
     ...layout.nodes.map((node) => renderNode(node, options)),
-    ...layout.edges.map((edge) => renderEdge(edge, isTaken(edge.transitions))),
+    ...layout.edges.map((edge) => renderEdge(edge, options.overlay)),
   ]
   const notes = layout.notes.map(({ text, transitions }) => ({ text, isHighlighted: isTaken(transitions) }))
-  return { ...layout, elements, notes }
+  return { ...layout, elements, notes, listExtraRules: hasTestResults(options.overlay) ? listMarkRules : undefined }
+}
+
+const hasTestResults = (overlay: StatechartOverlay = {}): boolean =>
+  [overlay.coveredStates, overlay.coveredTransitions, overlay.failedStates, overlay.failedTransitions].some(Boolean)
+
+/** Returns the CSS classes and the badges that an overlay gives to a state. */
+function highlightState(node: PositionedStatechartNode, overlay: StatechartOverlay = {}) {
+  const path = node.state?.path ?? ''
+  const contains = (paths: readonly string[] = []) => path !== '' && paths.some((each) => isWithinState(each, path))
+  const isActive = contains(overlay.activeStates)
+  const classes = isActive ? ['active'] : []
+  const marks: string[] = []
+  if (!hasTestResults(overlay) || node.kind === 'group' || node.kind === 'history') return { classes, marks }
+
+  const rightCorner = { x: node.x + node.width - 2, y: node.y + 2 }
+  if (isActive) marks.push(renderStateMark('active', { x: node.x + 2, y: node.y + 2 }))
+  if (contains(overlay.failedStates)) {
+    marks.push(renderStateMark('failed', rightCorner))
+    classes.push('failed')
+  } else if (contains(overlay.coveredStates)) {
+    marks.push(renderStateMark('covered', rightCorner))
+    if (!isActive) classes.push('covered')
+  } else if (!isActive && overlay.coveredStates !== undefined) classes.push('uncovered')
+  return { classes, marks }
+}
+
+function getEdgeClass(ids: readonly number[], overlay: StatechartOverlay): string | undefined {
+  const { failedTransitions, takenTransitions, coveredTransitions } = overlay
+  if (ids.some((id) => failedTransitions?.includes(id))) return 'failed'
+  if (ids.some((id) => takenTransitions?.includes(id))) return 'taken'
+  if (ids.length === 0 || coveredTransitions === undefined) return undefined
+  // An arrow that merges several transitions must not hide one that was never tested.
+  return ids.every((id) => coveredTransitions.includes(id)) ? 'covered' : 'uncovered'
 }
 
 function renderNode(node: PositionedStatechartNode, { overlay, linkTo }: StatechartSvgOptions): string {
@@ -60,10 +102,11 @@ function renderNode(node: PositionedStatechartNode, { overlay, linkTo }: Statech
   if (kind === 'reference' || kind === 'any')
     return renderRect(node, 'line dashed', node.height / 2) + renderText([node.title], titleTop, 'muted', 'middle')
   const path = state?.path ?? ''
-  const isActive = path !== '' && overlay?.activeStates?.some((active) => isWithinState(active, path))
+  const { classes, marks } = highlightState(node, overlay)
+  const className = [kind === 'collapsed' ? 'state collapsed' : 'state', ...classes].join(' ')
   const innerBorder = { x: node.x + 3, y: node.y + 3, width: node.width - 6, height: node.height - 6 }
   const element = [
-    `<g class="state${kind === 'collapsed' ? ' collapsed' : ''}${isActive ? ' active' : ''}" data-state="${escapeXml(path)}">`,
+    `<g class="${className}" data-state="${escapeXml(path)}">`,
     state?.description === undefined ? '' : `<title>${escapeXml(state.description)}</title>`,
     renderRect(
       node,
@@ -75,16 +118,21 @@ function renderNode(node: PositionedStatechartNode, { overlay, linkTo }: Statech
       ? renderText([node.title], titleBox, 'heading')
       : renderText([node.title], titleTop, 'heading', 'middle'),
     renderText(node.body, { ...titleTop, y: titleTop.y + LINE_HEIGHT_PX + 4 }, 'muted', 'middle'),
+    ...marks,
     '</g>',
   ].join('')
   return kind === 'collapsed' && linkTo ? `<a href="${escapeXml(linkTo(path))}">${element}</a>` : element
 }
 
-function renderEdge({ points, labels, labelBox, transitions }: PositionedStatechartEdge, isTaken: boolean): string {
+function renderEdge(
+  { points, labels, labelBox, transitions }: PositionedStatechartEdge,
+  overlay: StatechartOverlay = {},
+): string {
+  const className = getEdgeClass(transitions, overlay)
   const label =
     labelBox === undefined
       ? ''
       : renderRect(labelBox, 'paper', 4) +
         renderText(labels, { x: labelBox.x + labelBox.width / 2, y: labelBox.y + 1 }, '', 'middle')
-  return `<g${isTaken ? ' class="taken"' : ''} data-transitions="${transitions.join(' ')}">${renderArrow(points)}${label}</g>`
+  return `<g${className ? ` class="${className}"` : ''} data-transitions="${transitions.join(' ')}">${renderArrow(points)}${label}</g>`
 }

@@ -49,7 +49,7 @@ test("a student steps through a scenario's notes, and goes on by hand", async (c
   }
   await click(page, 'Go on by hand')
   await poll(() => page.locator('.pod.good').count()).toBe(2)
-  await click(page, '10×')
+  await page.getByLabel('Speed').selectOption('10')
   await click(page, 'Apply')
   await poll(() => page.locator('.pod.good').count()).toBe(3)
 })

@@ -177,7 +177,7 @@ test('the playground marks the lines of errors, and runs edited manifests', asyn
   await expectText(alert).toContain('manifest:6:13: spec.replicas')
   await expectText(markedLine).toBe('  replicas: -1')
   await apply(createSampleManifest(2).replace('name: web', 'name: edited'))
-  await click(page, '10×')
+  await page.getByLabel('Speed').selectOption('10')
   await poll(() => page.locator('.pod.good').count()).toBe(2)
   expect(await page.getByLabel('Pod', { exact: true }).inputValue()).toMatch(/^pods\/default\/edited-/)
   expect([await alert.count(), await markedLine.count()]).toEqual([0, 0])

@@ -4,6 +4,7 @@ import { createMachine } from 'xstate'
 import { importTool } from '#cli/dev/optional-tools'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { drawStatechart } from '#machines/diagrams'
+import { layoutStatechartToFit } from '#runtime/diagrams/statechart/fit'
 import { layoutStatechart } from '#runtime/diagrams/statechart/layout'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { skipWithoutTools } from '#test/support/prerequisites'
@@ -80,6 +81,30 @@ test('an overlay highlights active states with their ancestors, and taken transi
     'on.sound.muted',
   ])
   expect(svg.match(/class="taken"[^>]*/g)).toEqual(['class="taken" data-transitions="0"'])
+})
+
+test.each([false, true])('active, covered and failed differ in more than colour (slide: %s)', async (slide) => {
+  const states = { a: { on: { go: 'b' } }, b: { on: { next: 'c' } }, c: { on: { one: 'd', other: 'd' } }, d: {} }
+  const covered = { coveredStates: ['a', 'b', 'c'], coveredTransitions: [0, 1, 2] }
+  const overlay = { ...covered, activeStates: ['b'], failedStates: ['c'], failedTransitions: [1] }
+  const svg = String(await drawStatechart(createMachine({ initial: 'a', states }), { overlay, slide }))
+  const listMarks = (state: string) =>
+    svg
+      .split('\n')
+      .find((line) => line.includes(`data-state="${state}"`))
+      ?.match(/(?<=mark-)\w+/g)
+  expect(Object.keys(states).map(listMarks)).toEqual([['covered'], ['active', 'covered'], ['failed'], null])
+  expect(svg.match(/\w+(?=" data-transitions)/g)).toEqual(['covered', 'failed', 'uncovered'])
+  expect(svg).toContain('.uncovered>.line{stroke-dasharray')
+})
+
+test('a chart that is fitted to a panel takes the shape of that panel', async () => {
+  const states = { a: { on: { go: 'b' } }, b: { on: { go: 'c' } }, c: { on: { go: 'd' } }, d: {} }
+  const statechart = describeStatechart(createMachine({ initial: 'a', states }))
+  const wide = await layoutStatechartToFit(statechart, '', { width: 900, height: 200 })
+  const tall = await layoutStatechartToFit(statechart, '', { width: 200, height: 300 })
+  expect(wide.width).toBeGreaterThan(wide.height)
+  expect(tall.width).toBeLessThan(tall.height)
 })
 
 test('createMachine rebuilds every machine from its JSON', async () => {

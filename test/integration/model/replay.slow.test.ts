@@ -59,7 +59,7 @@ test('a failure keeps its diff, has a report, and is replayed with the present c
   expect(message).toMatch(/note \(seed 5, at .*1\. create: present.*Replay: .*Inspect: /s)
   expect(summary?.message).toBe('The path "create" fails. The case "note: create" has the report.')
   expect(message).toMatch(/● create → present\n +present {2}\(step 1 ✗\)/)
-  const model = { statechart: { id: 'note' }, overlay: { activeStates: ['present'], takenTransitions: [0] } }
+  const model = { statechart: { id: 'note' }, overlay: { failedStates: ['present'], takenTransitions: [0] } }
   expect(readReportedModel(/Inspect: (.*)/.exec(message)?.[1] ?? '')).toMatchObject(model)
 
   const paths = /orrery replay (.*)/.exec(message)?.[1]?.split(' ') ?? []

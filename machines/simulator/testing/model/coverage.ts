@@ -35,11 +35,11 @@ export function toCoverageOverlay(machine: AnyStateMachine, { states, transition
   const nodes = listStateNodes(machine)
   const definitions: readonly object[] = listTransitionDefinitions(machine)
   return {
-    activeStates: nodes
+    coveredStates: nodes
       .slice(1)
       .filter((node) => !states.unreached.includes(formatStatePath(node)))
       .map(({ path }) => path.map((key) => key.replaceAll('.', '\\.')).join('.')),
-    takenTransitions: nodes
+    coveredTransitions: nodes
       .flatMap(listTransitions)
       .filter(({ text }) => !transitions.unreached.includes(text))
       .map(({ definition }) => definitions.indexOf(definition)),

@@ -12,11 +12,12 @@ import { toCoverageOverlay } from './coverage.ts'
 import { listActiveKeys, type PlannedPath, type PlannedStep } from './path.ts'
 import type { ModelPlan } from './test-plan.ts'
 
-/** Highlights the transitions of a path, and the states in which it ends. */
-export const createPathOverlay = (plan: ModelPlan, path: PlannedPath): StatechartOverlay => ({
-  ...toCoverageOverlay(plan.test.machine, plan.getCoverage([path])),
-  activeStates: listActiveStatePaths((path.at(-1) as PlannedStep).state.value),
-})
+/** Marks the states in which a failing path ends, highlights its transitions, and ticks the states on its way. */
+export function createPathOverlay(plan: ModelPlan, path: PlannedPath): StatechartOverlay {
+  const { coveredStates = [], coveredTransitions = [] } = toCoverageOverlay(plan.test.machine, plan.getCoverage([path]))
+  const failedStates = listActiveStatePaths((path.at(-1) as PlannedStep).state.value)
+  return { coveredStates, takenTransitions: coveredTransitions, failedStates }
+}
 
 /** If the outline would exceed this many lines, it shows only the states and transitions on the path. */
 const MAX_OUTLINE_LINES = 30

@@ -269,9 +269,13 @@ it('shows the failing path and the coverage in the statechart', async () => {
     '  frozen  (step 1 ✗)',
     '    ○ thaw → open',
   ])
-  expect(failures[0]?.overlay).toEqual({ activeStates: ['frozen'], takenTransitions: [2] })
-  expect(coverage.overlay).toEqual({ activeStates: ['open'], takenTransitions: [0, 1] })
-  expect(await drawStatechart(machine, { overlay: coverage.overlay })).toContain('active" data-state="open"')
+  expect(failures[0]?.overlay).toEqual({
+    coveredStates: ['open', 'frozen'],
+    failedStates: ['frozen'],
+    takenTransitions: [2],
+  })
+  expect(coverage.overlay).toEqual({ coveredStates: ['open'], coveredTransitions: [0, 1] })
+  expect(await drawStatechart(machine, { overlay: coverage.overlay })).toContain(' covered" data-state="open"')
 })
 
 it('types each action and arbitrary by its event', async () => {

@@ -1,0 +1,135 @@
+/** The lists of the Model view: the steps of the current path, and all paths with their verdicts. */
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { renderStateMark, type StateMark } from '#runtime/diagrams/statechart/marks'
+import { formatVirtualTime } from '#runtime/options/duration'
+import type { VerdictStatus } from '#runtime/verdict'
+import { findModelStepIndex, goBack, hasActors, type ModelProps, showModelStep } from './model-state.ts'
+import { usePaging } from './paged.tsx'
+
+const PATHS_PER_PAGE = 100
+const STATUSES = ['failed', 'inconclusive', 'passed', undefined] as const
+const NOT_RUN = 'not run'
+
+/** The badge that a state has on the chart. */
+export const MarkIcon = ({ mark }: { mark: StateMark }) => (
+  <svg
+    class="icon"
+    viewBox="-7 -7 14 14"
+    aria-hidden
+    dangerouslySetInnerHTML={{ __html: renderStateMark(mark, { x: 0, y: 0 }) }}
+  />
+)
+
+const StatusIcon = ({ status }: { status: VerdictStatus | undefined }) => (
+  <span class="status-icon" role="img" aria-label={status ?? NOT_RUN} title={status ?? NOT_RUN}>
+    {status === 'passed' && <MarkIcon mark="covered" />}
+    {status === 'failed' && <MarkIcon mark="failed" />}
+    {status === 'inconclusive' && <i class="icon inconclusive">?</i>}
+    {status === undefined && <i class="icon blank" />}
+  </span>
+)
+
+/** Returns the ref of a list that keeps its current row in view. */
+function useScrollToCurrent(current: number | undefined) {
+  const list = useRef<HTMLOListElement>(null)
+  useLayoutEffect(() => {
+    list.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' })
+  }, [current])
+  return list
+}
+
+export function ModelSteps(props: ModelProps) {
+  const { trace, select, model, runner } = props
+  const current = findModelStepIndex(props)
+  return (
+    <section class="column model-steps" aria-label="Current path">
+      <div class="caption">
+        <span>
+          <b>Current path</b>
+        </span>
+        {model.pathSource && <CopyPath key={model.pathSource} source={model.pathSource} />}
+      </div>
+      <ol ref={useScrollToCurrent(current)} class="scroll">
+        {trace.modelSteps.map(({ event, state, status, startMs }, index) => (
+          <li key={index}>
+            <button class="row" aria-current={index === current} onClick={() => select(showModelStep(trace, index))}>
+              <StatusIcon status={status} />
+              <span class="wrap grow">
+                <b>{event}</b> <small>→ {state}</small>
+              </span>
+              {hasActors(trace) && <time>{formatVirtualTime(startMs)}</time>}
+            </button>
+            {runner && (
+              <button
+                class="go-back"
+                aria-label={`Go back to step ${index}: ${event}`}
+                title="Go back to this step"
+                disabled={index === trace.modelSteps.length - 1}
+                aria-disabled={runner.activity !== undefined}
+                onClick={() => goBack(runner, index)}
+              >
+                ↶
+              </button>
+            )}
+          </li>
+        ))}
+      </ol>
+    </section>
+  )
+}
+
+function CopyPath({ source }: { source: string }) {
+  const [isCopied, setCopied] = useState(false)
+  const copy = async () => {
+    try {
+      await navigator.clipboard.writeText(source)
+      setCopied(true)
+    } catch {
+      // A report that is served over plain HTTP, or in a frame, has no access to the clipboard.
+      prompt('Copy this value for the option "paths":', source)
+    }
+  }
+  return (
+    <button title={`paths: ${source}`} aria-live="polite" onClick={copy} onBlur={() => setCopied(false)}>
+      {isCopied ? 'Copied' : 'Copy path'}
+    </button>
+  )
+}
+
+export function ModelPaths({ model: { paths = [], tracedPath }, runner }: ModelProps) {
+  const [visible, more] = usePaging(paths, PATHS_PER_PAGE + (tracedPath ?? 0))
+  const list = useScrollToCurrent(tracedPath)
+  if (paths.length === 0) return null
+  const counts = STATUSES.flatMap((status) => {
+    const count = paths.filter((path) => path.status === status).length
+    return count === 0 ? [] : `${count} ${status ?? NOT_RUN}`
+  })
+  const Row = runner === undefined ? 'div' : 'button'
+  return (
+    <section class="column model-paths" aria-label="Paths">
+      <div class="caption">
+        <b>Paths</b>
+        <span class="muted">{counts.join(', ')}</span>
+      </div>
+      <ol ref={list} class="scroll">
+        {visible.map(({ events, status, message }, index) => (
+          <li key={index}>
+            <Row
+              class="row"
+              title={runner && 'Run this path'}
+              aria-current={index === tracedPath}
+              aria-disabled={runner?.activity !== undefined}
+              onClick={() => runner?.run({ type: 'run-path', index }, 'Running the path')}
+            >
+              <StatusIcon status={status} />
+              <span class="wrap grow">
+                {events.join(' → ') || 'setup'} {message && <small title={message}>{message}</small>}
+              </span>
+            </Row>
+          </li>
+        ))}
+        {more && <li>{more}</li>}
+      </ol>
+    </section>
+  )
+}

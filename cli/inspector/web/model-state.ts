@@ -1,0 +1,57 @@
+/** The state that the parts of the Model view share. */
+import { useState } from 'preact/hooks'
+import { type ClusterTrace, findLastAtMost } from '#inspection/trace'
+import { getErrorMessage } from '#runtime/error-message'
+import type { InspectorSelection, ModelCommand, ModelSummary } from '../protocol.ts'
+import type { TraceSource } from './sources.ts'
+import type { PanelProps } from './state.ts'
+
+export interface ModelRunner {
+  /** Describes the command that is running, if there is one. Further commands are ignored meanwhile. */
+  readonly activity: string | undefined
+  readonly error: string
+  readonly run: (command: ModelCommand, activity: string) => void
+}
+
+export interface ModelProps extends PanelProps {
+  readonly model: ModelSummary
+  /** Undefined in a report. */
+  readonly runner: ModelRunner | undefined
+}
+
+export function useModelRunner({ send }: TraceSource, select: PanelProps['select']): ModelRunner | undefined {
+  const [activity, setActivity] = useState<string>()
+  const [error, setError] = useState('')
+  if (send === undefined) return undefined
+  const run = async (command: ModelCommand, description: string) => {
+    if (activity !== undefined) return
+    setActivity(description)
+    setError('')
+    try {
+      await send(command)
+      // The selected object may not exist on the new path.
+      select({ step: undefined, object: undefined })
+    } catch (failure) {
+      setError(getErrorMessage(failure))
+    }
+    setActivity(undefined)
+  }
+  return { activity, error, run: (command, description) => void run(command, description) }
+}
+
+export const goBack = (runner: ModelRunner, index: number): void => runner.run({ type: 'go-back', index }, 'Going back')
+
+/** Returns whether the model drives a cluster or a simulation, so that there is a map and virtual time to show. */
+export const hasActors = (trace: ClusterTrace): boolean => trace.actors.length > 0
+
+/** Returns the index of the model's step at the time cursor. */
+export function findModelStepIndex({ trace, step }: PanelProps): number {
+  const index = findLastAtMost(trace.modelSteps, step, (modelStep) => modelStep.step)
+  return Math.max(0, index)
+}
+
+/** Selects the end of a model's step, where the map shows its result. */
+export function showModelStep(trace: ClusterTrace, index: number): InspectorSelection {
+  const nextStart = trace.modelSteps[index + 1]?.step ?? trace.steps.length
+  return { step: String(nextStart - 1), why: undefined }
+}
