@@ -287,3 +287,9 @@ export const createLookAheadOption = () =>
 
 export const createStrictModeOption = () =>
   new Option('--strict', 'exit with code 2 if a feature is used that is not modelled')
+
+export const createModelPathOption = () =>
+  new Option(
+    '--path <events>',
+    'of a model: the events to run, such as drain,scale#2, where #2 is the second sample (default: the first path that fails, or else the longest)',
+  ).argParser((text) => text.split(',').flatMap((name) => name.trim() || []))

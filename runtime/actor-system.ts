@@ -165,6 +165,10 @@ export class ActorSystem {
       throw new Error('this actor system has no recording: discardRecording() was called')
     return this.operations
   }
+  /** False after `discardRecording`. @internal */
+  get hasRecording(): boolean {
+    return this.operations !== undefined
+  }
   /** The values of `note` effects, by topic and key. Immutable: a new note yields a new map. */
   get notes(): ActorSystemState['notes'] {
     return this.state.notes

@@ -20,6 +20,15 @@ export interface Recording<Setting = unknown> {
   readonly end: { readonly count: number; readonly steps: number; readonly at: number }
 }
 
+/** A moment of a run: the `end` that its recording had then, and the number of its operations. */
+export type RecordingPosition = Recording['end'] & { readonly operations: number }
+
+/** A function to call when a replay reaches a position. */
+export interface ReplayBreakpoint {
+  readonly position: RecordingPosition
+  readonly onReached: () => void
+}
+
 /**
  * Captures the run so far for `replayRecording`.
  *
@@ -43,6 +52,7 @@ export class ReplayDivergedError extends Error {
  *
  * @param until The delivery number at which to stop. Defaults to the end of the recording.
  * @param driver The driver that the recorded run used. Defaults to time order.
+ * @param breakpoints In the order of the run. They need a replay to the end.
  * @throws {ReplayDivergedError} When the run departs from the recording.
  */
 export function replayRecording(
@@ -50,14 +60,24 @@ export function replayRecording(
   recording: Recording,
   until = recording.end.count,
   driver: SimulationDriver = timeOrderedDriver,
+  breakpoints: readonly ReplayBreakpoint[] = [],
 ): void {
   const { operations, end } = recording
   for (const address of findExternalAddresses(recording))
     if (!system.internals.externalHandlers.has(address)) system.bindExternal(address, () => undefined)
-  for (const { after, steps, at, operation } of operations) {
+  const visitBreakpoints = (operationCount: number): void => {
+    for (const { position, onReached } of breakpoints) {
+      if (position.operations !== operationCount) continue
+      advanceTo(system, position, driver)
+      onReached()
+    }
+  }
+  visitBreakpoints(0)
+  for (const [i, { after, steps, at, operation }] of operations.entries()) {
     if (after >= until && until < end.count) break
     advanceTo(system, { count: after, steps, at }, driver)
     system.operate(operation)
+    visitBreakpoints(i + 1)
   }
   if (until >= end.count) return advanceTo(system, end, driver)
   while (system.counts.count < until) stepOrThrow(system, until, driver)

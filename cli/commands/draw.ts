@@ -22,6 +22,7 @@ import { isRecordingArgument, runInputAndRecordTrace, warnAboutUnmatchedNotes } 
 import {
   CLUSTER_FLAG_NAMES,
   createCommandWithClusterFlags,
+  createModelPathOption,
   findGivenFlag,
   parseDurationFlag,
   parseWholeNumberFlag,
@@ -71,7 +72,7 @@ const defineCommand = () =>
       withSuggestions(
         new Argument(
           '[inputs...]',
-          'a machine id (see --list), a kind, a component or FILE.ts[#name]; for a run: manifests, a scenario or a recording',
+          'a machine id (see --list), a kind, a component or FILE.ts[#name]; for a run: manifests, a scenario, a model or a recording',
         ),
         machines.map(({ id }) => id),
       ),
@@ -80,6 +81,7 @@ const defineCommand = () =>
     .option('--list', 'list the built-in machines, as text or with --format json')
     .option('--all', 'every built-in machine')
     .option('--overlay <inputs...>', 'highlight the transitions taken in a run and the states active at its end')
+    .addOption(createModelPathOption())
     .optionsGroup('Filter:')
     .option('--object <kind/name>', 'of a run: only this object and what it owns, and the causes of their changes')
     .option('--actors <names>', 'of a run: only what these components do, such as kubelet,etcd/cp-1', (names) =>
@@ -170,8 +172,8 @@ function chooseView(inputs: readonly string[], flags: DrawFlags): DiagramView {
   const [view, other] = RUN_VIEWS.filter((name) => flags[name] !== undefined)
   if (other !== undefined) throw new InvalidInputError(`--${view} and --${other} are different views; choose one`)
   if (view !== undefined) return view
-  const { object, actors, since, until, messages, background } = flags
-  const isAboutRun = (object ?? actors ?? since ?? until ?? messages ?? background) !== undefined
+  const { object, actors, since, until, messages, background, path } = flags
+  const isAboutRun = (object ?? actors ?? since ?? until ?? messages ?? background ?? path) !== undefined
   const namesMachine = (input: string) => !existsSync(input) && !isRecordingArgument(input) && /^\w[\w-]*$/.test(input)
   return isAboutRun && !flags.overlay && !flags.all && !inputs.some(namesMachine) ? 'sequence' : 'statechart'
 }

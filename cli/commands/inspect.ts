@@ -1,4 +1,4 @@
-/** `orrery inspect`: opens the inspector on a live cluster, a scenario or a recording. */
+/** `orrery inspect`: opens the inspector on a live cluster, a scenario, a model or a recording. */
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
@@ -10,9 +10,19 @@ import { type ConfigFlag, withConfig } from '../input/config.ts'
 import { type InputFlags, loadManifestPaths } from '../input/manifests.ts'
 import { createLesson } from '../inspector/lesson.ts'
 import { LiveInspector } from '../inspector/live.ts'
+import { inspectModel } from '../inspector/model-session.ts'
 import { renderLivePage, renderPlaygroundPage, renderReportPage } from '../inspector/page.ts'
 import { openInBrowser } from '../inspector/report.ts'
-import { isModulePath, isRecordingArgument, recordInput, runInputAndRecordTrace } from '../inspector/run-input.ts'
+import {
+  isModulePath,
+  isRecordingArgument,
+  loadRunInput,
+  type RecordedInput,
+  recordInput,
+  recordLoadedInput,
+  splitTestName,
+  traceRecordedInput,
+} from '../inspector/run-input.ts'
 import { type InspectorServer, startInspectorServer } from '../inspector/server.ts'
 import { recordWalkthroughs } from '../inspector/walkthroughs.ts'
 import {
@@ -26,10 +36,11 @@ import { createOutputFolder, writeOutputFile, writePrivateFile } from '../output
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { printLine } from '../output/terminal.ts'
 import { LiveClock } from '../serve/live-clock.ts'
+import { isLoadedModel } from '../test/load.ts'
 
 export const inspectCommand = () =>
   createCommandWithInputFlags('inspect')
-    .argument('[paths...]', 'manifests for a live cluster, a scenario file, or a recording')
+    .argument('[paths...]', 'manifests for a live cluster, FILE.ts[#name] with a scenario or a model, or a recording')
     .option('--port <n>', 'the loopback port; 0 takes any free port', parseWholeNumberFlag, 0)
     .option('--no-open', 'only print the URL')
     .option(
@@ -38,8 +49,7 @@ export const inspectCommand = () =>
     )
     .action(async (paths, flags, command) => {
       const options = toClusterOptions(flags)
-      if (paths.every((path) => isModulePath(path) || isRecordingArgument(path)))
-        rejectFlags(command, INPUT_FLAG_NAMES, 'needs manifests to apply')
+      if (paths.every(isTestOrRecording)) rejectFlags(command, INPUT_FLAG_NAMES, 'needs manifests to apply')
       if (flags.port > 65_535) throw new InvalidInputError('--port must be at most 65535')
       const title = paths.filter((path) => path.length < 100).join(' ') || 'orrery inspect'
       if (flags.playground !== undefined) {
@@ -47,15 +57,29 @@ export const inspectCommand = () =>
         assertSafeOutputs({ playground: flags.playground }, paths)
         return writePlayground(flags.playground, paths, options, flags)
       }
-      const { url } = paths.some((path) => isModulePath(path) || isRecordingArgument(path))
-        ? await startInspectorServer(
-            await renderReportPage(title, await runInputAndRecordTrace(paths, options, flags, { hasScript: true })),
-            flags.port,
-          )
+      const { url } = paths.some(isTestOrRecording)
+        ? await inspectTestOrRecording(title, paths, options, flags)
         : await inspectLiveCluster(title, paths, options, flags)
       printLine(`Inspector: ${url}\nPress Ctrl-C to stop.`)
       if (flags.open) await openInBrowser(url)
     })
+
+const isTestOrRecording = (path: string): boolean => isModulePath(splitTestName(path).file) || isRecordingArgument(path)
+
+async function inspectTestOrRecording(
+  title: string,
+  paths: readonly string[],
+  options: Partial<ClusterOptions>,
+  { port, ...flags }: InputFlags & ConfigFlag & { readonly port: number },
+): Promise<InspectorServer> {
+  const serveReport = async (recorded: RecordedInput) =>
+    startInspectorServer(await renderReportPage(title, await traceRecordedInput(recorded)), port)
+  if (isRecordingArgument(paths[0] ?? ''))
+    return serveReport(await recordInput(paths, options, flags, { hasScript: true }))
+  const loaded = await loadRunInput(paths, options, flags)
+  if (isLoadedModel(loaded.test)) return inspectModel(title, loaded.test, port)
+  return serveReport(await recordLoadedInput(loaded, options, flags, { hasScript: true }))
+}
 
 async function writePlayground(
   file: string,

@@ -8,7 +8,7 @@ import type { CausalMessage } from '#inspection/explanations/messages'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { InvalidInputError, trackRunForCrashReport } from '../errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
-import { type Config, getConfiguredProfile, recordCluster } from '../input/config.ts'
+import { type Config, recordCluster } from '../input/config.ts'
 import { isManifestFile } from '../input/manifests.ts'
 import {
   answerQuestion,
@@ -17,10 +17,17 @@ import {
   type WhyAnswer,
   type WhyQuestion,
 } from '../inspector/answer.ts'
-import { isRecordingArgument, warnAboutFailedScenario } from '../inspector/run-input.ts'
+import {
+  isRecordingArgument,
+  loadRunInput,
+  type RunInputFlags,
+  runModelPath,
+  warnAboutFailedScenario,
+} from '../inspector/run-input.ts'
 import {
   CLUSTER_FLAG_NAMES,
   createCommandWithClusterFlags,
+  createModelPathOption,
   parseDurationFlag,
   rejectFlags,
   toClusterOptions,
@@ -29,8 +36,7 @@ import {
 import { formatSchedulingExplanation } from '../output/scheduling-explanation.ts'
 import { colorize, printErrorLine, printJson, printLine } from '../output/terminal.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
-import { selectFirstScenario } from '../test/declared-tests.ts'
-import { loadInputFiles } from '../test/load.ts'
+import { isLoadedModel } from '../test/load.ts'
 import { readRecording } from '../test/recording.ts'
 import { createClusterForReplay } from '../test/recording-setup.ts'
 import { createScenarioSetup, ScenarioRunner } from '../test/run-scenario.ts'
@@ -40,14 +46,15 @@ export const whyCommand = () =>
     .argument('<target>', 'kind/name, namespace/kind/name, or the address of an actor')
     .argument(
       '[paths...]',
-      'manifests, a scenario or a recording; a recording may need its scenario file after it (default: query orrery serve)',
+      'manifests, a scenario, a model or a recording; a recording may need its scenario file after it (default: query orrery serve)',
     )
     .option('--replay <token>', 'explain a recorded run; the same as passing it as the first path')
     .option(
       '--for <duration>',
-      'how long to run after applying manifests (default: 1m) or after a scenario (default: 0s)',
+      'how long to run after applying manifests (default: 1m) or after a scenario or a path (default: 0s)',
       parseDurationFlag,
     )
+    .addOption(createModelPathOption())
     .option('--messages', 'show the chain of messages instead; for a pod, also its scheduling attempts')
     .option('--json', 'print the result as JSON')
     .option('--kubeconfig <file>', 'kubeconfig of orrery serve (default: $KUBECONFIG, otherwise orrery.kubeconfig)')
@@ -57,9 +64,10 @@ export const whyCommand = () =>
       // `--program` supplies the code that a recording lacks.
       const recordedFlags = CLUSTER_FLAG_NAMES.filter((name) => name !== 'program')
       if (token !== undefined)
-        rejectFlags(command, [...recordedFlags, 'for'], 'cannot change a recorded run; remove it')
+        rejectFlags(command, [...recordedFlags, 'for', 'path'], 'cannot change a recorded run; remove it')
       const question = { target, messages: flags.messages }
       if (token === undefined && files.length === 0 && flags.from === undefined) {
+        rejectFlags(command, ['path'], 'needs a file with a model')
         rejectFlags(
           command,
           [...CLUSTER_FLAG_NAMES, 'for'],
@@ -84,15 +92,19 @@ async function askServer(kubeconfigFlag: string | undefined, question: WhyQuesti
   return answer
 }
 
-type WhyFlags = Parameters<typeof toClusterOptions>[0] & { readonly for?: number }
+type WhyFlags = Parameters<typeof toClusterOptions>[0] & RunInputFlags & { readonly for?: number }
 
 async function runInput(paths: readonly string[], flags: WhyFlags): Promise<RecordedRun> {
-  const { manifests, scenarios } = await loadInputFiles(paths, getConfiguredProfile(toConfiguredOptions(flags)), flags)
-  const scenario = selectFirstScenario(scenarios)
+  const { input, test: scenario } = await loadRunInput(paths, toClusterOptions(flags), flags)
+  if (isLoadedModel(scenario)) {
+    const { cluster } = await runModelPath(scenario, flags.path)
+    if (flags.for !== undefined) cluster.run(flags.for)
+    return toRecordedRun(cluster)
+  }
   if (scenario === undefined) {
     const cluster = createCluster(toConfiguredOptions(flags))
     trackRunForCrashReport(() => recordCluster(cluster))
-    applyManifestInput(cluster, { manifests })
+    applyManifestInput(cluster, { manifests: input.manifests })
     cluster.run(flags.for ?? 60_000)
     return toRecordedRun(cluster)
   }

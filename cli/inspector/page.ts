@@ -8,7 +8,7 @@ import type { TimelineMarker } from '#inspection/trace'
 import { escapeXml } from '#runtime/diagrams/text'
 import { filterText, toSanitizedJson } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
-import type { CheckSummary, InspectorPageConfig, Lesson, ReportTrace } from './protocol.ts'
+import type { CheckSummary, InspectorPageConfig, Lesson, ModelSummary, ReportTrace } from './protocol.ts'
 
 interface Asset {
   readonly code: string
@@ -68,7 +68,7 @@ async function renderPage(
 `
 }
 
-const filterMarker = ({ text, verdict, ...marker }: TimelineMarker): TimelineMarker => ({
+export const filterMarker = ({ text, verdict, ...marker }: TimelineMarker): TimelineMarker => ({
   ...marker,
   text: filterText(text),
   ...(verdict && { verdict: { ...verdict, name: filterText(verdict.name) } }),
@@ -88,7 +88,8 @@ export const renderReportPage = (
   )
 }
 
-export const renderLivePage = (title: string): Promise<string> => renderPage({ source: 'live', title })
+export const renderLivePage = (title: string, model?: ModelSummary): Promise<string> =>
+  renderPage({ source: 'live', title, model })
 
 /** The first line of the payload holds the lessons, which are not redacted. The worker's code follows. */
 export async function renderPlaygroundPage(lessons: readonly Lesson[]): Promise<string> {

@@ -3,10 +3,10 @@
 import type { CheckStatus, Finding, ManifestCheckReport, TimeSeries } from '#check/types'
 import type { FaultMenu, TerminalEntry } from '#cluster/live-session'
 import type { ClusterOptionsInput } from '#cluster-core/options/options'
-import type { TraceChunk } from '#inspection/trace'
+import type { TraceChunk, TracedModelStep } from '#inspection/trace'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
-import type { Recording } from '#runtime/record'
+import type { Recording, RecordingPosition } from '#runtime/record'
 import type { VerdictStatus } from '#runtime/verdict'
 
 export interface InspectorPageConfig {
@@ -123,6 +123,12 @@ export interface ModelSummary {
   readonly pathSource?: string
   /** The events that can follow the last step. Only a live inspector has them. */
   readonly enabledEvents?: readonly EnabledModelEvent[]
+}
+
+/** A step of a model in a recording. A replay turns it into an entry of the trace. */
+export interface RecordedModelStep extends Omit<TracedModelStep, 'step' | 'startMs'> {
+  /** Where the step's action began. Default: at the start of the recording. */
+  readonly position?: RecordingPosition | undefined
 }
 
 export interface ModelPathSummary {

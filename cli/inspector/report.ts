@@ -6,6 +6,8 @@ import { MAX_TRACE_STEPS } from '#cluster/live-session'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import { TraceRecorder } from '#inspection/recorder'
+import type { RecordingPosition } from '#runtime/record'
+import { createSimulation } from '#runtime/simulation/simulation'
 import { withoutConsoleOutput } from '#testing/engine/silence'
 import { formatLookAhead, type Verdict, type VerdictStatus } from '#testing/engine/verdict'
 import type { Scenario } from '#testing/scenario/scenario'
@@ -16,10 +18,15 @@ import type { ReporterFlags } from '../output/reporters.ts'
 import { formatDiagnostic } from '../output/sections.ts'
 import { ProgressLine, printErrorLine, printLine } from '../output/terminal.ts'
 import { replayRecording } from '../test/recording.ts'
-import { createClusterForReplay, findScenario, type RunRecording } from '../test/recording-setup.ts'
+import {
+  createClusterForReplay,
+  findScenario,
+  type RecordedModelRun,
+  type RunRecording,
+} from '../test/recording-setup.ts'
 import { ScenarioRunner } from '../test/run-scenario.ts'
 import { renderReportPage } from './page.ts'
-import type { ReportTrace, ScriptStep } from './protocol.ts'
+import type { RecordedModelStep, ReportTrace, ScriptStep } from './protocol.ts'
 
 /** The verdict on the test that a recorded run belongs to. */
 export interface TestOutcome {
@@ -43,9 +50,42 @@ export async function replayRecordingToTrace(
 }
 
 /** Traces the run that led to a cluster's present state. */
-export function traceCluster(finished: Cluster, failure?: RunRecording['failure']): ReportTrace {
-  const recording = { ...finished.recording, ...(failure && { failure }) }
+export function traceCluster(
+  finished: Cluster,
+  failure?: RunRecording['failure'],
+  model?: RunRecording['model'],
+): ReportTrace {
+  const recording = { ...finished.recording, ...(failure && { failure }), ...(model && { model }) }
   return withoutConsoleOutput(() => traceReplay(finished.history.rewindToStart(), recording))
+}
+
+/**
+ * Traces the run of a model's path. Without a cluster, the trace has only the model's steps and the verdict.
+ *
+ * @param end Where the trace ends. Default: with the run.
+ */
+export function traceModelRun(
+  finished: Cluster | undefined,
+  run: RecordedModelRun,
+  outcome: TestOutcome | undefined,
+  end?: RecordingPosition,
+): ReportTrace {
+  if (finished === undefined) {
+    const recorder = new TraceRecorder(createSimulation())
+    addModelSteps(recorder, run.model.steps)
+    return finishTrace(recorder, run, outcome, false)
+  }
+  const { recording } = finished
+  const traced = {
+    ...recording,
+    ...run,
+    ...(end && { end, operations: recording.operations.slice(0, end.operations) }),
+  }
+  return withoutConsoleOutput(() => traceReplay(finished.history.rewindToStart(), traced, outcome))
+}
+
+function addModelSteps(recorder: TraceRecorder, steps: readonly RecordedModelStep[]): void {
+  for (const { position, ...step } of steps) recorder.addModelStep(step)
 }
 
 export async function writeTraceReport(file: string, title: string, trace: ReportTrace): Promise<void> {
@@ -53,11 +93,21 @@ export async function writeTraceReport(file: string, title: string, trace: Repor
 }
 
 function traceReplay(cluster: Cluster, recording: RunRecording, outcome?: TestOutcome): ReportTrace {
-  const { end, failure } = recording
+  const { end, model } = recording
   const progress = new ProgressLine()
   const isNearEnd = () => end.count - cluster.system.counts.count <= MAX_TRACE_STEPS
   let recorder = isNearEnd() ? new TraceRecorder(cluster) : undefined
-  replayRecording(cluster.system, recording, undefined, () => {
+  // The model's steps from before the start of the trace are added at its start, so that the path stays complete.
+  const begunSteps = model?.steps.filter(({ position }) => position === undefined) ?? []
+  const addBegunSteps = (): void => recorder && addModelSteps(recorder, begunSteps.splice(0))
+  const breakpoints = model?.steps.flatMap((step) => {
+    const onReached = (): void => {
+      begunSteps.push(step)
+      addBegunSteps()
+    }
+    return step.position ? { position: step.position, onReached } : []
+  })
+  const beforeStep = (): void => {
     progress.show(`Tracing: ${cluster.system.counts.count} of ${end.count} steps`)
     if (recorder !== undefined || !isNearEnd()) return
     const note = `The run has ${end.count} steps. Only the last ${MAX_TRACE_STEPS} are traced.`
@@ -65,23 +115,35 @@ function traceReplay(cluster: Cluster, recording: RunRecording, outcome?: TestOu
     printErrorLine(note)
     recorder = new TraceRecorder(cluster)
     recorder.mark('note', note)
-  })
+    addBegunSteps()
+  }
+  addBegunSteps()
+  replayRecording(cluster.system, recording, undefined, beforeStep, breakpoints)
   progress.done()
-  recorder ??= new TraceRecorder(cluster)
+  return finishTrace(recorder ?? new TraceRecorder(cluster), recording, outcome, !usesExternalEtcd(cluster.options))
+}
+
+/** Marks the verdict. @param hasObjects Whether the trace has the API objects from which a failure is explained. */
+function finishTrace(
+  recorder: TraceRecorder,
+  { test, failure, model }: Partial<RunRecording>,
+  outcome: TestOutcome | undefined,
+  hasObjects: boolean,
+): ReportTrace {
   if (failure === undefined) recorder.mark('note', 'Run ends', outcome)
   else {
-    const status = outcome?.status === 'inconclusive' ? 'inconclusive' : 'failed'
+    const status = (outcome ?? model?.steps.at(-1))?.status === 'inconclusive' ? 'inconclusive' : 'failed'
     // A finding of `orrery check` is explained like a failed wait: a workload was unready, even if it has recovered.
-    const kind = recording.test?.kind === 'experiment' ? 'wait' : failure.kind
-    const check = usesExternalEtcd(cluster.options) ? undefined : { kind, object: failure.object, reads: failure.reads }
+    const kind = test?.kind === 'experiment' ? 'wait' : failure.kind
+    const check = hasObjects ? { kind, object: failure.object, reads: failure.reads } : undefined
     recorder.mark('failure', failure.messages.join('\n'), { status, name: failure.name, check })
   }
-  return { ...recorder.takeChunk(), ...(failure?.model && { model: failure.model }) }
+  return { ...recorder.takeChunk(), ...(model && { model: model.summary }) }
 }
 
 /** Runs a recording's scenario again to list its calls. Returns undefined if the scenario now behaves differently. */
 export async function listScriptSteps(
-  { test, end }: RunRecording,
+  { test, end }: Partial<RunRecording>,
   scenarioFile: string | undefined,
   config: Config | undefined,
 ): Promise<readonly ScriptStep[] | undefined> {
@@ -109,15 +171,18 @@ const listCaveats = ({ coverage, inconclusive, warnings, assumptions }: Reported
 export async function writeRequestedReport(
   { report, json, loadedConfig }: ReporterFlags & ConfigFlag,
   title: string,
-  recording: RunRecording,
+  recording: RunRecording | RecordedModelRun,
   scenarioFile: string | undefined,
   verdict: ReportedVerdict | undefined,
   script?: readonly ScriptStep[],
 ): Promise<void> {
   if (report === undefined) return
-  const name = recording.test?.kind === 'scenario' ? recording.test.name : title
+  const hasCluster = 'setting' in recording
+  const name = hasCluster && recording.test?.kind === 'scenario' ? recording.test.name : title
   const outcome = verdict && { name, status: verdict.status }
-  const trace = await replayRecordingToTrace(recording, scenarioFile, outcome, loadedConfig)
+  const trace = hasCluster
+    ? await replayRecordingToTrace(recording, scenarioFile, outcome, loadedConfig)
+    : traceModelRun(undefined, recording, outcome)
   // The worker that listed the calls may not have known all the Secret values that the replay has shown.
   const filtered = script?.map((step) => ({ ...step, source: filterText(step.source) }))
   await writeTraceReport(report, title, {

@@ -1,25 +1,43 @@
-/** Interprets the paths given to `inspect` and `draw`: manifests, a scenario, or a recording. */
+/** Interprets the paths given to `inspect`, `draw` and `why`: manifests, a scenario, a model or a recording. */
 
-import { statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
+import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { listNoteCaptions } from '#inspection/notes'
 import type { ClusterTrace } from '#inspection/trace'
 import { formatVirtualTime } from '#runtime/options/duration'
+import { withoutConsoleOutput } from '#testing/engine/silence'
 import { judge, type RunResult } from '#testing/engine/verdict'
+import { followNamedEvents } from '#testing/model/next-steps'
+import { formatPath, listEventKeys } from '#testing/model/path'
+import { judgePathResults, ModelRunner } from '#testing/model/run-model'
+import { planModelTest } from '#testing/model/test-plan'
 import { InvalidInputError } from '../errors.ts'
 import { type Config, type ConfigFlag, getConfiguredProfile, withConfig } from '../input/config.ts'
-import { type InputFlags, readTextFile } from '../input/manifests.ts'
+import { type InputFlags, type ManifestInput, readTextFile } from '../input/manifests.ts'
 import { requireRecordedPrograms } from '../input/programs.ts'
 import { printErrorLine } from '../output/terminal.ts'
-import { selectFirstScenario, withOmissions } from '../test/declared-tests.ts'
-import { loadInputFiles } from '../test/load.ts'
+import {
+  rejectClusterOptionsForModel,
+  rejectManifestsForModel,
+  selectShownTest,
+  withOmissions,
+} from '../test/declared-tests.ts'
+import { isLoadedModel, type LoadedModel, type LoadedScenario, loadInputFiles } from '../test/load.ts'
+import { describeModelRun } from '../test/model-run.ts'
+import { runModelCode } from '../test/recorded-model.ts'
 import { readRecording } from '../test/recording.ts'
-import { listProgramsFromFlags, type RunRecording, toRecordedFailure } from '../test/recording-setup.ts'
+import {
+  listProgramsFromFlags,
+  type RunRecording,
+  recordModelPath,
+  toRecordedFailure,
+} from '../test/recording-setup.ts'
 import { createScenarioSetup, ScenarioRunner } from '../test/run-scenario.ts'
 import { runReadinessTest } from '../until.ts'
 import type { ReportTrace } from './protocol.ts'
-import { listScriptSteps, replayRecordingToTrace, type TestOutcome } from './report.ts'
+import { listScriptSteps, replayRecordingToTrace, type TestOutcome, traceModelRun } from './report.ts'
 
 export const isModulePath = (path: string): boolean => /\.[cm]?[jt]s$/.test(path)
 
@@ -38,13 +56,82 @@ export function warnAboutUnmatchedNotes(trace: ClusterTrace): void {
 }
 
 /** Warns if a scenario failed or could not be judged. A scenario that merely checks nothing gives no warning. */
-export function warnAboutFailedScenario(name: string, { failures, inconclusive }: RunResult): void {
+export function warnAboutFailedScenario(name: string, { failures, inconclusive }: RunResult, noun = 'scenario'): void {
   const diagnostic = failures[0] ?? inconclusive[0]
   if (diagnostic === undefined) return
   const outcome = failures.length > 0 ? 'failed' : 'was inconclusive'
   const time = formatVirtualTime(diagnostic.atMs)
-  printErrorLine(`warning: the scenario "${name}" ${outcome} at ${time}, so the run may be incomplete`)
+  printErrorLine(`warning: the ${noun} "${name}" ${outcome} at ${time}, so the run may be incomplete`)
   for (const message of toRecordedFailure(name, diagnostic).messages) printErrorLine(`  ${message}`)
+}
+
+export interface RunInputFlags extends InputFlags, ConfigFlag {
+  /** The names of the events of a model's path. */
+  readonly path?: readonly string[] | undefined
+}
+
+/** Splits `FILE.ts#name`, which chooses one of a file's scenarios and models. Any other argument has no name. */
+export function splitTestName(argument: string): { readonly file: string; readonly name?: string } {
+  const [, file = '', name = ''] = /^(.*?\.\w+)#(.*)$/.exec(argument) ?? []
+  return isModulePath(file) && !existsSync(argument) ? { file, name } : { file: argument }
+}
+
+interface LoadedRunInput {
+  readonly input: ManifestInput
+  readonly test: LoadedScenario | undefined
+}
+
+const PATH_NEEDS_MODEL = '--path needs a file with a model, and does not apply to manifests, scenarios or recordings'
+
+/** Loads manifests and test files, and chooses the test to show. @throws {InvalidInputError} When a flag cannot apply. */
+export async function loadRunInput(
+  paths: readonly string[],
+  options: Partial<ClusterOptions>,
+  flags: RunInputFlags,
+): Promise<LoadedRunInput> {
+  const parts = paths.map(splitTestName)
+  const profile = getConfiguredProfile(withConfig(options, flags.loadedConfig))
+  const files = parts.map(({ file }) => file)
+  const { scenarios, ...input } = await loadInputFiles(files, profile, flags)
+  const name = parts.find((part) => part.name !== undefined)?.name
+  const test = selectShownTest(flags.path && name === undefined ? scenarios.filter(isLoadedModel) : scenarios, name)
+  if (isLoadedModel(test)) {
+    rejectClusterOptionsForModel(options)
+    rejectManifestsForModel(test)
+  } else if (flags.path) throw new InvalidInputError(PATH_NEEDS_MODEL)
+  return { input, test }
+}
+
+/**
+ * Runs one path of a model, and says which, and whether it has failed.
+ *
+ * @param events Default: those of the first path that fails, or else of the longest.
+ * @throws {InvalidInputError} When the model is faulty, has no simulated cluster, or cannot take the events.
+ */
+export function runModelPath({ file, name, model }: LoadedModel, events: readonly string[] | undefined) {
+  return runModelCode(file, async () => {
+    const runner = new ModelRunner(planModelTest(model))
+    const path = events && followNamedEvents(runner.plan, events)
+    // Standard output is for the picture or the answer.
+    const outcome = await withoutConsoleOutput(() => (path ? runner.showPath(path) : runner.showDefaultPath()))
+    const { cluster } = outcome
+    if (cluster === undefined)
+      throw new Error(
+        `the model "${name}" has no simulated cluster. To see its chart and paths, use: orrery inspect ${file}`,
+      )
+    if (path === undefined) printErrorLine(`Showing the path: ${formatPath(outcome.path)}`)
+    warnAboutFailedScenario(name, outcome.result, 'model')
+    return { runner, outcome, cluster }
+  })
+}
+
+async function recordModel(test: LoadedModel, events: readonly string[] | undefined): Promise<RecordedInput> {
+  const { file, name } = test
+  const { runner, outcome, cluster } = await runModelPath(test, events)
+  const recorded = { kind: 'model', file, name, events: listEventKeys(outcome.path) } as const
+  const recording = recordModelPath(cluster, recorded, describeModelRun(runner, outcome))
+  const { status } = withOmissions(judgePathResults([outcome.result]), test)
+  return { recording, cluster, scenarioFile: file, outcome: { name, status } }
 }
 
 export interface RecordedInput extends Pick<ReportTrace, 'script'> {
@@ -52,11 +139,18 @@ export interface RecordedInput extends Pick<ReportTrace, 'script'> {
   readonly scenarioFile?: string | undefined
   readonly config?: Config | undefined
   readonly outcome?: TestOutcome
+  /** The cluster at the end of a model's path. With it, a trace does not need to run the model again. */
+  readonly cluster?: Cluster
 }
 
 /** Runs the input to its end and returns the trace. */
 export async function runInputAndRecordTrace(...input: Parameters<typeof recordInput>): Promise<ReportTrace> {
-  const { recording, scenarioFile, config, outcome, script } = await recordInput(...input)
+  return traceRecordedInput(await recordInput(...input))
+}
+
+export async function traceRecordedInput(recorded: RecordedInput): Promise<ReportTrace> {
+  const { recording, cluster, scenarioFile, config, outcome, script } = recorded
+  if (cluster && recording.model) return traceModelRun(cluster, { ...recording, model: recording.model }, outcome)
   return { ...(await replayRecordingToTrace(recording, scenarioFile, outcome, config)), script }
 }
 
@@ -69,12 +163,13 @@ export async function runInputAndRecordTrace(...input: Parameters<typeof recordI
 export async function recordInput(
   paths: readonly string[],
   options: Partial<ClusterOptions>,
-  flags: InputFlags & ConfigFlag = {},
+  flags: RunInputFlags = {},
   { hasScript = false, warnsAboutFailure = false } = {},
 ): Promise<RecordedInput> {
   const [first = '', scenarioFile] = paths
   const config = flags.loadedConfig
   if (isRecordingArgument(first)) {
+    if (flags.path) throw new InvalidInputError(PATH_NEEDS_MODEL)
     // `images` comes from `--program`, which supplies the code that a recording lacks.
     if (Object.keys(options).some((name) => name !== 'images') || !paths.slice(1).every(isModulePath))
       throw new InvalidInputError(
@@ -85,8 +180,17 @@ export async function recordInput(
     const script = hasScript ? await listScriptSteps(recording, scenarioFile, config) : undefined
     return { recording, scenarioFile, config, script }
   }
-  const { scenarios, ...input } = await loadInputFiles(paths, getConfiguredProfile(withConfig(options, config)), flags)
-  const scenario = selectFirstScenario(scenarios)
+  return recordLoadedInput(await loadRunInput(paths, options, flags), options, flags, { hasScript, warnsAboutFailure })
+}
+
+/** Like `recordInput`, for files that have been loaded. */
+export async function recordLoadedInput(
+  { input, test: scenario }: LoadedRunInput,
+  options: Partial<ClusterOptions>,
+  { path, loadedConfig: config }: RunInputFlags,
+  { hasScript = false, warnsAboutFailure = false },
+): Promise<RecordedInput> {
+  if (isLoadedModel(scenario)) return recordModel(scenario, path)
   if (scenario !== undefined) {
     const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, options, { kind: 'once' }))
     const { result, cluster, script } = hasScript

@@ -4,9 +4,17 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
-import type { InspectorCommand } from '#cluster/live-session'
 import { getErrorMessage } from '#runtime/error-message'
-import type { LiveInspector } from './live.ts'
+import { redactSecrets } from '../output/filter.ts'
+import type { TraceUpdate } from './protocol.ts'
+
+/** What a live page shows and controls: a running cluster or a model. */
+export interface InspectorBackend {
+  /** @param cursor From the previous update; 0 reads the whole trace. */
+  readUpdate(cursor: number): TraceUpdate
+  /** Carries out the JSON that the page has sent. The message of an exception is shown to the user. */
+  execute(command: unknown): void | Promise<void>
+}
 
 export interface InspectorServer {
   /** The URL of the page, including its access token. */
@@ -19,11 +27,15 @@ const MAX_COMMAND_BYTES = 3 * 1_024 * 1_024
 type Reply = readonly [status: number, body: string, contentType?: string]
 
 /** @param port 0 takes any free port. */
-export async function startInspectorServer(page: string, port: number, live?: LiveInspector): Promise<InspectorServer> {
+export async function startInspectorServer(
+  page: string,
+  port: number,
+  live?: InspectorBackend,
+): Promise<InspectorServer> {
   const token = randomBytes(24).toString('base64url')
   const server = createServer(async (request, response) => {
     const [status, body, contentType = 'text/plain'] = await route(request, token, page, live).catch(
-      (error: unknown): Reply => [400, getErrorMessage(error)],
+      (error: unknown): Reply => [400, redactSecrets(getErrorMessage(error))],
     )
     response.writeHead(status, {
       'content-type': `${contentType}; charset=utf-8`,
@@ -47,7 +59,7 @@ async function route(
   request: IncomingMessage,
   token: string,
   page: string,
-  live: LiveInspector | undefined,
+  live: InspectorBackend | undefined,
 ): Promise<Reply> {
   const { host = '', origin = `http://${host}`, authorization } = request.headers
   if (!/^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host) || origin !== `http://${host}`)
@@ -63,6 +75,6 @@ async function route(
   if (endpoint !== 'POST /command' || !live) return [404, 'Not found']
   if (!(Number(request.headers['content-length']) <= MAX_COMMAND_BYTES))
     return [413, 'A command needs a Content-Length of at most 3 MiB.']
-  live.execute((await json(request)) as InspectorCommand)
+  await live.execute(await json(request))
   return [200, '']
 }

@@ -37,6 +37,9 @@ export function selectTests(tests: readonly LoadedScenario[], hasOperator: boole
   })
 }
 
+const listIgnoredOptions = ({ testOptions = {} }: LoadedScenario): string[] =>
+  Object.keys(testOptions).filter((name) => name !== 'timeoutMs')
+
 /**
  * Like `selectTests`, for the commands that run a scenario once and without random faults. They cannot run models.
  *
@@ -52,17 +55,37 @@ export function selectScenarios(tests: readonly LoadedScenario[]): LoadedScenari
   const annotated = scenarios.map((scenario) => ({
     ...scenario,
     otherTests: [...(scenario.otherTests ?? []), ...listModelNames(scenario.file)],
-    ignoredOptions: Object.keys(scenario.testOptions ?? {}).filter((name) => name !== 'timeoutMs'),
+    ignoredOptions: listIgnoredOptions(scenario),
   }))
   return selectTests(annotated, false)
 }
 
-/** Returns the scenario for a command that shows a single run, and says what it leaves out. */
-export function selectFirstScenario(tests: readonly LoadedScenario[]): LoadedScenario | undefined {
-  const [first, ...others] = selectScenarios(tests)
-  if (first === undefined) return undefined
-  if (others.length > 0) printErrorLine(`Using the first of ${others.length + 1} scenarios: ${first.name}`)
-  if (first.ignoredOptions?.length)
+/**
+ * Returns the test for a command that shows a single run, and says what it leaves out. That is the test with the given
+ * name, even if it is skipped, or else the first scenario, or else the first model.
+ *
+ * @throws {InvalidInputError} When no test has the name, or all are skipped.
+ */
+export function selectShownTest(
+  tests: readonly LoadedScenario[],
+  name: string | undefined,
+): LoadedScenario | undefined {
+  const listNames = (listed: readonly LoadedScenario[]): string => listed.map((test) => `"${test.name}"`).join(', ')
+  let candidates = tests
+  if (name !== undefined) {
+    const named = tests.find((test) => test.name === name)
+    if (named === undefined)
+      throw new InvalidInputError(`no scenario or model is named "${name}"; choose from ${listNames(tests)}`)
+    candidates = [{ ...named, isSkipped: false }]
+  }
+  const selected = selectTests(candidates, false)
+  const test = selected.find(({ model }) => !model) ?? selected[0]
+  if (test === undefined) return undefined
+  const others = selected.filter((other) => other !== test)
+  if (others.length > 0)
+    printErrorLine(`Using "${test.name}". To choose another, add #NAME to the file: ${listNames(others)}`)
+  const first = { ...test, ignoredOptions: listIgnoredOptions(test) }
+  if (first.ignoredOptions.length > 0)
     printErrorLine(
       `Running the scenario once, without these options of scenarioTest: ${first.ignoredOptions.join(', ')}`,
     )
@@ -107,20 +130,28 @@ export function rejectFlagsForModels(
 ): void {
   const test = tests.find(({ model, createSystemUnderTest }) => model ?? createSystemUnderTest)
   if (test === undefined) return
-  if (Object.keys(overrides).length > 0)
-    throw new InvalidInputError('a model creates its own cluster; set the cluster options in its setup')
+  rejectClusterOptionsForModel(overrides)
   const reason = `does not apply to the model in ${test.file}`
   rejectFlags(command, ['settles', 'linearizable'], reason)
   const { operator, budget, faults, systematic, config } = command.opts()
   if (operator !== undefined) return
   if (typeof config === 'string' && tests.every(({ model }) => model))
     rejectFlags(command, ['config'], `${reason}, which creates its own cluster`)
-  if (test.initialManifests?.manifests.length)
-    throw new InvalidInputError('a model creates its own cluster; apply the manifests in its setup')
+  rejectManifestsForModel(test)
   rejectFlags(command, ['accepted'], `${reason} without --operator`)
   if (typeof budget === 'string') rejectFlags(command, ['budget'], `as a duration ${reason}; give the runs per path`)
   if (systematic || String(faults) === 'none')
     rejectFlags(command, ['seeds', 'every', 'until'], `${reason} without random faults`)
+}
+
+export function rejectClusterOptionsForModel(overrides: Partial<ClusterOptions>): void {
+  if (Object.keys(overrides).length > 0)
+    throw new InvalidInputError('a model creates its own cluster; set the cluster options in its setup')
+}
+
+export function rejectManifestsForModel({ initialManifests }: LoadedScenario): void {
+  if (initialManifests?.manifests.length)
+    throw new InvalidInputError('a model creates its own cluster; apply the manifests in its setup')
 }
 
 /** Uses the options of a `scenarioTest` call wherever the command line does not set one. */

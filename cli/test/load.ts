@@ -47,6 +47,10 @@ export interface LoadedScenario
   readonly config?: Config | undefined
 }
 
+export type LoadedModel = LoadedScenario & { readonly model: NonNullable<LoadedScenario['model']> }
+
+export const isLoadedModel = (test: LoadedScenario | undefined): test is LoadedModel => test?.model !== undefined
+
 /** @throws {InvalidInputError} When any file is invalid; lists the problems of all manifests. */
 export async function loadInputFiles(
   paths: readonly string[],

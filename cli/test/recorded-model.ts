@@ -42,9 +42,10 @@ export function replayModelPath(recorded: RecordedModelPath, file: string) {
       throw new Error(
         `the model "${recorded.name}" no longer accepts the recorded event ${refused}. Run the test again.`,
       )
-    const { verdict, outcome } = await new ModelRunner(plan).replayPath(path, recorded.faults)
+    const runner = new ModelRunner(plan)
+    const { verdict, outcome } = await runner.replayPath(path, recorded.faults)
     if (outcome.cluster === undefined) throw new Error(`the model "${recorded.name}" has no simulated cluster`)
-    return { verdict, cluster: outcome.cluster, machine: plan.test.machine, hasHooks }
+    return { verdict, cluster: outcome.cluster, runner, outcome, hasHooks }
   })
 }
 

@@ -15,6 +15,7 @@ import { listLifecycleScenarios } from '../operator/manifests.ts'
 import { pluralize } from '../output/terminal.ts'
 import { recordReadinessRun, runReadinessTest } from '../until.ts'
 import { withOmissions } from './declared-tests.ts'
+import { describeModelRun } from './model-run.ts'
 import { replayModelPath } from './recorded-model.ts'
 import {
   findScenario,
@@ -23,7 +24,6 @@ import {
   type RecordedTest,
   type RunRecording,
   recordModelPath,
-  toRecordedModelFailure,
 } from './recording-setup.ts'
 import { ScenarioRunner } from './run-scenario.ts'
 
@@ -88,9 +88,9 @@ async function runAgain(
     }
     case 'model': {
       if (file === undefined) return undefined
-      const { verdict, cluster, machine, hasHooks } = await replayModelPath(test, file)
+      const { verdict, cluster, runner, outcome, hasHooks } = await replayModelPath(test, file)
       const [failure] = verdict.failures
-      const recording = recordModelPath(cluster, test, failure && toRecordedModelFailure(machine, failure))
+      const recording = recordModelPath(cluster, test, describeModelRun(runner, outcome, failure))
       return { verdict: withOmissions(verdict, { file, hasHooks }), recording }
     }
     case 'experiment':

@@ -4,20 +4,17 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import type { AnyStateMachine } from 'xstate'
 import type { ExperimentJob } from '#check/types'
 import type { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry, createCluster } from '#cluster/create'
 import type { CheckSettings } from '#cluster/options/check-settings'
 import type { ClusterOptions, ClusterOptionsInput } from '#cluster-core/options/options'
 import { findProgram } from '#protocol/program-registry'
-import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { getErrorMessage } from '#runtime/error-message'
 import type { Recording } from '#runtime/record'
 import type { CommonRunOptions } from '#testing/engine/run-options'
 import { withoutConsoleOutput } from '#testing/engine/silence'
 import type { Diagnostic } from '#testing/engine/verdict'
-import type { ModelFailure } from '#testing/model/run-model'
 import { executeScenario, type Scenario } from '#testing/scenario/scenario'
 import type { SearchJob } from '#testing/search/search'
 import type { CheckScenarioOptions } from '#testing/search/seeds'
@@ -32,7 +29,7 @@ import {
   requireRecordedPrograms,
   toProgramReferences,
 } from '../input/programs.ts'
-import type { ModelSummary } from '../inspector/protocol.ts'
+import type { ModelSummary, RecordedModelStep } from '../inspector/protocol.ts'
 import type { OperatorSettings } from '../operator/options.ts'
 import { type LoadedScenario, loadScenarios } from './load.ts'
 import { type RecordedModelPath, replayModelPath } from './recorded-model.ts'
@@ -119,9 +116,13 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
     readonly kind: Diagnostic['kind']
     readonly object?: string
     readonly reads?: Diagnostic['reads']
-    readonly model?: ModelSummary
   }
+  /** The model whose path was recorded, so that the inspector can show it without the model's code. */
+  readonly model?: { readonly summary: ModelSummary; readonly steps: readonly RecordedModelStep[] }
 }
+
+/** What the run of a model adds to the recording of its cluster, if it has one. */
+export type RecordedModelRun = Pick<RunRecording, 'failure'> & Required<Pick<RunRecording, 'model'>>
 
 export const toRecordedFailure = (name: string, { kind, property, object, message, details, reads }: Diagnostic) => ({
   name,
@@ -129,12 +130,6 @@ export const toRecordedFailure = (name: string, { kind, property, object, messag
   kind,
   ...(object !== null && { object }),
   ...(reads && { reads }),
-})
-
-/** Records a model's failure with its statechart, so that the inspector can show the path without the model's code. */
-export const toRecordedModelFailure = (machine: AnyStateMachine, failure: ModelFailure) => ({
-  ...toRecordedFailure(machine.id, failure),
-  model: { statechart: describeStatechart(machine), overlay: failure.overlay },
 })
 
 export const isScenarioReference = (setting: RecordedClusterSetup): setting is ScenarioReference =>
@@ -174,11 +169,7 @@ export function listProgramsFromFlags({ setting, test }: RunRecording): ImagePro
 }
 
 /** Returns a recording from which `orrery replay` can run a model's path again. */
-export function recordModelPath(
-  { recording }: Cluster,
-  test: RecordedModelPath,
-  failure: RunRecording['failure'],
-): RunRecording {
+export function recordModelPath({ recording }: Cluster, test: RecordedModelPath, run: RecordedModelRun): RunRecording {
   const { file, name } = test
   // A model may load its programs in `setup`, so only running it yields them.
   const programs = recordPrograms(recording)
@@ -187,7 +178,7 @@ export function recordModelPath(
     ...recording,
     ...(needsCode && { setting: { scenario: { file, name }, options: {}, model: test, ...programs } }),
     test,
-    ...(failure && { failure }),
+    ...run,
   }
 }
 

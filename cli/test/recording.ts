@@ -1,17 +1,17 @@
 /** Reads and replays recordings. */
 
 import { existsSync } from 'node:fs'
+import * as v from 'valibot'
 import { parseJsonInput } from '#base/encoding/syntax-errors'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system'
 import { isAssertionError } from '#runtime/contract'
 import { timeOrderedDriver } from '#runtime/drivers/time-ordered'
 import { getErrorMessage } from '#runtime/error-message'
-import { RECORDING_VERSION, replayRecording as replay } from '#runtime/record'
+import { RECORDING_VERSION, type ReplayBreakpoint, replayRecording as replay } from '#runtime/record'
 import { InvalidInputError } from '../errors.ts'
 import { readTextFile } from '../input/manifests.ts'
 import { containsInlineProgram } from '../input/programs.ts'
-import type { ModelSummary } from '../inspector/protocol.ts'
 import { registerUntrustedText } from '../output/filter.ts'
 import type { RunRecording } from './recording-setup.ts'
 import { decodeReplayToken, InvalidReplayTokenError } from './token.ts'
@@ -22,21 +22,23 @@ export function replayRecording(
   recording: RunRecording,
   until?: number,
   beforeStep?: () => void,
+  breakpoints?: readonly ReplayBreakpoint[],
 ): void {
   const { end, failure } = recording
   const mayBeRecordedFailure = (error: unknown): boolean =>
     failure !== undefined && (error instanceof MachineCrashedError || isAssertionError(error))
+  const driver = (): boolean => {
+    beforeStep?.()
+    try {
+      return system.now <= end.at && timeOrderedDriver(system)
+    } catch (error) {
+      // The replay continues, as the scenario may have caught this error. A new error makes the replay diverge.
+      if (mayBeRecordedFailure(error)) return true
+      throw error
+    }
+  }
   try {
-    replay(system, recording, until, () => {
-      beforeStep?.()
-      try {
-        return system.now <= end.at && timeOrderedDriver(system)
-      } catch (error) {
-        // The replay continues, as the scenario may have caught this error. A new error makes the replay diverge.
-        if (mayBeRecordedFailure(error)) return true
-        throw error
-      }
-    })
+    replay(system, recording, until, driver, breakpoints)
   } catch (error) {
     // The recorded failure can also come from an operation, such as starting a machine, rather than from a step.
     if (mayBeRecordedFailure(error)) return
@@ -87,16 +89,28 @@ function isComplete(recording: Partial<RunRecording>): recording is RunRecording
     [version, seed, end?.at, end?.count, end?.steps].every(Number.isFinite) &&
     typeof setting === 'object' &&
     Array.isArray(operations) &&
+    v.is(v.optional(recordedModelSchema), recording.model) &&
     (failure === undefined ||
       (Array.isArray(failure?.messages) &&
         [failure.name, failure.object ?? '', ...failure.messages].every((field) => typeof field === 'string') &&
-        (failure.reads === undefined || isConditionReads(failure.reads)) &&
-        (failure.model === undefined || isModelSummary(failure.model))))
+        (failure.reads === undefined || isConditionReads(failure.reads))))
   )
 }
 
 const isConditionReads = (reads: Partial<ConditionReads> | null): boolean =>
   Array.isArray(reads?.objects) && [...reads.objects, reads.write?.object ?? ''].every((id) => typeof id === 'string')
 
-const isModelSummary = (model: Partial<ModelSummary> | null): boolean =>
-  [model?.statechart?.transitions, model?.overlay?.coveredStates].every(Array.isArray)
+const recordedModelSchema = v.object({
+  summary: v.object({ statechart: v.object({ transitions: v.array(v.unknown()) }), overlay: v.object({}) }),
+  steps: v.array(
+    v.object({
+      position: v.optional(v.object({ count: v.number(), steps: v.number(), at: v.number(), operations: v.number() })),
+      event: v.string(),
+      state: v.string(),
+      states: v.array(v.string()),
+      transitions: v.array(v.number()),
+      reachedAtMs: v.optional(v.number()),
+      status: v.picklist(['passed', 'failed', 'inconclusive']),
+    }),
+  ),
+})

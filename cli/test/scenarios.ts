@@ -15,7 +15,7 @@ import type { ScriptStep } from '../inspector/protocol.ts'
 import { writeRequestedReport } from '../inspector/report.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
 import { applyStrictMode, printSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
-import { type ReportedTest, type ReporterFlags, writeStatechartReport, writeTestReports } from '../output/reporters.ts'
+import { type ReportedTest, type ReporterFlags, writeTestReports } from '../output/reporters.ts'
 import { pluralize, printErrorLine, printJson, printLine } from '../output/terminal.ts'
 import {
   combineExitCodes,
@@ -29,7 +29,7 @@ import {
 import { formatModelTestCoverage, type SearchSetup, withOmissions, withTestOptions } from './declared-tests.ts'
 import type { LoadedScenario } from './load.ts'
 import { readRecording } from './recording.ts'
-import type { RunRecording, ScenarioSetup } from './recording-setup.ts'
+import type { RecordedModelRun, RunRecording, ScenarioSetup } from './recording-setup.ts'
 import { createScenarioSetup } from './run-scenario.ts'
 import type { RecordedJobResult, SearchJobs } from './search-jobs.ts'
 import { parseBudget, SearchTimer } from './search-timer.ts'
@@ -49,6 +49,8 @@ interface ScenarioOutcome extends Verdict {
   readonly token?: string | undefined
   /** The calls of that run, if it was the only one. They are for `--report`, and are left out of the JSON output. */
   readonly script?: readonly ScriptStep[] | undefined
+  /** The run that `--report` shows for a model without a cluster. It is left out of the JSON output too. */
+  readonly modelRun?: RecordedModelRun | undefined
 }
 
 /** Checks each scenario, prints the results and sets the exit code. */
@@ -85,7 +87,7 @@ export async function checkScenarios(
       exitCodes.push(toExitCode(outcome, runner))
     }
   })
-  if (flags.json === true) printJson(outcomes.map(({ script, ...outcome }) => outcome))
+  if (flags.json === true) printJson(outcomes.map(({ script, modelRun, ...outcome }) => outcome))
   const exitCode = combineExitCodes(exitCodes)
   process.exitCode = exitCode
   writeTestReports(
@@ -95,12 +97,9 @@ export async function checkScenarios(
   )
   const worst = exitCodes.indexOf(exitCode)
   const outcome = outcomes[worst] as ScenarioOutcome
-  const { scenario, token, script } = outcome
-  const model = scenarios[worst]?.model
-  if (token !== undefined)
-    await writeRequestedReport(flags, scenario, readRecording(token), scenarios[worst]?.file, outcome, script)
-  else if (model !== undefined)
-    await writeStatechartReport(flags, model.machine, formatOutcome(outcome, exitCode, [], flags))
+  const { scenario, token, script, modelRun } = outcome
+  const run = token === undefined ? modelRun : readRecording(token)
+  if (run !== undefined) await writeRequestedReport(flags, scenario, run, scenarios[worst]?.file, outcome, script)
   else if (flags.report !== undefined) printErrorLine(`${flags.report} was not written, because no run was recorded.`)
 }
 

@@ -31,6 +31,7 @@ const OPTIONS_BY_STEP: Record<'source' | 'filter' | 'view' | 'page', Record<stri
   source: {
     all: { views: ['statechart'] },
     cluster: RUN,
+    path: RUN,
     overlay: { ...RUN, views: ['statechart'], exceptFormats: [...GRAPH_LANGUAGES, 'json'] },
   },
   filter: {

@@ -1,14 +1,16 @@
 /** Turns the verdicts of a model into the outcomes of its test cases. */
+
 import { relative } from 'node:path'
 import type { RunnerTask } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { getDiagnosticKey } from '#testing/engine/verdict'
 import { formatPath, getPathKey, listEventKeys } from '#testing/model/path'
-import type { JudgedPaths, ModelFailure } from '#testing/model/run-model'
+import type { JudgedPaths } from '#testing/model/run-model'
 import type { PathOutcome } from '#testing/model/run-path'
 import { recordCluster } from '../../input/config.ts'
 import { formatWarningsAndUnchecked } from '../../output/verdict.ts'
-import { type RunRecording, recordModelPath, toRecordedModelFailure } from '../../test/recording-setup.ts'
+import { describeModelRun } from '../../test/model-run.ts'
+import { type RecordedModelRun, type RunRecording, recordModelPath } from '../../test/recording-setup.ts'
 import { assertVerdict } from './report.ts'
 import { countEarlierWithSameName } from './tasks.ts'
 
@@ -21,7 +23,7 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
   const shownAssumptions = new Set<string>()
   /** The case that has printed each failure. Several paths can fail at one step, or shrink to one path. */
   const reportingCases = new Map<string, RunnerTask | undefined>()
-  return async ({ verdict, failed }, task) => {
+  return async ({ verdict, failed, runner }, task) => {
     const [first] = verdict.failures
     if (failed !== undefined && first !== undefined) {
       const key = `${getPathKey(failed.path)}\n${getDiagnosticKey(first)}`
@@ -40,7 +42,8 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
       const outcome = failed as PathOutcome
       const { cluster, error } = outcome
       if (cluster === undefined) return { error }
-      return { error, cluster, recording: recordFailedPath(machine, { ...outcome, cluster }, failure, task) }
+      const recorded = describeModelRun(runner, outcome, failure)
+      return { error, cluster, recording: recordFailedPath(machine, { ...outcome, cluster }, recorded, task) }
     })
   }
 }
@@ -49,11 +52,10 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
 function recordFailedPath(
   machine: AnyStateMachine,
   { cluster, path, result, faults }: PathOutcome & Required<Pick<PathOutcome, 'cluster'>>,
-  failure: ModelFailure,
+  recorded: RecordedModelRun,
   task: RunnerTask | undefined,
 ): RunRecording {
-  const recorded = toRecordedModelFailure(machine, failure)
-  if (task?.file === undefined) return { ...recordCluster(cluster), failure: recorded }
+  if (task?.file === undefined) return { ...recordCluster(cluster), ...recorded }
   const testCase = { name: task.name, index: countEarlierWithSameName(task) }
   const file = relative(process.cwd(), task.file.filepath)
   const run = { events: listEventKeys(path), ...(faults && { faults: result.faults }) }

@@ -59,7 +59,7 @@ async function saveResults(name: string, { cluster, recording, script }: Recorde
   const report = getResultPath(name, recording, 'html')
   const [replay] = formatReplayCommands(recording)
   try {
-    await writeTraceReport(report, name, { ...traceCluster(cluster, recording.failure), script })
+    await writeTraceReport(report, name, { ...traceCluster(cluster, recording.failure, recording.model), script })
   } catch (error) {
     if (!(error instanceof UnsafeLinkError)) throw error
     return [replay, `  The report was not saved: ${error.message}`]

@@ -45,6 +45,7 @@ import {
   type TraceChunk,
   type TracedAction,
   type TracedActor,
+  type TracedModelStep,
   type TraceStep,
   type TraceStepDetails,
 } from './trace.ts'
@@ -178,6 +179,16 @@ export class TraceRecorder {
   mark(kind: TimelineMarker['kind'], text: string, verdict?: TimelineMarker['verdict']): void {
     this.catchUp()
     this.addMarker({ kind, text, step: this.addStep({ label: kind }), ...(verdict && { verdict }) })
+  }
+
+  /** Records that a step of a model begins now. The caller redacts it, because its action has yet to store any Secret. */
+  addModelStep(modelStep: Omit<TracedModelStep, 'step' | 'startMs'>): void {
+    this.catchUp()
+    this.pending.modelSteps.push({
+      ...modelStep,
+      step: this.addStep({ label: 'model step' }),
+      startMs: this.system.now,
+    })
   }
 
   /** Returns everything recorded since the previous call. */

@@ -72,7 +72,8 @@ export function selectSequence(
   const filter = trace.isCluster ? { ...given, actors: expandActors(trace, given.actors) } : given
   const showsMessages = filter.messages || filter.background || !trace.isCluster
   const key = filter.object === undefined ? undefined : resolveObjectKey(trace, filter.object)
-  const rows = showsMessages ? selectMessages(trace, key, filter) : selectChangeRows(trace, key, filter)
+  const selected = showsMessages ? selectMessages(trace, key, filter) : selectChangeRows(trace, key, filter)
+  const rows = [...listModelRows(trace, filter), ...selected].sort((a, b) => a.step - b.step)
   const matching = insertSkipRows(
     trace,
     isOverview ? selectOverview(trace, rows, filter) : selectActors(trace, rows, filter),
@@ -82,6 +83,16 @@ export function selectSequence(
   const lanes = [...new Set((arrows.length > 0 ? arrows : messages).flatMap(({ from, to }) => [from, to]))]
   if (trace.isCluster) lanes.sort(compareLanes)
   return { lanes, messages, omitted: matching.length - messages.length }
+}
+
+/** Each step of a model is a banner above the rows that its action causes. */
+function listModelRows({ modelSteps }: ClusterTrace, filter: RunFilter): SequenceMessage[] {
+  return modelSteps
+    .filter(({ startMs }) => isInRange(startMs, filter))
+    .map(({ step, startMs, event, state, status }) => {
+      const label = `${event} → ${state}${status === 'passed' ? '' : ` (${status})`}`
+      return { kind: 'note', step, atMs: startMs, from: API_SERVER, to: API_SERVER, label }
+    })
 }
 
 /** Whether a filter leaves it to the diagram to choose its start and its lanes. */

@@ -170,7 +170,7 @@ export interface TracedInterception {
 export interface TracedModelStep {
   /** The step of the trace at which the event's action began. The model is in `states` from here to the next entry. */
   readonly step: number
-  /** The virtual time at which the action began. */
+  /** The virtual time at which the action began. A timer without an action counts from `reachedAtMs`, if it has that. */
   readonly startMs: number
   /** The event with its payload, as text. The first entry of a path has `setup`. */
   readonly event: string

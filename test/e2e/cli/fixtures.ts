@@ -136,3 +136,17 @@ export const createReporterAssertions = (command: string, status = 'passed'): Re
   '--junit=out.xml': ({ workspace }) => expect(workspace.read('out.xml')).toContain(`"orrery ${command}" tests="1"`),
   '--markdown=out.md': ({ workspace }) => expect(workspace.read('out.md')).toContain(`### orrery ${command} ${status}`),
 })
+
+/** A model whose longest path creates the ConfigMap `long`, and whose other path creates `short`. */
+export const MODEL = {
+  'model.ts': `import { createCluster } from 'kube-orrery'
+import { createMachine } from 'xstate'
+const create = (c, { type }) => c.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: type } })
+export default {
+  machine: createMachine({ id: 'notes', initial: 'none', states: { none: { on: { short: 'short', long: 'long' } }, short: {}, long: { on: { long: {} } } } }),
+  setup: () => createCluster({ nodes: 0 }),
+  events: { short: create, long: create },
+  states: { '*': (c, { value }) => value === 'none' || c.exists('configmaps', value) },
+  stableFor: 0,
+}`,
+}

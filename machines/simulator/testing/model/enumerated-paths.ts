@@ -31,6 +31,7 @@ export function enumeratePaths(
     takenEvents: new Set([...edges.values()].flat().map(({ event }) => event.type)),
     isBounded: !model.complete,
     findEdge: ({ state }, choice) => edges.get(state)?.find(({ key }) => key === choice.key),
+    listEdges: ({ state }) => edges.get(state) ?? [],
     getCoverage: (covered) => model.getCoverage(covered.map((steps) => ({ steps }))),
   }
 }

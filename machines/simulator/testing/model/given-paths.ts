@@ -57,6 +57,8 @@ export function followGivenPaths(
     }
     return path
   }
+  const hasPayload = (event: EventObject): boolean => Object.keys(event).length > 1
+  const typesWithPayload = new Set([...events.values()].filter(hasPayload).map(({ type }) => type))
   return {
     paths: mergePrefixes(stepLists.map(follow)),
     takenEvents: new Set([...events.values()].map(({ type }) => type)),
@@ -66,6 +68,8 @@ export function followGivenPaths(
       return event && send(from, event)
     },
     listChoices: () => [...events.keys()].map((key) => ({ key })),
+    listEdges: (from) =>
+      model.listFixedEdges(from).filter(({ event }) => hasPayload(event) || !typesWithPayload.has(event.type)),
     getCoverage: (covered) => model.getCoverage(covered),
   }
 }

@@ -40,6 +40,8 @@ export interface PathSource {
   findEdge(from: ModelEdge, choice: EventChoice): ModelEdge | undefined
   /** Lists events with which the shrinker can look for a shorter path. Absent if all paths were enumerated. */
   listChoices?(from: ModelEdge): readonly EventChoice[]
+  /** Lists the edges that a user may choose besides the planned ones and those of `listChoices`. */
+  listEdges?(from: ModelEdge): readonly ModelEdge[]
   getCoverage(paths: readonly PlannedPath[]): ModelCoverage
 }
 

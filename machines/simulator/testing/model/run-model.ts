@@ -1,4 +1,5 @@
 /** Runs the paths of a model, shrinks those that fail, and judges them. */
+
 import type { AnyStateMachine, EventObject } from 'xstate'
 import { groupBy } from '#base/collections/group-by'
 import type { ClusterOptions } from '#cluster-core/options/options'
@@ -35,6 +36,7 @@ import {
 } from './path-faults.ts'
 import { findCluster, findRealClock, type PathOutcome, requireSynchronous, runPath } from './run-path.ts'
 import { shrinkPath } from './shrink-path.ts'
+import type { LoggedStep } from './step-log.ts'
 import { hasFaults, type ModelTest } from './test-options.ts'
 import { type ModelPlan, planModelTest } from './test-plan.ts'
 
@@ -69,6 +71,8 @@ export interface JudgedPaths {
   readonly failed: PathOutcome | undefined
   /** The run behind each failure of the verdict. */
   readonly failedRuns: readonly PathOutcome[]
+  /** Knows the verdicts of the other paths, for a report. */
+  readonly runner: ModelRunner
 }
 
 /**
@@ -89,7 +93,9 @@ const MAX_ALTERNATIVE_ROUTES = { withoutFaults: 200, withFaults: 20 }
 
 /** Runs each path of a model once without faults, and then with faults. Its methods must not be called concurrently. */
 export class ModelRunner {
-  private readonly plan: ModelPlan
+  readonly plan: ModelPlan
+  /** The times of each step that has run without faults. A run that resumes from a checkpoint inherits them. */
+  private readonly logged = new WeakMap<PlannedStep, LoggedStep>()
   private readonly passed = new Set<PlannedStep>()
   /** The outcome of each run, keyed by the step at which the run ended. Only failed outcomes keep their cluster. */
   private readonly outcomes = new Map<PlannedStep, PathOutcome>()
@@ -131,8 +137,52 @@ export class ModelRunner {
     const outcome = await this.run(path)
     const searches = await this.searchFaults([path], [outcome])
     const results = [outcome.result, ...searches.flatMap(({ results }) => results)]
-    const verdict = judge(results.map((result) => ({ ...withoutAlwaysRequirements(result), lookAhead: undefined })))
-    return this.conclude([outcome], searches, verdict)
+    return this.conclude([outcome], searches, judgePathResults(results))
+  }
+
+  /**
+   * Runs a path, even if it has run before, and returns the run with its cluster. The path is not shrunk. Each step
+   * keeps a checkpoint until another path is shown, so that a path with one more event runs only that event.
+   *
+   * @param options.withFaults Whether to search with the model's faults too, and to return the first run that fails.
+   */
+  async showPath(path: PlannedPath, { withFaults = true } = {}): Promise<PathOutcome> {
+    for (const step of this.checkpoints.keys()) if (!path.includes(step)) this.checkpoints.delete(step)
+    const outcome = await this.runAndRemember(path, () => true)
+    const [search] = withFaults ? await this.searchFaults([path], [outcome]) : []
+    return search?.failed[0] ?? outcome
+  }
+
+  /** Shows the first path that fails, or else the first that is inconclusive, or else the longest. */
+  async showDefaultPath(): Promise<PathOutcome> {
+    const { paths } = this.plan
+    await this.searchFaults(paths, await this.runAll())
+    const findPath = (status: Verdict['status']) => paths.find((path) => this.findVerdict(path)?.status === status)
+    const [longest] = paths.toSorted((a, b) => b.length - a.length)
+    const path = findPath('failed') ?? findPath('inconclusive') ?? (longest as PlannedPath)
+    const known = this.findOutcome(path) as PathOutcome
+    // A path runs again only to get its cluster back. Another system may be slow, or behave differently.
+    const hasCluster = known.steps.some(({ start }) => start !== undefined)
+    return hasCluster && !hasFailed(known) ? this.showPath(path) : known
+  }
+
+  /** Returns the verdict of a path, or undefined if the path or its search with faults has yet to run. */
+  findVerdict(path: PlannedPath): Verdict | undefined {
+    const outcome = this.findOutcome(path)
+    if (outcome === undefined) return undefined
+    const search = this.searches.get(path)
+    if (search === undefined && hasFaults(this.plan.test) && hasPassed(outcome)) return undefined
+    return judgePathResults([outcome.result, ...(search?.results ?? [])])
+  }
+
+  hasRun(step: PlannedStep): boolean {
+    return this.logged.has(step)
+  }
+
+  /** Returns what the steps that have passed cover. Default: in all runs so far. */
+  getCoverage(outcomes: readonly PathOutcome[] = [...this.outcomes.values()]): ModelCoverage {
+    const passed = outcomes.map(({ path }) => path.filter((step) => this.passed.has(step)))
+    return this.plan.getCoverage(passed.filter((path) => path.length > 0))
   }
 
   /**
@@ -177,14 +227,13 @@ export class ModelRunner {
       if (!this.shrunk.has(outcome)) this.shrunk.set(outcome, await withoutConsoleOutput(() => this.shrink(outcome)))
     const smallest = originals.map((outcome) => this.shrunk.get(outcome) as PathOutcome)
     const failed = uniqueBy(smallest.sort(byLength), (each) => getKeyWithoutPayloads(each.path) + getFailureKey(each))
-    const passed = outcomes.map(({ path }) => path.filter((step) => this.passed.has(step)))
-    const covered = plan.getCoverage(passed.filter((path) => path.length > 0))
+    const covered = this.getCoverage(outcomes)
     const overlay = toCoverageOverlay(plan.test.machine, covered)
     const searched = combineFaultCoverage(searches, plan.paths.length)
     const coverage = { ...verdict.coverage, ...covered, ...searched, overlay, paths: plan.paths.length }
     const failures = failed.flatMap((outcome) => this.listFailures(outcome))
     const failedRuns = failed.flatMap((outcome) => outcome.result.failures.map(() => outcome))
-    return { verdict: { ...verdict, failures, coverage }, failed: failed[0], failedRuns }
+    return { verdict: { ...verdict, failures, coverage }, failed: failed[0], failedRuns, runner: this }
   }
 
   private listFailures({ path, result, cluster, faults = [] }: PathOutcome): ModelFailure[] {
@@ -259,14 +308,22 @@ export class ModelRunner {
   private async run(path: PlannedPath): Promise<PathOutcome> {
     const known = this.findOutcome(path)
     if (known !== undefined) return known
+    const outcome = await this.runAndRemember(path, (step) => step.next.size > 1 || step === path[0])
+    this.releaseCheckpoints(path)
+    return outcome
+  }
+
+  private async runAndRemember(
+    path: PlannedPath,
+    needsCheckpoint: (step: PlannedStep) => boolean,
+  ): Promise<PathOutcome> {
     const outcome = await this.execute(path, async (step, system) => {
       this.passed.add(step)
-      const checkpoint = step.next.size > 1 || step === path[0] ? await forkSystem(system) : undefined
+      const checkpoint = needsCheckpoint(step) ? await forkSystem(system) : undefined
       if (checkpoint !== undefined) this.checkpoints.set(step, checkpoint)
     })
     const { cluster, ...withoutCluster } = outcome
     this.outcomes.set(outcome.path.at(-1) as PlannedStep, hasFailed(outcome) ? outcome : withoutCluster)
-    this.releaseCheckpoints(path)
     return outcome
   }
 
@@ -288,7 +345,9 @@ export class ModelRunner {
     const system = await (last < 0 ? this.setUp() : forkSystem(this.checkpoints.get(path[last] as PlannedStep)))
     this.isRealTime = findCluster(system) === undefined && findRealClock(system) !== undefined
     try {
-      return await runPath(test, system, path, last + 1, (step) => onPassed(step, system))
+      const outcome = await runPath(test, system, path, last + 1, (step) => onPassed(step, system))
+      for (const [i, logged] of outcome.steps.entries()) this.logged.set(path[last + 1 + i] as PlannedStep, logged)
+      return { ...outcome, steps: outcome.path.map((step) => this.logged.get(step) ?? {}) }
     } finally {
       await test.teardown?.(system)
     }
@@ -344,6 +403,10 @@ const getFailureKey = ({ result }: PathOutcome): string => getDiagnosticKey(resu
 /** Identifies a path by its event types and states. Every step counts, because a bug may only show in a later one. */
 const getKeyWithoutPayloads = (path: PlannedPath): string =>
   JSON.stringify(path.map(({ event, state, isIgnored = false }) => [event.type, state.value, isIgnored]))
+
+/** Judges the runs of one path, without the requirements that another path may meet. */
+export const judgePathResults = (results: readonly RunResult[]): Verdict =>
+  judge(results.map((result) => ({ ...withoutAlwaysRequirements(result), lookAhead: undefined })))
 
 const withoutAlwaysRequirements = (result: RunResult): RunResult => ({
   ...result,

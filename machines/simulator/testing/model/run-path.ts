@@ -1,4 +1,5 @@
 /** Runs the steps of one path. This is asynchronous so that the system can be a real cluster. */
+
 import type { AnyMachineSnapshot } from 'xstate'
 import { Cluster } from '#cluster/cluster'
 import { MIN_WINDOW_MS, resolveWait, type WaitOptions } from '#cluster/waiting'
@@ -33,6 +34,7 @@ import {
   type PlannedPath,
   type PlannedStep,
 } from './path.ts'
+import { type LoggedStep, StepLog } from './step-log.ts'
 import type { ModelClock } from './target.ts'
 import type { ParsedModelTest } from './test-options.ts'
 import { hasTimers, TimedStep, type TimerState } from './timers.ts'
@@ -41,6 +43,8 @@ import { hasTimers, TimedStep, type TimerState } from './timers.ts'
 export interface PathOutcome {
   /** The steps up to and including the one that ended the run. */
   readonly path: PlannedPath
+  /** The times of those steps. `runPath` leaves out the steps before its `start`. */
+  readonly steps: readonly LoggedStep[]
   readonly result: RunResult
   /** The exception that ended the run, if any. */
   readonly error: unknown
@@ -69,6 +73,7 @@ interface StateCondition {
 
 /** The operations that running a path needs, on either a simulated cluster or an external system. */
 interface PathRun extends Pick<TestRun, 'hasEnded' | 'end'> {
+  readonly log: StepLog
   countCheck(name: string): void
   addInvariant(name: string, evaluate: () => unknown): void
   /** Evaluates the `always` conditions now. */
@@ -78,7 +83,7 @@ interface PathRun extends Pick<TestRun, 'hasEnded' | 'end'> {
   /** Whether generated faults have made the path overrun a timer, so that the step's state cannot be checked. */
   readonly hasMissedState?: boolean
   awaitConditions(conditions: readonly StateCondition[]): void | Promise<void>
-  finish(): Omit<PathOutcome, 'path'>
+  finish(): Omit<PathOutcome, 'path' | 'steps'>
 }
 
 /** A run that resumes from a fork of the system needs the timers that were pending when the fork was made. */
@@ -125,7 +130,7 @@ export function addInvariants(test: ParsedModelTest, system: unknown, run: PathR
 /** Finishes a run, and adds the steps of `path` to its diagnostics. */
 export function toOutcome(run: PathRun, path: PlannedPath): PathOutcome {
   const finished = run.finish()
-  return { ...finished, path, result: addStepsToDiagnostics(finished.result, path) }
+  return { ...finished, path, steps: run.log.steps, result: addStepsToDiagnostics(finished.result, path) }
 }
 
 function formatStep(step: PlannedStep, index: number): string {
@@ -170,6 +175,7 @@ export function* runStep(
 ): Task {
   const { event } = step
   const state = withCheckedMatches(step.state)
+  run.log.begin(step, { onlyWaits: isTimerEvent(event) && !Object.hasOwn(test.events, event.type) })
   yield run.verify()
   run.beginStep(test, system, step)
   if (run.hasMissedState) return
@@ -187,6 +193,7 @@ export function* runStep(
       )
   }
   yield run.verify()
+  run.log.complete()
 }
 
 const ASSERTION_HINT = 'A function that waits, or fails by throwing, belongs in "assertions".'
@@ -209,12 +216,14 @@ const explainUndefinedCondition = (result: unknown): string[] =>
 
 export class SimulatedRun implements PathRun {
   readonly testRun: TestRun
+  readonly log: StepLog
   timerState: TimerState | undefined
   hasMissedState = false
   private timedStep: TimedStep | undefined
   private isCutShort = false
 
   constructor(cluster: Cluster, test: ParsedModelTest) {
+    this.log = new StepLog(cluster)
     this.testRun = new TestRun(cluster, { ...parseRunOptions(test), scope: 'path' })
   }
 
@@ -265,7 +274,11 @@ export class SimulatedRun implements PathRun {
       const assertions = new AssertionCounter()
       // If the condition throws, the failure must not claim that it returned undefined.
       result = false
-      result = this.evaluate(`states: "${key}"`, () => treatPassedAssertionsAsTrue(evaluate(), assertions))
+      try {
+        result = this.evaluate(`states: "${key}"`, () => treatPassedAssertionsAsTrue(evaluate(), assertions))
+      } finally {
+        this.log.observe(key, result === true)
+      }
       return result
     }
     const explain = () => ({ details: explainUndefinedCondition(result) })
@@ -273,7 +286,7 @@ export class SimulatedRun implements PathRun {
   }
 
   /** Ends the run of a path. While the cluster settles, only `always` conditions and invariants are checked. */
-  finish(): Omit<PathOutcome, 'path'> {
+  finish(): Omit<PathOutcome, 'path' | 'steps'> {
     const { testRun } = this
     return { ...testRun.finish(), names: testRun.names.summarize() }
   }
@@ -302,6 +315,7 @@ const POLL_INTERVAL_MS = 500
 
 /** A run on a system that is not simulated. Its conditions are polled if it has a clock, and otherwise evaluated once. */
 class ExternalRun implements PathRun {
+  readonly log = new StepLog()
   private readonly clock: ModelClock | undefined
   private readonly startMs: number
   private readonly checks = new Set<string>()
@@ -365,7 +379,7 @@ class ExternalRun implements PathRun {
     }
   }
 
-  finish(): Omit<PathOutcome, 'path'> {
+  finish(): Omit<PathOutcome, 'path' | 'steps'> {
     const { conditions, warnings } = this
     const error = this.ending?.error
     if (isAuthoringError(error)) throw error

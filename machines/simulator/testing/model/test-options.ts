@@ -122,7 +122,7 @@ export interface ModelTest<M extends AnyStateMachine, S>
    * guards refuse. `false` turns that warning off.
    */
   readonly sendIgnoredEvents?: boolean
-  /** The traversal options of `@xstate/graph`, and size limits. If `paths` is a list, only `input` is allowed. */
+  /** The traversal options of `@xstate/graph`, and size limits. If `paths` is a list, only `input` and `events` apply. */
   readonly traversal?: TraversalOptions<M>
   /** The number of random paths. A small model may have fewer. Default 100. */
   readonly count?: number
@@ -204,6 +204,9 @@ const modelTestSchema = closedObject({
 })
 export type ParsedModelTest = v.InferOutput<typeof modelTestSchema>
 
+const RANDOM_PATH_OPTIONS = ['count', 'length', 'payloads'] as const
+/** The traversal options that a list of paths allows. The inspector and `sendIgnoredEvents` use the sample events. */
+export const LIST_TRAVERSAL_OPTIONS = ['input', 'events']
 const TRAVERSAL_OPTIONS = [...GRAPH_OPTIONS.filter((name) => name !== 'fromState'), 'toState', 'limit', 'input']
 
 /** @throws {UsageError} When an option is invalid, or would have no effect. */
@@ -220,7 +223,7 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
   }
   const isRandom = test.paths === 'random'
   const hasRandomFaults = hasFaults(test) && !test.systematic
-  requireFor(['count', 'length', 'payloads'], isRandom, "paths: 'random'")
+  requireFor(RANDOM_PATH_OPTIONS, isRandom, "paths: 'random'")
   requireFor(['seed'], isRandom || hasRandomFaults, "paths: 'random' or random faults")
   // `faults: 'none'` turns a search off without removing its options.
   if (test.faults === 'none') return test
@@ -235,3 +238,12 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
 
 export const hasFaults = ({ faults, systematic = false }: ParsedModelTest): boolean =>
   faults === undefined ? systematic : faults !== 'none'
+
+/** Lists the options of a test that only serve to generate paths, and that a list of paths therefore does not allow. */
+export function listGeneratorOptions(test: ParsedModelTest): string[] {
+  const names: string[] = RANDOM_PATH_OPTIONS.filter((name) => test[name] !== undefined)
+  if (test.seed !== undefined && (!hasFaults(test) || test.systematic)) names.push('seed')
+  for (const name of Object.keys(test.traversal))
+    if (!LIST_TRAVERSAL_OPTIONS.includes(name)) names.push(`traversal.${name}`)
+  return names
+}

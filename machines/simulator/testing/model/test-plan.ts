@@ -11,7 +11,7 @@ import { createMachineModel, type MachineModelOptions, resolveSettings, startMac
 import { isTimerEvent, listActiveKeys, type PathSource, type PlannedPath, type PlannedStep } from './path.ts'
 import { generateRandomPaths, type WalkOptions } from './random-paths.ts'
 import type { SearchSettings } from './search.ts'
-import { type ModelTest, type ParsedModelTest, parseModelTest } from './test-options.ts'
+import { LIST_TRAVERSAL_OPTIONS, type ModelTest, type ParsedModelTest, parseModelTest } from './test-options.ts'
 
 export interface ModelPlan extends PathSource {
   readonly test: ParsedModelTest
@@ -76,8 +76,8 @@ function planPaths(test: ParsedModelTest, reject: ThrowIfProblem): PathSource {
     if (value === undefined) continue
     if (paths === 'random' && OPTIONS_INVALID_FOR_RANDOM_PATHS.includes(option))
       reject(`traversal.${option} does not apply to random paths; set "count" and "length"`)
-    if (Array.isArray(paths) && option !== 'input')
-      reject(`traversal.${option} does not apply to a list of paths, which takes only "input"`)
+    if (Array.isArray(paths) && !LIST_TRAVERSAL_OPTIONS.includes(option))
+      reject(`traversal.${option} does not apply to a list of paths, which takes only "input" and "events"`)
   }
   if (paths === 'random') return planRandomPaths(test, settings, toState, reject)
   if (Array.isArray(paths)) return followGivenPaths(settings, traversal.input, paths, reject, test.sendIgnoredEvents)
@@ -287,5 +287,5 @@ const findTransitions = ({ machine }: ParsedModelTest, type: string) =>
     .flatMap(listTransitions)
     .filter(({ event }) => event === type)
 
-const hasConditionOrAssertion = ({ states, assertions }: ParsedModelTest, key: string): boolean =>
+export const hasConditionOrAssertion = ({ states, assertions }: ParsedModelTest, key: string): boolean =>
   Object.hasOwn(states, key) || Object.hasOwn(assertions, key)

@@ -7,6 +7,7 @@ import {
   createDeployment,
   createReporterAssertions,
   createScenario,
+  MODEL,
   prints,
   toYaml,
   WEB,
@@ -121,6 +122,11 @@ const DRAW: readonly Case[] = [
       '--actors=kube-scheduler': ({ json }) => expect(json.lanes).toEqual(['kube-apiserver', 'kube-scheduler']),
     },
     control: ['--actors=kube-scheduler'],
+  },
+  {
+    command: 'draw model.ts --sequence --format=mermaid',
+    files: MODEL,
+    flags: { '--path=short': prints('short → short') },
   },
   {
     command: 'draw web.yaml --nodes=1 --system-pods --format=json --timeline',

@@ -11,6 +11,7 @@ import {
   createSchedulerConfiguration,
   IDLE_PROGRAM,
   leavesExitPending,
+  MODEL,
   NEVER_RESTARTING,
   prints,
   recordRun,
@@ -127,6 +128,11 @@ const WHY: readonly Case[] = [
       '--messages': ({ json }) => expect(json.at(-1)).toMatchObject({ to: 'node-lease/node-1' }),
       '--for=150s': ({ json }) => expect(toMinutes(json.at(-1).at)).toBe(2),
     },
+  },
+  {
+    command: 'why configmap/short model.ts',
+    files: MODEL,
+    flags: { '--path=short': prints('ConfigMap default/short') },
   },
   {
     command: 'why deployment/web',

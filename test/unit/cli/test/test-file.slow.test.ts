@@ -122,7 +122,7 @@ test('the report of a model without a cluster shows its failure and its statecha
   const report = join(directory, 'door.html')
   const { code } = await runTests(`${VITEST} testModel({ ...door, states: { '*': () => false } })`, '--report', report)
   expect(code).toBe(1)
-  expect(readFileSync(report, 'utf8')).toMatch(/FAIL +door.*<svg/s)
+  expect(readFileSync(report, 'utf8')).toMatch(/data-config="[^"]*statechart[^"]*FAIL +door/)
 })
 
 test('each model is one outcome, with its coverage', async () => {
@@ -146,7 +146,7 @@ scenarioTest('s', { nodes: 1 }, ({ cluster, eventually }) => eventually('a node'
     warnings: [{ details: ['door', 'skipped'] }, { details: ['seeds'] }],
   })
   expect((await recordInput([file], {})).outcome).toEqual({ name: 's', status: 'inconclusive' })
-  await expect(recordInput([write(`${VITEST} testModel(door)`)], {})).rejects.toThrow('use: orrery test')
+  await expect(recordInput([write(`${VITEST} testModel(door)`)], {})).rejects.toThrow('use: orrery inspect')
 })
 
 test.each([

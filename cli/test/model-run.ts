@@ -1,0 +1,91 @@
+/** Describes the run of a model's path as data, from which the inspector and the pictures show it without its code. */
+import { stripVTControlCharacters } from 'node:util'
+import { isRecord } from '#base/collections/records'
+import type { ApiObject } from '#protocol/objects'
+import { describeStatechart, listActiveStatePaths } from '#runtime/diagrams/statechart/model'
+import { formatStateValue } from '#runtime/inspect/state'
+import { explainFailure } from '#testing/engine/explain'
+import type { Diagnostic } from '#testing/engine/verdict'
+import { toCoverageOverlay } from '#testing/model/coverage'
+import { listTakenTransitions } from '#testing/model/next-steps'
+import { formatModelEvent, formatSnapshot, type PlannedPath, type PlannedStep } from '#testing/model/path'
+import { createPathOverlay } from '#testing/model/path-chart'
+import { judgePathResults, type ModelRunner } from '#testing/model/run-model'
+import type { PathOutcome } from '#testing/model/run-path'
+import type { ModelPathSummary, RecordedModelStep } from '../inspector/protocol.ts'
+import { filterText, redactSecretObject, redactSecrets } from '../output/filter.ts'
+import { formatFailure, formatWarningsAndUnchecked } from '../output/verdict.ts'
+import { formatPathSource } from './path-source.ts'
+import { type RecordedModelRun, toRecordedFailure } from './recording-setup.ts'
+
+/**
+ * Describes one run, and the verdicts and coverage of all paths that `runner` has run. Secret values are redacted.
+ *
+ * @param failure The failure as it is reported. Default: the first of the run.
+ */
+export function describeModelRun(
+  runner: ModelRunner,
+  outcome: PathOutcome,
+  failure: Diagnostic | undefined = outcome.result.failures[0],
+): RecordedModelRun {
+  const { plan } = runner
+  const { machine } = plan.test
+  const { path } = outcome
+  const verdict = judgePathResults([outcome.result])
+  const steps = path.map((step, i): RecordedModelStep => {
+    const previous = path[i - 1]
+    return {
+      // The action of the first step is the setup, with which the recording begins.
+      position: previous && outcome.steps[i]?.start,
+      event: previous ? formatRedactedEvent(step) : 'setup',
+      state: formatStateValue(step.state.value) || redactSecrets(formatSnapshot(step.state)),
+      states: listActiveStatePaths(step.state.value),
+      transitions: previous ? listTakenTransitions(machine, previous, step) : [],
+      reachedAtMs: outcome.steps[i]?.reachedAtMs,
+      status: i === path.length - 1 ? verdict.status : 'passed',
+    }
+  })
+  // A run that does not pass ends early, and then stands for the paths that begin with its steps.
+  const tracedPath = plan.paths.findIndex((planned) => planned.at(verdict.ok ? -1 : path.length - 1) === path.at(-1))
+  const lines = failure ? formatPathFailure(machine.id, outcome, failure) : formatWarningsAndUnchecked(verdict)
+  const problem = failure ?? verdict.inconclusive[0]
+  const summary = {
+    statechart: describeStatechart(machine),
+    overlay: { ...(failure && createPathOverlay(plan, path)), ...toCoverageOverlay(machine, runner.getCoverage()) },
+    paths: plan.paths.map((planned) => summarizePath(runner, planned)),
+    pathSource: redactSecrets(formatPathSource(plan.test, path)),
+    ...(tracedPath >= 0 && { tracedPath }),
+    ...(problem && { failure: lines.map((line) => stripVTControlCharacters(filterText(line))) }),
+  }
+  return { model: { summary, steps }, ...(problem && { failure: toRecordedFailure(machine.id, problem) }) }
+}
+
+function formatPathFailure(name: string, { cluster, faults = [] }: PathOutcome, failure: Diagnostic): string[] {
+  return formatFailure(name, { ...(cluster ? explainFailure(cluster, failure) : failure), faults })
+}
+
+function summarizePath(runner: ModelRunner, path: PlannedPath): ModelPathSummary {
+  const verdict = runner.findVerdict(path)
+  const problem = verdict?.failures[0] ?? verdict?.inconclusive[0]
+  const events = path.slice(1).map((step) => {
+    const { type, ...payload } = step.event
+    // A value is known to be secret only once an action has stored it in a Secret.
+    const mayHoldSecret = !runner.hasRun(step) && Object.values(payload).some(mayContainText)
+    return mayHoldSecret ? `${type} {…}` : formatRedactedEvent(step)
+  })
+  return { events, status: verdict?.status, message: problem && redactSecrets(problem.message).split('\n')[0] }
+}
+
+const mayContainText = (value: unknown): boolean => typeof value === 'string' || typeof value === 'object'
+
+export function formatRedactedEvent({ event }: PlannedStep): string {
+  registerSecrets(event)
+  return redactSecrets(formatModelEvent(event))
+}
+
+/** Tells the output filter of the Secret objects in a payload, which may never reach a cluster. */
+function registerSecrets(value: unknown): void {
+  if (typeof value !== 'object' || value === null) return
+  if (isRecord(value) && value['kind'] === 'Secret') redactSecretObject({ metadata: {}, ...value } as ApiObject)
+  for (const field of Object.values(value)) registerSecrets(field)
+}

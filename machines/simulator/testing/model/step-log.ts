@@ -1,0 +1,63 @@
+/** Notes when the steps of a path happen, so that a replay can put them into its trace. */
+import type { Cluster } from '#cluster/cluster'
+import type { RecordingPosition } from '#runtime/record'
+import { listActiveKeys, type PlannedStep } from './path.ts'
+
+/** The times of one step. A system without a simulated cluster has none. */
+export interface LoggedStep {
+  readonly start?: RecordingPosition | undefined
+  /** Where the step's conditions and assertions had held. Absent if they did not. */
+  readonly end?: RecordingPosition | undefined
+  /** The virtual time since which all conditions of the state have been true. */
+  readonly reachedAtMs?: number | undefined
+}
+
+export class StepLog {
+  readonly steps: LoggedStep[] = []
+  private readonly cluster: Cluster | undefined
+  private onlyWaits = false
+  private activeKeys: readonly string[] = []
+  /** The time since which each condition of the current step has been true, or Infinity while it is false. */
+  private readonly trueSinceMs = new Map<string, number>()
+
+  constructor(cluster?: Cluster) {
+    this.cluster = cluster
+  }
+
+  /**
+   * @param options.onlyWaits Whether the event is a timer without an action. The model stays in its previous state
+   *   during that wait, so the step starts only when its conditions become true, if they do.
+   */
+  begin({ state }: PlannedStep, { onlyWaits }: { readonly onlyWaits: boolean }): void {
+    this.onlyWaits = onlyWaits
+    this.activeKeys = listActiveKeys(state)
+    this.trueSinceMs.clear()
+    this.steps.push({ start: this.getPosition() })
+  }
+
+  /** Notes the result of the condition with this key in the test's `states`. */
+  observe(key: string, isTrue: boolean): void {
+    if (this.cluster === undefined || !this.activeKeys.includes(key)) return
+    const sinceMs = Math.min(this.trueSinceMs.get(key) ?? Infinity, this.cluster.now)
+    this.trueSinceMs.set(key, isTrue ? sinceMs : Infinity)
+    const latestMs = Math.max(...this.trueSinceMs.values())
+    const reachedAtMs = Number.isFinite(latestMs) ? latestMs : undefined
+    if (reachedAtMs === this.steps.at(-1)?.reachedAtMs) return
+    this.update({ reachedAtMs })
+    if (this.onlyWaits && reachedAtMs !== undefined) this.update({ start: this.getPosition() })
+  }
+
+  complete(): void {
+    this.update({ end: this.getPosition() })
+  }
+
+  private update(changes: LoggedStep): void {
+    this.steps.push({ ...this.steps.pop(), ...changes })
+  }
+
+  private getPosition(): RecordingPosition | undefined {
+    if (!this.cluster?.system.hasRecording) return undefined
+    const { end, operations } = this.cluster.recording
+    return { ...end, operations: operations.length }
+  }
+}

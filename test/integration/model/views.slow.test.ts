@@ -1,0 +1,243 @@
+/** A model's run in the live inspector, in reports, in pictures and in `orrery why`. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { runInThisContext } from 'node:vm'
+import { gunzipSync } from 'node:zlib'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { drawCommand } from '#cli/commands/draw'
+import { testCommand } from '#cli/commands/test'
+import { whyCommand } from '#cli/commands/why'
+import { inspectModel, ModelSession } from '#cli/inspector/model-session'
+import type { ModelSummary, TraceUpdate } from '#cli/inspector/protocol'
+import { loadRunInput, runInputAndRecordTrace } from '#cli/inspector/run-input'
+import type { LoadedModel } from '#cli/test/load'
+import { ClusterTrace, type TraceChunk } from '#inspection/trace'
+import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
+import { runModel } from '#testing/model/run-model'
+
+const directory = createTempDirectory()
+let fileCount = 0
+
+const MODELS = `import { createCluster } from 'kube-orrery'
+import { createMachine } from 'xstate'
+const create = (c, kind, fields) => c.apply({ apiVersion: 'v1', kind, metadata: { name: 'web' }, ...fields })
+const web = {
+  machine: createMachine({ id: 'web', initial: 'absent', states: {
+    absent: { on: { start: 'ready', lock: 'locked' } }, ready: { on: { stop: 'absent' } }, locked: {} } }),
+  traversal: { events: [{ type: 'lock', word: 'first-hunter2' }, { type: 'lock', word: 'second-hunter2' }] },
+  setup: async () => createCluster({ nodes: 1 }),
+  events: {
+    start: async (c) => create(c, 'Pod', { spec: { containers: [{ name: 'web', image: 'nginx' }] } }),
+    stop: (c) => void c.kubectl.delete('pod/web'),
+    lock: (c, { word }) => create(c, 'Secret', { stringData: { word } }),
+  },
+  states: { absent: (c) => !c.exists('pods', 'web'), ready: (c) => c.pod('web').ready, locked: (c) => c.exists('secrets', 'web') },
+  within: '20s', stableFor: '2s',
+}
+const broken = { ...web, events: { ...web.events, start: (c) => create(c, 'Pod', { spec: { nodeSelector: { a: 'b' }, containers: [{ name: 'web', image: 'nginx' }] } }) } }
+const door = {
+  machine: createMachine({ id: 'door', initial: 'shut', states: { shut: { on: { open: 'open' } }, open: { on: { shut: 'shut' } } } }),
+  setup: () => ({ state: 'shut' }),
+  events: { open: (d) => { d.state = 'open' }, shut: (d) => { d.state = 'shut' } },
+  states: { '*': (d, { value }) => d.state === value },
+}
+`
+
+function write(exported: string): string {
+  const file = join(directory, `model-${fileCount++}.mjs`)
+  writeFileSync(file, `${MODELS}export default ${exported}`)
+  return file
+}
+
+const load = async (file: string) => (await loadRunInput([file], {}, {})).test as LoadedModel
+const take = (name: string, sample = 0) => ({ type: 'take-event', name, sample })
+const listSteps = ({ modelSteps }: Pick<TraceChunk, 'modelSteps'>) =>
+  modelSteps.map(({ event, state, status }) => `${event}: ${state} ${status}`)
+const listStatuses = ({ paths }: ModelSummary) => paths?.map(({ status }) => status)
+
+async function open(exported: string) {
+  const loaded = await load(write(exported))
+  const session = await ModelSession.start(loaded)
+  const send = async (...commands: readonly unknown[]) => {
+    for (const command of commands) await session.execute(command)
+    const { chunks, model } = session.readUpdate(0)
+    return { ...(model as ModelSummary), trace: new ClusterTrace().append(chunks[0] as TraceChunk) }
+  }
+  return { send, model: loaded.model }
+}
+
+describe('the live inspector', () => {
+  test('takes events, goes back, and takes another', async () => {
+    const { send } = await open("{ ...web, always: { few: (c) => c.get('pods', 'default').length < 2 } }")
+    const first = await send(take('start'))
+    expect(first.tracedPath).toBeUndefined()
+    const { trace, statechart, ...summary } = await send(take('stop'))
+    expect(listSteps(trace)).toEqual(['setup: absent passed', 'start: ready passed', 'stop: absent passed'])
+    expect(summary.tracedPath).toBe(2)
+    const [, start = expect.unreachable(), stop = expect.unreachable()] = trace.modelSteps
+    expect(stop.transitions.map((id) => statechart.transitions[id]?.source)).toEqual(['ready'])
+    expect(first.enabledEvents).toEqual([{ name: 'stop', sample: 0, label: 'stop', transitions: stop.transitions }])
+    expect([start, stop].map(({ step }) => trace.listObjects('pods/default', step).length)).toEqual([0, 1])
+    expect(start.reachedAtMs).toBeGreaterThan(start.startMs)
+    expect(start.reachedAtMs).toBeLessThanOrEqual(stop.startMs - 2_000)
+    expect(first.trace.steps.at(-1)?.atMs).toBe(stop.startMs)
+
+    const other = await send({ type: 'go-back', index: 0 }, take('lock', 1))
+    expect(listSteps(other.trace)).toEqual(['setup: absent passed', 'lock {"word":"<redacted>"}: locked passed'])
+    expect(listStatuses(other)).toEqual([undefined, 'passed', 'passed'])
+    expect(other.trace.objects.has('pods/default/web')).toBe(false)
+    expect(JSON.stringify(other)).not.toContain('second-hunter2')
+  })
+
+  test('shows the cause of a mismatch, and offers no event after it', async () => {
+    const { trace, failure, enabledEvents } = await (await open('broken')).send({ type: 'run-path', index: 2 })
+    expect(listSteps(trace)).toEqual(['setup: absent passed', 'start: ready failed'])
+    expect(trace.modelSteps[1]?.reachedAtMs).toBeUndefined()
+    expect(failure?.join('\n')).toMatch(/eventually: ready.*node affinity\/selector/s)
+    expect(enabledEvents).toEqual([])
+  })
+
+  test('a timer takes effect when its target is reached, and its copied path passes', async () => {
+    const { send, model } = await open(`{ ...web, traversal: {},
+      machine: createMachine({ id: 'web', initial: 'absent', states: { absent: { on: { start: 'ready' } }, ready: { after: { 30000: 'done' } }, done: {} } }),
+      events: { start: (c) => create(c, 'Pod', { spec: { activeDeadlineSeconds: 30, containers: [{ name: 'web', image: 'nginx' }] } }) },
+      states: { absent: web.states.absent, ready: web.states.ready, done: (c) => !c.pod('web').ready } }`)
+    const { trace, pathSource = '' } = await send(take('start'), take('xstate.after.30000.web.ready'))
+    const [, start, timer] = trace.modelSteps
+    expect(timer).toMatchObject({ status: 'passed', startMs: timer?.reachedAtMs })
+    expect(Number(timer?.startMs) - Number(start?.startMs)).toBeGreaterThan(29_000)
+    expect((await runModel({ ...model, paths: runInThisContext(pathSource) })).status).toBe('passed')
+  })
+
+  test('a copied path has its payloads', async () => {
+    const event = `{ type: 'open', 'a-b': [1n, NaN, undefined, "it's\\n"], at: new Date(5), by: new Map([[/a/, new Set([{}])]]) }`
+    const { send, model } = await open(`{ ...door, traversal: { events: [${event}] } }`)
+    const paths = runInThisContext((await send(take('open'))).pathSource ?? '')
+    expect(paths).toEqual(runInThisContext(`[[${event}]]`))
+    expect((await runModel({ ...model, paths })).status).toBe('passed')
+  })
+
+  test.each([
+    ["paths: 'random', count: 1, length: 1, seed: 2", ' /* Remove these options: count, length, seed. */'],
+    ["paths: [[{ type: 'open' }]]", ''],
+    ["paths: 'shortest'", ''],
+  ])('offers the events that no path takes with %s', async (options, comment) => {
+    const { pathSource } = await (await open(`{ ...door, ${options} }`)).send(take('open'), take('shut'))
+    expect(pathSource).toBe(`[[{ type: 'open' }, { type: 'shut' }]]${comment}`)
+  })
+
+  test('keeps its run after an invalid command, a concurrent one, or a mistake in the model', async () => {
+    const { send } = await open('{ ...door, events: { ...door.events, shut: () => misspelled } }')
+    const opening = send(take('open'))
+    await expect(send(take('open'))).rejects.toThrow('still running')
+    await opening
+    for (const [command, message] of [
+      [null, 'command'],
+      [{ ...take('shut'), payload: 1 }, 'payload'],
+      [take('open'), 'not enabled'],
+      [take('shut', 1), 'not enabled'],
+      [{ type: 'go-back', index: -1 }, 'index'],
+      [{ type: 'go-back', index: 2 }, 'no step 2'],
+      [{ type: 'run-path', index: 1 }, 'no path 1'],
+      [take('shut'), 'misspelled is not defined'],
+    ] as const)
+      await expect(send(command)).rejects.toThrow(message)
+    expect(listSteps((await send({ type: 'go-back', index: 1 })).trace)).toEqual([
+      'setup: shut passed',
+      'open: open passed',
+    ])
+  })
+
+  test('answers a command when it has run, and sends each trace once', async () => {
+    const { url, close } = await inspectModel('door', await load(write('door')), 0)
+    onTestFinished(close)
+    const headers = { authorization: `Bearer ${new URL(url).searchParams.get('token')}` }
+    const read = async (cursor = 0) =>
+      (await (await fetch(new URL(`/trace?cursor=${cursor}`, url), { headers })).json()) as TraceUpdate
+    const post = async () =>
+      (await fetch(new URL('/command', url), { method: 'POST', headers, body: JSON.stringify(take('open')) })).status
+    const { cursor } = await read()
+    expect((await read(cursor)).chunks).toEqual([])
+    expect([await post(), await post()]).toEqual([200, 400])
+    expect((await read(cursor)).chunks).toMatchObject([{ firstStep: 0, modelSteps: [{}, { states: ['open'] }] }])
+  })
+})
+
+describe('--report', () => {
+  async function report(exported: string) {
+    const file = write(exported)
+    await runCliCommand(testCommand(), file, '--report', `${file}.html`)
+    const page = readFileSync(`${file}.html`, 'utf8')
+    const config = /data-config="(.*?)"/.exec(page)?.[1]?.replaceAll('&quot;', '"') ?? ''
+    const payload = gunzipSync(Buffer.from(/application\/gzip">(.*?)</.exec(page)?.[1] ?? '', 'base64')).toString()
+    expect(config + payload).not.toContain('hunter2')
+    return { ...(JSON.parse(config).model as ModelSummary), steps: listSteps(JSON.parse(payload.split('\n')[0] ?? '')) }
+  }
+
+  test.each([
+    ['web', ['passed', 'passed', 'passed'], 'stop: absent passed'],
+    ['broken', ['passed', 'passed', 'failed'], 'start: ready failed'],
+    ['door', ['passed'], 'shut: shut passed'],
+  ])('of %s has every verdict and one trace', async (model, statuses, lastStep) => {
+    const summary = await report(model)
+    expect(listStatuses(summary)).toEqual(statuses)
+    expect(summary.tracedPath).toBe(statuses.length - 1)
+    expect(summary.overlay.coveredStates).toContain(model === 'door' ? 'open' : 'locked')
+    expect(summary.overlay.failedStates).toEqual(model === 'broken' ? ['ready'] : undefined)
+    expect(summary.steps.at(-1)).toBe(lastStep)
+  })
+
+  test('omits the text of a payload that has not run, and a Secret that no cluster has seen', async () => {
+    const { paths } = await report(`{ ...door, events: { open() {}, shut() {} }, paths: [[
+      { type: 'open', with: { kind: 'Secret', stringData: { a: 'third-hunter2' } } }, { type: 'shut', word: 'fourth-hunter2' }]] }`)
+    expect(paths?.[0]?.events[1]).toBe('shut {…}')
+  })
+})
+
+describe('draw and why', () => {
+  test('prefer a failing path to the longest', async () => {
+    const file = write('{ ...web, states: { ...web.states, locked: () => false } }')
+    const { out, err } = await runCliCommand(drawCommand(), file, '--sequence', '--format=mermaid')
+    expect(out).toMatch(/setup → absent.*lock .* → locked \(failed\).*Secret/s)
+    expect(err).toContain('the model "web" failed')
+  })
+
+  test('take the events of --path', async () => {
+    const file = write('web')
+    const lifecycle = await runCliCommand(
+      drawCommand(),
+      `${file}#web`,
+      '--lifecycle=pods',
+      '--path=start',
+      '--format=mermaid',
+    )
+    expect(lifecycle.out).toMatch(/ready/i)
+    expect(lifecycle.out).not.toMatch(/terminating/i)
+    expect((await runCliCommand(whyCommand(), 'secret/web', file, '--path=lock#2')).out).toContain('Secret default/web')
+  })
+
+  test('show the run with faults that fails', async () => {
+    const file = write(`{ ...web, paths: [[{ type: 'lock', word: 'a' }]], faults: ['crash'], seeds: 2, every: '5s',
+      always: { calm: (c) => !c.recording.operations.some(({ operation }) => /crash|fault/i.test(operation.op)) }, lookAhead: 0 }`)
+    const trace = await runInputAndRecordTrace([file], {})
+    expect(trace.modelSteps.at(-1)?.status).toBe('failed')
+    expect(trace.model?.paths).toMatchObject([{ status: 'failed' }])
+  })
+
+  test.each([
+    ['web', '--path=stop', /"stop", cannot follow in "absent"; choose from start, lock#1 .*lock#2/],
+    ['web', '--nodes=2', /creates its own cluster/],
+    ['door', '--path=open', /no simulated cluster/],
+    ["{ name: 's', options: {}, body() {} }", '--path=open', /needs a file with a model/],
+  ])('refuse %s with %s', async (model, flag, message) => {
+    expect((await runCliCommand(drawCommand(), write(model), '--timeline', flag)).err).toMatch(message)
+  })
+
+  test('choose among the tests of a file', async () => {
+    const file = write("[web, door, { name: 's', options: {}, body() {} }]")
+    expect((await load(file)).name).toBe('s')
+    expect((await load(`${file}#door`)).name).toBe('door')
+    expect((await loadRunInput([file], {}, { path: [] })).test?.name).toBe('web')
+    await expect(load(`${file}#gate`)).rejects.toThrow('choose from "s", "web", "door"')
+  })
+})
