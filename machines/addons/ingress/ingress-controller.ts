@@ -82,6 +82,29 @@ function listUnmodelledFields(ingress: Ingress): readonly string[] {
   ]
 }
 
+/** An Ingress and its Service may arrive in either order, so a change to each checks all Ingresses. */
+function reportUnmodelledBackends({ caches }: Context, { resource }: InformerCacheChanged) {
+  if (resource !== INGRESSES && resource !== 'services') return []
+  return listIngresses(caches).flatMap(({ metadata, spec }) => {
+    const paths = (spec?.rules ?? []).flatMap((rule) => rule.http?.paths ?? [])
+    const isUnmodelled = [spec?.defaultBackend, ...paths.map(({ backend }) => backend)].some((backend) => {
+      if (backend === undefined) return false
+      if (backend.service === undefined) return true
+      return caches.services?.objects.get(`${metadata.namespace}/${backend.service.name}`)?.spec.type === 'ExternalName'
+    })
+    if (!isUnmodelled) return []
+    const object = formatObjectId('Ingress', metadata)
+    return [
+      recordSimulatorAssumption({
+        feature: 'ingress-feature',
+        object,
+        field: 'spec',
+        detail: 'an ExternalName or resource backend',
+      }),
+    ]
+  })
+}
+
 const reportUnmodelledFields = (_: Context, { resource, deltas }: InformerCacheChanged) =>
   deltas.flatMap(({ current }) => {
     if (current === undefined || ![INGRESSES, HTTP_ROUTES].includes(resource)) return []
@@ -128,7 +151,10 @@ export const ingressControllerMachine = setup({
     'store cache': update('cache.changed', ({ caches }, { resource, cache }) => ({
       caches: { ...caches, [resource]: cache } as Context['caches'],
     })),
-    'report unmodelled fields': effect('cache.changed', reportUnmodelledFields),
+    'report unmodelled fields': effect('cache.changed', (context, event) => [
+      ...reportUnmodelledFields(context, event),
+      ...reportUnmodelledBackends(context, event),
+    ]),
     'listen on ports 80 and 443': effect(({ network: { ip }, self }) =>
       send(nodeNetworkActor.at(getAddressHost(self)), {
         type: 'socket.bound',

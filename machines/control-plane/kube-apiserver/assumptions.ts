@@ -4,11 +4,11 @@
  */
 
 import { detectAnnotationGaps } from '#api/assumptions/annotations'
-import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { formatObjectId, recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { recordCpuAutoscaler } from '#api/assumptions/cpu-autoscalers'
 import { detectSimulationGaps, hasSimulationGapRules } from '#api/assumptions/detect'
 import { recordRemoval } from '#api/meta/removed-workloads'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, Pod } from '#protocol/objects'
 import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
 import type { WatchCache, WatchCacheEvent } from './watch-cache/watch-cache.ts'
 
@@ -46,16 +46,31 @@ export function recordSimulationGapsInWatchEvents(
       if (removal) notes.push(removal)
       if (!isDeleted)
         for (const use of detectAnnotationGaps(object, entry.previous)) notes.push(recordSimulatorAssumption(use))
+      if (resource === 'pods' && isRejectedCriticalPod(object as Pod))
+        notes.push(
+          recordSimulatorAssumption({
+            feature: 'critical-pod-admission',
+            object: formatObjectId('Pod', object.metadata),
+            field: 'spec.priorityClassName',
+          }),
+        )
       if (mayAddFeatures(entry)) notes.push(...recordFeatures(resource, object))
     }
   }
   return notes
 }
 
+const SYSTEM_CRITICAL_PRIORITY = 2_000_000_000
+
+const isRejectedCriticalPod = ({ spec, status }: Pod): boolean =>
+  status?.reason?.startsWith('OutOf') === true && (spec.priority ?? 0) >= SYSTEM_CRITICAL_PRIORITY
+
 /** Skips status updates, which are most writes of a large cluster. The relevant fields of a pod are immutable. */
 function mayAddFeatures({ change: { type, object }, previous }: WatchCacheEvent): boolean {
   if (previous === undefined) return true
   if (type === 'DELETED' || object.kind === 'Pod') return false
+  // Its status shows whether the controller has needed the metrics.
+  if (object.kind === 'HorizontalPodAutoscaler') return true
   return (
     !('status' in object) || !object.metadata.generation || object.metadata.generation !== previous.metadata.generation
   )

@@ -129,8 +129,12 @@ function routeNonResourceRequest(
       serveVersionInfo(path, profile))
   if (document !== undefined) return method === 'GET' ? respondWith(document) : rejectWith(newMethodNotAllowed())
   if (isBuiltInGroupPath(profile, path)) return rejectWith(newResourceNotFound())
+  if (UNMODELLED_PATH.test(path)) return respondWith(withWarnings(PAGE_NOT_FOUND, [`${path} is not simulated`]))
   return respondWith(withWarnings(PAGE_NOT_FOUND, listKindReleaseHints(profile, path)))
 }
+
+/** A real server has these paths. A request for one reaches no actor that could record an assumption. */
+const UNMODELLED_PATH = /^\/(?:metrics(?:\/slis)?|flagz|statusz|openid\/v1\/jwks|\.well-known\/openid-configuration)?$/
 
 const PAGE_NOT_FOUND: HttpResponse = {
   code: 404,

@@ -51,6 +51,7 @@ import {
 } from './handlers/request-delegation.ts'
 import { routeInClusterRequest } from './http.ts'
 import type { LocalApiServerProtocol } from './messages.ts'
+import { recordSimulationGapsInRequest } from './request-assumptions.ts'
 import { addEstablishedCrds, findServedResource, getServedResources, type ServedApi } from './served-resources.ts'
 import { newServiceUnavailable, newStorageInitializingError } from './statuses.ts'
 import { etcdCompactorActor } from './storage/compactor.ts'
@@ -260,6 +261,7 @@ export const kubeApiserverSetup = setup({
     'remove revision waiter': update('cache.cancelWait', ({ revisionWaiters }, { revision }, { from }) => ({
       revisionWaiters: revisionWaiters.delete(toRevisionWaiterKey(revision, from)),
     })),
+    'record assumptions': effect('api.request', ({ cache }, request) => recordSimulationGapsInRequest(request, cache)),
     'reject request': effect('api.request', (context, request, { from, call: callId }) =>
       rejectInvalidRequest(context, request, from, callId),
     ),

@@ -22,7 +22,7 @@ interface RuntimeProfile {
   formatNetworkSetupError(sandboxId: string, reason: string): string
   formatSeccompError(path: string): string
   /** Set if CreateContainer already runs the OCI runtime, and so fails for a missing executable. */
-  formatCreateError?(executable: string): string
+  formatCreateError?(executable: string, isDenied: boolean): string
   /** @param message The error of containerd's task API. */
   formatStartError?(containerId: string, message: string): string
   formatImageName?(fullName: string): string
@@ -63,7 +63,7 @@ export const RUNTIME_PROFILES: Readonly<Record<ContainerRuntimeName, RuntimeProf
     createPullError: createCriOPullError,
     formatNetworkSetupError: (id, reason) => `failed to create pod network sandbox ${id}: ${reason}`,
     formatSeccompError: (path) => `setup seccomp: unable to load local profile "${path}": ${formatOpenError(path)}`,
-    formatCreateError: (name) =>
+    formatCreateError: (name, isDenied) => isDenied ? 'container create failed: open executable: Permission denied' :
       `container create failed: executable file \`${name}\` not found in $PATH: No such file or directory`,
   },
   docker: {

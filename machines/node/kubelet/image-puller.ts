@@ -22,6 +22,7 @@ interface ImagePullerContext extends ImagePullerInput {
 }
 interface QueuedPull {
   readonly image: string
+  readonly hasCredentials: true | undefined
   readonly from: Address
   readonly call: CallId<ImagePulled | ImagePullFailed>
 }
@@ -42,12 +43,12 @@ export const imagePullerMachine = setup({
   types: { context: {} as ImagePullerContext, events: {} as Events, input: {} as ImagePullerInput },
   guards: { 'pull is queued': when(({ queue }) => queue.length > 0) },
   actions: {
-    'enqueue pull': update('image.pullRequest', ({ queue }, { image }, { from, call }) => ({
-      queue: [...queue, { image, from, call }],
+    'enqueue pull': update('image.pullRequest', ({ queue }, { image, hasCredentials }, { from, call }) => ({
+      queue: [...queue, { image, hasCredentials, from, call }],
     })),
     'pull next image': updateWithEffects(({ queue, runtime }, _, { at }) => [
       { pullStartedAt: at },
-      call(runtime, { type: 'cri.request', call: 'PullImage', image: queue[0]?.image ?? '' }, 'pull'),
+      call(runtime, { type: 'cri.request', call: 'PullImage', image: queue[0]?.image ?? '', ...(queue[0]?.hasCredentials && { hasCredentials: true }) }, 'pull'),
     ]),
     'respond with image': updateWithEffects('cri.response', (context, { reply }, { at }) => {
       const { image } = reply as { image: Image }

@@ -2,11 +2,17 @@
 
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { getBehaviourAnnotation, listBehaviourAnnotationErrors } from '#api/meta/behaviour-annotation'
+import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
+import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerConfig } from '#protocol/cri'
-import type { ContainerInput } from '#protocol/workload'
+import type { ContainerUsage } from '#protocol/node-pressure'
+import type { ContainerInput, ImageBehaviour } from '#protocol/workload'
 import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
+import { UNKNOWN_CONTENT_KEY, type VolumeFileChange } from './files.ts'
 import type { ContainerProgram } from './program.ts'
+import { hasUnreadableFile } from './shell/permissions.ts'
 import type { ContainerSimulationGap } from './shell/process.ts'
+import { resolveUser, toProcessSettings } from './shell/user.ts'
 
 const MAX_DETAIL_LENGTH = 200
 
@@ -36,7 +42,40 @@ export function listStartupGaps(container: Container): readonly ContainerSimulat
   const gaps = errors.map((detail): ContainerSimulationGap => ({ feature: 'invalid-profile', detail }))
   if (assumption !== undefined) gaps.push(assumption)
   if (origin?.needsNonRootImage && behaviour.user === undefined) gaps.push({ feature: 'image-user', detail: image })
+  const settings = toProcessSettings(container.config, behaviour)
+  for (const mount of container.config.mounts)
+    if (hasUnreadableFile(settings, mount))
+      gaps.push({ feature: 'file-ownership', detail: `a mode in the volume ${mount.volume} forbids reading` })
+  gaps.push(...listThrottlingGaps(container.config, behaviour))
   return [...gaps, ...(origin?.undeclaredServicePorts ?? []).flatMap((port) => listPortGaps(container, port))]
+}
+
+function listThrottlingGaps(
+  { resources }: ContainerConfig,
+  { cpuMillis = 0 }: ImageBehaviour,
+): readonly ContainerSimulationGap[] {
+  const limitMillis = parseMilliValue(resources.limits?.['cpu'])
+  if (limitMillis === 0 || cpuMillis <= limitMillis) return []
+  return [{ feature: 'cpu-throttling', detail: `${cpuMillis}m is needed` }]
+}
+
+/** Reports writes to persistent storage that a real volume may have refused. Anyone may write to an emptyDir. */
+export function listVolumeWriteGaps(
+  { config, program }: Container,
+  changes: readonly VolumeFileChange[],
+  usage: ContainerUsage | undefined,
+): readonly ContainerSimulationGap[] {
+  const gaps: ContainerSimulationGap[] = []
+  for (const { volume, source } of config.mounts) {
+    if (source === undefined) continue
+    if (!changes.some((change) => change.volume === volume && change.path !== UNKNOWN_CONTENT_KEY)) continue
+    if (resolveUser(toProcessSettings(config, program.behaviour)).uid !== 0)
+      gaps.push({ feature: 'file-ownership', detail: `a write to the volume ${volume}` })
+    const usedBytes = getOwnProperty(usage?.volumeBytes, volume) ?? 0
+    if (source.capacity !== undefined && usedBytes > parseQuantityValue(source.capacity))
+      gaps.push({ feature: 'volume-capacity', detail: `${volume} had ${source.capacity} when it was mounted` })
+  }
+  return gaps
 }
 
 /** The `detail` that identifies an `undeclared-port` assumption. */

@@ -32,7 +32,7 @@ import {
   send,
   setTimer,
 } from '#runtime/contract'
-import { listStartupGaps, recordContainerSimulationGap } from './assumptions.ts'
+import { listStartupGaps, listVolumeWriteGaps, recordContainerSimulationGap } from './assumptions.ts'
 import { markContentUnknown, withVolumeFile } from './files.ts'
 import { pushLogLines } from './log-follow.ts'
 import { syncNetworkClients } from './network/container-requests.ts'
@@ -56,7 +56,6 @@ import {
   INITIAL_IDLE_LOOP_DETECTOR,
   type ShellIdleLoopDetector,
 } from './shell/idle-loop.ts'
-import { isExecutionDenied } from './shell/permissions.ts'
 import {
   applyNodeProcessOutput,
   createShellState,
@@ -209,12 +208,9 @@ const scheduleHealthChanges = ({ behaviour }: ContainerContext['program']): Effe
   )
 
 /** Creates the exit status of a container whose command runc cannot execute. */
-export function createStartErrorStatus(
-  { program, shell, config }: ContainerContext,
-  clock: HostClock,
-): ContainerExitStatus {
+export function createStartErrorStatus({ program }: ContainerContext, clock: HostClock): ContainerExitStatus {
   const [name = ''] = program.argv
-  const error = formatRuncExecError(name, isExecutionDenied(shell, name, config.workingDir))
+  const error = formatRuncExecError(name, program.isDenied === true)
   const message = `failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: ${error}`
   return {
     startedAt: 0,
@@ -336,7 +332,8 @@ export function applyShellResult(
       ? undefined
       : createExitStatus(isGroupKilled ? context : next, exitCode, shell.oomKilled, clock)
   const [usageChange, usageReports] = shell.files === context.shell.files ? [{}, []] : updateContainerUsage(next)
-  effects.push(...usageReports)
+  const writeGaps = listVolumeWriteGaps(context, result.changes, usageChange.usage ?? context.usage)
+  effects.push(...usageReports, ...recordContainerSimulationGap(context.config, writeGaps))
   const change = {
     ...usageChange,
     shell,

@@ -33,6 +33,8 @@ export interface ContainerProgram {
   readonly behaviour: ResolvedImageBehaviour
   /** The fields of `behaviour` that the user has set. They also take precedence over a script. */
   readonly profile: Partial<ImageBehaviour>
+  /** Set if the command is a file that the container's user may not execute. */
+  readonly isDenied?: true
   /** Whether the program may write files that the simulator does not know. */
   readonly writesUnknownFiles?: boolean
   /** In a system pod, the role of the cluster component that this container runs. */
@@ -68,7 +70,9 @@ export function resolveContainerProgram(
   )
   // The user's own program decides what the container serves and when it exits, whatever else a profile says.
   if (behaviour.program !== undefined) return { runs: 'script', argv, behaviour, profile: {} }
-  const program = { argv, behaviour, profile }
+  const settings = toProcessSettings(config, behaviour)
+  const isDenied = isExecutionDenied({ files, settings }, argv[0] ?? '', config.workingDir)
+  const program = { argv, behaviour, profile, ...(isDenied && { isDenied }) }
   const runs = chooseRunner(program, config, files)
   if (runs !== 'behaviour') return { ...program, runs }
   const unknownProgram = findProgramAssumption(builtIn, config, argv, mayBeInVolume(argv, files, config.workingDir))
@@ -78,13 +82,13 @@ export function resolveContainerProgram(
 
 /** Decides what stands for the main process of a container that is not a cluster component. The first rule that applies wins. */
 function chooseRunner(
-  { argv, behaviour, profile }: Pick<ContainerProgram, 'argv' | 'behaviour' | 'profile'>,
+  { argv, behaviour, profile, isDenied }: Pick<ContainerProgram, 'argv' | 'behaviour' | 'profile' | 'isDenied'>,
   config: ContainerConfig,
   files: ContainerFileSystem,
 ): ContainerProgram['runs'] {
   const annotation = getBehaviourAnnotation(config.annotations, config.metadata.name)
   if (replacesCommand(profile, annotation, config)) return 'behaviour'
-  if (isExecutionDenied({ files, settings: toProcessSettings(config, behaviour) }, argv[0] ?? '', config.workingDir)) {
+  if (isDenied) {
     // An unknown entry point may only read the file that its arguments name.
     return config.command !== undefined || behaviour.toolsOnly ? 'nothing' : 'behaviour'
   }

@@ -82,6 +82,7 @@ export interface CacheSubscriber {
    * Limits which changes the subscriber receives.
    *
    * - `deletions`: deletions only (the Deployment controller's pod handler).
+   * - `existence`: additions and deletions.
    * - `terminations`: deletions, and terminated or resized pods.
    * - `ownership`: changes that affect owners and dependents (the garbage collector).
    * - `placement`: nodes added or removed, and changes to their labels or taints.
@@ -93,6 +94,7 @@ export interface CacheSubscriber {
    */
   readonly only?:
     | 'deletions'
+    | 'existence'
     | 'terminations'
     | 'ownership'
     | 'placement'

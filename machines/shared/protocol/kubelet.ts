@@ -162,6 +162,8 @@ export interface NodeStatusOverwritten {
 export interface ImagePullRequest {
   readonly type: 'image.pullRequest'
   readonly image: string
+  /** Set if a pull secret has an entry for the image. */
+  readonly hasCredentials?: true | undefined
 }
 export interface ImagePulled {
   readonly type: 'image.pulled'

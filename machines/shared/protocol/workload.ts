@@ -126,6 +126,7 @@ export const imageBehaviourSchema = closedObject({
   /**
    * The registry's response to a pull: `missing` is 404, `private` 401, `denied` 403 and `broken` 500; `refused` and
    * `unknown host` are connection and DNS errors; `flaky` returns 404 twice and then succeeds. Default `'available'`.
+   * A `private` image is available to a pod that has a pull secret for its registry.
    */
   pull: v.exactOptional(pullOutcomeSchema),
   /** The image is already on the node and needs no pull. */

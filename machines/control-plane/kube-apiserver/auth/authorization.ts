@@ -22,7 +22,7 @@ const COMPONENT_USERS = [
   'system:apiserver',
   'system:serviceaccount:kube-flannel:flannel',
 ]
-const NODES_GROUP = 'system:nodes'
+export const NODES_GROUP = 'system:nodes'
 const COMPONENT_GROUPS = [NODES_GROUP, 'system:serviceaccounts:kube-system']
 const KUBE_SYSTEM_ACCOUNT_PREFIX = 'system:serviceaccount:kube-system:'
 

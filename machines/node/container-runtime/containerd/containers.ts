@@ -85,8 +85,8 @@ function findCreateError(runtime: ContainerdContext, record: ContainerRecord, sa
   const { formatCreateError } = RUNTIME_PROFILES[runtime.name]
   if (formatCreateError === undefined) return undefined
   const input = buildContainerInput(runtime, record, sandbox, '')
-  const { runs, argv } = resolveContainerProgram(input, createContainerFileSystem(input))
-  return runs === 'nothing' ? formatCreateError(argv[0] ?? '') : undefined
+  const { runs, argv, isDenied = false } = resolveContainerProgram(input, createContainerFileSystem(input))
+  return runs === 'nothing' ? formatCreateError(argv[0] ?? '', isDenied) : undefined
 }
 
 function persistAndSpawnContainer(

@@ -20,7 +20,7 @@ import { IMAGE_PULL_OVERHEAD_MS } from './timings.ts'
 /** Starts an image pull, or joins an in-flight pull of the same image. */
 export function pullImage(
   runtime: ContainerdContext,
-  { image }: PullImage,
+  { image, hasCredentials }: PullImage,
   delivery: EventDeliveryMetadata,
 ): ActionResult<ContainerdContext> {
   const { full } = parseImageName(resolveShortImageName(runtime.name, runtime.behaviours, image))
@@ -28,10 +28,11 @@ export function pullImage(
   if (getPendingCriCallers(runtime, `pull ${full}`).length > 0) return [{ waiting }, []]
   const attempt = runtime.pulls.get(full) ?? 0
   const durationMs = getImagePullDurationMs(full, runtime.behaviours)
+  const { pull } = resolveImageBehaviour(runtime.behaviours, full)
   const input: ImagePullInput = {
     runtime: delivery.self,
     image: full,
-    outcome: resolveImageBehaviour(runtime.behaviours, full).pull,
+    outcome: pull === 'private' && hasCredentials ? 'available' : pull,
     attempt,
     // If the image is already present, only its manifest and config are fetched.
     loadMs: runtime.images.has(full) ? Math.min(durationMs, IMAGE_PULL_OVERHEAD_MS) : durationMs,
@@ -50,7 +51,8 @@ export function handleImagePullFinished(
     const { code, error } = RUNTIME_PROFILES[runtime.name].createPullError(name, outcome)
     return [{ waiting }, callers.map((caller) => failCriCall(caller, code, error))]
   }
-  const image: Image = getSimulatedImage(name, runtime.behaviours)
+  let image: Image = getSimulatedImage(name, runtime.behaviours)
+  if (resolveImageBehaviour(runtime.behaviours, name).pull === 'private') image = { ...image, isPrivate: true }
   const effects = [
     ...withDiskSync(persistImageRecord(name, image)),
     ...callers.map((caller) => respondToCriCall(caller, { image })),

@@ -1,5 +1,9 @@
 /** The steps of starting one container (kuberuntime_container.go, startContainer; image_manager.go; handlers.go). */
 
+import { hasPullCredentials } from './pull-secrets.ts'
+import { type Features, isEnabled } from '#api/versions/features'
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { getContainerManifestSource } from '#api/assumptions/origin'
 import { getOwnProperty } from '#base/collections/own-property'
 import { formatDuration } from '#base/time/duration'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
@@ -129,6 +133,20 @@ export function reportInvalidImageName(context: Context): ActionResult<Context> 
 export const requestImageStatus = (context: Context): Effect =>
   callContainerRuntime(context, { type: 'cri.request', call: 'ImageStatus', image: getImageName(context) })
 
+/** Whether the node has the image, and the pod may use it without a pull (`MustAttemptImagePull`). */
+export function isImageAccessible(context: Context, response: CriResponse, features: Features): boolean {
+  const image = getImageFromCriResponse(response)
+  if (image === undefined) return false
+  if (!image.isPrivate || !isEnabled(features, 'KubeletEnsureSecretPulledImages')) return true
+  return hasPullCredentials(context.pod, context.objects, getImageName(context))
+}
+
+export function reportUncheckedCredentials(context: Context, { image }: ImagePulled): Effect[] {
+  if (!image.isPrivate) return []
+  const { object, field } = getContainerManifestSource(context.pod, getStartingContainer(context))
+  return [recordSimulatorAssumption({ feature: 'pull-credentials', object, field, detail: getImageName(context) })]
+}
+
 export const shouldPullImage = (context: Context, present: boolean): boolean => {
   const policy = getImagePullPolicy(getImageSource(context))
   return policy === 'Always' || (policy === 'IfNotPresent' && !present)
@@ -169,7 +187,8 @@ export function reportImagePullBackOff(context: Context): ActionResult<Context> 
 }
 export function requestImagePull(context: Context, at: number): ActionResult<Context> {
   const image = getImageName(context)
-  const request = call(context.parts.imagePuller, { type: 'image.pullRequest', image }, 'image')
+  const hasCredentials = hasPullCredentials(context.pod, context.objects, image)
+  const request = call(context.parts.imagePuller, { type: 'image.pullRequest', image, ...(hasCredentials && { hasCredentials }) }, 'image')
   return [
     { pullRequestedAt: at },
     [recordContainerEvent(context, 'Normal', 'Pulling', `Pulling image "${image}"`), request],

@@ -292,12 +292,14 @@ export function finishPodSync({ failed, parts }: Context, seed: number, at: numb
 }
 
 /** Lists the tokens, volume sources and image pull secrets that are not cached. They are fetched one at a time. */
-export function listVolumeSourcesToFetch({ pod, objects, mounted }: Context, at: number): string[] {
+export function listVolumeSourcesToFetch({ pod, objects, mounted, startErrors }: Context, at: number): string[] {
+  // Pull secrets are not watched, so a correction is found by reading them again.
+  const hasFailedPull = Object.values(startErrors).some(({ reason }) => ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull'].includes(reason))
   const tokens = listPodTokenProjections(pod).map(getTokenKey)
   return [
     ...tokens.filter((key) => (objects[key] === undefined ? !mounted : getTokenRefreshTime(objects[key]) <= at)),
     ...(mounted ? [] : getVolumeSourceKeys(pod)),
-    ...getImagePullSecretKeys(pod).filter((key) => objects[key] === undefined),
+    ...getImagePullSecretKeys(pod).filter((key) => hasFailedPull || objects[key] === undefined),
   ]
 }
 export function fetchNextConfigMapOrSecret({ keysToFetch, parts, pod }: Context): Effect[] {

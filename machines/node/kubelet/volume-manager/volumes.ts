@@ -39,12 +39,13 @@ export function getVolumeSource(
   const readOnly = [volume.persistentVolumeClaim, csi, nfs].some((source) => source?.readOnly)
   // Recycling empties a volume, so each claim has data of its own.
   const suffix = persistentVolumeReclaimPolicy === 'Recycle' ? `#${claimRef?.uid}` : ''
+  const capacity = persistentVolume?.spec?.capacity?.['storage']
   const directory = hostPath ?? local
-  if (directory !== undefined) return { ...toHostPathSource(directory.path + suffix), readOnly }
+  if (directory !== undefined) return { ...toHostPathSource(directory.path + suffix), readOnly, capacity }
   const id = nfs
     ? `nfs:${nfs.server}:${trimPath(nfs.path)}${suffix}`
     : ((persistentVolume && getUniqueVolumeName(persistentVolume)) ?? `pv:${persistentVolume?.metadata.name}`)
-  return { id, readOnly, filesystem: remoteFilesystemActor.at(node, id) }
+  return { id, readOnly, capacity, filesystem: remoteFilesystemActor.at(node, id) }
 }
 
 /** Formats an error that prevents the kubelet from resolving a claim to a volume. */

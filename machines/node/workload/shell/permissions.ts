@@ -1,4 +1,5 @@
-/** Decides whether a container's user may execute a file, as execve(2) does. */
+/** Decides whether a container's user may execute or read a file. */
+import type { Mount } from '#protocol/cri'
 import { findMountForPath, getFileEntry, getFileMode, resolveAbsolutePath, UNKNOWN_CONTENT_KEY } from '../files.ts'
 import type { ProcessSettings, ShellRunContext } from './process.ts'
 import { resolveUser } from './user.ts'
@@ -8,6 +9,7 @@ type FileAccessContext = Pick<ShellRunContext, 'files' | 'settings'>
 const OWNER_BITS = 0o700
 const GROUP_BITS = 0o070
 const OTHER_BITS = 0o007
+const READ_BITS = 0o444
 const EXECUTE_BITS = 0o111
 
 /** Whether the file or directory at an absolute path exists, and has an execute bit that applies to the user. */
@@ -33,4 +35,10 @@ function selectPermissionBits(settings: ProcessSettings, ownerGroup: number | un
   // Runtimes give the group 0 to a user that the image does not list.
   const { runAsGroup = 0, supplementalGroups = [] } = settings
   return runAsGroup === ownerGroup || supplementalGroups.includes(ownerGroup) ? GROUP_BITS : OTHER_BITS
+}
+
+/** Whether a volume that the kubelet has filled holds a file that the real container could not read. */
+export function hasUnreadableFile(settings: ProcessSettings, { modes = {}, fsGroup = 0 }: Mount): boolean {
+  if (resolveUser(settings).uid === 0) return false
+  return Object.values(modes).some((mode) => (mode & READ_BITS & selectPermissionBits(settings, fsGroup)) === 0)
 }

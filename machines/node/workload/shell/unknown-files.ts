@@ -22,6 +22,8 @@ export function isUnknownFile(
 ): boolean {
   if (getFileEntry(files, path) !== undefined || files.deletedPaths?.has(path)) return false
   const mount = findMountForPath(files, path)
+  // The kubelet's links, such as `..data`, are not modelled.
+  if (mount?.ownerGroup !== undefined && path.startsWith(`${mount.path}/..`)) return true
   if ((mount ?? files).files.has(UNKNOWN_CONTENT_KEY)) return true
   return mount === undefined && (hasOtherPrograms ? !INITIALLY_EMPTY.test(path) : IN_EVERY_IMAGE.test(path))
 }

@@ -11,7 +11,7 @@ interface Rule {
   /** Field names; `*` stands for each item of a list. */
   readonly path: readonly string[]
   /** Restricts the rule to some values. Without it, any value counts. */
-  readonly when: ((value: unknown) => boolean) | undefined
+  readonly when: ((value: unknown, object: ApiObject) => boolean) | undefined
 }
 const rule = (feature: SimulationGapId, path: string, when?: Rule['when']): Rule => ({
   feature,
@@ -42,13 +42,24 @@ const KNOWN_STORAGE_PARAMETER =
 const hasUnknownStorageParameter = (parameters: unknown): boolean =>
   Object.keys(parameters as object).some((key) => !KNOWN_STORAGE_PARAMETER.test(key))
 
+const isLocalhost = (type: unknown): boolean => type === 'Localhost'
+const LOCAL_APPARMOR_ANNOTATION = /^container\.apparmor\.security\.beta\.kubernetes\.io\/[^=]*=localhost\//
+
 function podRules(kind: string): readonly Rule[] {
   const spec = POD_SPEC_PATHS.get(kind) ?? 'spec'
+  const containers = [`${spec}.initContainers.*`, `${spec}.containers.*`]
   return [
     ...volumeRules(`${spec}.volumes.*`),
     ...CLOUD_DISK_SOURCES.map((source) => rule('attached-volume', `${spec}.volumes.*.${source}`)),
     rule('remote-volume', `${spec}.volumes.*.csi`),
     rule('device-allocation', `${spec}.resourceClaims.*`),
+    rule('runtime-handler', `${spec}.runtimeClassName`),
+    rule('apparmor-profile', spec.replace(/spec$/, 'metadata.annotations'), hasAnnotation(LOCAL_APPARMOR_ANNOTATION)),
+    ...[spec, ...containers].flatMap((path) => [
+      rule('apparmor-profile', `${path}.securityContext.appArmorProfile.type`, isLocalhost),
+      rule('seccomp-profile', `${path}.securityContext.seccompProfile.type`, isLocalhost),
+    ]),
+    ...containers.map((path) => rule('block-device', `${path}.volumeDevices.*`)),
   ]
 }
 
@@ -72,11 +83,68 @@ function hasConvertedSelectableFields(spec: unknown): boolean {
   )
 }
 
+const COMPONENT_CONFIG_MAPS: ReadonlySet<string> = new Set([
+  'kube-system/coredns',
+  'kube-system/coredns-custom',
+  'kube-system/kube-dns',
+  'kube-system/kube-proxy',
+  'kube-system/kubeadm-config',
+  'kube-system/kubelet-config',
+  'kube-system/calico-config',
+  'kube-flannel/kube-flannel-cfg',
+  'local-path-storage/local-path-config',
+  'ingress-nginx/ingress-nginx-controller',
+])
+/** Whether a component of a real cluster takes its settings from this ConfigMap. */
+export const isComponentConfigMap = ({
+  namespace,
+  name,
+}: {
+  readonly namespace?: string
+  readonly name?: string
+}): boolean => COMPONENT_CONFIG_MAPS.has(`${namespace}/${name}`)
+
+/** The API server's own objects have this annotation, and are reported only once they have been edited. */
+const FLOW_CONTROL_RULE = rule(
+  'flow-control',
+  'spec',
+  (_, { metadata: { annotations, generation = 1 } }) =>
+    annotations?.['apf.kubernetes.io/autoupdate-spec'] !== 'true' || generation > 1,
+)
+
+/** The controller asks for no metrics while the target is missing or scaled to zero. */
+function hasRequestedMetrics(_: unknown, autoscaler: ApiObject): boolean {
+  const { status } = autoscaler as { status?: { conditions?: readonly { type: string; reason?: string }[] } }
+  return (status?.conditions ?? []).some(({ type, reason }) => type === 'ScalingActive' && reason !== 'ScalingDisabled')
+}
+
+/** A level that is also enforced or warned of shows its violations without an audit log. */
+function isOnlyAudited(_: unknown, { metadata }: ApiObject): boolean {
+  const getLevel = (mode: string) => metadata.labels?.[`pod-security.kubernetes.io/${mode}`] ?? 'privileged'
+  return !['privileged', getLevel('enforce'), getLevel('warn')].includes(getLevel('audit'))
+}
+
+const isReview = (resource: unknown): boolean =>
+  /(?:token|subjectaccess|subjectrules|selfsubject)reviews$/.test(String(resource))
+const isNeverMutated = (resource: unknown): boolean =>
+  isReview(resource) || /\/(?:eviction|exec|attach|portforward|proxy)$|webhookconfigurations$/.test(String(resource))
+
+const UNCHECKED_FORMAT = /"format":"(?:bsonobjectid|isbn(?:1[03])?|creditcard|rgbcolor)"/
+const OFFSET_AS_TIME_ZONE = /\.get\w+\(\\?['"][-+]?\d\d:\d\d/
+/** Schemas nest to any depth, so their JSON is searched. */
+const VALIDATION_RULE = rule('validation-rule', 'spec', (spec) => {
+  const json = JSON.stringify(spec)
+  return UNCHECKED_FORMAT.test(json) || OFFSET_AS_TIME_ZONE.test(json)
+})
+
 const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
   Object.entries({
     pods: podRules('Pod'),
     replicationcontrollers: podRules('ReplicationController'),
-    'deployments.apps': podRules('Deployment'),
+    'deployments.apps': [
+      ...podRules('Deployment'),
+      rule('rollback-annotation', 'metadata.annotations', hasAnnotation(/^deprecated\.deployment\.rollback\.to=/)),
+    ],
     'replicasets.apps': podRules('ReplicaSet'),
     'statefulsets.apps': podRules('StatefulSet'),
     'daemonsets.apps': podRules('DaemonSet'),
@@ -95,18 +163,49 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
     ],
     persistentvolumes: volumeRules('spec'),
     persistentvolumeclaims: [PLACEHOLDER_RULE, rule('volume-data-source', 'spec.dataSourceRef')],
-    'certificatesigningrequests.certificates.k8s.io': [rule('issued-credential', 'status.certificate')],
-    namespaces: [PLACEHOLDER_RULE],
+    'certificatesigningrequests.certificates.k8s.io': [
+      rule('issued-credential', 'status.certificate'),
+      rule('certificate-request', 'spec.request'),
+    ],
+    namespaces: [PLACEHOLDER_RULE, rule('audit', 'metadata.labels', isOnlyAudited)],
     serviceaccounts: [PLACEHOLDER_RULE],
     'priorityclasses.scheduling.k8s.io': [PLACEHOLDER_RULE],
     'runtimeclasses.node.k8s.io': [PLACEHOLDER_RULE],
-    configmaps: [PLACEHOLDER_RULE, ENCRYPTED_RULE],
+    configmaps: [
+      PLACEHOLDER_RULE,
+      ENCRYPTED_RULE,
+      rule('component-config', 'data', (_, { metadata }) => isComponentConfigMap(metadata)),
+    ],
     secrets: [PLACEHOLDER_RULE, ENCRYPTED_RULE, rule('issued-credential', 'data.usage-bootstrap-authentication')],
     'storageclasses.storage.k8s.io': [
       PLACEHOLDER_RULE,
       rule('storage-parameter', 'parameters', hasUnknownStorageParameter),
     ],
-    'csidrivers.storage.k8s.io': [rule('csi-driver', 'spec.attachRequired', (required) => required === false)],
+    'csidrivers.storage.k8s.io': [
+      rule('csi-driver', 'spec.attachRequired', (required) => required === false),
+      rule('storage-capacity', 'spec.storageCapacity', (isTracked) => isTracked === true),
+    ],
+    'flowschemas.flowcontrol.apiserver.k8s.io': [FLOW_CONTROL_RULE],
+    'prioritylevelconfigurations.flowcontrol.apiserver.k8s.io': [FLOW_CONTROL_RULE],
+    'validatingwebhookconfigurations.admissionregistration.k8s.io': [
+      rule('admission-scope', 'webhooks.*.rules.*.resources.*', isReview),
+    ],
+    'mutatingwebhookconfigurations.admissionregistration.k8s.io': [
+      rule('admission-scope', 'webhooks.*.rules.*.resources.*', isNeverMutated),
+    ],
+    'mutatingadmissionpolicies.admissionregistration.k8s.io': [
+      VALIDATION_RULE,
+      rule('admission-scope', 'spec.matchConstraints.resourceRules.*.resources.*', isNeverMutated),
+    ],
+    'validatingadmissionpolicies.admissionregistration.k8s.io': [
+      VALIDATION_RULE,
+      rule('audit', 'spec.auditAnnotations.*'),
+    ],
+    'validatingadmissionpolicybindings.admissionregistration.k8s.io': [
+      rule('audit', 'spec.validationActions', (actions) =>
+        (actions as readonly string[]).every((action) => action === 'Audit'),
+      ),
+    ],
     'networkpolicies.networking.k8s.io': [rule('network-policy', 'spec')],
     'servicecidrs.networking.k8s.io': [rule('service-cidr', 'metadata.name', (name) => name !== 'kubernetes')],
     resourcequotas: [
@@ -121,12 +220,16 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
     'horizontalpodautoscalers.autoscaling': [
       rule('resource-metrics', 'spec.metrics.*.resource'),
       rule('resource-metrics', 'spec.metrics.*.containerResource'),
+      ...['pods', 'object', 'external'].map((type) =>
+        rule('custom-metrics', `spec.metrics.*.${type}`, hasRequestedMetrics),
+      ),
     ],
     'ingresses.networking.k8s.io': [rule('ingress', 'spec')],
     'apiservices.apiregistration.k8s.io': [rule('api-service', 'spec.service')],
     'customresourcedefinitions.apiextensions.k8s.io': [
       rule('missing-crd', 'metadata', isPlaceholder('assumed')),
       rule('operator', 'spec'),
+      VALIDATION_RULE,
       rule('converted-field-selector', 'spec', hasConvertedSelectableFields),
     ],
   }),
@@ -144,7 +247,7 @@ export function detectSimulationGaps(resource: string, object: ApiObject): reado
     if (value === undefined || value === null) return
     const name = rule.path[depth]
     if (name === undefined) {
-      if (rule.when?.(value) !== false)
+      if (rule.when?.(value, object) !== false)
         uses.push({ feature: rule.feature, object: formatObjectId(kind, metadata), field: field.slice(1) })
     } else if (name !== '*') visit(rule, (value as Record<string, unknown>)[name], depth + 1, `${field}.${name}`)
     else if (Array.isArray(value))

@@ -121,7 +121,7 @@ export const SIMULATION_GAPS = {
   'ingress-feature': {
     category: 'unmodelled',
     assumed:
-      'The ingress controller serves only the class `nginx`, and ignores TLS, annotations and HTTPRoute filters such as rewrites, and matches on anything but host and path.',
+      'The ingress controller serves only the class `nginx`, and ignores TLS, annotations, ExternalName and resource backends, and HTTPRoute filters such as rewrites, and matches on anything but host and path.',
     override: 'Send requests to the backend Service.',
   },
   'load-balancer': {
@@ -185,6 +185,123 @@ export const SIMULATION_GAPS = {
     category: 'unmodelled',
     assumed: 'Writes to a memory-backed emptyDir succeed beyond its sizeLimit and the memory limit.',
     override: 'Declare the usage with `memory` in the `orrery.dev/behaviour` annotation.',
+  },
+  'volume-capacity': {
+    category: 'unmodelled',
+    assumed: 'Writes to a PersistentVolume succeed beyond its capacity.',
+    override: 'Request more storage, or test the full volume on a real cluster.',
+  },
+  'file-ownership': {
+    category: 'assumed',
+    assumed: 'A user other than root can read and write a volume, whatever its owner, its modes and `fsGroup` allow.',
+    override: 'Set `fsGroup` or a readable `defaultMode`. NFS and hostPath volumes ignore `fsGroup`.',
+  },
+  'block-device': {
+    category: 'assumed',
+    assumed: 'A raw block volume is attached, but the container gets no device file.',
+    override: 'Use `volumeMode: Filesystem` to test what is written.',
+  },
+  'single-pod-volume': {
+    category: 'assumed',
+    assumed: 'A pod that bypasses the scheduler mounts a ReadWriteOncePod claim even if another pod uses it.',
+    override: 'Replace `nodeName` by a `nodeSelector`.',
+  },
+  'storage-capacity': {
+    category: 'assumed',
+    assumed: 'A CSI driver has room for every volume, and publishes no CSIStorageCapacity.',
+    override: 'Run your own provisioner with `csi: false`.',
+  },
+  'pull-credentials': {
+    category: 'assumed',
+    assumed: 'A registry accepts any user and password that a pull secret has for it.',
+    override: 'For rejected credentials, set `pull` to `denied` in the profile of the image.',
+  },
+  'apparmor-profile': {
+    category: 'assumed',
+    assumed: 'A `Localhost` AppArmor profile is loaded on every node and forbids nothing.',
+    override: 'Test the profile on a real cluster.',
+  },
+  'seccomp-profile': {
+    category: 'assumed',
+    assumed: 'No node has a `Localhost` seccomp profile, so a container that needs one is not created.',
+    override: 'Use `RuntimeDefault` in the simulation.',
+  },
+  'runtime-handler': {
+    category: 'assumed',
+    assumed: 'Every node has the handler of a RuntimeClass, and it behaves like runc.',
+    override: 'Select the nodes that have it with `scheduling` in the RuntimeClass.',
+  },
+  'cpu-throttling': {
+    category: 'assumed',
+    assumed: 'A container that needs more CPU than its limit is not slowed down.',
+    override: 'Give the slower times in a profile, or use the fault `slow-http`.',
+  },
+  'critical-pod-admission': {
+    category: 'unmodelled',
+    assumed: 'A full node rejects a critical pod, where the real kubelet evicts other pods for it.',
+    override: 'Leave the pod to the scheduler, which preempts, or make room on the node.',
+  },
+  'custom-metrics': {
+    category: 'unmodelled',
+    assumed: 'No metrics adapter runs: a HorizontalPodAutoscaler fails to get Pods, Object and External metrics.',
+    override: 'Scale on CPU or memory, or set the replicas in the scenario.',
+  },
+  'flow-control': {
+    category: 'assumed',
+    assumed:
+      'FlowSchemas and priority levels are only stored: no request is queued or rejected, and they get no status.',
+    override: 'Test the limits on a real cluster.',
+  },
+  'component-config': {
+    category: 'assumed',
+    assumed:
+      'Cluster components neither have nor read ConfigMaps, such as the Corefile of CoreDNS or those of kubeadm.',
+    override: 'Use the cluster options. For DNS names, use `hostAliases` or a Service.',
+  },
+  'node-authorizer': {
+    category: 'unmodelled',
+    assumed:
+      'A node may do anything except approve or sign certificates: the Node authorizer and NodeRestriction do not limit it.',
+    override: 'Test the permissions of nodes on a real cluster.',
+  },
+  audit: {
+    category: 'assumed',
+    assumed: 'There is no audit log: what Pod Security or an admission policy only audits is not shown.',
+    override: 'Also warn of it, with the label `pod-security.kubernetes.io/warn` or the action `Warn`.',
+  },
+  'admission-scope': {
+    category: 'assumed',
+    assumed:
+      'Admission does not see access and token reviews, and does not mutate Evictions, CONNECT options or webhook configurations.',
+    override: 'Test these rules on a real cluster.',
+  },
+  'validation-rule': {
+    category: 'assumed',
+    assumed:
+      'The formats `bsonobjectid`, `isbn`, `creditcard` and `rgbcolor` accept any string, and CEL takes no offset as a time zone.',
+    override: 'Use a `pattern`, or a named time zone.',
+  },
+  'certificate-request': {
+    category: 'assumed',
+    assumed: 'The signature of a certificate request is valid. A malformed request fails only when it is signed.',
+    override: 'Check the request with `openssl req -verify`.',
+  },
+  'ip-family': {
+    category: 'assumed',
+    assumed:
+      'The cluster has only IPv4: a Service that prefers dual stack gets one address, and one that requires IPv6 is rejected.',
+    override: 'Test IPv6 on a real cluster.',
+  },
+  'bootstrap-repair': {
+    category: 'assumed',
+    assumed:
+      'An edit of the `kubernetes` Service or its endpoints stays, where the real API server may undo it within 10 s.',
+    override: 'Delete the object, which restores it.',
+  },
+  'rollback-annotation': {
+    category: 'assumed',
+    assumed: 'The annotation `deprecated.deployment.rollback.to` rolls nothing back.',
+    override: 'Use `kubectl rollout undo`.',
   },
   'program-entry': {
     category: 'assumed',

@@ -43,7 +43,6 @@ export const STORED_GATE_EFFECTS = {
   'qos-class': 'The QoS class of a pod with empty pod-level resources is computed as in 1.36.',
   authorization:
     'Authorization ignores selectors, a certificate UID and the audience of the tokens that nodes request.',
-  'pull-secrets': 'Image pull credentials are never checked, whether or not the node has the image.',
   memory: 'Memory is not throttled, swapped or set aside for huge pages, and a tmpfs has no size limit.',
   submounts: 'A volume has no submounts that could be made read-only.',
   csi: 'Portworx volumes are not migrated to CSI, and provisioners put no finalizer on a PersistentVolume.',
@@ -208,7 +207,7 @@ export const FEATURE_GATES = {
   KubeletAllocatedPodsEndpoint: { since: '1.37' },
   KubeletCgroupDriverFromCRI: { on: '1.32', locked: '1.34', stored: 'configuration' },
   KubeletCrashLoopBackOffMax: { on: '1.35', stored: 'configuration' },
-  KubeletEnsureSecretPulledImages: { since: '1.33', on: '1.35', stored: 'pull-secrets' },
+  KubeletEnsureSecretPulledImages: { since: '1.33', on: '1.35', modelled: true },
   KubeletFineGrainedAuthz: { on: '1.33', locked: '1.36', stored: 'kubelet-api' },
   KubeletInUserNamespace: { on: '1.37', stored: 'configuration' },
   KubeletPSI: { since: '1.33', on: '1.34', locked: '1.36', stored: 'telemetry' },

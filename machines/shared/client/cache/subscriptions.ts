@@ -27,6 +27,7 @@ const DELTA_PREDICATES: Readonly<
   Record<Exclude<SubscriptionFilter, object | 'initial-list'>, (delta: CacheDelta) => boolean>
 > = {
   deletions: ({ current }) => current === undefined,
+  existence: ({ previous, current }) => previous === undefined || current === undefined,
   terminations: ({ previous, current }) =>
     current === undefined ||
     (isPodTerminalForQuota(current) && (previous === undefined || !isPodTerminalForQuota(previous))) ||

@@ -81,6 +81,8 @@ export interface VolumeSource {
   /** Mounts with the same ID see the same files. */
   readonly id: string
   readonly readOnly?: boolean
+  /** The capacity of a PersistentVolume when it was mounted, as a quantity. */
+  readonly capacity?: string | undefined
   /** The address of the actor that carries writes to a remote volume. Undefined for a directory of the node. */
   readonly filesystem?: string
 }

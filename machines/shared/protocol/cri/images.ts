@@ -21,6 +21,8 @@ export interface PullImage {
   readonly type: 'cri.request'
   readonly call: 'PullImage'
   readonly image: string
+  /** Set if a pull secret has an entry for the image. */
+  readonly hasCredentials?: true | undefined
 }
 
 /** Removes an image from the node. The reply is empty. */
@@ -40,4 +42,6 @@ export interface Image {
   readonly sizeBytes: number
   /** The user of the image's configuration, for `runAsNonRoot`: a number or a name; unknown when absent. */
   readonly user?: string
+  /** Set if the pull needed credentials. Upstream, the kubelet keeps this record on the node's disk. */
+  readonly isPrivate?: true
 }

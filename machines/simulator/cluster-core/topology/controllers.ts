@@ -71,7 +71,7 @@ const getBuiltInControllers = memoize((release: KubernetesVersion) =>
       [garbageCollectorRegistration, createGarbageCollectorRegistration(release, kinds)],
       [hpaRegistration, createHpaRegistration(kinds)],
       [namespaceRegistration, createNamespaceRegistration(release, kinds)],
-      [resourceQuotaRegistration, createResourceQuotaRegistration(release)],
+      [resourceQuotaRegistration, createResourceQuotaRegistration(release, kinds)],
     ])
     return builtInControllers.map((controller) => replacements.get(controller) ?? controller)
   }),

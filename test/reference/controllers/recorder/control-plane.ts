@@ -1,4 +1,6 @@
 /** A real control plane with four nodes and scripted kubelets. It keeps every watch event and audited request. */
+import { CRD_RESOURCE } from '#api/crd/crd'
+import { getEstablishedCrdResources } from '#api/crd/served-resources'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { get } from 'node:https'
@@ -20,6 +22,7 @@ import type { JsonObject, ObjectVersion } from '../trace.ts'
 export const RESOURCES_BY_KIND: Readonly<Record<string, string>> = {
   ConfigMap: 'configmaps',
   ControllerRevision: 'controllerrevisions.apps',
+  CustomResourceDefinition: CRD_RESOURCE,
   DaemonSet: 'daemonsets.apps',
   Deployment: 'deployments.apps',
   Endpoints: 'endpoints',
@@ -76,6 +79,7 @@ export interface AuditEvent {
 export class RecordedControlPlane {
   readonly changes: WatchedChange[] = []
   readonly kubelets: ScriptedKubelets
+  private readonly customResourcesByKind = new Map<string, string>()
   private readonly server: RealApiServer
   private readonly auditLog: string
 
@@ -121,7 +125,7 @@ export class RecordedControlPlane {
   }
 
   private async boot(): Promise<void> {
-    await this.create('customresourcedefinitions.apiextensions.k8s.io', buildPodMetricsCrd())
+    await this.create(CRD_RESOURCE, buildPodMetricsCrd())
     await Promise.all(Object.values(RESOURCES_BY_KIND).map((resource) => this.watch(resource)))
     for (const i of [1, 2, 3, 4]) await this.create('nodes', buildKwokNode(i, Date.now()))
     this.server.startComponent('kube-scheduler', CLIENT_LIMITS)
@@ -162,6 +166,10 @@ export class RecordedControlPlane {
     return { code, body: JSON.parse(body.toString()) as JsonObject }
   }
 
+  findCustomResource(kind: string): string | undefined {
+    return this.customResourcesByKind.get(kind)
+  }
+
   readAuditLog(): readonly AuditEvent[] {
     const completeLines = readFileSync(this.auditLog, 'utf8').split('\n').slice(0, -1)
     return completeLines.map((line) => JSON.parse(line) as AuditEvent)
@@ -181,12 +189,25 @@ export class RecordedControlPlane {
     })
   }
 
+  private watchCustomResource(crd: ApiObject): void {
+    for (const { kind } of getEstablishedCrdResources([crd])) {
+      if (this.customResourcesByKind.has(kind) || kind === POD_METRICS_RESOURCE.kind) continue
+      this.customResourcesByKind.set(kind, crd.metadata.name)
+      // The server refuses a watch until a list has initialized its cache for the new resource.
+      void sleep(500)
+        .then(() => this.server.send({ method: 'GET', path: getCollectionPath(crd.metadata.name), headers: {} }))
+        .then(() => sleep(2_000))
+        .then(() => this.watch(crd.metadata.name))
+    }
+  }
+
   private handleChange(change: WatchedChange): void {
     this.changes.push(change)
     const { type, object } = change
     const { name } = object.metadata
     if (object.kind === 'Node' && type === 'ADDED') this.kubelets.nodeAdded(name, !name.startsWith('kwok-'))
     if (object.kind === 'Node' && type === 'DELETED') this.kubelets.nodeDeleted(name)
+    if (object.kind === 'CustomResourceDefinition') this.watchCustomResource(object)
     if (object.kind !== 'Pod') return
     if (type === 'DELETED') this.kubelets.podDeleted(object as Pod)
     else this.kubelets.syncPod(object as Pod)

@@ -22,7 +22,7 @@ import { SCENARIOS } from './scenarios.ts'
 const RELEASE = '1.34.3'
 const KUBERNETES_VERSION = '1.34'
 const FOLDER = join(BUNDLED_RECORDINGS_DIR, 'controllers', 'traces', `v${KUBERNETES_VERSION}`)
-const CLUSTER_SCOPED_KINDS: ReadonlySet<string> = new Set(['Namespace', 'Node', 'PriorityClass'])
+const CLUSTER_SCOPED_KINDS: ReadonlySet<string> = new Set(['CustomResourceDefinition', 'Namespace', 'Node', 'PriorityClass'])
 /** Scenarios that run side by side start this far apart, so that they do not slow one another. */
 const STAGGER_MS = 3_370
 
@@ -85,7 +85,7 @@ async function executeStep(
     return {}
   }
   const namespace = CLUSTER_SCOPED_KINDS.has(step.kind) ? undefined : (step.namespace ?? scenarioNamespace)
-  const resource = RESOURCES_BY_KIND[step.kind]
+  const resource = RESOURCES_BY_KIND[step.kind] ?? controlPlane.findCustomResource(step.kind)
   const payload = step.patch ?? (step.object && resolveTimestamps(step.object, Date.now()))
   const request = resource && buildStepRequest(step, { resource, namespace, name: step.name }, payload)
   if (!request) throw new Error(`the recorder cannot ${step.op} a ${step.kind}`)

@@ -139,7 +139,34 @@ const WORKLOADS = [
     create(2, pod('a', { spec: requests('2') })),
     create(3, pod('b', { spec: requests('2') })),
   ]),
+  inCategory('resourcequota')('quota-custom-resources', 44, [
+    create(0, crd('quota-custom-resources--widgets', 'Widget')),
+    create(8, object('example.com/v1', 'Widget', 'a')),
+    create(35, countQuota('quota-custom-resources--widgets')),
+    create(37, object('example.com/v1', 'Widget', 'b')),
+    create(38, object('example.com/v1', 'Widget', 'c')),
+    step(39, 'delete', 'Widget/a'),
+    create(41, object('example.com/v1', 'Widget', 'c')),
+  ]),
+  inCategory('resourcequota')('quota-before-crd', 46, [
+    create(0, countQuota('quota-before-crd--gadgets')),
+    create(2, crd('quota-before-crd--gadgets', 'Gadget')),
+    create(38, object('example.com/v1', 'Gadget', 'a')),
+    patch(40, 'ResourceQuota/count', { spec: { hard: { pods: '1' } } }),
+    create(43, object('example.com/v1', 'Gadget', 'b')),
+  ]),
 ]
+
+function crd(plural: string, kind: string): JsonObject {
+  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }]
+  return object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', `${plural}.example.com`, {
+    spec: { group: 'example.com', scope: 'Namespaced', names: { plural, kind }, versions },
+  })
+}
+
+function countQuota(plural: string): JsonObject {
+  return object('v1', 'ResourceQuota', 'count', { spec: { hard: { [`count/${plural}.example.com`]: '2' } } })
+}
 
 /** Deletes a namespace that holds a ConfigMap and a pod. */
 function deleteNamespace(name: string, script: string, podMetadata: JsonObject, ...later: TraceStep[]): Scenario {

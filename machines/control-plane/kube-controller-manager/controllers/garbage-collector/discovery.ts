@@ -7,7 +7,7 @@
  */
 
 import { type DiscoveredResource, mergeDiscoveredResources } from '#client/discovery'
-import { type InformerInput, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import { type CacheSubscriber, getControllerAddress, type InformerInput, type ReflectorInput, reflectorActor } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
 import {
   type Address,
@@ -46,12 +46,16 @@ export function resyncResourceMonitors(
   self: Address,
 ): readonly [Pick<GcDiscoveryState, 'monitored'>, readonly Effect[]] {
   const monitored = mergeDiscoveredResources(staticKinds, served)
-  const starts = without(monitored, before).map(({ resource }) => {
+  const starts = without(monitored, before).map(({ resource, namespaced }) => {
+    const subscribers: CacheSubscriber[] = [{ to: self, only: 'ownership' }]
+    // As upstream, the quota controller shares these informers, and discovers resources with the same period.
+    if (namespaced)
+      subscribers.push({ to: getControllerAddress('resourcequota-controller', getAddressHost(self)), only: 'existence' })
     const input: ReflectorInput = {
       ...informers,
       resource,
       indexes: [],
-      subscribers: [{ to: self, only: 'ownership' }],
+      subscribers,
     }
     return spawn(getReflectorAddress(self, resource), 'reflector', input)
   })

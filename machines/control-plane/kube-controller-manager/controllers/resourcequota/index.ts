@@ -1,5 +1,6 @@
 /** Keeps the status of ResourceQuotas up to date (pkg/controller/resourcequota). */
 
+import type { DiscoveredResource } from '#client/discovery'
 import { areResourceListsEqual } from '#api/quota/resource-list'
 import { getMatchingQuotaResources, type ResourceQuota } from '#api/quota/usage'
 import { changesEffectiveResources } from '#api/scheduling/pod-resize'
@@ -23,9 +24,14 @@ export const resourceQuotaController: ControllerDefinition = {
     ...(needsReplenishment(resource, delta) ? findQuotasForResource(resource, delta, view) : []),
   ],
 }
-export const createResourceQuotaRegistration = (release: KubernetesVersion): ControllerRegistration =>
-  defineQueueController({ ...resourceQuotaController, caches: listQuotaInformerConfigs(release) }, resourceQuotaMachine)
-export const resourceQuotaRegistration = createResourceQuotaRegistration(DEFAULT_KUBERNETES_VERSION)
+
+/** @param customResources Kinds configured in the cluster options. The garbage collector discovers those of CRDs. */
+export function createResourceQuotaRegistration(release: KubernetesVersion, customResources: readonly DiscoveredResource[]): ControllerRegistration {
+  const customCaches = customResources.filter(({ namespaced }) => namespaced).map(({ resource }) => ({ resource, only: 'existence' as const }))
+  const caches = [...listQuotaInformerConfigs(release), ...customCaches]
+  return defineQueueController({ ...resourceQuotaController, caches }, resourceQuotaMachine)
+}
+export const resourceQuotaRegistration = createResourceQuotaRegistration(DEFAULT_KUBERNETES_VERSION, [])
 
 /** Status-only updates are ignored, because they come from this controller or from quota admission. */
 const hardLimitsChanged = ({ previous, current }: CacheDelta): boolean =>

@@ -11,7 +11,7 @@ import { buildUpdateRequest, isSuccessResponse, REQUEST_TIMEOUT_MS, toObjectRequ
 import type { ApiResponse } from '#protocol/api'
 import {
   getSharedReflectorAddress,
-  type InformerCache,
+  type InformerCaches,
   type InformerCacheResponse,
   type ObjectReconcilerInput,
   type SyncRequested,
@@ -24,7 +24,8 @@ interface Context extends ObjectReconcilerInput {
   readonly quota: ResourceQuota | undefined
   /** The resources whose cache has not been read yet. */
   readonly pendingResources: readonly ResourceName[]
-  readonly cachesByResource: Readonly<Record<ResourceName, InformerCache>>
+  /** The controller's own caches, which are current for custom resources, and those that have been read. */
+  readonly cachesByResource: InformerCaches
   /** The quota with its new status, or `undefined` if the status is up to date. */
   readonly updated: ResourceQuota | undefined
 }
@@ -49,6 +50,7 @@ export const resourceQuotaMachine = setup({
       const quota = view['resourcequotas']?.objects.get(key) as ResourceQuota | undefined
       return {
         quota,
+        cachesByResource: view,
         pendingResources: quota === undefined ? [] : getResourcesLimitedByQuota(quota, getFeatures(delivery)),
       }
     }),

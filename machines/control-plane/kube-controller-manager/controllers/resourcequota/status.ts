@@ -7,7 +7,7 @@ import type { ApiObject, ResourceName } from '#protocol/objects'
 import type { SortedMap } from '#runtime/sorted-map'
 import { listQuotaTrackedResources } from './kinds.ts'
 
-/** Returns the API resources that any entry of `spec.hard` applies to. */
+/** Returns the built-in resources that any entry of `spec.hard` applies to. */
 export const getResourcesLimitedByQuota = ({ spec }: ResourceQuota, { release }: Features): readonly ResourceName[] => {
   const names = Object.keys(spec?.hard ?? {})
   return listQuotaTrackedResources(release).filter((resource) => getMatchingQuotaResources(resource, names).length > 0)
@@ -23,7 +23,9 @@ export function recomputeQuotaStatus(
   const { spec = {}, status } = quota
   const hard = spec.hard ?? {}
   let used = status?.used ?? {}
-  for (const resource of getResourcesLimitedByQuota(quota, features)) {
+  // A custom resource has no cache until it is discovered. Its usage is then unknown, and admission refuses it.
+  const counted = listCountedResources(quota).filter((resource) => getObjects(resource) !== undefined)
+  for (const resource of new Set([...getResourcesLimitedByQuota(quota, features), ...counted])) {
     const objects = listInNamespace(getObjects(resource), quota.metadata.namespace ?? '')
     used = {
       ...used,
@@ -38,6 +40,9 @@ export function recomputeQuotaStatus(
     areResourceListsEqual(used, status.used)
   return isUpToDate ? undefined : { ...quota, status: { hard: addResourceLists({}, hard), used } }
 }
+
+const listCountedResources = ({ spec }: ResourceQuota): readonly ResourceName[] =>
+  Object.keys(spec?.hard ?? {}).flatMap((name) => /^count\/(.+)/.exec(name)?.[1] ?? [])
 
 function listInNamespace(objects: SortedMap<ApiObject> | undefined, namespace: string): readonly ApiObject[] {
   const matches: ApiObject[] = []

@@ -30,6 +30,7 @@ import {
   recordContainerStarted,
   recordImageAlreadyPresent,
   recordImagePulled,
+  reportUncheckedCredentials,
   reportCrashLoopBackOff,
   reportErrImageNeverPull,
   reportImagePullBackOff,
@@ -229,7 +230,7 @@ export const podWorkerActions = {
   'pull the image': updateWithEffects((context, _, { at }) => requestImagePull(context, at)),
   'record successful pull': updateWithEffects('image.pulled', (context, event, { at }) => [
     { image: event.image },
-    recordImagePulled(context, event, at),
+    [recordImagePulled(context, event, at), ...reportUncheckedCredentials(context, event)],
   ]),
   'record ErrImagePull': updateWithEffects((context, event, { at }) =>
     handleImagePullFailure(

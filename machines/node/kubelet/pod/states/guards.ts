@@ -10,7 +10,7 @@ import { getResourceClaimError } from '../resource-claims.ts'
 import {
   findPendingImageVolume,
   getContainerConfigError,
-  getImageFromCriResponse,
+  isImageAccessible,
   getLifecycleHookError,
   getPostStartHook,
   getStartingContainer,
@@ -67,12 +67,12 @@ export const podWorkerGuards = {
 
   'container is in restart backoff': when((context, _, { at }) => isInRestartBackoff(context, at)),
   'image name is invalid': when(hasInvalidImage),
-  'image missing with policy Never': when('cri.response', (context, event) =>
-    isImagePullForbidden(context, getImageFromCriResponse(event) !== undefined),
+  'image missing with policy Never': when('cri.response', (context, event, delivery) =>
+    isImagePullForbidden(context, isImageAccessible(context, event, getFeatures(delivery))),
   ),
   'local image can be used': when(
     'cri.response',
-    (context, event) => !shouldPullImage(context, getImageFromCriResponse(event) !== undefined),
+    (context, event, delivery) => !shouldPullImage(context, isImageAccessible(context, event, getFeatures(delivery))),
   ),
   'image is for a volume': when((context) => findPendingImageVolume(context) !== undefined),
   'image is in pull backoff': when((context, _, { at }) => isInImagePullBackoff(context, at)),

@@ -155,7 +155,10 @@ describe('kinds defined by CRDs', () => {
         input: {
           ...informerInput.informers,
           resource: WIDGETS.resource,
-          subscribers: [{ to: SELF, only: 'ownership' }],
+          subscribers: [
+            { to: SELF, only: 'ownership' },
+            { to: 'resourcequota-controller/cp-1', only: 'existence' },
+          ],
         },
       },
     ])
