@@ -114,7 +114,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     const system = this.#system
     const address = this.#locate(system)
     const reading = this.#read(system) ?? NOT_STARTED
-    reportOtherRead(`actor ${address}`, () => `actor ${address}: ${describeReading(reading)}`)
+    reportOtherRead(system, `actor ${address}`, () => `actor ${address}: ${describeReading(reading)}`)
     const snapshot = this.#show(system, reading)
     return checksStateNames && isMachineSnapshot(snapshot) ? withCheckedMatches(snapshot) : snapshot
   }

@@ -1,11 +1,11 @@
-/** Reports what a test's condition reads while it is evaluated. Nothing in the simulation depends on it. */
+/** Reports what a test's conditions and its script read. Nothing in the simulation depends on it. */
 
 /** A field that was read from a view, which is a snapshot of one object. */
 export interface FieldRead {
   readonly target: ViewTarget
   readonly field: string
   readonly value: unknown
-  /** Whether the view was made before this evaluation, and so does not show the present state. */
+  /** Whether the view was made before this evaluation or, in a script, at an earlier time, and so does not show the present state. */
   readonly isFromEarlierView: boolean
 }
 export interface ViewTarget {
@@ -37,6 +37,57 @@ export interface ReadListener {
   onOtherRead?(id: string, describe: () => string): void
 }
 
+/** A call that took virtual time and gave the script a result, such as a request or `kubectl get`. */
+export interface CallRead {
+  readonly startMs: number
+  /** The call and its outcome, for a report. */
+  readonly description: string
+  /** Whether the result shows `targets`, as opposed to an error or the output of a container. */
+  readonly showsTargets?: boolean
+  /** The IP address to which a request has failed. */
+  readonly failedIp?: string | undefined
+  /** The objects and lists that the call requested from the API. */
+  readonly targets: readonly {
+    readonly resource: string
+    readonly namespace?: string | undefined
+    readonly name?: string | undefined
+  }[]
+}
+
+/** Learns what a test's script reads outside its conditions. */
+export interface ScriptListener extends Omit<ReadListener, 'onSystemRead'> {
+  onCall(call: CallRead): void
+  onCounterRead(address: string, counter: TrafficCounter): void
+}
+export type TrafficCounter = 'sent' | 'succeeded' | 'failed' | 'outages'
+
+/** The listeners are kept by actor system, because the scripts of models may be async, and so may overlap. */
+const scriptListeners = new WeakMap<object, ScriptListener>()
+let scriptPauses = 0
+
+/** Reports the script's reads of `system` to `listener`, until the returned function is called. */
+export function addScriptListener(system: object, listener: ScriptListener): () => void {
+  scriptListeners.set(system, listener)
+  return () => void scriptListeners.delete(system)
+}
+
+/**
+ * Keeps the simulator's own queries from counting as the script's, until the returned function is called. It takes no
+ * callback, because further stack frames would push the script's line out of an error's stack.
+ */
+export function pauseScriptReads(): () => void {
+  scriptPauses++
+  return () => void scriptPauses--
+}
+
+/** Returns undefined unless the code that is running is the script of a test of `system`. */
+export function findScriptListener(system: object): ScriptListener | undefined {
+  if (evaluation !== undefined || scriptPauses > 0) return undefined
+  return scriptListeners.get(system)
+}
+
+const findListener = (system: object) => evaluation?.listener ?? findScriptListener(system)
+
 /** A new object for each evaluation. */
 let evaluation: { readonly listener: ReadListener } | undefined
 
@@ -59,10 +110,10 @@ export function reportRead<System extends object>(system: System): System {
   return system
 }
 
-export const reportObjectRead = (read: ObjectRead): void => evaluation?.listener.onObjectRead(read)
+export const reportObjectRead = (system: object, read: ObjectRead): void => findListener(system)?.onObjectRead(read)
 
-export const reportOtherRead = (id: string, describe: () => string): void =>
-  evaluation?.listener.onOtherRead?.(id, describe)
+export const reportOtherRead = (system: object, id: string, describe: () => string): void =>
+  findListener(system)?.onOtherRead?.(id, describe)
 
 /** `every` is true only because the list is empty, so it is reported as a read of a count of 0. */
 function createEmptyList(read: FieldRead): unknown[] {
@@ -74,14 +125,22 @@ function createEmptyList(read: FieldRead): unknown[] {
 }
 
 /** Returns a view that reports the reads of its fields. */
-export function reportFieldReads<View extends object>(view: View, viewTarget: ViewTarget): View {
+export function reportFieldReads<View extends object>(
+  system: { readonly internals: { readonly now: number } },
+  view: View,
+  viewTarget: ViewTarget,
+): View {
+  const madeAtMs = system.internals.now
   const madeIn = evaluation
   return new Proxy(view, {
     get(target, field) {
       const value: unknown = Reflect.get(target, field)
-      if (evaluation === undefined || typeof field !== 'string' || !Object.hasOwn(target, field)) return value
-      const read = { target: viewTarget, field, value, isFromEarlierView: madeIn !== evaluation }
-      if (typeof value !== 'function') evaluation.listener.onFieldRead(read)
+      const listener = findListener(system)
+      if (listener === undefined || typeof field !== 'string' || !Object.hasOwn(target, field)) return value
+      const isFromEarlierView = evaluation === undefined ? madeAtMs !== system.internals.now : madeIn !== evaluation
+      const read = { target: viewTarget, field, value, isFromEarlierView }
+      if (typeof value !== 'function') listener.onFieldRead(read)
+      if (evaluation === undefined) return value
       return !viewTarget.isKnown && Array.isArray(value) && value.length === 0 ? createEmptyList(read) : value
     },
   })

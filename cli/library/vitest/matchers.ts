@@ -13,7 +13,6 @@ import { UsageError } from '#runtime/options/usage-error'
 import { explainFailure } from '#testing/engine/explain'
 import type { RetriedCondition } from '#testing/engine/goal'
 import { canLookAhead } from '#testing/engine/look-ahead'
-import type { ClusterPredicate } from '#testing/engine/properties'
 import { runTest, type TestRun } from '#testing/engine/run'
 import { type RunOptions, runOptionsSchema } from '#testing/engine/run-options'
 import {
@@ -46,7 +45,7 @@ export interface ClusterMatchers {
    * in a copy of the cluster that runs ahead to later timers, so it must query the cluster that it receives. With
    * `stableFor`, the copy runs only if `lookAhead` is given too.
    */
-  toAlwaysSatisfy(condition: ClusterPredicate, options?: Pick<RunOptions, 'stableFor' | 'lookAhead'>): void
+  toAlwaysSatisfy(condition: RetriedCondition, options?: Pick<RunOptions, 'stableFor' | 'lookAhead'>): void
   /** The cluster has an Event with this reason, optionally about one object such as `pod/web-0`. */
   toHaveEvent(reason: string, object?: string): void
   /** The object or view has this status condition. `status` defaults to `'True'`. */
@@ -121,7 +120,8 @@ function runClusterMatcher(
   const { failures, inconclusive } = verdict
   const [failure] = failures
   if (failure !== undefined && !CONDITION_FAILURE_KINDS.includes(failure.kind)) throw error
-  const lastException = failure?.kind === 'eventually' ? (error as Error).cause : undefined
+  const lastException =
+    failure?.kind === 'eventually' || failure?.kind === 'always' ? (error as Error).cause : undefined
   if (state.isNot && lastException !== undefined) throw lastException
   const remarks = formatWarningsAndUnchecked({ inconclusive, warnings: [] })
   if (inconclusive.length > 0 && (failure === undefined || state.isNot)) throw new UsageError(remarks.join('\n'))

@@ -1,16 +1,14 @@
-import { createCluster } from 'kube-orrery'
 import { loadManifests } from 'kube-orrery/node'
 import { scenarioTest } from 'kube-orrery/vitest'
-import { expect, test } from 'vitest'
+import { expect } from 'vitest'
 
 const manifests = await loadManifests(new URL('k8s/web.yaml', import.meta.url))
 
-test('the application starts', () => {
-  const cluster = createCluster({ nodes: 3 })
-  cluster.apply(manifests)
-  expect(cluster).toBecomeReady()
-  expect(cluster.deployment('web').availableReplicas).toBe(3)
-}, 60_000)
+scenarioTest('the application starts', { nodes: 3 }, ({ apply, waitForReady, deployment }) => {
+  apply(manifests)
+  waitForReady()
+  expect(deployment('web').availableReplicas).toBe(3)
+})
 
 scenarioTest(
   'a rollout keeps two replicas available',

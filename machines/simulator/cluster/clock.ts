@@ -1,5 +1,6 @@
 /** Advances a cluster's virtual time. Every wait, in the cluster and in the test engine, is a call of `advance`. */
 import type { ActorSystem } from '#runtime/actor-system'
+import { pauseScriptReads } from '#runtime/reads'
 
 /** The interval between observations while there are no API writes. Actors can change state without writing. */
 const OBSERVATION_INTERVAL_MS = 50
@@ -180,7 +181,12 @@ export class ClusterClock {
 
   run(durationMs: number): void {
     const endMs = this.system.now + durationMs
-    this.runUntil(endMs, () => endMs)
+    const resumeReads = pauseScriptReads()
+    try {
+      this.runUntil(endMs, () => endMs)
+    } finally {
+      resumeReads()
+    }
   }
 
   /** Advances to the virtual time `endMs`, or further if idle time is skipped, which may go up to `skipLimitMs`. */
@@ -206,8 +212,13 @@ export class ClusterClock {
    * @returns False if the limit was reached or no event is left.
    */
   advance(isDone: () => boolean, options: AdvanceOptions = {}): boolean {
-    while (!this.advanceOnce(isDone, options)) if (!this.awaitLateWork()) return false
-    return true
+    const resumeReads = pauseScriptReads()
+    try {
+      while (!this.advanceOnce(isDone, options)) if (!this.awaitLateWork()) return false
+      return true
+    } finally {
+      resumeReads()
+    }
   }
 
   /** Advances virtual time through the waits of an installation. */

@@ -55,7 +55,7 @@ import { trace$ } from '#runtime/inspect/trace'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
 import { closedObject, stringSchema } from '#runtime/options/schema'
-import { reportRead } from '#runtime/reads'
+import { findScriptListener, pauseScriptReads, reportRead } from '#runtime/reads'
 import { type Recording } from '#runtime/record'
 import type { TraceRecord } from '#runtime/trace'
 import type { SpawnOptions } from '#runtime/xstate/spawn-options'
@@ -71,7 +71,14 @@ import { type RemoveNodeOptions, removeWorker, resizeNodePool } from './node-rem
 import { type ContainerOptions, type ExecResult, execInPod, type LogOptions, readPodLog } from './pod-commands.ts'
 import { readLocatedManifests, readManifestsToApply } from './read-manifests.ts'
 import { TrackedQueries } from './tracked-queries.ts'
-import { type RequestOptions, sendRequest, startTraffic, type Traffic, type TrafficOptions } from './traffic.ts'
+import {
+  describeRequest,
+  type RequestOptions,
+  sendRequest,
+  startTraffic,
+  type Traffic,
+  type TrafficOptions,
+} from './traffic.ts'
 import { type LimitOptions, resolveLimit, type WaitOptions } from './waiting.ts'
 
 const noteSchema = closedObject({
@@ -185,7 +192,12 @@ export class Cluster {
       const input = readManifestsToApply(manifests, this.profile, options)
       this.clock.runSteps(planInstall(this, input, { ...options, within, upgradesByStage }))
     }
-    this.kubectl.runner.retrier.run(attempt, limit)
+    const resumeReads = pauseScriptReads()
+    try {
+      this.kubectl.runner.retrier.run(attempt, limit)
+    } finally {
+      resumeReads()
+    }
     rejectUnmodelled(this)
   }
 
@@ -238,8 +250,14 @@ export class Cluster {
    */
   request(url: string, { within, ...options }: RequestOptions & LimitOptions = {}): RequestResult {
     const limit = resolveLimit('request', { within })
+    const startMs = this.clock.now
     const result = awaitPrecondition(this, () => sendRequest(this, url, options, limit.withinMs), limit.withinMs)
-    if (result !== undefined) return result
+    if (result !== undefined) {
+      const description = describeRequest(url, result)
+      const failedIp = result.failure && result.ip
+      findScriptListener(this.system)?.onCall({ startMs, description, failedIp, targets: [] })
+      return result
+    }
     const reason = 'its sender is not running, or its "timeout" is longer'
     throw new WaitTimeoutError(`the request to ${url} did not end within ${limit.within}: ${reason}`, this)
   }

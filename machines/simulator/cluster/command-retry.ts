@@ -7,7 +7,7 @@ import { describeFault, type Fault } from '#faults/kinds'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { PodsNotRunningError } from '#faults/targets'
 import { ADMIN_USER } from '#protocol/kubectl'
-import { isEvaluatingCondition } from '#runtime/reads'
+import { isEvaluatingCondition, pauseScriptReads } from '#runtime/reads'
 import { KubectlError } from './kubectl-result.ts'
 import { DEFAULT_WITHIN_MS, IN_FLIGHT_MS, type ObservedControlPlane, type ResolvedLimit } from './waiting.ts'
 
@@ -96,6 +96,7 @@ export function awaitPrecondition<T>(cluster: ObservedControlPlane, call: () => 
   const isObserving = clock.isStepping || isEvaluatingCondition()
   const deadlineMs = clock.now + (withinMs ?? (isObserving ? 0 : DEFAULT_WITHIN_MS))
   for (;;) {
+    const resumeReads = pauseScriptReads()
     try {
       return call()
     } catch (error) {
@@ -104,6 +105,8 @@ export function awaitPrecondition<T>(cluster: ObservedControlPlane, call: () => 
       const message = `${error.message}. Random faults had fired, the last being: ${describeFault(last.fault)}`
       const mayRecover = clock.now < deadlineMs && hasRecentRandomFault(cluster)
       if (!mayRecover) throw new DisruptedCallError(message, { cause: error })
+    } finally {
+      resumeReads()
     }
     clock.run(RETRY_INTERVAL_MS)
   }

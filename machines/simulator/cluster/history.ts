@@ -50,6 +50,14 @@ export class RunHistory<Cluster extends HistoryOwner<Cluster>> {
     return copy
   }
 
+  /** Returns a fork that the running test does not know of, so nothing that happens in it affects the verdict. */
+  forkUnobserved(): Cluster {
+    const { system, clock, kubectl } = this.cluster
+    const copy = this.createCluster(system.fork(), kubectl.runner.commandCount)
+    copy.clock.continueFrom(clock)
+    return copy
+  }
+
   rewind(time: Duration): Cluster {
     const { system } = this.cluster
     const { now } = system

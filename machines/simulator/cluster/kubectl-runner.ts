@@ -26,6 +26,7 @@ import {
 } from '#protocol/kubectl'
 import type { Pod } from '#protocol/objects'
 import { type Address, type CallLostEvent, describeActor } from '#runtime/contract'
+import { type CallRead, findScriptListener } from '#runtime/reads'
 import { rejectUnmodelled, type WaitTarget } from './checked-waits.ts'
 import { type AdminRequest, planRequestRepeat, type RepeatPlan } from './command-effects.ts'
 import { awaitPrecondition, CommandRetrier } from './command-retry.ts'
@@ -77,9 +78,24 @@ export class KubectlRunner {
     if (command.command !== 'line') return this.runWithRetries(command, options)
     const { name, verb, flags } = parseCommandLine(command.argv)
     const within = options.within ?? getDefaultLimitMs(command)
-    const run = (): KubectlResult => this.runWithRetries(command, { ...options, within })
+    const requests = new Set<AdminRequest>()
+    const run = (): KubectlResult => this.runWithRetries(command, { ...options, within }, requests)
     const ownLimitMs = options.within === undefined ? undefined : resolveLimit(name, options).withinMs
-    const result = verb.needsContainer ? awaitPrecondition(this.cluster, run, ownLimitMs) : run()
+    const startMs = this.cluster.clock.now
+    let result: KubectlResult
+    try {
+      result = verb.needsContainer ? awaitPrecondition(this.cluster, run, ownLimitMs) : run()
+    } catch (error) {
+      // The script may go on, and assert on the exit code.
+      if (error instanceof KubectlError) this.reportRead({ startMs, description: error.message }, requests)
+      throw error
+    }
+    const isQuery = verb.needsContainer || (verb.isReadOnly && !verb.isCheck)
+    if (isQuery)
+      this.reportRead(
+        { startMs, description: `the output of ${getTitle(command)}`, showsTargets: !verb.needsContainer },
+        requests,
+      )
     const hasWaited = flags.watch !== false && flags.dryRun !== 'client'
     // A check prints a line for each object. Only a wait for deletion proves something without any.
     const isVacuous = verb.isCheck && result.stdout === '' && flags.for?.toLowerCase() !== 'delete'
@@ -88,6 +104,11 @@ export class KubectlRunner {
     if (verb.isCheck && hasWaited && !isVacuous) this.cluster.clock.checkedWaits++
     if (!verb.isReadOnly) rejectUnmodelled(this.cluster)
     return result
+  }
+
+  private reportRead(call: Omit<CallRead, 'targets'>, requests: Iterable<AdminRequest>): void {
+    const targets = [...requests].filter(({ verb, name }) => verb === 'list' || name !== undefined)
+    findScriptListener(this.cluster.system)?.onCall({ ...call, targets })
   }
 
   /** Like `run`, but returns the result whatever the exit code. */
@@ -101,7 +122,7 @@ export class KubectlRunner {
   }
 
   /** A command line that is interrupted goes on with the request that failed, so nothing before it is repeated. */
-  private runWithRetries(command: KubectlCommand, options: LimitOptions): KubectlResult {
+  private runWithRetries(command: KubectlCommand, options: LimitOptions, sent?: Set<AdminRequest>): KubectlResult {
     const { system, clock, reader } = this.cluster
     let commandId = 0
     let pending: { readonly request: ApiRequest | undefined; readonly plan: RepeatPlan | undefined } | undefined
@@ -109,6 +130,7 @@ export class KubectlRunner {
     const hasEnded = (): boolean => {
       const progress = findProgress()
       const request = progress && findApiRequest(progress)
+      if (request !== undefined) sent?.add(request)
       // The request is still on its way, so the plan sees the objects as they were before it.
       const isNew = request !== pending?.request && request?.options?.preconditions === undefined
       if (isNew) pending = { request, plan: request && planRequestRepeat(reader, request) }
@@ -167,9 +189,13 @@ export class KubectlRunner {
         throw error
       }
     }
-    return this.retrier.run(attempt, resolveLimit(`kubectl ${request.verb}`, options), () => {
+    const startMs = this.cluster.clock.now
+    const response = this.retrier.run(attempt, resolveLimit(`kubectl ${request.verb}`, options), () => {
       plan = planRequestRepeat(this.cluster.reader, request)
     })
+    if (['get', 'list'].includes(request.verb))
+      this.reportRead({ startMs, description: 'the response to kubectl.request', showsTargets: true }, [request])
+    return response
   }
 
   /** Like `request`, but never retries. */

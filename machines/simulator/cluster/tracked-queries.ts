@@ -47,7 +47,7 @@ export class TrackedQueries<Cluster extends QuerySource> {
     const resourceInfo = this.resolveForRead(resource)
     this.listener?.onQuery(resourceInfo, namespace)
     const items = this.cluster.reader.list(resourceInfo, namespace)
-    reportQuery(resourceInfo, namespace, undefined, items)
+    reportQuery(this.cluster.system, resourceInfo, namespace, undefined, items)
     return items
   }
 
@@ -55,7 +55,7 @@ export class TrackedQueries<Cluster extends QuerySource> {
     const resourceInfo = this.resolveForRead(resource)
     const object = this.cluster.reader.find(resourceInfo, name, namespace)
     this.listener?.onQuery(resourceInfo, namespace, name, object === undefined ? 'missing' : 'found')
-    reportQuery(resourceInfo, namespace, name, object)
+    reportQuery(this.cluster.system, resourceInfo, namespace, name, object)
     return object
   }
 
@@ -70,7 +70,7 @@ export class TrackedQueries<Cluster extends QuerySource> {
     const resourceInfo = this.cluster.reader.resolve(resource)
     this.listener?.onQuery(resourceInfo, namespace, name, 'exempt')
     const object = this.cluster.reader.find(resourceInfo, name, namespace)
-    reportQuery(resourceInfo, namespace, name, object)
+    reportQuery(this.cluster.system, resourceInfo, namespace, name, object)
     return object !== undefined
   }
 

@@ -19,7 +19,7 @@ import { type ActorAddress, type Address, deriveRandom, describeActor } from '#r
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { isPlainData } from '#runtime/plain-data'
-import { reportOtherRead } from '#runtime/reads'
+import { findScriptListener, reportOtherRead, type TrafficCounter } from '#runtime/reads'
 import type { ClusterClock } from './clock.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
 
@@ -75,18 +75,18 @@ export class Traffic {
 
   /** The number of requests sent, including those still in flight. */
   get sent(): number {
-    return this.context.sent
+    return this.readCounter('sent')
   }
   get succeeded(): number {
-    return this.context.succeeded
+    return this.readCounter('succeeded')
   }
   /** The number of requests that got no response in time, or an HTTP status of 400 or above. */
   get failed(): number {
-    return this.context.failed
+    return this.readCounter('failed')
   }
   /** The periods with failed requests, oldest first. A second without a failure ends an outage. */
   get outages(): readonly TrafficOutage[] {
-    return this.context.outages
+    return this.readCounter('outages')
   }
   /**
    * The number of successful responses by pod, keyed by `namespace/name`. It lacks those that a look-ahead skips, so no
@@ -113,6 +113,12 @@ export class Traffic {
     return { sent, succeeded, failed, outages, servers }
   }
 
+  private readCounter<Name extends TrafficCounter>(name: Name): TrafficContext[Name] {
+    const { context } = this
+    findScriptListener(this.#getSystem())?.onCounterRead(this.address, name)
+    return context[name]
+  }
+
   private get context(): TrafficContext {
     const system = this.#getSystem()
     const context = readContext(system, this.address)
@@ -122,7 +128,7 @@ export class Traffic {
       )
     const reads = counterReads.get(system) ?? new Map<Address, CounterRead>()
     counterReads.set(system, reads.set(this.address, context.last === undefined ? 'too early' : 'read'))
-    reportOtherRead(this.address, () => describeCounters(context, system))
+    reportOtherRead(system, this.address, () => describeCounters(context, system))
     return context
   }
 }
@@ -136,6 +142,15 @@ function describeCounters({ input: { request }, sent, failed, outages }: Traffic
   const history = fault === undefined ? '' : `; an earlier fault: ${describeFault(nameChosenPods(fault))}`
   const cause = outage === undefined ? '' : `; the last outage began with: ${outage.reason}`
   return `the traffic to ${request.host}:${request.port}: ${failed} of ${sent} requests failed${cause}${history}`
+}
+
+/** Describes the result of `cluster.request` in one line. The query and the body are left out, as they may be secret. */
+export function describeRequest(url: string, { failure, status, server, ip }: RequestResult): string {
+  const { host, port, path } = parseUrl(url) as ParsedUrl
+  const subject = `the request to ${host}:${port}${path}`
+  if (failure !== undefined) return `${subject} failed: ${failure.reason}`
+  if (status === undefined) return `${subject} connected to ${server ?? ip}`
+  return `${subject} got the status ${status} from ${server ?? ip}`
 }
 
 function rejectUnknownOptions(options: object, names: readonly string[]): void {

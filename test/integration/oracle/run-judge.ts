@@ -318,8 +318,8 @@ export class RunJudge {
     if (running !== undefined && 'isCaught' in running && running.isCaught) rule = 'a violation is caught'
     if (values[violation] === undefined) rule = 'always turns undefined'
     const atMs = Math.max(state.atMs, (this.calls[index] as Moment).atMs)
-    if (values[violation] === false && step.throwsIfFalse) this.fail(atMs, 'a condition throws')
-    else this.fail(atMs, rule, step, index)
+    if (values[violation] === false && step.throwsIfFalse) rule = 'a condition throws'
+    this.fail(atMs, rule, step, index)
   }
 
   private judgeSometimes(step: PropertyStep, index: number, states: readonly State[]): void {

@@ -18,7 +18,8 @@ import { EXAMPLE_SCENARIOS } from './fixtures.ts'
 
 const STARTER = fileURLToPath(new URL('../../../docs/examples/starter/web.test.ts', import.meta.url))
 const starterScenarios = await loadScenarios(STARTER)
-const SCENARIOS = [...starterScenarios, ...Object.values(EXAMPLE_SCENARIOS), fixedControllerScenario]
+// The starter's first scenario has no condition to negate.
+const SCENARIOS = [...starterScenarios.slice(1), ...Object.values(EXAMPLE_SCENARIOS), fixedControllerScenario]
 /** Further names of one kind come from a loop, such as `note-1` to `note-40`. */
 const NAMES_PER_KIND = 3
 
@@ -33,7 +34,7 @@ function mutate(original: Scenario, selects: Selector): Scenario {
     misspellQueries(context.cluster, selects)
     return original.body({
       ...context,
-      always: (name, condition) => context.always(name, wrap(`always ${name}`, condition)),
+      always: (name, condition) => context.always(name, wrap(`always ${name}`, condition as ClusterPredicate)),
       eventually: (name, condition, options) =>
         context.eventually(name, wrap(`eventually ${name}`, condition as ClusterPredicate), options),
       runUntil(condition, options) {
@@ -65,7 +66,7 @@ function misspellQueries(cluster: Cluster, selects: Selector): void {
   })
 }
 
-test('the scenario of the starter project is found', () => expect(starterScenarios).toHaveLength(1))
+test('the scenarios of the starter project are found', () => expect(starterScenarios).toHaveLength(2))
 
 describe.each(sampleRows(SCENARIOS, 1))('$name', (scenario) => {
   test('passes, but not with a negated condition or a misspelled name', () => {

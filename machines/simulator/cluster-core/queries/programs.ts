@@ -42,7 +42,7 @@ export function findProgramActor(system: ActorSystem, pod: Pod, id: string): Pro
   })
   const name = `the machine ${id} in Pod ${objectKey(pod)}`
   const describeState = () => (change ? `in the state ${formatStateValue(change.value as StateValue)}` : 'not running')
-  reportOtherRead(name, () => `${name} is ${describeState()}`)
+  reportOtherRead(system, name, () => `${name} is ${describeState()}`)
   if (change === undefined) return undefined
   const { status, tags, config = {} } = change
   const value = change.value as StateValue

@@ -29,10 +29,33 @@ interface LoggedRead extends ObjectRead {
 
 const MAX_TARGETS = 5
 
-/** Tells the condition that is being evaluated, if any, what a query has returned. `name` is undefined for a list. */
-export function reportQuery(info: ResourceInfo, scope: string | undefined, name: string | undefined, value: unknown) {
+/** Tells the running condition or script, if any, what a query has returned. `name` is undefined for a list. */
+export function reportQuery(
+  system: object,
+  info: ResourceInfo,
+  scope: string | undefined,
+  name: string | undefined,
+  value: unknown,
+) {
   const field = name === undefined ? 'items' : 'object'
-  reportObjectRead({ resource: info.name, namespace: info.namespaced ? scope : undefined, name, field, value })
+  reportObjectRead(system, { resource: info.name, namespace: info.namespaced ? scope : undefined, name, field, value })
+}
+
+/** Returns the length of a list, whether an object exists, or else the value itself. */
+export function toShownValue({ field, value }: Pick<ObjectRead, 'field' | 'value'>): unknown {
+  if (Array.isArray(value)) return value.length
+  return field === 'object' ? value !== undefined : value
+}
+
+/** Names the result of `toShownValue`. */
+export function formatField({ field, value }: Pick<ObjectRead, 'field' | 'value'>): string {
+  if (Array.isArray(value)) return `${field}.length`
+  return field === 'object' ? 'exists' : field
+}
+
+export function formatTarget(reader: ObjectReader, { resource, namespace, name }: ObjectRead): string {
+  if (name === undefined) return `the whole list of ${resource}${namespace === undefined ? '' : ` in ${namespace}`}`
+  return `${reader.resolve(resource).kind} ${toNamespacedKey(namespace, name)}`
 }
 
 export class ReadLog implements ReadListener {
@@ -77,7 +100,7 @@ export class ReadLog implements ReadListener {
     const { resource, namespace, name, field, value } = read
     const key = `${resource}/${namespace}/${name}/${field}`
     const previous = this.previousReads.get(key)
-    const shown = Array.isArray(value) ? value.length : field === 'object' ? value !== undefined : value
+    const shown = toShownValue(read)
     const earlier = previous === undefined || previous.shown === shown ? previous?.earlier : { shown: previous.shown }
     // The condition may change the list that it has received.
     this.reads.set(key, { ...read, value: Array.isArray(value) ? [...value] : value, shown, earlier })
@@ -102,14 +125,18 @@ export class ReadLog implements ReadListener {
   describeReads(): string[] {
     const byTarget = new Map<string, LoggedRead[]>()
     for (const read of this.reads.values()) {
-      const target = this.formatTarget(read)
+      const target = formatTarget(this.reader, read)
       byTarget.set(target, [...(byTarget.get(target) ?? []), read])
     }
     const lines = [...byTarget].map(([target, reads]) => `${target}: ${formatValues(reads)}`)
     for (const describe of this.otherReads.values()) lines.push(describe())
-    if (lines.length === 0) return addLabel('It read', ['no API object, so the cause is unknown'])
+    if (lines.length === 0) return this.addHeading(['no API object, so the cause is unknown'])
     const omitted = lines.length > MAX_TARGETS ? [`… ${lines.length - MAX_TARGETS} more`] : []
-    return addLabel('It read', [...omitted, ...lines.slice(-MAX_TARGETS)])
+    return this.addHeading([...omitted, ...lines.slice(-MAX_TARGETS)])
+  }
+
+  protected addHeading(lines: readonly string[]): string[] {
+    return addLabel('It read', lines)
   }
 
   /** Any new version of an object may have made a true condition false. Otherwise only a shown value counts. */
@@ -128,11 +155,6 @@ export class ReadLog implements ReadListener {
   private getId({ resource, namespace, name = '' }: ObjectRead): string {
     return formatObjectId(this.reader.resolve(resource).kind, namespace === undefined ? { name } : { name, namespace })
   }
-
-  private formatTarget({ resource, namespace, name }: ObjectRead): string {
-    if (name === undefined) return `the whole list of ${resource}${namespace === undefined ? '' : ` in ${namespace}`}`
-    return `${this.reader.resolve(resource).kind} ${toNamespacedKey(namespace, name)}`
-  }
 }
 
 const toObjects = (value: unknown): ApiObject[] => (typeof value === 'object' ? [value as ApiObject].flat() : [])
@@ -149,7 +171,7 @@ function findDifference(before: ApiObject[], after: ApiObject[], identify: (obje
 /** Never shows the contents of an object, which may be secret. */
 function formatValues(reads: readonly LoggedRead[]): string {
   const formatValue = ({ field, value, shown, earlier }: LoggedRead): string => {
-    const name = field === 'object' ? 'exists' : `${field}${Array.isArray(value) ? '.length' : ''}`
+    const name = formatField({ field, value })
     return `${name} = ${String(shown)}${earlier === undefined ? '' : ` (was ${String(earlier.shown)})`}`
   }
   const isImplied = ({ field, shown }: LoggedRead): boolean => field === 'object' && shown === true && reads.length > 1

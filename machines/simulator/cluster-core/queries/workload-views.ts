@@ -106,12 +106,13 @@ const hideActor = <T extends object>(view: T): T => Object.defineProperty(view, 
 
 /** Lets a test know which fields its conditions read. */
 const trackView = <T extends { readonly object: unknown }>(
+  { system }: ViewSource,
   view: T,
   resource: string,
   name: string,
   namespace?: string,
   isKnown = view.object !== undefined,
-): T => reportFieldReads(view, { resource, namespace, name, isKnown })
+): T => reportFieldReads(system, view, { resource, namespace, name, isKnown })
 
 const INTERMEDIATE_OWNERS: Readonly<Record<string, string>> = { deployment: 'replicasets', cronjob: 'jobs' }
 
@@ -180,7 +181,7 @@ export function createReplicatedView<
     image: object?.spec.template?.spec?.containers[0]?.image,
   }
   const ofDeployment = kind === 'deployment' ? toDeploymentView(object as Deployment) : {}
-  return trackView(Object.assign(view, summary, ofDeployment), kind, name, namespace)
+  return trackView(source, Object.assign(view, summary, ofDeployment), kind, name, namespace)
 }
 
 export function createJobView(source: ViewSource, name: string, namespace: string): JobView {
@@ -189,13 +190,13 @@ export function createJobView(source: ViewSource, name: string, namespace: strin
   const { active = 0, succeeded = 0, failed = 0 } = job?.status ?? {}
   const complete = hasTrueCondition(job, 'Complete')
   const summary = { active, succeeded, failed, complete, finished: complete || hasTrueCondition(job, 'Failed') }
-  return trackView(Object.assign(view, summary), 'job', name, namespace, job !== undefined)
+  return trackView(source, Object.assign(view, summary), 'job', name, namespace, job !== undefined)
 }
 
 export function createCronJobView(source: ViewSource, name: string, namespace: string): CronJobView {
   const view = createWorkloadView<CronJob, typeof cronJobMachine>(source, 'cronjob', name, namespace)
   const active = view.object?.status?.active?.length ?? 0
-  return trackView(Object.assign(view, { active }), 'cronjob', name, namespace)
+  return trackView(source, Object.assign(view, { active }), 'cronjob', name, namespace)
 }
 
 const createHandle = <M extends AnyStateMachine>(
@@ -228,7 +229,7 @@ export function createPodView(source: ViewSource, name: string, namespace: strin
   // Like `actor`, the method stays out of assertion diffs.
   const withMachine = Object.defineProperty(view, 'machine', { value: machine }) as typeof view &
     Pick<PodView, 'machine'>
-  return trackView(withMachine, 'pods', name, namespace)
+  return trackView(source, withMachine, 'pods', name, namespace)
 }
 
 export function createNodeView(source: ViewSource, name: string): NodeView {
@@ -240,5 +241,14 @@ export function createNodeView(source: ViewSource, name: string): NodeView {
       return createHandle<typeof kubeletMachine>(source, 'kubelet', () => name)
     },
   })
-  return trackView(view, 'nodes', name)
+  return trackView(source, view, 'nodes', name)
+}
+
+/** Creates a view by the `resource` with which it reports its reads. */
+export function createView(source: ViewSource, resource: string, name: string, namespace = 'default'): object {
+  if (resource === 'nodes') return createNodeView(source, name)
+  if (resource === 'pods') return createPodView(source, name, namespace)
+  if (resource === 'job') return createJobView(source, name, namespace)
+  if (resource === 'cronjob') return createCronJobView(source, name, namespace)
+  return createReplicatedView(source, resource, name, namespace)
 }

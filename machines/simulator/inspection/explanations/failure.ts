@@ -18,14 +18,18 @@ export function explainFailedCheck(trace: ClusterTrace, check: FailedCheck): Exp
   const { kind, object, reads } = check
   if (reads !== undefined) {
     const keys = reads.objects.flatMap((id) => findKeyOfObjectId(trace, id) ?? [])
-    return (reads.write?.madeFalse ? undefined : explainBlockers(trace, keys)) ?? explainWrite(trace, reads)
+    return (reads.write?.madeFalse ? undefined : explainBlockers(trace, keys)) ?? explainWrite(trace, reads, kind)
   }
   const key = kind === 'command' ? findCommandTarget(trace) : findKeyOfObjectId(trace, object ?? '')
   if (key === undefined) return undefined
   return explainProblem(trace, [key]) ?? (kind === 'command' ? undefined : explainObject(trace, key))
 }
 
-function explainWrite(trace: ClusterTrace, { write }: ConditionReads): Explanation | undefined {
+function explainWrite(
+  trace: ClusterTrace,
+  { write }: ConditionReads,
+  kind: FailedCheck['kind'],
+): Explanation | undefined {
   if (write === undefined) return undefined
   const key = findKeyOfObjectId(trace, write.object)
   const change = listChanges(trace).findLast((each) => {
@@ -33,9 +37,10 @@ function explainWrite(trace: ClusterTrace, { write }: ConditionReads): Explanati
     return each.key === key && revision > write.afterRevision && revision <= write.revision
   })
   if (change === undefined) return undefined
+  const reader = kind === 'assertion' ? 'test' : 'condition'
   const question = write.madeFalse
     ? 'Why did the condition become false?'
-    : 'What last changed what the condition read?'
+    : `What last changed what the ${reader} read?`
   const lines = explainChange(trace, change, '').lines.map((line) => ({
     ...line,
     label: line.change === change.id ? ('Changed by' as const) : ('Because' as const),

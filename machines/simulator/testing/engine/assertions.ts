@@ -34,6 +34,23 @@ export class AssertionCounter {
   }
 }
 
+/** Whether a condition has made assertions and returned no result. Some matchers return a Chai object instead. */
+export const isPassedAssertion = (result: unknown, assertionCount: number): boolean =>
+  assertionCount > 0 && (result === undefined || '__flags' in Object(result))
+
+/**
+ * Returns a function that turns the results of one `always` condition into `true` if they stand for passed assertions.
+ * Once the condition has held that way, it may also assert nothing, as a loop does while its list is empty.
+ */
+export function createInvariantInterpreter(): (result: unknown, assertionCount: number) => unknown {
+  let usesAssertions = false
+  return (result, assertionCount) => {
+    const hasPassed = isPassedAssertion(result, assertionCount)
+    usesAssertions ||= hasPassed
+    return hasPassed || (usesAssertions && result === undefined) || result
+  }
+}
+
 /** The global key of vitest's `expect`. Reading it from there avoids a dependency on vitest. */
 const VITEST_EXPECT = Symbol.for('expect-global')
 

@@ -1,7 +1,9 @@
 /** The `always`, `sometimes` and `eventually` conditions of one run. See docs/reference/verdicts.md. */
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
+import { isAssertionError } from '#runtime/assertion'
 import { UsageError } from '#runtime/options/usage-error'
 import { type Action, type ActionKind, mayHaveEffect, observeActions, UNCHECKED_ACTION } from './actions.ts'
+import { createInvariantInterpreter } from './assertions.ts'
 import { Goal, type GoalDefinition, type RetriedCondition } from './goal.ts'
 import { awaitDecision, OpenGoals } from './open-goals.ts'
 import {
@@ -60,15 +62,28 @@ export class Conditions {
     return this.goals.undecided
   }
 
-  always(name: string, predicate: ClusterPredicate): AlwaysHandle {
+  always(name: string, predicate: RetriedCondition): AlwaysHandle {
     const { cluster, names, generatedFaults } = this.run
     this.requireValidCondition('always', name, predicate)
     if (!this.conditions.some(({ kind }) => kind === 'always')) generatedFaults.extend()
-    const condition = new Condition(cluster, 'always', name, predicate)
+    const interpret = createInvariantInterpreter()
+    let failedAssertion: unknown
+    const condition = new Condition(cluster, 'always', name, () => {
+      const { assertionCount } = this.run
+      try {
+        return interpret(predicate(cluster), this.run.assertionCount - assertionCount) as boolean | undefined
+      } catch (error) {
+        if (!isAssertionError(error)) throw error
+        failedAssertion = error
+        return false
+      }
+    })
     const period = generatedFaults.addTestedPeriod(cluster.now, Infinity)
     const verify = (): void => {
       if (!this.isAbandoned)
-        condition.evaluate(cluster, names, (result) => requireInvariant(condition, result, cluster.now))
+        condition.evaluate(cluster, names, (result) =>
+          requireInvariant(condition, result, cluster.now, failedAssertion),
+        )
     }
     this.conditions.push(condition)
     this.invariants.add(condition)
@@ -216,6 +231,10 @@ export class Conditions {
       const inconclusiveReason = reads.findInconclusiveReason()
       if (inconclusiveReason !== undefined) diagnostics.report('inconclusive', inconclusiveReason)
       else diagnostics.require(`reads of ${reads.kind}: ${reads.name}`, reads.findConstantResult(), 'warning')
+    }
+    for (const condition of this.conditions.filter(({ kind, readsLists }) => kind === 'always' && readsLists)) {
+      const problem = condition.findWrongNamespace((resource) => names.listNamespacesWith(resource))
+      diagnostics.require(`lists of always: ${condition.name}`, problem, 'warning')
     }
     if (this.countWaits() > 0) diagnostics.countCheck('waits')
   }

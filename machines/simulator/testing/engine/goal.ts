@@ -5,14 +5,15 @@ import { isFullWindow, type ResolvedWait, type StatusFreshness } from '#cluster/
 import { assertSynchronousResult } from '#cluster-core/condition'
 import { StorageUnavailableError } from '#cluster-core/queries/object-reader'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
+import { isPassedAssertion } from './assertions.ts'
 import { describeAssertion, isAuthoringError, RunEndedError } from './errors.ts'
 import type { NameTracker } from './names.ts'
 import { Condition, StabilityWindow } from './properties.ts'
 import type { DiagnosticInput } from './verdict.ts'
 
 /**
- * The condition of an `eventually`. The condition holds if it returns `true`, or if it returns nothing after calling
- * `expect` or the scenario's `assert`. If it throws, it is retried.
+ * The condition of an `eventually` or an `always`. It holds if it returns `true`, or if it returns nothing after calling
+ * `expect` or the scenario's `assert`. If it throws, an `eventually` retries it, and an `always` fails.
  */
 export type RetriedCondition = (cluster: Cluster) => boolean | undefined | void
 
@@ -219,10 +220,6 @@ export const describeTimeout = (within: ResolvedWait['within'], wasTrue: boolean
 
 export const describeLastException = (error: unknown): string =>
   `The last attempt threw: ${describeAssertion(error).message}`
-
-/** Whether a condition has made assertions and returned no result. Some matchers return a Chai object instead. */
-export const isPassedAssertion = (result: unknown, assertionCount: number): boolean =>
-  assertionCount > 0 && (result === undefined || '__flags' in Object(result))
 
 /** Whether to retry a condition that threw `error`. A SyntaxError may come from parsing data that is not ready yet. */
 export function isRetryableConditionError(error: unknown): boolean {

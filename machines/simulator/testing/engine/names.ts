@@ -158,6 +158,11 @@ export class NameTracker implements QueryListener<Cluster> {
     return [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkStubs(), ...this.checkImageProfiles()]
   }
 
+  /** Lists the namespaces that have ever had an object of a resource. */
+  listNamespacesWith(resource: ResourceInfo): string[] {
+    return [...new Set(this.listVersions(resource).flatMap(({ metadata }) => metadata.namespace ?? []))]
+  }
+
   private wasRemoved({ reader }: Cluster, { resource, namespace, name }: NamedObject): boolean {
     const path = toNamespacedKey(namespace, name)
     return [reader.store, ...this.earlierStores].some((store) => findRemovedObject(store, resource, path) !== undefined)

@@ -5,7 +5,7 @@ import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#cluster/wai
 import { evaluateClusterPredicate } from '#cluster-core/condition'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
-import { RunEndedError } from './errors.ts'
+import { describeAssertion, RunEndedError } from './errors.ts'
 import type { NameTracker } from './names.ts'
 import { Reads } from './reads.ts'
 
@@ -51,17 +51,31 @@ export class Condition extends Reads {
 
 export const NEVER_TRUE_REMARK = 'never true, so nothing was checked; look for a missing return'
 
-/** @throws {RunEndedError} When `result` violates an `always` condition. */
-export function requireInvariant(condition: Condition, result: boolean | undefined, nowMs: number): void {
+/**
+ * @param failedAssertion The exception that made the result false, if any. It becomes the error's `cause`.
+ * @throws {RunEndedError} When `result` violates an `always` condition.
+ */
+export function requireInvariant(
+  condition: Condition,
+  result: boolean | undefined,
+  nowMs: number,
+  failedAssertion: unknown,
+): void {
   if (result === true || (result === undefined && !condition.wasTrue)) return
   const cause = result === undefined ? ': the condition became undefined' : ''
-  throw new RunEndedError('failed', {
+  const thrown = failedAssertion === undefined ? [] : [describeFailedAssertion(failedAssertion)]
+  const error = new RunEndedError('failed', {
     ...condition.describe(`violated at ${formatVirtualTime(nowMs)}${cause}`),
-    details: [...condition.describeReads(), ...(condition.wasTrue ? [] : ['The condition was never true.'])],
+    details: [...thrown, ...condition.describeReads(), ...(condition.wasTrue ? [] : ['The condition was never true.'])],
     // A violated `always` is explained by the write that broke it, so the objects that it read are left out.
     reads: { ...condition.summarize(), objects: [] },
   })
+  if (failedAssertion !== undefined) error.cause = failedAssertion
+  throw error
 }
+
+export const describeFailedAssertion = (error: unknown): string =>
+  `The condition threw: ${describeAssertion(error).message}`
 
 /** The period for which a condition must stay true. It starts when the condition becomes true. */
 export class StabilityWindow {

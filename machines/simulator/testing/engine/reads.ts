@@ -1,9 +1,9 @@
 /** Records what a condition reads, to detect results that rest on stale snapshots or deleted objects. */
 import { formatObjectId } from '#api/assumptions/assumption'
-import type { ResourceInfo } from '#api/schema/schema'
+import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { ReadLog } from '#cluster-core/queries/read-log'
-import type { FieldRead, ViewTarget } from '#runtime/reads'
+import type { FieldRead, ObjectRead, ViewTarget } from '#runtime/reads'
 import type { DiagnosticInput } from './verdict.ts'
 
 export interface NamedObject {
@@ -33,6 +33,7 @@ export class Reads extends ReadLog {
   readonly kind: 'always' | 'eventually' | 'sometimes' | 'wait'
   readonly name: string
   readsObjects = false
+  readsLists = false
   /** Whether the condition read a kind whose status kube-controller-manager maintains. */
   readsControlledStatus = false
   /** The object that the condition queried last. In `a && b`, the last query decides the result. */
@@ -52,6 +53,9 @@ export class Reads extends ReadLog {
   private earlierView: ViewTarget | undefined
   /** The boolean fields read so far, by `getFieldKey`. A read of current data replaces a read of an older snapshot. */
   private readonly flags = new Map<string, FieldRead>()
+  private hasReadItems = false
+  /** The namespaced lists that were empty when they were read. */
+  private readonly emptyLists = new Map<string, { readonly resource: ResourceInfo; readonly namespace: string }>()
   private readonly results = new Set<boolean | undefined>()
 
   constructor(cluster: Cluster, kind: Reads['kind'], name: string) {
@@ -85,6 +89,18 @@ export class Reads extends ReadLog {
   override onSystemRead(system: object): void {
     if (system === this.testedSystem) this.readsTestedCluster = true
     else this.readsOtherCluster = true
+  }
+
+  override onObjectRead(read: ObjectRead): void {
+    super.onObjectRead(read)
+    const { resource, namespace, field, value } = read
+    if (this.kind !== 'always' || this.hasReadItems || !Array.isArray(value)) return
+    this.readsLists = true
+    this.hasReadItems = value.length > 0
+    if (this.readsOtherCluster || field !== 'items' || namespace === undefined) return
+    // The resource is looked up now, because its definition may be gone at the end of the run.
+    const info = findResourceByName(this.cluster.reader.profile, resource)
+    if (info !== undefined) this.emptyLists.set(`${resource}/${namespace}`, { resource: info, namespace })
   }
 
   override onFieldRead(read: FieldRead): void {
@@ -132,6 +148,20 @@ export class Reads extends ReadLog {
     const remark =
       'the condition read nothing from the cluster, and its result never changed. Objects, lists and snapshots do not update, so fetch them inside the condition'
     return { ...this.describe(remark), kind: 'coverage' }
+  }
+
+  /** Returns a warning if every list was always empty, and objects of its kind have existed only in other namespaces. */
+  findWrongNamespace(listNamespacesWith: (resource: ResourceInfo) => readonly string[]): DiagnosticInput | undefined {
+    if (this.hasReadItems) return undefined
+    for (const { resource, namespace } of this.emptyLists.values()) {
+      const namespaces = listNamespacesWith(resource)
+      // The cluster's own objects are no sign that the test has put its objects elsewhere.
+      const other = namespaces.find((each) => !each.startsWith('kube-'))
+      if (other === undefined || namespaces.includes(namespace)) continue
+      const remark = `its list was always empty: the namespace ${namespace} has never had a ${resource.kind}, but ${other} has. Check the namespace`
+      return { ...this.describe(remark), kind: 'coverage' }
+    }
+    return undefined
   }
 
   describe(remark: string): DiagnosticInput {

@@ -17,6 +17,7 @@ import { awaitRequeues, canLookAhead, lookAhead, type Spending } from './look-ah
 import { type Monitor, startMonitors } from './monitors.ts'
 import { NameTracker } from './names.ts'
 import { parseRunOptions, type RunOptions } from './run-options.ts'
+import { ScriptReads } from './script-reads.ts'
 import { awaitSettled, countStartedFaults } from './settle-period.ts'
 import { prepareTrafficForLookAhead } from './traffic.ts'
 import { createRunResult, type RunResult } from './verdict.ts'
@@ -57,6 +58,7 @@ export class TestRun {
   private readonly monitors: readonly Monitor[]
   private readonly verifiers = new Set<() => void>()
   private readonly cleanups: (() => void)[] = []
+  private scriptReads: ScriptReads | undefined
   private lookAheadStartMs: number | undefined
   private spentOnRequeues: Spending | undefined
   private ending: { readonly error: unknown } | undefined
@@ -90,6 +92,16 @@ export class TestRun {
     return this.assertions.count
   }
 
+  /**
+   * Logs what the user's script reads from now on, so that a failed assertion gets a cause.
+   *
+   * @internal
+   */
+  logScriptReads(): ScriptReads {
+    this.scriptReads ??= new ScriptReads(this, () => this.conditions.count)
+    return this.scriptReads
+  }
+
   /** Runs a part of the script, unless the run has ended. An exception ends the run. */
   execute(step: () => void): void {
     if (this.hasEnded) return
@@ -109,7 +121,11 @@ export class TestRun {
     const { outcome, diagnostic } = classifyError(error, this.cluster)
     const startMs = this.lookAheadStartMs
     const remarks = startMs === undefined ? [] : describeLateFailure(this.cluster, startMs, diagnostic.kind)
-    this.diagnostics.report(outcome, { ...diagnostic, details: [...remarks, ...(diagnostic.details ?? [])] })
+    // An exception from a controller or a subscriber has nothing to do with what the script has read.
+    const isFromScript = diagnostic.kind === 'assertion' && !this.cluster.clock.isStepping
+    const cause = isFromScript ? this.scriptReads?.describe() : undefined
+    const details = [...remarks, ...(cause?.details ?? []), ...(diagnostic.details ?? [])]
+    this.diagnostics.report(outcome, { ...diagnostic, ...cause, details })
   }
 
   /**

@@ -12,7 +12,7 @@ import type { CoverageCheck } from './names.ts'
 /** The longest pause in traffic that causes no warning. A rollout or restart of the sending pod takes less. */
 const MAX_TRAFFIC_PAUSE_MS = 60_000
 
-const listTrafficGenerators = (system: ActorSystem): readonly Address[] =>
+export const listTrafficGenerators = (system: ActorSystem): readonly Address[] =>
   system.addresses.filter((address) => system.machineId(address) === 'traffic')
 
 /** Keeps test traffic running after the script only if an `always` condition is still there to check it. */

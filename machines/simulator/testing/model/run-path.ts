@@ -5,17 +5,20 @@ import { Cluster } from '#cluster/cluster'
 import { MIN_WINDOW_MS, resolveWait, type WaitOptions } from '#cluster/waiting'
 import { evaluateClusterPredicate } from '#cluster-core/condition'
 import type { Fault } from '#faults/kinds'
+import { isAssertionError } from '#runtime/assertion'
 import { withCheckedMatches } from '#runtime/inspect/checked-matches'
 import { formatStateValue } from '#runtime/inspect/state'
 import { UsageError } from '#runtime/options/usage-error'
-import { AssertionCounter } from '../engine/assertions.ts'
+import { AssertionCounter, createInvariantInterpreter, isPassedAssertion } from '../engine/assertions.ts'
 import type { GoalRequest } from '../engine/conditions.ts'
+import { warnOfEarlyAssertion } from '../engine/early-assertion.ts'
 import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
-import { describeLastException, describeTimeout, isPassedAssertion, isRetryableConditionError } from '../engine/goal.ts'
+import { describeLastException, describeTimeout, isRetryableConditionError } from '../engine/goal.ts'
 import type { RunNames } from '../engine/names.ts'
-import { NEVER_TRUE_REMARK } from '../engine/properties.ts'
+import { describeFailedAssertion, NEVER_TRUE_REMARK } from '../engine/properties.ts'
 import { TestRun } from '../engine/run.ts'
 import { parseRunOptions } from '../engine/run-options.ts'
+import type { ScriptRead, ScriptReads } from '../engine/script-reads.ts'
 import { runTaskAsync, type Task } from '../engine/task.ts'
 import {
   createDiagnostic,
@@ -74,7 +77,8 @@ interface StateCondition {
 /** The operations that running a path needs, on either a simulated cluster or an external system. */
 interface PathRun extends Pick<TestRun, 'hasEnded' | 'end'> {
   readonly log: StepLog
-  countCheck(name: string): void
+  /** Calls one of the model's `assertions`, and returns its result. */
+  assert(assertion: () => unknown): Task<unknown>
   addInvariant(name: string, evaluate: () => unknown): void
   /** Evaluates the `always` conditions now. */
   verify(): void | Promise<void>
@@ -116,6 +120,7 @@ export async function runPath(
       run.end(error)
     }
   }
+  if (run instanceof SimulatedRun) run.checkFinalAssertions()
   return toOutcome(run, path.slice(0, end))
 }
 
@@ -186,8 +191,7 @@ export function* runStep(
   yield run.awaitConditions(listConditions(test, system, step.state))
   if (run.hasMissedState) return
   for (const [key, assertion] of selectActive(test.assertions, state)) {
-    run.countCheck('assertions')
-    if ((yield assertion(system, state)) === false)
+    if ((yield* run.assert(() => assertion(system, state))) === false)
       throw new UsageError(
         `assertions: "${key}" returned false, but an assertion fails by throwing. A condition belongs in "states".`,
       )
@@ -217,6 +221,10 @@ const explainUndefinedCondition = (result: unknown): string[] =>
 export class SimulatedRun implements PathRun {
   readonly testRun: TestRun
   readonly log: StepLog
+  private readonly reads: ScriptReads
+  private readonly assertedReads = new Set<ScriptRead>()
+  /** Whether the assertions of the present step could come before its action has taken effect. */
+  private mayAssertEarly = false
   timerState: TimerState | undefined
   hasMissedState = false
   private timedStep: TimedStep | undefined
@@ -225,6 +233,7 @@ export class SimulatedRun implements PathRun {
   constructor(cluster: Cluster, test: ParsedModelTest) {
     this.log = new StepLog(cluster)
     this.testRun = new TestRun(cluster, { ...parseRunOptions(test), scope: 'path' })
+    this.reads = this.testRun.logScriptReads()
   }
 
   get hasEnded(): boolean {
@@ -235,8 +244,19 @@ export class SimulatedRun implements PathRun {
     this.testRun.end(error)
   }
 
-  countCheck(name: string): void {
-    this.testRun.diagnostics.countCheck(name)
+  *assert(assertion: () => unknown): Task<unknown> {
+    this.testRun.diagnostics.countCheck('assertions')
+    const earlier = new Set(this.reads.list())
+    const result = yield assertion()
+    if (!this.mayAssertEarly) return result
+    for (const read of this.reads.list()) if (!earlier.has(read)) this.assertedReads.add(read)
+    return result
+  }
+
+  /** Warns if the assertions with which the path ends came too early. */
+  checkFinalAssertions(): void {
+    const reads = this.reads.list().filter((read) => this.assertedReads.has(read))
+    warnOfEarlyAssertion(this.testRun, this.reads.lastAction, reads)
   }
 
   verify(): void {
@@ -244,7 +264,11 @@ export class SimulatedRun implements PathRun {
   }
 
   addInvariant(name: string, evaluate: () => unknown): void {
-    this.testRun.conditions.always(name, () => this.evaluate(`always: "${name}"`, evaluate))
+    const interpret = createInvariantInterpreter()
+    this.testRun.conditions.always(name, () => {
+      const assertions = new AssertionCounter()
+      return this.evaluate(`always: "${name}"`, () => interpret(evaluate(), assertions.count))
+    })
   }
 
   beginStep(test: ParsedModelTest, system: unknown, step: PlannedStep): void {
@@ -261,6 +285,9 @@ export class SimulatedRun implements PathRun {
   }
 
   awaitConditions(conditions: readonly StateCondition[]): void {
+    const hasDefaultWindow = conditions.some(({ wait }) => wait.stableFor === undefined)
+    // A model with timers says itself that its states do not last.
+    this.mayAssertEarly = !hasDefaultWindow && this.timedStep === undefined
     if (this.timedStep !== undefined) {
       this.timerState = this.timedStep.awaitState()
       this.hasMissedState = this.timedStep.hasMissedState(this.timerState)
@@ -339,13 +366,25 @@ class ExternalRun implements PathRun {
     this.ending ??= { error }
   }
 
-  countCheck(name: string): void {
-    this.checks.add(name)
+  *assert(assertion: () => unknown): Task<unknown> {
+    this.checks.add('assertions')
+    return yield assertion()
   }
 
   addInvariant(name: string, evaluate: () => unknown): void {
     this.conditions++
-    this.invariants.push({ name, evaluate, wasTrue: false })
+    const interpret = createInvariantInterpreter()
+    const attempt = async (): Promise<unknown> => {
+      const assertions = new AssertionCounter()
+      try {
+        return interpret(await evaluate(), assertions.count)
+      } catch (error) {
+        if (!isAssertionError(error)) throw error
+        const details = [describeFailedAssertion(error)]
+        throw new RunEndedError('failed', { ...createInvariantDiagnostic(name, 'violated'), details })
+      }
+    }
+    this.invariants.push({ name, evaluate: attempt, wasTrue: false })
   }
 
   async verify(): Promise<void> {

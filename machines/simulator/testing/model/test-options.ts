@@ -22,11 +22,14 @@ import { isEventList, type MachineModelOptions, type ModelPath, type SampleEvent
 import type { PayloadArbitrary } from './payloads.ts'
 import { GRAPH_OPTIONS } from './search.ts'
 
-/** A condition that holds if it returns `true`. It must not advance time. On a simulated cluster it cannot be async. */
+/**
+ * A condition that holds if it returns `true`, or returns nothing after calling vitest's `expect`. It must not advance
+ * time. On a simulated cluster it cannot be async.
+ */
 export type ModelCondition<M extends AnyStateMachine, S> = (
   system: S,
   snapshot: SnapshotFrom<M>,
-) => boolean | undefined | PromiseLike<boolean | undefined>
+) => boolean | undefined | void | PromiseLike<boolean | undefined | void>
 
 /** The members of the union `E` that can have the type `T`. */
 type EventOfType<E, T> = E extends EventObject ? (T extends E['type'] ? E : never) : never
@@ -101,7 +104,9 @@ export interface ModelTest<M extends AnyStateMachine, S>
    * simulated cluster, the conditions are evaluated only before and after each action, and whenever `states` are
    * evaluated.
    */
-  readonly always?: Readonly<Record<string, (system: S) => boolean | undefined | PromiseLike<boolean | undefined>>>
+  readonly always?: Readonly<
+    Record<string, (system: S) => boolean | undefined | void | PromiseLike<boolean | undefined | void>>
+  >
   /**
    * How much earlier or later than the delay of an `after` a simulated cluster may change: milliseconds or a Go
    * duration. Default: 10 s or a tenth of the delay, whichever is more. See docs/reference/models.md#timers.

@@ -27,11 +27,12 @@ export interface ScenarioContext extends Pick<Cluster, ClusterMethodName | 'kube
   /**
    * Requires `condition` to hold from now on, and for at least one stability window after the body. It is evaluated at
    * once, after every API write or step of a spawned actor, and about every 50 ms. It may return undefined until it
-   * first returns true; if it never does, the test is inconclusive.
+   * first returns true; if it never does, the test is inconclusive. In place of returning a boolean, it may call
+   * vitest's `expect` or the context's `assert`.
    *
    * @returns A handle whose `end()` limits the requirement to a part of the script.
    */
-  always(name: string, condition: ClusterPredicate): AlwaysHandle
+  always(name: string, condition: RetriedCondition): AlwaysHandle
   /**
    * Advances time until `condition` is true, for at most `within`, and requires it to stay true for `stableFor`. This
    * stability window overlaps later waits, ends before the next command or fault, and restarts if the condition turns

@@ -12,6 +12,7 @@ import { type Fault, getTrigger } from '#faults/kinds'
 import type { FaultProfile } from '#faults/random'
 import { isAssertionError } from '#runtime/assertion'
 import { UsageError } from '#runtime/options/usage-error'
+import { warnOfEarlyAssertion } from '../engine/early-assertion.ts'
 import { explainVerdict } from '../engine/explain.ts'
 import type { AlwaysHandle } from '../engine/properties.ts'
 import { type FinishedRun, runTest, type TestRun } from '../engine/run.ts'
@@ -77,6 +78,12 @@ export interface RunScenarioOptions extends Omit<RunOptions, 'isBuiltIn'> {
    * @internal
    */
   readonly beforeScript?: ((run: TestRun) => void) | undefined
+  /**
+   * Whether to find out in a fork if the last assertion came too early. Default: only without `faults`.
+   *
+   * @internal
+   */
+  readonly checksEarlyAssertion?: boolean | undefined
   /** Called after the settle period, with the `always` conditions still in force. It may add conditions. */
   readonly after?: ((run: TestRun) => void) | undefined
 }
@@ -137,6 +144,7 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
   setup?.(cluster)
   options.beforeScript?.(run)
   run.inject(typeof faults === 'function' ? faults : faults.filter((fault) => !isTriggeredByRequest(fault)))
+  const reads = run.logScriptReads()
   const result: unknown = body(createScenarioContext(run))
   assertSynchronousResult(result, 'a scenario')
   if (result === false)
@@ -145,6 +153,9 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
     )
   if (run.assertionCount > 0) run.diagnostics.countCheck('assertions')
   if (run.hasEnded) return
+  const { checksEarlyAssertion = typeof faults !== 'function' && faults.length === 0 } = options
+  if (checksEarlyAssertion) warnOfEarlyAssertion(run, reads.lastAction, reads.listForFinalAssertion())
+  reads.stop()
   run.conditions.settle()
   after?.(run)
   run.conditions.reportUncheckedAction()

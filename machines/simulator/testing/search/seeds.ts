@@ -115,7 +115,13 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
     planJobs: (results) =>
       results.length > 0 ? [] : Array.from({ length: seeds }, (_, i) => ({ seed: firstSeed + i })),
     run({ seed, faults: given }) {
-      const finished = run({ ...runOptions, seed, faults: given ?? ((cluster) => generateFaults(cluster, seed)) })
+      const finished = run({
+        ...runOptions,
+        seed,
+        faults: given ?? ((cluster) => generateFaults(cluster, seed)),
+        // One fork is enough to find a mistake in the script.
+        checksEarlyAssertion: seed === firstSeed && given === undefined,
+      })
       if (!hasFaults) return finished
       const result = requireTargetedActor(finished.cluster, finished.result)
       const spared = areCrashesRequested ? warnOfSparedActors(finished.cluster, 'random crash faults') : []
