@@ -1,6 +1,7 @@
 /** Entry point of `orrery`. Only the requested command is imported, to keep startup fast. */
 import { loadCommands } from './commands/index.ts'
 import { HELP_TOPIC_NAMES } from './help.ts'
+import { runAsProcess } from './input/background-work.ts'
 import { quoteForShell } from './output/shell.ts'
 import { printErrorLine, printLine } from './output/terminal.ts'
 import { createProgram } from './root-command.ts'
@@ -25,7 +26,7 @@ if (topic !== undefined) {
   printLine((await import('./output/help-topics.ts')).formatHelpTopic(topic))
 } else if (isRunnable) {
   await exitOnUnmetPeerDependencies()
-  await runCommand()
+  await runAsProcess(runCommand)
 } else printUsage()
 
 /** Prints the help, the version or a usage error. None of them needs the simulator. */

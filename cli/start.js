@@ -11,7 +11,7 @@ const DEMO_FLAGS_WITH_VALUE = ['--seed', '--report']
 const hasPath = args.some((arg, i) => !/^-./.test(arg) && !DEMO_FLAGS_WITH_VALUE.includes(args[i - 1]))
 // npm runs scripts in the package root, but the paths are relative to where the user typed them.
 const cwd = hasPath ? (process.env.npm_lifecycle_event === 'start' && process.env.INIT_CWD) || process.cwd() : ROOT
-const isCode = (arg, i) => /^[^-].*\.[cm]?[jt]s$/.test(arg) && args[i - 1] !== '--config'
+const isCode = (arg, i) => /^[^-].*\.([cm]?[jt]s|[jt]sx)$/.test(arg) && args[i - 1] !== '--config'
 const hasCode = args.some(isCode) || args.some((arg) => /^--operator(=|$)/.test(arg))
 const pathCommand = hasCode ? 'test' : 'check'
 const command = [cli, hasPath ? pathCommand : 'demo', ...args]

@@ -337,7 +337,7 @@ async function findMachine([name, ...others]: readonly string[], flags: DrawFlag
       `${name} is not a machine; to draw its run, add --sequence, --timeline or --architecture`,
     )
   const profile = getConfiguredProfile(toConfiguredOptions(flags))
-  const machine = await loadMachine(name, { profile })
+  const machine = await loadMachine(name, { profile, isLenient: true })
   const describesKind = (kind: string): boolean =>
     findResourceByAlias(profile, name.replaceAll('-', ''))?.kind === kind || machine === findLifecycleMachine(kind)
   const resource = profile.resources.find(({ kind }) => KINDS_WITH_PHASES.includes(kind) && describesKind(kind))

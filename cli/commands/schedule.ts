@@ -39,7 +39,7 @@ export const scheduleCommand = () =>
     )
     .action(async (flags) => {
       const { config } = flags
-      const isModule = typeof config === 'string' && /\.[cm]?[jt]s$/.test(config)
+      const isModule = typeof config === 'string' && /\.([cm]?[jt]s|[jt]sx)$/.test(config)
       const loadedConfig = config === false ? undefined : await loadConfig(isModule ? config : findDefaultConfigFile())
       const options = resolveClusterOptions(toConfiguredOptions({ ...flags, loadedConfig }))
       const profiles = loadSchedulerProfiles(options, isModule || typeof config !== 'string' ? undefined : config)

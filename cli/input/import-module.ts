@@ -1,17 +1,30 @@
 /** Loads the user's TypeScript or JavaScript, ESM or CommonJS. A module shares this process's copy of the library. */
 import { readFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
-import { pathToFileURL } from 'node:url'
+import { isAbsolute, join, normalize, relative, resolve, sep } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../errors.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 import { interceptExit } from './intercept-exit.ts'
+import type { ImportFallback } from './project-imports.ts'
 
 /** By module name, a function that returns the module or a promise of it. It is called at each import. */
 type ModuleLoaders = Readonly<Record<string, () => unknown>>
 
+export interface EvaluationOptions {
+  /** Replaces some of the imports. */
+  readonly loaders?: ModuleLoaders
+  readonly importFallback?: ImportFallback
+  /** Waits for the module's code. If it returns early, or despite an error, the result is what was exported by then. */
+  readonly awaitEvaluation?: (evaluation: unknown) => Promise<void>
+}
+
 const IS_RUN_FROM_SOURCE = import.meta.url.endsWith('.ts')
 const LOAD_TIMEOUT_MS = 600_000
+/** XState rejects a nested state far more than Node.js's ten frames below the user's call. */
+const LOAD_STACK_FRAMES = 100
+const STACK_FRAME = /^\s+at (?<awaiting>async )?(?:[^(/]* \()?(?<location>.+):(?<line>\d+):\d+\)?$/
+const OWN_FOLDERS = ['cli', 'dist', 'machines', 'runtime'].map((name) => join(PACKAGE_ROOT, name, sep))
 
 /** Matches the error for a vitest global that was not imported. It is used only to add a hint to the message. */
 const MISSING_TEST_GLOBAL = /^(describe|suite|test|it|expect|vi|(before|after)(All|Each)) is not defined$/
@@ -30,19 +43,27 @@ export async function importModule(file: string): Promise<unknown> {
 }
 
 /**
- * Evaluates a module anew, with its source passed through `edit`, and with `loaders` for some of its imports. It shares
- * the modules that `importModule` has loaded, such as those of the config file.
+ * Evaluates a module anew, with its source passed through `edit`. It shares the modules that `importModule` has loaded,
+ * such as those of the config file.
  */
 export async function evaluateModule(
-  filename: string,
-  loaders: ModuleLoaders,
+  file: string,
   edit: (source: string) => string,
+  options: EvaluationOptions,
 ): Promise<unknown> {
-  const jiti = await createLoader(filename, loaders)
+  const filename = resolve(file)
+  const jiti = await createLoader(filename, options)
   const cached = new Set(Object.keys(jiti.cache))
   try {
     // Without `forceTranspile`, Node.js would import a JavaScript file natively and bypass `loaders`.
-    return await jiti.evalModule(edit(readFileSync(filename, 'utf8')), { filename, async: true, forceTranspile: true })
+    const evaluation = jiti.evalModule(edit(readFileSync(filename, 'utf8')), {
+      filename,
+      async: true,
+      forceTranspile: true,
+    })
+    if (options.awaitEvaluation === undefined) return await evaluation
+    await options.awaitEvaluation(evaluation)
+    return jiti.cache[filename]?.exports
   } finally {
     // The user's modules are removed from the cache, because they still refer to this call's `loaders`.
     for (const path of Object.keys(jiti.cache))
@@ -50,8 +71,8 @@ export async function evaluateModule(
   }
 }
 
-async function createLoader(filename: string, loaders: ModuleLoaders) {
-  const { createJiti } = await import('jiti')
+async function createLoader(filename: string, { loaders, importFallback }: EvaluationOptions) {
+  const { createProjectLoader } = await import('./project-imports.ts')
   const { enableKubectlFiles } = await import('./kubectl-files.ts')
   enableKubectlFiles()
   const virtualModules = {
@@ -68,7 +89,7 @@ async function createLoader(filename: string, loaders: ModuleLoaders) {
   for (const [name, get] of Object.entries({ ...shared, ...loaders }))
     Object.defineProperty(virtualModules, name, { get })
   const alias = { 'kube-orrery/node': locateEntryPoint('cli/library/node') }
-  return createJiti(filename, { alias, virtualModules, fsCache: false, interopDefault: false })
+  return createProjectLoader(filename, { alias, virtualModules }, importFallback)
 }
 
 /** @throws {InvalidInputError} When `load` throws, calls `process.exit`, or does not finish. */
@@ -78,20 +99,41 @@ export async function guardLoading<T>(file: string, load: () => Promise<T>): Pro
     const message = `it is still loading after ${LOAD_TIMEOUT_MS / 60_000} minutes. Look for an await that never ends.`
     timer = setTimeout(() => reject(new Error(message)), LOAD_TIMEOUT_MS).unref()
   })
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = LOAD_STACK_FRAMES
   try {
     return await interceptExit(
       () => Promise.race([load(), timeout]),
       () => new Error('it calls process.exit while it is loaded, so nothing was checked'),
     )
   } catch (error) {
-    const [message = ''] = getErrorMessage(error).split('\nRequire stack:')
-    const hint = MISSING_TEST_GLOBAL.test(message)
-      ? "; import it from 'vitest', whose globals orrery does not define"
-      : ''
-    throw new InvalidInputError(`${file}: ${message}${hint}`)
+    throw new InvalidInputError(describeUserError(file, error))
   } finally {
+    Error.stackTraceLimit = stackTraceLimit
     clearTimeout(timer)
   }
+}
+
+/** Describes an error of `file` or of its imports, with the innermost line of the user's code. */
+export function describeUserError(file: string, error: unknown): string {
+  const [message = ''] = getErrorMessage(error).split('\nRequire stack:')
+  const hint = MISSING_TEST_GLOBAL.test(message)
+    ? "; import it from 'vitest', whose globals orrery does not define"
+    : ''
+  const [frame] = listUserFrames(error)
+  const location = frame === undefined ? '' : `\n  at ${relative('.', frame.path)}:${frame.line}`
+  return `${file}: ${message}${hint}${location}`
+}
+
+/** Lists the stack frames outside Node.js and libraries, innermost first. Transpiling does not keep columns. */
+export function listUserFrames(error: unknown): { path: string; line: number; isAwaiting: boolean }[] {
+  const frames = error instanceof Error ? (error.stack ?? '').split('\n') : []
+  return frames.flatMap((frame) => {
+    const { awaiting, location = '', line } = STACK_FRAME.exec(frame)?.groups ?? {}
+    const path = location.startsWith('file:') ? fileURLToPath(location) : normalize(location)
+    const isLibrary = path.includes('node_modules') || OWN_FOLDERS.some((folder) => path.startsWith(folder))
+    return isAbsolute(path) && !isLibrary ? { path, line: Number(line), isAwaiting: awaiting !== undefined } : []
+  })
 }
 
 /** Lists a module's exports and their members, which covers CommonJS exports under `default` and exported lists. */
@@ -99,5 +141,16 @@ export const listExportedValues = (exported: unknown): unknown[] => [
   ...new Set([exported, ...listValues(exported), ...listValues(exported).flatMap(listValues)]),
 ]
 
-const listValues = (value: unknown): unknown[] =>
-  typeof value === 'object' && value !== null ? Object.values(value) : []
+const listValues = (value: unknown): unknown[] => listExports(value).map(([, member]) => member)
+
+/** Lists the members of an object, apart from those that throw, as the re-export of a skipped import does. */
+export function listExports(exported: unknown): [name: string, value: unknown][] {
+  if (typeof exported !== 'object' || exported === null) return []
+  return Object.keys(exported).flatMap((name): [string, unknown][] => {
+    try {
+      return [[name, Reflect.get(exported, name)]]
+    } catch {
+      return []
+    }
+  })
+}

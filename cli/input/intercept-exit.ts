@@ -2,7 +2,7 @@
 import { syncBuiltinESMExports } from 'node:module'
 
 /** Replaces `process.exit`, including the binding of `import { exit } from 'node:process'`. */
-function replaceExit(exit: typeof process.exit): void {
+export function replaceExit(exit: typeof process.exit): void {
   process.exit = exit
   syncBuiltinESMExports()
 }

@@ -39,7 +39,7 @@ import { runReadinessTest } from '../until.ts'
 import type { ReportTrace } from './protocol.ts'
 import { listScriptSteps, replayRecordingToTrace, type TestOutcome, traceModelRun } from './report.ts'
 
-export const isModulePath = (path: string): boolean => /\.[cm]?[jt]s$/.test(path)
+export const isModulePath = (path: string): boolean => /\.([cm]?[jt]s|[jt]sx)$/.test(path)
 
 /** Recognizes a replay token, or a file with a token or a recording, even a damaged one. */
 export function isRecordingArgument(argument: string): boolean {

@@ -2,14 +2,14 @@
 
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, realpathSync } from 'node:fs'
-import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { InvalidInputError } from '../errors.ts'
 import { isFile } from '../input/confine.ts'
+import { createImportResolver, isInstalledFile } from '../input/project-imports.ts'
 import { PACKAGE_ROOT, PACKAGE_VERSION } from '../package-root.ts'
 import type { JobContext } from './types.ts'
 
-const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*['"](\.\.?\/[^'"]*)['"]/g
-const MODULE_SUFFIXES = ['', '.ts', '.js', '.mts', '.mjs', '/index.ts', '/index.js']
+const IMPORT = /\b(?:from|import|require)\s*\(?\s*['"]([^'"\n]+)['"]/g
 
 function hashFiles(files: Iterable<string>): string {
   const hash = createHash('sha256')
@@ -47,16 +47,17 @@ export const confineToCheckout = ({ config, scenario, programs, ...context }: Jo
   ...(programs && { programs: programs.map(({ name, hash }) => ({ name: toCheckoutPath(name), hash })) }),
 })
 
-/** Returns a digest of the config file and of the scenario file. Each includes the file's relative imports. */
+/** Returns a digest of the config file and of the scenario file. Each includes what it imports from the project. */
 export function digestCodeFiles({ config, scenario }: JobContext): Record<string, string> {
   const digest = (entry: string): string => {
     const files = new Set([resolve(entry)])
-    for (const file of files)
-      for (const [, specifier = ''] of readFileSync(file, 'utf8').matchAll(RELATIVE_IMPORT)) {
-        const path = resolve(dirname(file), specifier)
-        const found = [...MODULE_SUFFIXES.map((suffix) => path + suffix), path.replace(/js$/, 'ts')].find(isFile)
-        if (found !== undefined) files.add(found)
+    for (const file of files) {
+      const resolveImport = createImportResolver(file)
+      for (const [, specifier = ''] of readFileSync(file, 'utf8').matchAll(IMPORT)) {
+        const found = resolveImport(specifier)
+        if (found !== undefined && isFile(found) && !isInstalledFile(found)) files.add(found)
       }
+    }
     return hashFiles(files)
   }
   return Object.fromEntries(

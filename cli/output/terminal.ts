@@ -17,7 +17,7 @@ const TEXT_PLACEHOLDER = '%'
 
 type Style = Parameters<typeof styleText>[0]
 
-let writeStdout = (text: string): unknown => process.stdout.write(text)
+let writeStdout = (text: string, onWritten?: () => void): unknown => process.stdout.write(text, onWritten)
 let writeStderr = (text: string, onWritten?: () => void): unknown => process.stderr.write(text, onWritten)
 
 /** Keeps this module's output visible while a repeated run of a test silences stdout and stderr. */
@@ -28,12 +28,20 @@ export function bindStreams(): void {
 
 /** Keeps stdout for this module. What the user's code prints, in worker threads too, goes to stderr from now on. */
 export function reserveStdout(): void {
+  if (process.stdout.write === redirectToStderr) return
   bindStreams()
-  process.stdout.write = (...args: unknown[]) => {
-    process.stderr.write(...(args as [string]))
-    // This never signals backpressure, because a worker thread would then wait forever for stdout to drain.
-    return true
-  }
+  process.stdout.write = redirectToStderr
+}
+
+function redirectToStderr(...args: unknown[]): boolean {
+  process.stderr.write(...(args as [string]))
+  // This never signals backpressure, because a worker thread would then wait forever for stdout to drain.
+  return true
+}
+
+/** Resolves once all that was printed has left the process. `process.exit` would cut off a write to a pipe. */
+export async function flushOutput(): Promise<void> {
+  for (const write of [writeStdout, writeStderr]) await new Promise<void>((resolve) => write('', resolve))
 }
 
 /** Styles the text if stdout is a TTY and `NO_COLOR` is not set. */

@@ -19,7 +19,7 @@ import { createNameNumbering } from '../library/vitest/tasks.ts'
 import { listPathScenarios, type PathScenario } from './model-scenarios.ts'
 import { type DeclaredTest, loadTestFile } from './test-file.ts'
 
-const SCENARIO_EXTENSIONS = new Set(['.ts', '.js', '.mts', '.mjs', '.cts', '.cjs'])
+const SCENARIO_EXTENSIONS = new Set(['.ts', '.js', '.mts', '.mjs', '.cts', '.cjs', '.tsx', '.jsx'])
 
 /** The manifests and scenarios found at the paths on a command line. */
 export interface LoadedInputFiles extends ManifestInput {

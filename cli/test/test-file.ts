@@ -6,7 +6,13 @@ import type { AnyStateMachine } from 'xstate'
 import type { ModelTest } from '#testing/model/test-options'
 import type { Scenario } from '#testing/scenario/scenario'
 import { InvalidInputError } from '../errors.ts'
-import { evaluateModule, guardLoading, importEntryPoint, listExportedValues } from '../input/import-module.ts'
+import {
+  type EvaluationOptions,
+  evaluateModule,
+  guardLoading,
+  importEntryPoint,
+  listExportedValues,
+} from '../input/import-module.ts'
 import { createScenarioTest, type ScenarioTestOptions } from '../library/scenario-test-options.ts'
 import { createNameNumbering } from '../library/vitest/tasks.ts'
 import { isModel } from './model-scenarios.ts'
@@ -45,9 +51,9 @@ export interface TestFile {
 }
 
 /** @throws {InvalidInputError} When the file cannot be loaded. */
-export async function loadTestFile(file: string): Promise<TestFile> {
+export async function loadTestFile(file: string, options: EvaluationOptions = {}): Promise<TestFile> {
   if (!existsSync(file)) throw new InvalidInputError(`${file}: no such file`)
-  return guardLoading(file, () => new TestCollector(resolve(file)).collect())
+  return guardLoading(file, () => new TestCollector(resolve(file)).collect(options))
 }
 
 const PLACEHOLDER_PREFIX = 'kube-orrery test '
@@ -64,8 +70,9 @@ class TestCollector {
     this.file = file
   }
 
-  async collect(): Promise<TestFile> {
-    const exported = await evaluateModule(this.file, await this.createModules(), redirectNodeTestImports)
+  async collect(options: EvaluationOptions): Promise<TestFile> {
+    const loaders = { ...(await this.createModules()), ...options.loaders }
+    const exported = await evaluateModule(this.file, redirectNodeTestImports, { ...options, loaders })
     for (const suite of this.nodeTest.suites) await suite
     const collected = (await this.vitestCollector?.finish()) ?? []
     const tests = this.listTests(collected)
@@ -90,11 +97,11 @@ class TestCollector {
   /** Returns the loaders of the modules that declare tests. Only a file that imports vitest needs it installed. */
   private async createModules(): Promise<Record<string, () => unknown>> {
     const testing = await import('#machines/testing')
-    const scenarioTest = createScenarioTest((scenario, testOptions) => this.declare({ scenario, testOptions }))
-    const testModel = (model: DeclaredTest['model']) => this.declare({ model })
+    const scenarioTest = createScenarioTest((scenario, testOptions) => this.addTest({ scenario, testOptions }))
+    const testModel = (model: DeclaredTest['model']) => this.addTest({ model })
     const operatorTest = ({ scenario, model, ...options }: DeclaredTest) => {
       const operatorOptions = Object.keys(options).filter((name) => name !== 'command' && name !== 'timeoutMs')
-      this.declare({ scenario, model, operatorOptions })
+      this.addTest({ scenario, model, operatorOptions })
     }
     let vitest: Promise<unknown> | undefined
     return {
@@ -118,7 +125,7 @@ class TestCollector {
     return this.vitestCollector.vitest
   }
 
-  private declare(test: DeclaredTest): void {
+  private addTest(test: DeclaredTest): void {
     const placeholder = PLACEHOLDER_PREFIX + this.declared.size
     this.declared.set(placeholder, test)
     this.addPlaceholder(placeholder)

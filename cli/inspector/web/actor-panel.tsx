@@ -3,7 +3,7 @@ import { getActorState } from '#inspection/actor-state'
 import { listFieldChanges } from '#inspection/field-changes'
 import { formatTimerName, toProgramMachineId } from '#inspection/labels'
 import { findLastAtMost } from '#inspection/trace'
-import { formatTransitionLabel, isWithinState } from '#runtime/diagrams/statechart/model'
+import { formatTransitionLabel, isWithinState, listFalseGuards } from '#runtime/diagrams/statechart/model'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { FieldDiff } from './field-diff.tsx'
@@ -46,7 +46,7 @@ export function ActorPanel(props: PanelProps) {
   return (
     <>
       <div class="toolbar">
-        <b class="clip">{actor.address}</b>
+        <b class="wrap grow">{actor.address}</b>
         {step < actor.firstStep && (
           <span class="badge">starts at {formatVirtualTime(trace.getTimeMs(actor.firstStep))}</span>
         )}
@@ -83,6 +83,9 @@ export function ActorPanel(props: PanelProps) {
               <div class="wrap">
                 <span class="muted">{formatTransitionLabel(transition, false)}</span>{' '}
                 {transition.targets.map((target) => `→ ${target.split('.').at(-1)} `)}
+                {listFalseGuards(statechart, transition).map((guard) => (
+                  <div class="muted false-guard">[{guard}] was false</div>
+                ))}
               </div>
             ))}
           <ActorDetails {...props} id={id} />

@@ -89,8 +89,9 @@ export function ActorTree({ trace, step, selection, select }: PanelProps) {
                 aria-current={address === selection.actor}
                 onClick={() => select(showActor(address))}
               >
-                <span class={terms.length > 0 ? 'wrap' : 'clip'}>
-                  {name} <span class="muted">{trace.getStates(id, step)[0]?.split('.').slice(0, 3).at(-1)}</span>
+                <span class="wrap">
+                  {name.split(/(?<=\/)/).map((part) => [part, <wbr />])}{' '}
+                  <span class="muted">{trace.getStates(id, step)[0]?.split('.').slice(0, 3).at(-1)}</span>
                 </span>
               </button>
             )}

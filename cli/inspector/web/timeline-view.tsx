@@ -11,6 +11,8 @@ interface TimelineClick {
   readonly atMs: number | undefined
   readonly step: string | undefined
   readonly object: string | undefined
+  /** The step of a failed request. */
+  readonly link: string | undefined
 }
 
 interface TimelineViewProps {
@@ -40,12 +42,13 @@ export function TimelineView({ diagram, nowMs, object, onClick }: TimelineViewPr
     setSelectedLane(box && { top: `${box.y - 3}px`, height: `${box.height + 6}px` })
   }, [svg, object])
   useLayoutEffect(() => {
-    const segments = onClick && container.current?.querySelectorAll('[data-object] [data-step]')
+    const segments =
+      onClick && container.current?.querySelectorAll('[data-object] [data-step], :not([data-link]) + [data-link]')
     for (const segment of segments ?? []) segment.setAttribute('tabindex', '0')
   }, [svg])
   const activate = ({ target }: Event, atMs?: number) => {
     const read = (name: string) => (target as Element).closest(`[${name}]`)?.getAttribute(name) ?? undefined
-    onClick?.({ atMs, step: read('data-step'), object: read('data-object') })
+    onClick?.({ atMs, step: read('data-step'), object: read('data-object'), link: read('data-link') })
   }
   const handleClick = (event: MouseEvent) =>
     activate(event, event.offsetX < scale.toX(diagram.startMs) ? undefined : scale.toMs(event.offsetX))
@@ -65,8 +68,9 @@ export function TimelineView({ diagram, nowMs, object, onClick }: TimelineViewPr
 
 /** The timeline of the trace. Clicking a segment selects its object, and the step at which that state began. */
 export function TraceTimeline({ trace, step, selection, select }: PanelProps) {
-  const diagram = useMemo(() => selectTimeline(trace), [trace, trace.steps.length])
-  const handleClick = ({ atMs, object, step: clickedStep }: TimelineClick) => {
+  const diagram = useMemo(() => selectTimeline(trace, {}, { isInteractive: true }), [trace, trace.steps.length])
+  const handleClick = ({ atMs, object, link, step: clickedStep }: TimelineClick) => {
+    if (link !== undefined) return select({ step: link, object: undefined, why: link })
     const target = clickedStep ?? String(atMs === undefined ? step : trace.findStepAt(atMs))
     select({ step: target, object })
   }

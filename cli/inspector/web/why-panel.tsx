@@ -66,9 +66,9 @@ export function WhyPanel({ question, ...props }: PanelProps & { question: Questi
           </button>
         )}
       </h3>
-      {lines.map(({ atMs, step: target, text, change = -1 }) => {
+      {lines.map(({ atMs, step: target, text, isContext, change = -1 }) => {
         const { kind = '', isFailure } = changes[change] ?? {}
-        const isBlocker = !hasFault && (change < 0 || (kind === 'action' && isFailure))
+        const isBlocker = !hasFault && !isContext && (change < 0 || (kind === 'action' && isFailure))
         return (
           <button
             class="row"

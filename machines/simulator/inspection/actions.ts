@@ -90,8 +90,7 @@ export function listCommandMarkers(record: TraceRecord): Omit<TimelineMarker, 's
   const failures = exitCode ? [{ kind: 'warning', text: `kubectl failed: ${stderr.trimEnd()}` } as const] : []
   if (event.type !== ACTOR_START_EVENT) return failures
   const { command } = Reflect.get(event, 'input') as KubectlInput
-  const text = formatKubectlCommand(command)
-  return [{ kind: 'command', text, ...(command.command === 'apply' && { isObjectList: true }) }, ...failures]
+  return [{ kind: 'command', text: formatKubectlCommand(command) }, ...failures]
 }
 
 /** Returns the reason that an actor has for the write that it sends in a step, if its context states one. */

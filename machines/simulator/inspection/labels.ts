@@ -57,8 +57,12 @@ export function isBackgroundMessage(event: EventObject): boolean | undefined {
 export const isKubectlCommand = (machine: string, address: string): boolean =>
   machine === 'kubectl' || (machine.startsWith('kubectl-') && !address.endsWith('/flow'))
 
+const MAX_NAMED_OBJECTS = 3
+
 export function formatKubectlCommand(command: KubectlCommand): string {
   if (command.command === 'line') return redactCommandLine(command)
+  if (command.command === 'apply' && command.objects.length > MAX_NAMED_OBJECTS)
+    return `kubectl apply (${command.objects.length} objects)`
   const operands =
     command.command === 'apply'
       ? command.objects.map(({ object }) => `${object.kind}/${object.metadata.name}`)

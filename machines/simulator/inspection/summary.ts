@@ -3,6 +3,7 @@ import { findOrigin, listChanges } from './changes/changes.ts'
 import type { Change, Explanation } from './changes/types.ts'
 import { explainChange } from './explanations/explain.ts'
 import { explainFailedCheck } from './explanations/failure.ts'
+import { explainFailedRequest } from './explanations/request.ts'
 import { isSystemKey } from './ownership.ts'
 import type { ClusterTrace } from './trace.ts'
 
@@ -25,11 +26,13 @@ export function findOpeningStep(trace: ClusterTrace): number {
 }
 
 /**
- * Explains the change that took effect at a step or, if there is none, the nearest one among the step's causes.
+ * Explains the failed request or the change at a step or, if there is none, the nearest change among the step's causes.
  *
  * @param preferred The id of a change, to choose among several at the step.
  */
 export function explainStep(trace: ClusterTrace, step: number, preferred?: number): Explanation | undefined {
+  const request = explainFailedRequest(trace, step)
+  if (request !== undefined) return request
   const own = listChanges(trace).filter((change) => change.step === step)
   const change =
     own.find(({ id }) => id === preferred) ??

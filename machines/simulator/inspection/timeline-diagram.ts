@@ -35,7 +35,12 @@ const READY_TONES: readonly TimelineTone[] = ['superseded', 'healthy']
 const MODEL_TONES = { passed: 'healthy', failed: 'failed', inconclusive: 'waiting' } as const
 const ALL_TONES: readonly TimelineTone[] = ['completed', ...READY_TONES, 'starting', 'waiting', 'ending', 'failed']
 
-export function selectTimeline(trace: ClusterTrace, filter: TimelineFilter = {}): TimelineDiagram {
+/** @param options.isInteractive Links each interval with failed requests to the first of them. */
+export function selectTimeline(
+  trace: ClusterTrace,
+  filter: TimelineFilter = {},
+  { isInteractive = false } = {},
+): TimelineDiagram {
   const { fromMs = 0, toMs = Infinity } = filter
   const startMs = Math.max(fromMs, trace.getTimeMs(0))
   const { nodes: allNodes, pods: allPods } = selectLanes(trace, filter)
@@ -46,7 +51,7 @@ export function selectTimeline(trace: ClusterTrace, filter: TimelineFilter = {})
       .filter(({ segments }) => segments.length > 0)
   const [nodes, pods] = [clip(allNodes), clip(allPods)]
   const model = clip([createModelLane(trace)])
-  const requests = startMs <= endMs ? plotRequests(trace, startMs, endMs) : []
+  const requests = startMs <= endMs ? plotRequests(trace, startMs, endMs, isInteractive) : []
   const marks = listMarks(trace).filter(({ atMs }) => atMs >= startMs && atMs <= endMs)
   const changesMs = [
     ...[...model, ...nodes, ...pods].flatMap(({ segments }) =>
@@ -221,6 +226,7 @@ const COUNTERS = ['failed', 'succeeded'] as const
 
 interface CountedRequest {
   readonly target: string
+  readonly step: number
   readonly atMs: number
   readonly counter: (typeof COUNTERS)[number]
 }
@@ -236,14 +242,14 @@ function listRequestResults(trace: ClusterTrace): CountedRequest[] {
     const results = steps.flatMap((step) => {
       const { patches = [] } = trace.getDetails(step)
       const counter = COUNTERS.find((name) => patches.some(([path]) => path[0] === name))
-      return counter === undefined ? [] : { target, atMs: trace.getTimeMs(step), counter }
+      return counter === undefined ? [] : { target, step, atMs: trace.getTimeMs(step), counter }
     })
     return results.slice(measurement?.warmUpRequests)
   })
 }
 
 /** Plots the failed and successful requests of `cluster.traffic` to each host, at the time of their result. */
-function plotRequests(trace: ClusterTrace, startMs: number, endMs: number): TimelinePlot[] {
+function plotRequests(trace: ClusterTrace, startMs: number, endMs: number, isInteractive: boolean): TimelinePlot[] {
   const periods = listUnskippedPeriods(trace, startMs, endMs)
   const unskippedMs = periods.reduce((sum, [fromMs, toMs]) => sum + toMs - fromMs, 0)
   const intervalMs = 1_000 * Math.ceil((unskippedMs + 1) / 1_000 / MAX_REQUEST_SAMPLES)
@@ -266,9 +272,15 @@ function plotRequests(trace: ClusterTrace, startMs: number, endMs: number): Time
     }
     const [failed = 0, succeeded = 0] = totals
     if (failed + succeeded <= 1) return []
+    const failures = results.filter(({ counter, atMs }) => counter === 'failed' && atMs >= startMs && atMs <= endMs)
+    const links = groupBy(failures, ({ atMs }) => toIndex(atMs)).map(([{ atMs, step }]) => {
+      const fromMs = startMs + toIndex(atMs) * intervalMs
+      return { startMs: fromMs, endMs: Math.min(endMs, fromMs + intervalMs), step, label: 'Show a failed request' }
+    })
     return {
       label: `${failed} of ${failed + succeeded} failed: ${results[0].target}`,
       tones: ['failed', 'healthy'] as const,
+      ...(isInteractive && { links }),
       samples: [...rates].sort(([a], [b]) => a - b).map(([i, values]) => [startMs + i * intervalMs, values] as const),
     }
   })

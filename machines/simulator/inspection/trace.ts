@@ -96,8 +96,6 @@ export interface TimelineMarker {
   readonly step: number
   readonly kind: 'command' | 'fault' | 'event' | 'warning' | 'failure' | 'assumption' | 'note' | 'skip'
   readonly text: string
-  /** Set on a command whose text lists the objects of a manifest, and may be shortened. */
-  readonly isObjectList?: true
   /** The step to explain when asked why, if it is not `step`. */
   readonly cause?: number
   /** Set where an announced fault starts, or extends to a new container. */

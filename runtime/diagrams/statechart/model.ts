@@ -2,6 +2,7 @@
 
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition, StateValue } from 'xstate'
 import { getFixedDelayMs } from '../../timer-class.ts'
+import { readGuardCondition } from './inline-guard.ts'
 
 export interface Statechart {
   readonly id: string
@@ -56,7 +57,7 @@ export interface StatechartTransition {
   readonly targets: readonly string[]
   /** Its `meta.label`, or the event type, `after 10 s`, `done` or `error: fetch`. Empty for an eventless transition. */
   readonly trigger: string
-  /** The guard's name; `else` for the unguarded fallback after guarded transitions. */
+  /** The guard's name or short condition; `else` for the unguarded fallback after guarded transitions. */
   readonly guard: string | undefined
   readonly actions: readonly string[]
   readonly description: string | undefined
@@ -72,7 +73,8 @@ export function describeStatechart(machine: AnyStateMachine): Statechart {
     states: listNodes(machine.root).map(describeState),
     transitions: listTransitionDefinitions(machine).map((transition, id, all) => {
       const previous = all[id - 1]
-      const isFallback = previous?.source === transition.source && previous.eventType === transition.eventType
+      const isAlternative = previous?.source === transition.source && previous.eventType === transition.eventType
+      const isFallback = isAlternative && previous.guard !== undefined
       const isTrigger = (name: string) =>
         [name, `xstate.after.${name}.${transition.source.id}`].includes(transition.eventType)
       return {
@@ -161,11 +163,28 @@ export function formatGuard(guard: unknown, isOperand = false): string {
   const { type, name = '', guards, stateValue } = guard as Implementation
   if (stateValue !== undefined)
     return `in ${typeof stateValue === 'string' ? stateValue : listActiveStatePaths(stateValue).join(' and ')}`
-  if (guards === undefined) return type ?? (ANONYMOUS_NAMES.has(name) ? 'inline guard' : name)
+  if (guards === undefined) return type ?? (ANONYMOUS_NAMES.has(name) ? formatInlineGuard(guard, isOperand) : name)
   const operands = guards.map((operand) => formatGuard(operand, true))
   if (name === 'not') return `not ${operands.join('')}`
   const expression = operands.join(` ${name} `)
   return isOperand ? `(${expression})` : expression
+}
+
+function formatInlineGuard(guard: unknown, isOperand: boolean): string {
+  const condition = readGuardCondition(String(guard))
+  if (condition === undefined) return 'inline guard'
+  return isOperand && /[ <>=&|]/.test(condition) ? `(${condition})` : condition
+}
+
+/** Lists the guards that were false if an `else` transition was taken. It is empty for any other transition. */
+export function listFalseGuards(
+  { transitions }: Statechart,
+  { id, guard, source, trigger }: StatechartTransition,
+): string[] {
+  if (guard !== 'else') return []
+  return transitions
+    .filter((other) => other.id < id && other.source === source && other.trigger === trigger)
+    .flatMap((other) => other.guard ?? [])
 }
 
 /** Names one action or a list of actions. Built-in actions are named by their creator, such as `assign`. */

@@ -25,12 +25,27 @@ function liftEdge(view: StatechartView, { source, target, labels }: StatechartVi
     from.id !== source && `(from ${sources.at(-1)?.title})`,
     to.id !== target && `(${targets.at(-1)?.kind === 'reference' ? '' : 'to '}${targets.at(-1)?.title})`,
   ]
-  return { from, to, label: [labels.join(' | '), ...ends].filter(Boolean).join(' ') }
+  return splitLabels(labels, from === to).map((label) => ({
+    from,
+    to,
+    label: [label, ...ends].filter(Boolean).join(' '),
+  }))
+}
+
+/**
+ * In `a | b [guard]`, the guard seems to apply to both events, so each guarded transition gets its own arrow. Mermaid
+ * draws only one loop per state, on which the guarded transitions come first instead.
+ */
+function splitLabels(labels: readonly string[], isLoop: boolean): string[] {
+  const guarded = labels.filter((label) => label.includes('['))
+  const unguarded = labels.filter((label) => !guarded.includes(label))
+  if (isLoop || guarded.length === 0) return [[...guarded, ...unguarded].join(' | ')]
+  return [...guarded, unguarded.join(' | ')].filter(Boolean)
 }
 
 /** The syntax that Mermaid and PlantUML have in common. */
 function renderStateDiagram(view: StatechartView, escape: (text: string) => string, lineBreak: string): string[] {
-  const edges = view.edges.map((edge) => liftEdge(view, edge))
+  const edges = view.edges.flatMap((edge) => liftEdge(view, edge))
   const renderNode = (node: StatechartViewNode): string[] => {
     const alias = getAlias(view, node.id)
     const declaration = `state "${[node.title, ...node.body].map(escape).join(lineBreak)}" as ${alias}`

@@ -63,7 +63,9 @@ export function createSelectedStepsView(
     ...starts.map((step) => ({ source: START.id, target: getNodeId(step), labels: [], transitions: [] })),
     ...arrows.map(([key, labels]) => {
       const [source = '', target = ''] = key.split(' > ')
-      return { source, target, labels: shorten(labels, Infinity), transitions: [] }
+      // After an event, a guard on its own would read as the guard of that event.
+      const bareGuards = labels.filter((label) => label.startsWith('['))
+      return { source, target, labels: shorten([...bareGuards, ...labels], Infinity), transitions: [] }
     }),
   ]
   const nodes = steps.map((state, i): StatechartViewNode => {

@@ -5,6 +5,7 @@ import {
   formatTransitionLabel,
   isWithinState,
   listChildStates,
+  listFalseGuards,
   type Statechart,
   type StatechartState,
   type StatechartTransition,
@@ -174,18 +175,20 @@ export function createStatechartView(
         transitions: [],
       })),
       ...states.flatMap((node) => listHistoryDefaults(node, states)),
-      ...groupBy(arrows, ({ source, target }) => `${source.id}\n${target.id}`).map((group) => ({
-        source: group[0].source.id,
-        target: group[0].target.id,
-        labels:
-          options.isComplete && !detail
-            ? listSlideLabels(statechart, group)
-            : shorten(
-                group.map(({ label }) => label),
-                maxLabels,
-              ),
-        transitions: group.map(({ transition }) => transition.id),
-      })),
+      ...groupBy(arrows, ({ source, target }) => `${source.id}\n${target.id}`)
+        .map(nameEventlessTransitions)
+        .map((group) => ({
+          source: group[0].source.id,
+          target: group[0].target.id,
+          labels:
+            options.isComplete && !detail
+              ? listSlideLabels(statechart, group)
+              : shorten(
+                  group.map(({ label }) => label),
+                  maxLabels,
+                ),
+          transitions: group.map(({ transition }) => transition.id),
+        })),
     ],
     notes: [
       ...shared.map((group, i) => ({
@@ -199,6 +202,17 @@ export function createStatechartView(
       ...listParentNotes(statechart, focus, states, detail),
     ],
   }
+}
+
+/** Beside an event, a guard on its own would read as the guard of that event, so it becomes `always [guard]`. */
+function nameEventlessTransitions(arrow: [Connection, ...Connection[]]): [Connection, ...Connection[]] {
+  if (arrow.every(({ transition }) => transition.trigger === '')) return arrow
+  const name = (connection: Connection): Connection => {
+    const isBareGuard = connection.transition.trigger === '' && connection.label.startsWith('[')
+    return isBareGuard ? { ...connection, label: `always ${connection.label}` } : connection
+  }
+  const [first, ...others] = arrow
+  return [name(first), ...others.map(name)]
 }
 
 /** Only the transitions from inside a collapsed state may be left as a number, because its own slide names them. */
@@ -406,11 +420,9 @@ function connect(
 }
 
 /** `[else]` says nothing without the alternatives, which a collapsed state hides. A single one is spelled out. */
-function formatFallback({ transitions }: Statechart, fallback: StatechartTransition, detail: boolean): string {
-  const [first, ...others] = transitions.filter(
-    ({ id, source, trigger }) => id < fallback.id && source === fallback.source && trigger === fallback.trigger,
-  )
-  const guard = first !== undefined && others.length === 0 ? `unless ${first.guard}` : undefined
+function formatFallback(statechart: Statechart, fallback: StatechartTransition, detail: boolean): string {
+  const [first, ...others] = listFalseGuards(statechart, fallback)
+  const guard = first !== undefined && others.length === 0 ? `unless ${first}` : undefined
   return formatTransitionLabel({ ...fallback, guard }, detail)
 }
 

@@ -5,7 +5,14 @@ import { type Figure, MAX_FIGURE_SIZE, splitIntoSlides } from '../slides.ts'
 import { type Box, type DiagramTheme, renderRect, renderSvgDocument, renderText, round } from '../svg.ts'
 import { escapeXml, LINE_HEIGHT_PX, measureText, truncateText } from '../text.ts'
 import { TimeScale, type TimeSpan } from './scale.ts'
-import type { TimelineDiagram, TimelineLane, TimelineMark, TimelinePlot, TimelineTone } from './types.ts'
+import type {
+  TimelineDiagram,
+  TimelineLane,
+  TimelineMark,
+  TimelinePlot,
+  TimelineSegment,
+  TimelineTone,
+} from './types.ts'
 
 export interface TimelineSvgOptions {
   /** Default `'auto'`. */
@@ -32,6 +39,7 @@ const LABEL_COLUMN_PX = 250
 const MIN_DETAIL_PX = 80
 const LANE_HEIGHT_PX = 22
 const PLOT_HEIGHT_PX = 44
+const MIN_LINK_PX = 6
 const TITLE_HEIGHT_PX = 30
 const MAX_MARK_ROWS = 5
 const MAX_SLIDE_MARK_ROWS = 12
@@ -124,7 +132,12 @@ function renderLane({ label, detail = '', object, segments }: TimelineLane, scal
   ].join('')
 }
 
-function renderPlot({ label, tones, samples }: TimelinePlot, scale: TimeScale, top: number, endMs: number): string {
+function renderPlot(
+  { label, tones, samples, links = [] }: TimelinePlot,
+  scale: TimeScale,
+  top: number,
+  endMs: number,
+): string {
   const getHeight = (values: readonly number[], layers: number): number =>
     values.slice(0, layers).reduce((a, b) => a + b, 0)
   const peak = samples.reduce((most, [, values]) => Math.max(most, getHeight(values, tones.length)), 1)
@@ -146,9 +159,22 @@ function renderPlot({ label, tones, samples }: TimelinePlot, scale: TimeScale, t
     }),
     ...areas.reverse(),
     `<path class="line" d="M${LABEL_COLUMN_PX} ${bottom}H${round(scale.toX(endMs))}"/>`,
+    ...links.map((link) => renderLink(link, scale, top)),
     renderValue(peak, top - 5),
     renderValue(0, bottom - LINE_HEIGHT_PX + 2),
   ].join('')
+}
+
+/** A link is as high as its plot, because a few failures among many requests are too thin to hit. */
+function renderLink(
+  { startMs, endMs, step, label }: Omit<TimelineSegment, 'tone'>,
+  scale: TimeScale,
+  y: number,
+): string {
+  const x = scale.toX(startMs)
+  const width = Math.max(MIN_LINK_PX, scale.toX(endMs) - x)
+  const box = `x="${round(x)}" y="${y}" width="${round(width)}" height="${PLOT_HEIGHT_PX}"`
+  return `<rect data-link="${step}" ${box} fill="transparent"><title>${escapeXml(label)}</title></rect>`
 }
 
 function listTicks({ startMs, endMs, left, right, isShortened }: TimeSpan): number[] {

@@ -29,6 +29,8 @@ export interface TimelinePlot {
   readonly tones: readonly TimelineTone[]
   /** Each sample has one value per tone, and lasts until the next. */
   readonly samples: readonly (readonly [atMs: number, values: readonly number[]])[]
+  /** The intervals that can be clicked. The SVG has the step of each as `data-link`. */
+  readonly links?: readonly Omit<TimelineSegment, 'tone'>[]
 }
 
 export interface TimelineSection {

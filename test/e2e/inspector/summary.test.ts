@@ -166,3 +166,28 @@ test.runIf(IS_SOAK)('each view fits the window, in light and dark', async (conte
       ])
     }
 })
+
+test('failed requests, a fallback transition and a large apply are explained', async (context) => {
+  const body = [
+    "apply(['a', 'b', 'c', 'd'].map((name) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })))",
+    "kubectl('expose deployment web --port 80')",
+    'waitForReady({ stableFor: 0 })',
+    "cluster.traffic('http://web', { perSecond: 4 })",
+    "run('5s')",
+    "faults.powerOff('node-2')",
+    "run('20s')",
+  ]
+  const page = await openPage(context, await createReport('requests', { ...NODE_LOSS, body }))
+  await expectText(page.locator('.timeline')).toContain('kubectl apply (4 objects)')
+  await page.locator('[data-link]').nth(1).click()
+  await expectText(getQuestion(page)).toContain('Why did this request to web:80 fail?')
+  await expectText(getRegion(page, 'Why')).toMatch(/Hop service: .*Failed at .*node-2.*The client saw/)
+  await page.evaluate("location.hash = 'view=actor'")
+  await page.getByLabel('Search actors').fill('deployment default/web')
+  await page.locator('.tree .row').first().click()
+  await page.getByLabel('Search actors').fill('')
+  await expectText(page.locator('.details')).toMatch(/\[else\].*\] was false/)
+  const hasCutName =
+    "[...document.querySelectorAll('.tree .row > span')].some((name) => name.scrollWidth > name.clientWidth)"
+  expect(await page.evaluate(hasCutName)).toBe(false)
+})

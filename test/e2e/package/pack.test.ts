@@ -104,6 +104,7 @@ test.each([
     'diff',
     'elkjs',
     'esbuild',
+    'get-tsconfig',
     'ioredis',
     'jiti',
     'lmdb',

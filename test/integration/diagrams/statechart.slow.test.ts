@@ -18,7 +18,7 @@ test.each(['svg', 'mermaid', 'dot', 'plantuml'] as const)(
   async (format) => {
     const diagram = await drawStatechart(playerMachine, { format })
     for (const text of [
-      'sleep [inline guard]',
+      'sleep [true]',
       'hasDisc and not isLocked',
       'after 5 s',
       'invoke / readDisc',

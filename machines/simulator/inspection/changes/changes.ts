@@ -220,21 +220,10 @@ function readObject(trace: ClusterTrace, revision: ObjectRevision) {
   return previous && parseRevision(previous)
 }
 
-const MAX_COMMAND_WORDS = 6
-
-function shortenCommand(text: string): string {
-  const words = text.split(' ')
-  if (words.length <= MAX_COMMAND_WORDS + 1) return text
-  return `${words.slice(0, MAX_COMMAND_WORDS).join(' ')} and ${words.length - MAX_COMMAND_WORDS} more`
-}
-
 function toIntervention(trace: ClusterTrace, marker: TimelineMarker): UnlinkedChange[] {
-  const { kind, step, text, outage, faultId, isObjectList } = marker
+  const { kind, step, text, outage, faultId } = marker
   if (kind !== 'command' && kind !== 'fault') return []
-  const sentence =
-    outage === undefined
-      ? `${kind === 'fault' ? 'fault: ' : ''}${isObjectList ? shortenCommand(text) : text}`
-      : formatOutage(outage)
+  const sentence = outage === undefined ? `${kind === 'fault' ? 'fault: ' : ''}${text}` : formatOutage(outage)
   const fields = { key: '', objectName: '', ...(outage && { outage }), ...(faultId && { faultId }) }
   return [{ ...locate(trace, step, step), ...fields, kind, topic: kind, label: text, sentence, isBackground: false }]
 }

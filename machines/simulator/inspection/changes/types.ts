@@ -77,6 +77,8 @@ export interface ExplanationLine {
   readonly step: number
   /** The `id` of the change that the line describes. Absent for a line about the present state. */
   readonly change?: number
+  /** Set on a line that is neither a change nor a cause, such as a hop that a request passed. */
+  readonly isContext?: true
   /** For a failed condition: whether the line is the write that changed what it read, or a cause of that write. */
   readonly label?: 'Changed by' | 'Because'
   /** A sentence in Kubernetes terms, without the time. */

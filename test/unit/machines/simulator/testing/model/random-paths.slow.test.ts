@@ -264,7 +264,7 @@ it('shows the failing path and the coverage in the statechart', async () => {
     'Statechart (● taken, ✗ failed):',
     '  open  (step 0)',
     '    ○ deposit',
-    '    ○ withdraw [inline guard]',
+    '    ○ withdraw [event.amount <= balance]',
     '    ● freeze → frozen',
     '  frozen  (step 1 ✗)',
     '    ○ thaw → open',

@@ -1,0 +1,125 @@
+/** Resolves and transpiles the user's modules as Vitest does: with path aliases, workspace packages, JSX and assets. */
+import { readFileSync } from 'node:fs'
+import { isBuiltin } from 'node:module'
+import { relative, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { isModuleNamespaceObject } from 'node:util/types'
+import { createPathsMatcher } from 'get-tsconfig'
+import { createJiti, type Jiti, type JitiOptions, type TransformOptions } from 'jiti'
+import { findProject } from './tsconfig.ts'
+
+type Import = (specifier: string) => Promise<unknown>
+
+/** Returns what takes the place of a module that could not be imported. */
+export type ImportFallback = (error: unknown) => unknown
+
+const JITI_OPTIONS = {
+  fsCache: false,
+  interopDefault: false,
+  extensions: ['.js', '.mjs', '.cjs', '.ts', '.tsx', '.mts', '.cts', '.jsx'],
+}
+const IMPORT_HOOK = 'kube-orrery:import-hook'
+const OWN_PACKAGE = /^kube-orrery($|[/:])/
+const STYLE_SHEET = /\.(css|less|s[ac]ss|styl|pcss)$/
+const ASSET = /\.(a?png|jpe?g|gif|svg|ico|webp|avif|mp[34]|webm|ogg|wav|flac|aac|m4a|mov|woff2?|eot|[ot]tf|pdf|txt)$/
+
+export const isInstalledFile = (path: string): boolean => path.split(/[\\/]/).includes('node_modules')
+
+/** Returns a function that finds the file of an import, or undefined. Node.js's modules and this package have none. */
+export function createImportResolver(importer: string): (specifier: string) => string | undefined {
+  const jiti = createJiti(importer, JITI_OPTIONS)
+  const tsconfig = isInstalledFile(importer) ? undefined : findProject(importer).tsconfig
+  const matchPaths = tsconfig && createPathsMatcher(tsconfig)
+  const sourceConditions = ['development', ...(tsconfig?.config.compilerOptions?.customConditions ?? [])]
+  const find = (specifier: string, conditions: readonly string[] = []): string | undefined => {
+    const url = jiti.esmResolve(specifier, { try: true, conditions: ['node', 'import', ...conditions] })
+    return url && fileURLToPath(url)
+  }
+  return (specifier) => {
+    if (isBuiltin(specifier) || OWN_PACKAGE.test(specifier) || specifier.startsWith('data:')) return undefined
+    const name = specifier.replace(/\?.*/, '')
+    for (const candidate of [...(matchPaths?.(name) ?? []), name]) {
+      const file = find(candidate, sourceConditions)
+      if (file === undefined || /\.d\.[cm]?ts$/.test(file)) continue
+      // Installed packages import each other through Node.js, and other conditions would load a second copy of them.
+      return isInstalledFile(file) ? find(candidate) : file
+    }
+    return undefined
+  }
+}
+
+/** @param options.virtualModules Takes precedence over aliases, and gains an entry. */
+export function createProjectLoader(
+  filename: string,
+  options: Required<Pick<JitiOptions, 'alias' | 'virtualModules'>>,
+  fallback?: ImportFallback,
+): Jiti {
+  const { virtualModules } = options
+  virtualModules[IMPORT_HOOK] = (importer: string, load: Import): Import => {
+    const resolveImport = createImportResolver(importer)
+    return async (specifier) => {
+      if (specifier in virtualModules) return load(specifier)
+      try {
+        const file = resolveImport(specifier)
+        return await (file === undefined ? importByName(specifier, importer, load) : importFile(file, specifier, load))
+      } catch (error) {
+        if (fallback === undefined) throw error
+        return fallback(error)
+      }
+    }
+  }
+  const transpiler = createJiti(filename, JITI_OPTIONS)
+  // jiti has no hook for imports, and its `tsconfigPaths` ignores references. It compiles each import to a call of the
+  // module's parameter `jitiImport`, which this prefix wraps. The prefix has no line break, to keep line numbers.
+  const prefix = `"use strict";jitiImport = require("${IMPORT_HOOK}")(__filename, jitiImport);`
+  const transform = (module: TransformOptions) => ({ code: prefix + transpiler.transform(configureJsx(module)) })
+  return createJiti(filename, { ...JITI_OPTIONS, ...options, transform })
+}
+
+function configureJsx(module: TransformOptions): TransformOptions {
+  const { filename = '', source } = module
+  if (!/\.[jt]sx$/.test(filename)) return module
+  const options = findProject(filename).tsconfig?.config.compilerOptions ?? {}
+  if (options.jsx !== 'react')
+    return {
+      ...module,
+      jsx: { runtime: 'automatic', importSource: options.jsxImportSource ?? 'react', throwIfNamespace: false },
+    }
+  // Only these comments stop Babel from removing the import of the factory as unused.
+  const factory = `/* @jsx ${options.jsxFactory ?? 'React.createElement'} */`
+  const fragment = `/* @jsxFrag ${options.jsxFragmentFactory ?? 'React.Fragment'} */`
+  return { ...module, jsx: true, source: factory + fragment + source.replace(/^#!.*/, '') }
+}
+
+async function importByName(specifier: string, importer: string, load: Import): Promise<unknown> {
+  try {
+    return await load(specifier)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND' || specifier.startsWith('.')) throw error
+    const advice =
+      findProject(importer).problem ?? 'install it or, if it is an alias, add it to "paths" in tsconfig.json'
+    throw new Error(`Cannot find module '${specifier}'; ${advice}`, { cause: error })
+  }
+}
+
+async function importFile(file: string, specifier: string, load: Import): Promise<unknown> {
+  const query = new URLSearchParams(specifier.split('?')[1])
+  if (query.has('raw')) return { default: readFileSync(file, 'utf8') }
+  if (query.has('url') || ASSET.test(file)) return { default: `/${relative('.', file).replaceAll(sep, '/')}` }
+  if (!STYLE_SHEET.test(file)) return addCommonJsExports(await load(file))
+  const classNames = new Proxy({}, { get: (_, name) => (typeof name === 'string' ? name : undefined) })
+  return { default: /\.module\.\w+$/.test(file) ? classNames : '' }
+}
+
+/** Node.js finds only the exports that a CommonJS module assigns literally. This is Vitest's `deps.interopDefault`. */
+function addCommonJsExports(module: unknown): unknown {
+  if (!isModuleNamespaceObject(module)) return module
+  const namespace = module as Record<string | symbol, unknown>
+  if (namespace['default'] === undefined) return module
+  const exports: typeof namespace = Object(namespace['default'])
+  const get = (_: unknown, name: string | symbol): unknown => {
+    if (name === 'default' && exports['__esModule'] && name in exports) return exports[name]
+    return name in namespace || name === 'then' ? namespace[name] : exports[name]
+  }
+  return new Proxy({ ...namespace }, { get })
+}
