@@ -7,7 +7,17 @@ import { delimiter, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, expect, test } from 'vitest'
 import { DIRECTORY_ENTRY, emptyFileSystem } from '#node/workload/files'
-import { runShellUntil, startExecProcess, startShell } from '#node/workload/shell/shell'
+import type { NetworkRequest, RequestResult } from '#node/workload/network/types'
+import {
+  completeNetworkRequest,
+  connectToShellPort,
+  getNextShellWakeTime,
+  runShellUntil,
+  type ShellRunOutput,
+  type ShellState,
+  startExecProcess,
+  startShell,
+} from '#node/workload/shell/shell'
 import { skipUnlessInstalled } from './prerequisites.ts'
 
 const findProgram = (name: string): string | undefined =>
@@ -25,12 +35,31 @@ interface ScriptEnvironment {
   readonly variables: Readonly<Record<string, string>>
 }
 
+export interface ComparisonOptions {
+  /** Commands that run before each script. */
+  readonly setup?: string
+  /** An assumption that the scripts may raise. */
+  readonly assumes?: string
+  /** Installed programs that stand in for what Debian's BusyBox lacks, by their name in the scripts. */
+  readonly programs?: Readonly<Record<string, string>>
+  /** Read when a script starts, so that `beforeAll` can add the address of a server. */
+  readonly variables?: Readonly<Record<string, string>>
+  /** Overrides `variables` for the real script. */
+  readonly realVariables?: Readonly<Record<string, string>>
+  /** Answers the simulated script's requests. `served` is the response of a server in the script itself. */
+  readonly respond?: (request: NetworkRequest, served: ReturnType<typeof connectToShellPort>[2]) => RequestResult
+}
+
 /** Creates a folder whose `bin` has BusyBox's applets. */
-function installApplets(busybox: string): string {
+function installApplets(busybox: string, programs: ComparisonOptions['programs'] = {}): string {
   const root = mkdtempSync(join(tmpdir(), 'orrery-busybox-'))
   mkdirSync(join(root, 'bin'))
   const applets = execFileSync(busybox, ['--list'], { encoding: 'utf8' }).trim().split('\n')
-  for (const name of new Set([...applets, 'busybox'])) symlinkSync(busybox, join(root, 'bin', name))
+  for (const name of new Set([...applets, 'busybox', ...Object.keys(programs)]))
+    symlinkSync(
+      programs[name] === undefined ? busybox : (findProgram(programs[name]) as string),
+      join(root, 'bin', name),
+    )
   return root
 }
 
@@ -55,12 +84,32 @@ async function runInBusyBox(script: string, { directory, variables }: ScriptEnvi
 }
 
 /** The script runs as an exec, because Linux treats the signals of PID 1 differently. */
-function runInSimulatedShell(script: string, environment: ScriptEnvironment) {
+export function runInSimulatedShell(
+  script: string,
+  environment: ScriptEnvironment,
+  { respond, programs }: ComparisonOptions = {},
+) {
   const files = { ...emptyFileSystem, files: emptyFileSystem.files.set(environment.directory, DIRECTORY_ENTRY) }
-  const container = { hostname: hostname(), image: 'busybox', files, hasOtherPrograms: false, now: 0 }
+  const container = { hostname: hostname(), image: 'busybox', files, hasOtherPrograms: programs !== undefined, now: 0 }
   const [idle] = startShell({ ...container, ...environment, argv: ['sleep', 'infinity'] })
   const [started, first] = startExecProcess(idle, 0, { ...environment, argv: ['sh', '-c', script] })
-  const outputs = [first, runShellUntil(started, VIRTUAL_TIMEOUT_MS)[1]]
+  const outputs = [first]
+  let state = started
+  const apply = ([next, output]: readonly [ShellState, ShellRunOutput, ...unknown[]]) => {
+    state = next
+    outputs.push(output)
+  }
+  while (state.now < VIRTUAL_TIMEOUT_MS && outputs.every(({ finished }) => finished.length === 0)) {
+    const waiting = state.processes.map(({ blocked }) => blocked).find((blocked) => blocked?.on === 'network')
+    if (waiting === undefined || respond === undefined) {
+      apply(runShellUntil(state, getNextShellWakeTime(state) ?? VIRTUAL_TIMEOUT_MS))
+      continue
+    }
+    const { port, payload } = waiting.request
+    const connection = connectToShellPort(state, state.now, port, payload?.kind === 'http' ? payload.path : '/')
+    apply(connection)
+    apply(completeNetworkRequest(state, state.now + 1, waiting.id, respond(waiting.request, connection[2])))
+  }
   const [result] = outputs.flatMap(({ finished }) => finished)
   return { ...result, gaps: outputs.flatMap(({ assumptions }) => assumptions) }
 }
@@ -71,7 +120,8 @@ function runInSimulatedShell(script: string, environment: ScriptEnvironment) {
  *
  * Each script starts in an empty temporary folder. It runs on this machine, so it must write nowhere else.
  */
-export function testAgainstBusyBox(scripts: readonly string[]): void {
+export function testAgainstBusyBox(scripts: readonly string[], options: ComparisonOptions = {}): void {
+  const { setup = '', programs } = options
   let root: string | undefined
   afterAll(() => {
     if (root !== undefined) rmSync(root, { recursive: true, force: true })
@@ -79,12 +129,17 @@ export function testAgainstBusyBox(scripts: readonly string[]): void {
   for (const script of scripts)
     test(script, { timeout: 2 * REAL_TIMEOUT_MS }, async (context) => {
       skipUnlessInstalled(context, 'busybox', BUSYBOX !== undefined)
-      root ??= installApplets(BUSYBOX as string)
+      for (const name of Object.values(programs ?? {}))
+        skipUnlessInstalled(context, name, findProgram(name) !== undefined)
+      root ??= installApplets(BUSYBOX as string, programs)
       const directory = mkdtempSync(join(root, 'work-'))
-      const environment = { directory, variables: { PATH: join(root, 'bin'), HOME: directory, TZ: 'UTC' } }
-      const real = await runInBusyBox(script, environment)
-      const { stdout, stderr, exitCode, gaps } = runInSimulatedShell(script, environment)
-      expect(gaps.filter(({ feature }) => feature !== 'base-image')).toEqual([])
+      const variables = { PATH: join(root, 'bin'), HOME: directory, TZ: 'UTC', ...options.variables }
+      const real = await runInBusyBox(setup + script, {
+        directory,
+        variables: { ...variables, ...options.realVariables },
+      })
+      const { stdout, stderr, exitCode, gaps } = runInSimulatedShell(setup + script, { directory, variables }, options)
+      expect(gaps.filter(({ feature }) => feature !== 'base-image' && feature !== options.assumes)).toEqual([])
       const haveBothComplained = stderr !== '' && real.stderr !== ''
       expect({ stdout, exitCode, stderr: haveBothComplained ? real.stderr : stderr }).toEqual(real)
     })

@@ -8,11 +8,13 @@ import { CONFIG_SCHEMA_PATH, renderConfigSchema } from './config-schema.ts'
 import { renderFindingsReference } from './findings.ts'
 import { KUBECTL_PAGE, renderKubectlReference } from './kubectl-reference.ts'
 import { renderMachineExports } from './machine-exports.ts'
+import { renderShellToolsReference, SHELL_TOOLS_PAGE } from './shell-tools.ts'
 
 writeFileSync('machines/machines.ts', await renderMachineExports())
 writeFileSync('docs/reference/cli.md', await renderCliReference())
 writeFileSync(FINDINGS_PAGE, renderFindingsReference())
 writeFileSync(KUBECTL_PAGE, renderKubectlReference())
+writeFileSync(SHELL_TOOLS_PAGE, renderShellToolsReference())
 writeFileSync(CONFIG_SCHEMA_PATH, renderConfigSchema())
 for (const machine of lifecycleMachines)
   writeFileSync(`docs/guides/pictures/${machine.id}.svg`, await drawStatechart(machine, { depth: Infinity }))

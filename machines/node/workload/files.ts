@@ -30,7 +30,14 @@ export interface ContainerFileSystem {
   readonly files: SortedMap<FileEntry>
   /** Paths that were deleted, so that they are not assumed to exist. */
   readonly deletedPaths?: SortedMap<true>
+  /** For the paths that `tail` follows. Files have no inodes by which it could notice that one was replaced. */
+  readonly removals?: SortedMap<FileRemovals>
   readonly mounts: readonly MountedVolume[]
+}
+/** How often a path has been removed, and what the file held the last time. */
+export interface FileRemovals {
+  readonly count: number
+  readonly lastContent: string
 }
 /** A write to a volume that other containers may share. An undefined `file` is a deletion. */
 export interface VolumeFileChange {
@@ -109,7 +116,8 @@ export function withContainerFile(
   file: FileEntry | undefined,
 ): readonly [ContainerFileSystem, VolumeFileChange | undefined] {
   const mount = findMountForPath(fileSystem, path)
-  if (mount === undefined) return [{ ...fileSystem, files: fileSystem.files.update(path, () => file) }, undefined]
+  if (mount === undefined)
+    return [countRemovals(fileSystem, { ...fileSystem, files: fileSystem.files.update(path, () => file) }), undefined]
   const change: VolumeFileChange = { volume: mount.volume, path: toVolumePath(mount, path), file }
   return [withVolumeFile(fileSystem, change), change]
 }
@@ -122,7 +130,19 @@ export function withVolumeFile(
   const mounts = fileSystem.mounts.map((mount) =>
     mount.volume === volume ? { ...mount, files: mount.files.update(path, () => file) } : mount,
   )
-  return { ...fileSystem, mounts }
+  return countRemovals(fileSystem, { ...fileSystem, mounts })
+}
+
+function countRemovals(before: ContainerFileSystem, after: ContainerFileSystem): ContainerFileSystem {
+  if (before.removals === undefined) return after
+  let { removals } = before
+  before.removals.range('/', undefined, ({ count }, path) => {
+    const previous = getFileEntry(before, path)
+    if (previous !== undefined && getFileEntry(after, path) === undefined)
+      removals = removals.set(path, { count: count + 1, lastContent: previous.content })
+    return true
+  })
+  return { ...after, removals }
 }
 
 const toVolumePath = ({ path: mountPath, subPath }: MountedVolume, path: string): string =>

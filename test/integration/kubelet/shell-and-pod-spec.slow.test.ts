@@ -44,10 +44,14 @@ test.each<[string, string, string, string?]>([
   ['root', 'uname -a', 'Linux root 6.1.0-18-amd64 x86_64\n', 'process-environment: uname finds x86_64'],
   ['unknown', 'id -u', '0\n', 'process-environment: id finds uid 0 and gid 0'],
   ['root', 'test -w /etc || touch /etc', 'touch: /etc: Read-only file system\n'],
-  ['nginx', 'dd if=/dev/zero bs=1k count=2 >> /f; echo a >> /f; stat /f', '  File: /f\n  Size: 2050\n'],
-  ['nginx', 'echo abcdef | dd of=/f; dd if=/f bs=2 count=2', 'abcd'],
-  ['nginx', 'dd of=/f bs=2M; stat /f', '  File: /f\n  Size: 0\n'],
-  ['nginx', 'dd if=/dev/zero of=/f bs=1k count=2; dd if=/f of=/g; stat /g', '  File: /g\n  Size: 2048\n'],
+  ['nginx', 'dd status=none if=/dev/zero bs=1k count=2 >> /f; echo a >> /f; stat /f', '  File: /f\n  Size: 2050\n'],
+  ['nginx', 'echo abcdef | dd status=none of=/f; dd status=none if=/f bs=2 count=2', 'abcd'],
+  ['nginx', 'dd status=none of=/f bs=2M; stat /f', '  File: /f\n  Size: 0\n'],
+  [
+    'nginx',
+    'dd status=none if=/dev/zero of=/f bs=1k count=2; dd status=none if=/f of=/g; stat /g',
+    '  File: /g\n  Size: 2048\n',
+  ],
   ['nginx', 'kill -0 1 && ps | head -2', 'PID   USER     COMMAND\n    1 root     nginx\n'],
   ['nginx', 'kill -s HUP 1', '', 'program-signal: SIGHUP'],
   ['nginx', 'pkill nosuch; echo $?; killall ngin; echo $?', '1\n1\nkillall: ngin: no process killed\n'],
@@ -82,7 +86,7 @@ test('a script that reads a device with `dd` is reported as not simulated', () =
   cluster.apply(scripts.map((script, i) => buildPod(`dd-${i}`, { command: ['sh', '-c', script] })))
   cluster.run('10s')
   expect(cluster.assumptions.map(({ detail }) => detail)).toEqual(
-    expect.arrayContaining(['/dev/zero', '/dev/urandom', 'dd from /dev/xvda']),
+    expect.arrayContaining(['cat /dev/zero', '/dev/urandom', 'dd from /dev/xvda']),
   )
 })
 

@@ -34,20 +34,21 @@ export function fastForwardShellIdleLoop(state: ShellState, at: number, periodMs
   return {
     ...state,
     now: state.now + offsetMs,
-    processes: state.processes.map((process) => ({ ...process, blocked: shiftWakeTime(process, offsetMs) })),
+    processes: state.processes.map((process) => shiftTimes(process, offsetMs)),
   }
 }
 
 function haveEqualProcesses(a: ShellState, b: ShellState): boolean {
   return deepEqual(
-    a.processes.map((process) => withRelativeTimes(process, a.now)),
-    b.processes.map((process) => withRelativeTimes(process, b.now)),
+    a.processes.map((process) => shiftTimes(process, -a.now)),
+    b.processes.map((process) => shiftTimes(process, -b.now)),
   )
 }
 
-const withRelativeTimes = (process: ShellProcess, now: number): unknown => ({
+const shiftTimes = (process: ShellProcess, offsetMs: number): ShellProcess => ({
   ...process,
-  blocked: shiftWakeTime(process, -now),
+  ...(process.deadline && { deadline: { ...process.deadline, at: process.deadline.at + offsetMs } }),
+  blocked: shiftWakeTime(process, offsetMs),
 })
 
 function shiftWakeTime({ blocked }: ShellProcess, offsetMs: number): ShellProcess['blocked'] {

@@ -18,6 +18,7 @@ const MIB = KIB * KIB
 export const SHELL_LIMITS = {
   processes: 128,
   'listening ports': 64,
+  'followed files': 64,
   'nested commands': 256,
   'levels of nested syntax': 64,
   'tokens in an arithmetic expression': 256,

@@ -9,6 +9,7 @@ export function exitProcess(run: ShellRunContext, process: Mutable<ShellProcess>
     run.processes = []
     return
   }
+  run.servers = run.servers.filter(({ pid }) => pid !== process.pid)
   for (const orphan of run.processes) if (orphan.parent === process.pid) orphan.parent = 1
   const parent = findShellProcess(run, process.parent)
   if (parent === undefined) reportExec(run, process, code)

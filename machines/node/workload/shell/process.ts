@@ -72,6 +72,14 @@ export interface NodeProcessOutput {
   readonly exitCode: number | undefined
 }
 
+/** What `tail` last saw of a file. The length is undefined while the file is missing. */
+export interface FollowedFile {
+  readonly name: string
+  readonly path: string
+  readonly length: number | undefined
+  readonly removalCount: number
+}
+
 /** What a blocked process is waiting for. */
 export type ProcessBlockReason =
   | NodeProcessWait
@@ -89,6 +97,14 @@ export type ProcessBlockReason =
       readonly request: NetworkRequest
       readonly argv: readonly string[]
       readonly results: readonly RequestResult[]
+    }
+  /** In `tail -f`, or in `tail -F`, which follows by name. */
+  | {
+      readonly on: 'files'
+      readonly files: readonly FollowedFile[]
+      readonly byName: boolean
+      readonly printsHeaders: boolean
+      readonly lastPrinted: string | undefined
     }
   /** Allocating memory until it is OOM-killed. */
   | { readonly on: 'memory'; readonly until: number }
@@ -126,8 +142,8 @@ export type ShellStackFrame =
 export interface ShellProcess {
   readonly pid: number
   readonly parent: number
-  /** When `timeout` kills the process `pid`. It takes effect in network clients. */
-  readonly deadline?: { readonly pid: number; readonly at: number }
+  /** When `timeout` signals the process `pid`. */
+  readonly deadline?: { readonly pid: number; readonly at: number; readonly signal: SignalName } | undefined
   /** The command line that `ps` shows. */
   readonly title: string
   readonly isShell: boolean
@@ -169,6 +185,8 @@ export interface ShellProcess {
 export interface HttpdListener {
   readonly port: number
   readonly root: string
+  /** The process of a server in the foreground, whose port closes when it exits. */
+  readonly pid?: number
 }
 /** The assumed behaviour of programs that a script starts but the shell does not simulate. */
 export interface UnsimulatedProgramBehaviour {

@@ -1,4 +1,5 @@
 /** Runs the processes of a container within a budget of steps per virtual second, like a CFS quota. */
+import { hasFollowedFileChanged, printFollowedFiles } from './commands/head-tail.ts'
 import { stepShellProcess } from './interpreter.ts'
 import { ShellSyntaxError } from './lexer.ts'
 import { checkShellLimit, consumeShellStepBudgetForText, UnsupportedScriptError } from './limits.ts'
@@ -31,7 +32,12 @@ export function runProcessesUntilBlocked(run: ShellRunContext): void {
   const stepsTaken = new Map<ShellProcess, number>()
   for (;;) {
     const process = run.processes.find(({ blocked }) => blocked === undefined)
-    if (process === undefined) return
+    if (process === undefined) {
+      const follower = run.processes.find((candidate) => hasFollowedFileChanged(run, candidate))
+      if (follower === undefined) return
+      stepWithinLimits(run, follower, printFollowedFiles)
+      continue
+    }
     const taken = stepsTaken.get(process) ?? 0
     if (run.steps >= (taken < GRACE_STEPS ? HARD_QUOTA : SOFT_QUOTA)) throttle(run, process)
     else {

@@ -6,6 +6,7 @@
 import { type ContainerFileSystem, getFileEntry } from '../files.ts'
 import type { RequestResult } from '../network/types.ts'
 import { parseSignalName } from './commands/system.ts'
+import { expireDeadline, getDeadlineTime } from './commands/timeout.ts'
 import {
   createLiteralCommandStackFrame,
   findShellProcess,
@@ -114,7 +115,10 @@ export const runShellUntil = (state: ShellState, at: number): readonly [ShellSta
 export function getNextShellWakeTime({ processes, isPaused }: ShellState): number | undefined {
   if (isPaused) return undefined
   let earliest: number | undefined
-  for (const { blocked } of processes) {
+  for (const process of processes) {
+    const { blocked } = process
+    const deadline = getDeadlineTime(processes, process)
+    if (deadline !== undefined) earliest = Math.min(earliest ?? deadline, deadline)
     if ((blocked?.on === 'time' || blocked?.on === 'memory') && (earliest === undefined || blocked.until < earliest)) {
       earliest = blocked.until
     }
@@ -375,6 +379,7 @@ function advanceAndApply(
 
 function wakeDueProcesses(run: ShellRunContext): void {
   for (const process of run.processes) {
+    if ((getDeadlineTime(run.processes, process) ?? Infinity) <= run.now) expireDeadline(run, process)
     const { blocked } = process
     if (blocked?.on === 'time' && blocked.until <= run.now) {
       process.blocked = undefined

@@ -10,19 +10,10 @@ import {
   type SimulatedProgram,
   type SimulatedPrograms,
 } from './commands/command.ts'
-import { dnsClientCommands } from './commands/dns-clients.ts'
-import { shellFileCommands } from './commands/files.ts'
-import { outputGeneratorShellCommands } from './commands/generators.ts'
-import { httpClientCommands } from './commands/http-clients.ts'
-import { identityCommands } from './commands/identity.ts'
 import { kubectlCommands } from './commands/kubectl.ts'
 import { fileMayExist, programLaunchingShellCommands, runScriptFile } from './commands/launchers.ts'
-import { netcatCommands } from './commands/netcat.ts'
 import { startNodeProgram } from './commands/node.ts'
-import { grepAndSedCommands } from './commands/search.ts'
-import { shellSystemCommands } from './commands/system.ts'
-import { tarCommands } from './commands/tar.ts'
-import { shellTextCommands } from './commands/text.ts'
+import { expireDeadline } from './commands/timeout.ts'
 import { runTool } from './commands/tool.ts'
 import { SHELL_TOOLS } from './commands/tools.ts'
 import { ShellWordExpander } from './expansion.ts'
@@ -31,33 +22,21 @@ import { isExecutionDenied } from './permissions.ts'
 import {
   type Mutable,
   recordShellSimulationGap,
-  removeDescendantProcesses,
   type ShellProcess,
   type ShellRunContext,
   writeToShellOutputSink,
 } from './process.ts'
 import { applyRedirections } from './redirect.ts'
-import { deliverSignal } from './signals.ts'
 import type { ShellSimpleCommand } from './syntax.ts'
 import { isBaseImageTool, rejectUnsupportedBuiltin, stripBinDirectory, stubUnsimulatedProgram } from './unknown.ts'
 
 const PROGRAMS: SimulatedPrograms = {
-  ...shellTextCommands,
-  ...shellFileCommands,
-  ...tarCommands,
-  ...httpClientCommands,
-  ...dnsClientCommands,
-  ...netcatCommands,
   ...kubectlCommands,
-  ...shellSystemCommands,
-  ...identityCommands,
-  ...outputGeneratorShellCommands,
   ...programLaunchingShellCommands,
-  ...grepAndSedCommands,
 }
 
 /** In their arguments, `?` and `[` belong to URLs and JSONPath expressions. */
-const PROGRAMS_WITHOUT_GLOBS = { ...httpClientCommands, ...kubectlCommands }
+const PROGRAMS_WITHOUT_GLOBS = { curl: true, wget: true, ...kubectlCommands }
 
 /** Looks up a simulated program by name, or by its path in a standard bin directory. */
 export function findSimulatedProgram(name: string, hasOtherPrograms = true): SimulatedProgram | undefined {
@@ -132,10 +111,8 @@ export function resumeNetworkCommand(
   const isExternal =
     result.ip === EXTERNAL_HOST_IP || (result.failure === undefined && result.hops.at(-1)?.hop === 'external')
   if (isExternal && request.kubectl === undefined) recordShellSimulationGap(run, 'external-host', request.host)
-  if (deadline !== undefined && run.now >= deadline.at) {
-    removeDescendantProcesses(run, deadline.pid)
-    deliverSignal(run, deadline.pid, 'TERM', process.pid)
-  } else
+  if (deadline !== undefined && run.now >= deadline.at) expireDeadline(run, process)
+  else
     applyOutcome(process, findSimulatedProgram(argv[0] ?? '')?.({ run, process, argv, results: [...results, result] }))
 }
 

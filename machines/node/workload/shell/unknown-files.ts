@@ -30,7 +30,9 @@ export function isUnknownFile(
 
 /** @throws {UnsupportedScriptError} When the file is unknown, because the script's outcome depends on it. */
 export function rejectUnknownFile(run: ShellRunContext, process: ShellProcess, path: string): void {
-  if (!process.isUserCommand && isUnknownFile(run, path)) throw new UnsupportedScriptError(path, 'image-file')
+  // `kubectl exec` sees only the simulator's files, but must not be told that one of every image is missing.
+  const mayBeMissing = process.isUserCommand && !IN_EVERY_IMAGE.test(path)
+  if (!mayBeMissing && isUnknownFile(run, path)) throw new UnsupportedScriptError(path, 'image-file')
 }
 
 /** Whether an unknown file is assumed to exist, in which case the assumption is recorded. */

@@ -21,11 +21,11 @@ const setOf = (names: string): ReadonlySet<string> => new Set(names.split(/\s+/)
 const NETWORK_CLIENTS = setOf('dig grpcurl host ncat netcat ping ssh telnet traceroute')
 const PACKAGE_MANAGERS = setOf('apk apt apt-get dpkg')
 /** Tools of base images that finish at once. Their effects and output are not modelled. */
-const SHORT_LIVED_TOOLS = setOf(`addgroup adduser awk base64 basename chgrp chown cmp cut df diff dirname du expr
+const SHORT_LIVED_TOOLS = setOf(`addgroup adduser awk chgrp chown cmp df diff du
   find free getent groupadd gunzip gzip ifconfig install ip killall ln md5sum mkfifo mktemp modprobe mount netstat od pgrep
-  pidof ping pkill readlink realpath rmdir sha1sum sha256sum shuf sync sysctl tee telnet traceroute truncate
+  pidof ping pkill readlink realpath sha1sum sha256sum shuf sync sysctl telnet traceroute truncate
   ulimit umount unzip uptime useradd which xargs`)
-const FILE_WRITING_TOOLS = setOf('find gunzip gzip install ln mkfifo mount tee truncate unzip xargs')
+const FILE_WRITING_TOOLS = setOf('find gunzip gzip install ln mkfifo mount truncate unzip xargs')
 /** Tools of base images that may run for any length of time. */
 const LONG_LIVED_TOOLS = setOf('chroot crond flock nice nohup nsenter setsid su syslogd time top watch')
 const UNSUPPORTED_BUILTINS = setOf(`[[ alias builtin command declare disown function getopts hash jobs let local mapfile

@@ -1,10 +1,9 @@
 /** Simulates `chmod` for the nine permission bits. */
 import { findFileWriteError, getFileEntry, getFileMode, listDirectory } from '../../files.ts'
-import { UnsupportedScriptError } from '../limits.ts'
 import { setContainerFile } from '../process.ts'
 import { assumeFileExists, assumeWritePermission } from '../unknown-files.ts'
 import { failShellCommand, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
-import { defineTool } from './tool.ts'
+import { booleanOption, defineTool, refuse } from './tool.ts'
 
 const OCTAL_MODE = /^0*[0-7]{1,4}$/
 const SYMBOLIC_CLAUSE = /^[ugoa]*(?:[-+=][rwxXst]*)+$/
@@ -20,16 +19,16 @@ const LETTER_BITS: Readonly<Record<string, number>> = {
 }
 
 export const chmodTool = defineTool({
-  options: {},
-  // A mode such as `-x` looks like an option.
-  optionPosition: 'nowhere',
+  options: { recursive: booleanOption('-R') },
+  minOperands: 2,
+  syntax: 'Octal and symbolic modes',
+  // A mode such as `-x` looks like an option. A leading `+` that adds nothing makes it an operand.
+  normalizeArguments: (words) => words.map((word) => word.replace(/^-[rwxXst]/, '+$&')),
   run(invocation) {
-    const isRecursive = invocation.operands.includes('-R')
-    const [mode = '', ...names] = invocation.operands.filter((word) => word !== '-R')
-    if (names.length === 0) return failShellCommand(invocation, 'missing operand')
+    const isRecursive = invocation.options.recursive === true
+    const [mode = '', ...names] = invocation.operands
     const isKnownMode = OCTAL_MODE.test(mode) || mode.split(',').every((clause) => SYMBOLIC_CLAUSE.test(clause))
-    const unsupported = isKnownMode ? names.find((name) => name.startsWith('-')) : mode
-    if (unsupported !== undefined) throw new UnsupportedScriptError(`chmod ${unsupported}`)
+    if (!isKnownMode) refuse(invocation, mode)
     return Math.max(...names.map((name) => changeMode(invocation, name, mode, isRecursive)))
   },
 })

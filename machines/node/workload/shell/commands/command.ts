@@ -2,7 +2,6 @@
 
 import { getFileEntry, resolveAbsolutePath } from '../../files.ts'
 import type { RequestResult } from '../../network/types.ts'
-import { consumeShellStepBudgetForText } from '../limits.ts'
 import type { Mutable, ProcessBlockReason, ShellProcess, ShellRunContext } from '../process.ts'
 import { isShellExitStatusTested, recordShellSimulationGap, writeToShellOutputSink } from '../process.ts'
 import { assumeFileExists, rejectUnknownFile } from '../unknown-files.ts'
@@ -31,16 +30,21 @@ export function failShellCommand({ run, process, argv }: ShellCommandInvocation,
 }
 
 /**
- * Fails a command that reads a missing file, unless the file is assumed to exist.
+ * Fails a command that reads a missing file, unless the file is assumed to exist. Without a message, it fails silently.
  *
  * @throws {UnsupportedScriptError} When the script does more with an unknown file than to log it.
  */
-export function handleMissingFile(invocation: ShellCommandInvocation, name: string, message: string): number {
+export function handleMissingFile(
+  invocation: ShellCommandInvocation,
+  name: string,
+  message: string | undefined,
+): number {
   const { run, process, argv } = invocation
   const path = resolveCommandPath(invocation, name)
   const isOnlyLogged = process.out.to === 'log' && /\b(?:cat|head|tail|ls|stat)$/.test(argv[0] ?? '')
   if (!isOnlyLogged || isShellExitStatusTested(process)) rejectUnknownFile(run, process, path)
   if (!process.isUserCommand && assumeFileExists(run, path)) return 0
+  if (message === undefined) return 1
   return failShellCommand(invocation, `${message}: No such file or directory`)
 }
 
@@ -50,33 +54,13 @@ export const readFileContent = (invocation: ShellCommandInvocation, path: string
   const file = getFileEntry(invocation.run.files, resolveCommandPath(invocation, path))
   return file?.kind === 'file' ? file.content : undefined
 }
-export const getCommandOperands = ({ argv }: ShellCommandInvocation): readonly string[] =>
-  argv.slice(1).filter((arg) => !/^-./.test(arg))
-export const getCommandFlags = ({ argv }: ShellCommandInvocation): string =>
-  argv
-    .slice(1)
-    .filter((arg) => /^-[A-Za-z]/.test(arg))
-    .join('')
+
+export const isBusyBoxImage = (image: string): boolean => /busybox|alpine/.test(image)
 
 /** Returns the input that is available. A command cannot wait for the input of a client that attaches later. */
 export function readStdin({ run, process, argv }: ShellCommandInvocation): string {
   if (process.isStdinOpen && !process.isExec) recordShellSimulationGap(run, 'main-process-stdin', argv[0] ?? '')
   return process.stdin
-}
-
-/** Returns the concatenated content of the files, or stdin if there are none. The status is 1 if a file is missing. */
-export function readCommandInput(
-  invocation: ShellCommandInvocation,
-  paths: readonly string[],
-): readonly [text: string, status: number] {
-  let [text, status] = ['', 0]
-  for (const path of paths.length === 0 ? ['-'] : paths) {
-    const content = path === '-' ? readStdin(invocation) : readFileContent(invocation, path)
-    consumeShellStepBudgetForText(invocation.run, content?.length ?? 0)
-    if (content !== undefined) text += content
-    else if (path !== '/dev/null') status = handleMissingFile(invocation, path, `can't open '${path}'`) || status
-  }
-  return [text, status]
 }
 
 export const splitLines = (text: string): string[] => {

@@ -4,16 +4,23 @@ import type { DnsRecord, DnsRecordType } from '#protocol/network'
 import { readResolverConfig } from '../../network/resolver.ts'
 import type { RequestResult } from '../../network/types.ts'
 import { stubUnsimulatedProgram } from '../unknown.ts'
-import {
-  getCommandOperands,
-  type ShellCommandInvocation,
-  type ShellCommandOutcome,
-  type SimulatedPrograms,
-  writeStdout,
-} from './command.ts'
-import { awaitRequest, createUnsupportedUsageError } from './network.ts'
+import { type ShellCommandOutcome, writeStdout } from './command.ts'
+import { awaitRequest } from './network.ts'
+import { defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
 
-export const dnsClientCommands: SimulatedPrograms = { nslookup: runNslookup, getent: runGetent }
+const NSLOOKUP_OPTIONS = { type: stringOption('-type', '-querytype', '-query', '-q') }
+
+export const dnsTools: Tools = {
+  nslookup: defineTool({
+    hasOnlyLongOptions: true,
+    options: NSLOOKUP_OPTIONS,
+    minOperands: 1,
+    maxOperands: 2,
+    syntax: 'A, AAAA, CNAME, PTR, SRV and TXT records',
+    run: runNslookup,
+  }),
+  getent: defineTool({ options: {}, maxOperands: 2, syntax: '`hosts`, `ahosts` and `ahostsv4`', run: runGetent }),
+}
 
 const RECORD_LABELS: Readonly<Record<DnsRecordType, string>> = {
   A: '',
@@ -40,13 +47,12 @@ function listQueryNames(host: string, searches: readonly string[], image: string
     : searches.map((domain) => `${host}.${domain}.`)
 }
 
-function runNslookup(invocation: ShellCommandInvocation): ShellCommandOutcome {
-  const { run, argv, results = [] } = invocation
-  const [host = '', server] = getCommandOperands(invocation)
-  const type =
-    / -(?:type|q\w*)=(\w+)/.exec(argv.join(' '))?.[1]?.toUpperCase() ?? (parseIpv4(host) === undefined ? 'A' : 'PTR')
+function runNslookup(invocation: ToolInvocation<typeof NSLOOKUP_OPTIONS>): ShellCommandOutcome {
+  const { run, argv, options, results = [] } = invocation
+  const [host = '', server] = invocation.operands
+  const type = options.type?.toUpperCase() ?? (parseIpv4(host) === undefined ? 'A' : 'PTR')
   if (host === '' || !Object.hasOwn(RECORD_LABELS, type) || (server !== undefined && parseIpv4(server) === undefined))
-    throw createUnsupportedUsageError(invocation)
+    refuse(invocation, argv.slice(1).join(' '))
   const config = readResolverConfig(run.files)
   const resolver = { ...config, hosts: [], servers: server === undefined ? config.servers : [server] }
   if (results.some(({ failure }) => failure !== undefined && failure.error !== 'unknown-host')) {
@@ -56,7 +62,12 @@ function runNslookup(invocation: ShellCommandInvocation): ShellCommandOutcome {
   const names = listQueryNames(host, resolver.searches, run.image)
   const next = names[results.length]
   if (next !== undefined) return awaitRequest(invocation, { host: next, record: type as DnsRecordType, resolver })
-  const answers = results.map((result, i) => formatAnswer(names[i] ?? '', result))
+  // Without a type, BusyBox also asks for AAAA records, which no name has here.
+  const asksTwice = options.type === undefined && type === 'A' && hasStandaloneNslookup(run.image)
+  const answers = results.flatMap((result, i) => {
+    const answer = formatAnswer(names[i] ?? '', result)
+    return asksTwice ? [answer, result.failure === undefined ? '' : answer] : [answer]
+  })
   writeStdout(
     invocation,
     `Server:\t\t${resolver.servers[0]}\nAddress:\t${resolver.servers[0]}:53\n\n${answers.join('\n')}\n`,
@@ -73,8 +84,8 @@ const formatRecord = ({ name, record, value }: DnsRecord): string =>
     ? `Name:\t${stripRootDot(name)}\nAddress: ${value}\n`
     : `${stripRootDot(name)}\t${RECORD_LABELS[record]} = ${stripRootDot(value)}\n`
 
-function runGetent(invocation: ShellCommandInvocation): ShellCommandOutcome {
-  const [database = '', host] = getCommandOperands(invocation)
+function runGetent(invocation: ToolInvocation): ShellCommandOutcome {
+  const [database = '', host] = invocation.operands
   if (host === undefined || !['hosts', 'ahosts', 'ahostsv4'].includes(database))
     return stubUnsimulatedProgram(invocation, 'getent')
   const [result] = invocation.results ?? []

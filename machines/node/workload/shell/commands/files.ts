@@ -1,280 +1,275 @@
-/** Simulated file utilities, such as `ls`, `cp`, `rm` and `test`. */
-
+/** Tools that create, copy and remove files. */
 import {
   createTextFile,
   DIRECTORY_ENTRY,
+  type FileEntry,
   findFileWriteError,
-  getFileEntry,
+  findMountForPath,
   getFileMode,
   listDirectory,
 } from '../../files.ts'
-import {
-  CHARACTERS_PER_SHELL_INTERPRETER_STEP,
-  consumeShellStepBudgetForText,
-  UnsupportedScriptError,
-} from '../limits.ts'
-import { mayExecute } from '../permissions.ts'
-import { appendToFile, setContainerFile } from '../process.ts'
-import { isShellOutputCaptured } from '../unknown.ts'
-import {
-  assumeFileExists,
-  assumeWritePermission,
-  checkFileWrite,
-  recordUnknownWrites,
-  rejectUnknownFile,
-} from '../unknown-files.ts'
-import { chmodTool } from './chmod.ts'
+import { checkShellLimit } from '../limits.ts'
+import { recordShellSimulationGap, setContainerFile } from '../process.ts'
+import { assumeFileExists, assumeWritePermission, recordUnknownWrites } from '../unknown-files.ts'
 import {
   failShellCommand,
-  getCommandFlags,
-  getCommandOperands,
-  handleMissingFile,
-  readCommandInput,
   resolveCommandPath,
   type ShellCommandInvocation,
   type ShellCommandOutcome,
-  type SimulatedPrograms,
-  writeStdout,
 } from './command.ts'
-import { runTool } from './tool.ts'
+import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
+import {
+  describeOpenFailure,
+  findFile,
+  findWriteError,
+  forEachInput,
+  getByteSize,
+  isEndlessDevice,
+  joinPath,
+  openOutput,
+  parseCount,
+  printLines,
+  sliceBytes,
+  writeFileToSink,
+  writeStderr,
+} from './tool-io.ts'
 
-export const shellFileCommands: SimulatedPrograms = {
-  touch: (invocation) =>
-    forEachOperand(invocation, (path, name) => {
-      if (getFileEntry(invocation.run.files, path) === undefined)
-        return createFile(invocation, path, name, () => createTextFile(''))
-      return isReadOnly(invocation, path) ? failWrite(invocation, name, 'Read-only file system') : 0
-    }),
-  rm: (invocation) =>
-    forEachOperand(invocation, (path, name) => {
-      const { run } = invocation
-      const options = getCommandFlags(invocation)
-      if (getFileEntry(run.files, path) === undefined && !assumeFileExists(run, path)) {
-        return options.includes('f')
-          ? 0
-          : failShellCommand(invocation, `can't remove '${name}': No such file or directory`)
-      }
-      if (isReadOnly(invocation, path)) {
-        return failShellCommand(invocation, `can't remove '${name}': Read-only file system`)
-      }
-      if (options.includes('r'))
-        for (const inner of listDirectory(run.files, path)) setContainerFile(run, `${path}/${inner}`, undefined)
-      setContainerFile(run, path, undefined)
-      return 0
-    }),
-  mkdir: (invocation) =>
-    forEachOperand(invocation, (path, name) => {
-      const { run } = invocation
-      if (getFileEntry(run.files, path) !== undefined) {
-        return getCommandFlags(invocation).includes('p')
-          ? 0
-          : failShellCommand(invocation, `can't create directory '${name}': File exists`)
-      }
-      if (isReadOnly(invocation, path)) {
-        if (getCommandFlags(invocation).includes('p') && assumeFileExists(run, path)) return 0
-        return failShellCommand(invocation, `can't create directory '${name}': Read-only file system`)
-      }
-      assumeWritePermission(run, path)
-      setContainerFile(run, path, DIRECTORY_ENTRY)
-      return 0
-    }),
-  cp: (invocation) => copyOperands(invocation, false),
-  mv: (invocation) => copyOperands(invocation, true),
-  ls(invocation) {
-    const { run } = invocation
-    const paths = getCommandOperands(invocation)
-    return forEachOperand(
-      { ...invocation, argv: [invocation.argv[0] as string, ...(paths.length === 0 ? ['.'] : paths)] },
-      (path, name) => {
-        const file = getFileEntry(run.files, path)
-        if (file === undefined) return handleMissingFile(invocation, name, name)
-        const names =
-          file.kind === 'directory' && !getCommandFlags(invocation).includes('d')
-            ? listDirectory(run.files, path)
-            : [name]
-        consumeShellStepBudgetForText(run, names.length * CHARACTERS_PER_SHELL_INTERPRETER_STEP)
-        const shown = getCommandFlags(invocation).includes('a')
-          ? names
-          : names.filter((entry) => !entry.startsWith('.'))
-        writeStdout(invocation, shown.map((entry) => `${entry}\n`).join(''))
-        return 0
-      },
-    )
-  },
-  stat: (invocation) =>
-    forEachOperand(invocation, (path, name) => {
-      if (getCommandFlags(invocation).includes('c')) throw new UnsupportedScriptError('stat -c')
-      const file = getFileEntry(invocation.run.files, path)
-      if (file === undefined) return handleMissingFile(invocation, name, `can't stat '${name}'`)
-      writeStdout(invocation, `  File: ${name}\n  Size: ${file.size}\n`)
-      return 0
-    }),
-  dd: runDd,
-  chmod: (invocation) => runTool(chmodTool, invocation),
-  test: (invocation) => runTest(invocation, invocation.argv.slice(1)),
-  '['(invocation) {
-    if (invocation.argv.at(-1) !== ']') return failShellCommand(invocation, 'missing ]', 2)
-    return runTest(invocation, invocation.argv.slice(1, -1))
-  },
-}
+/** Does the work for every name, and returns the highest exit code. */
+const forEachName = (names: readonly string[], work: (name: string) => number): number =>
+  names.reduce((status, name) => Math.max(status, work(name)), 0)
 
 const isReadOnly = ({ run }: ShellCommandInvocation, path: string): boolean =>
   findFileWriteError(run.files, path) === 'Read-only file system'
 
-function forEachOperand(invocation: ShellCommandInvocation, work: (path: string, name: string) => number): number {
-  let status = 0
-  // The work for each operand reads the options again.
-  consumeShellStepBudgetForText(invocation.run, invocation.argv.length ** 2)
-  for (const name of getCommandOperands(invocation))
-    status = Math.max(status, work(resolveCommandPath(invocation, name), name))
+const touch = defineTool({
+  options: { noCreate: booleanOption('-c') },
+  minOperands: 1,
+  run: (invocation) =>
+    forEachName(invocation.operands, (name) => {
+      if (findFile(invocation, name) !== undefined) {
+        if (!isReadOnly(invocation, resolveCommandPath(invocation, name))) return 0
+        return failShellCommand(invocation, `${name}: Read-only file system`)
+      }
+      if (invocation.options.noCreate) return 0
+      const sink = openOutput(invocation, name)
+      return typeof sink === 'string' ? failShellCommand(invocation, `${name}: ${sink}`) : 0
+    }),
+})
+
+/** Directories that some base images have and others lack. */
+const OPTIONAL_DIRECTORY =
+  /^\/(?:media|mnt|opt|srv|dev\/shm|usr\/(?:lib|local|local\/\w+|share)|var\/(?:cache|lib|spool|tmp|www))$/
+
+const mkdir = defineTool({
+  options: { parents: booleanOption('-p', '--parents'), mode: stringOption('-m') },
+  minOperands: 1,
+  syntax: 'Octal modes',
+  run(invocation) {
+    const { run, options } = invocation
+    const { mode, parents } = options
+    if (mode !== undefined && !/^0?[0-7]{3}$/.test(mode)) refuse(invocation, `-m ${mode}`)
+    function create(name: string, entry: FileEntry): string | undefined {
+      const path = resolveCommandPath(invocation, name)
+      checkShellLimit('characters in a path', path.length)
+      const existing = findFile(invocation, name && path)
+      if (existing !== undefined) return parents && existing.kind === 'directory' ? undefined : 'File exists'
+      if (isReadOnly(invocation, path))
+        return parents && assumeFileExists(run, path) ? undefined : 'Read-only file system'
+      const parent = resolveCommandPath(invocation, `${path}/..`)
+      if (findFile(invocation, parent) === undefined && (parents || OPTIONAL_DIRECTORY.test(parent))) {
+        if (!parents) recordShellSimulationGap(run, 'image-directory', parent)
+        const parentError = create(parent, DIRECTORY_ENTRY)
+        if (parentError !== undefined) return parentError
+      }
+      const error = findWriteError(invocation, name)
+      if (error === undefined) setContainerFile(run, path, entry)
+      return error
+    }
+    return forEachName(invocation.operands, (name) => {
+      const error = create(
+        name,
+        mode === undefined ? DIRECTORY_ENTRY : { ...DIRECTORY_ENTRY, mode: Number.parseInt(mode, 8) },
+      )
+      return error === undefined ? 0 : failShellCommand(invocation, `can't create directory '${name}': ${error}`)
+    })
+  },
+})
+
+function removeTree(invocation: ShellCommandInvocation, name: string): number {
+  const { run } = invocation
+  const path = resolveCommandPath(invocation, name)
+  const status = forEachName(listDirectory(run.files, path), (child) => removeTree(invocation, joinPath(name, child)))
+  if (status > 0) return status
+  if (findMountForPath(run.files, path)?.path === path)
+    return failShellCommand(invocation, `can't remove '${name}': Device or resource busy`)
+  if (isReadOnly(invocation, path)) return failShellCommand(invocation, `can't remove '${name}': Read-only file system`)
+  assumeWritePermission(run, path)
+  setContainerFile(run, path, undefined)
+  return 0
+}
+
+const mayExist = (invocation: ShellCommandInvocation, name: string): boolean =>
+  findFile(invocation, name) !== undefined || assumeFileExists(invocation.run, resolveCommandPath(invocation, name))
+
+const rm = defineTool({
+  options: { force: booleanOption('-f'), recursive: booleanOption('-r', '-R') },
+  run(invocation) {
+    const { options, operands } = invocation
+    if (operands.length === 0 && !options.force) return failShellCommand(invocation, 'missing operand')
+    return forEachName(operands, (name) => {
+      if (/(?:^|\/)\.\.?\/?$/.test(name)) return failShellCommand(invocation, "can't remove '.' or '..'")
+      if (!mayExist(invocation, name))
+        return options.force ? 0 : failShellCommand(invocation, `can't remove '${name}': No such file or directory`)
+      if (findFile(invocation, name)?.kind === 'directory' && !options.recursive)
+        return failShellCommand(invocation, `'${name}' is a directory`)
+      return removeTree(invocation, name)
+    })
+  },
+})
+
+const hasEntries = (invocation: ShellCommandInvocation, name: string): boolean =>
+  listDirectory(invocation.run.files, resolveCommandPath(invocation, name)).length > 0
+
+const rmdir = defineTool({
+  options: {},
+  minOperands: 1,
+  run: (invocation) =>
+    forEachName(invocation.operands, (name) => {
+      if (!mayExist(invocation, name)) return failShellCommand(invocation, `'${name}': No such file or directory`)
+      if (findFile(invocation, name)?.kind === 'file') return failShellCommand(invocation, `'${name}': Not a directory`)
+      if (hasEntries(invocation, name)) return failShellCommand(invocation, `'${name}': Directory not empty`)
+      return removeTree(invocation, name)
+    }),
+})
+
+/** Pairs each source of `cp` or `mv` with its new name. */
+function forEachSource(invocation: ToolInvocation, work: (from: string, to: string) => number): number {
+  const sources = invocation.operands.slice(0, -1)
+  const to = invocation.operands.at(-1) as string
+  return forEachName(sources, (from) => {
+    // `cp -R directory new/` creates `new` as the copy.
+    const mayCreateTarget =
+      findFile(invocation, from)?.kind !== 'file' && (findFile(invocation, from) || invocation.options['recursive'])
+    const isDirectory =
+      sources.length > 1 || findFile(invocation, to)?.kind === 'directory' || (to.endsWith('/') && !mayCreateTarget)
+    return work(from, isDirectory ? joinPath(to, from.split('/').findLast(Boolean) ?? '') : to)
+  })
+}
+
+interface CopyOptions {
+  readonly noClobber?: boolean
+  readonly verbose?: boolean
+  readonly preserve?: boolean | undefined
+}
+
+function copyTree(invocation: ShellCommandInvocation, from: string, to: string, options: CopyOptions): number {
+  const { run } = invocation
+  const source = resolveCommandPath(invocation, from)
+  const target = resolveCommandPath(invocation, to)
+  if (/^\/dev\/(?:null|std\w+|zero|u?random)$/.test(target) || isEndlessDevice(source))
+    refuse(invocation, 'with a device')
+  const file = source === '/dev/null' ? createTextFile('') : findFile(invocation, from)
+  if (file === undefined && !assumeFileExists(run, source))
+    return failShellCommand(invocation, `can't stat '${from}': No such file or directory`)
+  if (source === target) return failShellCommand(invocation, `'${from}' and '${to}' are the same file`)
+  if (target.startsWith(joinPath(source, ''))) return failShellCommand(invocation, `can't copy '${from}' into itself`)
+  const existing = findFile(invocation, target)
+  if (existing?.kind === 'file' && options.noClobber) return 0
+  if (file && existing && file.kind !== existing.kind)
+    return failShellCommand(invocation, `target '${to}' is ${existing.kind === 'file' ? 'not ' : ''}a directory`)
+  if (existing?.kind !== 'directory' || isReadOnly(invocation, target)) {
+    const error = findWriteError(invocation, to)
+    if (error !== undefined) return failShellCommand(invocation, `can't create '${to}': ${error}`)
+    if (file !== undefined) {
+      const plainMode = existing === undefined ? getFileMode(file) & ~0o022 : getFileMode(existing)
+      setContainerFile(run, target, { ...file, mode: options.preserve ? getFileMode(file) : plainMode })
+    }
+  }
+  if (file === undefined || (file.kind === 'directory' && assumeFileExists(run, `${source}/*`)))
+    recordUnknownWrites(run, target)
+  const status = forEachName(listDirectory(run.files, source), (name) =>
+    copyTree(invocation, joinPath(from, name), joinPath(to, name), options),
+  )
+  if (options.verbose) printLines(invocation, [`'${from}' -> '${to}'`])
   return status
 }
 
-function copyOperands(invocation: ShellCommandInvocation, removesSource: boolean): number {
-  const operands = getCommandOperands(invocation)
-  if (operands.length < 2) return failShellCommand(invocation, 'missing file operand')
-  if (/t/i.test(getCommandFlags(invocation))) throw new UnsupportedScriptError(`${invocation.argv[0]} -t or -T`)
-  const to = operands.at(-1) as string
-  // `cp -R directory new/` creates `new` as the copy.
-  const mayCreateTarget =
-    operands.length === 2 &&
-    /[rRa]/.test(getCommandFlags(invocation)) &&
-    getFileEntry(invocation.run.files, resolveCommandPath(invocation, operands[0] as string))?.kind !== 'file'
-  const isDirectory =
-    (to.endsWith('/') && !mayCreateTarget) ||
-    getFileEntry(invocation.run.files, resolveCommandPath(invocation, to))?.kind === 'directory'
-  const getTarget = (from: string) => (isDirectory ? `${to}/${from.split('/').findLast(Boolean) ?? ''}` : to)
-  return Math.max(...operands.slice(0, -1).map((from) => copyTree(invocation, from, getTarget(from), removesSource)))
-}
+const cp = defineTool({
+  options: {
+    recursive: booleanOption('-r', '-R'),
+    archive: booleanOption('-a'),
+    preserve: booleanOption('-p'),
+    force: booleanOption('-f'),
+    dereference: booleanOption('-L'),
+    noClobber: booleanOption('-n'),
+    verbose: booleanOption('-v'),
+  },
+  minOperands: 2,
+  run(invocation) {
+    const options = invocation.options.archive
+      ? ({ ...invocation.options, recursive: true, preserve: true } as const)
+      : invocation.options
+    return forEachSource({ ...invocation, options }, (from, to) => {
+      if (findFile(invocation, from)?.kind === 'directory' && !options.recursive)
+        return failShellCommand(invocation, `omitting directory '${from}'`)
+      return copyTree(invocation, from, to, options)
+    })
+  },
+})
 
-function copyTree(invocation: ShellCommandInvocation, from: string, to: string, removesSource: boolean): number {
-  const { run } = invocation
-  const [source, target] = [resolveCommandPath(invocation, from), resolveCommandPath(invocation, to)]
-  const file = getFileEntry(run.files, source)
-  if (file === undefined && !assumeFileExists(run, source))
-    return failShellCommand(invocation, `can't stat '${from}': No such file or directory`)
-  if (`${target}/`.startsWith(source.replace(/\/?$/, '/')))
-    return failShellCommand(invocation, `can't copy '${from}' into itself`)
-  const error = checkFileWrite(run, target)
-  if (error !== undefined) return failWrite(invocation, to, error)
-  if (file !== undefined) setContainerFile(run, target, { ...file, mode: getFileMode(file) })
-  if (file === undefined || (file.kind === 'directory' && assumeFileExists(run, `${source}/*`)))
-    recordUnknownWrites(run, target)
-  const statuses = listDirectory(run.files, source).map((name) =>
-    copyTree(invocation, `${from}/${name}`, `${to}/${name}`, removesSource),
-  )
-  if (removesSource && isReadOnly(invocation, source)) return failWrite(invocation, from, 'Read-only file system')
-  if (removesSource) setContainerFile(run, source, undefined)
-  return statuses.find((status) => status !== 0) ?? 0
-}
+const mv = defineTool({
+  options: { force: booleanOption('-f'), noClobber: booleanOption('-n') },
+  minOperands: 2,
+  run: (invocation) =>
+    forEachSource(invocation, (from, to) => {
+      const { run, options } = invocation
+      if (!mayExist(invocation, from))
+        return failShellCommand(invocation, `can't rename '${from}': No such file or directory`)
+      const target = resolveCommandPath(invocation, to)
+      const existing = findFile(invocation, to)
+      if (resolveCommandPath(invocation, from) === target || (existing && options.noClobber)) return 0
+      if (hasEntries(invocation, to)) return failShellCommand(invocation, `can't rename '${from}': Directory not empty`)
+      if (findMountForPath(run.files, target)?.path === target)
+        return failShellCommand(invocation, `can't rename '${from}': Device or resource busy`)
+      // The target becomes another file, which matters to a `tail` that follows it.
+      if (existing?.kind === 'file' && findFile(invocation, from)?.kind === 'file' && !isReadOnly(invocation, target))
+        setContainerFile(run, target, undefined)
+      return copyTree(invocation, from, to, { preserve: true }) || removeTree(invocation, from)
+    }),
+})
 
-const failWrite = (invocation: ShellCommandInvocation, name: string, reason: string): number =>
-  failShellCommand(invocation, `${name}: ${reason === 'nonexistent directory' ? 'No such file or directory' : reason}`)
-
-function createFile(
-  invocation: ShellCommandInvocation,
-  path: string,
-  name: string,
-  file: () => Parameters<typeof setContainerFile>[2],
-): number {
-  const reason = checkFileWrite(invocation.run, path)
-  if (reason !== undefined) return failWrite(invocation, name, reason)
-  setContainerFile(invocation.run, path, file())
+function runDd(invocation: ToolInvocation): ShellCommandOutcome {
+  const settings = new Map<string, string>()
+  for (const operand of invocation.operands) {
+    if (!/^(?:if|of|bs|count)=|^(?:status=none|conv=fsync|oflag=direct)$/.test(operand)) refuse(invocation, operand)
+    settings.set(operand.slice(0, operand.indexOf('=')), operand.slice(operand.indexOf('=') + 1))
+  }
+  const source = settings.get('if') ?? '-'
+  const target = settings.get('of') ?? '/dev/stdout'
+  const count = settings.get('count')
+  const blockSize = parseCount(invocation, settings.get('bs') ?? '512') || refuse(invocation, 'bs=0')
+  let input: FileEntry = { kind: 'file', content: '', size: Infinity }
+  if (!isEndlessDevice(source)) {
+    if (source.startsWith('/dev/') && source !== '/dev/null') refuse(invocation, `from ${source}`)
+    const read = (file: FileEntry) => {
+      input = file
+    }
+    if (forEachInput(invocation, [source], read, describeOpenFailure) > 0) return 1
+  }
+  const size = Math.min(getByteSize(input), count === undefined ? Infinity : parseCount(invocation, count) * blockSize)
+  const sink = openOutput(invocation, target)
+  if (typeof sink === 'string') return failShellCommand(invocation, `can't open '${target}': ${sink}`)
+  if (size === Infinity) return sink.to === 'nothing' ? { on: 'forever' } : refuse(invocation, 'without an end')
+  writeFileToSink(invocation, { kind: 'file', content: sliceBytes(invocation, input.content, 0, size), size }, sink)
+  const records = `${Math.floor(size / blockSize)}+${Math.sign(size % blockSize)} records`
+  if (!settings.has('status')) writeStderr(invocation, `${records} in\n${records} out\n`)
   return 0
 }
 
-/** Implements `dd`. Only the size is kept of the bytes that come from a device. */
-function runDd(invocation: ShellCommandInvocation): ShellCommandOutcome {
-  const { run, process, argv } = invocation
-  const options = Object.fromEntries(argv.slice(1).map((arg) => arg.split('=', 2) as [string, string]))
-  const unsupported = ['skip', 'seek', 'ibs'].find((name) => name in options)
-  if (unsupported !== undefined) throw new UnsupportedScriptError(`dd ${unsupported}`)
-  const input = readDdInput(invocation, options.if)
-  if (input === undefined) return 1
-  const blocks = options.count === undefined ? Infinity : parseByteSize(options.count)
-  const size = Math.min(input.size, blocks * parseByteSize(options.bs ?? '512'))
-  if (Number.isNaN(size)) return failShellCommand(invocation, 'invalid number')
-  if (options.of === '/dev/null') return size === Infinity ? { on: 'forever' } : 0
-  if (size === Infinity) throw new UnsupportedScriptError('dd without an end')
-  const content = input.content.slice(0, size)
-  if (options.of !== undefined) {
-    const path = resolveCommandPath(invocation, options.of)
-    return createFile(invocation, path, options.of, () => ({ kind: 'file', content, size }))
-  }
-  if (content.length < size && isShellOutputCaptured(run, process)) throw new UnsupportedScriptError('output of dd')
-  if (process.out.to === 'file') appendToFile(run, process.out.path, content, size)
-  else writeStdout(invocation, content)
-  return 0
-}
+const dd = defineTool({
+  options: {},
+  syntax: '`if`, `of`, `bs`, `count`, `status=none`, `conv=fsync`, `oflag=direct`',
+  run: runDd,
+})
 
-/** Returns undefined if the file is missing. */
-function readDdInput(invocation: ShellCommandInvocation, name = '-') {
-  if (/^\/dev\/(?:zero|u?random)$/.test(name)) return { content: '', size: Infinity }
-  if (name.startsWith('/dev/') && name !== '/dev/null') throw new UnsupportedScriptError(`dd from ${name}`)
-  const file = getFileEntry(invocation.run.files, resolveCommandPath(invocation, name))
-  const [content, status] = readCommandInput(invocation, [name])
-  return status === 0 ? { content, size: file?.size ?? content.length } : undefined
-}
-
-function parseByteSize(text: string): number {
-  const units: Readonly<Record<string, number>> = { k: 1_024, K: 1_024, M: 1_048_576, G: 1_073_741_824 }
-  return Number.parseInt(text, 10) * (units[text.at(-1) as string] ?? 1)
-}
-
-/** Implements `test`. Returns 0 for true, 1 for false and 2 for an invalid expression. */
-function runTest(invocation: ShellCommandInvocation, args: readonly string[]): number {
-  const or = args.indexOf('-o')
-  if (or > 0) return Math.min(runTest(invocation, args.slice(0, or)), runTest(invocation, args.slice(or + 1)))
-  const and = args.indexOf('-a')
-  if (and > 0) return Math.max(runTest(invocation, args.slice(0, and)), runTest(invocation, args.slice(and + 1)))
-  if (args[0] === '!') return runTest(invocation, args.slice(1)) === 0 ? 1 : 0
-  const result = evaluateTest(invocation, args)
-  return result === undefined ? failShellCommand(invocation, `${args[1] ?? ''}: unknown operand`, 2) : result ? 0 : 1
-}
-
-function evaluateTest(invocation: ShellCommandInvocation, args: readonly string[]): boolean | undefined {
-  const [a = '', operator = '', b = ''] = args
-  if (args.length <= 1) return a !== ''
-  if (args.length === 2) return evaluateUnaryTest(invocation, a, operator)
-  return Object.hasOwn(BINARY_TESTS, operator) ? BINARY_TESTS[operator]?.(a, b) : undefined
-}
-
-function evaluateUnaryTest(invocation: ShellCommandInvocation, operator: string, word: string): boolean | undefined {
-  const path = resolveCommandPath(invocation, word)
-  if (operator !== '-n' && operator !== '-z') rejectUnknownFile(invocation.run, invocation.process, path)
-  const file = getFileEntry(invocation.run.files, path)
-  switch (operator) {
-    case '-n':
-      return word !== ''
-    case '-z':
-      return word === ''
-    case '-e':
-    case '-r':
-      return file !== undefined
-    case '-x':
-      return mayExecute(invocation.run, path)
-    case '-w':
-      return file !== undefined && !isReadOnly(invocation, path)
-    case '-f':
-      return file?.kind === 'file'
-    case '-d':
-      return file?.kind === 'directory'
-    case '-s':
-      return (file?.size ?? 0) > 0
-    default:
-      if (/^-[a-zA-Z]$/.test(operator)) throw new UnsupportedScriptError(`test ${operator}`)
-      return undefined
-  }
-}
-
-const BINARY_TESTS: Readonly<Record<string, (a: string, b: string) => boolean>> = {
-  '=': (a, b) => a === b,
-  '==': (a, b) => a === b,
-  '!=': (a, b) => a !== b,
-  '-eq': (a, b) => Number(a) === Number(b),
-  '-ne': (a, b) => Number(a) !== Number(b),
-  '-lt': (a, b) => Number(a) < Number(b),
-  '-le': (a, b) => Number(a) <= Number(b),
-  '-gt': (a, b) => Number(a) > Number(b),
-  '-ge': (a, b) => Number(a) >= Number(b),
-}
+export const fileTools: Tools = { cp, dd, mkdir, mv, rm, rmdir, touch }

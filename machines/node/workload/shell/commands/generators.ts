@@ -2,34 +2,49 @@
  * Programs whose output can be endless. The commands of a pipeline run one after another, so the reader cannot stop
  * them; their output is truncated instead.
  */
-import { consumeShellStepBudgetForText, SHELL_LIMITS, UnsupportedScriptError } from '../limits.ts'
+import { consumeShellStepBudgetForText, SHELL_LIMITS } from '../limits.ts'
 import { recordShellSimulationGap } from '../process.ts'
 import { isShellOutputCaptured } from '../unknown.ts'
-import { failShellCommand, type ShellCommandInvocation, type SimulatedPrograms, writeStdout } from './command.ts'
+import { type ShellCommandInvocation, writeStdout } from './command.ts'
+import { booleanOption, defineTool, refuse, stringOption, type Tools } from './tool.ts'
 
 const PIPE_BUFFER_SIZE = 65_536
 const KILLED_BY_SIGPIPE = 141
 
-export const outputGeneratorShellCommands: SimulatedPrograms = {
-  seq(invocation) {
-    const args = invocation.argv.slice(1)
-    if (/^-\D/.test(args[0] ?? '')) throw new UnsupportedScriptError(`seq ${args[0]}`)
-    const numbers = args.map(Number)
-    const last = numbers.pop()
-    const [first = 1, step = 1] = numbers
-    if (last === undefined || Number.isNaN(first + step + last)) return failShellCommand(invocation, 'invalid number')
-    generate(invocation, SHELL_LIMITS['characters of generated output'], (i) => {
-      const value = first + i * step
-      return (step < 0 ? value < last : value > last) ? undefined : `${value}\n`
-    })
-    return 0
-  },
-  yes(invocation) {
-    const { run, process, argv } = invocation
-    const line = `${argv.length > 1 ? argv.slice(1).join(' ') : 'y'}\n`
-    if (process.out.to !== 'nothing') generate(invocation, PIPE_BUFFER_SIZE, () => line)
-    return isShellOutputCaptured(run, process) ? KILLED_BY_SIGPIPE : { on: 'forever' }
-  },
+export const generatorTools: Tools = {
+  seq: defineTool({
+    options: { equalWidth: booleanOption('-w'), separator: stringOption('-s') },
+    optionPosition: 'first',
+    minOperands: 1,
+    maxOperands: 3,
+    syntax: 'Integers',
+    run(invocation) {
+      const { options, operands } = invocation
+      const { separator = '\n' } = options
+      const integer = options.equalWidth ? /^\d{1,15}$/ : /^-?\d{1,15}$/
+      const numbers = operands.map((word) => (integer.test(word) ? Number(word) : refuse(invocation, `'${word}'`)))
+      const last = numbers.pop() as number
+      const [first = 1, step = 1] = numbers
+      const width = options.equalWidth ? Math.max(...operands.map(({ length }) => length)) : 0
+      const isPastEnd = (value: number) => (step < 0 ? value < last : value > last)
+      generate(invocation, SHELL_LIMITS['characters of generated output'], (i) => {
+        const value = first + i * step
+        if (isPastEnd(value)) return undefined
+        return String(value).padStart(width, '0') + (isPastEnd(value + step) ? '\n' : separator)
+      })
+      return 0
+    },
+  }),
+  yes: defineTool({
+    options: {},
+    optionPosition: 'nowhere',
+    run(invocation) {
+      const { run, process, operands } = invocation
+      const line = `${operands.length > 0 ? operands.join(' ') : 'y'}\n`
+      if (process.out.to !== 'nothing') generate(invocation, PIPE_BUFFER_SIZE, () => line)
+      return isShellOutputCaptured(run, process) ? KILLED_BY_SIGPIPE : { on: 'forever' }
+    },
+  }),
 }
 
 function generate(

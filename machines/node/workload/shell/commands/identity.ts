@@ -1,70 +1,87 @@
 /** Programs that describe the container's user, host name and node. */
-import { getOwnProperty } from '#base/collections/own-property'
 import { KERNEL_VERSION } from '#protocol/host'
 import { UnsupportedScriptError } from '../limits.ts'
 import { recordShellSimulationGap } from '../process.ts'
 import { getStandardName, resolveUser } from '../user.ts'
-import {
-  failShellCommand,
-  getCommandFlags,
-  getCommandOperands,
-  readFileContent,
-  type ShellCommandInvocation,
-  type SimulatedPrograms,
-  writeStdout,
-} from './command.ts'
+import { failShellCommand, readFileContent, type ShellCommandInvocation } from './command.ts'
+import { booleanOption, defineTool, refuse, type Tools } from './tool.ts'
+import { printLines } from './tool-io.ts'
 
-export const identityCommands: SimulatedPrograms = {
-  id(invocation) {
-    if (getCommandOperands(invocation).length > 0 || invocation.argv.some((arg) => arg.startsWith('--')))
-      throw new UnsupportedScriptError(invocation.argv.join(' '))
-    return printIds(invocation, getCommandFlags(invocation).replace(/[-r]/g, ''))
-  },
-  whoami: (invocation) => printIds(invocation, 'un'),
-  hostname(invocation) {
-    const { hostname } = invocation.run
-    const entries = (readFileContent(invocation, '/etc/hosts') ?? '').split('\n').map((line) => line.split(/\s+/))
-    const [ip, fqdn = hostname] = entries.find((entry) => entry[0] !== '#' && entry.includes(hostname)) ?? []
-    const [short, ...domain] = fqdn.split('.')
-    const answers = {
-      '': hostname,
-      '-s': short,
-      '-d': domain.join('.'),
-      '-f': fqdn,
-      '--fqdn': fqdn,
-      '-i': ip,
-      '-I': ip,
-    }
-    return printAnswer(invocation, answers)
-  },
-  uname(invocation) {
-    const { run, argv } = invocation
-    if (argv[1] === '-m' || argv[1] === '-a') recordShellSimulationGap(run, 'process-environment', 'uname finds x86_64')
-    const parts = { '-s': 'Linux', '-n': run.hostname, '-r': KERNEL_VERSION, '-m': 'x86_64' }
-    return printAnswer(invocation, { ...parts, '': 'Linux', '-a': Object.values(parts).join(' ') })
-  },
-  // A CPU limit is a quota, which hides no processors.
-  nproc: (invocation) => printLine(invocation, String(invocation.run.settings.cpuCount ?? 1)),
+export const identityTools: Tools = {
+  id: defineTool({
+    options: {
+      user: booleanOption('-u'),
+      group: booleanOption('-g'),
+      groups: booleanOption('-G'),
+      name: booleanOption('-n'),
+      real: booleanOption('-r'),
+    },
+    maxOperands: 0,
+    run(invocation) {
+      const { options } = invocation
+      const kinds = ID_KINDS.filter((kind) => options[kind])
+      if (kinds.length !== 1 && Object.keys(options).length > 0)
+        return failShellCommand(invocation, 'use one of -u, -g and -G')
+      return printIds(invocation, kinds[0], options.name)
+    },
+  }),
+  whoami: defineTool({ options: {}, maxOperands: 0, run: (invocation) => printIds(invocation, 'user', true) }),
+  hostname: defineTool({
+    options: {
+      short: booleanOption('-s'),
+      domain: booleanOption('-d'),
+      full: booleanOption('-f', '--fqdn'),
+      address: booleanOption('-i', '-I'),
+    },
+    maxOperands: 0,
+    run(invocation) {
+      const { hostname } = invocation.run
+      const { options } = invocation
+      const entries = (readFileContent(invocation, '/etc/hosts') ?? '').split('\n').map((line) => line.split(/\s+/))
+      const [ip, fqdn = hostname] = entries.find((entry) => entry[0] !== '#' && entry.includes(hostname)) ?? []
+      const [short = '', ...domain] = fqdn.split('.')
+      if (options.full) return printLine(invocation, fqdn)
+      if (options.short) return printLine(invocation, short)
+      if (options.domain) return domain.length === 0 ? 0 : printLine(invocation, domain.join('.'))
+      if (options.address) return printLine(invocation, ip ?? refuse(invocation, '-i without an entry in /etc/hosts'))
+      return printLine(invocation, hostname)
+    },
+  }),
+  uname: defineTool({
+    options: {
+      system: booleanOption('-s'),
+      node: booleanOption('-n'),
+      release: booleanOption('-r'),
+      machine: booleanOption('-m'),
+      all: booleanOption('-a'),
+    },
+    maxOperands: 0,
+    run(invocation) {
+      const { run, options } = invocation
+      if (options.machine || options.all) recordShellSimulationGap(run, 'process-environment', 'uname finds x86_64')
+      const parts = { system: 'Linux', node: run.hostname, release: KERNEL_VERSION, machine: 'x86_64' }
+      const selected = Object.entries(parts).filter(([name]) => options.all || name in options)
+      return printLine(invocation, selected.map(([, value]) => value).join(' ') || parts.system)
+    },
+  }),
+  nproc: defineTool({
+    options: {},
+    maxOperands: 0,
+    // A CPU limit is a quota, which hides no processors.
+    run: (invocation) => printLine(invocation, String(invocation.run.settings.cpuCount ?? 1)),
+  }),
 }
 
-function printLine(invocation: ShellCommandInvocation, text: string): number {
-  writeStdout(invocation, `${text}\n`)
-  return 0
-}
+const ID_KINDS = ['user', 'group', 'groups'] as const
 
-/** @param answers The output by the command's arguments. Other arguments are not simulated. */
-function printAnswer(
-  invocation: ShellCommandInvocation,
-  answers: Readonly<Record<string, string | undefined>>,
-): number {
-  const { argv } = invocation
-  const answer = getOwnProperty(answers, argv.slice(1).join(' '))
-  if (answer === undefined) throw new UnsupportedScriptError(argv.join(' '))
-  return printLine(invocation, answer)
-}
+const printLine = (invocation: ShellCommandInvocation, text: string): number => printLines(invocation, [text])
 
 /** Implements `id`. A user that the image does not list has no name, and the group 0. */
-function printIds(invocation: ShellCommandInvocation, flags: string): number {
+function printIds(
+  invocation: ShellCommandInvocation,
+  kind: (typeof ID_KINDS)[number] | undefined,
+  showsName = false,
+): number {
   const { run, argv } = invocation
   const { runAsGroup, supplementalGroups = [] } = run.settings
   const { uid, name, isAssumed } = resolveUser(run.settings)
@@ -72,19 +89,19 @@ function printIds(invocation: ShellCommandInvocation, flags: string): number {
   const user = { id: uid, name }
   const groups = [...new Set([gid, ...supplementalGroups])].map((id) => ({ id, name: getStandardName(id) }))
   const group = groups.slice(0, 1)
-  const selected = getOwnProperty({ u: [user], g: group, G: groups }, flags.replace('n', ''))
+  const selected = kind && { user: [user], group, groups }[kind]
   const unnamed = selected?.find((each) => each.name === undefined)
   // Only of a base image is it known that it lacks the name.
-  if (flags.includes('n') && unnamed !== undefined && run.hasOtherPrograms)
+  if (showsName && unnamed !== undefined && run.hasOtherPrograms)
     throw new UnsupportedScriptError(`the name of ID ${unnamed.id}`, 'process-environment')
-  const isKnown = (flags === 'u' && !isAssumed) || (flags === 'g' && runAsGroup !== undefined)
+  const isKnown = (kind === 'user' && !isAssumed) || (kind === 'group' && runAsGroup !== undefined)
   if (!isKnown && (isAssumed || (uid !== 0 && run.hasOtherPrograms)))
     recordShellSimulationGap(run, 'process-environment', `${argv[0]} finds uid ${uid} and gid ${gid}`)
   const format = (entries: typeof groups): string =>
     entries.map((each) => (each.name === undefined ? each.id : `${each.id}(${each.name})`)).join(',')
-  if (flags === '') return printLine(invocation, `uid=${format([user])} gid=${format(group)} groups=${format(groups)}`)
-  if (selected === undefined) return failShellCommand(invocation, 'use one of -u, -g and -G')
-  if (!flags.includes('n')) return printLine(invocation, selected.map(({ id }) => id).join(' '))
+  if (selected === undefined)
+    return printLine(invocation, `uid=${format([user])} gid=${format(group)} groups=${format(groups)}`)
+  if (!showsName) return printLine(invocation, selected.map(({ id }) => id).join(' '))
   if (unnamed !== undefined) return failShellCommand(invocation, `unknown ID ${unnamed.id}`)
   return printLine(invocation, selected.map((each) => each.name).join(' '))
 }

@@ -1,48 +1,57 @@
 /** BusyBox's `nc`, for TCP. A listener serves one connection, and a client's input is discarded. */
-import { writeToShellOutputSink } from '../process.ts'
-import {
-  failShellCommand,
-  type ShellCommandInvocation,
-  type ShellCommandOutcome,
-  type SimulatedPrograms,
-} from './command.ts'
-import {
-  awaitRequest,
-  createUnsupportedUsageError,
-  formatSocketError,
-  parseClientArguments,
-  printResponseBody,
-} from './network.ts'
+import { recordShellSimulationGap, writeToShellOutputSink } from '../process.ts'
+import { isShellOutputCaptured } from '../unknown.ts'
+import { failShellCommand, readStdin, type ShellCommandOutcome } from './command.ts'
+import { awaitRequest, formatSocketError, parseTimeLimit, printResponseBody } from './network.ts'
+import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation } from './tool.ts'
 
-export const netcatCommands: SimulatedPrograms = { nc: runNetcat }
+const NC_OPTIONS = {
+  listen: booleanOption('-l'),
+  port: stringOption('-p'),
+  program: { type: 'command', spellings: ['-e'] },
+  timeout: stringOption('-w'),
+  verbose: booleanOption('-v'),
+  scan: booleanOption('-z'),
+} as const
+type NetcatInvocation = ToolInvocation<typeof NC_OPTIONS>
 
-function runNetcat(invocation: ShellCommandInvocation): ShellCommandOutcome {
-  const { argv, run, process, results: [result] = [] } = invocation
-  const args = parseClientArguments(invocation, /^[eipqsw]$/)
-  if (args.has('l')) {
-    const port = Number(args.list('p')[0] ?? args.operands.at(-1)) || 0
-    return {
-      on: 'connection',
-      port,
-      reply: process.stdin,
-      program: args.has('e') ? argv.slice(argv.indexOf('-e') + 1) : [],
-    }
-  }
-  const [, host, port] = /^(\S+)[ :](\d+)$/.exec(args.operands.join(' ')) ?? []
-  if (host === undefined || args.has('u', 'e')) throw createUnsupportedUsageError(invocation)
+export const ncTool = defineTool({
+  options: NC_OPTIONS,
+  syntax: 'TCP. A listener serves one connection, and does not print what it receives.',
+  run: (invocation) => (invocation.options.listen ? listen(invocation) : connect(invocation)),
+})
+
+function listen(invocation: NetcatInvocation): ShellCommandOutcome {
+  const { run, process, argv, options, operands } = invocation
+  const { port = operands.at(-1) ?? '', program = [] } = options
+  if (!/^\d+$/.test(port) || options.timeout !== undefined || argv.some((word) => word.startsWith('-ll')))
+    refuse(invocation, argv.slice(1).join(' '))
+  if (isShellOutputCaptured(run, process) || process.out.to === 'file') refuse(invocation, '-l whose output is used')
+  // The connection is not attached to the program, which is right only for one that neither reads nor writes.
+  if (program.length > 0 && !/(?:^|\/)(?:sleep|true|false)$/.test(program[0] as string))
+    recordShellSimulationGap(run, 'network-client', `nc -e ${program[0]} sends nothing`)
+  return { on: 'connection', port: Number(port), reply: readStdin(invocation), program }
+}
+
+function connect(invocation: NetcatInvocation): ShellCommandOutcome {
+  const { argv, run, process, options, operands, results: [result] = [] } = invocation
+  const [, host, port] = /^(\S+)[ :](\d+)$/.exec(operands.join(' ')) ?? []
+  if (host === undefined || options.program || options.port) refuse(invocation, argv.slice(1).join(' '))
+  if (result === undefined && !options.scan && readStdin(invocation).trim() !== '')
+    recordShellSimulationGap(run, 'network-client', 'the input of nc')
   if (result === undefined)
     return awaitRequest(invocation, {
       host,
       port: Number(port),
       payload: { kind: 'connect' },
-      connectTimeoutMs: args.getMs('w'),
+      connectTimeoutMs: parseTimeLimit(invocation, options.timeout),
     })
   const { failure, ip } = result
   const peer = `${host} (${ip}:${port})`
   if (ip === '') return failShellCommand(invocation, `bad address '${host}'`)
   if (failure !== undefined)
-    return args.has('v') ? failShellCommand(invocation, `${peer}: ${formatSocketError(failure)}`) : 1
-  if (args.has('v')) writeToShellOutputSink(run, process.err, `${peer} open\n`)
-  if (!args.has('z')) printResponseBody(invocation, result, '')
+    return options.verbose ? failShellCommand(invocation, `${peer}: ${formatSocketError(failure)}`) : 1
+  if (options.verbose) writeToShellOutputSink(run, process.err, `${peer} open\n`)
+  if (!options.scan) printResponseBody(invocation, result, '')
   return 0
 }

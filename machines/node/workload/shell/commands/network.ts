@@ -1,6 +1,6 @@
 /**
  * What the network clients share. A client blocks on a request and is then invoked again with the results so far, so it
- * must write nothing before its last request.
+ * must not print an earlier result again.
  */
 import { readResolverConfig } from '../../network/resolver.ts'
 import type { NetworkRequest, RequestFailure, RequestResult } from '../../network/types.ts'
@@ -8,6 +8,7 @@ import { UnsupportedScriptError } from '../limits.ts'
 import type { ProcessBlockReason } from '../process.ts'
 import { isShellOutputCaptured } from '../unknown.ts'
 import { type ShellCommandInvocation, writeStdout } from './command.ts'
+import { refuse } from './tool.ts'
 
 /** The cost of a request in interpreter steps. It limits a loop without `sleep` to about 50 requests per second. */
 const REQUEST_STEPS = 200
@@ -25,38 +26,11 @@ export function awaitRequest(
   return { on: 'network', id: ++run.requestCount, argv, results, request }
 }
 
-export const createUnsupportedUsageError = ({ argv }: ShellCommandInvocation): Error =>
-  new UnsupportedScriptError(`arguments of ${argv[0]}`, 'network-client')
-
-export interface ClientArguments {
-  readonly operands: readonly string[]
-  /** Returns the values of an option under any of its names. An option without a value has the value `''`. */
-  list(...names: string[]): readonly string[]
-  has(...names: string[]): boolean
-  /** Reads an option that is given in seconds. Zero means no limit. */
-  getMs(...names: string[]): number | undefined
-}
-
-/** Parses arguments as getopt_long(3) does. `takesValue` matches the names of the options that have a value. */
-export function parseClientArguments({ argv }: ShellCommandInvocation, takesValue: RegExp): ClientArguments {
-  const rest = argv.slice(1)
-  const operands: string[] = []
-  const options: (readonly [name: string, value: string])[] = []
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    const [, name, attached = ''] = /^--([^=]*)=?(.*)/s.exec(word) ?? /^-(.)(.*)/s.exec(word) ?? []
-    if (name === undefined) operands.push(word)
-    else if (takesValue.test(name)) options.push([name, attached || (rest.shift() ?? '')])
-    else {
-      options.push([name, ''])
-      if (name.length === 1 && attached !== '') rest.unshift(`-${attached.slice(0, 64)}`)
-    }
-  }
-  const list = (...names: string[]) => options.filter(([name]) => names.includes(name)).map(([, value]) => value)
-  const getMs = (...names: string[]) => {
-    const ms = Number.parseFloat(list(...names).at(-1) ?? '') * 1_000
-    return ms > 0 && Number.isFinite(ms) ? ms : undefined
-  }
-  return { operands, list, has: (...names) => list(...names).length > 0, getMs }
+/** Converts the value of an option from seconds to milliseconds. Zero means no limit. */
+export function parseTimeLimit(invocation: ShellCommandInvocation, seconds: string | undefined): number | undefined {
+  if (seconds === undefined) return undefined
+  if (!/^\d{0,9}\.?\d+$/.test(seconds)) refuse(invocation, `with the time '${seconds}'`)
+  return Number(seconds) * 1_000 || undefined
 }
 
 /** @throws {UnsupportedScriptError} When the script reads a response whose content is unknown. */

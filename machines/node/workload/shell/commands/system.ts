@@ -2,117 +2,145 @@
 
 import { findServerProgram } from '../../images.ts'
 import { checkShellLimit, UnsupportedScriptError } from '../limits.ts'
-import {
-  createLiteralCommandStackFrame,
-  findShellProcess,
-  forkProcess,
-  pushShellStackFrames,
-  recordShellSimulationGap,
-  SIGNAL_NUMBERS,
-  type SignalName,
-} from '../process.ts'
+import { findShellProcess, recordShellSimulationGap, SIGNAL_NUMBERS, type SignalName } from '../process.ts'
 import { deliverSignal } from '../signals.ts'
 import { stubUnsimulatedProgram } from '../unknown.ts'
+import { assumeFileExists } from '../unknown-files.ts'
 import { resolveUser } from '../user.ts'
 import {
   failShellCommand,
-  getCommandFlags,
-  getCommandOperands,
+  resolveCommandPath,
   type ShellCommandInvocation,
   type ShellCommandOutcome,
-  type SimulatedPrograms,
   writeStdout,
 } from './command.ts'
+import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
+import { findFile } from './tool-io.ts'
 
-export const shellSystemCommands: SimulatedPrograms = {
-  sleep(invocation) {
-    const times = getCommandOperands(invocation).map(parseSleepDurationMs)
-    if (times.length === 0 || times.some(Number.isNaN)) {
-      return failShellCommand(invocation, `invalid number '${getCommandOperands(invocation)[0] ?? ''}'`)
-    }
-    return sleepFor(
-      invocation,
-      times.reduce((sum, each) => sum + each, 0),
-    )
-  },
-  usleep(invocation) {
-    const [, micros = ''] = invocation.argv
-    if (!/^\d+$/.test(micros)) return failShellCommand(invocation, `invalid number '${micros}'`)
-    return sleepFor(invocation, Math.round(Number(micros) / 1_000))
-  },
-  kill(invocation) {
-    const { option, name, args } = parseKillArguments(invocation)
-    if (name === undefined) return failShellCommand(invocation, `bad signal name '${option}'`)
-    return Math.max(0, ...args.map((pid) => killProcess(invocation, Number(pid), name)))
-  },
-  pkill: (invocation) => killByName(invocation, 'pkill'),
-  killall: (invocation) => killByName(invocation, 'killall'),
-  ps(invocation) {
-    const { run } = invocation
-    const { uid, name = String(uid), isAssumed } = resolveUser(run.settings)
-    if (isAssumed) recordShellSimulationGap(run, 'process-environment', `ps finds uid ${uid}`)
-    if (run.settings.sharesProcesses) recordShellSimulationGap(run, 'shared-processes', 'ps')
-    writeStdout(invocation, 'PID   USER     COMMAND\n')
-    for (const { pid, title } of run.processes)
-      writeStdout(invocation, `${String(pid).padStart(5)} ${name.padEnd(8)} ${title}\n`)
-    return 0
-  },
-  timeout(invocation) {
-    const [, time = '', ...argv] = invocation.argv
-    return argv[0] === 'sleep' && parseSleepDurationMs(argv[1] ?? '') > parseSleepDurationMs(time)
-      ? sleepFor(invocation, parseSleepDurationMs(time), 143)
-      : runInForeground(invocation, argv, parseSleepDurationMs(time))
-  },
-  httpd(invocation) {
-    const { argv, run } = invocation
-    const getOptionValue = (flag: string): string | undefined =>
-      argv.includes(flag) ? argv[argv.indexOf(flag) + 1] : undefined
-    const port = Number(getOptionValue('-p')?.split(':').at(-1) ?? 80)
-    checkShellLimit('listening ports', run.servers.length + 1)
-    if (!run.servers.some((server) => server.port === port))
-      run.servers = [...run.servers, { port, root: getOptionValue('-h') ?? '/' }]
-    return getCommandFlags(invocation).includes('f') ? { on: 'forever' } : 0
-  },
+const SIGNAL_SENDER = {
+  minOperands: 1,
+  syntax: '`-SIGNAL`',
+  normalizeArguments: (words: readonly string[]) =>
+    words.map((word, i) => (i === 0 || words[i - 1] === '-f' ? word.replace(/^-(\d+|\w{3,})$/, '--signal=$1') : word)),
+}
+const KILL_OPTIONS = { signal: stringOption('-s', '--signal') }
+type KillInvocation = ToolInvocation<typeof KILL_OPTIONS>
+
+export const systemTools: Tools = {
+  sleep: defineTool({
+    options: {},
+    minOperands: 1,
+    run(invocation) {
+      const { operands } = invocation
+      const invalid = operands.find((word) => Number.isNaN(parseSleepDurationMs(word)))
+      if (invalid !== undefined) return failShellCommand(invocation, `invalid number '${invalid}'`)
+      return sleepFor(
+        invocation,
+        operands.reduce((sum, word) => sum + parseSleepDurationMs(word), 0),
+      )
+    },
+  }),
+  usleep: defineTool({
+    options: {},
+    minOperands: 1,
+    maxOperands: 1,
+    run(invocation) {
+      const [micros = ''] = invocation.operands
+      if (!/^\d+$/.test(micros)) return failShellCommand(invocation, `invalid number '${micros}'`)
+      return sleepFor(invocation, Math.round(Number(micros) / 1_000))
+    },
+  }),
+  kill: defineTool({
+    ...SIGNAL_SENDER,
+    options: KILL_OPTIONS,
+    run(invocation) {
+      const signal = getSignal(invocation)
+      let failures = 0
+      for (const word of invocation.operands) {
+        if (/^[-%]|^0?$/.test(word)) refuse(invocation, `'${word}'`)
+        if (/^\d+$/.test(word)) failures += killProcess(invocation, Number(word), signal)
+        else failures += failShellCommand(invocation, `invalid number '${word}'`)
+      }
+      return failures
+    },
+  }),
+  pkill: defineTool({
+    ...SIGNAL_SENDER,
+    options: { signal: stringOption('--signal'), full: booleanOption('-f') },
+    run: (invocation) => killByName(invocation, 'pkill', invocation.options.full),
+  }),
+  killall: defineTool({
+    ...SIGNAL_SENDER,
+    options: KILL_OPTIONS,
+    run: (invocation) => killByName(invocation, 'killall'),
+  }),
+  ps: defineTool({
+    // BusyBox lists every process in one format, whatever these say.
+    options: { all: booleanOption('-A', '-a', '-e'), full: booleanOption('-f') },
+    syntax: '`aux`',
+    run(invocation) {
+      const { run, operands } = invocation
+      for (const word of operands) if (!/^[auxw]+$/.test(word)) refuse(invocation, word)
+      const { uid, name = String(uid), isAssumed } = resolveUser(run.settings)
+      if (isAssumed) recordShellSimulationGap(run, 'process-environment', `ps finds uid ${uid}`)
+      if (run.settings.sharesProcesses) recordShellSimulationGap(run, 'shared-processes', 'ps')
+      const rows = run.processes.map(({ pid, title }) => `${String(pid).padStart(5)} ${name.padEnd(8)} ${title}\n`)
+      writeStdout(invocation, `PID   USER     COMMAND\n${rows.join('')}`)
+      return 0
+    },
+  }),
+  httpd: defineTool({
+    options: { foreground: booleanOption('-f'), address: stringOption('-p'), home: stringOption('-h') },
+    maxOperands: 0,
+    run(invocation) {
+      const { run } = invocation
+      const { foreground, address = '80', home = '.' } = invocation.options
+      const [, ip = '0.0.0.0', digits] = /^(?:([\d.]+):)?(\d+)$/.exec(address) ?? refuse(invocation, `-p ${address}`)
+      if (ip !== '0.0.0.0')
+        recordShellSimulationGap(run, 'process-environment', `httpd listens on every address, not only ${ip}`)
+      const port = Number(digits)
+      const root = resolveCommandPath(invocation, home)
+      // The BusyBox image has an empty /var/www.
+      if (findFile(invocation, home) === undefined && root !== '/var/www' && !assumeFileExists(run, root))
+        return failShellCommand(invocation, `can't change directory to '${home}': No such file or directory`)
+      if (run.servers.some((server) => server.port === port))
+        return failShellCommand(invocation, 'bind: Address already in use')
+      checkShellLimit('listening ports', run.servers.length + 1)
+      run.servers = [...run.servers, { port, root, ...(foreground && { pid: invocation.process.pid }) }]
+      return foreground ? { on: 'forever' } : 0
+    },
+  }),
 }
 
 /** A sleep of no length does not block, so a loop around it is throttled like any other busy loop. */
-function sleepFor({ run }: ShellCommandInvocation, ms: number, status = 0): ShellCommandOutcome {
-  if (ms === 0) return status
-  return ms > Number.MAX_SAFE_INTEGER ? { on: 'forever' } : { on: 'time', until: run.now + ms, status }
+function sleepFor({ run }: ShellCommandInvocation, ms: number): ShellCommandOutcome {
+  if (ms === 0) return 0
+  return ms > Number.MAX_SAFE_INTEGER ? { on: 'forever' } : { on: 'time', until: run.now + ms, status: 0 }
 }
 
-/** Runs a program in a child process and waits for it. */
-function runInForeground(
-  { run, process }: ShellCommandInvocation,
-  argv: readonly string[],
-  timeoutMs: number,
-): ShellCommandOutcome {
-  const child = forkProcess(run, process, { title: argv.join(' ') })
-  if (timeoutMs > 0) child.deadline = { pid: child.pid, at: run.now + timeoutMs }
-  pushShellStackFrames(child, createLiteralCommandStackFrame(argv))
-  return { on: 'child', pid: child.pid }
-}
-
-function parseKillArguments({ argv }: ShellCommandInvocation) {
-  const args = argv.slice(1).filter((arg) => arg !== '--')
-  const [first = ''] = args
-  const option = first === '-s' ? args.splice(0, 2)[1] : first.startsWith('-') ? args.shift()?.slice(1) : 'TERM'
-  return { option, name: option === '0' ? ('0' as const) : parseSignalName(option ?? ''), args }
+function getSignal(invocation: KillInvocation): SignalName | '0' {
+  const { signal = 'TERM' } = invocation.options
+  if (signal === '0') return signal
+  return parseSignalName(signal.toUpperCase()) ?? refuse(invocation, `-${signal}`)
 }
 
 /** Only PID 1 can be found by name, and only of a well-known server is it known that it starts no other program. */
-function killByName(invocation: ShellCommandInvocation, tool: 'pkill' | 'killall'): ShellCommandOutcome {
-  const { run, process, argv } = invocation
-  const { name, args } = parseKillArguments({ ...invocation, argv: argv.filter((arg) => arg !== '-f') })
-  const [pattern = ''] = args
+function killByName(
+  invocation: KillInvocation,
+  tool: 'pkill' | 'killall',
+  matchesArguments = false,
+): ShellCommandOutcome {
+  const { run, process, operands } = invocation
+  const name = getSignal(invocation)
+  const [pattern = ''] = operands
   const { title = run.image, isShell } = findShellProcess(run, 1) ?? {}
   const [command = ''] = title.split(' ')
-  const isSupported = name !== undefined && args.length === 1 && /^\w[\w.-]*$/.test(pattern)
+  const isSupported = operands.length === 1 && /^\w[\w.-]*$/.test(pattern)
   const server = findServerProgram(run.image)
   const isUnnamed = command === run.image && server === undefined
   if (!isSupported || isShell || isUnnamed) return stubUnsimulatedProgram(invocation, tool)
   const program = command.split('/').at(-1) ?? ''
-  const text = argv.includes('-f') ? title : program
+  const text = matchesArguments ? title : program
   if (tool === 'pkill' ? text.includes(pattern) : text === pattern) return killProcess(invocation, 1, name)
   const isAlone = !run.settings.sharesProcesses && run.processes.every(({ pid }) => pid === 1 || pid === process.pid)
   if (!isAlone || program !== server) return stubUnsimulatedProgram(invocation, tool)
@@ -142,9 +170,9 @@ export function parseSignalName(text: string): SignalName | undefined {
 }
 
 /** Parses a `sleep` operand such as `1.5`, `2m` or `infinity`. Returns NaN if it is invalid. */
-function parseSleepDurationMs(text: string): number {
+export function parseSleepDurationMs(text: string): number {
   if (text.startsWith('inf')) return Number.POSITIVE_INFINITY
-  const match = /^(\d+|\d*\.\d+)([smhd]?)$/.exec(text)
+  const match = /^(\d+\.?|\d*\.\d+)([smhd]?)$/.exec(text)
   if (match === null) return Number.NaN
   const units: Readonly<Record<string, number>> = { '': 1_000, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
   return Math.round(Number(match[1]) * (units[match[2] ?? ''] as number))

@@ -1,5 +1,5 @@
 /**
- * The subset of `tar` that `kubectl cp` uses: extracts from stdin or archives to stdout. Only text files are supported.
+ * The subset of `tar` that `kubectl cp` uses. Only text files are supported.
  */
 
 import {
@@ -13,24 +13,44 @@ import {
 } from '../../files.ts'
 import { checkShellLimit, consumeShellStepBudgetForText } from '../limits.ts'
 import { type ShellRunContext, setContainerFile, writeToShellOutputSink } from '../process.ts'
-import {
-  failShellCommand,
-  handleMissingFile,
-  type ShellCommandInvocation,
-  type SimulatedPrograms,
-  writeStdout,
-} from './command.ts'
+import { assumeFileExists } from '../unknown-files.ts'
+import { failShellCommand, handleMissingFile, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
+import { booleanOption, defineTool, refuse, stringOption } from './tool.ts'
+import { describeOpenFailure, findFile, forEachInput, getText, openOutput } from './tool-io.ts'
 
-export const tarCommands: SimulatedPrograms = {
-  tar(invocation) {
-    const { argv, process } = invocation
-    const modeFlags = argv.find((word, i) => i > 0 && /^-?[a-z]*[cx]/.test(word)) ?? ''
-    const at = argv.indexOf('-C')
-    const directory = at < 0 ? process.directory : resolveAbsolutePath(argv[at + 1] ?? '', process.directory)
-    if (modeFlags.includes('x')) return extractArchive(invocation, directory)
-    const names = argv
-      .slice(argv.indexOf(modeFlags) + 2)
-      .filter((word, i, args) => word !== '-C' && args[i - 1] !== '-C')
+export const tarTool = defineTool({
+  options: {
+    create: booleanOption('-c'),
+    extract: booleanOption('-x'),
+    archive: stringOption('-f'),
+    directory: stringOption('-C'),
+    // Files have no times or owners to restore.
+    noTimes: booleanOption('-m'),
+    noOwners: booleanOption('--no-same-owner'),
+    noModes: booleanOption('--no-same-permissions'),
+  },
+  syntax: 'Uncompressed archives of text files',
+  normalizeArguments: (words) =>
+    words.map((word, i) => (i === 0 && !word.startsWith('-') ? `-${word.replace(/f(.+)/, '$1f')}` : word)),
+  run(invocation) {
+    const { process, options, operands: names } = invocation
+    const { archive = '-' } = options
+    if (options.create === options.extract) return failShellCommand(invocation, 'use one of -c and -x')
+    const directory = resolveCommandPath(invocation, options.directory ?? '.')
+    if (findFile(invocation, directory) === undefined && !assumeFileExists(invocation.run, directory))
+      return failShellCommand(invocation, `can't change directory to '${options.directory}': No such file or directory`)
+    if (options.extract) {
+      if (names.length > 0) refuse(invocation, '-x with names')
+      const texts: string[] = []
+      const status = forEachInput(
+        invocation,
+        [archive],
+        (file) => texts.push(getText(invocation, file)),
+        describeOpenFailure,
+      )
+      return status || extractArchive(invocation, texts.join(''), directory, options.noModes ? 0o022 : 0)
+    }
+    if (names.length === 0) return failShellCommand(invocation, 'empty archive')
     const missing = names.find(
       (name) => getFileEntry(invocation.run.files, resolveAbsolutePath(name, directory)) === undefined,
     )
@@ -40,19 +60,22 @@ export const tarCommands: SimulatedPrograms = {
     const members = names.flatMap((name) =>
       archivePath(invocation.run, resolveAbsolutePath(name, directory), name.replace(/^\/+/, '')),
     )
-    writeStdout(invocation, `${members.join('')}${'\0'.repeat(2 * BLOCK_SIZE)}`)
+    const sink = openOutput(invocation, archive === '-' ? '/dev/stdout' : archive)
+    if (typeof sink === 'string') return failShellCommand(invocation, `can't open '${archive}': ${sink}`)
+    writeToShellOutputSink(invocation.run, sink, `${members.join('')}${'\0'.repeat(2 * BLOCK_SIZE)}`)
     return 0
   },
-}
+})
 
 /** A tar entry is one header block followed by its content, padded to whole blocks. */
 const BLOCK_SIZE = 512
 const roundUpToBlock = (bytes: number): number => Math.ceil(bytes / BLOCK_SIZE) * BLOCK_SIZE
 
-function extractArchive(invocation: ShellCommandInvocation, directory: string): number {
-  const { run, process } = invocation
-  consumeShellStepBudgetForText(run, process.stdin.length)
-  const archive = new TextEncoder().encode(process.stdin)
+function extractArchive(invocation: ShellCommandInvocation, text: string, directory: string, umask: number): number {
+  const { run } = invocation
+  const archive = new TextEncoder().encode(text)
+  if (!text.startsWith('\0') && !text.slice(0, BLOCK_SIZE).includes('ustar'))
+    refuse(invocation, 'of anything but a plain archive')
   for (let at = 0; at + BLOCK_SIZE <= archive.length && archive[at] !== 0; ) {
     const field = (from: number, length: number): string =>
       (new TextDecoder().decode(archive.subarray(at + from, at + from + length)).split('\0', 1)[0] as string).trim()
@@ -67,7 +90,7 @@ function extractArchive(invocation: ShellCommandInvocation, directory: string): 
     else if (kind === '' || kind === '0')
       setContainerFile(run, path, {
         ...createTextFile(new TextDecoder().decode(archive.subarray(at + BLOCK_SIZE, at + BLOCK_SIZE + size))),
-        mode: Number.parseInt(field(100, 8), 8) || 0,
+        mode: Number.parseInt(field(100, 8), 8) & ~umask,
       })
     at += BLOCK_SIZE + roundUpToBlock(size)
   }

@@ -1,151 +1,208 @@
-/** Simulated BusyBox utilities that print and filter text. */
-
-import { compareStrings } from '#base/collections/compare'
-import { formatRfc3339 } from '#base/time/time'
-import { checkShellLimit, UnsupportedScriptError } from '../limits.ts'
-import { getWallClockTime } from '../process.ts'
+/** Tools that copy, count and filter text. */
+import { decodeBase64, encodeBase64, encodeUtf8 } from '#base/encoding/base64'
+import { createTextFile } from '../../files.ts'
+import { checkShellLimit, consumeShellStepBudgetForText } from '../limits.ts'
+import { failShellCommand, readStdin, type ShellCommandInvocation, splitLines } from './command.ts'
+import { decodeEscape } from './print.ts'
+import { booleanOption, defineTool, refuse, stringOption, type Tools } from './tool.ts'
 import {
-  getCommandFlags,
-  getCommandOperands,
-  readCommandInput,
-  type ShellCommandInvocation,
-  type SimulatedPrograms,
-  splitLines,
-  writeStdout,
-} from './command.ts'
+  decodeBytes,
+  describeOpenFailure,
+  forEachInput,
+  getByteSize,
+  getText,
+  isAscii,
+  openOutput,
+  parseCount,
+  printLines,
+  printText,
+  writeFileToSink,
+} from './tool-io.ts'
 
-export const shellTextCommands: SimulatedPrograms = {
-  echo(invocation) {
-    const omitsNewline = invocation.argv[1] === '-n'
-    const escaped = invocation.argv[1] === '-e'
-    const text = invocation.argv.slice(omitsNewline || escaped ? 2 : 1).join(' ')
-    writeStdout(invocation, `${escaped ? expandEscapes(text) : text}${omitsNewline ? '' : '\n'}`)
-    return 0
-  },
-  printf(invocation) {
-    const [, format = '', ...values] = invocation.argv
-    let next = 0
-    writeStdout(
+const cat = defineTool({
+  options: { numbered: booleanOption('-n') },
+  run(invocation) {
+    let count = 0
+    const addNumber = (line: string) => `${String(++count).padStart(6)}\t${line}`
+    return forEachInput(
       invocation,
-      expandEscapes(format).replace(/%[-0-9.]*([sdi%])/g, (_, kind) =>
-        kind === '%' ? '%' : (values[next++] ?? (kind === 's' ? '' : '0')),
-      ),
+      invocation.operands,
+      (file) => {
+        if (invocation.options.numbered) printLines(invocation, splitLines(getText(invocation, file)).map(addNumber))
+        else writeFileToSink(invocation, file)
+      },
+      describeOpenFailure,
     )
-    return 0
   },
-  cat(invocation) {
-    const [content, status] = readCommandInput(invocation, getCommandOperands(invocation))
-    writeStdout(invocation, content)
+})
+
+const tee = defineTool({
+  options: { append: booleanOption('-a') },
+  run(invocation) {
+    const input = createTextFile(readStdin(invocation))
+    const sinks = [invocation.process.out]
+    let status = 0
+    for (const name of invocation.operands) {
+      const sink = openOutput(invocation, name === '-' ? '/dev/stdout' : name, invocation.options.append)
+      if (typeof sink === 'string') status = failShellCommand(invocation, `${name}: ${sink}`)
+      else sinks.push(sink)
+    }
+    for (const sink of sinks) writeFileToSink(invocation, input, sink)
     return status
   },
-  sort: (invocation) => {
-    const byNumber = getCommandFlags(invocation).includes('n')
-    return transformLines(invocation, (lines) =>
-      lines.sort((a, b) =>
-        byNumber ? Number.parseFloat(a) - Number.parseFloat(b) || compareStrings(a, b) : compareStrings(a, b),
-      ),
-    )
-  },
-  uniq: (invocation) => transformLines(invocation, (lines) => lines.filter((line, i) => line !== lines[i - 1])),
-  head: (invocation) => printLineRange(invocation, (lines, count) => lines.slice(0, count)),
-  tail(invocation) {
-    const { argv, run } = invocation
-    if (argv.includes('/dev/zero')) return { on: 'memory', until: run.now + OOM_DELAY_MS }
-    const status = printLineRange(invocation, (lines, count) => (count === 0 ? [] : lines.slice(-count)))
-    return getCommandFlags(invocation).toLowerCase().includes('f') ? { on: 'forever' } : status
-  },
-  wc(invocation) {
-    const [content, status] = readCommandInput(invocation, getCommandOperands(invocation))
-    const counts = {
-      l: content.split('\n').length - 1,
-      w: content.split(/\s+/).filter(Boolean).length,
-      c: content.length,
+})
+
+const wc = defineTool({
+  options: { lines: booleanOption('-l'), words: booleanOption('-w'), bytes: booleanOption('-c') },
+  run(invocation) {
+    const { options, operands } = invocation
+    const hasSelection = Object.keys(options).length > 0
+    const columns = (['lines', 'words', 'bytes'] as const).filter((column) => !hasSelection || options[column])
+    const width = columns.length === 1 && operands.length <= 1 ? 0 : 9
+    const printRow = (counts: readonly number[], name: string) => {
+      const row = counts.map((count) => String(count).padStart(width)).join(' ')
+      printLines(invocation, [operands.length === 0 ? row : `${row} ${name}`])
     }
-    const selected = getCommandFlags(invocation).replace(/[^lwc]/g, '') || 'lwc'
-    writeStdout(invocation, `${[...selected].map((each) => counts[each as 'l']).join(' ')}\n`)
+    let totals = columns.map(() => 0)
+    const status = forEachInput(invocation, operands, (file, name) => {
+      const counts = columns.map((column) => {
+        if (column === 'bytes') return getByteSize(file)
+        // Only a printable ASCII character starts a word.
+        return getText(invocation, file).match(column === 'lines' ? /\n/g : /[!-~][^ \t-\r]*/g)?.length ?? 0
+      })
+      totals = totals.map((total, i) => total + (counts[i] ?? 0))
+      printRow(counts, name)
+    })
+    if (operands.length > 1) printRow(totals, 'total')
     return status
   },
-  date(invocation) {
-    const { run } = invocation
-    if (invocation.argv.some((arg) => /^-u?[drs]|^--(?:date|reference|set)/.test(arg)))
-      throw new UnsupportedScriptError('date for another time than the present')
-    const format = getCommandOperands(invocation).find((each) => each.startsWith('+'))
-    const now = getWallClockTime(run)
-    run.hasReadClock = true
-    const iso = formatRfc3339(now)
-    const [day = '', clock = ''] = iso.replace('Z', '').split('T')
-    const fields: Readonly<Record<string, string>> = {
-      s: String(Math.floor(now / 1_000)),
-      N: String(Math.round((now % 1_000) * 1_000_000)).padStart(9, '0'),
-      F: day,
-      T: clock,
-      H: clock.slice(0, 2),
-      M: clock.slice(3, 5),
-      S: clock.slice(6, 8),
-      Y: day.slice(0, 4),
-      m: day.slice(5, 7),
-      d: day.slice(8, 10),
-    }
-    writeStdout(
-      invocation,
-      `${format === undefined ? iso : format.slice(1).replace(/%(.)/g, (match, key) => fields[key] ?? match)}\n`,
-    )
-    return 0
-  },
-  tr(invocation) {
-    const [from = [], to = []] = getCommandOperands(invocation).slice(0, 2).map(expandCharacterSet)
-    const options = getCommandFlags(invocation)
-    if (options !== '' && options !== '-d') throw new UnsupportedScriptError(`tr ${options}`)
-    const replacements = new Map(from.map((char, i) => [char, options === '-d' ? '' : (to[i] ?? to.at(-1) ?? '')]))
-    const [content] = readCommandInput(invocation, [])
-    writeStdout(invocation, Array.from(content, (char) => replacements.get(char) ?? char).join(''))
-    return 0
-  },
-}
+})
 
-/** The characters of an operand of `tr`, with ASCII ranges such as `a-z` written out. */
-function expandCharacterSet(set: string): readonly string[] {
+const uniq = defineTool({
+  options: { count: booleanOption('-c'), repeated: booleanOption('-d'), unique: booleanOption('-u') },
+  maxOperands: 1,
+  run: (invocation) =>
+    forEachInput(
+      invocation,
+      invocation.operands,
+      (file) => {
+        const { options } = invocation
+        const groups: { line: string; count: number }[] = []
+        for (const line of splitLines(getText(invocation, file))) {
+          const last = groups.at(-1)
+          if (last?.line === line) last.count++
+          else groups.push({ line, count: 1 })
+        }
+        const shown = groups.filter(({ count }) => (count === 1 ? !options.repeated : !options.unique))
+        printLines(
+          invocation,
+          shown.map(({ line, count }) => (options.count ? `${String(count).padStart(7)} ${line}` : line)),
+        )
+      },
+      describeOpenFailure,
+    ),
+})
+
+const cut = defineTool({
+  options: {
+    bytes: stringOption('-b', '-c'),
+    fields: stringOption('-f'),
+    delimiter: stringOption('-d'),
+    onlyDelimited: booleanOption('-s'),
+  },
+  run(invocation) {
+    const { bytes, fields, delimiter = '\t', onlyDelimited } = invocation.options
+    const list = fields ?? bytes
+    if (list === undefined) return failShellCommand(invocation, 'expected a list of bytes, characters, or fields')
+    if (bytes !== undefined && Object.keys(invocation.options).length > 1) refuse(invocation, '-c with other options')
+    if (!/^[\t -~]$/.test(delimiter)) refuse(invocation, `-d '${delimiter}'`)
+    const ranges = list.split(',').map((range) => {
+      if (!/^(?:[1-9]\d*)?(?:-(?:[1-9]\d*)?)?$/.test(range) || !/\d/.test(range))
+        refuse(invocation, `with the list '${list}'`)
+      const [first, last = first] = range.split('-')
+      return { first: Number(first || 1), last: Number(last || Infinity) }
+    })
+    if (ranges.some(({ first, last }) => first > last)) refuse(invocation, `with the list '${list}'`)
+    const isSelected = (_: unknown, i: number) => ranges.some(({ first, last }) => first <= i + 1 && i + 1 <= last)
+    const cutLine = (line: string): string[] => {
+      if (fields === undefined) return [decodeBytes(invocation, encodeUtf8(line).filter(isSelected))]
+      if (line.includes(delimiter)) return [line.split(delimiter).filter(isSelected).join(delimiter)]
+      return onlyDelimited ? [] : [line]
+    }
+    return forEachInput(invocation, invocation.operands, (file) => {
+      consumeShellStepBudgetForText(invocation.run, file.content.length * ranges.length)
+      printLines(invocation, splitLines(getText(invocation, file)).flatMap(cutLine))
+    })
+  },
+})
+
+const ASCII = Array.from({ length: 128 }, (_, code) => String.fromCharCode(code))
+const CHARACTER_CLASSES = new Map([
+  ['[:alnum:]', /[\da-z]/i],
+  ['[:alpha:]', /[a-z]/i],
+  ['[:blank:]', /[\t ]/],
+  ['[:digit:]', /\d/],
+  ['[:lower:]', /[a-z]/],
+  ['[:punct:]', /[!-/:-@[-`{-~]/],
+  ['[:space:]', /\s/],
+  ['[:upper:]', /[A-Z]/],
+])
+
+/** Returns the characters of an operand of `tr`, with ranges and classes written out. */
+function expandCharacterSet(invocation: ShellCommandInvocation, set: string): readonly string[] {
   checkShellLimit('characters in a pattern', set.length)
-  if (set.includes('[:')) throw new UnsupportedScriptError('character classes in tr')
-  const expandRange = (range: string): string => {
-    const [first, last] = [range.charCodeAt(0), range.charCodeAt(2)]
-    return Array.from({ length: last - first + 1 }, (_, i) => String.fromCharCode(first + i)).join('')
-  }
-  return Array.from(expandEscapes(set).replace(/[ -~]-[ -~]/g, expandRange))
+  // Versions of BusyBox disagree on whether an escaped dash forms a range.
+  if (!isAscii(set) || /\[=|\\-/.test(set)) refuse(invocation, set)
+  const decoded = set.replace(/\\(?:[0-7]{1,3}|x[\da-fA-F]{1,2}|.)/gs, (sequence) => decodeEscape(invocation, sequence))
+  return (decoded.match(/\[:\w+:\]|.-.|./gs) ?? []).flatMap((token) => {
+    if (token.length === 1) return [token]
+    if (token.length === 3) return ASCII.slice(token.charCodeAt(0), token.charCodeAt(2) + 1)
+    const members = CHARACTER_CLASSES.get(token) ?? refuse(invocation, token)
+    return ASCII.filter((char) => members.test(char))
+  })
 }
 
-/** In recordings, `tail /dev/zero` reaches a memory limit of a few MiB within half a second. */
-const OOM_DELAY_MS = 300
+const tr = defineTool({
+  options: { complement: booleanOption('-c'), delete: booleanOption('-d'), squeeze: booleanOption('-s') },
+  optionPosition: 'first',
+  minOperands: 1,
+  maxOperands: 2,
+  syntax: 'ASCII characters, ranges and common classes',
+  run(invocation) {
+    const { options, operands } = invocation
+    const [listed = [], to] = operands.map((set) => expandCharacterSet(invocation, set))
+    if (to?.length === 0) return failShellCommand(invocation, 'STRING2 cannot be empty')
+    const from = options.complement ? ASCII.filter((char) => !listed.includes(char)) : listed
+    const replacements = new Map(from.map((char, i) => [char, options.delete ? '' : (to?.[i] ?? to?.at(-1) ?? char)]))
+    const squeezed = new Set(options.squeeze ? (to ?? from) : [])
+    return forEachInput(invocation, [], ({ content }) => {
+      if (options.complement && !isAscii(content)) refuse(invocation, '-c of text other than ASCII')
+      const output: string[] = []
+      for (const char of content) {
+        const replacement = replacements.get(char) ?? char
+        const isRepeat = replacement === output.at(-1) && squeezed.has(replacement)
+        if (replacement !== '' && !isRepeat) output.push(replacement)
+      }
+      printText(invocation, output.join(''))
+    })
+  },
+})
 
-function transformLines(invocation: ShellCommandInvocation, change: (lines: string[]) => readonly string[]): number {
-  const [content, status] = readCommandInput(invocation, getCommandOperands(invocation))
-  writeStdout(
-    invocation,
-    change(splitLines(content))
-      .map((line) => `${line}\n`)
-      .join(''),
-  )
-  return status
-}
+const base64 = defineTool({
+  options: { decode: booleanOption('-d'), width: stringOption('-w') },
+  maxOperands: 1,
+  run: (invocation) =>
+    forEachInput(invocation, invocation.operands, (file) => {
+      const text = getText(invocation, file)
+      if (invocation.options.decode) {
+        const { bytes, errorOffset } = decodeBase64(text.replaceAll('\n', ''))
+        if (errorOffset !== undefined) refuse(invocation, '-d of invalid input')
+        return printText(invocation, decodeBytes(invocation, bytes))
+      }
+      const width = parseCount(invocation, invocation.options.width ?? '76')
+      if (width === 0) return printText(invocation, encodeBase64(text))
+      return printLines(invocation, encodeBase64(text).match(new RegExp(`.{1,${width}}`, 'g')) ?? [])
+    }),
+})
 
-/** Implements `head` and `tail`. The count is written `-n 3`, `-n3` or `-3` and defaults to 10. */
-function printLineRange(
-  invocation: ShellCommandInvocation,
-  selectLines: (lines: readonly string[], count: number) => readonly string[],
-): number {
-  const [, countArg] = /(?:^| )-n? ?(\d+)/.exec(invocation.argv.join(' ')) ?? []
-  const files = getCommandOperands(invocation).filter((each) => each !== countArg)
-  const [content, status] = readCommandInput(invocation, files)
-  writeStdout(
-    invocation,
-    selectLines(splitLines(content), Number(countArg ?? 10))
-      .map((line) => `${line}\n`)
-      .join(''),
-  )
-  return status
-}
-
-function expandEscapes(text: string): string {
-  const codes: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '\\': '\\' }
-  return text.replace(/\\([ntr\\])/g, (_, code) => codes[code] as string)
-}
+export const textTools: Tools = { base64, cat, cut, tee, tr, uniq, wc }

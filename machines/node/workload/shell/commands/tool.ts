@@ -1,15 +1,16 @@
 /** A tool of the shell is one record that declares its options. One parser reads them, and refuses any other. */
-import { UnsupportedScriptError } from '../limits.ts'
+import { checkShellLimit, UnsupportedScriptError } from '../limits.ts'
 import { failShellCommand, type ShellCommandInvocation, type ShellCommandOutcome } from './command.ts'
 
-/** The last of a repeated `string` option counts. A `list` keeps every value. */
+/** The last of a repeated `string` option counts. A `list` keeps every value, and a `command` takes all further words. */
 interface OptionTypes {
   readonly boolean: true
   readonly string: string
   readonly list: readonly string[]
+  readonly command: readonly string[]
 }
 
-export interface ToolOption {
+interface ToolOption {
   readonly type: keyof OptionTypes
   /** Each way to write the option, such as `-n` and `--lines`. */
   readonly spellings: readonly string[]
@@ -33,6 +34,18 @@ export interface Tool<Options extends ToolOptions = ToolOptions> {
    * own, such as `test`, takes them `nowhere`, and must itself refuse what it lacks. Default `anywhere`.
    */
   readonly optionPosition?: 'anywhere' | 'first' | 'nowhere'
+  /** Whether a word with one dash is a single option, as in `nslookup -type=a`. */
+  readonly hasOnlyLongOptions?: boolean
+  /** Fewer operands are an error of the script. Default 0. */
+  readonly minOperands?: number
+  /** More operands are not simulated. */
+  readonly maxOperands?: number
+  /** The exit code for a missing operand or value. Default 1. */
+  readonly failureStatus?: number
+  /** The operands and formats that the tool understands, as Markdown for the reference. */
+  readonly syntax?: string
+  /** Rewrites a traditional form, such as `head -3`, as ordinary options. */
+  normalizeArguments?(words: readonly string[]): readonly string[]
   run(invocation: ToolInvocation<Options>): ShellCommandOutcome
 }
 
@@ -40,15 +53,28 @@ export type Tools = Readonly<Record<string, Tool>>
 
 export const defineTool = <const Options extends ToolOptions>(tool: Tool<Options>): Tool => tool as Tool
 
-/**
- * Reads the arguments as `getopt_long` does, and runs the tool.
- *
- * @throws {UnsupportedScriptError} For an option that the tool does not declare.
- */
+/** Reports a use of a tool as not simulated. `usage` follows the tool's name in the message. */
+export function refuse({ argv }: Pick<ShellCommandInvocation, 'argv'>, usage: string): never {
+  throw new UnsupportedScriptError(`${argv[0]} ${usage}`)
+}
+
+/** @throws {UnsupportedScriptError} For an option or operand that the tool does not declare. */
 export function runTool(tool: Tool, invocation: ShellCommandInvocation): ShellCommandOutcome {
-  const [program, ...words] = invocation.argv
+  const { options, operands, incomplete } = parseToolArguments(tool, invocation.argv)
+  const { minOperands = 0, maxOperands = Infinity, failureStatus } = tool
+  if (incomplete !== undefined)
+    return failShellCommand(invocation, `option requires an argument: ${incomplete}`, failureStatus)
+  if (operands.length < minOperands) return failShellCommand(invocation, 'missing operand', failureStatus)
+  if (operands.length > maxOperands) refuse(invocation, `with the operand ${operands[maxOperands]}`)
+  return tool.run({ ...invocation, options, operands })
+}
+
+/** Reads the arguments as `getopt_long` does. `incomplete` is a last option that lacks its value. */
+function parseToolArguments(tool: Tool, argv: readonly string[]) {
+  const words = [...(tool.normalizeArguments?.(argv.slice(1)) ?? argv.slice(1))]
   const options: Record<string, OptionTypes[keyof OptionTypes]> = {}
   const operands: string[] = []
+  let optionCount = 0
   while (tool.optionPosition !== 'nowhere' && words.length > 0) {
     const word = words.shift() as string
     if (word === '--') break
@@ -57,30 +83,33 @@ export function runTool(tool: Tool, invocation: ShellCommandInvocation): ShellCo
       if (tool.optionPosition === 'first') break
       continue
     }
-    const { spelling, attached } = splitOption(word)
+    checkShellLimit('arguments', ++optionCount)
+    const { spelling, attached } = splitOption(word, tool.hasOnlyLongOptions ?? word.startsWith('--'))
     const declared = Object.entries(tool.options).find(([, { spellings }]) => spellings.includes(spelling))
-    if (declared === undefined) throw new UnsupportedScriptError(`${program} ${spelling}`)
-    const [name, { type }] = declared
+    const [name, { type }] = declared ?? refuse({ argv }, spelling)
     if (type === 'boolean') {
       options[name] = true
       if (attached === undefined) continue
-      if (word.startsWith('--') || attached.startsWith('-'))
-        throw new UnsupportedScriptError(`${program} ${spelling} with a value`)
+      if (word.startsWith('--') || attached.startsWith('-')) refuse({ argv }, `${spelling} with a value`)
       // The rest of a word such as `-rn` holds further options.
       words.unshift(`-${attached}`)
       continue
     }
     const value = attached ?? words.shift()
-    if (value === undefined) return failShellCommand(invocation, `option requires an argument: ${spelling}`)
+    if (value === undefined) return { options, operands, incomplete: spelling }
     if (type === 'string') options[name] = value
+    else if (type === 'command') options[name] = [value, ...words.splice(0)]
     else options[name] = [...((options[name] ?? []) as readonly string[]), value]
   }
-  return tool.run({ ...invocation, options, operands: [...operands, ...words] })
+  return { options, operands: [...operands, ...words] }
 }
 
 /** Splits `--lines=3` or `-n3` into the option and what follows it. */
-function splitOption(word: string): { readonly spelling: string; readonly attached?: string | undefined } {
-  if (!word.startsWith('--')) return { spelling: word.slice(0, 2), attached: word.slice(2) || undefined }
+function splitOption(
+  word: string,
+  isLong: boolean,
+): { readonly spelling: string; readonly attached?: string | undefined } {
+  if (!isLong) return { spelling: word.slice(0, 2), attached: word.slice(2) || undefined }
   const equalsAt = word.indexOf('=')
   if (equalsAt < 0) return { spelling: word }
   return { spelling: word.slice(0, equalsAt), attached: word.slice(equalsAt + 1) }

@@ -102,7 +102,6 @@ describe('work is bounded', () => {
     Object.entries({
       'sleep 0': 'while :; do sleep 0; done',
       'usleep 1': 'while :; do usleep 1; done',
-      'timeout 0': 'while :; do timeout 0 sleep 1; done',
       'endless seq': 'seq 1 0 2 > /dev/null',
       yes: 'yes',
       'string doubling': 'a=x; while :; do a=$a$a; done',

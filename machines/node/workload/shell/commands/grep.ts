@@ -1,0 +1,125 @@
+/** `grep`, `egrep` and `fgrep`. */
+import type { FileEntry } from '../../files.ts'
+import { compileShellPattern, findPatternMatches, type ShellPatternSyntax, translateShellPattern } from '../patterns.ts'
+import { failShellCommand, type ShellCommandInvocation, splitLines } from './command.ts'
+import { readDirectory } from './listing.ts'
+import { booleanOption, defineTool, listOption, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
+import { findFile, forEachInput, getText, joinPath, parseCount, printLines } from './tool-io.ts'
+
+const GREP_OPTIONS = {
+  patterns: listOption('-e'),
+  extended: booleanOption('-E'),
+  fixed: booleanOption('-F'),
+  ignoreCase: booleanOption('-i'),
+  invert: booleanOption('-v'),
+  wholeWord: booleanOption('-w'),
+  wholeLine: booleanOption('-x'),
+  asText: booleanOption('-a'),
+  count: booleanOption('-c'),
+  onlyNames: booleanOption('-l'),
+  onlyMatching: booleanOption('-o'),
+  quiet: booleanOption('-q'),
+  noErrors: booleanOption('-s'),
+  lineNumbers: booleanOption('-n'),
+  noNames: booleanOption('-h'),
+  withNames: booleanOption('-H'),
+  recursive: booleanOption('-r'),
+  maxCount: stringOption('-m'),
+  after: stringOption('-A'),
+  before: stringOption('-B'),
+  context: stringOption('-C'),
+}
+type GrepInvocation = ToolInvocation<typeof GREP_OPTIONS>
+
+const defineGrep = (syntax: ShellPatternSyntax) =>
+  defineTool({
+    options: GREP_OPTIONS,
+    failureStatus: 2,
+    syntax: 'No back-references',
+    run: (invocation) => runGrep(invocation, syntax),
+  })
+
+export const grepTools: Tools = { grep: defineGrep('basic'), egrep: defineGrep('extended'), fgrep: defineGrep('fixed') }
+
+/** Returns a function that lists the matches in a line, or undefined for an invalid pattern. */
+function compileSearch(
+  { run, options }: GrepInvocation,
+  patterns: readonly string[],
+  defaultSyntax: ShellPatternSyntax,
+) {
+  let syntax = options.extended ? 'extended' : defaultSyntax
+  if (options.fixed) syntax = 'fixed'
+  const source = patterns
+    .flatMap((each) => each.split('\n'))
+    .map((each) => translateShellPattern(each, syntax))
+    .join('|')
+  const pattern = compileShellPattern(run, options.wholeLine ? `^(?:${source})$` : source, options.ignoreCase)
+  if (pattern === undefined) return undefined
+  return (line: string): readonly string[] => {
+    const matches: string[] = []
+    for (const match of findPatternMatches(run, pattern, line)) {
+      if (options.wholeWord && /\w/.test(line.charAt(match.start() - 1) + line.charAt(match.end()))) continue
+      matches.push(line.slice(match.start(), match.end()))
+      if (!options.onlyMatching) break
+    }
+    return matches
+  }
+}
+
+function listFilesBelow(invocation: ShellCommandInvocation, name: string): readonly string[] {
+  if (findFile(invocation, name)?.kind !== 'directory') return [name]
+  return readDirectory(invocation, name).flatMap((child) => listFilesBelow(invocation, joinPath(name, child)))
+}
+
+function runGrep(invocation: GrepInvocation, syntax: ShellPatternSyntax): number {
+  const { options } = invocation
+  const operands = [...invocation.operands]
+  const patterns = options.patterns ?? operands.splice(0, 1)
+  if (patterns.length === 0) return failShellCommand(invocation, 'no pattern', 2)
+  // BusyBox then also prints parts of words, and GNU does not.
+  if (options.onlyMatching && options.wholeWord) refuse(invocation, '-o with -w')
+  const search = compileSearch(invocation, patterns, syntax)
+  if (search === undefined) return failShellCommand(invocation, `bad regex '${patterns.join('\n')}'`, 2)
+  const names = options.recursive ? operands.flatMap((name) => listFilesBelow(invocation, name)) : operands
+  if (names.length === 0 && operands.length > 0) return 1
+  const showsNames = !options.noNames && (options.withNames || operands.length > 1 || names[0] !== operands[0])
+  const maxCount = options.maxCount === undefined ? Infinity : parseCount(invocation, options.maxCount)
+  const before = parseCount(invocation, options.before ?? options.context ?? '0')
+  const after = parseCount(invocation, options.after ?? options.context ?? '0')
+  if (before + after > 0 && (options.onlyMatching || options.maxCount || names.length > 1))
+    refuse(invocation, 'with context and -o, -m or several files')
+  let hasMatch = false
+  const visit = (file: FileEntry, operand: string) => {
+    const name = operand === '-' ? '(standard input)' : operand
+    const lines = splitLines(getText(invocation, file))
+    const matches = lines.map(search)
+    const selected = [...lines.keys()]
+      .filter((i) => (matches[i]?.length === 0) === (options.invert === true))
+      .slice(0, maxCount)
+    hasMatch ||= selected.length > 0
+    if (options.quiet) return 0
+    if (options.onlyNames) return printLines(invocation, selected.length > 0 ? [name] : [])
+    if (options.count) return printLines(invocation, [`${showsNames ? `${name}:` : ''}${selected.length}`])
+    const format = (i: number, mark: string, text = lines[i]) =>
+      `${showsNames ? name + mark : ''}${options.lineNumbers ? `${i + 1}${mark}` : ''}${text}`
+    if (options.onlyMatching)
+      return printLines(
+        invocation,
+        selected.flatMap((i) => (matches[i] ?? []).filter(Boolean).map((text) => format(i, ':', text))),
+      )
+    const selectedSet = new Set(selected)
+    const output: string[] = []
+    let next = 0
+    for (const i of selected) {
+      if (before + after > 0 && next > 0 && i - before > next) output.push('--')
+      for (next = Math.max(next, i - before); next <= i + after && next < lines.length; next++)
+        output.push(format(next, selectedSet.has(next) ? ':' : '-'))
+    }
+    return printLines(invocation, output)
+  }
+  const status = forEachInput(invocation, names, visit, (name) =>
+    options.noErrors || (hasMatch && options.quiet) ? undefined : name,
+  )
+  if (status > 0 && !(hasMatch && options.quiet)) return 2
+  return hasMatch ? 0 : 1
+}
