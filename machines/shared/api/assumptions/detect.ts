@@ -42,6 +42,7 @@ const KNOWN_STORAGE_PARAMETER =
 const hasUnknownStorageParameter = (parameters: unknown): boolean =>
   Object.keys(parameters as object).some((key) => !KNOWN_STORAGE_PARAMETER.test(key))
 
+const PROBES = ['startupProbe', 'readinessProbe', 'livenessProbe']
 const isLocalhost = (type: unknown): boolean => type === 'Localhost'
 const LOCAL_APPARMOR_ANNOTATION = /^container\.apparmor\.security\.beta\.kubernetes\.io\/[^=]*=localhost\//
 
@@ -59,6 +60,9 @@ function podRules(kind: string): readonly Rule[] {
       rule('apparmor-profile', `${path}.securityContext.appArmorProfile.type`, isLocalhost),
       rule('seccomp-profile', `${path}.securityContext.seccompProfile.type`, isLocalhost),
     ]),
+    ...containers.flatMap((path) =>
+      PROBES.map((probe) => rule('tls', `${path}.${probe}.httpGet.scheme`, (scheme) => scheme === 'HTTPS')),
+    ),
     ...containers.map((path) => rule('block-device', `${path}.volumeDevices.*`)),
   ]
 }

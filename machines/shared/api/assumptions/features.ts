@@ -412,7 +412,8 @@ export const SIMULATION_GAPS = {
   },
   tls: {
     category: 'assumed',
-    assumed: 'The TLS handshakes of a Node.js program succeed: no certificate is checked.',
+    assumed:
+      'The TLS handshakes of programs and probes succeed: neither the certificate nor the protocol of the port is checked.',
     override: 'Test certificates on a real cluster.',
   },
   'external-host': {

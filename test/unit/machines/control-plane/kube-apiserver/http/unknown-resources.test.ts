@@ -1,4 +1,8 @@
 import { expect, test } from 'vitest'
+import { SIMULATION_SIGNING_KEY } from '#api/authentication/service-account-token'
+import { resolveFeatures } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
+import { routeHttpRequest } from '#control-plane/kube-apiserver/http'
 import { authorizeUnknownResource } from '#control-plane/kube-apiserver/http/unknown-resources'
 import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 
@@ -21,4 +25,16 @@ test('authorized users, non-resource URLs and unknown methods are not rejected',
     getErrorMessage('GET', '/metrics'),
     getErrorMessage('TRACE', '/api/v1/nopes'),
   ]).toEqual([undefined, undefined, undefined])
+})
+test.each([
+  ['/metrics', true],
+  ['/openid/v1/jwks', true],
+  ['/nope', false],
+])('the response to %s warns that it is not simulated: %s', (path, warns) => {
+  const profile = getApiProfile(resolveFeatures({ kubernetesVersion: '1.34', featureGates: {} }))
+  const server = { cache: EMPTY_WATCH_CACHE, now: 0, profile, tokenKey: SIMULATION_SIGNING_KEY }
+  const request = { method: 'GET', path, headers: {}, body: new Uint8Array() }
+  const route = routeHttpRequest(server, request, { name: 'admin', groups: ['system:masters'] })
+  expect(route).toMatchObject({ response: { code: 404 } })
+  expect(JSON.stringify(route).includes(`${path} is not simulated`)).toBe(warns)
 })
