@@ -36,6 +36,8 @@ interface ScriptEnvironment {
 }
 
 export interface ComparisonOptions {
+  /** Another real shell that runs the script, so that BusyBox supplies only the tools. */
+  readonly shell?: 'bash' | 'dash'
   /** Commands that run before each script. */
   readonly setup?: string
   /** An assumption that the scripts may raise. */
@@ -63,8 +65,8 @@ function installApplets(busybox: string, programs: ComparisonOptions['programs']
   return root
 }
 
-async function runInBusyBox(script: string, { directory, variables }: ScriptEnvironment) {
-  const child = spawn('sh', ['-c', script], {
+async function runInBusyBox(script: string, { directory, variables }: ScriptEnvironment, shell = 'sh') {
+  const child = spawn(shell, ['-c', script], {
     cwd: directory,
     env: variables,
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -87,12 +89,12 @@ async function runInBusyBox(script: string, { directory, variables }: ScriptEnvi
 export function runInSimulatedShell(
   script: string,
   environment: ScriptEnvironment,
-  { respond, programs }: ComparisonOptions = {},
+  { respond, programs, shell }: ComparisonOptions = {},
 ) {
   const files = { ...emptyFileSystem, files: emptyFileSystem.files.set(environment.directory, DIRECTORY_ENTRY) }
   const container = { hostname: hostname(), image: 'busybox', files, hasOtherPrograms: programs !== undefined, now: 0 }
   const [idle] = startShell({ ...container, ...environment, argv: ['sleep', 'infinity'] })
-  const [started, first] = startExecProcess(idle, 0, { ...environment, argv: ['sh', '-c', script] })
+  const [started, first] = startExecProcess(idle, 0, { ...environment, argv: [shell ?? 'sh', '-c', script] })
   const outputs = [first]
   let state = started
   const apply = ([next, output]: readonly [ShellState, ShellRunOutput, ...unknown[]]) => {
@@ -121,7 +123,8 @@ export function runInSimulatedShell(
  * Each script starts in an empty temporary folder. It runs on this machine, so it must write nowhere else.
  */
 export function testAgainstBusyBox(scripts: readonly string[], options: ComparisonOptions = {}): void {
-  const { setup = '', programs } = options
+  const { setup = '', shell } = options
+  const programs = shell === undefined ? options.programs : { ...options.programs, [shell]: shell }
   let root: string | undefined
   afterAll(() => {
     if (root !== undefined) rmSync(root, { recursive: true, force: true })
@@ -134,10 +137,14 @@ export function testAgainstBusyBox(scripts: readonly string[], options: Comparis
       root ??= installApplets(BUSYBOX as string, programs)
       const directory = mkdtempSync(join(root, 'work-'))
       const variables = { PATH: join(root, 'bin'), HOME: directory, TZ: 'UTC', ...options.variables }
-      const real = await runInBusyBox(setup + script, {
-        directory,
-        variables: { ...variables, ...options.realVariables },
-      })
+      const real = await runInBusyBox(
+        setup + script,
+        {
+          directory,
+          variables: { ...variables, ...options.realVariables },
+        },
+        shell,
+      )
       const { stdout, stderr, exitCode, gaps } = runInSimulatedShell(setup + script, { directory, variables }, options)
       expect(gaps.filter(({ feature }) => feature !== 'base-image' && feature !== options.assumes)).toEqual([])
       const haveBothComplained = stderr !== '' && real.stderr !== ''

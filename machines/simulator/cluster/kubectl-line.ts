@@ -3,10 +3,11 @@ import type { Manifests } from '#cluster-core/queries/resource-types'
 import { CommandLineError, listPaths, parseCommandLine } from '#machines/kubectl/command-line'
 import { MANIFEST_EXTENSION } from '#machines/kubectl/selection'
 import { VERBS } from '#machines/kubectl/verbs/index'
-import { ShellSyntaxError, splitWords } from '#machines/node/workload/shell/lexer'
+import { ShellSyntaxError } from '#machines/node/workload/shell/errors'
 import { listApiObjects } from '#manifests/typed-objects'
 import { formatCommandLine, type KubectlCommandLine, type KubectlFile } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
+import { splitWords } from './split-words.ts'
 
 /** Text that is quoted as in a shell, or the arguments. */
 export type CommandLine = string | readonly string[]

@@ -39,9 +39,12 @@ export function fastForwardShellIdleLoop(state: ShellState, at: number, periodMs
 }
 
 function haveEqualProcesses(a: ShellState, b: ShellState): boolean {
-  return deepEqual(
-    a.processes.map((process) => shiftTimes(process, -a.now)),
-    b.processes.map((process) => shiftTimes(process, -b.now)),
+  return (
+    deepEqual(a.pipes, b.pipes) &&
+    deepEqual(
+      a.processes.map((process) => shiftTimes(process, -a.now)),
+      b.processes.map((process) => shiftTimes(process, -b.now)),
+    )
   )
 }
 

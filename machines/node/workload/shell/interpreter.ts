@@ -3,10 +3,13 @@
  * that the process can be suspended whenever it blocks.
  */
 import { loadScript } from './commands/launchers.ts'
-import { listCommandSubstitutions, ShellWordExpander } from './expansion.ts'
-import { checkShellLimit, consumeShellStepBudgetForText, SHELL_LIMITS } from './limits.ts'
-import { matchesGlob } from './patterns.ts'
+import { runTest } from './conditional.ts'
+import { PendingSubstitution, ShellWordExpander } from './expansion.ts'
+import { matchesGlob } from './glob.ts'
+import { checkShellLimit, consumeShellStepBudgetForText, SHELL_LIMITS, UnsupportedScriptError } from './limits.ts'
+import { hasWriter, NO_INPUT, openPipe, takeFromPipe } from './pipes.ts'
 import {
+  canReplaceShell,
   createShellScriptStackFrame,
   forkProcess,
   getWallClockTime,
@@ -19,43 +22,50 @@ import {
   writeToShellOutputSink,
 } from './process.ts'
 import { exitProcess } from './process-exit.ts'
-import { applyRedirections } from './redirect.ts'
-import { runSimpleCommand } from './simple-command.ts'
-import type {
-  ShellAndOrList,
-  ShellCaseCommand,
-  ShellCommand,
-  ShellCommandGroup,
-  ShellForLoop,
-  ShellPipeline,
-  ShellSimpleCommand,
-  ShellWord,
-} from './syntax.ts'
+import { applyRedirections, expandRedirections } from './redirect.ts'
+import { invokeCommand, runSimpleCommand } from './simple-command.ts'
+import type { ShellAndOrList, ShellCaseCommand, ShellCommand, ShellPipeline, ShellScript } from './syntax.ts'
+import { leaveFrame, unwindStack } from './unwind.ts'
+import { setVariable } from './variables.ts'
+
+type Frame<Kind> = Extract<ShellStackFrame, { is: Kind }>
 
 /** Performs one step of a process that is not blocked. */
 export function stepShellProcess(run: ShellRunContext, process: Mutable<ShellProcess>): void {
   const [signal, ...later] = process.pendingSignals
-  if (signal !== undefined) {
-    process.pendingSignals = later
-    pushShellStackFrames(
-      process,
-      { is: 'trapped', status: process.status },
-      loadScript(run, process.traps[signal] ?? ''),
-    )
-    return
-  }
   const frame = process.frames.at(-1)
+  if (signal !== undefined && !isWithinCommand(frame)) {
+    process.pendingSignals = later
+    return runTrap(run, process, signal)
+  }
   if (frame === undefined) return exitWithTrap(run, process, process.status)
   process.frames = process.frames.slice(0, -1)
   advance(run, process, frame)
 }
 
+/** A trap runs only after the current command has finished, and its redirections are undone. */
+function isWithinCommand(frame: ShellStackFrame | undefined): boolean {
+  if (frame?.is === 'expanding') return frame.substitution !== undefined
+  return frame !== undefined && ['pipeline', 'invoking', 'restoring', 'assigned'].includes(frame.is)
+}
+
+function runTrap(run: ShellRunContext, process: Mutable<ShellProcess>, name: string): void {
+  const handler = loadScript(run, process.traps[name] ?? '', process.dialect)
+  pushShellStackFrames(process, { is: 'trapped', name, status: process.status }, handler)
+}
+
 /** Exits the process, first running its EXIT trap if it has one. */
 function exitWithTrap(run: ShellRunContext, process: Mutable<ShellProcess>, status: number): void {
   const { EXIT, ...traps } = process.traps
-  if (EXIT === undefined || EXIT === '') return exitProcess(run, process, status)
+  const isInExitTrap = process.frames.some((frame) => frame.is === 'trapped' && frame.name === 'EXIT')
+  if (!EXIT || isInExitTrap) return exitProcess(run, process, status)
+  // The trap sees the local variables of the `exit`, and in Bash also its redirections.
+  if (process.dialect !== 'bash')
+    for (const frame of process.frames.toReversed()) if (frame.is === 'restoring') leaveFrame(process, frame)
+  process.status = status
+  process.frames = [{ is: 'exiting', status }]
+  runTrap(run, process, 'EXIT')
   process.traps = traps
-  process.frames = [{ is: 'exiting', status }, loadScript(run, EXIT)]
 }
 
 function advance(run: ShellRunContext, process: Mutable<ShellProcess>, frame: ShellStackFrame): void {
@@ -65,20 +75,19 @@ function advance(run: ShellRunContext, process: Mutable<ShellProcess>, frame: Sh
     case 'andOr':
       return continueAndOr(run, process, frame)
     case 'pipeline':
-      return continuePipeline(run, process, frame)
+      return waitForPipeline(process, frame)
+    case 'command':
+      return startCommand(run, process, frame.of)
     case 'negation':
       process.status = process.status === 0 ? 1 : 0
       return
     case 'errexit':
-      if (process.status !== 0 && !isShellExitStatusTested(process))
-        process.frames = [{ is: 'exiting', status: process.status }]
-      return
+      return checkExitStatus(run, process)
     case 'failing':
       process.status = frame.status
       return writeToShellOutputSink(run, process.err, `${frame.message}\n`)
     case 'if': {
       const branch = process.status === 0 ? frame.of.then : frame.of.otherwise
-      if (branch.length === 0) process.status = 0
       return pushShellStackFrames(process, createShellScriptStackFrame(branch))
     }
     case 'loop':
@@ -87,28 +96,43 @@ function advance(run: ShellRunContext, process: Mutable<ShellProcess>, frame: Sh
       return continueFor(process, frame)
     case 'expanding':
       return expandAndRun(run, process, frame)
+    case 'invoking':
+      return invokeCommand({ run, process, argv: frame.argv, statusSoFar: frame.statusSoFar })
+    case 'conditional':
     case 'restoring':
-      process.out = frame.out
-      process.err = frame.err
-      process.stdin = frame.stdin
-      process.isStdinOpen = frame.isStdinOpen
-      return
+    case 'assigned':
+    case 'call':
+      return leaveFrame(process, frame)
     case 'trapped':
       process.status = frame.status
       return
     case 'exiting':
-      process.frames = []
       return exitWithTrap(run, process, frame.status ?? process.status)
+    case 'aborting':
+      return unwindStack(process, 1)
     case 'prompting':
       return readOrPrompt(run, process)
   }
 }
 
+/** Applies `set -e` and the trap on ERR. */
+function checkExitStatus(run: ShellRunContext, process: Mutable<ShellProcess>): void {
+  const { status, options, traps, frames } = process
+  if (status === 0 || isShellExitStatusTested(process)) return
+  if (options.includes('errexit')) pushShellStackFrames(process, { is: 'exiting', status })
+  const isInTrap = frames.some((frame) => frame.is === 'trapped' && frame.name === 'ERR')
+  if (!traps['ERR'] || isInTrap) return
+  // Whether a function or a subshell has the trap depends on where it was set, and differs between shells.
+  if (process.functionName !== undefined || process.pid !== process.shellPid)
+    throw new UnsupportedScriptError('trap on ERR in a function or a subshell')
+  runTrap(run, process, 'ERR')
+}
+
 function readOrPrompt(run: ShellRunContext, process: Mutable<ShellProcess>): void {
-  const { stdin: input, pid } = process
+  const { pid } = process
+  const input = takeFromPipe(run, process.input)
   pushShellStackFrames(process, { is: 'prompting' })
-  process.stdin = ''
-  if (input !== '') return pushShellStackFrames(process, loadScript(run, input))
+  if (input.trim() !== '') return pushShellStackFrames(process, loadScript(run, input, process.dialect))
   // The prompt bypasses the output limits, so that the shell stays usable after a command has reached them.
   const prompt = process.terminal ? `${process.directory} # ` : ''
   const { stdout, stderr } = process.collected
@@ -119,13 +143,12 @@ function readOrPrompt(run: ShellRunContext, process: Mutable<ShellProcess>): voi
   process.blocked = { on: 'input' }
 }
 
-function runNextStatement(
-  run: ShellRunContext,
-  process: Mutable<ShellProcess>,
-  frame: Extract<ShellStackFrame, { is: 'script' }>,
-): void {
+function runNextStatement(run: ShellRunContext, process: Mutable<ShellProcess>, frame: Frame<'script'>): void {
   const andOr = frame.script[frame.next]
-  if (andOr === undefined) return
+  if (andOr === undefined) {
+    process.status = 0
+    return
+  }
   if (frame.next + 1 < frame.script.length) pushShellStackFrames(process, { ...frame, next: frame.next + 1 })
   if (andOr.background) return startBackgroundJob(run, process, andOr)
   if (andOr.rest.length > 0) pushShellStackFrames(process, { is: 'andOr', rest: andOr.rest, next: 0 })
@@ -133,175 +156,188 @@ function runNextStatement(
 }
 
 function startBackgroundJob(run: ShellRunContext, process: Mutable<ShellProcess>, andOr: ShellAndOrList): void {
-  const child = forkProcess(run, process, { stdin: '', isStdinOpen: false })
-  pushShellStackFrames(child, createShellScriptStackFrame([{ ...andOr, background: false }]))
-  process.jobs = [
-    ...process.jobs.filter(({ pid }) => pid !== child.pid).slice(-SHELL_LIMITS.processes),
-    { pid: child.pid, status: undefined },
-  ]
+  // POSIX lets a shell forget a finished job whose `$!` was never read.
+  process.jobs = process.jobs.filter((job) => job.status === undefined || job.isKnown).slice(-SHELL_LIMITS.processes)
+  const { first, rest } = andOr
+  const hasOwnStatus = rest.length > 0 || first.negated || process.options.includes('pipefail')
+  const group: ShellCommand = { is: 'group', body: [{ ...andOr, background: false }], subshell: false }
+  const children = forkPipeline(run, process, hasOwnStatus ? [group] : first.commands)
+  Object.assign(children[0] as ShellProcess, { input: NO_INPUT, isStdinOpen: false })
+  for (const child of children) {
+    child.traps = { ...child.traps, INT: '', QUIT: '' }
+    process.jobs = [...process.jobs, { pid: child.pid, status: undefined }]
+    process.lastJobPid = child.pid
+  }
   process.status = 0
 }
 
-function startPipeline(run: ShellRunContext, process: Mutable<ShellProcess>, pipeline: ShellPipeline): void {
-  if (pipeline.negated) pushShellStackFrames(process, { is: 'negation' })
-  const [only] = pipeline.commands
-  // Other compound commands fail only through a command inside them, which has its own check.
-  const canFail = pipeline.commands.length > 1 || only?.is === 'simple' || (only?.is === 'group' && only.subshell)
-  if (canFail && process.options.includes('errexit')) pushShellStackFrames(process, { is: 'errexit' })
-  if (pipeline.commands.length > 1)
-    pushShellStackFrames(process, { is: 'pipeline', of: pipeline, next: 0, lastFailure: 0 })
-  else startCommand(run, process, only as ShellCommand)
+/** Starts a subshell for each command, with a pipe from each to the next. */
+function forkPipeline(run: ShellRunContext, process: Mutable<ShellProcess>, commands: readonly ShellCommand[]) {
+  let { input } = process
+  return commands.map((of, i) => {
+    const child = forkProcess(run, process, { input, isStdinOpen: i === 0 && process.isStdinOpen })
+    pushShellStackFrames(child, { is: 'command', of })
+    if (i < commands.length - 1) {
+      input = openPipe(run)
+      child.out = { to: 'pipe', pipe: input.pipe }
+    }
+    return child
+  })
 }
 
-function continueAndOr(
-  run: ShellRunContext,
-  process: Mutable<ShellProcess>,
-  frame: Extract<ShellStackFrame, { is: 'andOr' }>,
-): void {
-  const { rest, next } = frame
+/** Other compound commands fail only through a command inside them, which has its own check. */
+function hasOwnFailure(command: ShellCommand): boolean {
+  if (command.is === 'redirected') return hasOwnFailure(command.command)
+  return command.is === 'simple' || command.is === 'conditional' || (command.is === 'group' && command.subshell)
+}
+
+function startPipeline(run: ShellRunContext, process: Mutable<ShellProcess>, pipeline: ShellPipeline): void {
+  const { negated, commands } = pipeline
+  if (negated) pushShellStackFrames(process, { is: 'negation' })
+  const first = commands[0] as ShellCommand
+  const checksStatus = process.options.includes('errexit') || 'ERR' in process.traps
+  if (checksStatus && (commands.length > 1 || hasOwnFailure(first))) pushShellStackFrames(process, { is: 'errexit' })
+  if (commands.length === 1) return startCommand(run, process, first)
+  const stages = forkPipeline(run, process, commands).map(({ pid }) => ({ pid, status: undefined }))
+  waitForPipeline(process, { is: 'pipeline', stages })
+}
+
+function waitForPipeline(process: Mutable<ShellProcess>, frame: Frame<'pipeline'>): void {
+  const { stages } = frame
+  const running = stages.find(({ status }) => status === undefined)
+  if (running !== undefined) {
+    pushShellStackFrames(process, frame)
+    process.blocked = { on: 'child', pid: running.pid }
+    return
+  }
+  const decisive = process.options.includes('pipefail') ? stages.findLast(({ status }) => status !== 0) : stages.at(-1)
+  process.status = decisive?.status ?? 0
+}
+
+function continueAndOr(run: ShellRunContext, process: Mutable<ShellProcess>, { rest, next }: Frame<'andOr'>): void {
   const { after, pipeline } = rest[next] as (typeof rest)[number]
   if (next + 1 < rest.length) pushShellStackFrames(process, { is: 'andOr', rest, next: next + 1 })
   if ((process.status === 0) === (after === 'success')) startPipeline(run, process, pipeline)
 }
 
-/** Runs a pipeline's commands sequentially. Each one reads the complete output of the previous one. */
-function continuePipeline(
-  run: ShellRunContext,
-  process: Mutable<ShellProcess>,
-  frame: Extract<ShellStackFrame, { is: 'pipeline' }>,
-): void {
-  const { of, next } = frame
-  const lastFailure = next > 0 && process.status !== 0 ? process.status : frame.lastFailure
-  if (next === of.commands.length) {
-    process.status = lastFailure
-    return
-  }
-  const stdin = next === 0 ? process.stdin : (process.childOutput ?? '')
-  const last = next === of.commands.length - 1
-  if (!last || process.options.includes('pipefail'))
-    pushShellStackFrames(process, { is: 'pipeline', of, next: next + 1, lastFailure })
-  const child = forkProcess(run, process, { stdin, isStdinOpen: next === 0 && process.isStdinOpen })
-  if (!last) child.out = { to: 'collector', pid: child.pid, stream: 'stdout' }
-  startCommand(run, child, of.commands[next] as ShellCommand)
-  process.blocked = { on: 'child', pid: child.pid }
-}
+/** Copying one function's entry takes about as long as copying this many characters. */
+const FUNCTION_COST = 16
 
 function startCommand(run: ShellRunContext, process: Mutable<ShellProcess>, node: ShellCommand): void {
-  process.childOutput = undefined
   switch (node.is) {
-    case 'simple':
-    case 'for':
-    case 'case':
-      return pushShellStackFrames(process, { is: 'expanding', of: node, outputs: [] })
     case 'if':
       return pushShellStackFrames(process, { is: 'if', of: node }, createShellScriptStackFrame(node.condition))
     case 'loop':
       return pushShellStackFrames(
         process,
-        { is: 'loop', of: node, testing: true },
+        { is: 'loop', of: node, testing: true, bodyStatus: 0 },
         createShellScriptStackFrame(node.condition),
       )
     case 'group':
-      return startGroup(run, process, node)
+      if (node.subshell) return startSubshell(run, process, node.body)
+      return pushShellStackFrames(process, createShellScriptStackFrame(node.body))
+    case 'conditional':
+      return pushShellStackFrames(process, { is: 'conditional' }, createShellScriptStackFrame(node.body))
+    case 'function': {
+      const count = Object.keys(process.functions).length
+      checkShellLimit('functions', count)
+      consumeShellStepBudgetForText(run, count * FUNCTION_COST)
+      process.functions = { ...process.functions, [node.name]: node.body }
+      process.status = 0
+      return
+    }
+    case 'unsupported':
+      throw new UnsupportedScriptError(node.detail)
+    default:
+      return pushShellStackFrames(process, { is: 'expanding', of: node, outputs: [] })
   }
 }
 
-/** Runs `{ … }` in the current process, or `( … )` in a subshell. */
-function startGroup(
-  run: ShellRunContext,
-  process: Mutable<ShellProcess>,
-  { body, redirects, subshell }: ShellCommandGroup,
-): void {
-  const expansion = new ShellWordExpander(run, process, [])
-  const reason = applyRedirections(run, process, redirects, expansion)
-  if (reason !== undefined) {
-    writeToShellOutputSink(run, process.err, `sh: ${reason}\n`)
-    process.status = 1
-  } else if (subshell) {
-    const child = forkProcess(run, process, {})
-    pushShellStackFrames(child, createShellScriptStackFrame(body))
-    process.blocked = { on: 'child', pid: child.pid }
-  } else pushShellStackFrames(process, createShellScriptStackFrame(body))
+function startSubshell(run: ShellRunContext, process: Mutable<ShellProcess>, body: ShellScript): void {
+  // `( … ) &` is one process, so that `kill $!` reaches it.
+  const isSubshellAlready = process.pid !== process.shellPid && canReplaceShell(process) && process.jobs.length === 0
+  const subshell = isSubshellAlready ? process : forkProcess(run, process, {})
+  pushShellStackFrames(subshell, createShellScriptStackFrame(body))
+  if (subshell !== process) process.blocked = { on: 'child', pid: subshell.pid }
 }
 
-function continueLoop(process: Mutable<ShellProcess>, { of, testing }: Extract<ShellStackFrame, { is: 'loop' }>): void {
-  if (!testing)
-    pushShellStackFrames(process, { is: 'loop', of, testing: true }, createShellScriptStackFrame(of.condition))
-  else if ((process.status === 0) === of.continuesOnSuccess)
-    pushShellStackFrames(process, { is: 'loop', of, testing: false }, createShellScriptStackFrame(of.body))
-  else process.status = 0
+function continueLoop(process: Mutable<ShellProcess>, frame: Frame<'loop'>): void {
+  const { condition, continuesOnSuccess, body, update } = frame.of
+  if (!frame.testing) {
+    const next: ShellStackFrame = { ...frame, testing: true, bodyStatus: process.status }
+    pushShellStackFrames(process, next, createShellScriptStackFrame(condition))
+    if (update !== undefined) pushShellStackFrames(process, createShellScriptStackFrame(update))
+  } else if ((process.status === 0) === continuesOnSuccess)
+    pushShellStackFrames(process, { ...frame, testing: false, bodyStatus: 0 }, createShellScriptStackFrame(body))
+  else process.status = frame.bodyStatus
 }
 
-function continueFor(process: Mutable<ShellProcess>, frame: Extract<ShellStackFrame, { is: 'for' }>): void {
+function continueFor(process: Mutable<ShellProcess>, frame: Frame<'for'>): void {
   const value = frame.fields[frame.next]
   if (frame.fields.length === 0) process.status = 0
   if (value === undefined) return
-  process.variables = { ...process.variables, [frame.of.name]: value }
+  setVariable(process, frame.of.name, value)
   pushShellStackFrames(process, { ...frame, next: frame.next + 1 }, createShellScriptStackFrame(frame.of.body))
 }
 
-/** Visiting one part of a word takes about as long as copying this many characters. */
-const WORD_PART_COST = 16
-
-/** Runs the command's `$(…)` substitutions one at a time, then runs the command itself. */
-function expandAndRun(
-  run: ShellRunContext,
-  process: Mutable<ShellProcess>,
-  { of, outputs }: Extract<ShellStackFrame, { is: 'expanding' }>,
-): void {
-  const received = process.childOutput
-  process.childOutput = undefined
-  const allOutputs = received === undefined ? outputs : [...outputs, received]
-  const words = listWords(of)
-  consumeShellStepBudgetForText(run, words.reduce((parts, word) => parts + word.length, 0) * WORD_PART_COST)
-  checkShellLimit(
-    'characters in a command',
-    allOutputs.reduce((length, output) => length + output.length, 0),
-  )
-  const substitution = listCommandSubstitutions(words)[allOutputs.length]
-  if (substitution !== undefined) {
-    pushShellStackFrames(process, { is: 'expanding', of, outputs: allOutputs })
-    const child = forkProcess(run, process, {})
-    child.out = { to: 'collector', pid: child.pid, stream: 'stdout' }
-    // Unlike ash and dash, bash turns `set -e` off in a command substitution.
-    if (child.options.includes('bash')) child.options = child.options.filter((name) => name !== 'errexit')
-    pushShellStackFrames(child, createShellScriptStackFrame(substitution))
-    process.blocked = { on: 'child', pid: child.pid }
-  } else if (of.is === 'simple') runSimpleCommand(run, process, of, allOutputs)
-  else if (of.is === 'for')
-    pushShellStackFrames(process, { is: 'for', of, fields: expandWords(run, of.words, process, allOutputs), next: 0 })
-  else runMatchingCase(run, process, of, allOutputs)
-}
-
-function expandWords(
-  run: ShellRunContext,
-  words: readonly ShellWord[],
-  process: ShellProcess,
-  outputs: readonly string[],
-): readonly string[] {
-  const expansion = new ShellWordExpander(run, process, outputs)
-  expansion.rejectGlobs(words)
-  return words.flatMap((word) => expansion.expandToFields(word))
-}
-
-function listWords(node: ShellSimpleCommand | ShellForLoop | ShellCaseCommand): readonly ShellWord[] {
-  if (node.is === 'for') return node.words
-  if (node.is === 'case') return [node.word, ...node.arms.flatMap(({ patterns }) => patterns)]
-  return [...node.assignments.map(({ word }) => word), ...node.words, ...node.redirects.map(({ word }) => word)]
-}
-
-function runMatchingCase(
-  run: ShellRunContext,
-  process: Mutable<ShellProcess>,
-  node: ShellCaseCommand,
-  outputs: readonly string[],
-): void {
-  const expansion = new ShellWordExpander(run, process, outputs)
-  const text = expansion.expandToString(node.word)
-  for (const { patterns, body } of node.arms) {
-    if (!patterns.some((pattern) => matchesGlob(run, expansion.expandToPattern(pattern), text))) continue
-    if (body.length === 0) break
-    return pushShellStackFrames(process, createShellScriptStackFrame(body))
+/** Expands and runs a command. At each `$(…)`, it undoes the expansion, waits for the output, and starts again. */
+function expandAndRun(run: ShellRunContext, process: Mutable<ShellProcess>, frame: Frame<'expanding'>): void {
+  const { of, substitution } = frame
+  if (substitution !== undefined && hasWriter(run, substitution.source)) {
+    // A background job of the substitution can still write.
+    pushShellStackFrames(process, frame)
+    process.blocked = { on: 'pipe', source: substitution.source }
+    return
   }
-  process.status = 0
+  const outputs = substitution ? [...frame.outputs, takeFromPipe(run, substitution.source)] : frame.outputs
+  const substitutionStatus = substitution ? process.status : 0
+  if (substitution !== undefined) process.status = substitution.previousStatus
+  const { variables, unexported, unsetExports } = process
+  try {
+    runExpandableCommand(run, process, of, new ShellWordExpander(run, process, outputs), substitutionStatus)
+  } catch (thrown) {
+    if (!(thrown instanceof PendingSubstitution)) throw thrown
+    const source = openPipe(run)
+    const child = forkProcess(run, process, { out: { to: 'pipe', pipe: source.pipe }, isTested: false })
+    // Only dash keeps `set -e` in a command substitution.
+    if (child.dialect !== 'dash') child.options = child.options.filter((name) => name !== 'errexit')
+    pushShellStackFrames(child, createShellScriptStackFrame(thrown.script))
+    Object.assign(process, { variables, unexported, unsetExports })
+    pushShellStackFrames(process, { ...frame, outputs, substitution: { source, previousStatus: process.status } })
+    process.blocked = { on: 'child', pid: child.pid }
+  }
+}
+
+function runExpandableCommand(
+  run: ShellRunContext,
+  process: Mutable<ShellProcess>,
+  command: Frame<'expanding'>['of'],
+  expander: ShellWordExpander,
+  substitutionStatus: number,
+): void {
+  switch (command.is) {
+    case 'simple':
+      return runSimpleCommand(run, process, command, expander, substitutionStatus)
+    case 'for': {
+      const fields = command.words.flatMap((word) => expander.expandToFields(word))
+      expander.rejectIncompleteGlob()
+      return pushShellStackFrames(process, { is: 'for', of: command, fields, next: 0 })
+    }
+    case 'case':
+      return pushShellStackFrames(process, createShellScriptStackFrame(selectCaseBody(run, command, expander)))
+    case 'test':
+      return runTest(run, process, command, expander)
+    case 'redirected':
+      if (applyRedirections(run, process, expandRedirections(command.redirects, expander)))
+        startCommand(run, process, command.command)
+      else if (process.dialect === 'bash') pushShellStackFrames(process, { is: 'errexit' })
+  }
+}
+
+function selectCaseBody(run: ShellRunContext, { word, arms }: ShellCaseCommand, expander: ShellWordExpander) {
+  const text = expander.expandToString(word)
+  const arm = arms.find(({ patterns }) =>
+    patterns.some((each) => matchesGlob(run, expander.expandToPattern(each), text)),
+  )
+  return arm?.body ?? []
 }

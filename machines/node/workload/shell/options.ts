@@ -1,9 +1,12 @@
 /** The options that `sh` takes on its command line and through `set`. */
+
 import { UnsupportedScriptError } from './limits.ts'
+import type { ShellDialect } from './syntax.ts'
 
 const BY_LETTER: ReadonlyMap<string, string> = new Map(
   Object.entries({
     a: 'allexport',
+    C: 'noclobber',
     c: 'command',
     E: 'errtrace',
     e: 'errexit',
@@ -15,7 +18,6 @@ const BY_LETTER: ReadonlyMap<string, string> = new Map(
     n: 'noexec',
     s: 'stdin',
     u: 'nounset',
-    v: 'verbose',
     x: 'xtrace',
   }),
 )
@@ -32,7 +34,11 @@ export interface ShellArguments {
  *
  * @throws {UnsupportedScriptError} For an option that is not modelled.
  */
-export function parseShellArguments(words: readonly string[], enabled: readonly string[] = []): ShellArguments {
+export function parseShellArguments(
+  words: readonly string[],
+  dialect: ShellDialect,
+  enabled: readonly string[] = [],
+): ShellArguments {
   const options = new Set(enabled)
   let next = 0
   while (/^[-+]/.test(words[next] ?? '')) {
@@ -43,6 +49,8 @@ export function parseShellArguments(words: readonly string[], enabled: readonly 
       : Array.from(word.slice(1), (letter) => (letter === 'o' ? words[next++] : BY_LETTER.get(letter)))
     for (const name of names) {
       if (name === undefined || !NAMES.has(name)) throw new UnsupportedScriptError(`shell option ${name ?? word}`)
+      // Older versions of dash reject this option.
+      if (name === 'pipefail' && dialect === 'dash') throw new UnsupportedScriptError('pipefail in dash')
       if (word.startsWith('-')) options.add(name)
       else options.delete(name)
     }

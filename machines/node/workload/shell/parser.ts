@@ -1,256 +1,228 @@
-/** A recursive descent parser for the POSIX shell grammar: lists, and-or lists, pipelines and compound commands. */
-
-import { ShellSyntaxError, type ShellToken, tokenizeScript } from './lexer.ts'
+/** Parses a script with `unbash`, and converts its lazy tree to the plain data of `syntax.ts`. */
+import type * as Bash from 'unbash'
+import { parse } from 'unbash'
+import { ShellSyntaxError } from './errors.ts'
 import { checkShellLimit } from './limits.ts'
+import {
+  convertArgument,
+  convertArithmetic,
+  convertAssignment,
+  convertHereDocument,
+  convertWord,
+  createText,
+  descend,
+  type ParserContext,
+  requireDialect,
+  unsupported,
+} from './parser-words.ts'
 import type {
   ShellAndOrList,
-  ShellAssignment,
-  ShellCaseCommand,
   ShellCommand,
+  ShellDialect,
   ShellPipeline,
   ShellRedirect,
   ShellScript,
-  ShellSimpleCommand,
   ShellWord,
-  ShellWordPart,
 } from './syntax.ts'
 
-/**
- * Parses a script into its syntax tree.
- *
- * @throws {ShellSyntaxError} When the script is malformed or uses unsupported syntax.
- */
-export const parseShellScript = (text: string): ShellScript => parseNested(text, 0)
-
-function parseNested(text: string, depth: number): ShellScript {
-  checkShellLimit('characters in a script', text.length)
-  checkShellLimit('levels of nested syntax', depth)
-  const parser = new Parser(tokenizeScript(text, (inner) => parseNested(inner, depth + 1)))
-  const script = parser.list([])
-  parser.expectEnd()
-  return script
+/** @throws {ShellSyntaxError} When the script is malformed, or uses an extension that the dialect lacks. */
+export function parseShellScript(source: string, dialect: ShellDialect = 'bash'): ShellScript {
+  checkShellLimit('characters in a script', source.length)
+  return convertScript(parse(source), { source, dialect, depth: 0, convertScript })
 }
 
-class Parser {
-  private position = 0
-  private depth = 0
-  private readonly tokens: readonly ShellToken[]
+function convertScript(script: Bash.ParsedScript, context: ParserContext): ShellScript {
+  // The conversion comes first, so that excessive nesting is reported as a limit.
+  const converted = convertList(script, { ...context, source: script.source ?? context.source })
+  const [error] = script.errors ?? []
+  if (error !== undefined) throw new ShellSyntaxError(`syntax error: ${error.message}`)
+  return converted
+}
 
-  constructor(input: readonly ShellToken[]) {
-    this.tokens = input
+function convertList(list: Bash.Script | Bash.CompoundList, outer: ParserContext): ShellScript {
+  const context = descend(outer)
+  return list.commands.map(({ command, background = false }) => {
+    if (command.type !== 'AndOr') return { first: convertPipeline(command, context), rest: [], background }
+    const pipelines = command.commands.map((each) => convertPipeline(each, context))
+    return { ...joinPipelines(pipelines, (i) => command.operators[i]), background }
+  })
+}
+
+const joinPipelines = (
+  [first, ...rest]: readonly ShellPipeline[],
+  getOperator: (index: number) => string | undefined,
+): ShellAndOrList => ({
+  first: first as ShellPipeline,
+  rest: rest.map((pipeline, i) => ({ after: getOperator(i) === '&&' ? 'success' : 'failure', pipeline })),
+  background: false,
+})
+
+const toPipeline = (command: ShellCommand, negated = false): ShellPipeline => ({ negated, commands: [command] })
+const toScript = (command: ShellCommand, negated = false): ShellScript => [
+  { first: toPipeline(command, negated), rest: [], background: false },
+]
+const toGroup = (body: ShellScript): ShellCommand => ({ is: 'group', body, subshell: false })
+
+const STDERR_TO_STDOUT: ShellRedirect = { descriptor: 2, mode: 'copy', word: [createText('1')] }
+
+function convertPipeline(node: Bash.PipelineNode, context: ParserContext): ShellPipeline {
+  if (node.type !== 'Pipeline') return toPipeline(convertCommand(node, context))
+  if (node.prefixes.some(({ type }) => type === 'Time')) return toPipeline(unsupported('time'))
+  if (node.operators.includes('|&')) return toPipeline(unsupported('|&'))
+  if (node.commands.length === 0) throw new ShellSyntaxError('syntax error: expected a command')
+  if (node.prefixes.length > 1) requireDialect(context, '! !', 'bash')
+  return {
+    negated: node.prefixes.length % 2 === 1,
+    commands: node.commands.map((command) => convertCommand(command, context)),
   }
+}
 
-  /** Parses commands up to one of the terminating reserved words or operators. */
-  list(terminators: readonly string[]): ShellScript {
-    const script: ShellAndOrList[] = []
-    this.skipLines()
-    while (!this.isEnd(terminators)) {
-      const andOr = this.nested(() => this.andOr())
-      const background = this.acceptOperator('&')
-      script.push({ ...andOr, background })
-      if (!background && !this.acceptOperator(';') && !this.isOperator('\n')) break
-      this.skipLines()
-    }
-    return script
-  }
-
-  expectEnd(): void {
-    if (this.next.is !== 'end') this.fail()
-  }
-
-  private nested<T>(read: () => T): T {
-    checkShellLimit('levels of nested syntax', ++this.depth)
-    const result = read()
-    this.depth--
-    return result
-  }
-
-  private andOr(): Omit<ShellAndOrList, 'background'> {
-    const first = this.pipeline()
-    const rest: { after: 'success' | 'failure'; pipeline: ShellPipeline }[] = []
-    for (;;) {
-      const after = this.acceptOperator('&&') ? 'success' : this.acceptOperator('||') ? 'failure' : undefined
-      if (after === undefined) return { first, rest }
-      this.skipLines()
-      rest.push({ after, pipeline: this.pipeline() })
-    }
-  }
-
-  private pipeline(): ShellPipeline {
-    const negated = this.acceptWord('!')
-    const commands = [this.command()]
-    while (this.acceptOperator('|')) {
-      this.skipLines()
-      commands.push(this.command())
-    }
-    return { negated, commands }
-  }
-
-  private command(): ShellCommand {
-    if (this.acceptWord('if')) return this.if()
-    if (this.acceptWord('while')) return this.loop(true)
-    if (this.acceptWord('until')) return this.loop(false)
-    if (this.acceptWord('for')) return this.for()
-    if (this.acceptWord('case')) return this.case()
-    if (this.acceptWord('{')) return this.group('}', false)
-    if (this.acceptOperator('(')) return this.group(')', true)
-    return this.simple()
-  }
-
-  private if(): ShellCommand {
-    const condition = this.list(['then'])
-    this.expectWord('then')
-    const then = this.list(['elif', 'else', 'fi'])
-    if (this.acceptWord('elif')) {
-      const inner = this.nested(() => this.if())
-      return { is: 'if', condition, then, otherwise: toScript(inner) }
-    }
-    const otherwise = this.acceptWord('else') ? this.list(['fi']) : []
-    this.expectWord('fi')
-    return { is: 'if', condition, then, otherwise }
-  }
-
-  private loop(continuesOnSuccess: boolean): ShellCommand {
-    const condition = this.list(['do'])
-    return { is: 'loop', condition, continuesOnSuccess, body: this.body() }
-  }
-
-  private body(): ShellScript {
-    this.skipLines()
-    this.expectWord('do')
-    const body = this.list(['done'])
-    this.expectWord('done')
-    return body
-  }
-
-  private for(): ShellCommand {
-    const name = this.word().map(getLiteralText).join('')
-    const words: ShellWord[] = []
-    this.skipLines()
-    if (this.acceptWord('in')) while (this.next.is === 'word') words.push(this.word())
-    else words.push([{ is: 'variable', name: '@', quoted: true }])
-    this.acceptOperator(';')
-    return { is: 'for', name, words, body: this.body() }
-  }
-
-  private case(): ShellCaseCommand {
-    const word = this.word()
-    this.skipLines()
-    this.expectWord('in')
-    this.skipLines()
-    const arms: { patterns: ShellWord[]; body: ShellScript }[] = []
-    while (!this.acceptWord('esac')) {
-      this.acceptOperator('(')
-      const patterns = [this.word()]
-      while (this.acceptOperator('|')) patterns.push(this.word())
-      if (!this.acceptOperator(')')) this.fail()
-      arms.push({ patterns, body: this.list([';;', 'esac']) })
-      this.acceptOperator(';;')
-      this.skipLines()
-    }
-    return { is: 'case', word, arms }
-  }
-
-  private group(closingToken: '}' | ')', subshell: boolean): ShellCommand {
-    const body = this.list([closingToken])
-    if (closingToken === ')' ? !this.acceptOperator(')') : !this.acceptWord('}')) this.fail()
-    const redirects: ShellRedirect[] = []
-    for (let redirect = this.redirect(); redirect !== undefined; redirect = this.redirect()) redirects.push(redirect)
-    return { is: 'group', body, redirects, subshell }
-  }
-
-  private simple(): ShellSimpleCommand {
-    const assignments: ShellAssignment[] = []
-    const words: ShellWord[] = []
-    const redirects: ShellRedirect[] = []
-    for (;;) {
-      const redirect = this.redirect()
-      if (redirect !== undefined) redirects.push(redirect)
-      else if (this.next.is !== 'word') break
-      else {
-        const word = this.word()
-        const assignment = words.length === 0 ? parseAssignment(word) : undefined
-        if (assignment !== undefined) assignments.push(assignment)
-        else words.push(word)
+function convertCommand(node: Bash.CommandNode | Bash.CompoundList, context: ParserContext): ShellCommand {
+  switch (node.type) {
+    case 'Command':
+      return convertSimpleCommand(node, context)
+    case 'Redirected':
+      return {
+        is: 'redirected',
+        command: convertCommand(node.command, context),
+        redirects: node.redirects.flatMap((redirect) => convertRedirect(redirect, context)),
       }
-    }
-    if (assignments.length + words.length + redirects.length === 0) this.fail()
-    return { is: 'simple', assignments, words, redirects }
-  }
-
-  private redirect(): ShellRedirect | undefined {
-    const token = this.next
-    const mode = token.is === 'operator' ? REDIRECT_MODES[token.text] : undefined
-    if (token.is !== 'operator' || mode === undefined) return undefined
-    this.position++
-    if (token.text.startsWith('&')) return { descriptor: 'both outputs', mode, word: this.word() }
-    return { descriptor: token.descriptor ?? (mode === 'read' ? 0 : 1), mode, word: this.word() }
-  }
-
-  private get next(): ShellToken {
-    return this.tokens[this.position] ?? { is: 'end' }
-  }
-  private isOperator(text: string): boolean {
-    return this.next.is === 'operator' && this.next.text === text
-  }
-  private isWord(text: string): boolean {
-    return this.next.is === 'word' && this.next.plain === text
-  }
-  private isEnd(terminators: readonly string[]): boolean {
-    return this.next.is === 'end' || terminators.some((text) => this.isOperator(text) || this.isWord(text))
-  }
-  private acceptOperator(operator: string): boolean {
-    const matched = this.isOperator(operator)
-    if (matched) this.position++
-    return matched
-  }
-  private acceptWord(text: string): boolean {
-    const matched = this.isWord(text)
-    if (matched) this.position++
-    return matched
-  }
-  private expectWord(text: string): void {
-    if (!this.acceptWord(text)) this.fail()
-  }
-  private word(): ShellWord {
-    const token = this.next
-    if (token.is !== 'word') return this.fail()
-    this.position++
-    return token.word
-  }
-  private skipLines(): void {
-    while (this.acceptOperator('\n')) continue
-  }
-  private fail(): never {
-    const token = this.next
-    if (token.is === 'end') throw new ShellSyntaxError('syntax error: unexpected end of file')
-    const text = token.is === 'operator' ? token.text : (token.plain ?? 'word')
-    throw new ShellSyntaxError(`syntax error: unexpected "${text === '\n' ? 'newline' : text}"`)
+    case 'BraceGroup':
+    case 'Subshell':
+      return { is: 'group', body: convertList(node.body, context), subshell: node.type === 'Subshell' }
+    case 'If':
+      return convertIf(node, context)
+    case 'While':
+      return {
+        is: 'loop',
+        condition: convertList(node.clause, context),
+        continuesOnSuccess: node.kind === 'while',
+        body: convertList(node.body, context),
+      }
+    case 'For':
+      if (!/^[A-Za-z_]\w*$/.test(node.name.text)) throw new ShellSyntaxError('syntax error: bad for loop variable')
+      return {
+        is: 'for',
+        name: node.name.text,
+        words: node.wordlist?.flatMap((word) => convertArgument(word, context)) ?? [ALL_PARAMETERS],
+        body: convertList(node.body, context),
+      }
+    case 'Case':
+      return convertCase(node, context)
+    case 'Function':
+      if (node.pos !== node.name.pos) requireDialect(context, 'function', 'ash', 'bash')
+      return { is: 'function', name: node.name.value, body: toScript(convertCommand(node.body, context)) }
+    case 'TestCommand':
+      if (context.dialect === 'dash') return unsupported('[[ in dash')
+      return { is: 'conditional', body: toScript(convertTest(node.expression, context)) }
+    case 'ArithmeticCommand':
+      return convertArithmeticCommand(node.body, context)
+    case 'ArithmeticFor':
+      return convertArithmeticFor(node, context)
+    default:
+      return unsupported(node.type.toLowerCase())
   }
 }
 
-const REDIRECT_MODES: Readonly<Record<string, ShellRedirect['mode']>> = {
+const ALL_PARAMETERS: ShellWord = [{ is: 'variable', name: '@', quoted: true }]
+
+function convertSimpleCommand({ name, prefix, args, redirects }: Bash.Command, context: ParserContext): ShellCommand {
+  const words = name === undefined ? args : [name, ...args]
+  return {
+    is: 'simple',
+    assignments: prefix.filter((each) => each.type === 'Assignment').map((each) => convertAssignment(each, context)),
+    words: words.flatMap((word) => convertArgument(word, context)),
+    redirects: redirects.flatMap((redirect) => convertRedirect(redirect, context)),
+  }
+}
+
+function convertIf(node: Bash.If, context: ParserContext): ShellCommand {
+  const [next, ...elif] = node.elif
+  let otherwise: ShellScript = []
+  if (next !== undefined)
+    otherwise = toScript(convertIf({ ...node, clause: next.clause, then: next.then, elif }, descend(context)))
+  else if (node.else !== undefined) otherwise = convertList(node.else, context)
+  return { is: 'if', condition: convertList(node.clause, context), then: convertList(node.then, context), otherwise }
+}
+
+function convertCase({ word, items }: Bash.Case, context: ParserContext): ShellCommand {
+  if (items.some(({ terminator = ';;' }) => terminator !== ';;')) return unsupported('case with ;&')
+  const arms = items.map(({ pattern, body }) => ({
+    patterns: pattern.map((each) => convertWord(each, context)),
+    body: convertList(body, context),
+  }))
+  return { is: 'case', word: convertWord(word, context), arms }
+}
+
+function convertTest(node: Bash.TestExpression, outer: ParserContext): ShellCommand {
+  const context = descend(outer)
+  switch (node.type) {
+    case 'TestUnary':
+      return { is: 'test', operator: node.operator, operands: [convertWord(node.operand, context)] }
+    case 'TestBinary':
+      // In ash, `[[` is an ordinary command, in whose words these characters are operators.
+      if (/[<>]/.test(node.operator) || /^[^"'$]*[(|]/.test(node.right.text))
+        requireDialect(context, '[[ with an unquoted (, |, < or >', 'bash')
+      return {
+        is: 'test',
+        operator: node.operator,
+        operands: [convertWord(node.left, context), convertWord(node.right, context)],
+      }
+    case 'TestLogical': {
+      const pipelines = node.operands.map((each) => toPipeline(convertTest(each, context)))
+      return toGroup([joinPipelines(pipelines, () => node.operator)])
+    }
+    case 'TestNot':
+      return toGroup(toScript(convertTest(node.operand, context), node.negations.length % 2 === 1))
+    case 'TestGroup':
+      requireDialect(context, '[[ with parentheses', 'bash')
+      return convertTest(node.expression, context)
+  }
+}
+
+function convertArithmeticCommand(text: string, context: ParserContext): ShellCommand {
+  requireDialect(context, '(( ))', 'bash')
+  const operands = [[convertArithmetic(text, context, true)], [createText('0')]]
+  return { is: 'conditional', body: toScript({ is: 'test', operator: '!=', operands }) }
+}
+
+function convertArithmeticFor(node: Bash.ArithmeticFor, context: ParserContext): ShellCommand {
+  const convert = (expression: Bash.ArithmeticExpression | undefined): ShellCommand =>
+    convertArithmeticCommand(expression ? context.source.slice(expression.pos, expression.end) : '1', context)
+  const loop: ShellCommand = {
+    is: 'loop',
+    condition: toScript(convert(node.test)),
+    continuesOnSuccess: true,
+    update: toScript(convert(node.update)),
+    body: convertList(node.body, context),
+  }
+  // The negation keeps `set -e` from ending the shell at `i=0`.
+  return toGroup([...toScript(convert(node.initialize), true), ...toScript(loop)])
+}
+
+const REDIRECT_MODES = {
+  '<': 'read',
   '>': 'write',
   '&>': 'write',
-  '&>>': 'append',
+  '>|': 'overwrite',
   '>>': 'append',
-  '<': 'read',
-  '>&': 'copy',
+  '&>>': 'append',
   '<&': 'copy',
+  '>&': 'copy',
+} as const
+
+function convertRedirect(node: Bash.Redirection, context: ParserContext): readonly ShellRedirect[] {
+  if (node.descriptor?.type === 'FileDescriptorVariable') throw new ShellSyntaxError('a named file descriptor')
+  const descriptor = node.descriptor?.value ?? (node.operator.startsWith('<') ? 0 : 1)
+  if (node.type === 'HereDoc') return [{ descriptor, mode: 'text', word: convertHereDocument(node, context) }]
+  if (node.target === undefined) throw new ShellSyntaxError('syntax error: expected a file name')
+  const word = convertWord(node.target, context)
+  const { operator } = node
+  if (operator === '<<<' || operator === '&>>') requireDialect(context, operator, 'bash')
+  if (operator === '<<<') return [{ descriptor, mode: 'text', word: [...word, createText('\n')] }]
+  if (operator === '<>') return [{ descriptor, mode: 'read', word: [unsupported('<>')] }]
+  const redirect = { descriptor, mode: REDIRECT_MODES[operator], word }
+  if (!operator.startsWith('&')) return [redirect]
+  requireDialect(context, operator, 'ash', 'bash')
+  return [redirect, STDERR_TO_STDOUT]
 }
-
-const getLiteralText = (part: ShellWordPart): string => (part.is === 'text' ? part.text : '')
-
-/** Parses a `name=value` word, or returns undefined if the word is not an assignment. */
-function parseAssignment(word: ShellWord): ShellAssignment | undefined {
-  const [first, ...rest] = word
-  if (first?.is !== 'text' || first.quoted) return undefined
-  const match = /^([A-Za-z_]\w*)=(.*)$/s.exec(first.text)
-  if (match === null) return undefined
-  const [, name = '', text = ''] = match
-  return { name, word: text === '' ? rest : [{ ...first, text }, ...rest] }
-}
-
-const toScript = (command: ShellCommand): ShellScript => [
-  { first: { negated: false, commands: [command] }, rest: [], background: false },
-]

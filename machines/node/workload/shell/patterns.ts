@@ -1,4 +1,4 @@
-/** Translates POSIX regular expressions and shell patterns to RE2, which matches in linear time. */
+/** Translates POSIX regular expressions to RE2, which matches in linear time. */
 import { RE2JS, RE2JSException } from 're2js'
 import {
   CHARACTERS_PER_SHELL_INTERPRETER_STEP,
@@ -8,17 +8,16 @@ import {
 } from './limits.ts'
 import type { ShellRunContext } from './process.ts'
 
-export type ShellPatternSyntax = 'basic' | 'extended' | 'fixed' | 'glob'
+export type ShellPatternSyntax = 'basic' | 'extended' | 'fixed'
 
 /** @throws {UnsupportedScriptError} For back-references, which RE2 lacks. */
 export function translateShellPattern(pattern: string, syntax: ShellPatternSyntax): string {
   checkShellLimit('characters in a pattern', pattern.length)
   if (syntax === 'fixed') return RE2JS.quote(pattern)
-  const tokens = tokenize(pattern, syntax === 'glob' ? '!^' : '^')
+  const tokens = tokenize(pattern)
   const translated: string[] = []
   for (const [i, token] of tokens.entries()) {
     if (token.length > 1 && token.startsWith('[')) translated.push(token)
-    else if (syntax === 'glob') translated.push(translateGlobToken(token))
     else if (syntax === 'basic') translated.push(translateBasicToken(token, translated.at(-1), tokens[i + 1]))
     else translated.push(translateEscape(token))
   }
@@ -26,10 +25,10 @@ export function translateShellPattern(pattern: string, syntax: ShellPatternSynta
 }
 
 /** Splits into single characters, escapes, and bracket expressions; the last are already in RE2 syntax. */
-function tokenize(pattern: string, negations: string): readonly string[] {
+function tokenize(pattern: string): readonly string[] {
   const tokens: string[] = []
   for (let at = 0; at < pattern.length; ) {
-    const bracket = pattern[at] === '[' ? readBracket(pattern, at, negations) : undefined
+    const bracket = pattern[at] === '[' ? readBracket(pattern, at) : undefined
     const end = bracket?.end ?? at + (pattern[at] === '\\' ? 2 : 1)
     tokens.push(bracket?.source ?? pattern.slice(at, end))
     at = end
@@ -38,8 +37,8 @@ function tokenize(pattern: string, negations: string): readonly string[] {
 }
 
 /** In a POSIX bracket expression a backslash is literal, and so is a leading `]`. */
-function readBracket(pattern: string, start: number, negations: string): { source: string; end: number } | undefined {
-  const isNegated = negations.includes(pattern[start + 1] ?? ' ')
+function readBracket(pattern: string, start: number): { source: string; end: number } | undefined {
+  const isNegated = pattern[start + 1] === '^'
   const first = start + (isNegated ? 2 : 1)
   if (!pattern.includes(']', first)) return undefined
   let source = isNegated ? '[^' : '['
@@ -51,11 +50,6 @@ function readBracket(pattern: string, start: number, negations: string): { sourc
     at += named?.length ?? 1
   }
   return undefined
-}
-
-function translateGlobToken(token: string): string {
-  if (token === '*') return '.*'
-  return token === '?' ? '.' : RE2JS.quote(token.slice(-1))
 }
 
 function translateBasicToken(token: string, previous: string | undefined, next: string | undefined): string {
@@ -105,10 +99,4 @@ export function* findPatternMatches(
     // POSIX ignores an empty match that directly follows another match.
     if (matcher.end() > end) yield matcher
   }
-}
-
-/** Matches a pattern of `case`, in which a backslash quotes the next character. */
-export function matchesGlob(run: ShellRunContext, glob: string, text: string): boolean {
-  const pattern = compileShellPattern(run, `^${translateShellPattern(glob, 'glob')}$`)
-  return pattern !== undefined && findPatternMatches(run, pattern, text).next().done !== true
 }

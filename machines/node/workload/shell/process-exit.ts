@@ -22,17 +22,24 @@ function reportExec(run: ShellRunContext, { pid, parent, collected }: ShellProce
 }
 
 function notifyParent(parent: Mutable<ShellProcess>, child: ShellProcess, code: number): void {
-  parent.jobs = parent.jobs.map((job) => (job.pid === child.pid ? { ...job, status: code } : job))
-  const { blocked } = parent
+  const record = (children: ShellProcess['jobs']) =>
+    children.map((each) => (each.pid === child.pid ? { ...each, status: each.status ?? code } : each))
+  parent.jobs = record(parent.jobs)
+  const frame = parent.frames.at(-1)
+  if (frame?.is === 'pipeline') parent.frames = parent.frames.with(-1, { ...frame, stages: record(frame.stages) })
+  const { blocked, jobs } = parent
   if (blocked?.on === 'child' && blocked.pid === child.pid) {
     parent.blocked = undefined
     parent.status = code
-    parent.childOutput = child.collected.stdout
-  } else if (blocked?.on === 'jobs' && blocked.pids.every((pid) => getBackgroundJobStatus(parent, pid) !== undefined)) {
+  } else if (
+    blocked?.on === 'jobs' &&
+    jobs.every(({ pid, status }) => status !== undefined || !blocked.pids.includes(pid))
+  ) {
     parent.blocked = undefined
-    parent.status = blocked.pids.length === 0 ? 0 : (getBackgroundJobStatus(parent, blocked.pids.at(-1) as number) ?? 0)
+    parent.status = getBackgroundJobStatus(parent, blocked.reportedPid)
   }
 }
 
-export const getBackgroundJobStatus = ({ jobs }: ShellProcess, pid: number): number | undefined =>
-  jobs.find((job) => job.pid === pid)?.status
+/** Returns the exit code of `wait`, whose last operand is `pid`. */
+export const getBackgroundJobStatus = ({ jobs }: ShellProcess, pid: number | undefined): number =>
+  pid === undefined ? 0 : (jobs.find((job) => job.pid === pid)?.status ?? 127)

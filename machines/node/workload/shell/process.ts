@@ -14,14 +14,15 @@ import {
   withContainerFile,
 } from '../files.ts'
 import type { NetworkRequest, RequestResult } from '../network/types.ts'
+import { BrokenPipeError } from './errors.ts'
 import { CHARACTERS_PER_SHELL_INTERPRETER_STEP, checkShellLimit, consumeShellStepBudgetForText } from './limits.ts'
 import type {
-  ShellCaseCommand,
+  ExpandableShellCommand,
+  ShellCommand,
+  ShellDialect,
   ShellForLoop,
   ShellIfCommand,
-  ShellPipeline,
   ShellScript,
-  ShellSimpleCommand,
   ShellWhileLoop,
 } from './syntax.ts'
 
@@ -38,12 +39,33 @@ export const SIGNAL_NUMBERS = {
   STOP: 19,
 } as const
 
-/** The destination of an output stream: the container log, a file, a process's capture buffer, or `/dev/null`. */
+/** The destination of an output stream: the container log, a file, a pipe, the result of an exec, or `/dev/null`. */
 export type ShellOutputSink =
   | { readonly to: 'log'; readonly stream: 'stdout' | 'stderr' }
   | { readonly to: 'file'; readonly path: string }
   | { readonly to: 'collector'; readonly pid: number; readonly stream: 'stdout' | 'stderr' }
+  | { readonly to: 'pipe'; readonly pipe: number }
   | { readonly to: 'nothing' }
+/** The read end of a pipe. */
+export interface ShellInputSource {
+  readonly to: 'reader'
+  readonly pipe: number
+}
+export type ShellStream = ShellOutputSink | ShellInputSource
+type ShellStreams = Partial<Pick<ShellProcess, 'input' | 'out' | 'err' | 'descriptors' | 'isStdinOpen'>>
+
+/** The state of a variable before `local`, or before an assignment in front of a command. */
+export interface SavedVariable {
+  readonly name: string
+  readonly value: string | undefined
+  readonly isExported: boolean
+}
+
+interface ChildStatus {
+  readonly pid: number
+  /** The exit code, once the child has exited. */
+  readonly status: number | undefined
+}
 
 /** The process is the user's own program, which a `node-process` actor runs. */
 export interface NodeProcessWait {
@@ -87,7 +109,9 @@ export type ProcessBlockReason =
   /** Waiting for a foreground command. An init program passes signals on to it. */
   | { readonly on: 'child'; readonly pid: number; readonly isInit?: true }
   /** In the `wait` builtin, which a trapped signal interrupts immediately. */
-  | { readonly on: 'jobs'; readonly pids: readonly number[] }
+  | { readonly on: 'jobs'; readonly pids: readonly number[]; readonly reportedPid: number | undefined }
+  /** Waiting until the pipe has no writer or, with `seenLength`, has other text. */
+  | { readonly on: 'pipe'; readonly source: ShellInputSource; readonly seenLength?: number }
   /** In `nc -l`, which serves one connection. */
   | { readonly on: 'connection'; readonly port: number; readonly reply: string; readonly program: readonly string[] }
   /** In a network client, which is invoked again with the result appended to `results`. */
@@ -116,25 +140,42 @@ export type ProcessBlockReason =
 export type ShellStackFrame =
   | { readonly is: 'script'; readonly script: ShellScript; readonly next: number }
   | { readonly is: 'andOr'; readonly rest: ShellScript[number]['rest']; readonly next: number }
-  | { readonly is: 'pipeline'; readonly of: ShellPipeline; readonly next: number; readonly lastFailure: number }
+  | { readonly is: 'pipeline'; readonly stages: readonly ChildStatus[] }
+  | { readonly is: 'command'; readonly of: ShellCommand }
+  /** Marks the tests of `[[ … ]]`, to which `set -e` does not apply one by one. */
+  | { readonly is: 'conditional' }
   /** Checks the exit status of a command under `set -e`. */
   | { readonly is: 'errexit' }
   | { readonly is: 'negation' }
   /** Prints an error in a step of its own, because writing can exceed a limit. */
   | { readonly is: 'failing'; readonly message: string; readonly status: number }
   | { readonly is: 'if'; readonly of: ShellIfCommand }
-  | { readonly is: 'loop'; readonly of: ShellWhileLoop; readonly testing: boolean }
+  | { readonly is: 'loop'; readonly of: ShellWhileLoop; readonly testing: boolean; readonly bodyStatus: number }
   | { readonly is: 'for'; readonly of: ShellForLoop; readonly fields: readonly string[]; readonly next: number }
   /** A command whose `$(…)` substitutions are being run. */
   | {
       readonly is: 'expanding'
-      readonly of: ShellSimpleCommand | ShellForLoop | ShellCaseCommand
+      readonly of: ExpandableShellCommand
       readonly outputs: readonly string[]
+      /** The pipe of the substitution that is running, and `$?` from before it. */
+      readonly substitution?: { readonly source: ShellInputSource; readonly previousStatus: number }
     }
-  /** Restores the standard streams after a command with redirections. */
-  | ({ readonly is: 'restoring' } & Pick<ShellProcess, 'out' | 'err' | 'stdin' | 'isStdinOpen'>)
+  /** A builtin or a program with expanded arguments. See `ShellCommandInvocation` for `statusSoFar`. */
+  | { readonly is: 'invoking'; readonly argv: readonly string[]; readonly statusSoFar?: number | undefined }
+  /** Restores the streams after a command with redirections. */
+  | { readonly is: 'restoring'; readonly streams: ShellStreams }
+  /** Restores the variables that were assigned for one command. */
+  | { readonly is: 'assigned'; readonly saved: readonly SavedVariable[] }
+  /** A function or a file run by `.`, which `return` leaves. */
+  | {
+      readonly is: 'call'
+      readonly caller: Partial<Pick<ShellProcess, 'parameters' | 'functionName'>>
+      readonly saved: readonly SavedVariable[]
+    }
   /** Restores `$?` after a trap handler. */
-  | { readonly is: 'trapped'; readonly status: number }
+  | { readonly is: 'trapped'; readonly name: string; readonly status: number }
+  /** Returns an interactive shell to its prompt. */
+  | { readonly is: 'aborting' }
   | { readonly is: 'exiting'; readonly status: number | undefined }
   /** The interactive loop: runs terminal input and prompts again. */
   | { readonly is: 'prompting' }
@@ -156,10 +197,27 @@ export interface ShellProcess {
   readonly frames: readonly ShellStackFrame[]
   readonly blocked: ProcessBlockReason | undefined
   readonly status: number
+  /** The environment: the variables that are exported. */
   readonly variables: Readonly<Record<string, string>>
+  readonly unexported: Readonly<Record<string, string>>
+  /** The names that were exported before they had a value. */
+  readonly unsetExports: readonly string[]
+  readonly readonlyNames: readonly string[]
+  readonly functions: Readonly<Record<string, ShellScript>>
+  /** The function that is running. */
+  readonly functionName: string | undefined
+  readonly dialect: ShellDialect
+  /** `$$`, which a subshell inherits. */
+  readonly shellPid: number
+  /** `$!`. */
+  readonly lastJobPid: number | undefined
+  /** `BASH_REMATCH`. */
+  readonly lastMatch: readonly string[]
+  /** Where `getopts` continues within a word such as `-ab`, or 0. */
+  readonly optionOffset: number
   /** `$0`, `$1` and so on. */
   readonly parameters: readonly string[]
-  /** The long names of the enabled shell options, and `bash` if that is the shell. */
+  /** The long names of the enabled shell options. */
   readonly options: readonly string[]
   /** Whether this is a subshell inside a condition, where `set -e` does not apply. */
   readonly isTested: boolean
@@ -167,20 +225,40 @@ export interface ShellProcess {
   /** Trap commands by signal name or `EXIT`. An empty command ignores the signal. */
   readonly traps: Readonly<Record<string, string>>
   readonly pendingSignals: readonly SignalName[]
-  readonly stdin: string
+  readonly input: ShellInputSource
+  /** The open file descriptors above 2. */
+  readonly descriptors: Readonly<Record<string, ShellStream>>
   /** Whether the process has a terminal (TTY). */
   readonly terminal: boolean
-  /** Whether more input can follow `stdin`. */
+  /** Whether an attached client can send more input. */
   readonly isStdinOpen: boolean
   readonly out: ShellOutputSink
   readonly err: ShellOutputSink
-  /** The output captured for a command substitution, a pipe or an exec. */
+  /** The output captured for an exec. */
   readonly collected: Pick<FinishedExec, 'stdout' | 'stderr' | 'unsimulated'>
-  /** The captured stdout of the foreground child that has just exited. */
-  readonly childOutput: string | undefined
-  /** Background jobs, with their exit codes once they have exited. */
-  readonly jobs: readonly { readonly pid: number; readonly status: number | undefined }[]
+  /** Background jobs. A job `isKnown` from when the script reads its `$!` until it waits for it. */
+  readonly jobs: readonly (ChildStatus & { readonly isKnown?: boolean })[]
 }
+
+/** What a program does not inherit from the shell that starts it. */
+export const INITIAL_SHELL_STATE = {
+  isShell: false,
+  status: 0,
+  unexported: {},
+  unsetExports: [],
+  readonlyNames: [],
+  functions: {},
+  functionName: undefined,
+  dialect: 'ash',
+  shellPid: 0,
+  lastJobPid: undefined,
+  lastMatch: [],
+  optionOffset: 0,
+  parameters: ['sh'],
+  options: [],
+  isTested: false,
+  jobs: [],
+} as const satisfies Partial<ShellProcess>
 
 export interface HttpdListener {
   readonly port: number
@@ -218,6 +296,8 @@ export interface ShellState {
   /** No process runs or wakes while this is set, as in a frozen cgroup. */
   readonly isPaused?: boolean
   readonly processes: readonly ShellProcess[]
+  /** The unread text of each pipe, by its ID. */
+  readonly pipes: Readonly<Record<number, string>>
   readonly files: ContainerFileSystem
   readonly hostname: string
   readonly settings: ProcessSettings
@@ -290,8 +370,11 @@ export const findShellProcess = ({ processes }: ShellRunContext, pid: number): M
   processes.find((process) => process.pid === pid)
 
 /** PIDs are reused so that a loop returns to an identical state, which idle loop detection needs. */
-const nextPid = ({ processes }: ShellRunContext): number =>
-  processes.reduce((max, { pid }) => Math.max(max, pid), 0) + 1
+function nextPid({ processes }: ShellRunContext, { jobs }: ShellProcess): number {
+  let pid = processes.reduce((max, process) => Math.max(max, process.pid), 0) + 1
+  while (jobs.some((job) => job.pid === pid)) pid++
+  return pid
+}
 
 export const pushShellStackFrames = (process: Mutable<ShellProcess>, ...frames: readonly ShellStackFrame[]): void => {
   process.frames = [...process.frames, ...frames]
@@ -299,19 +382,46 @@ export const pushShellStackFrames = (process: Mutable<ShellProcess>, ...frames: 
 export const createShellScriptStackFrame = (script: ShellScript): ShellStackFrame => ({ is: 'script', script, next: 0 })
 
 /** A command whose arguments are not expanded again. */
-export function createLiteralCommandStackFrame(argv: readonly string[]): ShellStackFrame {
-  const words = argv.map((text) => [{ is: 'text' as const, text, quoted: true }])
-  return { is: 'expanding', of: { is: 'simple', assignments: [], words, redirects: [] }, outputs: [] }
-}
+export const createLiteralCommandStackFrame = (argv: readonly string[]): ShellStackFrame => ({ is: 'invoking', argv })
+
+const isCleanup = ({ is }: ShellStackFrame): boolean => ['exiting', 'errexit', 'restoring', 'assigned'].includes(is)
 
 /** Whether the process has nothing left to run after its current command. */
-export const isLastCommand = ({ frames }: ShellProcess): boolean =>
-  frames.every(({ is }) => is === 'exiting' || is === 'errexit' || is === 'restoring')
+export const isLastCommand = ({ frames }: ShellProcess): boolean => frames.every(isCleanup)
+
+/** Like ash, `sh -c` or a subshell without traps is replaced by its last command. */
+export const canReplaceShell = (process: ShellProcess): boolean =>
+  isLastCommand(process) &&
+  (process.options.includes('command') || process.pid !== process.shellPid) &&
+  Object.values(process.traps).every((action) => action === '')
+
+export const keepIgnoredSignals = ({ traps }: ShellProcess): ShellProcess['traps'] =>
+  Object.fromEntries(Object.entries(traps).filter(([, action]) => action === ''))
+
+/** Returns the streams that a process uses now, or will use again after a redirection. */
+export function listOpenStreams(process: ShellProcess): readonly ShellStream[] {
+  const list = ({ input, out, err, descriptors = {} }: ShellStreams): ShellStream[] =>
+    [input, out, err, ...Object.values(descriptors)].filter((stream) => stream !== undefined)
+  const streams = list(process)
+  let hasLaterCommand = 'EXIT' in process.traps
+  for (const frame of process.frames) {
+    hasLaterCommand ||= !isCleanup(frame)
+    if (frame.is === 'restoring' && hasLaterCommand) streams.push(...list(frame.streams))
+    if (frame.is === 'expanding' && frame.substitution !== undefined) streams.push(frame.substitution.source)
+  }
+  return streams
+}
+
+/** Whether any process has the read end (`reader`) or the write end (`pipe`) open. */
+export const isPipeUsed = ({ processes }: ShellRunContext, pipe: number, end: 'reader' | 'pipe'): boolean =>
+  processes.some((process) => listOpenStreams(process).some((stream) => stream.to === end && stream.pipe === pipe))
 
 /** Whether the current command's status is tested by `if`, `while`, `until`, `!`, `&&` or `||`. */
 export const isShellExitStatusTested = ({ isTested, frames }: ShellProcess): boolean =>
   isTested ||
-  frames.some((frame) => (frame.is === 'loop' ? frame.testing : ['if', 'andOr', 'negation'].includes(frame.is)))
+  frames.some((frame) =>
+    frame.is === 'loop' ? frame.testing : ['if', 'andOr', 'negation', 'conditional'].includes(frame.is),
+  )
 
 export function recordShellSimulationGap(
   { assumptions }: ShellRunContext,
@@ -340,14 +450,13 @@ export function forkProcess(
   const child: Mutable<ShellProcess> = {
     ...parent,
     isTested: isShellExitStatusTested(parent),
-    pid: nextPid(run),
+    pid: nextPid(run, parent),
     parent: parent.pid,
     frames: [],
     blocked: undefined,
-    traps: {},
+    traps: keepIgnoredSignals(parent),
     pendingSignals: [],
     collected: { stdout: '', stderr: '' },
-    childOutput: undefined,
     jobs: [],
     ...overrides,
   }
@@ -359,6 +468,7 @@ export function writeToShellOutputSink(run: ShellRunContext, sink: ShellOutputSi
   consumeShellStepBudgetForText(run, text.length)
   if (sink.to === 'log') run.output.push({ at: getWallClockTime(run), stream: sink.stream, text })
   else if (sink.to === 'file') appendToFile(run, sink.path, text)
+  else if (sink.to === 'pipe') writeToPipe(run, sink.pipe, text)
   else if (sink.to === 'collector') {
     const collector = findShellProcess(run, sink.pid)
     if (collector !== undefined) {
@@ -366,6 +476,14 @@ export function writeToShellOutputSink(run: ShellRunContext, sink: ShellOutputSi
       collector.collected = { ...collector.collected, [sink.stream]: collector.collected[sink.stream] + text }
     }
   }
+}
+
+function writeToPipe(run: ShellRunContext, pipe: number, text: string): void {
+  if (text === '') return
+  if (!isPipeUsed(run, pipe, 'reader')) throw new BrokenPipeError()
+  const content = (run.pipes[pipe] ?? '') + text
+  checkShellLimit('characters in a pipe or file', content.length)
+  run.pipes = { ...run.pipes, [pipe]: content }
 }
 
 /** @param size The bytes to add, which may exceed the text that is stored. */

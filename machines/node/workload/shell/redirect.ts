@@ -1,81 +1,107 @@
 /** Shell input and output redirection. */
-
 import { createTextFile, getFileEntry, resolveAbsolutePath } from '../files.ts'
 import type { ShellWordExpander } from './expansion.ts'
 import { UnsupportedScriptError } from './limits.ts'
+import { NO_INPUT, openPipe } from './pipes.ts'
 import {
   type Mutable,
   pushShellStackFrames,
-  type ShellOutputSink,
   type ShellProcess,
   type ShellRunContext,
+  type ShellStream,
   setContainerFile,
+  writeToShellOutputSink,
 } from './process.ts'
 import type { ShellRedirect } from './syntax.ts'
 import { checkFileWrite, rejectUnknownFile } from './unknown-files.ts'
+import { withEntry } from './variables.ts'
 
-/**
- * Redirects the process's standard streams and pushes a frame that restores them. Returns ash's error message on
- * failure.
- */
+type ExpandedRedirect = Omit<ShellRedirect, 'word'> & { readonly target: string }
+
+export const expandRedirections = (
+  redirects: readonly ShellRedirect[],
+  expander: ShellWordExpander,
+): readonly ExpandedRedirect[] =>
+  redirects.map(({ descriptor, mode, word }) => ({ descriptor, mode, target: expander.expandToString(word) }))
+
+/** Redirects the process's streams and pushes a frame that restores them. On failure, prints the error and sets `$?`. */
 export function applyRedirections(
   run: ShellRunContext,
   process: Mutable<ShellProcess>,
-  redirects: readonly ShellRedirect[],
-  expansion: ShellWordExpander,
-): string | undefined {
-  if (redirects.length === 0) return undefined
-  const { out, err, stdin, isStdinOpen } = process
-  pushShellStackFrames(process, { is: 'restoring', out, err, stdin, isStdinOpen })
+  redirects: readonly ExpandedRedirect[],
+): boolean {
+  if (redirects.length === 0) return true
+  const { out, err, input, descriptors, isStdinOpen } = process
+  // Only what is redirected here is restored, because an `exec` inside may redirect the others for good.
+  const changed = new Set(redirects.map(({ descriptor }) => Math.min(descriptor, 3)))
+  const previous = [{ input, isStdinOpen }, { out }, { err }, { descriptors }].filter((_, i) => changed.has(i))
+  pushShellStackFrames(process, { is: 'restoring', streams: Object.assign({}, ...previous) })
   for (const redirect of redirects) {
-    const name = expansion.expandToString(redirect.word)
-    const reason =
-      redirect.mode === 'copy'
-        ? duplicateDescriptor(process, redirect, name)
-        : openRedirectTarget(run, process, redirect, name)
-    if (reason !== undefined) return reason
+    const opened = openStream(run, process, redirect)
+    if (typeof opened === 'string') {
+      writeToShellOutputSink(run, process.err, `sh: ${opened}\n`)
+      process.status = process.dialect === 'dash' ? 2 : 1
+      return false
+    }
+    setStream(process, redirect.descriptor, opened)
   }
-  return undefined
+  return true
 }
 
-/** Handles a redirection such as `2>&1`. */
-function duplicateDescriptor(process: Mutable<ShellProcess>, { descriptor }: ShellRedirect, from: string): undefined {
-  const sink = from === '2' ? process.err : process.out
-  if (descriptor === 2) process.err = sink
-  else process.out = sink
+export const getStream = (
+  { input, out, err, descriptors }: ShellProcess,
+  descriptor: number,
+): ShellStream | undefined => [input, out, err][descriptor] ?? descriptors[descriptor]
+
+const MAX_DESCRIPTOR = 255
+
+/** An undefined `stream` closes the descriptor. */
+function setStream(process: Mutable<ShellProcess>, descriptor: number, stream: ShellStream | undefined): void {
+  if (descriptor > 2 && descriptor <= MAX_DESCRIPTOR)
+    process.descriptors = withEntry(process.descriptors, descriptor, stream)
+  else if (descriptor === 0 && stream?.to === 'reader') {
+    process.isStdinOpen &&= stream === process.input
+    process.input = stream
+  } else if (descriptor === 1 && stream !== undefined && stream.to !== 'reader') process.out = stream
+  else if (descriptor === 2 && stream?.to !== 'reader') process.err = stream ?? { to: 'nothing' }
+  else throw new UnsupportedScriptError(`this redirection of descriptor ${descriptor}`)
 }
 
-function openRedirectTarget(
+const STANDARD_DEVICES = ['/dev/stdin', '/dev/stdout', '/dev/stderr']
+
+/** Returns the stream, undefined for `>&-`, or ash's error message. */
+function openStream(
   run: ShellRunContext,
-  process: Mutable<ShellProcess>,
-  { descriptor, mode }: ShellRedirect,
-  name: string,
-): string | undefined {
-  const path = resolveAbsolutePath(name, process.directory)
+  process: ShellProcess,
+  { mode, target }: ExpandedRedirect,
+): ShellStream | string | undefined {
+  const duplicate = (descriptor: number) => getStream(process, descriptor) ?? `${descriptor}: Bad file descriptor`
+  if (mode === 'text') return openPipe(run, target)
+  if (mode === 'copy') {
+    if (!/^(?:\d+|-)$/.test(target)) throw new UnsupportedScriptError('>& with a file name')
+    return target === '-' ? undefined : duplicate(Number(target))
+  }
+  const path = resolveAbsolutePath(target, process.directory)
   if (/^\/dev\/(?:tcp|udp)\//.test(path)) throw new UnsupportedScriptError(path, 'network-client')
+  if (path === '/dev/null') return mode === 'read' ? { ...NO_INPUT } : { to: 'nothing' }
+  if (STANDARD_DEVICES.includes(path)) return duplicate(STANDARD_DEVICES.indexOf(path))
+  const [, ownDescriptor] = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path) ?? []
+  if (ownDescriptor !== undefined) return duplicate(Number(ownDescriptor))
+  if (path === '/proc/1/fd/1') return { to: 'log', stream: 'stdout' }
+  if (path === '/proc/1/fd/2') return { to: 'log', stream: 'stderr' }
+  const file = target === '' ? undefined : getFileEntry(run.files, path)
   if (mode === 'read') {
-    if (path !== '/dev/null') rejectUnknownFile(run, process, path)
-    const file = getFileEntry(run.files, path)
-    if (file === undefined && path !== '/dev/null') return `can't open ${name}: no such file`
-    process.stdin = file?.content ?? ''
-    process.isStdinOpen = false
-    return undefined
+    rejectUnknownFile(run, process, path)
+    if (file === undefined) return `can't open ${target}: no such file`
+    if (file.kind !== 'file' || file.size > 4 * file.content.length)
+      throw new UnsupportedScriptError(`the content of ${target}`)
+    return openPipe(run, file.content)
   }
-  const sink = DEVICES[path] ?? { to: 'file' as const, path }
-  if (sink.to === 'file') {
-    const reason = checkFileWrite(run, path)
-    if (reason !== undefined) return `can't create ${name}: ${reason}`
-    if (mode === 'write' || getFileEntry(run.files, path) === undefined) setContainerFile(run, path, createTextFile(''))
-  }
-  if (descriptor === 2 || descriptor === 'both outputs') process.err = sink
-  if (descriptor !== 2) process.out = sink
-  return undefined
-}
-
-const DEVICES: Readonly<Record<string, ShellOutputSink>> = {
-  '/dev/null': { to: 'nothing' },
-  '/dev/stdout': { to: 'log', stream: 'stdout' },
-  '/dev/stderr': { to: 'log', stream: 'stderr' },
-  '/proc/1/fd/1': { to: 'log', stream: 'stdout' },
-  '/proc/1/fd/2': { to: 'log', stream: 'stderr' },
+  if (target === '') return "can't create : nonexistent directory"
+  if (file?.kind === 'directory') return `can't create ${target}: Is a directory`
+  if (file && mode === 'write' && process.options.includes('noclobber')) return `can't create ${target}: File exists`
+  const reason = checkFileWrite(run, path)
+  if (reason !== undefined) return `can't create ${target}: ${reason}`
+  if (mode !== 'append' || file === undefined) setContainerFile(run, path, createTextFile(''))
+  return { to: 'file', path }
 }

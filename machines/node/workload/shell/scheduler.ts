@@ -1,8 +1,9 @@
 /** Runs the processes of a container within a budget of steps per virtual second, like a CFS quota. */
 import { hasFollowedFileChanged, printFollowedFiles } from './commands/head-tail.ts'
+import { BrokenPipeError, FatalShellError, ShellSyntaxError, SIGPIPE_EXIT_CODE } from './errors.ts'
 import { stepShellProcess } from './interpreter.ts'
-import { ShellSyntaxError } from './lexer.ts'
 import { checkShellLimit, consumeShellStepBudgetForText, UnsupportedScriptError } from './limits.ts'
+import { reportDelayedInput, updatePipes } from './pipes.ts'
 import {
   type Mutable,
   pushShellStackFrames,
@@ -10,8 +11,8 @@ import {
   type ShellProcess,
   type ShellRunContext,
 } from './process.ts'
+import { exitProcess } from './process-exit.ts'
 import { abandonUnsupportedShellScript } from './unknown.ts'
-import { UnsetVariableError } from './variables.ts'
 
 const PERIOD_MS = 1_000
 /** After this many steps in a period, processes that keep running without waiting are throttled. */
@@ -20,6 +21,8 @@ const SOFT_QUOTA = 2_000
 const GRACE_STEPS = 50
 /** After this many steps in a period, all processes are throttled. */
 const HARD_QUOTA = 10_000
+/** After this many steps the next process runs, so that the reader of a pipe can stop an endless writer. */
+const TIME_SLICE_STEPS = 200
 /** Copying one variable takes about as long as copying this many characters. */
 const VARIABLE_COST = 16
 
@@ -30,21 +33,34 @@ export function runProcessesUntilBlocked(run: ShellRunContext): void {
     run.stepsSince = run.now
   }
   const stepsTaken = new Map<ShellProcess, number>()
+  for (let runnable = listRunnable(run); runnable.length > 0; runnable = listRunnable(run))
+    for (const process of runnable) runTimeSlice(run, process, stepsTaken)
+  for (const process of run.processes) reportDelayedInput(run, process)
+}
+
+/** Wakes the processes whose input has arrived, and returns all that can run. */
+function listRunnable(run: ShellRunContext): readonly Mutable<ShellProcess>[] {
   for (;;) {
-    const process = run.processes.find(({ blocked }) => blocked === undefined)
-    if (process === undefined) {
-      const follower = run.processes.find((candidate) => hasFollowedFileChanged(run, candidate))
-      if (follower === undefined) return
-      stepWithinLimits(run, follower, printFollowedFiles)
-      continue
-    }
+    updatePipes(run)
+    const runnable = run.processes.filter(({ blocked }) => blocked === undefined)
+    if (runnable.length > 0) return runnable
+    const follower = run.processes.find((candidate) => hasFollowedFileChanged(run, candidate))
+    if (follower === undefined) return []
+    stepWithinLimits(run, follower, printFollowedFiles)
+  }
+}
+
+function runTimeSlice(
+  run: ShellRunContext,
+  process: Mutable<ShellProcess>,
+  stepsTaken: Map<ShellProcess, number>,
+): void {
+  for (let i = 0; i < TIME_SLICE_STEPS && process.blocked === undefined && run.processes.includes(process); i++) {
     const taken = stepsTaken.get(process) ?? 0
-    if (run.steps >= (taken < GRACE_STEPS ? HARD_QUOTA : SOFT_QUOTA)) throttle(run, process)
-    else {
-      stepsTaken.set(process, taken + 1)
-      run.steps++
-      stepWithinLimits(run, process)
-    }
+    if (run.steps >= (taken < GRACE_STEPS ? HARD_QUOTA : SOFT_QUOTA)) return throttle(run, process)
+    stepsTaken.set(process, taken + 1)
+    run.steps++
+    stepWithinLimits(run, process)
   }
 }
 
@@ -55,23 +71,24 @@ function throttle(run: ShellRunContext, process: Mutable<ShellProcess>): void {
 }
 
 export function stepWithinLimits(run: ShellRunContext, process: Mutable<ShellProcess>, step = stepShellProcess): void {
-  const { variables } = process
+  const { variables, unexported } = process
   try {
     step(run, process)
     checkShellLimit('nested commands', process.frames.length)
-    if (process.variables !== variables) checkVariables(run, process)
+    if (process.variables !== variables || process.unexported !== unexported) checkVariables(run, process)
   } catch (error) {
-    process.variables = variables
+    Object.assign(process, { variables, unexported })
     if (error instanceof UnsupportedScriptError) abandonUnsupportedShellScript(run, process, error)
-    else if (error instanceof ShellSyntaxError || error instanceof SyntaxError)
+    else if (error instanceof ShellSyntaxError)
       abandonUnsupportedShellScript(run, process, new UnsupportedScriptError(error.message))
-    else if (error instanceof RangeError || error instanceof UnsetVariableError) failScript(process, error.message)
+    else if (error instanceof RangeError || error instanceof FatalShellError) failScript(process, error.message)
+    else if (error instanceof BrokenPipeError) exitProcess(run, process, SIGPIPE_EXIT_CODE)
     else throw error
   }
 }
 
-function checkVariables(run: ShellRunContext, { variables }: ShellProcess): void {
-  const entries = Object.entries(variables)
+function checkVariables(run: ShellRunContext, { variables, unexported }: ShellProcess): void {
+  const entries = [...Object.entries(variables), ...Object.entries(unexported)]
   consumeShellStepBudgetForText(run, entries.length * VARIABLE_COST)
   checkShellLimit('variables', entries.length)
   checkShellLimit(
@@ -82,7 +99,7 @@ function checkVariables(run: ShellRunContext, { variables }: ShellProcess): void
 
 /** An expansion error ends a shell unless it is interactive. */
 function failScript(process: Mutable<ShellProcess>, message: string): void {
-  const status = process.options.includes('bash') ? 1 : 2
-  process.frames = [process.frames[0]?.is === 'prompting' ? { is: 'prompting' } : { is: 'exiting', status }]
+  const status = process.dialect === 'bash' ? 1 : 2
+  pushShellStackFrames(process, process.frames[0]?.is === 'prompting' ? { is: 'aborting' } : { is: 'exiting', status })
   pushShellStackFrames(process, { is: 'failing', message: `sh: ${message}`, status })
 }

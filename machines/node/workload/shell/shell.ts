@@ -7,9 +7,11 @@ import { type ContainerFileSystem, getFileEntry } from '../files.ts'
 import type { RequestResult } from '../network/types.ts'
 import { parseSignalName } from './commands/system.ts'
 import { expireDeadline, getDeadlineTime } from './commands/timeout.ts'
+import { NO_INPUT, openPipe } from './pipes.ts'
 import {
   createLiteralCommandStackFrame,
   findShellProcess,
+  INITIAL_SHELL_STATE,
   type Mutable,
   type NodeProcessOutput,
   type ProcessSettings,
@@ -30,6 +32,7 @@ import { exitProcess } from './process-exit.ts'
 import { runProcessesUntilBlocked, stepWithinLimits } from './scheduler.ts'
 import { deliverSignal } from './signals.ts'
 import { findSimulatedProgram, resumeNetworkCommand } from './simple-command.ts'
+import { unwindStack } from './unwind.ts'
 
 export type { ShellRunOutput, ShellState, SignalName } from './process.ts'
 
@@ -74,6 +77,7 @@ export function createShellState({
     now,
     skewMs,
     processes: [],
+    pipes: {},
     files,
     hostname,
     settings,
@@ -194,7 +198,8 @@ export function startExecProcess(
   const [next, output] = advanceAndApply(state, at, (run) => {
     // PID 1 is reserved for the main process, even if the shell does not run it.
     pid = run.processes.reduce((max, candidate) => Math.max(max, candidate.pid), 1) + 1
-    run.processes.push(createProcess(pid, command, { log: false }))
+    const input = command.stdin ? openPipe(run, command.stdin) : NO_INPUT
+    run.processes.push({ ...createProcess(pid, command, { log: false }), input })
   })
   return [next, output, pid]
 }
@@ -213,7 +218,7 @@ export const sendTerminalInput = (
     const process = findShellProcess(run, pid)
     if (process?.blocked?.on !== 'input') return
     process.blocked = undefined
-    process.stdin = text
+    process.input = openPipe(run, text)
   })
 
 /** Handles Ctrl-C: aborts the running command and prompts again. */
@@ -235,6 +240,7 @@ function replaceStack(run: ShellRunContext, pid: number, next: ShellStackFrame, 
   removeDescendantProcesses(run, pid)
   process.blocked = undefined
   process.status = status ?? process.status
+  unwindStack(process, 0)
   process.frames = [next]
 }
 
@@ -305,7 +311,6 @@ function createProcess(
     argv,
     variables,
     directory,
-    stdin = '',
     terminal = false,
     isStdinOpen = false,
     isUserCommand = false,
@@ -317,31 +322,26 @@ function createProcess(
   const errorStream = terminal ? 'stdout' : 'stderr'
   const collected = (stream: 'stdout' | 'stderr') => ({ to: 'collector', pid, stream }) as const
   const process: Mutable<ShellProcess> = {
+    ...INITIAL_SHELL_STATE,
     pid,
     parent: 0,
     title: argv.join(' '),
-    isShell: false,
     isExec: !log,
     isUserCommand,
     assumedStatus,
     frames: [],
     blocked: undefined,
-    status: 0,
     variables,
     directory,
-    parameters: ['sh'],
-    options: [],
-    isTested: false,
     traps: {},
     pendingSignals: [],
-    stdin,
+    input: NO_INPUT,
+    descriptors: {},
     terminal,
     isStdinOpen: isStdinOpen || terminal,
     out: log ? { to: 'log', stream: 'stdout' } : collected('stdout'),
     err: log ? { to: 'log', stream: errorStream } : collected(errorStream),
     collected: { stdout: '', stderr: '' },
-    childOutput: undefined,
-    jobs: [],
   }
   pushShellStackFrames(process, createLiteralCommandStackFrame(argv))
   return process

@@ -26,6 +26,10 @@ export function deliverSignal(run: ShellRunContext, pid: number, name: SignalNam
   else if (canBeCaught && blocked?.on === 'child' && blocked.isInit) deliverSignal(run, blocked.pid, name, pid)
   else if (trap !== undefined) {
     if (trap !== '') queueTrap(process, name)
+  } else if (canBeCaught && process.dialect === 'bash' && process.traps['EXIT']) {
+    // Bash handles fatal signals in order to run this trap.
+    process.blocked = undefined
+    process.frames = [{ is: 'exiting', status: 128 + SIGNAL_NUMBERS[name] }]
   } else if (pid !== 1 || endsKubectl || (name === 'KILL' && senderPid === 0)) terminateBySignal(run, process, name)
   else if (!canBeCaught || !signalUnknownProgram(run, process, name, senderPid)) {
     if (run.settings.sharesProcesses) recordShellSimulationGap(run, 'shared-processes', `PID 1 ignores SIG${name}`)

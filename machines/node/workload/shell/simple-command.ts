@@ -2,82 +2,121 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
+import { getFileEntry } from '../files.ts'
 import type { RequestResult } from '../network/types.ts'
-import { shellBuiltins } from './commands/builtins.ts'
+import { SHELL_BUILTINS, SPECIAL_BUILTINS } from './commands/builtins.ts'
 import {
+  failShellCommand,
   readFileContent,
+  resolveCommandPath,
+  type ShellCommandInvocation,
   type ShellCommandOutcome,
   type SimulatedProgram,
-  type SimulatedPrograms,
+  writeStdout,
 } from './commands/command.ts'
 import { kubectlCommands } from './commands/kubectl.ts'
-import { fileMayExist, programLaunchingShellCommands, runScriptFile } from './commands/launchers.ts'
+import { fileMayExist, findInPath, LAUNCHER_TOOLS, runScriptFile } from './commands/launchers.ts'
 import { startNodeProgram } from './commands/node.ts'
 import { expireDeadline } from './commands/timeout.ts'
-import { runTool } from './commands/tool.ts'
+import { booleanOption, defineTool, runTool } from './commands/tool.ts'
 import { SHELL_TOOLS } from './commands/tools.ts'
-import { ShellWordExpander } from './expansion.ts'
+import { BrokenPipeError, FatalShellError, InputPendingError, SIGPIPE_EXIT_CODE } from './errors.ts'
+import type { ShellWordExpander } from './expansion.ts'
 import { checkShellLimit, UnsupportedScriptError } from './limits.ts'
 import { isExecutionDenied } from './permissions.ts'
 import {
+  createLiteralCommandStackFrame,
+  createShellScriptStackFrame,
   type Mutable,
+  pushShellStackFrames,
   recordShellSimulationGap,
   type ShellProcess,
   type ShellRunContext,
   writeToShellOutputSink,
 } from './process.ts'
-import { applyRedirections } from './redirect.ts'
-import type { ShellSimpleCommand } from './syntax.ts'
+import { applyRedirections, expandRedirections } from './redirect.ts'
+import type { ShellScript, ShellSimpleCommand } from './syntax.ts'
 import { isBaseImageTool, rejectUnsupportedBuiltin, stripBinDirectory, stubUnsimulatedProgram } from './unknown.ts'
-
-const PROGRAMS: SimulatedPrograms = {
-  ...kubectlCommands,
-  ...programLaunchingShellCommands,
-}
-
-/** In their arguments, `?` and `[` belong to URLs and JSONPath expressions. */
-const PROGRAMS_WITHOUT_GLOBS = { curl: true, wget: true, ...kubectlCommands }
+import { exportVariable, getVariable, saveVariable, setVariable } from './variables.ts'
 
 /** Looks up a simulated program by name, or by its path in a standard bin directory. */
 export function findSimulatedProgram(name: string, hasOtherPrograms = true): SimulatedProgram | undefined {
   const base = stripBinDirectory(name)
   // No base image includes curl or kubectl.
   if (['curl', 'kubectl'].includes(base) && !hasOtherPrograms) return undefined
-  const tool = getOwnProperty(SHELL_TOOLS, base)
+  const tool = getOwnProperty(SHELL_TOOLS, base) ?? getOwnProperty(LAUNCHER_TOOLS, base)
   if (tool !== undefined) return (invocation) => runTool(tool, invocation)
-  return getOwnProperty(PROGRAMS, base)
+  return getOwnProperty(kubectlCommands, base)
 }
 
+/** @param substitutionStatus The exit code of the command's last `$(…)`, or 0. */
 export function runSimpleCommand(
   run: ShellRunContext,
   process: Mutable<ShellProcess>,
   command: ShellSimpleCommand,
-  outputs: readonly string[],
+  expander: ShellWordExpander,
+  substitutionStatus: number,
 ): void {
   rejectUnknownCommandVariable(run, process, command)
-  const expansion = new ShellWordExpander(run, process, outputs)
-  const assigned = command.assignments.map(({ name, word }) => [name, expansion.expandToString(word)] as const)
-  const argv = command.words.flatMap((word) => expansion.expandToFields(word))
-  const variables = process.variables
+  const argv = command.words.flatMap((word) => expander.expandToFields(word))
+  const redirects = expandRedirections(command.redirects, expander)
+  const saved = command.assignments.map(({ name }) => saveVariable(process, name))
+  for (const { name, word } of command.assignments) setVariable(process, name, expander.expandToString(word))
+  // All words are expanded. From here on, no substitution can make the command start again.
+  const invocation = { run, process, argv }
   const [name = ''] = argv
-  if (name !== 'echo' && name !== 'printf') {
-    checkShellLimit('arguments', argv.length)
-    if (!Object.hasOwn(PROGRAMS_WITHOUT_GLOBS, stripBinDirectory(name)) && findSimulatedProgram(name) !== undefined)
-      expansion.rejectGlobs(command.words)
+  checkArguments(invocation, expander)
+  if (process.options.includes('xtrace')) traceCommand(invocation, command)
+  const body = getOwnProperty(process.functions, name)
+  // The function may itself turn `set -e` on.
+  if (body !== undefined && process.frames.at(-1)?.is !== 'errexit') pushShellStackFrames(process, { is: 'errexit' })
+  const isSpecial = SPECIAL_BUILTINS.has(name) && process.dialect !== 'bash'
+  if (saved.length > 0 && argv.length > 0 && (!isSpecial || (name === 'exec' && argv.length > 1))) {
+    pushShellStackFrames(process, { is: 'assigned', saved })
+    for (const variable of saved) exportVariable(process, variable.name)
   }
-  if (process.isShell && process.options.includes('xtrace'))
-    writeToShellOutputSink(run, process.err, `+ ${[...assigned.map((pair) => pair.join('=')), ...argv].join(' ')}\n`)
-  if (assigned.length > 0) process.variables = { ...variables, ...Object.fromEntries(assigned) }
-  const reason = applyRedirections(run, process, command.redirects, expansion)
-  if (reason !== undefined) {
-    writeToShellOutputSink(run, process.err, `sh: ${reason}\n`)
-    process.status = 1
-  } else if (argv.length === 0) process.status = outputs.length === 0 ? 0 : process.status
-  else {
-    applyOutcome(process, invokeCommand(run, process, argv))
-    // Assignments before a command apply only to that command.
-    if (assigned.length > 0 && name !== 'exec' && process.frames.length > 0) process.variables = variables
+  const { frames } = process
+  if (!applyRedirections(run, process, redirects)) {
+    if (isSpecial && frames[0]?.is !== 'prompting') pushShellStackFrames(process, { is: 'exiting', status: undefined })
+    return
   }
+  // The redirections of `exec` without a command are never undone.
+  if (name === 'exec' && argv.length === 1) process.frames = frames
+  if (argv.length === 0) process.status = substitutionStatus
+  else if (body !== undefined) callFunction(invocation, body)
+  else invokeCommand(invocation)
+}
+
+function checkArguments({ run, process, argv }: ShellCommandInvocation, expander: ShellWordExpander): void {
+  const name = argv[argv[0] === 'exec' ? 1 : 0] ?? ''
+  const isPrinting = name === 'echo' || name === 'printf'
+  if (!isPrinting) checkShellLimit('arguments', argv.length)
+  if (expander.incompleteGlob === undefined) return
+  // The arguments of an unknown program make no difference.
+  const isSimulated = isDefinedByShell(process, name) || findSimulatedProgram(name) !== undefined
+  if (isPrinting && process.out.to === 'log') recordShellSimulationGap(run, 'image-file', expander.incompleteGlob)
+  else if (isSimulated) expander.rejectIncompleteGlob()
+}
+
+/** Prints a command for `set -x`. */
+function traceCommand({ run, process, argv }: ShellCommandInvocation, { assignments }: ShellSimpleCommand): void {
+  const plain = { ash: /^[\w%+,./:@\]^-]*$/, bash: /^[\w%+,./:=@-]+$/, dash: /^/ }[process.dialect]
+  const quote = (word: string): string => (plain.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`)
+  const assigned = assignments.map(({ name }) => {
+    const value = getVariable(process, name) ?? ''
+    return `${name}=${value && quote(value)}`
+  })
+  const prefix = getVariable(process, 'PS4') ?? '+ '
+  if (/[$`\\]/.test(prefix)) throw new UnsupportedScriptError('expansions in PS4')
+  writeToShellOutputSink(run, process.err, `${prefix}${[...assigned, ...argv.map(quote)].join(' ')}\n`)
+}
+
+function callFunction({ process, argv: [name, ...args] }: ShellCommandInvocation, body: ShellScript): void {
+  const { parameters, functionName } = process
+  const caller = { parameters, functionName }
+  pushShellStackFrames(process, { is: 'call', caller, saved: [] }, createShellScriptStackFrame(body))
+  process.parameters = [...parameters.slice(0, 1), ...args]
+  process.functionName = name
 }
 
 /** In `exec $APP`, the variable may come from the image's own environment. */
@@ -92,8 +131,8 @@ function rejectUnknownCommandVariable(
     if (
       part.is === 'variable' &&
       /^[A-Z]/.test(part.name) &&
-      !part.fallback &&
-      !Object.hasOwn(process.variables, part.name)
+      part.operation === undefined &&
+      getVariable(process, part.name) === undefined
     )
       throw new UnsupportedScriptError(`$${part.name}`, 'unknown-program')
 }
@@ -112,36 +151,94 @@ export function resumeNetworkCommand(
     result.ip === EXTERNAL_HOST_IP || (result.failure === undefined && result.hops.at(-1)?.hop === 'external')
   if (isExternal && request.kubectl === undefined) recordShellSimulationGap(run, 'external-host', request.host)
   if (deadline !== undefined && run.now >= deadline.at) expireDeadline(run, process)
-  else
-    applyOutcome(process, findSimulatedProgram(argv[0] ?? '')?.({ run, process, argv, results: [...results, result] }))
+  else invokeCommand({ run, process, argv, results: [...results, result] })
 }
 
-function applyOutcome(process: Mutable<ShellProcess>, outcome: ShellCommandOutcome): void {
-  if (typeof outcome === 'number') process.status = outcome
-  else if (outcome !== undefined) process.blocked = outcome
+/** Tools that are also builtins, so that a broken pipe ends the shell itself. */
+const BUILTIN_TOOLS: ReadonlySet<string> = new Set(['echo', 'printf', 'test', '[', 'true', 'false', 'kill', 'pwd'])
+
+const isDefinedByShell = ({ functions }: ShellProcess, name: string): boolean =>
+  Object.hasOwn(functions, name) || Object.hasOwn(BUILTINS, name) || BUILTIN_TOOLS.has(name)
+
+const commandBuiltin = defineTool({
+  options: { describe: booleanOption('-v') },
+  optionPosition: 'first',
+  run(invocation) {
+    const { run, process, options, operands } = invocation
+    const [name] = operands
+    if (name === undefined) return 0
+    if (!options.describe) {
+      if (SPECIAL_BUILTINS.has(name)) throw new UnsupportedScriptError(`command ${name}`)
+      pushShellStackFrames(process, createLiteralCommandStackFrame(operands))
+      return undefined
+    }
+    const path = findInPath(invocation, name)
+    const isKnownFile = path !== undefined && readFileContent(invocation, path) !== undefined
+    if (isDefinedByShell(process, name)) writeStdout(invocation, `${name}\n`)
+    else if (isKnownFile) writeStdout(invocation, `${path}\n`)
+    else {
+      // Only the image knows the directory of a tool, and which other programs it has.
+      const isInEveryImage = findSimulatedProgram(name, false) !== undefined && !/(?:ash|wget|nc)$/.test(name)
+      if (!isInEveryImage || process.out.to !== 'nothing' || run.hasOtherPrograms)
+        throw new UnsupportedScriptError(`command -v ${name}`, 'unknown-program')
+    }
+    return 0
+  },
+})
+const BUILTINS = { ...SHELL_BUILTINS, command: commandBuiltin }
+
+/** Runs a builtin or a program, and sets `$?` or blocks the process. */
+export function invokeCommand(invocation: ShellCommandInvocation): void {
+  const outcome = tryCommand(invocation)
+  if (typeof outcome === 'number') invocation.process.status = outcome
+  else if (outcome !== undefined) invocation.process.blocked = outcome
 }
 
-function invokeCommand(
-  run: ShellRunContext,
-  process: Mutable<ShellProcess>,
-  argv: readonly string[],
-): ShellCommandOutcome {
+function tryCommand(invocation: ShellCommandInvocation): ShellCommandOutcome {
+  const { run, process, argv } = invocation
   const [name = ''] = argv
-  const builtin = process.isShell && Object.hasOwn(shellBuiltins, name) ? shellBuiltins[name] : undefined
-  const program = builtin ?? findSimulatedProgram(name, run.hasOtherPrograms)
-  const invocation = { run, process, argv }
+  const { pipe } = process.input
+  const input = run.pipes[pipe]
+  try {
+    const outcome = startProgram(invocation)
+    // A network client is invoked again after each request, and must then find the same input.
+    if (typeof outcome === 'object' && outcome.on === 'network' && input) run.pipes = { ...run.pipes, [pipe]: input }
+    return outcome
+  } catch (error) {
+    if (error instanceof InputPendingError) {
+      pushShellStackFrames(process, createLiteralCommandStackFrame(argv))
+      return { on: 'pipe', source: process.input }
+    }
+    if (error instanceof FatalShellError && !SPECIAL_BUILTINS.has(name))
+      return failShellCommand(invocation, error.message, 2)
+    if (!(error instanceof BrokenPipeError)) throw error
+    if ('PIPE' in process.traps) throw new UnsupportedScriptError('trap on PIPE')
+    if (isDefinedByShell(process, name)) throw error
+    return SIGPIPE_EXIT_CODE
+  }
+}
+
+function startProgram(invocation: ShellCommandInvocation): ShellCommandOutcome {
+  const { run, process, argv } = invocation
+  const [name = '', ...args] = argv
+  const builtin = process.isShell ? getOwnProperty(BUILTINS, name) : undefined
+  if (builtin !== undefined) return runTool(builtin, invocation)
+  const program = findSimulatedProgram(name, run.hasOtherPrograms)
   if (program !== undefined) return program(invocation)
   const nodeProcess = startNodeProgram(invocation)
   if (nodeProcess !== undefined) return nodeProcess
   rejectUnsupportedBuiltin(name)
-  if (isExecutionDenied(run, name, process.directory)) {
-    writeToShellOutputSink(run, process.err, `sh: ${name}: Permission denied\n`)
-    return 126
+  const path = findInPath(invocation, name)
+  if (path !== undefined) {
+    const isDirectory = getFileEntry(run.files, resolveCommandPath(invocation, path))?.kind === 'directory'
+    if (isDirectory || isExecutionDenied(run, path, process.directory)) {
+      writeToShellOutputSink(run, process.err, `sh: ${name}: Permission denied\n`)
+      return 126
+    }
+    const content = readFileContent(invocation, path)
+    if (content !== undefined) return runScriptFile({ ...invocation, argv: [path, ...args] }, content)
   }
-  const isPath = name.includes('/')
-  const content = isPath ? readFileContent(invocation, name) : undefined
-  if (content !== undefined) return runScriptFile(invocation, content)
-  if (run.hasOtherPrograms || isBaseImageTool(name) || (isPath && fileMayExist(invocation, name)))
+  if (run.hasOtherPrograms || isBaseImageTool(name) || (path !== undefined && fileMayExist(invocation, path)))
     return stubUnsimulatedProgram(invocation, name)
   if (!process.isUserCommand)
     recordShellSimulationGap(run, 'base-image', `${name} is not in ${run.image} or its volumes`)

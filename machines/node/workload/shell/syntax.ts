@@ -6,14 +6,42 @@
  */
 export type ShellWordPart =
   | { readonly is: 'text'; readonly text: string; readonly quoted: boolean }
-  | { readonly is: 'variable'; readonly name: string; readonly fallback?: ShellWord; readonly quoted: boolean }
+  | ShellParameter
   | { readonly is: 'output'; readonly of: ShellScript; readonly quoted: boolean }
-  | { readonly is: 'arithmetic'; readonly expression: string; readonly quoted: boolean }
+  | { readonly is: 'arithmetic'; readonly expression: ShellWord; readonly quoted: boolean }
+  | UnsupportedSyntax
 export type ShellWord = readonly ShellWordPart[]
 
+/** The shell that reads a script: BusyBox ash, Bash, or Debian's dash, which has no extensions to POSIX. */
+export type ShellDialect = 'ash' | 'bash' | 'dash'
+
+/** Valid syntax that the interpreter lacks. It is reported when the script reaches it. */
+export interface UnsupportedSyntax {
+  readonly is: 'unsupported'
+  readonly detail: string
+}
+
+export interface ShellParameter {
+  readonly is: 'variable'
+  readonly name: string
+  readonly operation?: ShellParameterOperation
+  /** True for `${!name}`, where the variable holds the name of another. */
+  readonly isIndirect?: boolean
+  readonly quoted: boolean
+}
+/** An `operator` is spelled as in the script, such as `:-` or `##`. */
+export type ShellParameterOperation =
+  | { readonly is: 'length' }
+  | { readonly is: 'default'; readonly operator: string; readonly word: ShellWord }
+  | { readonly is: 'remove'; readonly operator: string; readonly pattern: ShellWord }
+  | { readonly is: 'replace'; readonly operator: string; readonly pattern: ShellWord; readonly word: ShellWord }
+  | { readonly is: 'slice'; readonly offset: ShellWord; readonly length: ShellWord | undefined }
+  | { readonly is: 'case'; readonly operator: string }
+
 export interface ShellRedirect {
-  readonly descriptor: 0 | 1 | 2 | 'both outputs'
-  readonly mode: 'read' | 'write' | 'append' | 'copy'
+  readonly descriptor: number
+  /** `overwrite` is `>|`, which ignores `set -C`. The word of `text` is the input itself, as in a here-document. */
+  readonly mode: 'read' | 'write' | 'overwrite' | 'append' | 'copy' | 'text'
   readonly word: ShellWord
 }
 export interface ShellAssignment {
@@ -30,7 +58,6 @@ export interface ShellSimpleCommand {
 export interface ShellCommandGroup {
   readonly is: 'group'
   readonly body: ShellScript
-  readonly redirects: readonly ShellRedirect[]
   /** True for `( … )`, whose variable changes do not affect the parent shell. */
   readonly subshell: boolean
 }
@@ -45,6 +72,8 @@ export interface ShellWhileLoop {
   readonly condition: ShellScript
   /** True for `while`, false for `until`. */
   readonly continuesOnSuccess: boolean
+  /** The third expression of `for ((…))`. */
+  readonly update?: ShellScript
   readonly body: ShellScript
 }
 export interface ShellForLoop {
@@ -58,13 +87,28 @@ export interface ShellCaseCommand {
   readonly word: ShellWord
   readonly arms: readonly { readonly patterns: readonly ShellWord[]; readonly body: ShellScript }[]
 }
-export type ShellCommand =
+/** One test within `[[ … ]]`. */
+export interface ShellTest {
+  readonly is: 'test'
+  readonly operator: string
+  readonly operands: readonly ShellWord[]
+}
+/** A command with words, which are expanded before it runs. */
+export type ExpandableShellCommand =
   | ShellSimpleCommand
+  | ShellForLoop
+  | ShellCaseCommand
+  | ShellTest
+  | { readonly is: 'redirected'; readonly command: ShellCommand; readonly redirects: readonly ShellRedirect[] }
+export type ShellCommand =
+  | ExpandableShellCommand
   | ShellCommandGroup
   | ShellIfCommand
   | ShellWhileLoop
-  | ShellForLoop
-  | ShellCaseCommand
+  /** `[[ … ]]` or `(( … ))`, as a list of tests that counts as one command. */
+  | { readonly is: 'conditional'; readonly body: ShellScript }
+  | { readonly is: 'function'; readonly name: string; readonly body: ShellScript }
+  | UnsupportedSyntax
 
 export interface ShellPipeline {
   readonly negated: boolean

@@ -2,10 +2,13 @@
 
 import type { SimulationGapId } from '#api/assumptions/features'
 import type { ShellCommandInvocation } from './commands/command.ts'
+import { InputPendingError } from './errors.ts'
 import { UnsupportedScriptError } from './limits.ts'
+import { hasWriter } from './pipes.ts'
 import {
   findShellProcess,
   getWallClockTime,
+  isLastCommand,
   type Mutable,
   type ProcessBlockReason,
   recordShellSimulationGap,
@@ -15,6 +18,7 @@ import {
 } from './process.ts'
 import type { ShellPipeline } from './syntax.ts'
 import { recordUnknownWrites } from './unknown-files.ts'
+import { unwindStack } from './unwind.ts'
 
 const setOf = (names: string): ReadonlySet<string> => new Set(names.split(/\s+/))
 
@@ -27,9 +31,10 @@ const SHORT_LIVED_TOOLS = setOf(`addgroup adduser awk chgrp chown cmp df diff du
   ulimit umount unzip uptime useradd which xargs`)
 const FILE_WRITING_TOOLS = setOf('find gunzip gzip install ln mkfifo mount truncate unzip xargs')
 /** Tools of base images that may run for any length of time. */
-const LONG_LIVED_TOOLS = setOf('chroot crond flock nice nohup nsenter setsid su syslogd time top watch')
-const UNSUPPORTED_BUILTINS = setOf(`[[ alias builtin command declare disown function getopts hash jobs let local mapfile
-  popd pushd readarray readonly return select shopt type typeset`)
+const LONG_LIVED_TOOLS = setOf('chroot crond flock nice nsenter setsid su syslogd time top watch')
+const UNSUPPORTED_BUILTINS =
+  setOf(`[[ alias bg builtin caller chdir compgen complete declare dirs disown enable fg hash help
+  history jobs mapfile popd pushd readarray shopt times type typeset unalias`)
 
 /** Init programs, which run their arguments as a child and pass signals on to it. */
 export const INIT_PROGRAM = /^(?:.*\/)?(?:tini(?:-static)?|dumb-init|docker-init|catatonit)$/
@@ -63,6 +68,8 @@ export function stubUnsimulatedProgram(
   if (isShellOutputCaptured(run, process)) throw new UnsupportedScriptError(`output of ${name}`, feature)
   if (isLoopOrBranchCondition(process)) throw new UnsupportedScriptError(`result of ${name}`, feature)
   recordAssumedResult(run, process, feature, name)
+  // As the reader of a pipeline, the program runs for as long as the writer does.
+  if (isLastCommand(process) && hasWriter(run, process.input)) throw new InputPendingError()
   const tool = stripBinDirectory(name)
   // These run until they are stopped, but listen on no port.
   if (!process.isExec && isEndlessMonitor(tool, argv)) return { on: 'forever' }
@@ -107,8 +114,7 @@ export function precedesMainCommand({ nodeProgram }: ShellRunContext, { frames }
 }
 
 /** Whether the script itself reads the output, as opposed to the log, a file or the caller of an exec. */
-export const isShellOutputCaptured = (run: ShellRunContext, { out }: ShellProcess): boolean =>
-  out.to === 'collector' && findShellProcess(run, out.pid)?.parent !== 0
+export const isShellOutputCaptured = (_: ShellRunContext, { out }: ShellProcess): boolean => out.to === 'pipe'
 
 /** @param name The command or construct that is not simulated. */
 function waitForUnknownProgram(run: ShellRunContext, name: string): ProcessBlockReason {
@@ -139,7 +145,7 @@ export function abandonUnsupportedShellScript(
   else run.output.push({ at: getWallClockTime(run), stream, text: notice })
   root.pendingSignals = []
   if (root.frames[0]?.is === 'prompting') {
-    root.frames = root.frames.filter(({ is }) => is === 'prompting' || is === 'restoring')
+    unwindStack(root, 1)
     root.status = 2
     root.blocked = undefined
     return
@@ -147,6 +153,7 @@ export function abandonUnsupportedShellScript(
   root.frames = []
   root.traps = {}
   root.variables = {}
+  root.unexported = {}
   root.status = root.assumedStatus
   if (!root.isExec) recordUnknownWrites(run)
   root.blocked = root.isExec ? undefined : waitForUnknownProgram(run, message)

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { KUBECTL_PAGE, renderKubectlReference } from '#cli/dev/generate/kubectl-reference'
+import { splitWords } from '#cluster/split-words'
 import { parseCommandLine } from '#machines/kubectl/command-line'
 import { FLAGS, type Flag, GLOBAL_FLAGS } from '#machines/kubectl/flags'
 import { VERBS } from '#machines/kubectl/verbs/index'
-import { splitWords } from '#machines/node/workload/shell/lexer'
 
 test('the reference page is up to date', () => {
   expect(readFileSync(KUBECTL_PAGE, 'utf8')).toBe(renderKubectlReference())

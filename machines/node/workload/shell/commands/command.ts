@@ -2,8 +2,15 @@
 
 import { getFileEntry, resolveAbsolutePath } from '../../files.ts'
 import type { RequestResult } from '../../network/types.ts'
+import { InputPendingError } from '../errors.ts'
+import { hasWriter, peekPipe, takeFromPipe } from '../pipes.ts'
 import type { Mutable, ProcessBlockReason, ShellProcess, ShellRunContext } from '../process.ts'
-import { isShellExitStatusTested, recordShellSimulationGap, writeToShellOutputSink } from '../process.ts'
+import {
+  isShellExitStatusTested,
+  pushShellStackFrames,
+  recordShellSimulationGap,
+  writeToShellOutputSink,
+} from '../process.ts'
 import { assumeFileExists, rejectUnknownFile } from '../unknown-files.ts'
 
 export interface ShellCommandInvocation {
@@ -13,6 +20,10 @@ export interface ShellCommandInvocation {
   readonly argv: readonly string[]
   /** The results of the network requests that this command has made. */
   readonly results?: readonly RequestResult[]
+  /** The part of stdin on which a filter runs while the pipe has a writer. */
+  readonly chunk?: string | undefined
+  /** The exit code of a filter for the earlier chunks, if there were any. */
+  readonly statusSoFar?: number | undefined
 }
 /** A command's exit code, the reason why it blocks, or undefined if it pushed frames that determine the result. */
 export type ShellCommandOutcome = number | ProcessBlockReason | undefined
@@ -57,10 +68,31 @@ export const readFileContent = (invocation: ShellCommandInvocation, path: string
 
 export const isBusyBoxImage = (image: string): boolean => /busybox|alpine/.test(image)
 
-/** Returns the input that is available. A command cannot wait for the input of a client that attaches later. */
-export function readStdin({ run, process, argv }: ShellCommandInvocation): string {
+/** A command cannot wait for the input of a client that attaches later. */
+export function reportOpenStdin({ run, process, argv }: ShellCommandInvocation): void {
   if (process.isStdinOpen && !process.isExec) recordShellSimulationGap(run, 'main-process-stdin', argv[0] ?? '')
-  return process.stdin
+}
+
+/**
+ * Consumes the whole input. Call it before any output or other effect.
+ *
+ * @throws {InputPendingError} While a pipe has a writer. The command is invoked again when the input has ended.
+ */
+export function readStdin(invocation: ShellCommandInvocation): string {
+  const { run, process, chunk } = invocation
+  if (chunk !== undefined) return chunk
+  if (hasWriter(run, process.input)) throw new InputPendingError()
+  reportOpenStdin(invocation)
+  return takeFromPipe(run, process.input)
+}
+
+/** Blocks until the pipe has more text or no writer, and then invokes the command again. */
+export function waitForInput(
+  { run, process, argv, statusSoFar }: ShellCommandInvocation,
+  source = process.input,
+): ProcessBlockReason {
+  pushShellStackFrames(process, { is: 'invoking', argv, statusSoFar })
+  return { on: 'pipe', source, seenLength: peekPipe(run, source).length }
 }
 
 export const splitLines = (text: string): string[] => {

@@ -36,6 +36,13 @@ const defineGrep = (syntax: ShellPatternSyntax) =>
     options: GREP_OPTIONS,
     failureStatus: 2,
     syntax: 'No back-references',
+    streams({ options, operands }) {
+      const needsEarlierLines =
+        options.count || options.lineNumbers || options.after || options.before || options.context
+      if (needsEarlierLines || operands.length > (options.patterns ? 0 : 1)) return undefined
+      if (options.quiet || options.onlyNames || options.maxCount === '1') return 'lines until success'
+      return options.maxCount === undefined ? 'lines' : undefined
+    },
     run: (invocation) => runGrep(invocation, syntax),
   })
 

@@ -43,6 +43,10 @@ const head = defineTool({
   options: RANGE_OPTIONS,
   syntax: '`-N` for `-n N`',
   normalizeArguments: (words) => words.map((word, i) => (i === 0 ? word.replace(/^-(?=\d)/, '-n') : word)),
+  streams({ options: { lines = '10', bytes }, operands }) {
+    if (operands.length > 0 || bytes !== undefined || !/^\d+$/.test(lines)) return undefined
+    return { lineCount: Number(lines) }
+  },
   run(invocation) {
     const { options, operands } = invocation
     const amount = options.bytes ?? options.lines ?? '10'

@@ -1,4 +1,5 @@
 /** `kubectl` in a container. A `network-client` actor runs the command line as the user of the pod's token. */
+
 import { isForbidden, isNotFound, isUnavailable } from '#client/errors'
 import {
   CommandLineError,
@@ -12,6 +13,7 @@ import { API_SERVICE_IP } from '#protocol/in-cluster-request'
 import { formatCommandLine, type KubectlCommandLine, type KubectlFailure, type KubectlFile } from '#protocol/kubectl'
 import { getFileEntry, listDirectory, UNKNOWN_CONTENT_KEY } from '../../files.ts'
 import type { RequestResult } from '../../network/types.ts'
+import { peekPipe } from '../pipes.ts'
 import { isShellExitStatusTested, recordShellSimulationGap, writeToShellOutputSink } from '../process.ts'
 import { isShellOutputCaptured, recordAssumedResult, stubUnsimulatedProgram } from '../unknown.ts'
 import { isUnknownFile } from '../unknown-files.ts'
@@ -103,7 +105,9 @@ function awaitCommand(invocation: ShellCommandInvocation, line: ParsedCommandLin
     text: formatCommandLine(argv),
     namespace: namespace?.trim() ?? 'default',
     files: Object.fromEntries(listPaths(line).flatMap((path) => readPath(invocation, path))),
-    stdin: line.flags.filename?.includes('-') ? readStdin(invocation) : invocation.process.stdin,
+    stdin: line.flags.filename?.includes('-')
+      ? readStdin(invocation)
+      : peekPipe(invocation.run, invocation.process.input),
   }
   const request = {
     host: variables['KUBERNETES_SERVICE_HOST'] || API_SERVICE_IP,

@@ -1,116 +1,180 @@
-/** Programs that run other programs: shells, script files, `env` (with its companion `printenv`) and `busybox`. */
+/** Programs that run other programs: shells, script files, `env`, `nohup` and `busybox`; also `printenv` and `pwd`. */
 
 import { getOwnProperty } from '#base/collections/own-property'
 import { findMountForPath } from '../../files.ts'
-import { consumeShellStepBudgetForText, UnsupportedScriptError } from '../limits.ts'
+import { checkShellLimit, consumeShellStepBudgetForText, UnsupportedScriptError } from '../limits.ts'
 import { parseShellArguments } from '../options.ts'
 import { parseShellScript } from '../parser.ts'
 import {
+  canReplaceShell,
   createLiteralCommandStackFrame,
   createShellScriptStackFrame,
   forkProcess,
+  INITIAL_SHELL_STATE,
+  keepIgnoredSignals,
+  type Mutable,
   pushShellStackFrames,
   recordShellSimulationGap,
   type ShellProcess,
   type ShellRunContext,
   type ShellStackFrame,
 } from '../process.ts'
+import type { ShellDialect } from '../syntax.ts'
 import { stubUnsimulatedProgram } from '../unknown.ts'
 import { isUnknownFile } from '../unknown-files.ts'
+import { DEFAULT_IFS, getVariable, rejectImageVariable } from '../variables.ts'
 import {
   failShellCommand,
   readFileContent,
+  readStdin,
   resolveCommandPath,
   type ShellCommandInvocation,
   type ShellCommandOutcome,
-  type SimulatedPrograms,
   writeStdout,
 } from './command.ts'
+import { booleanOption, defineTool, listOption, type Tools } from './tool.ts'
 
-export const programLaunchingShellCommands: SimulatedPrograms = {
-  sh: runShell,
-  ash: runShell,
-  bash: runShell,
-  dash: runShell,
-  busybox: (invocation) => launch(invocation, createLiteralCommandStackFrame(invocation.argv.slice(1))),
-  env(invocation) {
-    const args = invocation.argv.slice(1)
-    const variables = new Map(Object.entries(invocation.process.variables))
-    while (/^-|=/.test(args[0] ?? '')) {
-      const word = args.shift() as string
-      if (word === '-i' || word === '-') variables.clear()
-      else if (word === '-u') variables.delete(args.shift() ?? '')
-      else if (!word.startsWith('-')) variables.set(word.slice(0, word.indexOf('=')), word.slice(word.indexOf('=') + 1))
-      else if (word !== '--') throw new UnsupportedScriptError(`env ${word}`)
-    }
-    if (args.length > 0)
-      return launch(invocation, createLiteralCommandStackFrame(args), { variables: Object.fromEntries(variables) })
-    for (const [name, value] of variables) writeStdout(invocation, `${name}=${value}\n`)
-    return 0
+const shell = defineTool({ options: {}, optionPosition: 'nowhere', run: runShell })
+const commandRunner = defineTool({
+  options: {},
+  optionPosition: 'first',
+  run(invocation) {
+    const { argv, operands } = invocation
+    if (operands.length === 0) throw new UnsupportedScriptError(`${argv[0]} without a command`)
+    const traps = { ...keepIgnoredSignals(invocation.process), ...(argv[0]?.endsWith('nohup') && { HUP: '' }) }
+    return launch(invocation, createLiteralCommandStackFrame(operands), { traps })
   },
-  printenv(invocation) {
-    const names = invocation.argv.slice(1)
-    if (names.length === 0) return launch(invocation, createLiteralCommandStackFrame(['env']))
-    let status = 0
-    for (const name of names) {
-      if (name.startsWith('-')) throw new UnsupportedScriptError(`printenv ${name}`)
-      const value = getOwnProperty(invocation.process.variables, name)
-      // An application's image may set the variable itself.
-      if (value === undefined && invocation.run.hasOtherPrograms)
-        throw new UnsupportedScriptError(`the value of $${name} is unknown`)
-      if (value === undefined) status = 1
-      else writeStdout(invocation, `${value}\n`)
-    }
-    return status
-  },
+})
+
+/** There are no symbolic links, so the logical and the physical path are the same. */
+export const PATH_OPTIONS = { logical: booleanOption('-L'), physical: booleanOption('-P') }
+
+export const LAUNCHER_TOOLS: Tools = {
+  sh: shell,
+  ash: shell,
+  bash: shell,
+  dash: shell,
+  busybox: commandRunner,
+  nohup: commandRunner,
+  env: defineTool({
+    options: { empty: booleanOption('-i'), unset: listOption('-u') },
+    optionPosition: 'first',
+    run(invocation) {
+      const { process, options, operands } = invocation
+      const hasDash = operands[0] === '-'
+      const args = operands.slice(hasDash ? 1 : 0)
+      const variables = new Map(options.empty || hasDash ? [] : Object.entries(process.variables))
+      for (const name of options.unset ?? []) variables.delete(name)
+      while (args[0]?.includes('=')) {
+        const word = args.shift() as string
+        variables.set(word.slice(0, word.indexOf('=')), word.slice(word.indexOf('=') + 1))
+      }
+      if (args.length > 0)
+        return launch(invocation, createLiteralCommandStackFrame(args), { variables: Object.fromEntries(variables) })
+      for (const [name, value] of variables) writeStdout(invocation, `${name}=${value}\n`)
+      return 0
+    },
+  }),
+  printenv: defineTool({
+    options: {},
+    run(invocation) {
+      const { run, process, operands: names } = invocation
+      if (names.length === 0) return launch(invocation, createLiteralCommandStackFrame(['env']))
+      let status = 0
+      for (const name of names) {
+        const value = getOwnProperty(process.variables, name)
+        if (value === undefined) {
+          rejectImageVariable(run, name)
+          status = 1
+        } else writeStdout(invocation, `${value}\n`)
+      }
+      return status
+    },
+  }),
+  pwd: defineTool({
+    options: PATH_OPTIONS,
+    run(invocation) {
+      writeStdout(invocation, `${invocation.process.directory}\n`)
+      return 0
+    },
+  }),
 }
 
-/** A shell starts a child and waits for it. Any other process is replaced, as by execve(2). */
+/** A shell with more to do starts a child and waits for it. Any other process is replaced, as by execve(2). */
 function launch(
   { run, process, argv }: ShellCommandInvocation,
   frame: ShellStackFrame,
   state: Partial<ShellProcess> = {},
 ): ShellCommandOutcome {
-  const target = process.isShell ? forkProcess(run, process, { title: argv.join(' ') }) : process
-  Object.assign(target, { isShell: false, options: [], isTested: false }, state)
+  const target = process.isShell && !canReplaceShell(process) ? forkProcess(run, process, {}) : process
+  if (target.isShell) Object.assign(target, { title: argv.join(' '), frames: [] })
+  Object.assign(target, INITIAL_SHELL_STATE, state)
+  if (target.isShell) initializeShell(target)
   pushShellStackFrames(target, frame)
   return target === process ? undefined : { on: 'child', pid: target.pid }
+}
+
+function initializeShell(process: Mutable<ShellProcess>): void {
+  const { IFS: _, ...variables } = process.variables
+  const level = process.dialect === 'dash' ? {} : { SHLVL: String((Number(variables['SHLVL']) || 0) + 1) }
+  process.shellPid = process.pid
+  process.variables = { ...variables, ...level, PWD: process.directory }
+  process.unexported = { IFS: DEFAULT_IFS, OPTIND: '1', PPID: String(process.parent) }
 }
 
 /** Parsing a character takes about as long as copying this many. */
 const PARSE_COST = 8
 
-export function loadScript(run: ShellRunContext, text: string): ShellStackFrame {
+export function loadScript(run: ShellRunContext, text: string, dialect: ShellDialect): ShellStackFrame {
   consumeShellStepBudgetForText(run, text.length * PARSE_COST)
-  return createShellScriptStackFrame(parseShellScript(text))
+  return createShellScriptStackFrame(parseShellScript(text, dialect))
+}
+
+/** The `sh` of any other image is taken for ash. */
+const IMAGE_WITH_DASH = /(?:^|\/)(?:debian|ubuntu)(?:[:@]|$)/
+
+function selectDialect(name: string, image: string): ShellDialect {
+  if (name.endsWith('bash')) return 'bash'
+  return name.endsWith('dash') || IMAGE_WITH_DASH.test(image) ? 'dash' : 'ash'
 }
 
 function runShell(invocation: ShellCommandInvocation): ShellCommandOutcome {
   const { argv, run, process } = invocation
   const [name = 'sh', ...args] = argv
-  const isBash = name.endsWith('bash')
-  const { options, operands } = parseShellArguments(args, isBash ? ['bash'] : [])
+  const dialect = selectDialect(name, run.image)
+  const { options, operands } = parseShellArguments(args, dialect)
   const [first, ...rest] = operands
-  const start = (text: string, parameters: readonly string[], stdin = process.stdin): ShellCommandOutcome => {
-    const frame = loadScript(run, text)
+  const start = (text: string, parameters: readonly string[]): ShellCommandOutcome => {
+    const frame = loadScript(run, text, dialect)
     if (options.includes('noexec')) return 0
-    return launch(invocation, frame, { isShell: true, status: 0, options, parameters, stdin })
+    return launch(invocation, frame, { isShell: true, dialect, options, parameters })
   }
   if (options.includes('command')) {
     if (first === undefined) return failShellCommand(invocation, '-c requires an argument', 2)
     return start(first, rest.length > 0 ? rest : [name])
   }
   if (first === undefined || options.includes('stdin')) {
-    if (process.isStdinOpen && !process.isShell)
-      return launch(invocation, { is: 'prompting' }, { isShell: true, options })
-    return start(process.stdin, [name, ...operands], '')
+    if (process.isStdinOpen && (!process.isShell || canReplaceShell(process)))
+      return launch(invocation, { is: 'prompting' }, { isShell: true, dialect, options })
+    return start(readStdin(invocation), [name, ...operands])
   }
   const content = readFileContent(invocation, first)
   if (content !== undefined) return start(content, operands)
   if (fileMayExist(invocation, first)) return stubUnsimulatedProgram(invocation, first)
   if (!run.hasOtherPrograms && !process.isUserCommand)
     recordShellSimulationGap(run, 'base-image', `${first} is not in ${run.image} or its volumes`)
-  return failShellCommand(invocation, `can't open '${first}': No such file or directory`, isBash ? 127 : 2)
+  return failShellCommand(invocation, `can't open '${first}': No such file or directory`, dialect === 'bash' ? 127 : 2)
+}
+
+/** Returns the path of a known file in a directory of `$PATH`. A name with a slash is its own path. */
+export function findInPath(invocation: ShellCommandInvocation, name: string): string | undefined {
+  if (name.includes('/')) return name
+  const directories = getVariable(invocation.process, 'PATH') ?? ''
+  checkShellLimit('characters in a path', directories.length)
+  return directories
+    .split(':')
+    .map((directory) => `${directory || '.'}/${name}`)
+    .find((path) => readFileContent(invocation, path) !== undefined)
 }
 
 /** Whether a file that the simulator lacks could be part of the real image, or of a volume with unknown content. */

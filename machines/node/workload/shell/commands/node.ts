@@ -8,8 +8,8 @@ import {
   recordShellSimulationGap,
   type ShellProcess,
 } from '../process.ts'
-import { INIT_PROGRAM, isShellOutputCaptured, precedesMainCommand, stripBinDirectory } from '../unknown.ts'
-import type { ShellCommandInvocation } from './command.ts'
+import { INIT_PROGRAM, precedesMainCommand, stripBinDirectory } from '../unknown.ts'
+import { readStdin, type ShellCommandInvocation } from './command.ts'
 
 const START_SCRIPT = /^(?:npm|pnpm|yarn)(?: run)? start(?::\S+)?(?: |$)/
 const OPTION_WITH_VALUE = /^(?:-r|--require|--import|--loader|--experimental-loader|--env-file|-C|--conditions)$/
@@ -67,11 +67,10 @@ export function startNodeProgram(invocation: ShellCommandInvocation): ProcessBlo
     if (precedesMainCommand(run, process)) return undefined
     recordShellSimulationGap(run, 'program-entry', `${script} is ${name}`)
   }
-  if (isShellOutputCaptured(run, process))
-    recordShellSimulationGap(run, 'shell-limit', `a pipe gets the output of ${name} only when that exits`)
   if (needsChild(process)) return startChild(invocation, argv)
   Object.assign(process, { title: argv.join(' '), isShell: false })
-  const { variables: env, directory: cwd, stdin } = process
+  const { variables: env, directory: cwd } = process
+  const stdin = process.isStdinOpen ? '' : readStdin(invocation)
   const pid = script === undefined ? process.pid + CHILD_PID_OFFSET : process.pid
   return { on: 'node', id: ++run.requestCount, command: { args, env, cwd, pid, stdin }, signals: [], writeCount: 0 }
 }

@@ -1,9 +1,11 @@
 /** `sed`, with the commands that need neither the hold space nor branches. */
+
 import { createTextFile, findMountForPath } from '../../files.ts'
 import { CHARACTERS_PER_SHELL_INTERPRETER_STEP, consumeShellStepBudgetForText } from '../limits.ts'
 import { compileShellPattern, findPatternMatches, translateShellPattern } from '../patterns.ts'
 import { type ShellRunContext, setContainerFile } from '../process.ts'
 import { failShellCommand, resolveCommandPath, splitLines } from './command.ts'
+import { streamInput } from './streaming.ts'
 import { booleanOption, defineTool, listOption, refuse, type ToolInvocation } from './tool.ts'
 import { findWriteError, forEachInput, getText, printText } from './tool-io.ts'
 
@@ -46,13 +48,18 @@ export const sedTool = defineTool({
     if (scripts.length === 0 || (options.inPlace && names.length === 0))
       return failShellCommand(invocation, 'missing operand')
     try {
-      return editFiles(invocation, parseScript(invocation, scripts.join('\n')), names)
+      const commands = parseScript(invocation, scripts.join('\n'))
+      if (names.length > 0 || commands.some(dependsOnPosition)) return editFiles(invocation, commands, names)
+      return streamInput(invocation, 'lines', 1, (chunk) => editFiles({ ...invocation, chunk }, commands, names))
     } catch (error) {
       if (error instanceof SedSyntaxError) return failShellCommand(invocation, error.message)
       throw error
     }
   },
 })
+
+const dependsOnPosition = ({ first, last, name }: SedCommand): boolean =>
+  typeof first === 'number' || first === '$' || last !== undefined || name === 'q' || name === '='
 
 function editFiles(invocation: SedInvocation, commands: readonly SedCommand[], names: readonly string[]): number {
   const { run, options } = invocation

@@ -8,6 +8,7 @@ import { booleanOption, defineTool, refuse, stringOption, type Tools } from './t
 import {
   decodeBytes,
   describeOpenFailure,
+  findWriteError,
   forEachInput,
   getByteSize,
   getText,
@@ -21,6 +22,7 @@ import {
 
 const cat = defineTool({
   options: { numbered: booleanOption('-n') },
+  streams: ({ options, operands }) => (options.numbered || operands.length > 0 ? undefined : 'text'),
   run(invocation) {
     let count = 0
     const addNumber = (line: string) => `${String(++count).padStart(6)}\t${line}`
@@ -38,12 +40,15 @@ const cat = defineTool({
 
 const tee = defineTool({
   options: { append: booleanOption('-a') },
+  // After an error, `tee` goes on with the other files, whereas a stream would end.
+  streams: (invocation) => (invocation.operands.some((name) => findWriteError(invocation, name)) ? undefined : 'text'),
   run(invocation) {
     const input = createTextFile(readStdin(invocation))
+    const appends = invocation.options.append || invocation.statusSoFar !== undefined
     const sinks = [invocation.process.out]
     let status = 0
     for (const name of invocation.operands) {
-      const sink = openOutput(invocation, name === '-' ? '/dev/stdout' : name, invocation.options.append)
+      const sink = openOutput(invocation, name === '-' ? '/dev/stdout' : name, appends)
       if (typeof sink === 'string') status = failShellCommand(invocation, `${name}: ${sink}`)
       else sinks.push(sink)
     }
@@ -110,6 +115,7 @@ const cut = defineTool({
     delimiter: stringOption('-d'),
     onlyDelimited: booleanOption('-s'),
   },
+  streams: ({ operands }) => (operands.length > 0 ? undefined : 'lines'),
   run(invocation) {
     const { bytes, fields, delimiter = '\t', onlyDelimited } = invocation.options
     const list = fields ?? bytes
@@ -168,6 +174,7 @@ const tr = defineTool({
   minOperands: 1,
   maxOperands: 2,
   syntax: 'ASCII characters, ranges and common classes',
+  streams: ({ options }) => (options.squeeze ? undefined : 'text'),
   run(invocation) {
     const { options, operands } = invocation
     const [listed = [], to] = operands.map((set) => expandCharacterSet(invocation, set))

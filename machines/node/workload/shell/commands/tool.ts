@@ -1,6 +1,8 @@
 /** A tool of the shell is one record that declares its options. One parser reads them, and refuses any other. */
+
 import { checkShellLimit, UnsupportedScriptError } from '../limits.ts'
 import { failShellCommand, type ShellCommandInvocation, type ShellCommandOutcome } from './command.ts'
+import { type StreamingMode, streamInput } from './streaming.ts'
 
 /** The last of a repeated `string` option counts. A `list` keeps every value, and a `command` takes all further words. */
 interface OptionTypes {
@@ -46,6 +48,8 @@ export interface Tool<Options extends ToolOptions = ToolOptions> {
   readonly syntax?: string
   /** Rewrites a traditional form, such as `head -3`, as ordinary options. */
   normalizeArguments?(words: readonly string[]): readonly string[]
+  /** How the tool reads a pipe whose writer is still running. By default it waits for the end, and that is reported. */
+  streams?(invocation: ToolInvocation<Options>): StreamingMode | undefined
   run(invocation: ToolInvocation<Options>): ShellCommandOutcome
 }
 
@@ -66,7 +70,10 @@ export function runTool(tool: Tool, invocation: ShellCommandInvocation): ShellCo
     return failShellCommand(invocation, `option requires an argument: ${incomplete}`, failureStatus)
   if (operands.length < minOperands) return failShellCommand(invocation, 'missing operand', failureStatus)
   if (operands.length > maxOperands) refuse(invocation, `with the operand ${operands[maxOperands]}`)
-  return tool.run({ ...invocation, options, operands })
+  const parsed = { ...invocation, options, operands }
+  const mode = tool.streams?.(parsed)
+  if (mode === undefined) return tool.run(parsed)
+  return streamInput(invocation, mode, tool.failureStatus ?? 1, (chunk) => tool.run({ ...parsed, chunk }))
 }
 
 /** Reads the arguments as `getopt_long` does. `incomplete` is a last option that lacks its value. */

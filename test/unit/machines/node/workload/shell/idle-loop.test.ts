@@ -36,6 +36,17 @@ test('detects a loop with one sleep at the second wake-up', () => {
 test('detects a loop with several sleeps', () => {
   expect(detectPeriod('while true; do sleep 1; sleep 2; [ -e /x ] && exit; done')[0]).toBe(3_000)
 })
+test.each([
+  'while :; do sleep 1 & wait $!; done',
+  'while :; do true & sleep 1; done',
+  'f() { local a=$(echo a | cat); sleep 1; }; while f; do :; done',
+  'while :; do echo a; sleep 1; done | grep b',
+])('detects %s', (script) => {
+  expect(detectPeriod(script)[0]).toBe(1_000)
+})
+test('a loop that consumes its input is not idle', () => {
+  expect(detectPeriod('seq 99 | sed s/.*/a/ | while read a; do sleep 1; done')[0]).toBeUndefined()
+})
 test('a loop that prints or changes a variable is not idle', () => {
   expect(detectPeriod('while true; do echo x; sleep 1; done')[0]).toBeUndefined()
   expect(detectPeriod('while true; do n=$((n+1)); sleep 1; done')[0]).toBeUndefined()

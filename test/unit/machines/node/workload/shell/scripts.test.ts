@@ -21,42 +21,6 @@ function run(argv: readonly string[], overrides: Partial<MainProcessOptions> = {
   return { state, result: { code: state.exitCode, stdout: stdout.join(''), features } }
 }
 
-test.each<[string[], number, string]>([
-  [['sh', '-xc', 'exit 7'], 7, ''],
-  [['sh', '-ec', 'false; echo no'], 1, ''],
-  [['/bin/sh', '-c', '-e', '--', 'false; echo no'], 1, ''],
-  [['sh', '-e', '+e', '-c', 'false; echo yes'], 0, 'yes\n'],
-  [['bash', '-euo', 'pipefail', '-c', '(exit 3) | cat; echo no'], 3, ''],
-  [['bash', '--norc', '-ec', 'false | cat; echo $(false; echo yes)'], 0, 'yes\n'],
-  [['sh', '-uc', 'A=a; echo ${A:-$B} ${B:-b}; echo $B'], 2, 'a b\n'],
-  [['sh', '-nc', 'exit 7'], 0, ''],
-  [['sh', '-c'], 2, ''],
-  [['sh', '-c', 'echo $0 $#; shift; for a in "$@"; do echo $a; done', 'name', 'a', 'b c', 'd'], 0, 'name 3\nb c\nd\n'],
-  [['/usr/bin/env', 'A=4', 'sh', '-c', 'exit $A'], 4, ''],
-  [sh('echo "exit \\$1" > /tmp/script; sh -e /tmp/script 5'), 5, ''],
-  [sh('set -e; false && :; ! true; if (false; echo a); then :; fi; false || { false; echo no; }'), 1, 'a\n'],
-  [sh('set -e; sh -c "false; echo a"; x=$(false); echo no'), 1, 'a\n'],
-  [sh('if false; then :; fi'), 0, ''],
-  [sh('(true); echo $(echo a)'), 0, 'a\n'],
-  [['bash', '-c', 'cat /missing &>/dev/null'], 1, ''],
-  [sh('echo "a+(b)|" | grep "^a+(b)|$"'), 0, 'a+(b)|\n'],
-  [sh("echo aab | grep '^\\(a\\)\\{2\\}b'"), 0, 'aab\n'],
-  [sh("echo 'ab 12' | grep -oE 'a|ab|[[:digit:]]+'"), 0, 'ab\n12\n'],
-  [sh("echo 1 | grep '[\\d]'"), 1, ''],
-  [sh("echo '*]' | grep -x '*[]]'"), 0, '*]\n'],
-  [sh('echo ab | grep -vcF a.'), 0, '1\n'],
-  [sh("echo a | grep -E '('"), 2, ''],
-  [sh(`echo ${'a'.repeat(80)}b | grep -E '^(a+)+$'`), 1, ''],
-  [sh("echo a/b | sed 's/\\(a\\)\\/\\(b\\)/\\2$1[&]/'"), 0, 'b$1[a/b]\n'],
-  [sh("echo baac > /tmp/script; sed -i -E 's|a*|-|g' /tmp/script; cat /tmp/script"), 0, '-b-c-\n'],
-  [sh('case 7x in "*") echo no;; [!0-9]*) echo no;; [0-9]?) echo yes;; esac'), 0, 'yes\n'],
-  [sh(`case ${'a'.repeat(80)} in ${'*a'.repeat(30)}b) exit 1;; esac`), 0, ''],
-  [sh('echo "[$constructor$__proto__]" $((valueOf + 1)); __proto__=a; b=1; echo $__proto__'), 0, '[] 1\na\n'],
-  [sh('test a constructor b'), 2, ''],
-])('%j behaves as in a real shell', (argv, code, stdout) => {
-  expect(run(argv).result).toEqual({ code, stdout, features: [] })
-})
-
 test.each([
   [['sh', '/missing.sh'], 2, ''],
   [sh('cd /tmp; echo a > __proto__; cat __proto__; toString'), 127, 'a\n'],
@@ -68,12 +32,8 @@ describe('an unknown program', () => {
   const job = { hasOtherPrograms: true, unknownProgram: { exits: { afterMs: 2_000, code: 0 } } }
 
   test.each([
-    ['f() { :; }', 'shell-syntax'],
-    ['cat <<EOF\nEOF\n:', 'shell-syntax'],
-    ['[[ -n a ]]', 'shell-syntax'],
-    ['echo ${A##*-}', 'shell-syntax'],
-    ['echo {1..3}', 'shell-syntax'],
-    ['echo $((1 ^ 2))', 'shell-syntax'],
+    ['a=(1 2)', 'shell-syntax'],
+    [': ${JAVA_HOME:?}', 'shell-syntax'],
     ['cp /a/* /b', 'shell-syntax'],
     ['set -u; echo $JAVA_HOME', 'shell-syntax'],
     ["grep '\\(a\\)\\1'", 'shell-syntax'],
@@ -97,6 +57,36 @@ describe('an unknown program', () => {
   })
 })
 
+describe('a pipeline whose writer never ends', () => {
+  const ticks = 'while :; do echo a; sleep 2; done'
+
+  test.each(['cat', 'grep a', 'tee /tmp/log', 'sed s/b/c/', 'cut -c1 | tr b c', 'while read l; do echo $l; done'])(
+    'streams through %s',
+    (reader) => {
+      const expected = { code: undefined, stdout: 'a\na\na\n', features: [] }
+      expect(run(sh(`${ticks} | ${reader}`)).result).toEqual(expected)
+      expect(run(sh(`touch /f; ${ticks} >> /f & tail -f /f | ${reader}`)).result).toEqual(expected)
+    },
+  )
+  test.each(['grep -n a', 'sed 1d', 'uniq', 'sh'])('is reported if %s holds its output back', (reader) => {
+    expect(run(sh(`${ticks} | ${reader}`)).result.features).toEqual(['shell-limit'])
+  })
+  test('goes on when the reader is an unknown program', () => {
+    const { code, features } = run(sh(`${ticks} | gzip`)).result
+    expect([code, features[0]]).toEqual([undefined, 'unknown-program'])
+  })
+})
+
+test('a pattern may match more in a directory of the image', () => {
+  expect(run(sh('echo /etc/*')).result.features).toEqual(['image-file'])
+  expect(run(sh('echo /tmp/* [INFO] ready? http://web/?a')).result.features).toEqual([])
+})
+
+test('printenv prints only exported variables, and nohup ignores SIGHUP', () => {
+  const script = `a=1; export b=2; printenv a b; echo $?; nohup sh -c 'kill -HUP $$; echo alive'; :`
+  expect(run(sh(script)).result).toEqual({ code: 0, stdout: '2\n1\nalive\n', features: [] })
+})
+
 describe('work is bounded', () => {
   test.each(
     Object.entries({
@@ -109,6 +99,12 @@ describe('work is bounded', () => {
       'argument doubling': 'set -- a; while :; do set -- "$@" "$@"; done',
       'sed growth': 'a=xx; while :; do a=$(echo $a | sed "s/x/$a/g"); done',
       recursion: 'a=\'eval "$a"; :\'; eval "$a"',
+      'function recursion': 'f() { f; }; f',
+      'recursive arithmetic': 'a=a; echo $((a))',
+      'brace expansion': 'bash -c "echo {1..999}{1..999}"',
+      'replacement growth': 'a=xx; while :; do a=${a//x/$a}; done',
+      'unread pipe': 'while :; do echo a; done | sleep 1d',
+      'nested defaults': `echo ${'${a:-'.repeat(5_000)}${'}'.repeat(5_000)}`,
       'fork bomb': 'echo "sh /f & sh /f &" > /f; sh /f; sleep 1d',
       'signal loop': "trap 'kill $$' TERM; kill $$",
       'nested groups': '{ '.repeat(20_000),

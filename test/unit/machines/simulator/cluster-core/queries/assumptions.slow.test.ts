@@ -136,7 +136,7 @@ test('an update is reported once for all replicas, and survives deletion and for
 
 test('the runs of a CronJob share one assumption, and its unsupported script completes', () => {
   const template =
-    '{spec: {restartPolicy: Never, containers: [{name: c, image: debian, command: [bash, -c, "[[ a =~ (a) ]]"]}]}}'
+    '{spec: {restartPolicy: Never, containers: [{name: c, image: debian, command: [bash, -c, "declare -A a"]}]}}'
   const cluster = deploy(
     manifest('batch/v1', 'CronJob', `spec: {schedule: "* * * * *", jobTemplate: {spec: {template: ${template}}}}`),
     '140s',
