@@ -50,9 +50,18 @@ test('a corrected Secret ends the backoff', () => {
   expect(getPodStatus(cluster, 'a').phase).toBe('Running')
 })
 
-test.each([true, false])('with KubeletEnsureSecretPulledImages=%s, a pod without a secret meets a cached image', (isOn) => {
-  const cluster = createCluster({ nodes: 1, images, featureGates: { KubeletEnsureSecretPulledImages: isOn } })
-  cluster.apply(secret('eu.reg.io'))
+test.each([true, false])(
+  'with KubeletEnsureSecretPulledImages=%s, a pod without a secret meets a cached image',
+  (isOn) => {
+    const cluster = createCluster({ nodes: 1, images, featureGates: { KubeletEnsureSecretPulledImages: isOn } })
+    cluster.apply(secret('eu.reg.io'))
+    expect(starts(cluster, 'a')).toBe(true)
+    expect(starts(cluster, 'b', IMAGE, '[]')).toBe(!isOn)
+  },
+)
+
+test('a placeholder for a generated Secret is assumed to have the credentials', () => {
+  const cluster = base.fork()
+  cluster.apply('{apiVersion: v1, kind: Secret, metadata: {name: s, annotations: {orrery.dev/placeholder: assumed}}}')
   expect(starts(cluster, 'a')).toBe(true)
-  expect(starts(cluster, 'b', IMAGE, '[]')).toBe(!isOn)
 })

@@ -3,7 +3,7 @@ import { type ParsedUrl, parseUrl } from '#base/net/url'
 import { type PacketPayload, toHttpHeaders } from '#protocol/packet'
 import type { RequestResult } from '../../network/types.ts'
 import { UnsupportedScriptError } from '../limits.ts'
-import { type ProcessBlockReason, writeToShellOutputSink } from '../process.ts'
+import { type ProcessBlockReason, recordShellSimulationGap, writeToShellOutputSink } from '../process.ts'
 import { ANONYMOUS_USER, awaitAccessReview, parseHttpAccess, readTokenUser, recordDenial } from './api-access.ts'
 import { readFileContent, type ShellCommandInvocation } from './command.ts'
 import { printResponseBody } from './network.ts'
@@ -82,10 +82,12 @@ export const getFileName = ({ path }: ParsedUrl): string => path.split('/').at(-
 
 const API_SERVER_NAME = /^kubernetes(?:\.default(?:\.svc(?:\.cluster\.local)?)?)?\.?$/
 
+const isApiServer = ({ process }: ShellCommandInvocation, { host }: ParsedUrl): boolean =>
+  API_SERVER_NAME.test(host) || host === process.variables['KUBERNETES_SERVICE_HOST']
+
 /** Returns the user and the access of a call to the API server, unless one of them is unknown. */
-function findApiCall({ process }: ShellCommandInvocation, { url, method, headers, hasClientCertificate }: HttpCall) {
-  const isApiServer = API_SERVER_NAME.test(url.host) || url.host === process.variables['KUBERNETES_SERVICE_HOST']
-  if (!isApiServer || hasClientCertificate) return undefined
+function findApiCall(invocation: ShellCommandInvocation, { url, method, headers, hasClientCertificate }: HttpCall) {
+  if (!isApiServer(invocation, url) || hasClientCertificate) return undefined
   const access = parseHttpAccess(method.replace('HEAD', 'GET'), url.path, url.path + (url.query ?? ''))
   const token = /^authorization:\s*bearer\s*(\S*)/im.exec(headers.join('\n'))?.[1]
   const user = token === undefined ? ANONYMOUS_USER : readTokenUser(token)
@@ -98,6 +100,10 @@ export function listAttempts(
   httpCall: HttpCall,
 ): readonly RequestResult[] | ProcessBlockReason {
   const { results = [] } = invocation
+  // `external-host` already covers the servers that are not pods.
+  const hasReachedPod = results.some(({ status, hops }) => status !== undefined && hops.at(-1)?.hop !== 'external')
+  if (httpCall.url.scheme === 'https' && hasReachedPod && !isApiServer(invocation, httpCall.url))
+    recordShellSimulationGap(invocation.run, 'tls', httpCall.url.host)
   const call = findApiCall(invocation, httpCall)
   if (call === undefined) return results
   const attempts: RequestResult[] = []

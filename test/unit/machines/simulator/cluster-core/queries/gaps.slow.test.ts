@@ -77,6 +77,12 @@ test.each<[feature: SimulationGapId, reported: string, unreported: string, templ
     manifest('node.k8s.io/v1', 'RuntimeClass', 'handler: runsc') + pod('%'),
   ],
   ['tls', 'HTTPS', 'HTTP', pod('', 'image: nginx, readinessProbe: {httpGet: {port: 80, scheme: %}}')],
+  [
+    'tls',
+    'localhost:80',
+    'example.com',
+    pod('', "image: nginx, readinessProbe: {exec: {command: [curl, 'https://%']}}"),
+  ],
   ['cpu-throttling', '199m', '200m', pod('', 'image: busy, resources: {limits: {cpu: %}}')],
   [
     'critical-pod-admission',
