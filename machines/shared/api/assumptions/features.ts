@@ -4,6 +4,7 @@
  */
 
 import { ACTOR_GAPS, type SimulationGap } from '#runtime/contract'
+import { STORAGE_GAPS } from './storage-features.ts'
 
 const DESCRIBE_CONTAINER = 'Describe the container with the `orrery.dev/behaviour` annotation.'
 
@@ -145,71 +146,17 @@ export const SIMULATION_GAPS = {
       'An added ServiceCIDR is usable and Ready at once, and gets no finalizer. Cluster IPs have no IPAddress objects.',
     override: 'Read `spec.clusterIPs` of Services; test the removal of a range on a real cluster.',
   },
-  'attached-volume': {
-    category: 'unmodelled',
-    assumed: 'Inline disks and block volumes without a CSI driver mount at once, without Multi-Attach errors.',
-    override: 'Use a PersistentVolume with `spec.csi`.',
-  },
-  'remote-volume': {
-    category: 'unmodelled',
-    assumed: 'NFS, inline CSI and other remote volumes start empty, and their server is always available.',
-    override: 'Test the mount on a real cluster.',
-  },
-  'volume-data-source': {
-    category: 'unmodelled',
-    assumed: 'Clones, snapshots and populators are ignored: the volume starts empty.',
-    override: 'Write the data with an init container or a Job.',
-  },
+  ...STORAGE_GAPS,
   'issued-credential': {
     category: 'unmodelled',
     assumed: 'Certificates issued in the cluster and bootstrap tokens do not authenticate to `orrery serve`.',
     override: 'Impersonate the user with `kubectl --as`, or use a ServiceAccount token.',
-  },
-  'csi-driver': {
-    category: 'assumed',
-    assumed: 'An unknown storage driver is installed, and provisions, attaches and expands any volume on any node.',
-    override: 'Use the `cloud` option for zonal disks, or `csi: false` to run your own provisioner and attacher.',
-  },
-  'storage-parameter': {
-    category: 'assumed',
-    assumed: 'StorageClass parameters are valid and, except for those that select a regional disk, have no effect.',
-    override: 'Restrict zones with `allowedTopologies`, or create the PersistentVolume yourself.',
   },
   'device-allocation': {
     category: 'assumed',
     assumed:
       'The devices of a ResourceClaim are available on every node. It is not allocated, reserved or counted in device quotas.',
     override: 'Restrict the pod to the nodes with such devices, or request an extended resource of a node pool.',
-  },
-  'tmpfs-limit': {
-    category: 'unmodelled',
-    assumed: 'Writes to a memory-backed emptyDir succeed beyond its sizeLimit and the memory limit.',
-    override: 'Declare the usage with `memory` in the `orrery.dev/behaviour` annotation.',
-  },
-  'volume-capacity': {
-    category: 'unmodelled',
-    assumed: 'Writes to a PersistentVolume succeed beyond its capacity.',
-    override: 'Request more storage, or test the full volume on a real cluster.',
-  },
-  'file-ownership': {
-    category: 'assumed',
-    assumed: 'A user other than root can read and write a volume, whatever its owner, its modes and `fsGroup` allow.',
-    override: 'Set `fsGroup` or a readable `defaultMode`. NFS and hostPath volumes ignore `fsGroup`.',
-  },
-  'block-device': {
-    category: 'assumed',
-    assumed: 'A raw block volume is attached, but the container gets no device file.',
-    override: 'Use `volumeMode: Filesystem` to test what is written.',
-  },
-  'single-pod-volume': {
-    category: 'assumed',
-    assumed: 'A pod that bypasses the scheduler mounts a ReadWriteOncePod claim even if another pod uses it.',
-    override: 'Replace `nodeName` by a `nodeSelector`.',
-  },
-  'storage-capacity': {
-    category: 'assumed',
-    assumed: 'A CSI driver has room for every volume, and publishes no CSIStorageCapacity.',
-    override: 'Run your own provisioner with `csi: false`.',
   },
   'pull-credentials': {
     category: 'assumed',
