@@ -11,14 +11,12 @@ import { formatStateValue } from '#runtime/inspect/state'
 import { UsageError } from '#runtime/options/usage-error'
 import { AssertionCounter, createInvariantInterpreter, isPassedAssertion } from '../engine/assertions.ts'
 import type { GoalRequest } from '../engine/conditions.ts'
-import { warnOfEarlyAssertion } from '../engine/early-assertion.ts'
 import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
 import { describeLastException, describeTimeout, isRetryableConditionError } from '../engine/goal.ts'
 import type { RunNames } from '../engine/names.ts'
 import { describeFailedAssertion, NEVER_TRUE_REMARK } from '../engine/properties.ts'
 import { TestRun } from '../engine/run.ts'
 import { parseRunOptions } from '../engine/run-options.ts'
-import type { ScriptRead, ScriptReads } from '../engine/script-reads.ts'
 import { runTaskAsync, type Task } from '../engine/task.ts'
 import {
   createDiagnostic,
@@ -37,6 +35,7 @@ import {
   type PlannedPath,
   type PlannedStep,
 } from './path.ts'
+import { PathAssertions } from './path-assertions.ts'
 import { type LoggedStep, StepLog } from './step-log.ts'
 import type { ModelClock } from './target.ts'
 import type { ParsedModelTest } from './test-options.ts'
@@ -120,7 +119,7 @@ export async function runPath(
       run.end(error)
     }
   }
-  if (run instanceof SimulatedRun) run.checkFinalAssertions()
+  if (run instanceof SimulatedRun) run.assertions.warnIfEarly()
   return toOutcome(run, path.slice(0, end))
 }
 
@@ -221,8 +220,7 @@ const explainUndefinedCondition = (result: unknown): string[] =>
 export class SimulatedRun implements PathRun {
   readonly testRun: TestRun
   readonly log: StepLog
-  private readonly reads: ScriptReads
-  private readonly assertedReads = new Set<ScriptRead>()
+  readonly assertions: PathAssertions
   /** Whether the assertions of the present step could come before its action has taken effect. */
   private mayAssertEarly = false
   timerState: TimerState | undefined
@@ -233,7 +231,7 @@ export class SimulatedRun implements PathRun {
   constructor(cluster: Cluster, test: ParsedModelTest) {
     this.log = new StepLog(cluster)
     this.testRun = new TestRun(cluster, { ...parseRunOptions(test), scope: 'path' })
-    this.reads = this.testRun.logScriptReads()
+    this.assertions = new PathAssertions(this.testRun)
   }
 
   get hasEnded(): boolean {
@@ -244,19 +242,8 @@ export class SimulatedRun implements PathRun {
     this.testRun.end(error)
   }
 
-  *assert(assertion: () => unknown): Task<unknown> {
-    this.testRun.diagnostics.countCheck('assertions')
-    const earlier = new Set(this.reads.list())
-    const result = yield assertion()
-    if (!this.mayAssertEarly) return result
-    for (const read of this.reads.list()) if (!earlier.has(read)) this.assertedReads.add(read)
-    return result
-  }
-
-  /** Warns if the assertions with which the path ends came too early. */
-  checkFinalAssertions(): void {
-    const reads = this.reads.list().filter((read) => this.assertedReads.has(read))
-    warnOfEarlyAssertion(this.testRun, this.reads.lastAction, reads)
+  assert(assertion: () => unknown): Task<unknown> {
+    return this.assertions.call(assertion, this.mayAssertEarly)
   }
 
   verify(): void {
