@@ -1,19 +1,41 @@
 /** The files that kubectl command lines name, such as that of `apply -f`. */
+
 import { isUtf8 } from 'node:buffer'
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { getNewestApiProfile } from '#api/versions/profile'
 import { setKubectlFileReader } from '#cluster/kubectl-line'
 import { CommandLineError } from '#machines/kubectl/command-line'
+import { MANIFEST_EXTENSION } from '#machines/kubectl/selection'
+import { InvalidInputError } from '../errors.ts'
+import { renderKustomization } from './kustomize.ts'
+import { findKustomization } from './kustomize-audit.ts'
 
 /** Lets command lines read files, relative to the working directory. Every entry point for Node.js calls this. */
 export function enableKubectlFiles(): void {
-  setKubectlFileReader((path, selectsName) => {
-    const stats = statSync(path, { throwIfNoEntry: false })
-    if (!stats?.isDirectory()) return stats && readText(path)
+  setKubectlFileReader((path, use) => {
+    // `statSync` would quote a path that is too long, and such a path may be the content of a Secret.
+    if (!existsSync(path)) return undefined
+    if (use === 'kustomization') return buildKustomization(path)
+    if (!statSync(path).isDirectory()) return readText(path)
+    // A recording holds what is read, so it must not get the other files of a directory.
+    const selectsName = (name: string) => use === 'data' || MANIFEST_EXTENSION.test(name)
     const isFile = (name: string) => statSync(join(path, name), { throwIfNoEntry: false })?.isFile()
     const names = readdirSync(path).filter(selectsName).filter(isFile).sort()
     return Object.fromEntries(names.map((name) => [name, readText(join(path, name))]))
   })
+}
+
+function buildKustomization(folder: string): string {
+  if (!statSync(folder).isDirectory() || findKustomization(folder) === undefined)
+    throw new CommandLineError(`-k needs a directory with a kustomization.yaml, unlike "${folder}"`)
+  try {
+    // The profile matters only to Helm charts, which `kubectl -k` does not inflate.
+    const texts = renderKustomization(folder, folder, getNewestApiProfile(), {})
+    return texts.map(({ text }) => text).join('\n---\n')
+  } catch (error) {
+    throw error instanceof InvalidInputError ? new CommandLineError(error.message) : error
+  }
 }
 
 function readText(path: string): string {

@@ -23,15 +23,29 @@ const USE_REAL_KUBECTL = 'run the real kubectl against "orrery serve"'
 /** The commands and flags that only the real kubectl has, so that they are not taken for misspellings. */
 const REAL_COMMANDS =
   `api-resources, api-versions, attach, certificate, cluster-info, completion, config, cp, debug, diff,
-  edit, explain, kustomize, plugin, port-forward, proxy, replace, version, apply edit-last-applied,
-  apply set-last-applied, apply view-last-applied, auth reconcile, auth whoami,
-  create ingress, create priorityclass, create quota, create secret docker-registry,
-  create secret tls, create service, create token, set selector, set serviceaccount, set subject`.split(/,\s+/)
-const REAL_FLAGS = `-k -R -v -w --allow-missing-template-keys --applyset --chunk-size --cluster --context --edit
-  --field-manager --follow --help --insecure-skip-tls-verify --interactive --kubeconfig --kustomize --local --overrides
+  edit, explain, kustomize, plugin, port-forward, proxy, version, apply edit-last-applied,
+  apply set-last-applied, apply view-last-applied, auth reconcile, auth whoami, set selector, set serviceaccount, set subject`.split(
+    /,\s+/,
+  )
+const REAL_FLAGS =
+  `-R -v -w --allow-missing-template-keys --append-hash --applyset --chunk-size --cluster --context --edit
+  --field-manager --help --insecure-skip-tls-verify --interactive --kubeconfig --local --overrides
   --password --prune --raw --record --recursive --request-timeout --save-config --server --show-managed-fields
   --template --token --user --username --validate --watch --watch-only`.split(/\s+/)
-const REAL_VERB_FLAGS = ['logs -f', 'logs --since-time', 'set env --list', 'auth can-i --list']
+const REAL_VERB_FLAGS = [
+  'logs --ignore-errors',
+  'logs --limit-bytes',
+  'get --subresource',
+  'set env --list',
+  'auth can-i --list',
+]
+/** What a script writes in place of a command that needs an editor, a local port or a kubeconfig file. */
+const ALTERNATIVES: Readonly<Record<string, string>> = {
+  edit: `write the change as a patch, as in kubectl patch deployment/web -p '{"spec":{"replicas":3}}'`,
+  'port-forward': "send the request from the script, as in cluster.request('http://web.default:80/')",
+  config: 'set the namespace with kubectl config set-context --current --namespace=NAME, and the user with --as',
+  kustomize: 'print the objects with kubectl create -k DIRECTORY --dry-run=client -o yaml',
+}
 
 export interface ParsedCommandLine extends Invocation {
   readonly verb: Verb
@@ -45,7 +59,9 @@ export function parseCommandLine(argv: readonly string[]): ParsedCommandLine {
   const dash = argv.includes('--') ? argv.indexOf('--') : argv.length
   const { name, verb, rest } = findVerb(argv.slice(0, dash))
   const command = argv.slice(dash + 1)
-  const { operands, flags } = parseFlags(name, [...GLOBAL_FLAGS, ...verb.flags], rest)
+  const accepted: FlagName[] = [...GLOBAL_FLAGS, ...verb.flags]
+  if (accepted.includes('filename')) accepted.push('kustomize')
+  const { operands, flags } = parseFlags(name, accepted, rest)
   if (verb.takesCommand) return { name, verb, operands, flags, command }
   return { name, verb, operands: [...operands, ...command], flags, command: [] }
 }
@@ -56,7 +72,7 @@ export function listPaths({ flags }: Invocation): string[] {
   const paths = given.flatMap(([name, values]) =>
     [values].flat().map((value) => (name === 'fromFile' ? String(value).replace(/^[^=]*=/, '') : String(value))),
   )
-  return paths.filter((path) => path !== '-')
+  return [...new Set(paths)].filter((path) => path !== '-')
 }
 
 const getFlag = (name: string): Flag => FLAGS[name as FlagName]
@@ -67,8 +83,10 @@ function findVerb(args: readonly string[]): { name: string; verb: Verb; rest: re
   const words = positions.map((i) => args[i] as string)
   for (let count = Math.min(words.length, 3); count > 0; count--) {
     const name = resolveAliases(words.slice(0, count))
-    if (REAL_COMMANDS.includes(name))
-      throw new CommandLineError(`"kubectl ${name}" is not simulated; ${USE_REAL_KUBECTL}`)
+    if (REAL_COMMANDS.includes(name)) {
+      const advice = [ALTERNATIVES[name] ?? [], USE_REAL_KUBECTL].flat().join(', or ')
+      throw new CommandLineError(`"kubectl ${name}" is not simulated; ${advice}`)
+    }
     const verb = getOwnProperty(VERBS, name)
     // `create -f` has no operands, so a word after `create` is a misspelt subcommand.
     const isMisspelt = count < words.length && listSubcommands(name).length > 0
@@ -82,14 +100,17 @@ export function takesNextArgument(arg: string): boolean {
   const flags = Object.entries<Flag>(FLAGS).filter(([name, { short }]) =>
     [formatFlagName(name), `-${short}`].includes(arg),
   )
-  const isUnknown = flags.length === 0 && /^--[^=]+$/.test(arg)
-  return isUnknown || REAL_FLAGS.includes(arg) || flags.some(([, flag]) => getImpliedValue(flag) === undefined)
+  if (flags.length === 0) return /^--[^=]+$/.test(arg) || REAL_FLAGS.includes(arg)
+  return flags.some(([, flag]) => getImpliedValue(flag) === undefined)
 }
 
 const VERB_ALIASES: Readonly<Record<string, string>> = {
   'create cj': 'create cronjob',
   'create cm': 'create configmap',
   'create deploy': 'create deployment',
+  'create ing': 'create ingress',
+  'create pc': 'create priorityclass',
+  'create resourcequota': 'create quota',
   'create ns': 'create namespace',
   'create pdb': 'create poddisruptionbudget',
   'create sa': 'create serviceaccount',
@@ -99,8 +120,11 @@ const VERB_ALIASES: Readonly<Record<string, string>> = {
   'top po': 'top pod',
   'top pods': 'top pod',
 }
-const resolveAliases = (words: readonly string[]): string =>
-  getOwnProperty(VERB_ALIASES, words.join(' ')) ?? words.join(' ')
+
+function resolveAliases(words: readonly string[]): string {
+  const start = words.slice(0, 2).join(' ')
+  return [getOwnProperty(VERB_ALIASES, start) ?? start, ...words.slice(2)].join(' ')
+}
 
 /** Returns the words that can follow `parent`, or for `''` the first words. */
 function listSubcommands(parent: string): string[] {
@@ -148,6 +172,11 @@ function parseFlags(verbName: string, accepted: readonly FlagName[], args: reado
   }
   // An empty selector, as from an unset variable, counts as none. It must not select every object.
   for (const name of ['selector', 'fieldSelector']) if (flags[name] === '') delete flags[name]
+  if (flags['kustomize'] !== undefined) {
+    if (flags['filename'] !== undefined) throw new FlagValueError('only one of -f or -k can be specified')
+    // The caller builds the kustomization, so to a verb it is one file of manifests.
+    flags['filename'] = [flags['kustomize']]
+  }
   return { operands, flags: flags as Flags }
 }
 

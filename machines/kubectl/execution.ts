@@ -19,7 +19,7 @@ export interface History {
   readonly previous?: History
 }
 
-export interface Progress {
+export interface Progress extends Partial<Pick<Session, 'follows' | 'nextNamespace'>> {
   readonly history: History
   /** Undefined once the command has ended. */
   readonly step: Step | undefined
@@ -43,7 +43,8 @@ export function computeProgress(
   const execution = takeExecution(input, features, history.previous)
   const step = resume(execution, history)
   suspended.set(history, execution)
-  return { history, step, output: execution.session.output, exitCode: execution.session.exitCode }
+  const { output, exitCode, follows, nextNamespace } = execution.session
+  return { history, step, output, exitCode, ...(follows && { follows }), ...(nextNamespace && { nextNamespace }) }
 }
 
 function takeExecution(

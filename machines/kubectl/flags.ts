@@ -27,18 +27,45 @@ export interface Flag {
 
 /** Keyed by the long name in camel case, which is also the option of a typed method. */
 export const FLAGS = {
+  aggregationRule: { type: 'string', description: 'The labels of the ClusterRoles to combine, such as `a=b,c=d`.' },
   all: { type: 'boolean', description: 'Selects all objects of the type.' },
   allContainers: { type: 'boolean', description: 'Prints the logs of all containers, init containers included.' },
   allNamespaces: { type: 'boolean', short: 'A', description: 'Selects objects in every namespace.' },
+  allPods: { type: 'boolean', description: 'Prints the logs of all pods of the workload, with `--prefix`.' },
+  annotation: { type: 'list', description: 'An annotation of the Ingress, as `KEY=VALUE`.' },
+  annotations: { type: 'list', description: 'An annotation of the pod, as `KEY=VALUE`.' },
   as: { type: 'string', description: 'Impersonates a user, such as `system:serviceaccount:default:app`.' },
   asGroup: { type: 'list', description: 'Impersonates a group.' },
+  attach: {
+    type: 'boolean',
+    description: 'Waits for the container to exit, and prints its output. Default: true with `-i`.',
+  },
+  audience: { type: 'list', description: 'An audience of the token. Default: the API server.' },
+  boundObjectKind: {
+    type: 'string',
+    values: ['Pod', 'Secret', 'Node'],
+    description: 'The kind of the object with which the token expires.',
+  },
+  boundObjectName: { type: 'string', description: 'The name of the object with which the token expires.' },
+  boundObjectUid: { type: 'string', description: 'The UID that the bound object must have.' },
   cascade: {
     type: 'string',
     values: ['background', 'foreground', 'orphan'],
     implied: 'background',
     description: 'How dependents are deleted. Default `background`.',
   },
+  cert: {
+    type: 'string',
+    isPath: true,
+    secretData: 'content',
+    description: 'A file that holds a certificate in PEM format.',
+  },
+  class: { type: 'string', description: 'The IngressClass.' },
   clusterIp: { type: 'string', description: 'The IP of the Service, or `None` for a headless one.' },
+  clusterip: {
+    type: 'string',
+    description: 'In `create service`, the IP of the Service, or `None` for a headless one.',
+  },
   clusterrole: { type: 'string', description: 'The ClusterRole to bind.' },
   command: { type: 'boolean', description: "The arguments replace the image's command, not its arguments." },
   container: {
@@ -52,16 +79,26 @@ export const FLAGS = {
     description: 'The names of the containers to change. `*` matches any text.',
   },
   cpuPercent: { type: 'integer', description: 'The CPU usage to aim for, in percent of the requests. Default 80.' },
+  current: { type: 'boolean', description: 'Changes the current context, which is the only one.' },
   currentReplicas: { type: 'integer', description: 'Fails unless the object has this many replicas.' },
+  defaultBackend: { type: 'string', description: 'Where requests go that match no rule, as `SERVICE:PORT`.' },
   deleteEmptydirData: { type: 'boolean', description: 'Also evicts pods with an `emptyDir`, whose data is lost.' },
+  description: { type: 'string', description: 'Says when to use the PriorityClass.' },
   disableEviction: { type: 'boolean', description: 'Deletes the pods, which no PodDisruptionBudget prevents.' },
+  dockerEmail: { type: 'string', description: 'The email address for the registry.' },
+  dockerPassword: { type: 'string', secretData: 'content', description: 'The password for the registry.' },
+  dockerServer: { type: 'string', description: 'The registry. Default: Docker Hub.' },
+  dockerUsername: { type: 'string', description: 'The user name for the registry.' },
   dryRun: {
     type: 'string',
     values: ['none', 'client', 'server'],
     implied: 'client',
     description: 'Only prints the result. With `server`, the request is validated and admitted, but not stored.',
   },
+  duration: { type: 'duration', description: 'The lifetime of the token. Default: one hour.' },
   env: { type: 'list', short: 'e', description: 'An environment variable, as `KEY=VALUE`.' },
+  expose: { type: 'boolean', description: 'Also creates a Service for `--port`.' },
+  externalName: { type: 'string', description: 'The DNS name that the Service stands for.' },
   fieldSelector: { type: 'string', description: 'Selects objects by field, such as `status.phase=Running`.' },
   filename: {
     type: 'list',
@@ -70,6 +107,11 @@ export const FLAGS = {
     secretData: 'manifests',
     description: 'A file or directory of manifests, or `-` for stdin.',
   },
+  follow: {
+    type: 'boolean',
+    short: 'f',
+    description: '[Follows](../guides/scenarios.md#follow-logs-and-changes) the log.',
+  },
   for: {
     type: 'string',
     description:
@@ -77,7 +119,8 @@ export const FLAGS = {
   },
   force: {
     type: 'boolean',
-    description: 'Deletes without a grace period. In a drain, it also evicts pods that have no controller.',
+    description:
+      'Deletes without a grace period. In a drain, it also evicts pods that have no controller. In `replace`, it deletes the object and creates it again.',
   },
   forceConflicts: { type: 'boolean', description: 'Takes over the fields of other managers.' },
   from: {
@@ -97,15 +140,37 @@ export const FLAGS = {
     description: 'A text file as `[KEY=]PATH`, or a directory of them.',
   },
   fromLiteral: { type: 'list', secretData: 'pairs', description: 'An entry, as `KEY=VALUE`.' },
+  globalDefault: { type: 'boolean', description: 'Applies to the pods that name no PriorityClass.' },
   gracePeriod: { type: 'integer', description: "The grace period in seconds. Default: the pod's own." },
   group: { type: 'list', description: 'A group to bind.' },
+  hard: { type: 'string', description: 'The limits of the quota, such as `cpu=2,pods=10`.' },
   ignoreDaemonsets: { type: 'boolean', description: 'Leaves the pods of DaemonSets on the node.' },
   ignoreNotFound: { type: 'boolean', description: 'Does not fail for an object that does not exist.' },
   image: { type: 'list', description: 'The image of the container.' },
+  imagePullPolicy: {
+    type: 'string',
+    values: ['Always', 'IfNotPresent', 'Never'],
+    description: 'When the image is pulled.',
+  },
+  key: {
+    type: 'string',
+    isPath: true,
+    secretData: 'content',
+    description: 'A file that holds a private key in PEM format.',
+  },
+  kustomize: {
+    type: 'string',
+    short: 'k',
+    isPath: true,
+    secretData: 'manifests',
+    description:
+      "A kustomization's directory, in place of `--filename` in any verb. It needs kustomize or kubectl on the PATH.",
+  },
   labelColumns: { type: 'list', short: 'L', description: 'Adds a column for each of these labels.' },
   labels: { type: 'string', short: 'l', description: 'The labels of the new object, such as `app=web,tier=db`.' },
   limits: { type: 'string', description: 'Resource limits, such as `cpu=200m,memory=256Mi`.' },
   max: { type: 'integer', description: 'The largest number of replicas.' },
+  maxLogRequests: { type: 'integer', description: 'The largest number of logs to follow. Default 5.' },
   maxUnavailable: { type: 'string', description: 'The number or percentage of pods that may be unavailable.' },
   min: { type: 'integer', description: 'The smallest number of replicas. Default 1.' },
   minAvailable: { type: 'string', description: 'The number or percentage of pods that must stay available.' },
@@ -113,9 +178,11 @@ export const FLAGS = {
   namespace: {
     type: 'string',
     short: 'n',
-    description: "The namespace. Default `default`, or in a container the pod's.",
+    description: "The namespace. Default: that of `config set-context`, else `default`, or in a container the pod's.",
   },
+  nodePort: { type: 'integer', description: 'The port on each node. Default: a free one.' },
   noHeaders: { type: 'boolean', description: 'Leaves out the header of a table.' },
+  nonResourceUrl: { type: 'list', description: 'The paths of the rule, such as `/logs/*`.' },
   now: { type: 'boolean', description: 'The same as `--grace-period=1`.' },
   output: {
     type: 'string',
@@ -123,14 +190,18 @@ export const FLAGS = {
     values: ['name', 'wide', 'json', 'yaml', 'jsonpath=', 'custom-columns='],
     description: 'The output format.',
   },
+  outputWatchEvents: { type: 'boolean', description: 'Adds a column with the type of each change.' },
+  overrides: { type: 'string', description: 'A JSON merge patch for the new pod.' },
   overwrite: { type: 'boolean', description: 'Replaces a value that exists.' },
   ownSelector: { type: 'string', long: 'selector', description: 'The selector of the new Service.' },
   patch: { type: 'string', secretData: 'patch', short: 'p', description: 'The patch, in JSON or YAML.' },
   patchFile: { type: 'string', secretData: 'patch', isPath: true, description: 'A file that holds the patch.' },
   podSelector: { type: 'string', description: 'Evicts only the pods with these labels.' },
   port: { type: 'integer', description: 'The port of the container or Service.' },
+  preemptionPolicy: { type: 'string', description: '`PreemptLowerPriority`, which is the default, or `Never`.' },
   prefix: { type: 'string', description: 'Goes before the names of the variables.' },
   previous: { type: 'boolean', short: 'p', description: "Prints the log of the container's previous run." },
+  privileged: { type: 'boolean', description: 'Makes the container privileged.' },
   protocol: { type: 'string', description: 'The protocol of the ports, such as `UDP`.' },
   quiet: { type: 'boolean', short: 'q', description: "Leaves out kubectl's own messages." },
   replicas: { type: 'integer', description: 'The number of replicas.' },
@@ -146,14 +217,27 @@ export const FLAGS = {
   revision: { type: 'integer', description: 'The revision to show.' },
   rm: { type: 'boolean', description: 'Deletes the pod when its container has exited.' },
   role: { type: 'string', description: 'The Role to bind.' },
+  rule: {
+    type: 'list',
+    description:
+      'A rule of the Ingress, as `HOST/PATH=SERVICE:PORT[,tls[=SECRET]]`. A path that ends in `*` is a prefix.',
+  },
+  saveConfig: {
+    type: 'boolean',
+    description: 'Stores the object in the annotation that a later `apply` compares with.',
+  },
   schedule: { type: 'string', description: 'The schedule, in cron format.' },
+  scopes: { type: 'string', description: 'The scopes of the quota, such as `BestEffort,NotTerminating`.' },
   selector: { type: 'string', short: 'l', description: 'Selects objects by label, such as `app=web,tier!=db`.' },
   serverSide: { type: 'boolean', description: 'Uses server-side apply.' },
   serviceaccount: { type: 'list', description: 'A ServiceAccount to bind, as `NAMESPACE:NAME`.' },
   showContainers: { type: 'boolean', long: 'containers', description: 'Prints a row for each container.' },
+  showEvents: { type: 'boolean', description: 'Prints the Events of each object. Default true.' },
+  showKind: { type: 'boolean', description: 'Puts the kind before each name.' },
   showLabels: { type: 'boolean', description: 'Adds a column with all labels.' },
   showSource: { type: 'boolean', long: 'prefix', description: 'Starts each line with its pod and container.' },
   since: { type: 'duration', description: 'Prints only the lines that are younger than this.' },
+  sinceTime: { type: 'string', description: 'Prints only the lines from this time on, given in RFC 3339 format.' },
   skipWaitForDeleteTimeout: {
     type: 'integer',
     description: 'Ignores pods that should have been gone this many seconds ago.',
@@ -165,7 +249,7 @@ export const FLAGS = {
   stdin: {
     type: 'boolean',
     short: 'i',
-    description: 'In `exec`, passes the input on. In `run`, waits for the output.',
+    description: 'Passes the input on to the container.',
   },
   subresource: { type: 'string', values: ['status', 'scale', 'resize'], description: 'Acts on a subresource.' },
   tail: {
@@ -173,6 +257,7 @@ export const FLAGS = {
     description: 'Prints only this many of the last lines. Default: all, or 10 with a selector.',
   },
   targetPort: { type: 'string', description: "The number or name of the pods' port. Default: the Service's port." },
+  tcp: { type: 'list', description: 'A port of the Service, as `PORT[:TARGET_PORT]`.' },
   timeout: { type: 'duration', description: 'How long to wait, in virtual time.' },
   timestamps: { type: 'boolean', description: 'Starts each line with its time.' },
   toRevision: { type: 'integer', description: 'The revision to return to. Default: the previous one.' },
@@ -180,9 +265,16 @@ export const FLAGS = {
   type: { type: 'string', description: 'The type of a patch (`strategic`, `merge` or `json`), a Service or a Secret.' },
   types: { type: 'list', description: 'Prints only `Normal` or `Warning` Events.' },
   user: { type: 'list', description: 'A user to bind.' },
+  value: { type: 'integer', description: 'The priority. Default 0.' },
   verb: { type: 'list', description: 'The verbs of the rule, such as `get,list`.' },
   wait: { type: 'boolean', description: 'Waits until the objects are gone. Default true.' },
-  watch: { type: 'boolean', short: 'w', description: 'Waits for the rollout. Default true.' },
+  watch: {
+    type: 'boolean',
+    short: 'w',
+    description:
+      'In `get`, [follows](../guides/scenarios.md#follow-logs-and-changes) the changes. In `rollout status`, waits, which is the default.',
+  },
+  watchOnly: { type: 'boolean', description: 'Like `--watch`, but prints only the changes.' },
 } as const satisfies Readonly<Record<string, Flag>>
 
 export type FlagName = keyof typeof FLAGS

@@ -1,9 +1,10 @@
 /** A kubectl command line: sends the requests that its verb builds, and runs the flows that the verb asks for. */
+
 import { setup } from 'xstate'
 import { getFeatures } from '#api/versions/features'
 import { isConflict, isNotFound, isUnavailable } from '#client/errors'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
-import type { ApiDiscoverResponse, ApiRequest, ApiResponse } from '#protocol/api'
+import type { ApiDiscoverResponse, ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
 import {
   getFlowAddress,
   getKubectlMachineId,
@@ -21,9 +22,12 @@ import {
   createActionHelpers,
   type EventDeliveryMetadata,
   initialContext,
+  openStream,
+  type StreamEndedEvent,
   spawn,
 } from '#runtime/contract'
 import { computeProgress, type Progress } from './execution.ts'
+import { saveNamespace } from './kubeconfig.ts'
 import {
   appendFailure,
   appendOutput,
@@ -38,20 +42,30 @@ export interface CommandLineContext extends KubectlInput<KubectlCommandLine>, Pr
   /** The output if the command is not retried, which ends with the error of the interrupted step. */
   readonly interruptedOutput?: KubectlOutput
 }
-type Events = ApiResponse | ApiDiscoverResponse | CallLostEvent | KubectlFinished | KubectlRetry
+type Events =
+  | ApiResponse
+  | ApiDiscoverResponse
+  | CallLostEvent
+  | KubectlFinished
+  | KubectlRetry
+  | WatchEvents
+  | WatchFailed
+  | StreamEndedEvent
 const { update, effect, when, delay } = createActionHelpers<CommandLineContext, Events>()
 
-/** A command in a container answers when it exits, so `exec` has no timeout to speak of. */
+/** A command in a container answers when it exits, so `exec` and `attach` have no timeout to speak of. */
 const EXEC_TIMEOUT_MS = 604_800_000
 
 export const kubectlMachine = setup({
   types: { context: {} as CommandLineContext, events: {} as Events, input: {} as KubectlInput<KubectlCommandLine> },
   delays: {
-    'request timeout': delay((context) =>
-      findApiRequest(context)?.subresource === 'exec' ? EXEC_TIMEOUT_MS : REQUEST_TIMEOUT_MS,
-    ),
+    'request timeout': delay((context) => (isAwaitingProcess(context) ? EXEC_TIMEOUT_MS : REQUEST_TIMEOUT_MS)),
+    'poll interval': delay(({ step }) => (step?.do === 'sleep' ? step.ms : 0)),
   },
   guards: {
+    'verb watches': when(({ step }) => step?.do === 'watch'),
+    'verb sleeps': when(({ step }) => step?.do === 'sleep'),
+    'server ended the watch': when('stream.ended', (_, { reason }) => reason === 'ended'),
     'verb sends a request': when(({ step }) => step?.do === 'call'),
     'verb runs a flow': when(({ step }) => step?.do === 'runFlow'),
     'API is unavailable and caller may retry': when(
@@ -72,6 +86,15 @@ export const kubectlMachine = setup({
   actions: {
     'send request': effect(({ apiserver, step }) => (step?.do === 'call' ? call(apiserver, step.request) : [])),
     'cancel request': effect(() => closeChannel()),
+    'open watch': effect(({ apiserver, step }) =>
+      step?.do === 'watch' ? openStream(apiserver, step.request, 'watch') : [],
+    ),
+    'close watch': effect(() => closeChannel('watch')),
+    'note broken watch': update('stream.ended', (context, ended) => interrupt(context, toConnectionFailure(ended))),
+    'wake verb': update((context, _, delivery) => advance(context, { type: 'slept' }, delivery)),
+    'save kubeconfig': effect(({ nextNamespace, kubeconfigRevision = 0 }) =>
+      nextNamespace === undefined ? [] : saveNamespace(nextNamespace, kubeconfigRevision),
+    ),
     'start flow': effect(({ apiserver, step }, _, { self }) => {
       if (step?.do !== 'runFlow') return []
       const input = { apiserver, user: step.user, command: step.flow, notify: self }
@@ -114,6 +137,8 @@ export const kubectlMachine = setup({
       always: [
         { guard: 'verb sends a request', target: 'requesting' },
         { guard: 'verb runs a flow', target: 'runningFlow' },
+        { guard: 'verb watches', target: 'watching' },
+        { guard: 'verb sleeps', target: 'sleeping' },
         { target: 'exited' },
       ],
     },
@@ -144,6 +169,23 @@ export const kubectlMachine = setup({
         ],
       },
     },
+    watching: {
+      description: '`get --watch` waits for the next changes.',
+      entry: 'open watch',
+      exit: 'close watch',
+      on: {
+        'watch.events': { target: 'selectingStep', actions: 'pass reply to verb' },
+        'watch.failed': { target: 'selectingStep', actions: 'pass reply to verb' },
+        'stream.ended': [
+          { guard: 'server ended the watch', target: 'selectingStep' },
+          { target: 'interrupted', actions: 'note broken watch' },
+        ],
+      },
+    },
+    sleeping: {
+      description: '`logs --follow` waits before it reads the log again.',
+      after: { 'poll interval': { target: 'selectingStep', actions: 'wake verb' } },
+    },
     interrupted: {
       description: 'The API is unavailable. A test retries the step if a random fault is the cause.',
       entry: 'report failure',
@@ -155,7 +197,7 @@ export const kubectlMachine = setup({
         ],
       },
     },
-    exited: { entry: 'report exit code', type: 'final' },
+    exited: { entry: ['save kubeconfig', 'report exit code'], type: 'final' },
     failed: { type: 'final' },
   },
 })
@@ -163,6 +205,10 @@ export const kubectlMachine = setup({
 /** Returns the API request that the command is waiting for, if it is waiting for one. */
 export const findApiRequest = ({ step }: Pick<Progress, 'step'>): ApiRequest | undefined =>
   step?.do === 'call' && step.request.type === 'api.request' ? step.request : undefined
+
+/** Whether the command waits for a process in a container to exit. */
+export const isAwaitingProcess = (progress: Pick<Progress, 'step'>): boolean =>
+  ['exec', 'attach'].includes(findApiRequest(progress)?.subresource ?? '')
 
 const advance = (context: CommandLineContext, reply: Reply, delivery: EventDeliveryMetadata): Progress =>
   computeProgress(context, getFeatures(delivery), {

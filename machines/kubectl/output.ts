@@ -2,7 +2,7 @@
 
 import type { ApiResponse, Status } from '#protocol/api'
 import type { KubectlFailure, KubectlInput, KubectlOutput } from '#protocol/kubectl'
-import { type CallLostEvent, type SendEffect, send } from '#runtime/contract'
+import { type CallLostEvent, type SendEffect, type StreamEndedEvent, send } from '#runtime/contract'
 
 /** A kubectl command's input and what it has printed so far. */
 export interface KubectlContext<Command extends KubectlInput['command']> extends KubectlInput<Command> {
@@ -67,7 +67,7 @@ const formatMultilineError = (prefix: string, messages: ReadonlySet<string>): st
     ? prefix + [...messages].join('')
     : [prefix, ...[...messages].map((message) => `* ${message}`)].join('\n')
 
-export const toConnectionFailure = ({ reason }: CallLostEvent): KubectlFailure =>
+export const toConnectionFailure = ({ reason }: CallLostEvent | StreamEndedEvent): KubectlFailure =>
   reason === 'refused'
     ? {
         reason: 'ConnectionRefused',

@@ -8,7 +8,7 @@ import type { KubectlCommand, KubectlCommandLine } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import { CommandLineError, parseCommandLine } from './command-line.ts'
 import { FLAGS, type Flag, type FlagName } from './flags.ts'
-import type { Invocation } from './session.ts'
+import { type Invocation, isInlineContent } from './session.ts'
 
 const SECRET_KIND = /\bkind["']?\s*:\s*["']?Secret\b/
 /** Any other field counts as data, because it may be a misspelling of `data` or `stringData`. */
@@ -18,6 +18,11 @@ const PUBLIC_FIELDS = new Set(['apiVersion', 'kind', 'metadata', 'type', 'immuta
 const DATA_SYNTAX = /[=:{]/
 /** The key of a well-formed pair. In `a:b=` and `YQ==`, the first `=` is the padding of base64. */
 const PAIR_KEY = /^[\w.-]+=(?!=$)/
+/** A path that is recognizably one, even if it does not exist. */
+const FILE_NAME = /^(?:\.{1,2}|~)\/|\.(?:txt|pem|ce?rt|key|pub|json|ya?ml|env|conf|properties)$/
+/** An environment variable whose name suggests a credential, or whose value is a URL with a password. */
+const CREDENTIAL_PAIR =
+  /^[^=]*(?:(?:passw|passphrase|secret_key)[^=]*|pass|pwd?|secret|token|key|credential|dsn|salt)s?[_\d]*=(?!(?:true|false|yes)$)|=.*:\/\/[^/]*:.*@/is
 
 /** A misspelt type counts too, because its error repeats the command line. So does a file, which may hold a Secret. */
 function mayConcernSecret({ name, operands, flags }: Invocation): boolean {
@@ -54,13 +59,37 @@ function listSecretFlags(invocation: Invocation): (Flag & { readonly value: stri
   })
 }
 
+/** Lists the flags whose own value is Secret data, including those that were given data in place of a path. */
+function listInlineFlags({ files = {} }: KubectlCommandLine, invocation: Invocation) {
+  return listSecretFlags(invocation).flatMap((flag) => {
+    const { isPath, secretData, value } = flag
+    if (!isPath) return [flag]
+    if (value === '-' || Object.hasOwn(files, value) || Object.hasOwn(files, removeKey(value))) return []
+    if (secretData === 'manifests') return isInlineContent(value) ? [flag] : []
+    const path = value.replace(PAIR_KEY, '')
+    if (FILE_NAME.test(path) && !isInlineContent(path)) return []
+    return [secretData === 'content' ? { ...flag, secretData: 'pairs' as const } : flag]
+  })
+}
+
+/** Lists the variables of `set env` and `run` that look like credentials, as `KEY=VALUE`. */
+function listCredentialVariables({ name, operands, flags }: Invocation): string[] {
+  const isCredential = (pair: string) => CREDENTIAL_PAIR.test(pair)
+  const first = name === 'set env' ? operands.findIndex(isCredential) : -1
+  // A later word that is no pair may be the rest of a value whose quotes were forgotten.
+  const given = first < 0 ? [] : operands.slice(first).filter((word) => isCredential(word) || !/=|-$/.test(word))
+  return [...given, ...(flags.env ?? []).filter(isCredential)]
+}
+
 /** Returns the value of `KEY=VALUE`, or all of a text without a key. */
 const removeKey = (pair: string): string => pair.slice(pair.indexOf('=') + 1)
 
 /** Returns for each argument the Secret data that it ends with, or `''`. */
-export function listSecretSuffixes(argv: readonly string[]): string[] {
+export function listSecretSuffixes(line: KubectlCommandLine): string[] {
+  const { argv } = line
   const invocation = parseInnermostLine(argv)
-  const inline = listSecretFlags(invocation).filter(({ isPath }) => !isPath)
+  const variables = listCredentialVariables(invocation).map((value) => ({ secretData: 'pairs', value }))
+  const inline = [...listInlineFlags(line, invocation), ...variables]
   // One value can be the end of another.
   inline.sort((a, b) => b.value.length - a.value.length)
   const strays = [...listStrayOperands(invocation), ...listMisplacedData(invocation)]
@@ -97,7 +126,9 @@ export function listSentSecrets(command: KubectlCommand): ApiObject[] {
   if (command.command !== 'line') return []
   const invocation = parseInnermostLine(command.argv)
   const misplaced = listMisplacedData(invocation).map((text) => toSecret('stringData', 'value', text))
-  const given = listSecretFlags(invocation).flatMap(({ secretData, isPath, value }) => {
+  const inline = listInlineFlags(command, invocation).map((flag) => ({ ...flag, isPath: false }))
+  const paths = listSecretFlags(invocation).filter(({ isPath }) => isPath)
+  const given = [...inline, ...paths].flatMap(({ secretData, isPath, value }) => {
     const texts = isPath ? readTexts(command, value) : [value]
     if (secretData === 'manifests') return texts.flatMap(parseSecretDocuments).flatMap(listManifestSecrets)
     if (secretData === 'patch') return texts.map(tryParse).flatMap(listBodySecrets)
@@ -105,7 +136,7 @@ export function listSentSecrets(command: KubectlCommand): ApiObject[] {
     const pairs = isPath ? texts.flatMap((text) => text.match(/^[^#=\n]+=.*/gm) ?? []) : texts
     return pairs.map(pairToSecret)
   })
-  return [...given, ...misplaced]
+  return [...given, ...misplaced, ...listCredentialVariables(invocation).map(pairToSecret)]
 }
 
 /** Returns a Secret without a name that holds `KEY=VALUE`. */

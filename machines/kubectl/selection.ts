@@ -127,22 +127,26 @@ export function* resolveNames(session: Session, operands: readonly string[]): St
     const [type, name, ...rest] = operand.split('/')
     if (!type || !name || rest.length > 0)
       throw new CommandError(
-        `arguments in resource/name form must have a single resource and name, unlike "${operand}"`,
+        `arguments in resource/name form must have a single resource and name, unlike number ${targets.length + 1}`,
       )
     targets.push(toTarget(yield* session.resolveType(type), name))
   }
   return targets
 }
 
-/** Lists the objects of a resource that the session's namespace and selectors select. */
-export function* listTargets(session: Session, info: ResourceInfo): Steps<LiveTarget[]> {
+/** The fields of a list or a watch with the session's namespace and selectors. */
+export function toListFields(session: Session, info: ResourceInfo) {
   const { selector, fieldSelector, allNamespaces } = session.flags
-  const { list } = yield* session.request({
-    verb: 'list',
+  return {
     resource: getStorageResourceName(info),
     ...(info.namespaced && !allNamespaces && { namespace: session.namespace }),
     options: { ...(selector && { labelSelector: selector }), ...(fieldSelector && { fieldSelector }) },
-  })
+  }
+}
+
+/** Lists the objects of a resource that the session's namespace and selectors select. */
+export function* listTargets(session: Session, info: ResourceInfo): Steps<LiveTarget[]> {
+  const { list } = yield* session.request({ verb: 'list', ...toListFields(session, info) })
   const objects = list?.objects.values() ?? []
   return objects.map((object) => ({ info, name: object.metadata.name, namespace: object.metadata.namespace, object }))
 }

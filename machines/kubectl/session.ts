@@ -2,7 +2,15 @@
 import { type CustomResourceOptions, withCustomResources } from '#api/schema/custom-resource'
 import { type ApiProfile, findResourceByAlias, type ResourceInfo } from '#api/schema/schema'
 import { isSuccessResponse } from '#client/requests'
-import type { ApiDiscoverRequest, ApiDiscoverResponse, ApiRequest, ApiResponse, UserInfo } from '#protocol/api'
+import type {
+  ApiDiscoverRequest,
+  ApiDiscoverResponse,
+  ApiRequest,
+  ApiResponse,
+  UserInfo,
+  WatchEvents,
+  WatchFailed,
+} from '#protocol/api'
 import type { KubectlCommandLine, KubectlFailure, KubectlFile, KubectlFinished, KubectlFlow } from '#protocol/kubectl'
 import type { Flags } from './flags.ts'
 import { appendFailure, appendOutput, appendWarnings, NO_OUTPUT, toApiFailure, toCommandFailure } from './output.ts'
@@ -21,7 +29,15 @@ export interface Invocation {
 export type Step =
   | { readonly do: 'call'; readonly request: ApiRequest | ApiDiscoverRequest }
   | { readonly do: 'runFlow'; readonly flow: KubectlFlow; readonly user: UserInfo }
-export type Reply = ApiResponse | ApiDiscoverResponse | KubectlFinished
+  | { readonly do: 'watch'; readonly request: ApiRequest }
+  | { readonly do: 'sleep'; readonly ms: number }
+export type Reply =
+  | ApiResponse
+  | ApiDiscoverResponse
+  | KubectlFinished
+  | WatchEvents
+  | WatchFailed
+  | { readonly type: 'slept' }
 export type Steps<Result = void> = Generator<Step, Result, Reply>
 export type Request = Omit<ApiRequest, 'type' | 'user'>
 
@@ -38,6 +54,9 @@ export class CommandError extends Error {
     this.exitCode = exitCode
   }
 }
+
+/** Whether the value of a flag is a manifest, a patch or a pair instead of a path. It may hold a Secret. */
+export const isInlineContent = (path: string): boolean => /[{=\n]|: /.test(path)
 
 /** Ends a command whose result is unknown. */
 export const toNotSimulated = (message: string) => new CommandError({ reason: 'NotSimulated', message })
@@ -57,6 +76,13 @@ export class Session {
   now = 0
   output = NO_OUTPUT
   exitCode = 0
+  /**
+   * Set once the command only follows, so that stopping it is no failure. The caller stops it at its limit, and with
+   * `untilQuiet` also when the cluster is quiet.
+   */
+  follows: 'untilQuiet' | 'untilExit' | undefined
+  /** The namespace that the command has chosen for later ones. */
+  nextNamespace: string | undefined
   private readonly line: KubectlCommandLine
   private readonly user: UserInfo
   private readonly builtIn: ApiProfile
@@ -92,6 +118,18 @@ export class Session {
     const response = yield* this.send(request)
     if (!isSuccessResponse(response)) throw new CommandError(toApiFailure(response))
     return response
+  }
+
+  /**
+   * Waits for the next changes after the request's `resourceVersion`.
+   *
+   * @throws {CommandError} When the watch fails.
+   */
+  *watch(request: Omit<Request, 'verb'>): Steps<WatchEvents> {
+    const complete = { ...request, type: 'api.request', user: this.user, verb: 'watch' } as const
+    const reply = (yield { do: 'watch', request: complete }) as WatchEvents | WatchFailed
+    if (reply.type === 'watch.failed') throw new CommandError(toApiFailure(reply))
+    return reply
   }
 
   /** Runs a flow to its end, prints its output, and returns whether it has succeeded. */
@@ -138,8 +176,12 @@ export class Session {
    */
   readFile(path: string): KubectlFile {
     const content = path === '-' ? (this.line.stdin ?? '') : this.line.files?.[path]
-    if (content === undefined) throw new CommandError(`the path "${path}" does not exist`)
-    return content
+    if (content !== undefined) return content
+    if (isInlineContent(path))
+      throw new CommandError(
+        'a flag that takes a path was given content; write it to a file, or pass a manifest with "-f -" and "stdin"',
+      )
+    throw new CommandError(`the path "${path}" does not exist`)
   }
 
   /** Writes to stdout, without adding a line break. */

@@ -24,7 +24,7 @@ export interface Verb {
    *
    * @throws {CommandError} To end the command with an error.
    */
-  run(session: Session): Steps
+  run(session: Session): Steps | readonly never[]
 }
 
 /** Verbs by their words. */

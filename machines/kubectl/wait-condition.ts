@@ -3,7 +3,7 @@ import { evaluateJsonPath } from '#api/jsonpath/evaluate'
 import { JsonPathError, parseJsonPath } from '#api/jsonpath/parse'
 import { findStatusCondition } from '#api/meta/conditions'
 import type { WaitFlow } from '#protocol/kubectl'
-import type { ApiObject, DaemonSet, Deployment, StatefulSet } from '#protocol/objects'
+import type { ApiObject, DaemonSet, Deployment, Pod, StatefulSet } from '#protocol/objects'
 
 /** The progress line to print, and an `outcome` once the wait has finished. */
 export interface KubectlWaitStatus {
@@ -31,6 +31,7 @@ export function evaluateKubectlWait(
   if (until.for === 'jsonpath')
     return object === undefined ? waiting('') : evaluatePath(object, until.path, until.value)
   if (object === undefined) return failed(`Error from server (NotFound): ${resource} "${name}" not found`)
+  if (until.for === 'start' || until.for === 'exit') return evaluateContainer(object as Pod, until.container, until.for)
   if (resource === 'deployments.apps') return getDeploymentStatus(object as Deployment)
   if (resource === 'statefulsets.apps') return getStatefulSetStatus(object as StatefulSet)
   if (resource === 'daemonsets.apps') return getDaemonSetStatus(object as DaemonSet)
@@ -41,6 +42,15 @@ const waiting = (line: string): KubectlWaitStatus => ({ line, outcome: undefined
 const succeeded = (line: string): KubectlWaitStatus => ({ line, outcome: 'succeeded' })
 const failed = (line: string): KubectlWaitStatus => ({ line, outcome: 'failed' })
 const NOT_ROLLING_UPDATE = failed('error: rollout status is only available for RollingUpdate strategy type')
+
+function evaluateContainer({ metadata, status }: Pod, container: string, awaited: 'start' | 'exit'): KubectlWaitStatus {
+  const { state, lastState } = status?.containerStatuses?.find(({ name }) => name === container) ?? {}
+  const hasExited = (state?.terminated ?? lastState?.terminated) !== undefined
+  if (hasExited || (awaited === 'start' && state?.running)) return succeeded('')
+  return status?.phase === 'Failed'
+    ? failed(`error: pod ${metadata.name} failed before its container ran`)
+    : waiting('')
+}
 
 interface Observed {
   readonly observedGeneration?: number

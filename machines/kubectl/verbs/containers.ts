@@ -1,25 +1,15 @@
-/** `kubectl logs` and `kubectl exec` (kubectl/pkg/cmd/logs and exec). */
+/** `kubectl exec` (kubectl/pkg/cmd/exec), and how commands choose a pod and a container. */
 import { findStatusCondition } from '#api/meta/conditions'
-import { formatPodLog } from '#api/printers/pod-log'
 import { formatLabelSelector } from '#api/selectors/selector'
 import { isNotFound } from '#client/errors'
 import { isSuccessResponse } from '#client/requests'
-import { type ApiObject, isTerminating, type LabelSelector, type Pod } from '#protocol/objects'
+import { type ApiObject, type core, isTerminating, type LabelSelector, type Pod } from '#protocol/objects'
 import { toApiFailure } from '../output.ts'
-import { printNoResources } from '../printing.ts'
-import { listTargets, selectTargets, type Target, toRequestFields } from '../selection.ts'
+import { selectTargets, type Target, toRequestFields } from '../selection.ts'
 import { CommandError, type Session, type Steps, toNotSimulated } from '../session.ts'
 import type { Verbs } from '../verb.ts'
 
 export const containerVerbs: Verbs = {
-  logs: {
-    description: 'Prints the log of a pod, of one pod of a workload, or of the pods with some labels.',
-    example: 'logs deployment/web --tail=20',
-    flags: ['container', 'allContainers', 'previous', 'selector', 'tail', 'since', 'timestamps', 'showSource'],
-    isReadOnly: true,
-    needsContainer: true,
-    run: runLogs,
-  },
   exec: {
     description: "Runs a command in a container's simulated shell, and exits with its exit code.",
     example: 'exec deployment/web -- cat /etc/hostname',
@@ -28,40 +18,6 @@ export const containerVerbs: Verbs = {
     needsContainer: true,
     run: runExec,
   },
-}
-
-function* runLogs(session: Session): Steps {
-  const [reference, named = session.flags.container, ...rest] = session.operands
-  const { selector, allContainers } = session.flags
-  if ((reference === undefined) === (selector === undefined) || rest.length > 0)
-    throw new CommandError('expected POD, TYPE/NAME or a selector (-l), and at most one container')
-  if (named !== (session.flags.container ?? named))
-    throw new CommandError('only one of -c or an inline [CONTAINER] arg is allowed')
-  if (allContainers && named !== undefined)
-    throw new CommandError(`--all-containers=true should not be specified with container name ${named}`)
-  const pods =
-    reference === undefined
-      ? (yield* listTargets(session, yield* session.resolveType('pods'))).map(({ object }) => object as Pod)
-      : [yield* selectPod(session, reference)]
-  if (pods.length === 0) printNoResources(session)
-  for (const pod of pods) {
-    const containers = allContainers ? listContainerNames(pod) : [named ?? selectDefaultContainer(session, pod)]
-    for (const container of containers) yield* printLog(session, pod, container)
-  }
-}
-
-export function* printLog(session: Session, pod: Pod, container: string): Steps {
-  const { previous = false, selector, tail = selector ? 10 : -1, since, timestamps = false, showSource } = session.flags
-  const body = {
-    container,
-    previous,
-    timestamps,
-    ...(tail !== -1 && { tailLines: tail }),
-    ...(since && { sinceSeconds: Math.ceil(since / 1_000) }),
-  }
-  const { log = [] } = yield* session.request({ verb: 'get', ...toPodFields(pod), subresource: 'log', body })
-  const text = formatPodLog(log, body, session.now)
-  session.write(showSource ? text.replace(/[^\n]*\n|[^\n]+/g, `[pod/${pod.metadata.name}/${container}] $&`) : text)
 }
 
 function* runExec(session: Session): Steps {
@@ -95,10 +51,10 @@ export const toPodFields = ({ metadata: { name, namespace = 'default' } }: Pod) 
   namespace,
 })
 
-const listContainerNames = ({ spec }: Pod): string[] =>
+export const listContainerNames = ({ spec }: Pod): string[] =>
   [...(spec.initContainers ?? []), ...spec.containers, ...(spec.ephemeralContainers ?? [])].map(({ name }) => name)
 
-function selectDefaultContainer(session: Session, pod: Pod): string {
+export function selectDefaultContainer(session: Session, pod: Pod): string {
   const annotated = pod.metadata.annotations?.['kubectl.kubernetes.io/default-container']
   const names = listContainerNames(pod)
   if (annotated !== undefined && names.includes(annotated)) return annotated
@@ -115,21 +71,31 @@ export function findPodSelector(object: ApiObject): LabelSelector | undefined {
 }
 
 /** Returns the pod that `reference` names or, for a workload such as `deployment/web`, preferably a ready one. */
-function* selectPod(session: Session, reference: string): Steps<Pod> {
+export function* selectPod(session: Session, reference: string): Steps<Pod> {
+  const pods = yield* selectPods(session, reference)
+  const isReady = (pod: Pod) => findStatusCondition(pod.status, 'Ready')?.status === 'True' && !isTerminating(pod)
+  return pods.find(isReady) ?? (pods[0] as Pod)
+}
+
+/** @throws {CommandError} When `reference` has no pod. */
+export function* selectPods(session: Session, reference: string): Steps<Pod[]> {
   const operands = reference.includes('/') ? [reference] : ['pods', reference]
   const [target] = (yield* selectTargets(session, { operands })) as [Target]
   const response = yield* session.send({ verb: 'get', ...toRequestFields(target) })
   if (!isSuccessResponse(response))
     throw new CommandError({ ...toApiFailure(response), ...(isNotFound(response) && { isPodMissing: true }) })
-  if (target.info.name === 'pods') return response.object as Pod
+  if (target.info.name === 'pods') return [response.object as Pod]
   const labelSelector = formatLabelSelector(findPodSelector(response.object as ApiObject))
   if (labelSelector === '') throw new CommandError(`cannot select a pod of ${reference}: it has no selector`)
   const { namespace } = session
   const { list } = yield* session.request({ verb: 'list', resource: 'pods', namespace, options: { labelSelector } })
   const pods = (list?.objects.values() ?? []) as Pod[]
-  const isReady = (pod: Pod) => findStatusCondition(pod.status, 'Ready')?.status === 'True' && !isTerminating(pod)
-  const pod = pods.find(isReady) ?? pods[0]
-  if (pod !== undefined) return pod
+  if (pods.length > 0) return pods
   const message = `error: no pod found for "${reference}" in namespace ${namespace}`
   throw new CommandError({ reason: 'CommandFailed', message, isPodMissing: true })
+}
+
+export function findContainerStatus({ status }: Pod, container: string): core.ContainerStatus | undefined {
+  const lists = [status?.containerStatuses, status?.initContainerStatuses, status?.ephemeralContainerStatuses]
+  return lists.flat().find((each) => each?.name === container)
 }

@@ -1,6 +1,8 @@
 /** `kubectl create -f` and `kubectl apply -f` (kubectl/pkg/cmd/create and apply). */
+
 import type { ResourceInfo } from '#api/schema/schema'
 import type { ApiObject } from '#protocol/objects'
+import { withLastAppliedAnnotation } from '../apply-patch.ts'
 import { printResult } from '../printing.ts'
 import { readManifests, toRequestFields } from '../selection.ts'
 import { CommandError, type Session, type Steps } from '../session.ts'
@@ -10,7 +12,7 @@ export const createVerbs: Verbs = {
   create: {
     description: 'Creates the objects of manifests. It fails for one that exists.',
     example: 'create -f job.yaml',
-    flags: ['filename', 'dryRun', 'output'],
+    flags: ['filename', 'saveConfig', 'dryRun', 'output'],
     *run(session) {
       yield* session.forEach(yield* requireManifests(session), ({ info, object }) =>
         createObject(session, info, object),
@@ -27,7 +29,8 @@ export const createVerbs: Verbs = {
 }
 
 /** Creates an object unless `--dry-run=client` is set, and prints the result. Its metadata gives the namespace. */
-export function* createObject(session: Session, info: ResourceInfo, object: ApiObject, operation = 'created'): Steps {
+export function* createObject(session: Session, info: ResourceInfo, given: ApiObject, operation = 'created'): Steps {
+  const object = session.flags.saveConfig ? withLastAppliedAnnotation({ resource: info.name, object: given }) : given
   if (session.flags.dryRun === 'client') return printResult(session, info, object, operation)
   const { name = '', namespace = session.namespace } = object.metadata
   const response = yield* session.request({
@@ -39,7 +42,7 @@ export function* createObject(session: Session, info: ResourceInfo, object: ApiO
   printResult(session, info, response.object as ApiObject, operation)
 }
 
-function* requireManifests(session: Session) {
+export function* requireManifests(session: Session) {
   if (session.operands.length > 0) throw new CommandError(`Unexpected args: [${session.operands.join(' ')}]`)
   if (session.flags.filename === undefined) throw new CommandError('must specify one of -f and -k')
   return yield* readManifests(session)

@@ -39,13 +39,19 @@ const FORCE_WARNING =
 const PROPAGATION_POLICIES = { background: 'Background', foreground: 'Foreground', orphan: 'Orphan' } as const
 
 function* runDelete(session: Session): Steps {
-  const { output, wait = true, timeout, dryRun = 'none', force } = session.flags
+  const { output, force } = session.flags
   if (output !== undefined && output !== 'name')
     throw new CommandError(`unexpected -o output mode: ${output}. We only support '-o name'`)
   const options = toDeleteOptions(session.flags)
   if (force && options.gracePeriodSeconds === 0) session.writeError(FORCE_WARNING)
   const targets = yield* selectTargets(session)
   if (targets.length === 0) session.write('No resources found\n')
+  yield* deleteTargets(session, targets, options)
+}
+
+/** Deletes the objects, and waits until they are gone unless the flags say otherwise. */
+export function* deleteTargets(session: Session, targets: readonly Target[], options: RequestOptions): Steps {
+  const { wait = true, timeout, dryRun = 'none' } = session.flags
   const deleted: (Target & { readonly uid?: string })[] = []
   yield* session.forEach(targets, function* (target) {
     const result = yield* deleteObject(session, target, options)
@@ -65,7 +71,7 @@ function* runDelete(session: Session): Steps {
 }
 
 /** Without `--force`, a grace period of 0 becomes 1, so that the kubelet still confirms the deletion. */
-function toDeleteOptions({ cascade = 'background', gracePeriod = -1, now, force }: Flags): RequestOptions {
+export function toDeleteOptions({ cascade = 'background', gracePeriod = -1, now, force }: Flags): RequestOptions {
   if (now && gracePeriod !== -1) throw new CommandError('--now and --grace-period cannot be specified together')
   if (force && gracePeriod > 0)
     throw new CommandError('--force and --grace-period greater than 0 cannot be specified together')
@@ -85,7 +91,9 @@ function* deleteObject(session: Session, target: Target, options: RequestOptions
   const kind = formatKind(target.info)
   const operation = options.gracePeriodSeconds === 0 ? 'force deleted' : 'deleted'
   session.write(
-    output ? `${kind}/${target.name}\n` : `${kind} "${target.name}" ${operation}${getDryRunSuffix(session)}\n`,
+    output === 'name'
+      ? `${kind}/${target.name}\n`
+      : `${kind} "${target.name}" ${operation}${getDryRunSuffix(session)}\n`,
   )
   const uid = response?.status?.details?.uid ?? response?.object?.metadata.uid
   return uid === undefined ? {} : { uid }

@@ -1,36 +1,25 @@
-/** `kubectl describe` and `kubectl events`. The description is the same for every kind, unlike kubectl's. */
+/** `kubectl describe` and `kubectl events` (kubectl/pkg/cmd/describe and events). */
 import { formatAge } from '#api/printers/age'
 import { alignTableColumns } from '#api/printers/format-table'
 import { compareStrings } from '#base/collections/compare'
-import type { JsonObject } from '#base/collections/records'
-import { getBase64DecodedLength } from '#base/encoding/base64'
-import type { ApiObject, Event } from '#protocol/objects'
-import { formatObject } from '../formats.ts'
-import { formatLabels, printNoResources, toServedObject } from '../printing.ts'
-import { resolveNames, selectObjects, type Target } from '../selection.ts'
+import { isNotFound } from '#client/errors'
+import type { Event } from '#protocol/objects'
+import { describeObject, RESOURCES_WITHOUT_EVENTS } from '../describe/index.ts'
+import { alignLines, type Lines, section, table } from '../describe/layout.ts'
+import { listRelated } from '../describe/related.ts'
+import { printNoResources } from '../printing.ts'
+import { type LiveTarget, resolveNames, selectObjects, type Target, toRequestFields } from '../selection.ts'
 import { CommandError, type Session, type Steps } from '../session.ts'
 import type { Verbs } from '../verb.ts'
 
 export const describeVerbs: Verbs = {
   describe: {
-    description: "Prints the fields, conditions and Events of objects. The layout differs from kubectl's.",
+    description:
+      'Prints the state and Events of objects, given by their names or by the start of a name. For a kind whose layout is not imitated, it lists all fields and warns.',
     example: 'describe deployment/web',
-    flags: ['allNamespaces', 'selector', 'filename'],
+    flags: ['allNamespaces', 'selector', 'filename', 'showEvents'],
     isReadOnly: true,
-    *run(session) {
-      const targets = yield* selectObjects(session, { listsByDefault: true })
-      if (targets.length === 0 && session.exitCode === 0) printNoResources(session)
-      for (const [i, target] of targets.entries()) {
-        session.write((i > 0 ? '\n\n' : '') + describeObject(toServedObject(target.info, target.object)))
-        // An earlier object of the same name has Events of its own. The kubelet gives a Node's name as its UID.
-        const uids = [undefined, target.name, target.object.metadata.uid]
-        const events = (yield* listEvents(session, target.namespace, target)).filter(({ involvedObject }) =>
-          uids.includes(involvedObject?.uid),
-        )
-        const rows = events.map((event) => toEventRow(event, session.now))
-        session.write(formatSection('Events', EVENT_HEADERS, rows))
-      }
-    },
+    run: runDescribe,
   },
   events: {
     description: 'Prints Events, the latest last.',
@@ -39,6 +28,42 @@ export const describeVerbs: Verbs = {
     isReadOnly: true,
     run: runEvents,
   },
+}
+
+function* runDescribe(session: Session): Steps {
+  const prefixed = yield* selectByPrefix(session)
+  const targets = prefixed.length > 0 ? prefixed : yield* selectObjects(session, { listsByDefault: true })
+  if (targets.length === 0 && session.exitCode === 0) printNoResources(session)
+  for (const [i, target] of targets.entries()) {
+    const description = yield* describeObject(session, target)
+    const showsEvents = session.flags.showEvents !== false && !RESOURCES_WITHOUT_EVENTS.includes(target.info.name)
+    const text = alignLines([description, showsEvents && (yield* describeEvents(session, target))])
+    if (prefixed.length > 0) session.write(`${text}\n`)
+    else session.write(i > 0 ? `\n\n${text}` : text)
+  }
+}
+
+/** If `TYPE NAME` names no object, returns those whose names start with it (`DescribeMatchingResources`). */
+function* selectByPrefix(session: Session): Steps<LiveTarget[]> {
+  const { operands, flags } = session
+  if (operands.length !== 2 || operands.join().includes('/') || flags.selector || flags.allNamespaces) return []
+  const [target] = (yield* resolveNames(session, operands)) as [Target]
+  if (!isNotFound(yield* session.send({ verb: 'get', ...toRequestFields(target) }))) return []
+  const all = yield* selectObjects(session, { operands: operands.slice(0, 1), listsByDefault: true })
+  return all.filter(({ name }) => name.startsWith(target.name))
+}
+
+function* describeEvents(session: Session, target: LiveTarget): Steps<Lines> {
+  const { uid, annotations } = target.object.metadata
+  // An earlier object of the same name has Events of its own. The kubelet gives a Node's name as its UID, and a static
+  // pod has another UID than its mirror.
+  const uids = [undefined, target.name, uid, annotations?.['kubernetes.io/config.mirror']]
+  const named = yield* listRelated<Event>(session, 'events', target.namespace, toEventSelector(target))
+  const rows = sortEvents(named.filter(({ involvedObject }) => uids.includes(involvedObject?.uid))).map((event) => {
+    const [age, type, reason, , message] = toEventRow(event, session.now)
+    return [type, reason, age, event.source?.component || event.reportingComponent, message]
+  })
+  return section('Events', table('Type\tReason\tAge\tFrom\tMessage', rows, '----\t------\t----\t----\t-------'))
 }
 
 function* runEvents(session: Session): Steps {
@@ -59,17 +84,20 @@ function* runEvents(session: Session): Steps {
 }
 
 function* listEvents(session: Session, namespace: string | undefined, target?: Target): Steps<Event[]> {
-  const fieldSelector = target && `involvedObject.kind=${target.info.kind},involvedObject.name=${target.name}`
   const { list } = yield* session.request({
     verb: 'list',
     resource: 'events',
     ...(namespace && { namespace }),
-    ...(fieldSelector && { options: { fieldSelector } }),
+    ...(target && { options: toEventSelector(target) }),
   })
-  const events = [...(list?.objects.values() ?? [])] as Event[]
-  return events.sort((a, b) => compareStrings(getLastTime(a), getLastTime(b)))
+  return sortEvents((list?.objects.values() ?? []) as readonly Event[])
 }
 
+const toEventSelector = ({ info, name }: Target) => ({
+  fieldSelector: `involvedObject.kind=${info.kind},involvedObject.name=${name}`,
+})
+const sortEvents = (events: readonly Event[]) =>
+  events.toSorted((a, b) => compareStrings(getLastTime(a), getLastTime(b)))
 const getFirstTime = (event: Event) => String(event.eventTime ?? event.firstTimestamp ?? '')
 const getLastTime = (event: Event) =>
   String(event.series?.lastObservedTime ?? event.lastTimestamp ?? getFirstTime(event))
@@ -82,45 +110,4 @@ function toEventRow(event: Event, now: number): string[] {
   const first = formatAge(getFirstTime(event), now)
   const seen = count > 1 ? `${formatAge(getLastTime(event), now)} (x${count} over ${first})` : first
   return [seen, type, reason, `${involvedObject?.kind}/${involvedObject?.name}`, message.trim()]
-}
-
-interface DescribedObject extends ApiObject {
-  readonly data?: Readonly<Record<string, string>>
-  readonly status?: JsonObject & { readonly conditions?: readonly JsonObject[] }
-}
-const CONDITION_FIELDS = ['type', 'status', 'reason', 'message']
-
-function describeObject({ apiVersion, kind, metadata, status, ...content }: DescribedObject): string {
-  const { conditions = [], ...state } = status ?? {}
-  // The last applied configuration repeats the object, and so holds the values of a Secret.
-  const { 'kubectl.kubernetes.io/last-applied-configuration': _, ...annotations } = metadata.annotations ?? {}
-  const owner = metadata.ownerReferences?.find(({ controller }) => controller)
-  const fields = Object.entries({
-    Name: metadata.name,
-    Namespace: metadata.namespace,
-    Kind: `${kind} (${apiVersion})`,
-    Labels: formatLabels(metadata.labels),
-    Annotations: formatLabels(annotations),
-    Created: metadata.creationTimestamp,
-    Terminating: metadata.deletionTimestamp,
-    Finalizers: metadata.finalizers?.join(', '),
-    'Controlled By': owner && `${owner.kind}/${owner.name}`,
-  })
-  const sizes = kind === 'Secret' && { data: toSizes(content.data) }
-  const body = { ...content, ...sizes, ...(Object.keys(state).length > 0 && { status: state }) }
-  const rows = conditions.map((condition) => CONDITION_FIELDS.map((field) => String(condition[field] ?? '')))
-  return [
-    alignTableColumns(fields.flatMap(([name, value]) => (value ? [[`${name}:`, value]] : []))),
-    Object.keys(body).length > 0 ? formatObject('yaml', body) : '',
-    rows.length > 0 ? formatSection('Conditions', CONDITION_FIELDS, rows) : '',
-  ].join('')
-}
-
-const toSizes = (data: DescribedObject['data'] = {}) =>
-  Object.fromEntries(Object.entries(data).map(([key, value]) => [key, `${getBase64DecodedLength(value)} bytes`]))
-
-function formatSection(title: string, headers: readonly string[], rows: readonly string[][]): string {
-  if (rows.length === 0) return `${title}: <none>\n`
-  const table = alignTableColumns([headers.map((header) => header.toUpperCase()), ...rows])
-  return `${title}:\n${table.replace(/^(?=.)/gm, '  ').replace(/ +$/gm, '')}`
 }

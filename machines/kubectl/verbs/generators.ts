@@ -2,14 +2,22 @@
 import { parseLabelSelector } from '#api/selectors/selector'
 import { encodeBase64 } from '#base/encoding/base64'
 import type { ApiObject, CronJob } from '#protocol/objects'
-import type { FlagName, Flags } from '../flags.ts'
 import { selectObjects } from '../selection.ts'
 import { CommandError, type Session, type Steps } from '../session.ts'
 import type { Verb, Verbs } from '../verb.ts'
+import {
+  type Content,
+  omitEmpty,
+  parsePairs,
+  parseResourceList,
+  requireFlag,
+  requireName,
+  splitLists,
+  toIntOrString,
+} from './arguments.ts'
 import { createObject } from './create.ts'
-
-/** The fields of a new object. The empty ones are those that kubectl prints for `--dry-run=client`. */
-export type Content = { readonly metadata?: object } & Readonly<Record<string, unknown>>
+import { buildData, buildRegistrySecret, buildTlsSecret } from './data-generators.ts'
+import { buildIngress, buildServiceOfType } from './network-generators.ts'
 
 interface Generator extends Pick<Verb, 'example' | 'flags' | 'takesCommand'> {
   /** A builder that has to ask the server returns steps. */
@@ -51,8 +59,61 @@ const GENERATORS: Readonly<Record<string, Generator>> = {
     flags: [...DATA_FLAGS, 'type'],
     build: (session) => ({ ...buildData(session, encodeBase64), type: session.flags.type }),
   },
+  'secret tls': { example: 'web --cert=tls.crt --key=tls.key', flags: ['cert', 'key'], build: buildTlsSecret },
+  'secret docker-registry': {
+    example: 'registry --docker-server=registry.example.com --docker-username=ada --docker-password=secret',
+    flags: ['dockerServer', 'dockerUsername', 'dockerPassword', 'dockerEmail', 'fromFile'],
+    build: buildRegistrySecret,
+  },
+  'service clusterip': {
+    example: 'web --tcp=80:8080',
+    flags: ['tcp', 'clusterip'],
+    build: (session, name) => buildServiceOfType('ClusterIP', session, name),
+  },
+  'service nodeport': {
+    example: 'web --tcp=80:8080 --node-port=30080',
+    flags: ['tcp', 'nodePort'],
+    build: (session, name) => buildServiceOfType('NodePort', session, name),
+  },
+  'service loadbalancer': {
+    example: 'web --tcp=80:8080',
+    flags: ['tcp'],
+    build: (session, name) => buildServiceOfType('LoadBalancer', session, name),
+  },
+  'service externalname': {
+    example: 'db --external-name=db.example.com',
+    flags: ['tcp', 'externalName'],
+    build: (session, name) => buildServiceOfType('ExternalName', session, name),
+  },
+  ingress: {
+    example: "web --class=nginx --rule='shop.example.com/*=web:80'",
+    flags: ['rule', 'class', 'defaultBackend', 'annotation'],
+    build: buildIngress,
+  },
+  quota: {
+    example: 'team --hard=cpu=2,pods=10',
+    flags: ['hard', 'scopes'],
+    build: ({ flags: { hard, scopes } }) => ({
+      spec: { hard: hard ? parseResourceList(hard) : undefined, scopes: scopes?.split(',') },
+      status: {},
+    }),
+  },
+  priorityclass: {
+    example: 'high --value=1000',
+    flags: ['value', 'description', 'globalDefault', 'preemptionPolicy'],
+    build: ({ flags }) => ({
+      value: flags.value ?? 0,
+      description: flags.description,
+      globalDefault: flags.globalDefault || undefined,
+      preemptionPolicy: flags.preemptionPolicy ?? 'PreemptLowerPriority',
+    }),
+  },
   role: { example: 'reader --verb=get,list --resource=pods', flags: RULE_FLAGS, build: buildRole },
-  clusterrole: { example: 'reader --verb=get,list --resource=nodes', flags: RULE_FLAGS, build: buildRole },
+  clusterrole: {
+    example: 'reader --verb=get,list --resource=nodes',
+    flags: [...RULE_FLAGS, 'nonResourceUrl', 'aggregationRule'],
+    build: buildClusterRole,
+  },
   rolebinding: {
     example: 'reader --role=reader --serviceaccount=default:app',
     flags: ['role', ...SUBJECT_FLAGS],
@@ -71,9 +132,9 @@ export const generatorVerbs: Verbs = Object.fromEntries(
     const type = words.split(' ')[0] as string
     const verb: Verb = {
       ...rest,
-      description: `Creates a ${type}.`,
+      description: `Creates ${/^[aeiou]/.test(type) ? 'an' : 'a'} ${type}.`,
       example: `create ${words} ${example}`,
-      flags: [...flags, 'dryRun', 'output'],
+      flags: [...flags, 'saveConfig', 'dryRun', 'output'],
       *run(session) {
         const name = requireName(session)
         const built = build(session, name)
@@ -96,32 +157,6 @@ export function* generateObject(session: Session, type: string, name: string, co
   )
   yield* createObject(session, info, object, operation)
 }
-
-function requireName({ operands }: Session): string {
-  if (operands.length !== 1) throw new CommandError(`exactly one NAME is required, got ${operands.length}`)
-  return operands[0] as string
-}
-
-export function requireFlag<Name extends FlagName>(flags: Flags, name: Name): NonNullable<Flags[Name]> {
-  const value = flags[name]
-  if (value === undefined) throw new CommandError(`required flag(s) "${name}" not set`)
-  return value
-}
-
-/**
- * Splits `KEY=VALUE` at the first `=`.
- *
- * @param source Names the text in an error. The text is not quoted, because it may be a password.
- */
-export function splitPair(text: string, source: string): [key: string, value: string] {
-  const [, key, value] = /^([^=]+)=(.*)$/s.exec(text) ?? []
-  if (key === undefined || value === undefined) throw new CommandError(`invalid ${source}, expected key=value`)
-  return [key, value]
-}
-
-export const omitEmpty = <Item>(items: readonly Item[]) => (items.length > 0 ? items : undefined)
-export const toIntOrString = (text: string | undefined) => (text && /^\d+$/.test(text) ? Number(text) : text)
-const splitLists = (lists: readonly string[] = []): string[] => [...new Set(lists.flatMap((list) => list.split(',')))]
 
 function buildDeployment({ flags, command }: Session, name: string): Content {
   const { replicas = 1, port } = flags
@@ -164,41 +199,22 @@ function* buildJob(session: Session, name: string): Steps<Content> {
   return { metadata, spec: spec.jobTemplate.spec, status: {} }
 }
 
-function buildData(session: Session, encode: (value: string) => string): Content {
-  const { fromLiteral = [], fromFile = [], fromEnvFile = [] } = session.flags
-  if (fromEnvFile.length > 0 && fromLiteral.length + fromFile.length > 0)
-    throw new CommandError('from-env-file cannot be combined with from-file or from-literal')
-  const entries = [
-    ...fromFile.flatMap((source) => readFileSource(session, source)),
-    ...fromLiteral.map((pair, i) => splitPair(pair, `--from-literal number ${i + 1}`)),
-    ...fromEnvFile.flatMap((path) => readEnvFile(session, path)),
-  ]
-  const [repeated] = entries.find(([key], i) => entries.findIndex(([other]) => other === key) < i) ?? []
-  if (repeated !== undefined)
-    throw new CommandError(`cannot add key "${repeated}", another key by that name already exists`)
-  return entries.length === 0 ? {} : { data: Object.fromEntries(entries.map(([key, value]) => [key, encode(value)])) }
-}
-
-function readFileSource(session: Session, source: string): [key: string, value: string][] {
-  const [key, path] = source.includes('=') ? splitPair(source, '--from-file') : [undefined, source]
-  const content = session.readFile(path)
-  if (typeof content === 'string') return [[key ?? path.replace(/.*\//, ''), content]]
-  if (key !== undefined) throw new CommandError('cannot give a key name for a directory path')
-  return Object.entries(content)
-}
-
-function readEnvFile(session: Session, path: string): [key: string, value: string][] {
-  const content = session.readFile(path)
-  if (typeof content !== 'string') throw new CommandError('env config file cannot be a directory')
-  const lines = content.split(/\r?\n/).map((line) => line.trimStart())
-  return lines.flatMap((line, i) => {
-    if (line === '' || line.startsWith('#')) return []
-    return [splitPair(line, `line ${i + 1} of ${path}`)]
-  })
+function* buildClusterRole(session: Session): Steps<Content> {
+  const { aggregationRule, nonResourceUrl, resource, verb } = session.flags
+  if (aggregationRule !== undefined) {
+    if (nonResourceUrl || resource || verb)
+      throw new CommandError('aggregation rule must be specified without nonResourceURLs, resources or verbs')
+    const matchLabels = parsePairs(aggregationRule.split(','), '--aggregation-rule')
+    return { aggregationRule: { clusterRoleSelectors: [{ matchLabels }] }, rules: null }
+  }
+  if (nonResourceUrl === undefined) return yield* buildRole(session)
+  const rules = resource === undefined ? [] : (yield* buildRole(session)).rules
+  const verbs = splitLists(requireFlag(session.flags, 'verb'))
+  return { rules: [...rules, { nonResourceURLs: splitLists(nonResourceUrl), verbs }] }
 }
 
 /** Gives one rule to each API group. */
-function* buildRole(session: Session): Steps<Content> {
+function* buildRole(session: Session): Steps<{ readonly rules: readonly object[] }> {
   const verbs = splitLists(requireFlag(session.flags, 'verb'))
   const resourcesByGroup = new Map<string, string[]>()
   for (const written of splitLists(requireFlag(session.flags, 'resource'))) {

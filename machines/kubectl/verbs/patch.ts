@@ -1,4 +1,5 @@
 /** `kubectl patch` (kubectl/pkg/cmd/patch). */
+
 import { applyJsonPatch } from '#api/patch/json'
 import { applyJsonMergePatch } from '#api/patch/merge'
 import type { PatchResult } from '#api/patch/result'
@@ -6,8 +7,10 @@ import { applyStrategicMergePatch } from '#api/patch/strategic'
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
 import { parseYamlInput } from '#base/encoding/syntax-errors'
+import { isSuccessResponse } from '#client/requests'
 import type { PatchType, Subresource } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
+import { toApiFailure } from '../output.ts'
 import { printResult } from '../printing.ts'
 import { selectTargets, type Target, toRequestFields } from '../selection.ts'
 import { CommandError, type Session, type Steps } from '../session.ts'
@@ -34,9 +37,22 @@ function* runPatch(session: Session): Steps {
   const applyLocally = getOwnProperty(PATCH_TYPES, type)
   if (applyLocally === undefined) throw new CommandError(`--type must be one of [json merge strategic], not "${type}"`)
   const body = readPatch(session)
-  yield* session.forEach(yield* selectTargets(session), function* (target) {
+  const targets = yield* selectTargets(session)
+  yield* session.forEach(targets, function* (target) {
     const fields = { ...toRequestFields(target), ...(subresource && { subresource: subresource as Subresource }) }
-    const { object: before } = yield* session.request({ verb: 'get', ...fields })
+    const response = yield* session.send({ verb: 'get', ...fields })
+    if (!isSuccessResponse(response)) {
+      const failure = toApiFailure(response)
+      // A word after the name of a Secret may be a value whose quotes were forgotten, and the Status would repeat it.
+      const mayBeValue = target.info.name === 'secrets' && target !== targets[0] && !session.flags.filename
+      if (!mayBeValue) throw new CommandError(failure)
+      const { reason } = failure
+      throw new CommandError({
+        reason,
+        message: `Error from server (${reason}): cannot read Secret number ${targets.indexOf(target) + 1} of the line`,
+      })
+    }
+    const before = response.object
     const after =
       dryRun === 'client'
         ? requirePatched(applyLocally(target, before, body))

@@ -1,24 +1,60 @@
 /** `kubectl run`, `expose` and `autoscale`, which also build an object from flags. */
+
+import { applyJsonMergePatch } from '#api/patch/merge'
+import { isJson } from '#base/encoding/json'
 import type { ApiObject, Deployment, Pod, Service } from '#protocol/objects'
 import { selectObjects } from '../selection.ts'
 import { CommandError, type Session, type Steps, toNotSimulated } from '../session.ts'
 import type { Verbs } from '../verb.ts'
-import { findPodSelector, printLog, toPodFields } from './containers.ts'
-import { type Content, generateObject, omitEmpty, requireFlag, splitPair, toIntOrString } from './generators.ts'
+import { type Content, omitEmpty, parsePairs, requireFlag, splitPair, toIntOrString } from './arguments.ts'
+import { runAttached } from './attach.ts'
+import { findPodSelector } from './containers.ts'
+import { generateObject } from './generators.ts'
 
 export const runVerbs: Verbs = {
   run: {
     description:
-      "Creates a pod. With `-i` and `--restart=Never`, it prints the container's output and exits with its exit code.",
+      "Creates a pod. With `-i`, it passes the input on and prints the container's output. With `--restart=Never` too, it has the container's exit code.",
     example: 'run probe --image=busybox --rm -it --restart=Never -- nslookup web',
-    flags: ['image', 'env', 'labels', 'port', 'restart', 'command', 'stdin', 'tty', 'rm', 'quiet', 'dryRun', 'output'],
+    flags: [
+      'image',
+      'env',
+      'labels',
+      'port',
+      'restart',
+      'command',
+      'stdin',
+      'tty',
+      'attach',
+      'rm',
+      'quiet',
+      'annotations',
+      'imagePullPolicy',
+      'privileged',
+      'overrides',
+      'expose',
+      'dryRun',
+      'output',
+    ],
     takesCommand: true,
     run: runPod,
   },
   expose: {
     description: 'Creates a Service for a workload, a pod or another Service.',
     example: 'expose deployment/web --port=80 --target-port=8080',
-    flags: ['port', 'targetPort', 'protocol', 'name', 'type', 'clusterIp', 'labels', 'ownSelector', 'dryRun', 'output'],
+    flags: [
+      'port',
+      'targetPort',
+      'protocol',
+      'name',
+      'type',
+      'clusterIp',
+      'labels',
+      'ownSelector',
+      'filename',
+      'dryRun',
+      'output',
+    ],
     *run(session) {
       for (const { name, object } of yield* selectObjects(session))
         yield* generateObject(session, 'services', session.flags.name ?? name, buildService(session, object), 'exposed')
@@ -27,7 +63,7 @@ export const runVerbs: Verbs = {
   autoscale: {
     description: 'Creates a HorizontalPodAutoscaler, in `autoscaling/v2`.',
     example: 'autoscale deployment/web --min=2 --max=5 --cpu-percent=80',
-    flags: ['min', 'max', 'cpuPercent', 'name', 'dryRun', 'output'],
+    flags: ['min', 'max', 'cpuPercent', 'name', 'filename', 'dryRun', 'output'],
     *run(session) {
       const { min, cpuPercent } = session.flags
       const maxReplicas = requireFlag(session.flags, 'max')
@@ -43,52 +79,52 @@ export const runVerbs: Verbs = {
   },
 }
 
-const parseLabels = (text: string | undefined) =>
-  text === undefined ? undefined : Object.fromEntries(text.split(',').map((pair) => splitPair(pair, `label "${pair}"`)))
+const parseLabels = (text: string | undefined) => parsePairs(text?.split(','), `labels "${text}"`)
 
 function* runPod(session: Session): Steps {
-  const { stdin, tty, rm, restart = 'Always', port, env = [], labels, command, dryRun = 'none' } = session.flags
+  const { stdin, tty, rm, attach = stdin, expose, port, output, dryRun = 'none' } = session.flags
   const [name, ...args] = [...session.operands, ...session.command]
   if (session.operands.length === 0 || name === undefined) throw new CommandError('NAME is required for run')
   if (tty && !stdin) throw new CommandError('-i/--stdin is required for containers with -t/--tty=true')
-  if (rm && !stdin) throw new CommandError('--rm should only be used for attached containers')
-  if (stdin && dryRun !== 'none')
+  if (rm && !attach) throw new CommandError('--rm should only be used for attached containers')
+  if (expose && port === undefined) throw new CommandError('--port must be set when exposing a service')
+  if (attach && dryRun !== 'none')
     throw new CommandError("--dry-run=[server|client] can't be used with attached containers options")
-  if (stdin && (restart !== 'Never' || session.readFile('-') !== '' || session.flags.output))
-    throw toNotSimulated('kubectl run -i is simulated only with --restart=Never, and without input or --output')
-  // The container gets no open stdin, since the input has ended when kubectl attaches.
+  if (attach && (output || expose)) throw toNotSimulated('kubectl run -i is not simulated with --output or --expose')
+  const pod = buildPod(session, name, args)
+  if (attach) return yield* runAttached(session, pod)
+  if (expose) {
+    const { metadata: _, ...service } = buildService(session, pod)
+    yield* generateObject(session, 'services', name, service)
+  }
+  yield* generateObject(session, 'pods', name, { ...pod })
+}
+
+function buildPod({ flags }: Session, name: string, args: readonly string[]): Pod {
+  const { stdin, tty, restart = 'Always', port, env = [], overrides = '{}' } = flags
   const container = {
     name,
-    image: requireFlag(session.flags, 'image').at(-1),
-    [command ? 'command' : 'args']: omitEmpty(args),
+    image: requireFlag(flags, 'image').at(-1),
+    imagePullPolicy: flags.imagePullPolicy,
+    [flags.command ? 'command' : 'args']: omitEmpty(args),
     env: omitEmpty(env.map((pair) => splitPair(pair, '--env')).map(([key, value]) => ({ name: key, value }))),
     ports: port === undefined ? undefined : [{ containerPort: port }],
     resources: {},
+    ...(flags.privileged && { securityContext: { privileged: true } }),
+    ...(stdin && { stdin, stdinOnce: true, tty: tty || undefined }),
+  }
+  const metadata = {
+    name,
+    labels: parseLabels(flags.labels) ?? { run: name },
+    annotations: parsePairs(flags.annotations, '--annotations'),
   }
   const spec = { containers: [container], dnsPolicy: 'ClusterFirst', restartPolicy: restart }
-  const content = { metadata: { labels: parseLabels(labels) ?? { run: name } }, spec, status: {} }
-  if (stdin) yield* runAttached(session, name, content)
-  else yield* generateObject(session, 'pods', name, content)
-}
-
-/** Prints the log of the finished container in place of attaching to it, as kubectl does for one that ends quickly. */
-function* runAttached(session: Session, name: string, content: Content): Steps {
-  const { namespace, flags } = session
-  const body = { apiVersion: 'v1', kind: 'Pod', ...content, metadata: { ...content.metadata, name } }
-  const created = yield* session.request({ verb: 'create', resource: 'pods', namespace, name, body })
-  const fields = toPodFields(created.object as Pod)
-  const until = { for: 'jsonpath', path: '.status.containerStatuses[0].state.terminated.exitCode' } as const
-  if (!(yield* session.runFlow({ command: 'wait', ...fields, until }))) return
-  const pod = (yield* session.request({ verb: 'get', ...fields })).object as Pod
-  yield* printLog(session, pod, name)
-  if (flags.rm) {
-    // kubectl waits for the pod's final phase, in which the API server grants no grace period.
-    yield* session.request({ verb: 'delete', ...fields, options: { gracePeriodSeconds: 0 } })
-    if (!flags.quiet) session.write(`pod "${name}" deleted\n`)
-  }
-  const { exitCode = 0, reason } = pod.status?.containerStatuses?.[0]?.state?.terminated ?? {}
-  const message = `pod ${namespace}/${name} terminated (${reason})`
-  if (exitCode !== 0) throw new CommandError({ reason: 'NonZeroExitCode', message }, exitCode)
+  const pod = JSON.parse(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec, status: {} }))
+  if (!isJson(overrides)) throw new CommandError('--overrides must be JSON')
+  const merged = applyJsonMergePatch(pod, JSON.parse(overrides)).value as Partial<Pod> | undefined
+  if (!merged?.metadata || !merged.spec?.containers?.[0])
+    throw new CommandError('--overrides must leave a pod with a container')
+  return merged as Pod
 }
 
 function buildService({ flags }: Session, object: ApiObject): Content {

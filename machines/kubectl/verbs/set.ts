@@ -1,10 +1,11 @@
 /** `kubectl set image`, `set env` and `set resources` (kubectl/pkg/cmd/set). */
-import { parseQuantity } from '#api/meta/quantity'
+
 import { compareStrings } from '#base/collections/compare'
 import type { ApiObject, ConfigMap, core } from '#protocol/objects'
 import { EDIT_FLAGS, editObjects, splitPairs, updatePodSpec } from '../editing.ts'
 import { CommandError, type Session, type Steps } from '../session.ts'
 import type { Verbs } from '../verb.ts'
+import { parseResourceList } from './arguments.ts'
 
 export const setVerbs: Verbs = {
   'set image': {
@@ -83,13 +84,6 @@ function updateContainers(
       ...(initContainers && { initContainers: update(initContainers) }),
     }
   })
-}
-
-function parseResourceList(text: string): Record<string, string> {
-  const entries = text.split(',').map((entry) => entry.split('='))
-  if (entries.some((entry) => entry.length !== 2 || parseQuantity(entry[1] as string) === undefined))
-    throw new CommandError(`invalid argument syntax ${text}, expected <resource>=<quantity>`)
-  return Object.fromEntries(entries)
 }
 
 function* setEnv(session: Session): Steps {

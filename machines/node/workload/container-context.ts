@@ -18,6 +18,7 @@ import type {
   VolumeChanged,
   VolumeMountsRefreshed,
 } from '#protocol/workload'
+import { AWAITS_STDIN_ANNOTATION } from '#protocol/workload'
 import {
   type ActionResult,
   type Address,
@@ -175,21 +176,26 @@ export function getProcessEnvironment({
   }
 }
 
+function getMainProcessInput({ config }: ContainerContext) {
+  const { stdin = false, tty = false, annotations, metadata } = config
+  const awaitsStdin = annotations?.[AWAITS_STDIN_ANNOTATION]
+  if (stdin && awaitsStdin !== undefined && metadata.attempt === 0) return { awaitsStdin: awaitsStdin === 'true' }
+  return { terminal: stdin && tty, isStdinOpen: stdin }
+}
+
 /** Starts the container's main process (PID 1). */
 export function startMainProcess(context: ContainerContext, clock: HostClock): ActionResult<ContainerContext> {
   const { program, shell } = context
   const start = { startedAt: clock.at, startSkewMs: clock.skewMs }
   const notes = recordContainerSimulationGap(context.config, listStartupGaps(context))
   if (program.runs === 'script') {
-    const { stdin = false, tty = false } = context.config
     const mainProcess = {
       ...getProcessEnvironment(context),
       argv: program.argv,
       files: shell.files,
       now: getMonotonicTime(clock),
       skewMs: clock.skewMs,
-      terminal: stdin && tty,
-      isStdinOpen: stdin,
+      ...getMainProcessInput(context),
     }
     const [change, effects] = applyShellResult({ ...context, ...start }, startShell(mainProcess), clock)
     return [{ ...start, ...change }, [effects, scheduleHealthChanges(program), notes].flat()]

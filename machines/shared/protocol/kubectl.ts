@@ -48,6 +48,9 @@ export type KubectlWaitCondition =
   | { readonly for: 'delete'; readonly uid?: string }
   | { readonly for: 'create' }
   | { readonly for: 'rollout' }
+  /** The first start or exit of a pod's container. */
+  | { readonly for: 'start'; readonly container: string }
+  | { readonly for: 'exit'; readonly container: string }
   | { readonly for: 'condition'; readonly type: string; readonly status: string }
   /** Without `value`, the path must only exist. */
   | { readonly for: 'jsonpath'; readonly path: string; readonly value?: string }
@@ -105,6 +108,8 @@ export interface KubectlInput<Command extends KubectlCommand = KubectlCommand> {
   readonly notify: Recipient<KubectlFinished>
   /** A command line that finds the API unavailable reports this, and then waits for `kubectl.retry` or to be stopped. */
   readonly awaitsRetry?: boolean
+  /** How often `config set-context` has run before. Default 0. */
+  readonly kubeconfigRevision?: number
   /** The container that runs the command, with its pod as `namespace/name`. Absent for a command of the user. */
   readonly container?: { readonly pod: string; readonly name: string }
 }

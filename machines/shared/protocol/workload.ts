@@ -377,6 +377,12 @@ export interface LogLine {
   readonly text: string
 }
 
+/**
+ * Set by the built-in `kubectl run -i`. The tools of the simulated shell cannot wait for input, so with `'true'` the
+ * first run of the main process starts when all of its input has arrived. With `'false'`, that input is empty.
+ */
+export const AWAITS_STDIN_ANNOTATION = 'orrery.dev/awaits-stdin'
+
 /** Input of the `pod-sandbox` machine. */
 export interface PodSandboxInput {
   /** Attaches the pod's IP address and host ports to the node. A pod on the host network has none. */

@@ -1,7 +1,7 @@
 /** Turns what a script passes to `kubectl` into a command line that holds everything it reads. */
 import type { Manifests } from '#cluster-core/queries/resource-types'
 import { CommandLineError, listPaths, parseCommandLine } from '#machines/kubectl/command-line'
-import { MANIFEST_EXTENSION } from '#machines/kubectl/selection'
+import type { Flags } from '#machines/kubectl/flags'
 import { VERBS } from '#machines/kubectl/verbs/index'
 import { ShellSyntaxError } from '#machines/node/workload/shell/errors'
 import { listApiObjects } from '#manifests/typed-objects'
@@ -13,8 +13,10 @@ import { splitWords } from './split-words.ts'
 export type CommandLine = string | readonly string[]
 export type Stdin = Manifests
 
-/** Returns undefined if the path does not exist. Of a directory, it reads the files that `selectsName` accepts. */
-export type FileReader = (path: string, selectsName: (name: string) => boolean) => KubectlFile | undefined
+/** What is read of a directory: every file, only the manifests, or the output of kustomize. */
+type PathUse = 'data' | 'manifests' | 'kustomization'
+/** Returns undefined if the path does not exist. */
+export type FileReader = (path: string, use: PathUse) => KubectlFile | undefined
 
 let readHostFile: FileReader | undefined
 
@@ -37,9 +39,7 @@ export function createCommandLine(line: CommandLine, stdin?: Stdin, reader = rea
     throw new CommandLineError(`kubectl ${invocation.name} does not read "stdin" without "-f -" or "-i"`)
   if (stdin === undefined && needsStdin)
     throw new CommandLineError(`"-f -" needs the option "stdin", as in kubectl('apply -f -', { stdin: yaml })`)
-  const files = listPaths(invocation).flatMap((path) =>
-    readFile(reader, path, invocation.flags.filename?.includes(path) === true),
-  )
+  const files = listPaths(invocation).flatMap((path) => readFile(reader, path, getPathUse(invocation.flags, path)))
   return {
     command: 'line',
     argv,
@@ -73,18 +73,20 @@ function splitLine(line: string): readonly string[] {
 const formatStdin = (stdin: Stdin): string =>
   typeof stdin === 'string' ? stdin : JSON.stringify({ apiVersion: 'v1', kind: 'List', items: listApiObjects(stdin) })
 
+function getPathUse({ kustomize, filename }: Flags, path: string): PathUse {
+  if (path === kustomize) return 'kustomization'
+  return filename?.includes(path) ? 'manifests' : 'data'
+}
+
 function readFile(
   reader: FileReader | undefined,
   path: string,
-  isManifest: boolean,
+  use: PathUse,
 ): (readonly [path: string, content: KubectlFile])[] {
   if (/^https?:\/\//.test(path))
     throw new CommandLineError(`the simulator has no network, so it cannot read a URL; download the file first`)
   if (reader === undefined)
-    throw new CommandLineError(
-      `only Node.js has files, so "${path}" cannot be read; use "-f -" with the option "stdin"`,
-    )
-  // A recording holds what is read, so it must not get the other files of a directory.
-  const content = reader(path, (name) => !isManifest || MANIFEST_EXTENSION.test(name))
+    throw new CommandLineError(`only Node.js has files, so a path cannot be read; use "-f -" with the option "stdin"`)
+  const content = reader(path, use)
   return content === undefined ? [] : [[path, content]]
 }

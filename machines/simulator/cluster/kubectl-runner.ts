@@ -1,4 +1,5 @@
 /** Runs kubectl commands as actors on the `workstation` host, limits them, and retries them under random faults. */
+
 import { formatDuration } from '#base/time/duration'
 import { isConflict, isNotFound } from '#client/errors'
 import { getControlPlaneEndpoint } from '#cluster-core/topology/topology'
@@ -6,7 +7,8 @@ import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/stora
 import { redactCommandLine } from '#inspection/redact'
 import { CommandLineError, parseCommandLine } from '#machines/kubectl/command-line'
 import type { Progress } from '#machines/kubectl/execution'
-import { findApiRequest } from '#machines/kubectl/kubectl'
+import { readKubeconfig } from '#machines/kubectl/kubeconfig'
+import { findApiRequest, isAwaitingProcess } from '#machines/kubectl/kubectl'
 import { appendFailure, appendOutput, NO_OUTPUT, toApiFailure, toConnectionFailure } from '#machines/kubectl/output'
 import { listBodySecrets, listSentSecrets } from '#machines/kubectl/secret-data'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
@@ -25,17 +27,20 @@ import {
   kubectlActor,
 } from '#protocol/kubectl'
 import type { Pod } from '#protocol/objects'
-import { type Address, type CallLostEvent, describeActor } from '#runtime/contract'
+import { type Address, type CallLostEvent, describeActor, MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
 import { type CallRead, findScriptListener } from '#runtime/reads'
 import { rejectUnmodelled, type WaitTarget } from './checked-waits.ts'
 import { type AdminRequest, planRequestRepeat, type RepeatPlan } from './command-effects.ts'
 import { awaitPrecondition, CommandRetrier } from './command-retry.ts'
 import { explainCommandTimeout } from './command-timeout.ts'
 import { KubectlError, type KubectlResult, toFailedResult, toResult } from './kubectl-result.ts'
+import { awaitQuiet, trackLastChange } from './quiet.ts'
 import { DEFAULT_WITHIN_MS, IN_FLIGHT_MS, type LimitOptions, resolveLimit } from './waiting.ts'
 
 const SHELL_ADDRESS: Address = 'shell/workstation'
 const CLIENT_ADDRESS: Address = 'client/workstation'
+/** A command that follows ends after this long without a write or output. It outlasts the minute of a CronJob. */
+const QUIET_MS = 90_000
 
 const toAddress = (commandId: number) => kubectlActor.at('workstation', commandId)
 const getTitle = (command: KubectlCommand): string =>
@@ -66,6 +71,19 @@ export class KubectlRunner {
     cluster.system.bindExternal(SHELL_ADDRESS, ({ from, event }) => {
       this.results.set(Number(from.slice(from.lastIndexOf('/') + 1)), toResult(event as KubectlFinished))
     })
+  }
+
+  /** The namespace that `config set-context` has set, if any. */
+  get namespace(): string | undefined {
+    return readKubeconfig(this.cluster.system.notes).namespace
+  }
+
+  /** Gives a user's command line the namespace of the context. The simulator's own commands do not depend on it. */
+  withContext(line: KubectlCommandLine): KubectlCommandLine {
+    const { namespace, revision } = readKubeconfig(this.cluster.system.notes)
+    if (revision >= MAX_DIAGNOSTIC_NOTES_PER_TOPIC && parseCommandLine(line.argv).flags.current)
+      throw new CommandLineError(`a run can change its context at most ${revision} times; use --namespace`)
+    return namespace === undefined ? line : { ...line, namespace }
   }
 
   /**
@@ -139,7 +157,10 @@ export class KubectlRunner {
     const attempt = (withinMs: number): KubectlResult => {
       if (findProgress() === undefined) commandId = this.start(command, true)
       else this.resume(commandId, pending?.plan, withinMs)
-      clock.advance(hasEnded, { withinMs, every: 'step' })
+      const deadlineMs = clock.now + withinMs
+      const endsWhenQuiet = () => !hasEnded() && findProgress()?.follows === 'untilQuiet'
+      clock.advance(() => endsWhenQuiet() || this.results.has(commandId), { withinMs, every: 'step' })
+      if (endsWhenQuiet()) this.followUntilQuiet(commandId, Math.max(0, deadlineMs - clock.now))
       const result = this.getResult(commandId) ?? this.interrupt(commandId, withinMs)
       this.recordWarnings(command, result)
       const unknown = result.failures?.find(({ reason }) => reason === 'NotSimulated')
@@ -152,6 +173,26 @@ export class KubectlRunner {
     } finally {
       if (findProgress() !== undefined) system.operate({ op: 'stop', process: toAddress(commandId) })
     }
+  }
+
+  private followUntilQuiet(commandId: number, withinMs: number): void {
+    const { clock, reader } = this.cluster
+    const findLastChangeMs = trackLastChange(
+      clock,
+      () => `${reader.changeCount} ${this.inspect(commandId).output.stdout.length}`,
+    )
+    // A command that has ended needs no quiet period.
+    const findLastActivityMs = () => (this.results.has(commandId) ? clock.now - QUIET_MS : findLastChangeMs())
+    const isQuiet = awaitQuiet(clock, { quietMs: QUIET_MS, withinMs, every: 'step', findLastActivityMs })
+    if (isQuiet && !this.results.has(commandId))
+      this.results.set(commandId, this.stopFollowing(commandId, `nothing has changed for ${formatDuration(QUIET_MS)}`))
+  }
+
+  /** Ends a command as Ctrl-C would, and returns what it has read. */
+  private stopFollowing(commandId: number, reason: string): KubectlResult {
+    const { output } = appendOutput(this.inspect(commandId), { stderr: `Stopped following: ${reason}.\n` })
+    this.cluster.system.operate({ op: 'stop', process: toAddress(commandId) })
+    return toResult({ ...output, exitCode: 0 })
   }
 
   private recordWarnings(command: KubectlCommand, { warnings }: KubectlResult): void {
@@ -226,12 +267,14 @@ export class KubectlRunner {
     // The output filter must also know the Secrets that are rejected, or sent as a dry run.
     for (const secret of listSentSecrets(command)) notifyStorageWriteListeners(secret)
     const commandId = ++this.commandCount
+    const { revision } = readKubeconfig(this.cluster.system.notes)
     const input: KubectlInput = {
       apiserver: getControlPlaneEndpoint(this.cluster.options),
       user: ADMIN_USER,
       command,
       notify: SHELL_ADDRESS,
       ...(awaitsRetry && { awaitsRetry }),
+      ...(revision > 0 && { kubeconfigRevision: revision }),
     }
     this.cluster.system.operate({
       op: 'spawn',
@@ -258,10 +301,12 @@ export class KubectlRunner {
   interrupt(commandId: number, withinMs: number): KubectlResult {
     const { cluster } = this
     const context = this.inspect(commandId)
+    if (context.follows)
+      return this.stopFollowing(commandId, `the limit of ${formatDuration(Math.round(withinMs))} was reached`)
     const { command, step, remainingPods } = context
     cluster.system.operate({ op: 'stop', process: toAddress(commandId) })
     const flow = command?.command === 'line' ? undefined : command
-    const goal = findApiRequest({ step })?.subresource === 'exec' ? 'the command to exit' : describeGoal(flow)
+    const goal = isAwaitingProcess({ step }) ? 'the command to exit' : describeGoal(flow)
     const { output } = appendFailure(context, toTimeoutFailure(goal, withinMs))
     return {
       ...toResult({ ...output, exitCode: 1 }),
@@ -277,6 +322,8 @@ function describeGoal(flow: KubectlFlow | undefined): string {
     delete: 'deletion',
     create: 'creation',
     rollout: 'rollout',
+    start: 'start',
+    exit: 'exit',
     condition: 'condition',
     jsonpath: 'condition',
   }
@@ -284,7 +331,7 @@ function describeGoal(flow: KubectlFlow | undefined): string {
 }
 
 /** The part of the context of a kubectl machine that explains a timeout. */
-export interface CommandContext extends Pick<Progress, 'step'> {
+export interface CommandContext extends Pick<Progress, 'step' | 'follows'> {
   readonly command: KubectlCommand
   readonly output: KubectlOutput
   readonly remainingPods?: readonly Pod[]

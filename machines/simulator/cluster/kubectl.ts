@@ -11,7 +11,7 @@ import type { KubectlRunner } from './kubectl-runner.ts'
 import type { LimitOptions } from './waiting.ts'
 
 export interface CommandLineOptions extends LimitOptions {
-  /** The input of `-f -`: text, an object or a list of objects. */
+  /** The input of `-f -` or `-i`: text, an object or a list of objects. */
   readonly stdin?: Stdin | undefined
 }
 
@@ -107,11 +107,14 @@ export interface Kubectl {
 export function createKubectl(runner: KubectlRunner): Kubectl {
   const runLine = (method: 'run' | 'attempt', line: CommandLine, options: CommandLineOptions = {}): KubectlResult => {
     const { stdin, ...limit } = requireOptions(options)
-    return runner[method](createCommandLine(line, stdin), limit)
+    return runner[method](runner.withContext(createCommandLine(line, stdin)), limit)
   }
   const runMethod = (argv: readonly string[], options: LimitOptions = {}, stdin?: Stdin): KubectlResult => {
     const { within, ...flags } = requireOptions(options)
-    return runLine('run', [...argv, ...Object.entries(flags).flatMap(formatOption)], { within, stdin })
+    const isImplied = (name: string, value: unknown) =>
+      name === 'namespace' && value === 'default' && runner.namespace === undefined
+    const given = Object.entries(flags).filter(([name, value]) => !isImplied(name, value))
+    return runLine('run', [...argv, ...given.flatMap(formatOption)], { within, stdin })
   }
   const runOnObject = (
     verb: string,
@@ -164,7 +167,7 @@ function formatOption([name, value]: readonly [string, unknown]): readonly strin
   if (value === undefined) return []
   if (!['string', 'number', 'boolean'].includes(typeof value))
     throw new CommandLineError(`the option "${name}" must be a string, a number or a boolean`)
-  if (name === 'namespace') return value === 'default' ? [] : ['-n', String(value)]
+  if (name === 'namespace') return ['-n', String(value)]
   const unit = name === 'timeout' && typeof value === 'number' ? 'ms' : ''
   const flag = formatFlagName(name)
   return [value === true && !takesNextArgument(flag) ? flag : `${flag}=${value}${unit}`]

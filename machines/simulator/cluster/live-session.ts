@@ -110,7 +110,8 @@ export class LiveSession {
     })
     const limitMs = getDefaultLimitMs(command)
     const entry = { text: redactCommandLine(command), stdout: '', stderr: '', limitMs }
-    const id = this.cluster.kubectl.runner.start(command)
+    const { runner } = this.cluster.kubectl
+    const id = runner.start(runner.withContext(command))
     this.commands.push({ entry, id, deadlineMs: this.cluster.now + limitMs })
   }
 

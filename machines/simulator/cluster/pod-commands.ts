@@ -56,5 +56,6 @@ export function execInPod(
 
 export function readPodLog(kubectl: Kubectl, pod: string, options: LogOptions): string {
   const { previous } = parseOptions(logSchema, options, 'logs')
-  return kubectl(['logs', ...toArguments(pod, options), ...(previous ? ['-p'] : [])], { within: options.within })
+  const line = createCommandLine(['logs', ...toArguments(pod, options), ...(previous ? ['-p'] : [])])
+  return kubectl.runner.run(line, { within: options.within }).stdout
 }

@@ -51,7 +51,7 @@ const VALUE_IN_KEY = /(?<=[:=\s]).+/s
 
 /** Returns a command line as written, or without the data that it gives to a Secret, which may never be stored. */
 export function redactCommandLine(line: KubectlCommandLine): string {
-  const data = listSecretSuffixes(line.argv)
+  const data = listSecretSuffixes(line)
   if (!data.some(Boolean)) return line.text
   const argv = line.argv.map((arg, i) => (data[i] ? arg.slice(0, -data[i].length) + REDACTED : arg))
   return joinShellWords(['kubectl', ...argv])
@@ -93,7 +93,7 @@ export class SecretRedactor {
   /** Remembers the values that a command line gives to a Secret, which an error or a dry run may print. */
   learnCommandLine(line: KubectlCommandLine): void {
     for (const secret of listSentSecrets(line)) this.learnSecret(secret)
-    for (const text of listSecretSuffixes(line.argv)) this.addValue(text)
+    for (const text of listSecretSuffixes(line)) this.addValue(text)
   }
 
   private learnValue(text: string, encoded: string): void {

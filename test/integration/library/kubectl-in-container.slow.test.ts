@@ -71,10 +71,14 @@ test.each([
   expect(listCommands(cluster)).toEqual([])
 })
 
-test.each(['kubectl port-forward pod/client 80', 'kubectl create -f /app/a.yaml', `KUBECONFIG=/a ${SCALE_DOWN}`])(
-  '%s is an unknown program',
-  (script) => expect(() => exec(base.fork(), script)).toThrow('not simulated: kubectl'),
-)
+test.each([
+  'kubectl port-forward pod/client 80',
+  'kubectl get pods -w',
+  'kubectl apply -k /tmp',
+  'kubectl config set-context --current -n a',
+  'kubectl create -f /app/a.yaml',
+  `KUBECONFIG=/a ${SCALE_DOWN}`,
+])('%s is an unknown program', (script) => expect(() => exec(base.fork(), script)).toThrow('not simulated: kubectl'))
 
 test('a deletion succeeds without the permission to wait for it', () => {
   const cluster = base.fork()

@@ -52,6 +52,8 @@ export interface MainProcessOptions {
   readonly skewMs?: number
   /** Makes a shell without a terminal wait for `sendTerminalInput`. */
   readonly isStdinOpen?: boolean
+  /** Holds the process until `sendTerminalInput` gives it all of its input. */
+  readonly awaitsStdin?: boolean
   /** Whether the process has a terminal, which makes a shell interactive. */
   readonly terminal?: boolean
 }
@@ -315,7 +317,8 @@ function createProcess(
     isStdinOpen = false,
     isUserCommand = false,
     assumedStatus = 0,
-  }: ShellExecOptions,
+    awaitsStdin,
+  }: ShellExecOptions & Pick<MainProcessOptions, 'awaitsStdin'>,
   { log }: { log: boolean },
 ): Mutable<ShellProcess> {
   // A terminal merges stderr into stdout.
@@ -330,7 +333,7 @@ function createProcess(
     isUserCommand,
     assumedStatus,
     frames: [],
-    blocked: undefined,
+    blocked: awaitsStdin ? { on: 'input' } : undefined,
     variables,
     directory,
     traps: {},

@@ -12,30 +12,30 @@ export interface TablePrintOptions {
 const MIN_WIDTH = 6
 const PADDING = 3
 
-/** Formats a table as newline-terminated lines. Returns `''` if there are no rows. */
-export function formatKubectlTable(
+/** Returns the visible cells of each line, before they are aligned. */
+export function listTableLines(
   columns: readonly TableColumnDefinition[],
   rows: readonly TableRow[],
   { wide = false, noHeaders = false, namespaces }: TablePrintOptions = {},
-): string {
-  if (rows.length === 0) return ''
+): string[][] {
+  if (rows.length === 0) return []
   const visibleColumns = columns.flatMap(({ priority }, i) => (wide || priority === 0 ? [i] : []))
   const headers = visibleColumns.map((i) => (columns[i] as TableColumnDefinition).name.toUpperCase())
   const lines = rows.map(({ cells }) => visibleColumns.map((i) => formatCell(cells[i])))
   const allLines = noHeaders ? lines : [headers, ...lines]
-  return alignTableColumns(
-    namespaces === undefined
-      ? allLines
-      : prependColumn(allLines, noHeaders ? namespaces : ['NAMESPACE', ...namespaces]),
-  )
+  if (namespaces === undefined) return allLines
+  return prependColumn(allLines, noHeaders ? namespaces : ['NAMESPACE', ...namespaces])
 }
 
 const prependColumn = (lines: readonly (readonly string[])[], first: readonly string[]) =>
   lines.map((line, i) => [first[i] ?? '', ...line])
 
-/** Aligns columns as Go's tabwriter does with kubectl's settings. The last cell of a line is not padded. */
-export function alignTableColumns(lines: readonly (readonly string[])[]): string {
-  const widths: number[] = []
+/**
+ * Aligns columns as Go's tabwriter does with kubectl's settings. The last cell of a line is not padded.
+ *
+ * @param widths The widths of earlier lines of the same table, which this call updates (`RememberWidths`).
+ */
+export function alignTableColumns(lines: readonly (readonly string[])[], widths: number[] = []): string {
   for (const line of lines) {
     for (const [i, cell] of line.slice(0, -1).entries()) {
       widths[i] = Math.max(widths[i] ?? MIN_WIDTH, [...cell].length + PADDING)

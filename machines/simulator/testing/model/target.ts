@@ -32,7 +32,7 @@ export interface ModelTarget {
 export const createSimulatedTarget = (cluster: Cluster): ModelTarget => ({
   cluster,
   apply: (manifest) => cluster.apply(manifest),
-  delete: (object) => void cluster.kubectl.delete(object, { wait: false }),
+  delete: (object) => void cluster.kubectl.delete(object, { namespace: 'default', wait: false }),
   get: <T extends ApiObject>(resource: string) => cluster.get<T>(resource, 'default'),
   fork: () => createSimulatedTarget(cluster.fork()),
   close: () => undefined,

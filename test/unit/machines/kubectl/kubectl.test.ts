@@ -5,6 +5,7 @@ import { NO_OUTPUT, toApiFailure } from '#machines/kubectl/output'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   apiFailure,
+  apiListResponse,
   apiSuccess,
   CALL_LOST_EVENT,
   createKubectlInput,
@@ -79,6 +80,39 @@ test('a flow that found the API unavailable is started again', () => {
   const waiting = start('delete pod a', true).on(apiSuccess(pod))
   const interrupted = waiting.on({ ...finished, exitCode: 1, failures: [toApiFailure(unavailable)] })
   expect(interrupted.on({ type: 'kubectl.retry' }).effectsOfType('spawn')).toHaveLength(1)
+})
+
+test('a watch goes on from its last event, and ends with an error or a broken connection', () => {
+  const changes = [{ type: 'ADDED', key: 'a', object: pod }]
+  const watching = start('get pods -w -o name')
+    .on(apiListResponse())
+    .on({ type: 'watch.events', changes, resourceVersion: '9' })
+  const reopened = watching.on({ type: 'stream.ended', channel: 'watch', reason: 'ended' })
+  expect(getSentRequest(reopened.effects)).toMatchObject({ verb: 'watch', options: { resourceVersion: '9' } })
+  expect(watching.on({ type: 'stream.ended', channel: 'watch', reason: 'reset' }).state).toBe('failed')
+  const failed = watching.on({ type: 'watch.failed', status: apiFailure(410, 'Expired', 'old').status })
+  expect(getKubectlResult(failed.effects)).toEqual({ code: 1, lines: ['pod/a', 'Error from server (Expired): old'] })
+})
+
+test('a followed log prints each line once, although it rotates and its container restarts', () => {
+  const toReply = (restartCount: number, ...lines: [number, string][]) => ({
+    ...apiSuccess({
+      ...pod,
+      spec: {},
+      status: { containerStatuses: [{ name: 'c', restartCount, state: { running: {} } }] },
+    }),
+    log: lines.map(([at, text]) => ({ at, text: `${text}\n` })),
+  })
+  const polling = start('logs -f a -c c')
+    .on(toReply(0))
+    .on(toReply(0, [1, 'a'], [2, 'b']))
+    .after('poll interval')
+  const restarted = polling.on(toReply(1, [4, 'next run']))
+  expect(getSentRequest(restarted.effects)?.body).toMatchObject({ previous: true })
+  const ended = restarted.on(toReply(1, [2, 'b'], [2, 'c'], [3, 'd']))
+  expect(getKubectlResult(ended.effects)).toEqual({ code: 0, lines: ['a', 'b', 'c', 'd'] })
+  const gone = polling.on(apiFailure(404, 'NotFound', 'gone'))
+  expect(getKubectlResult(gone.effects)).toEqual({ code: 0, lines: ['a', 'b', expect.stringContaining('is gone')] })
 })
 
 expectFullCoverage(kubectlMachine)

@@ -44,7 +44,8 @@ function runKubectl(invocation: ShellCommandInvocation): ShellCommandOutcome {
   const line = parseSimulatedLine(invocation)
   // In a partial cluster, the value may come from a placeholder.
   if (line instanceof FlagValueError && !run.isClusterPartial) return fail(invocation, line.stderr.trimEnd())
-  if (line instanceof CommandLineError) return stubUnsimulatedProgram(invocation, argv[0] as string)
+  if (line instanceof CommandLineError || needsWorkstation(line))
+    return stubUnsimulatedProgram(invocation, argv[0] as string)
   const impersonations = listImpersonations(line)
   const result = results[impersonations.length]
   if (result !== undefined) return printResult(invocation, line, result)
@@ -77,6 +78,12 @@ function parseSimulatedLine({ argv }: ShellCommandInvocation): ParsedCommandLine
     if (error instanceof CommandLineError) return error
     throw error
   }
+}
+
+/** A container has no kustomize or kubeconfig, and gets a command's output only when the command has ended. */
+function needsWorkstation({ name, flags }: ParsedCommandLine): boolean {
+  const follows = flags.follow || (name === 'get' && (flags.watch || flags.watchOnly))
+  return follows || flags.kustomize !== undefined || name === 'config set-context'
 }
 
 /** Whether kubectl may use other credentials than the pod's. An unknown program may have written a kubeconfig. */

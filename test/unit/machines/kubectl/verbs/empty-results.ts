@@ -27,6 +27,7 @@ export const EMPTY_RESULTS = Object.entries({
   'label pods a=b -l none': SILENT,
   'logs -l none': NONE_IN_NAMESPACE,
   'patch -f - -p {}': toFailure('error: no objects passed to patch'),
+  'replace -f -': toFailure('error: no objects passed to replace'),
   'rollout history deploy -l none': SILENT,
   'rollout pause deploy -l none': NONE_IN_NAMESPACE,
   'rollout restart deploy -l none': NONE_IN_NAMESPACE,

@@ -1,6 +1,8 @@
 /** What every verb prints without optional flags, and when it finds nothing. */
+
 import { describe, expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
+import { createCommandLine } from '#cluster/kubectl-line'
 import { parseCommandLine } from '#machines/kubectl/command-line'
 import { VERBS } from '#machines/kubectl/verbs/index'
 import { EMPTY_RESULTS } from './empty-results.ts'
@@ -21,6 +23,7 @@ const DEFAULT_OUTPUTS = Object.entries({
   'apply -f -': 'configmap/a created',
   'auth can-i get pods': 'yes',
   'autoscale deploy/web --max=2': 'horizontalpodautoscaler.autoscaling/web autoscaled',
+  'config set-context --current -n a': 'Context "orrery" modified.',
   'cordon node-1': 'node/node-1 cordoned',
   'create -f -': 'configmap/a created',
   'create clusterrole a --verb=get --resource=nodes': 'clusterrole.rbac.authorization.k8s.io/a created',
@@ -35,6 +38,16 @@ const DEFAULT_OUTPUTS = Object.entries({
   'create rolebinding a --role=a': 'rolebinding.rbac.authorization.k8s.io/a created',
   'create secret generic a': 'secret/a created',
   'create serviceaccount a': 'serviceaccount/a created',
+  'create ingress a --rule=/=web:80': 'ingress.networking.k8s.io/a created',
+  'create priorityclass a': 'priorityclass.scheduling.k8s.io/a created',
+  'create quota a': 'resourcequota/a created',
+  'create secret docker-registry a --docker-username=u --docker-password=p': 'secret/a created',
+  'create secret tls a --cert=CERTIFICATE --key=KEY': 'secret/a created',
+  'create service clusterip a --tcp=80': 'service/a created',
+  'create service externalname a --external-name=example.com': 'service/a created',
+  'create service loadbalancer a --tcp=80': 'service/a created',
+  'create service nodeport a --tcp=80': 'service/a created',
+  'create token default': /^[\w-]+\.[\w-]+\.[\w-]+$/,
   'delete deploy/web': 'deployment.apps "web" deleted',
   'describe pods': /^Name: +box\nNamespace: +default\n.*\nEvents:\n.* Started /s,
   'drain node-2': 'node/node-2 already cordoned\nnode/node-2 drained',
@@ -45,6 +58,7 @@ const DEFAULT_OUTPUTS = Object.entries({
   'label pod box a=b': 'pod/box labeled',
   'logs box': 'hello',
   [`patch deploy/web -p '{"spec":{"replicas":1}}'`]: 'deployment.apps/web patched',
+  'replace --force -f -': 'configmap/a replaced',
   'rollout history deploy/web': 'deployment.apps/web \nREVISION  CHANGE-CAUSE\n1         <none>\n2         <none>\n',
   'rollout pause deploy/web': 'deployment.apps/web paused',
   'rollout restart deploy/web': 'deployment.apps/web restarted',
@@ -63,6 +77,11 @@ const DEFAULT_OUTPUTS = Object.entries({
   'wait pod/box --for=condition=Ready': 'pod/box condition met',
 })
 
+function readPem(path: string): string {
+  const label = path === 'KEY' ? 'PRIVATE KEY' : path
+  return `-----BEGIN ${label}-----\nYQ==\n-----END ${label}-----\n`
+}
+
 function listUntestedVerbs(rows: readonly [string, unknown][]): string[] {
   const tested = rows.map(([line]) => parseCommandLine(line.split(' ')).name)
   return Object.keys(VERBS).filter((name) => !tested.includes(name))
@@ -72,7 +91,11 @@ describe('the default output', () => {
   test.each(DEFAULT_OUTPUTS)('of %s', (line, expected) => {
     const stdout = typeof expected === 'string' ? `${expected}\n` : expect.stringMatching(expected)
     const stdin = line.endsWith('-f -') ? MANIFEST : ''
-    expect(cluster.fork().kubectl.attempt(line, { stdin })).toMatchObject({ exitCode: 0, stdout, stderr: '' })
+    expect(cluster.fork().kubectl.runner.attempt(createCommandLine(line, stdin, readPem))).toMatchObject({
+      exitCode: 0,
+      stdout,
+      stderr: '',
+    })
   })
 
   test('is tested for every verb', () => expect(listUntestedVerbs(DEFAULT_OUTPUTS)).toEqual([]))
@@ -85,7 +108,10 @@ describe('the empty result', () => {
 
   test('is tested for every verb that selects objects', () => {
     const isGenerator = (name: string) => name === 'run' || name.startsWith('create ')
-    expect(listUntestedVerbs(EMPTY_RESULTS).filter((name) => !isGenerator(name))).toEqual(['auth can-i'])
+    expect(listUntestedVerbs(EMPTY_RESULTS).filter((name) => !isGenerator(name))).toEqual([
+      'auth can-i',
+      'config set-context',
+    ])
   })
 })
 

@@ -36,7 +36,7 @@ test.each([
 
 test('describe shows only the sizes of the values of a Secret', () => {
   const text = kubectl('describe secret db')
-  expect(text).toContain('password: 7 bytes')
+  expect(text).toContain('password:  7 bytes')
   expect(text).not.toMatch(/hunter2|aHVudGVyMg/)
 })
 
@@ -61,4 +61,27 @@ test.each([
   const fork = cluster.fork()
   fork.kubectl(`annotate pod two kubectl.kubernetes.io/default-container=${name}`)
   expect(fork.kubectl('logs two')).toBe(log)
+})
+
+test('describe shows the endpoints of a Service', () => {
+  const fork = cluster.fork()
+  fork.kubectl('expose pod two --port=80')
+  fork.run('5s')
+  const ip = fork.kubectl('get pod two -o jsonpath={.status.podIP}')
+  expect(fork.kubectl('describe service two')).toMatch(new RegExp(`\nEndpoints: +${ip}:80\n`))
+})
+
+test('describe warns about what it leaves out', () => {
+  const { attempt } = cluster.fork().kubectl
+  expect(attempt('describe pod two').warnings).toEqual([])
+  expect(attempt('describe clusterrole view')).toMatchObject({
+    stdout: expect.stringContaining('Verbs:'),
+    warnings: [expect.stringContaining('all fields of this ClusterRole')],
+  })
+  attempt('create role pods --verb=get --resource=pods')
+  attempt('create rolebinding pods --role=pods --user=ada')
+  expect(attempt('describe pod two --as=ada')).toMatchObject({
+    exitCode: 0,
+    warnings: [expect.stringContaining('leaves out events')],
+  })
 })

@@ -70,11 +70,11 @@ test.each<[string, (kubectl: Kubectl) => unknown]>([
   ['did you mean "get"?', (kubectl) => kubectl('gte pods')],
   ['did you mean "status"?', (kubectl) => kubectl('rollout statsu deploy/web')],
   [
-    '"kubectl port-forward" is not simulated; run the real kubectl against "orrery serve"',
+    '"kubectl port-forward" is not simulated; send the request from the script, as in cluster.request(',
     (kubectl) => kubectl('port-forward svc/web 80'),
   ],
   ['--watch is not simulated', (kubectl) => kubectl.attempt('delete pods --watch')],
-  ['-f is not simulated', (kubectl) => kubectl('logs -f deploy/web')],
+  ['as in kubectl patch', (kubectl) => kubectl('edit deploy/web')],
   ['unknown flag -f', (kubectl) => kubectl('cordon node-1 -f')],
   ['--list is not simulated', (kubectl) => kubectl('set env deploy/web --list')],
   ['unquoted "|"', (kubectl) => kubectl('get pods | wc -l')],

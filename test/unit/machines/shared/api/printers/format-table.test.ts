@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { alignTableColumns, formatKubectlTable } from '#api/printers/format-table'
+import { alignTableColumns, listTableLines } from '#api/printers/format-table'
 
 const columns = [
   { name: 'Name', type: 'string', format: 'name', priority: 0 },
@@ -7,6 +7,8 @@ const columns = [
   { name: 'Node', type: 'string', format: '', priority: 1 },
 ]
 const rows = [{ cells: ['web', 3, 'n1'] }, { cells: ['a-long-name', null, 'n2'] }]
+
+const formatKubectlTable = (...table: Parameters<typeof listTableLines>) => alignTableColumns(listTableLines(...table))
 
 test('pads columns with three spaces and hides wide columns', () => {
   expect(formatKubectlTable(columns, rows)).toBe('NAME          UP-TO-DATE\nweb           3\na-long-name   \n')

@@ -1,0 +1,23 @@
+/** `kubectl config set-context` (kubectl/pkg/cmd/config). */
+import { toNotSimulated } from '../session.ts'
+import type { Verbs } from '../verb.ts'
+
+export const configVerbs: Verbs = {
+  'config set-context': {
+    description:
+      'Sets the namespace of later kubectl commands on this cluster and its forks. Other methods, such as `cluster.apply`, are not affected.',
+    example: 'config set-context --current --namespace=shop',
+    flags: ['current'],
+    isReadOnly: true,
+    run(session) {
+      const { current, namespace } = session.flags
+      if (!current || session.operands.length > 0)
+        throw toNotSimulated(
+          'named contexts are not simulated; use kubectl config set-context --current --namespace=NAME',
+        )
+      if (namespace !== undefined) session.nextNamespace = namespace || 'default'
+      session.write('Context "orrery" modified.\n')
+      return []
+    },
+  },
+}
