@@ -13,7 +13,7 @@ import { printErrorLine } from '../output/terminal.ts'
 import { withOmissions } from '../test/declared-tests.ts'
 import type { LoadedModel } from '../test/load.ts'
 import { describeModelRun, formatRedactedEvent } from '../test/model-run.ts'
-import { runModelCode } from '../test/recorded-model.ts'
+import { runModelCode, withModelTimeout } from '../test/recorded-model.ts'
 import { filterMarker, renderLivePage } from './page.ts'
 import type { ModelCommand, ModelSummary, TraceUpdate } from './protocol.ts'
 import { traceModelRun } from './report.ts'
@@ -105,7 +105,7 @@ export class ModelSession implements InspectorBackend {
 /** @param index The index of `path` among the model's paths, if the user has chosen it from those. */
 async function showPath(test: LoadedModel, runner: ModelRunner, path: PlannedPath, index?: number): Promise<ShownRun> {
   const { plan } = runner
-  const outcome = await runner.showPath(path, { withFaults: index !== undefined })
+  const outcome = await withModelTimeout(plan, runner.showPath(path, { withFaults: index !== undefined }))
   const verdict = judgePathResults([outcome.result])
   const { status } = withOmissions(verdict, test)
   const run = describeModelRun(runner, outcome)

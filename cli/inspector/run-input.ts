@@ -26,7 +26,7 @@ import {
 } from '../test/declared-tests.ts'
 import { isLoadedModel, type LoadedModel, type LoadedScenario, loadInputFiles } from '../test/load.ts'
 import { describeModelRun } from '../test/model-run.ts'
-import { runModelCode } from '../test/recorded-model.ts'
+import { runModelCode, withModelTimeout } from '../test/recorded-model.ts'
 import { readRecording } from '../test/recording.ts'
 import {
   listProgramsFromFlags,
@@ -110,10 +110,14 @@ export async function loadRunInput(
  */
 export function runModelPath({ file, name, model }: LoadedModel, events: readonly string[] | undefined) {
   return runModelCode(file, async () => {
-    const runner = new ModelRunner(planModelTest(model))
-    const path = events && followNamedEvents(runner.plan, events)
+    const plan = planModelTest(model)
+    const runner = new ModelRunner(plan)
+    const path = events && followNamedEvents(plan, events)
     // Standard output is for the picture or the answer.
-    const outcome = await withoutConsoleOutput(() => (path ? runner.showPath(path) : runner.showDefaultPath()))
+    const outcome = await withoutConsoleOutput(() => {
+      if (path !== undefined) return withModelTimeout(plan, runner.showPath(path))
+      return withModelTimeout(plan, runner.showDefaultPath(), plan.paths.length)
+    })
     const { cluster } = outcome
     if (cluster === undefined)
       throw new Error(

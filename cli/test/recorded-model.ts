@@ -4,8 +4,8 @@ import { getErrorMessage } from '#runtime/error-message'
 import { RunEndedError } from '#testing/engine/errors'
 import { followEvents, listEventKeys } from '#testing/model/path'
 import { ModelRunner } from '#testing/model/run-model'
-import { listCaseNames } from '#testing/model/test-model'
-import { planModelTest } from '#testing/model/test-plan'
+import { DEFAULT_PATH_TIMEOUT_MS, listCaseNames, MAX_TIMEOUT_MS } from '#testing/model/test-model'
+import { type ModelPlan, planModelTest } from '#testing/model/test-plan'
 import { InvalidInputError } from '../errors.ts'
 import { interceptExit } from '../input/intercept-exit.ts'
 import { loadScenarios } from './load.ts'
@@ -61,6 +61,21 @@ export async function runModelCode<T>(file: string, run: () => Promise<T>): Prom
     if (error instanceof InvalidInputError) throw error
     throw new InvalidInputError(`${file}: ${getErrorMessage(error)}`, { cause: error })
   }
+}
+
+/**
+ * Applies a model's `timeoutMs` outside a test runner. As in vitest, 0 is no limit, and the code is not stopped.
+ *
+ * @throws {Error} When `running` has not settled after that time for each of its paths.
+ */
+export function withModelTimeout<T>({ test }: ModelPlan, running: Promise<T>, pathCount = 1): Promise<T> {
+  const limitMs = Math.min(pathCount * (test.timeoutMs ?? DEFAULT_PATH_TIMEOUT_MS), MAX_TIMEOUT_MS)
+  if (limitMs === 0) return running
+  const message = `the model's code did not finish within ${limitMs} ms. Look for a promise that never settles, or raise timeoutMs.`
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error(message)), limitMs)
+    running.finally(() => clearTimeout(timer)).then(resolve, reject)
+  })
 }
 
 async function findModel({ name, testCase, overrides }: RecordedModelPath, file: string) {

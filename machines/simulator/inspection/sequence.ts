@@ -86,12 +86,13 @@ export function selectSequence(
 }
 
 /** Each step of a model is a banner above the rows that its action causes. */
-function listModelRows({ modelSteps }: ClusterTrace, filter: RunFilter): SequenceMessage[] {
+function listModelRows({ modelSteps, isCluster }: ClusterTrace, filter: RunFilter): SequenceMessage[] {
+  const lane = isCluster ? API_SERVER : OUTSIDE_LANE
   return modelSteps
     .filter(({ startMs }) => isInRange(startMs, filter))
     .map(({ step, startMs, event, state, status }) => {
       const label = `${event} → ${state}${status === 'passed' ? '' : ` (${status})`}`
-      return { kind: 'note', step, atMs: startMs, from: API_SERVER, to: API_SERVER, label }
+      return { kind: 'note', step, atMs: startMs, from: lane, to: lane, label }
     })
 }
 

@@ -65,7 +65,11 @@ test('a failure keeps its diff, has a report, and is replayed with the present c
   const paths = /orrery replay (.*)/.exec(message)?.[1]?.split(' ') ?? []
   const report = `${file}.html`
   const replay = (...flags: string[]) => runCliCommand(replayCommand(), ...paths, ...flags)
-  expect((await runInputAndRecordTrace(paths, {})).model).toMatchObject(model)
+  const modelSteps = [
+    { state: 'absent', status: 'passed' },
+    { state: 'present', status: 'failed' },
+  ]
+  expect(await runInputAndRecordTrace(paths, {})).toMatchObject({ model, modelSteps })
   const repeated = await replay('--report', report)
   expect(readReportedModel(report)).toMatchObject(model)
   expect(repeated).toMatchObject({ code: 1, out: expect.stringContaining('1. create: present') })

@@ -202,6 +202,12 @@ describe('draw and why', () => {
     expect(err).toContain('the model "web" failed')
   })
 
+  test('the timeline has the states of the longest path', async () => {
+    const { out, err } = await runCliCommand(drawCommand(), write('web'), '--timeline', '--format=json')
+    expect(err).toContain('start → stop')
+    expect(JSON.stringify(JSON.parse(out).sections[0])).toMatch(/"absent".*"ready".*"absent"/)
+  })
+
   test('take the events of --path', async () => {
     const file = write('web')
     const lifecycle = await runCliCommand(
@@ -227,6 +233,7 @@ describe('draw and why', () => {
   test.each([
     ['web', '--path=stop', /"stop", cannot follow in "absent"; choose from start, lock#1 .*lock#2/],
     ['web', '--nodes=2', /creates its own cluster/],
+    ['{ ...door, setup: () => new Promise(() => {}), timeoutMs: 1 }', '--path=open', /did not finish within 1 ms/],
     ['door', '--path=open', /no simulated cluster/],
     ["{ name: 's', options: {}, body() {} }", '--path=open', /needs a file with a model/],
   ])('refuse %s with %s', async (model, flag, message) => {

@@ -50,7 +50,7 @@ export function registerModelCases<M extends AnyStateMachine, S>(
   report: ModelReporter,
 ): void {
   const plan = planModelTest(options)
-  const { test = (globalThis as { test?: RegisterTest }).test, timeoutMs = 600_000 } = options
+  const { test = (globalThis as { test?: RegisterTest }).test, timeoutMs = DEFAULT_PATH_TIMEOUT_MS } = options
   if (test === undefined)
     throw new UsageError('testModel: import it from kube-orrery/vitest, pass a "test" function, or use runModel')
   const runner = new ModelRunner(plan)
@@ -80,5 +80,6 @@ export function listCaseNames(plan: ModelPlan): string[] {
   return [...listCasePaths(plan).map(formatPath), summary].map((name) => `${test.machine.id}: ${name}`)
 }
 
+export const DEFAULT_PATH_TIMEOUT_MS = 600_000
 /** The longest delay that JavaScript timers accept. */
-const MAX_TIMEOUT_MS = 2 ** 31 - 1
+export const MAX_TIMEOUT_MS = 2 ** 31 - 1
