@@ -126,6 +126,14 @@ describe('the live inspector', () => {
     expect(pathSource).toBe(`[[{ type: 'open' }, { type: 'shut' }]]${comment}`)
   })
 
+  test.each(['events: {}', 'states: { shut: () => true }'])(
+    'offers no event that cannot be tested with %s',
+    async (option) => {
+      const { send } = await open(`{ ...door, paths: [[]], ${option} }`)
+      expect((await send()).enabledEvents).toEqual([])
+    },
+  )
+
   test('keeps its run after an invalid command, a concurrent one, or a mistake in the model', async () => {
     const { send } = await open('{ ...door, events: { ...door.events, shut: () => misspelled } }')
     const opening = send(take('open'))
