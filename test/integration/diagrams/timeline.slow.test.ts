@@ -4,6 +4,7 @@ import { createCluster } from '#cluster/create'
 import { startTraffic } from '#cluster/traffic'
 import { drawTimeline } from '#inspection/draw'
 import { recordTrace } from '#inspection/recorder'
+import { explainStep } from '#inspection/summary'
 import { selectTimeline } from '#inspection/timeline-diagram'
 import { renderTimelineSvg } from '#runtime/diagrams/timeline/render-svg'
 import { TimeScale } from '#runtime/diagrams/timeline/scale'
@@ -169,4 +170,20 @@ test('the requests of a check are plotted by Service, without warm-up requests a
 test('the label of a load includes its amount', () => {
   const diagram = selectTimeline(trace((cluster) => cluster.load('deployment/web', { cpu: '460m' })))
   expect(renderTimelineSvg(diagram)).toMatch(/load=cpu=460m --overwrite<\/(text|tspan)>/)
+})
+
+test('each interval with failed requests links to one, whose explanation begins with its fault', () => {
+  const recorded = trace((cluster) => {
+    startTraffic(cluster, 'http://web', { perSecond: 2 })
+    cluster.run('3s')
+    cluster.faults.inject({ kind: 'fail-http', pods: 'deployment/web', count: 'all', code: 503 })
+    cluster.run('3s')
+  })
+  const { sections } = selectTimeline(recorded, {}, { isInteractive: true })
+  const links = sections.flatMap(({ plots }) => plots).flatMap((plot) => plot.links ?? [])
+  expect(links).toHaveLength(3)
+  for (const { step } of links) {
+    const lines = explainStep(recorded, step)?.lines.map(({ text }) => text)
+    expect(lines?.join('\n')).toMatch(/^fault: .*Hop service: .*Failed at .*The client saw HTTP 503$/s)
+  }
 })
