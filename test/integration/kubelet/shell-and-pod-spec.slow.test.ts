@@ -70,7 +70,7 @@ test.each<[string, string | string[], string]>([
   ['nginx', 'printenv NGINX_VERSION', 'shell-syntax: the value of $NGINX_VERSION is unknown'],
   ['root', 'printenv -0', 'shell-syntax: printenv -0'],
   ['nginx', 'dd if=/dev/zero of=/f', 'shell-syntax: dd without an end'],
-  ['nginx', 'dd if=/etc/hosts skip=1', 'shell-syntax: dd skip'],
+  ['nginx', 'dd if=/etc/hosts skip=1', 'shell-syntax: dd skip=1'],
   ['unknown-user', 'whoami', 'process-environment: the name of ID 1000'],
   ['unknown', 'pkill app', 'unknown-program: pkill'],
   ['shared', 'pkill envoy', 'unknown-program: pkill'],

@@ -15,6 +15,7 @@ export function translateShellPattern(pattern: string, syntax: ShellPatternSynta
   checkShellLimit('characters in a pattern', pattern.length)
   if (syntax === 'fixed') return RE2JS.quote(pattern)
   const tokens = tokenize(pattern)
+  if (syntax !== 'glob') rejectAmbiguousTokens(tokens, syntax)
   const translated: string[] = []
   for (const [i, token] of tokens.entries()) {
     if (token.length > 1 && token.startsWith('[')) translated.push(token)
@@ -22,6 +23,26 @@ export function translateShellPattern(pattern: string, syntax: ShellPatternSynta
     else translated.push(translateEscape(token))
   }
   return translated.join('')
+}
+
+/** Refuses what POSIX leaves undefined and RE2 reads differently from the C libraries. */
+function rejectAmbiguousTokens(tokens: readonly string[], syntax: ShellPatternSyntax): void {
+  let depth = 0
+  for (const [i, token] of tokens.entries()) {
+    const previous = tokens[i - 1] ?? '('
+    const next = tokens[i + 1] ?? ''
+    depth += Number(token === '(') - Number(token === ')')
+    const repeatsNothing = '*+?'.includes(token) && '(|^'.includes(previous)
+    const repeatsTwice =
+      syntax === 'extended' ? '*+'.includes(token) && '*+?'.includes(previous) : token + previous === '**'
+    // RE2 has only `\b`, which means the same next to a word character.
+    const isLoneBoundary = (token === '\\<' && !/^\w$/.test(next)) || (token === '\\>' && !/^\w$/.test(previous))
+    const lacksMinimum = token === (syntax === 'extended' ? '{' : '\\{') && next === ','
+    const isMisplaced = syntax === 'extended' && (repeatsNothing || depth < 0)
+    const chainsRanges = /\w-\w-[^\]]/.test(token)
+    if (chainsRanges || isMisplaced || repeatsTwice || isLoneBoundary || lacksMinimum || /^\\[nrtx`']$/.test(token))
+      throw new UnsupportedScriptError(`${token} in the regular expression ${tokens.join('')}`)
+  }
 }
 
 /** Splits into single characters, escapes, and bracket expressions; the last are already in RE2 syntax. */
@@ -64,7 +85,7 @@ function translateBasicToken(token: string, previous: string | undefined, next: 
 
 function translateEscape(token: string): string {
   const escaped = token[1]
-  if (escaped === undefined || 'wWsSbBnrt'.includes(escaped)) return token
+  if (escaped === undefined || 'wWsSbB'.includes(escaped)) return token
   if (/[1-9]/.test(escaped)) throw new UnsupportedScriptError('back-reference in a regular expression')
   return '<>'.includes(escaped) ? '\\b' : RE2JS.quote(escaped)
 }

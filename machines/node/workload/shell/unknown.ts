@@ -25,7 +25,7 @@ const setOf = (names: string): ReadonlySet<string> => new Set(names.split(/\s+/)
 const NETWORK_CLIENTS = setOf('dig grpcurl host ncat netcat ping ssh telnet traceroute')
 const PACKAGE_MANAGERS = setOf('apk apt apt-get dpkg')
 /** Tools of base images that finish at once. Their effects and output are not modelled. */
-const SHORT_LIVED_TOOLS = setOf(`addgroup adduser awk chgrp chown cmp df diff du
+const SHORT_LIVED_TOOLS = setOf(`addgroup adduser chgrp chown cmp df diff du
   find free getent groupadd gunzip gzip ifconfig install ip killall ln md5sum mkfifo mktemp modprobe mount netstat od pgrep
   pidof ping pkill readlink realpath sha1sum sha256sum shuf sync sysctl telnet traceroute truncate
   ulimit umount unzip uptime useradd which xargs`)

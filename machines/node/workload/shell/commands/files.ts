@@ -38,6 +38,8 @@ import {
 const forEachName = (names: readonly string[], work: (name: string) => number): number =>
   names.reduce((status, name) => Math.max(status, work(name)), 0)
 
+const endsWithDots = (name: string): boolean => /(?:^|\/)\.\.?\/?$/.test(name)
+
 const isReadOnly = ({ run }: ShellCommandInvocation, path: string): boolean =>
   findFileWriteError(run.files, path) === 'Read-only file system'
 
@@ -71,7 +73,7 @@ const mkdir = defineTool({
     function create(name: string, entry: FileEntry): string | undefined {
       const path = resolveCommandPath(invocation, name)
       checkShellLimit('characters in a path', path.length)
-      const existing = findFile(invocation, name && path)
+      const existing = findFile(invocation, name.replace(/(.)\/$/, '$1'))
       if (existing !== undefined) return parents && existing.kind === 'directory' ? undefined : 'File exists'
       if (isReadOnly(invocation, path))
         return parents && assumeFileExists(run, path) ? undefined : 'Read-only file system'
@@ -117,7 +119,7 @@ const rm = defineTool({
     const { options, operands } = invocation
     if (operands.length === 0 && !options.force) return failShellCommand(invocation, 'missing operand')
     return forEachName(operands, (name) => {
-      if (/(?:^|\/)\.\.?\/?$/.test(name)) return failShellCommand(invocation, "can't remove '.' or '..'")
+      if (endsWithDots(name)) return failShellCommand(invocation, "can't remove '.' or '..'")
       if (!mayExist(invocation, name))
         return options.force ? 0 : failShellCommand(invocation, `can't remove '${name}': No such file or directory`)
       if (findFile(invocation, name)?.kind === 'directory' && !options.recursive)
@@ -137,6 +139,7 @@ const rmdir = defineTool({
     forEachName(invocation.operands, (name) => {
       if (!mayExist(invocation, name)) return failShellCommand(invocation, `'${name}': No such file or directory`)
       if (findFile(invocation, name)?.kind === 'file') return failShellCommand(invocation, `'${name}': Not a directory`)
+      if (endsWithDots(name)) return failShellCommand(invocation, `'${name}': Invalid argument`)
       if (hasEntries(invocation, name)) return failShellCommand(invocation, `'${name}': Directory not empty`)
       return removeTree(invocation, name)
     }),
@@ -177,7 +180,7 @@ function copyTree(invocation: ShellCommandInvocation, from: string, to: string, 
   if (existing?.kind === 'file' && options.noClobber) return 0
   if (file && existing && file.kind !== existing.kind)
     return failShellCommand(invocation, `target '${to}' is ${existing.kind === 'file' ? 'not ' : ''}a directory`)
-  if (existing?.kind !== 'directory' || isReadOnly(invocation, target)) {
+  if (existing?.kind !== 'directory' || (options.preserve && target !== '/') || isReadOnly(invocation, target)) {
     const error = findWriteError(invocation, to)
     if (error !== undefined) return failShellCommand(invocation, `can't create '${to}': ${error}`)
     if (file !== undefined) {
@@ -225,6 +228,7 @@ const mv = defineTool({
       const { run, options } = invocation
       if (!mayExist(invocation, from))
         return failShellCommand(invocation, `can't rename '${from}': No such file or directory`)
+      if (endsWithDots(from)) refuse(invocation, from)
       const target = resolveCommandPath(invocation, to)
       const existing = findFile(invocation, to)
       if (resolveCommandPath(invocation, from) === target || (existing && options.noClobber)) return 0
@@ -246,6 +250,7 @@ function runDd(invocation: ToolInvocation): ShellCommandOutcome {
   }
   const source = settings.get('if') ?? '-'
   const target = settings.get('of') ?? '/dev/stdout'
+  if (source === target) refuse(invocation, 'from a file to itself')
   const count = settings.get('count')
   const blockSize = parseCount(invocation, settings.get('bs') ?? '512') || refuse(invocation, 'bs=0')
   let input: FileEntry = { kind: 'file', content: '', size: Infinity }

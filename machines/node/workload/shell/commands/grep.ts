@@ -34,6 +34,13 @@ type GrepInvocation = ToolInvocation<typeof GREP_OPTIONS>
 const defineGrep = (syntax: ShellPatternSyntax) =>
   defineTool({
     options: GREP_OPTIONS,
+    conflicts: [
+      ['onlyMatching', 'wholeWord'],
+      ['onlyMatching', 'invert'],
+      ['onlyMatching', 'fixed'],
+      ['onlyNames', 'count'],
+      ['noNames', 'withNames'],
+    ],
     failureStatus: 2,
     syntax: 'No back-references',
     streams({ options, operands }) {
@@ -83,8 +90,7 @@ function runGrep(invocation: GrepInvocation, syntax: ShellPatternSyntax): number
   const operands = [...invocation.operands]
   const patterns = options.patterns ?? operands.splice(0, 1)
   if (patterns.length === 0) return failShellCommand(invocation, 'no pattern', 2)
-  // BusyBox then also prints parts of words, and GNU does not.
-  if (options.onlyMatching && options.wholeWord) refuse(invocation, '-o with -w')
+  if (options.onlyMatching && patterns.length > 1) refuse(invocation, '-o with several patterns')
   const search = compileSearch(invocation, patterns, syntax)
   if (search === undefined) return failShellCommand(invocation, `bad regex '${patterns.join('\n')}'`, 2)
   const names = options.recursive ? operands.flatMap((name) => listFilesBelow(invocation, name)) : operands

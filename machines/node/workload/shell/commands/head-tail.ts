@@ -4,7 +4,7 @@ import { type FileRemovals, getFileEntry } from '../../files.ts'
 import { checkShellLimit } from '../limits.ts'
 import type { FollowedFile, Mutable, ShellProcess, ShellRunContext } from '../process.ts'
 import { isUnknownFile } from '../unknown-files.ts'
-import { failShellCommand, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
+import { failShellCommand, isBusyBoxImage, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
 import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
 import {
   describeOpenFailure,
@@ -24,10 +24,17 @@ const RANGE_OPTIONS = {
   quiet: booleanOption('-q'),
   verbose: booleanOption('-v'),
 }
+const RANGE_CONFLICTS = [
+  ['lines', 'bytes'],
+  ['quiet', 'verbose'],
+] as const
 type RangeInvocation = ToolInvocation<typeof RANGE_OPTIONS>
 
 const hasHeaders = ({ options, operands }: RangeInvocation, fileCount = operands.length): boolean =>
   options.verbose ?? (fileCount > 1 && !options.quiet)
+/** BusyBox takes `10m`, but not `10M`. */
+const hasGnuSuffix = ({ run }: RangeInvocation, amount: string): boolean =>
+  isBusyBoxImage(run.image) && /[A-Z]$/.test(amount)
 const formatHeader = (name: string): string => `==> ${name === '-' ? 'standard input' : name} <==\n`
 
 /** Selects lines or bytes as `Array.slice` does. */
@@ -41,6 +48,7 @@ function sliceText(invocation: RangeInvocation, text: string, start: number, end
 
 const head = defineTool({
   options: RANGE_OPTIONS,
+  conflicts: RANGE_CONFLICTS,
   syntax: '`-N` for `-n N`',
   normalizeArguments: (words) => words.map((word, i) => (i === 0 ? word.replace(/^-(?=\d)/, '-n') : word)),
   streams({ options: { lines = '10', bytes }, operands }) {
@@ -50,6 +58,7 @@ const head = defineTool({
   run(invocation) {
     const { options, operands } = invocation
     const amount = options.bytes ?? options.lines ?? '10'
+    if (hasGnuSuffix(invocation, amount)) return failShellCommand(invocation, `invalid number '${amount}'`)
     const count = parseCount(invocation, amount.replace(/^-/, ''))
     const omitsEnd = amount.startsWith('-')
     if (options.bytes !== undefined && !omitsEnd && isEndlessDevice(operands.join(' '))) {
@@ -72,12 +81,14 @@ const OOM_DELAY_MS = 300
 
 const tail = defineTool({
   options: { ...RANGE_OPTIONS, follow: booleanOption('-f'), followName: booleanOption('-F') },
+  conflicts: RANGE_CONFLICTS,
   syntax: '`-N` for `-n N`; `+N` counts from the start',
   normalizeArguments: (words) => words.map((word, i) => (i === 0 && /^[-+]\d/.test(word) ? `-n${word}` : word)),
   run(invocation) {
     const { options, operands, run } = invocation
     if (operands.includes('/dev/zero')) return { on: 'memory', until: run.now + OOM_DELAY_MS }
     const amount = options.bytes ?? options.lines ?? '10'
+    if (hasGnuSuffix(invocation, amount)) return failShellCommand(invocation, `invalid number '${amount}'`)
     const count = parseCount(invocation, amount.replace(/^[-+]/, ''))
     const start = amount.startsWith('+') ? Math.max(0, count - 1) : -count || Infinity
     const opened: { name: string; text: string }[] = []

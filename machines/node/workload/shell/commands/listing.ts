@@ -16,6 +16,11 @@ const getSize = (file: FileEntry): number => (file.kind === 'file' ? getByteSize
 
 function formatMode(file: FileEntry): string {
   const bits = Array.from('rwxrwxrwx', (letter, i) => (getFileMode(file) & (0o400 >> i) ? letter : '-'))
+  // The setuid, setgid and sticky bits take the places of the execute bits.
+  for (const [i, letter] of ['s', 's', 't'].entries()) {
+    const place = 3 * i + 2
+    if (getFileMode(file) & (0o4000 >> i)) bits[place] = bits[place] === 'x' ? letter : letter.toUpperCase()
+  }
   return (file.kind === 'file' ? '-' : 'd') + bits.join('')
 }
 

@@ -176,10 +176,12 @@ function formatInteger(
 
 function formatFraction(invocation: ShellCommandInvocation, { precision = 6 }: Conversion, value: string): string {
   if (!/^[-+]?(?:\d{1,18}(?:\.\d*)?|\.\d+)$/.test(value) || precision > 20) refuse(invocation, `%f of '${value}'`)
-  const exact = Number(value).toFixed(100)
-  const end = exact.indexOf('.') + 1 + precision
-  const truncated = exact.slice(0, end).replace(/\.$/, '')
+  if (Object.is(Number(value), -0)) return `-${(0).toFixed(precision)}`
+  const isTie = Math.abs(Number(value) * (2 << precision)) % 2 === 1
+  const truncated = Number(value)
+    .toFixed(precision + 1)
+    .replace(/\.?\d$/, '')
   // C rounds a tie to the even digit, and JavaScript away from zero.
-  if (/^50*$/.test(exact.slice(end)) && /[02468]$/.test(truncated)) return truncated
+  if (isTie && /[02468]$/.test(truncated)) return truncated
   return Number(value).toFixed(precision)
 }

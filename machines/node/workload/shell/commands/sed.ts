@@ -102,6 +102,10 @@ function parseScript(invocation: SedInvocation, script: string): readonly SedCom
   const takePattern = (delimiter: string) => takeUntil(delimiter, /^(?:\[\^?\]?[^\]\n]{0,256}\]|\\[^]|.)/)
   function compile(source: string, ignoreCase = false): Pattern {
     if (source === '') refuse(invocation, 'with an empty pattern')
+    const operators = source.replace(/\\.|\[\^?\]?[^\]]{0,256}\]/g, '.')
+    // Unlike grep, sed takes every brace of an extended expression for a count, as in a template's `{{name}}`.
+    if (invocation.options.extended && /\{(?![\d,]{1,9}\})/.test(operators))
+      throw new SedSyntaxError(`bad regex '${source}'`)
     const translated = translateShellPattern(
       source.replace(/\\./g, (escape) => CONTROL_ESCAPES[escape] ?? escape),
       invocation.options.extended ? 'extended' : 'basic',
@@ -148,6 +152,7 @@ const CONTROL_ESCAPES: Readonly<Record<string, string>> = { '\\n': '\n', '\\r': 
 function editText({ run, options }: SedInvocation, commands: readonly SedCommand[], input: string): string {
   const lines = splitLines(input)
   const openRanges = new Set<SedCommand>()
+  const startedRanges = new Set<SedCommand>()
   function isSelected(command: SedCommand, line: string, number: number): boolean {
     const { first, last } = command
     const matches = (address: Address): boolean => {
@@ -160,7 +165,9 @@ function editText({ run, options }: SedInvocation, commands: readonly SedCommand
     if (typeof first === 'number' && typeof last !== 'object')
       return number === first || (number > first && (last === '$' || number <= last))
     const wasOpen = openRanges.delete(command) && !(typeof last === 'number' && number > last)
-    if (!wasOpen && !matches(first)) return false
+    const starts = typeof first === 'number' ? number >= first && !startedRanges.has(command) : matches(first)
+    if (!wasOpen && !starts) return false
+    startedRanges.add(command)
     const isEnd = typeof last === 'number' ? number >= last : wasOpen && matches(last)
     if (!isEnd) openRanges.add(command)
     return true

@@ -1,9 +1,10 @@
 /** `sort`, in the C locale. */
 import { compareStrings } from '#base/collections/compare'
+import type { FileEntry } from '../../files.ts'
 import { consumeShellStepBudgetForText } from '../limits.ts'
-import { type ShellCommandInvocation, splitLines } from './command.ts'
+import type { ShellCommandInvocation } from './command.ts'
 import { booleanOption, defineTool, listOption, refuse, stringOption } from './tool.ts'
-import { forEachInput, getText, printLines } from './tool-io.ts'
+import { forEachInput, getLines, printLines } from './tool-io.ts'
 
 interface Ordering {
   readonly numeric?: boolean
@@ -31,12 +32,13 @@ export const sortTool = defineTool({
     const { separator } = options
     if (separator !== undefined && separator.length !== 1) refuse(invocation, `-t '${separator}'`)
     const keys = (options.keys ?? ['1']).map((key) => parseKey(invocation, key, options))
-    const texts: string[] = []
-    if (forEachInput(invocation, invocation.operands, (file) => texts.push(getText(invocation, file))) > 0) return 2
-    for (const text of texts) consumeShellStepBudgetForText(invocation.run, text.length * keys.length)
-    const rows = texts
-      .flatMap(splitLines)
+    const files: FileEntry[] = []
+    if (forEachInput(invocation, invocation.operands, (file) => files.push(file)) > 0) return 2
+    for (const { content } of files) consumeShellStepBudgetForText(invocation.run, content.length * keys.length)
+    const rows = files
+      .flatMap((file) => getLines(invocation, file))
       .map((line) => ({ line, values: keys.map((key) => extractKey(line, key, separator)) }))
+    if (rows.some(({ values }) => values.some(Number.isNaN))) refuse(invocation, '-n of NaN')
     type Row = (typeof rows)[number]
     const compareKeys = (a: Row, b: Row): number => {
       for (const [i, { reverse }] of keys.entries()) {
@@ -62,12 +64,19 @@ function parseKey(invocation: ShellCommandInvocation, text: string, global: Orde
   return { ...ordering, firstField: Number(first), lastField: Number(last ?? Infinity) }
 }
 
+/** BusyBox reads a number with atof(3). */
+function parseLeadingNumber(text: string): number {
+  if (/^\s*[-+]?nan/i.test(text)) return Number.NaN
+  if (/^\s*[-+]?0x/i.test(text)) return Number.parseInt(text, 16) || 0
+  return Number.parseFloat(text.replace(/inf/i, 'Infinity')) || 0
+}
+
 function extractKey(line: string, key: SortKey, separator: string | undefined): string | number {
   // Without a separator, a field includes the blanks before it.
   const text = line
     .split(separator ?? /(?<=\S)(?=\s)/)
     .slice(key.firstField - 1, key.lastField)
     .join(separator ?? '')
-  if (key.numeric) return Number.parseFloat(text) || 0
+  if (key.numeric) return parseLeadingNumber(text)
   return key.ignoreCase ? text.replace(/[a-z]+/g, (letters) => letters.toUpperCase()) : text
 }

@@ -15,7 +15,7 @@ import {
   writeStdout,
 } from './command.ts'
 import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
-import { findFile } from './tool-io.ts'
+import { findFile, recordAssumedOutput } from './tool-io.ts'
 
 const SIGNAL_SENDER = {
   minOperands: 1,
@@ -84,6 +84,9 @@ export const systemTools: Tools = {
       const { uid, name = String(uid), isAssumed } = resolveUser(run.settings)
       if (isAssumed) recordShellSimulationGap(run, 'process-environment', `ps finds uid ${uid}`)
       if (run.settings.sharesProcesses) recordShellSimulationGap(run, 'shared-processes', 'ps')
+      // A shell runs most tools without a process of their own.
+      if (run.processes.some(({ isShell }) => isShell))
+        recordAssumedOutput(invocation, 'ps finds shells, but not the tools that they run')
       const rows = run.processes.map(({ pid, title }) => `${String(pid).padStart(5)} ${name.padEnd(8)} ${title}\n`)
       writeStdout(invocation, `PID   USER     COMMAND\n${rows.join('')}`)
       return 0

@@ -51,10 +51,11 @@ export const tarTool = defineTool({
       return status || extractArchive(invocation, texts.join(''), directory, options.noModes ? 0o022 : 0)
     }
     if (names.length === 0) return failShellCommand(invocation, 'empty archive')
-    const missing = names.find(
-      (name) => getFileEntry(invocation.run.files, resolveAbsolutePath(name, directory)) === undefined,
-    )
-    if (missing !== undefined) return handleMissingFile(invocation, missing, missing)
+    let status = 0
+    for (const name of names) {
+      const path = resolveAbsolutePath(name, directory)
+      if (findFile(invocation, path) === undefined) status = handleMissingFile(invocation, path, name) || status
+    }
     if (names.some((name) => name.startsWith('/')))
       writeToShellOutputSink(invocation.run, process.err, "tar: removing leading '/' from member names\n")
     const members = names.flatMap((name) =>
@@ -63,7 +64,7 @@ export const tarTool = defineTool({
     const sink = openOutput(invocation, archive === '-' ? '/dev/stdout' : archive)
     if (typeof sink === 'string') return failShellCommand(invocation, `can't open '${archive}': ${sink}`)
     writeToShellOutputSink(invocation.run, sink, `${members.join('')}${'\0'.repeat(2 * BLOCK_SIZE)}`)
-    return 0
+    return status
   },
 })
 
@@ -85,12 +86,14 @@ function extractArchive(invocation: ShellCommandInvocation, text: string, direct
     checkShellLimit('characters in a path', path.length)
     createParentDirectories(run, path)
     const reason = findFileWriteError(run.files, path)
-    if (kind === '5') setContainerFile(run, path, DIRECTORY_ENTRY)
-    else if (reason !== undefined) return failShellCommand(invocation, `can't open '${name}': ${reason}`)
+    const mode = Number.parseInt(field(100, 8), 8) & ~umask
+    if (kind === '5' && reason === undefined) setContainerFile(run, path, { ...DIRECTORY_ENTRY, mode })
+    else if (reason !== undefined && getFileEntry(run.files, path)?.kind !== 'directory')
+      return failShellCommand(invocation, `can't open '${name}': ${reason}`)
     else if (kind === '' || kind === '0')
       setContainerFile(run, path, {
         ...createTextFile(new TextDecoder().decode(archive.subarray(at + BLOCK_SIZE, at + BLOCK_SIZE + size))),
-        mode: Number.parseInt(field(100, 8), 8) & ~umask,
+        mode,
       })
     at += BLOCK_SIZE + roundUpToBlock(size)
   }

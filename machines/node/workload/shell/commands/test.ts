@@ -45,7 +45,9 @@ function reportInvalidExpression(invocation: ShellCommandInvocation, evaluate: (
 
 function parseInteger(text: string): bigint {
   if (!/^[-+]?\d{1,19}$/.test(text.trim())) throw new InvalidExpressionError(`${text}: bad number`)
-  return BigInt(text)
+  const value = BigInt(text)
+  if (BigInt.asIntN(64, value) !== value) throw new InvalidExpressionError(`${text}: out of range`)
+  return value
 }
 
 /** The orders of the two operands for which each operator holds. */

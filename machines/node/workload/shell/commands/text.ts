@@ -2,7 +2,7 @@
 import { decodeBase64, encodeBase64, encodeUtf8 } from '#base/encoding/base64'
 import { createTextFile } from '../../files.ts'
 import { checkShellLimit, consumeShellStepBudgetForText } from '../limits.ts'
-import { failShellCommand, readStdin, type ShellCommandInvocation, splitLines } from './command.ts'
+import { failShellCommand, readStdin, type ShellCommandInvocation } from './command.ts'
 import { decodeEscape } from './print.ts'
 import { booleanOption, defineTool, refuse, stringOption, type Tools } from './tool.ts'
 import {
@@ -11,6 +11,7 @@ import {
   findWriteError,
   forEachInput,
   getByteSize,
+  getLines,
   getText,
   isAscii,
   openOutput,
@@ -30,7 +31,7 @@ const cat = defineTool({
       invocation,
       invocation.operands,
       (file) => {
-        if (invocation.options.numbered) printLines(invocation, splitLines(getText(invocation, file)).map(addNumber))
+        if (invocation.options.numbered) printLines(invocation, getLines(invocation, file).map(addNumber))
         else writeFileToSink(invocation, file)
       },
       describeOpenFailure,
@@ -47,6 +48,7 @@ const tee = defineTool({
     const appends = invocation.options.append || invocation.statusSoFar !== undefined
     const sinks = [invocation.process.out]
     let status = 0
+    if (new Set(invocation.operands).size < invocation.operands.length) refuse(invocation, 'with a file named twice')
     for (const name of invocation.operands) {
       const sink = openOutput(invocation, name === '-' ? '/dev/stdout' : name, appends)
       if (typeof sink === 'string') status = failShellCommand(invocation, `${name}: ${sink}`)
@@ -93,7 +95,7 @@ const uniq = defineTool({
       (file) => {
         const { options } = invocation
         const groups: { line: string; count: number }[] = []
-        for (const line of splitLines(getText(invocation, file))) {
+        for (const line of getLines(invocation, file)) {
           const last = groups.at(-1)
           if (last?.line === line) last.count++
           else groups.push({ line, count: 1 })
@@ -115,12 +117,16 @@ const cut = defineTool({
     delimiter: stringOption('-d'),
     onlyDelimited: booleanOption('-s'),
   },
+  conflicts: [
+    ['bytes', 'fields'],
+    ['bytes', 'delimiter'],
+    ['bytes', 'onlyDelimited'],
+  ],
   streams: ({ operands }) => (operands.length > 0 ? undefined : 'lines'),
   run(invocation) {
     const { bytes, fields, delimiter = '\t', onlyDelimited } = invocation.options
     const list = fields ?? bytes
     if (list === undefined) return failShellCommand(invocation, 'expected a list of bytes, characters, or fields')
-    if (bytes !== undefined && Object.keys(invocation.options).length > 1) refuse(invocation, '-c with other options')
     if (!/^[\t -~]$/.test(delimiter)) refuse(invocation, `-d '${delimiter}'`)
     const ranges = list.split(',').map((range) => {
       if (!/^(?:[1-9]\d*)?(?:-(?:[1-9]\d*)?)?$/.test(range) || !/\d/.test(range))
@@ -128,16 +134,23 @@ const cut = defineTool({
       const [first, last = first] = range.split('-')
       return { first: Number(first || 1), last: Number(last || Infinity) }
     })
-    if (ranges.some(({ first, last }) => first > last)) refuse(invocation, `with the list '${list}'`)
+    checkShellLimit('characters in a pattern', list.length)
+    const overlap = ranges.some((a) => ranges.some((b) => a !== b && a.first <= b.first && b.first <= a.last))
+    if (overlap || ranges.some(({ first, last }) => first > last)) refuse(invocation, `with the list '${list}'`)
     const isSelected = (_: unknown, i: number) => ranges.some(({ first, last }) => first <= i + 1 && i + 1 <= last)
     const cutLine = (line: string): string[] => {
       if (fields === undefined) return [decodeBytes(invocation, encodeUtf8(line).filter(isSelected))]
-      if (line.includes(delimiter)) return [line.split(delimiter).filter(isSelected).join(delimiter)]
+      const parts = line.split(delimiter)
+      // BusyBox 1.35 prints more than POSIX specifies in these two cases.
+      if (line === '' && onlyDelimited) refuse(invocation, '-s of an empty line')
+      if (parts.length > 1 && ranges.length > 1 && ranges.some(({ first }) => first > parts.length))
+        refuse(invocation, `-f ${list} of a shorter line`)
+      if (parts.length > 1) return [parts.filter(isSelected).join(delimiter)]
       return onlyDelimited ? [] : [line]
     }
     return forEachInput(invocation, invocation.operands, (file) => {
       consumeShellStepBudgetForText(invocation.run, file.content.length * ranges.length)
-      printLines(invocation, splitLines(getText(invocation, file)).flatMap(cutLine))
+      printLines(invocation, getLines(invocation, file).flatMap(cutLine))
     })
   },
 })

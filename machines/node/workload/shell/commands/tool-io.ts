@@ -17,6 +17,7 @@ import {
   readStdin,
   resolveCommandPath,
   type ShellCommandInvocation,
+  splitLines,
   writeStdout,
 } from './command.ts'
 import { refuse } from './tool.ts'
@@ -43,7 +44,10 @@ export function findFile(invocation: ShellCommandInvocation, name: string): File
   if (name === '') return undefined
   const path = resolveCommandPath(invocation, name)
   const file = getFileEntry(invocation.run.files, path)
-  if (file?.kind === 'file' && name.endsWith('/')) return undefined
+  if (file?.kind === 'file' && /\/\.?$/.test(name)) return undefined
+  // Linux walks through `a` in `a/../b`.
+  const passed = name.slice(0, Math.max(0, `${name}/`.indexOf('/../')))
+  if (passed !== '' && findFile(invocation, passed)?.kind !== 'directory') refuse(invocation, `with the path ${name}`)
   const isImplied = STANDARD_DIRECTORIES.has(path) || path === invocation.process.directory
   return file ?? (isImplied ? DIRECTORY_ENTRY : undefined)
 }
@@ -72,6 +76,10 @@ export function getText(invocation: ShellCommandInvocation, file: FileEntry): st
   if (hasUnknownBytes(file)) refuse(invocation, 'with binary data')
   return file.content
 }
+
+/** BusyBox also ends a line at a NUL byte. */
+export const getLines = (invocation: ShellCommandInvocation, file: FileEntry): string[] =>
+  splitLines(getText(invocation, file).replaceAll('\0', '\n'))
 
 /** Copies a file to a stream. Unknown bytes can only go to another file, or be discarded. */
 export function writeFileToSink(
@@ -121,7 +129,7 @@ export const describeOpenFailure = (name: string): string => `can't open '${name
 /** Returns strerror(3) for creating or replacing a file, or undefined if that is possible. */
 export function findWriteError(invocation: ShellCommandInvocation, name: string): string | undefined {
   const path = resolveCommandPath(invocation, name)
-  const parent = findFile(invocation, `${path}/..`)
+  const parent = findFile(invocation, resolveCommandPath(invocation, `${path}/..`))
   if (name === '') return 'No such file or directory'
   if (parent?.kind === 'file') return 'Not a directory'
   const error = checkFileWrite(invocation.run, path)

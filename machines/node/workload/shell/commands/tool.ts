@@ -38,6 +38,8 @@ export interface Tool<Options extends ToolOptions = ToolOptions> {
   readonly optionPosition?: 'anywhere' | 'first' | 'nowhere'
   /** Whether a word with one dash is a single option, as in `nslookup -type=a`. */
   readonly hasOnlyLongOptions?: boolean
+  /** Pairs of options that are not simulated together, because implementations disagree on the result. */
+  readonly conflicts?: readonly (readonly [string, string])[]
   /** Fewer operands are an error of the script. Default 0. */
   readonly minOperands?: number
   /** More operands are not simulated. */
@@ -70,6 +72,9 @@ export function runTool(tool: Tool, invocation: ShellCommandInvocation): ShellCo
     return failShellCommand(invocation, `option requires an argument: ${incomplete}`, failureStatus)
   if (operands.length < minOperands) return failShellCommand(invocation, 'missing operand', failureStatus)
   if (operands.length > maxOperands) refuse(invocation, `with the operand ${operands[maxOperands]}`)
+  const conflict = tool.conflicts?.find((names) => names.every((name) => name in options))
+  if (conflict !== undefined)
+    refuse(invocation, conflict.map((name) => tool.options[name]?.spellings[0]).join(' with '))
   const parsed = { ...invocation, options, operands }
   const mode = tool.streams?.(parsed)
   if (mode === undefined) return tool.run(parsed)

@@ -1,4 +1,5 @@
 /** The tools of the simulated shell, by name. */
+import { awkTool } from './awk.ts'
 import { chmodTool } from './chmod.ts'
 import { curlTool } from './curl.ts'
 import { dateTool } from './date.ts'
@@ -33,6 +34,7 @@ export const SHELL_TOOLS: Tools = {
   ...printTools,
   ...systemTools,
   ...textTools,
+  awk: awkTool,
   chmod: chmodTool,
   curl: curlTool,
   date: dateTool,

@@ -36,6 +36,7 @@ const WGET_OPTIONS = {
 
 export const wgetTool = defineTool({
   options: WGET_OPTIONS,
+  normalizeArguments: (words) => words.map((word) => (word === '-nv' ? '--no-verbose' : word)),
   minOperands: 1,
   maxOperands: 1,
   syntax: 'One URL; no redirects',

@@ -78,7 +78,7 @@ export function useLoopbackServers(): ComparisonOptions {
     respond({ host, port, payload, timeoutMs }, served) {
       if (payload === undefined)
         return /^web|^127/.test(host)
-          ? { ...success, records: [{ name: host, record: 'A', value: LOOPBACK }] }
+          ? { ...success, records: [{ name: host, record: 'A', value: LOOPBACK, ttlSeconds: 30 }] }
           : fail('unknown-host')
       if (served !== undefined) return toResult(served === 'no-response' ? { body: '' } : served)
       if (String(port) !== variables['PORT']) return fail('refused')

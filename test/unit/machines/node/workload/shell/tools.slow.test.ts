@@ -21,6 +21,7 @@ const network = { ...useLoopbackServers(), setup }
 
 const SUITES: Readonly<Record<string, ComparisonOptions>> = {
   text: { setup },
+  'edge-cases': { setup },
   files: { setup },
   processes: { setup },
   'assumed-output': { setup, assumes: 'process-environment' },

@@ -1,0 +1,55 @@
+/** What a comparison in a temporary folder cannot show: mounts, images and assumptions. */
+import { expect, test } from 'vitest'
+import { createTextFile, emptyFileSystem } from '#node/workload/files'
+import { runShellUntil, startShell } from '#node/workload/shell/shell'
+
+function run(script: string, image = 'busybox') {
+  const volume = { subPath: '', readOnly: false, files: emptyFileSystem.files.set('/a', createTextFile('a\n')) }
+  const mounts = [
+    { ...volume, volume: 'data', path: '/data' },
+    { ...volume, volume: 'config', path: '/config', readOnly: true },
+    { ...volume, volume: 'single', path: '/single', subPath: '/a' },
+  ]
+  const container = { image, hostname: 'web', files: { ...emptyFileSystem, mounts }, hasOtherPrograms: false }
+  const [started, first] = startShell({
+    ...container,
+    argv: ['sh', '-c', script],
+    variables: {},
+    directory: '/',
+    now: 0,
+  })
+  const [{ exitCode }, rest] = runShellUntil(started, 5_000)
+  const features = [...first.assumptions, ...rest.assumptions].map(({ feature }) => feature)
+  return { exitCode, log: first.output.map(({ text }) => text).join(''), features }
+}
+
+test.each([
+  ['rm -rf /data', 'Device or resource busy'],
+  ['mv /data/a /single', 'Device or resource busy'],
+  ['sed -i 1d /single', 'Device or resource busy'],
+  ['sed -i 1d /config/a', 'Read-only file system'],
+  ['rm -f /config/a', 'Read-only file system'],
+  ['touch /config/a', 'Read-only file system'],
+  ['cp /data/a /config', 'Read-only file system'],
+  ['echo | tee /config/b', 'Read-only file system'],
+])('`%s` fails with "%s"', (script, error) => {
+  expect(run(script)).toEqual({ exitCode: 1, log: expect.stringContaining(error), features: [] })
+})
+
+test.each([
+  ['ls -l /data', 'busybox', ['process-environment']],
+  ['ls -l /data > /dev/null', 'busybox', []],
+  ['ls /etc', 'busybox', ['image-file']],
+  ['stat /data/a', 'busybox', ['process-environment']],
+  ['stat -c %a /config/a', 'busybox', ['process-environment']],
+  ['stat -Lc %a /config/a', 'busybox', []],
+  ['mkdir /opt/a', 'alpine', ['image-directory']],
+  ['TZ=Asia/Tokyo date', 'busybox', ['process-environment']],
+  ['TZ=Asia/Tokyo date -u', 'busybox', []],
+  ['date +%N', 'busybox', ['process-environment']],
+  ['date +%N', 'debian', []],
+  ['timeout 1 sleep 2', 'debian', ['process-environment']],
+  ['timeout 2 sleep 1', 'debian', []],
+])('`%s` in %s assumes %j', (script, image, features) => {
+  expect(run(script, image).features).toEqual(features)
+})
