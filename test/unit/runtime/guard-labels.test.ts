@@ -46,3 +46,8 @@ test('only a fallback has false guards, which are those of its own event', () =>
   const statechart = describeStatechart(door)
   expect(statechart.transitions.flatMap((each) => listFalseGuards(statechart, each))).toEqual(['strong', 'tired'])
 })
+
+test('a transition after an unguarded one is no fallback', () => {
+  const { transitions } = describeStatechart(createMachine({ on: { go: [{ actions: 'a' }, { actions: 'b' }] } }))
+  expect(transitions.map(({ guard }) => guard)).toEqual([undefined, undefined])
+})
