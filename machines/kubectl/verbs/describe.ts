@@ -90,7 +90,7 @@ function* listEvents(session: Session, namespace: string | undefined, target?: T
     ...(namespace && { namespace }),
     ...(target && { options: toEventSelector(target) }),
   })
-  return sortEvents((list?.objects.values() ?? []) as readonly Event[])
+  return sortEvents((list?.objects.values() ?? []) as Event[])
 }
 
 const toEventSelector = ({ info, name }: Target) => ({
