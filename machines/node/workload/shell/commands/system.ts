@@ -85,8 +85,10 @@ export const systemTools: Tools = {
       if (isAssumed) recordShellSimulationGap(run, 'process-environment', `ps finds uid ${uid}`)
       if (run.settings.sharesProcesses) recordShellSimulationGap(run, 'shared-processes', 'ps')
       // A shell runs most tools without a process of their own.
-      if (run.processes.some(({ isShell }) => isShell))
-        recordAssumedOutput(invocation, 'ps finds shells, but not the tools that they run')
+      const hasHiddenTool = run.processes.some(
+        ({ isShell, blocked }) => isShell && blocked && !['child', 'jobs', 'pipe', 'input'].includes(blocked.on),
+      )
+      if (hasHiddenTool) recordAssumedOutput(invocation, 'ps finds shells, but not the tools that they run')
       const rows = run.processes.map(({ pid, title }) => `${String(pid).padStart(5)} ${name.padEnd(8)} ${title}\n`)
       writeStdout(invocation, `PID   USER     COMMAND\n${rows.join('')}`)
       return 0

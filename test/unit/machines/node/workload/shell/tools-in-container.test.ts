@@ -39,6 +39,7 @@ test.each([
 test.each([
   ['ls -l /data', 'busybox', ['process-environment']],
   ['ls -l /data > /dev/null', 'busybox', []],
+  ['sleep 9 & sleep 1; ps', 'busybox', ['process-environment', 'process-environment']],
   ['ls /etc', 'busybox', ['image-file']],
   ['stat /data/a', 'busybox', ['process-environment']],
   ['stat -c %a /config/a', 'busybox', ['process-environment']],
