@@ -3,6 +3,7 @@
  * missing or not executable.
  */
 
+import { DEFAULT_PATH } from './shell/variables.ts'
 import { getBehaviourAnnotation, parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerConfig } from '#protocol/cri'
@@ -209,7 +210,7 @@ export function buildContainerEnv(
   uid = 0,
 ): Readonly<Record<string, string>> {
   return {
-    PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+    PATH: DEFAULT_PATH,
     HOSTNAME: hostname,
     HOME: uid === 0 ? '/root' : '/',
     ...Object.fromEntries(envs.map(({ key, value }) => [key, value])),

@@ -74,6 +74,9 @@ export function evaluateArithmetic(run: ShellRunContext, process: Mutable<ShellP
     consumeShellStepBudgetForText(run, text.length + tokens.length * TOKEN_COST)
     if (process.dialect === 'dash' && tokens.some((token) => /\+\+|--|\*\*|[,#]/.test(token)))
       throw new UnsupportedScriptError('++, --, **, # or a comma in the arithmetic of dash')
+    // BusyBox 1.35 also evaluates the operands that C skips.
+    if (process.dialect === 'ash' && /(?:\?|&&|\|\|) .*(?:\+\+|--|[/%] (?![1-9])|[^=!<>]= )/.test(tokens.join(' ')))
+      throw new UnsupportedScriptError('an assignment or a division after ?, && or || in ash')
     return tokens.length === 0 ? 0n : new ArithmeticParser(tokens, variables).parse()()
   }
   const variables: ArithmeticVariables = {

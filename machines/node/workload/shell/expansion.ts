@@ -47,9 +47,17 @@ export class ShellWordExpander {
     this.outputs = outputs
   }
 
-  /** Expands a word without field splitting, as for assignments and redirections. */
+  /** Expands a word without field splitting, as for assignments. */
   expandToString(word: ShellWord): string {
     return joinSegments(this.expand(word))
+  }
+
+  /** Expands the target of a redirection, which only Bash splits and matches against files. */
+  expandToFileName(word: ShellWord): string {
+    if (this.process.dialect !== 'bash') return this.expandToString(word)
+    const [name = '', other] = this.expandToFields(word)
+    if (other !== undefined) throw new UnsupportedScriptError('an ambiguous redirection')
+    return name
   }
 
   /** Expands a pattern, and escapes the special characters that were quoted. */
@@ -178,6 +186,8 @@ export class ShellWordExpander {
   private slice(value: string, operation: Operation<'slice'>): string {
     const offset = Number(this.calculate(operation.offset))
     const length = operation.length && Number(this.calculate(operation.length))
+    if (length !== undefined && -length > value.slice(offset).length)
+      throw new UnsupportedScriptError('a substring that ends before it starts')
     return offset < -value.length ? '' : value.slice(offset).slice(0, length)
   }
 
@@ -200,6 +210,7 @@ export class ShellWordExpander {
     let result = ''
     for (let at = 0; at <= characters.length; ) {
       const end = findGlobEnds(this.run, tokens, characters, at).at(-1) ?? -1
+      if (characters.length === 0 && tokens.length > 0 && end === 0) return replacement
       let isMatch = end > at
       if (operator === '/#') isMatch = at === 0 && end >= 0
       if (operator === '/%') isMatch = end === characters.length

@@ -94,6 +94,7 @@ export function expandPathname(run: ShellRunContext, workingDirectory: string, g
   const resolve = (path: string): string => resolveAbsolutePath(path, workingDirectory)
   let isIncomplete = false
   const listMatches = (prefix: string, segment: string): readonly string[] => {
+    if (segment === '..' && getFileEntry(run.files, resolve(prefix)) === undefined) return []
     if (!hasWildcard(segment)) return [unescapeGlob(segment)]
     const directory = resolve(prefix)
     const isInImage = findMountForPath(run.files, directory) === undefined && SYSTEM_DIRECTORY.test(directory)

@@ -57,8 +57,7 @@ function runTrap(run: ShellRunContext, process: Mutable<ShellProcess>, name: str
 /** Exits the process, first running its EXIT trap if it has one. */
 function exitWithTrap(run: ShellRunContext, process: Mutable<ShellProcess>, status: number): void {
   const { EXIT, ...traps } = process.traps
-  const isInExitTrap = process.frames.some((frame) => frame.is === 'trapped' && frame.name === 'EXIT')
-  if (!EXIT || isInExitTrap) return exitProcess(run, process, status)
+  if (!EXIT) return exitProcess(run, process, status)
   // The trap sees the local variables of the `exit`, and in Bash also its redirections.
   if (process.dialect !== 'bash')
     for (const frame of process.frames.toReversed()) if (frame.is === 'restoring') leaveFrame(process, frame)
@@ -66,6 +65,7 @@ function exitWithTrap(run: ShellRunContext, process: Mutable<ShellProcess>, stat
   process.frames = [{ is: 'exiting', status }]
   runTrap(run, process, 'EXIT')
   process.traps = traps
+  process.untrappable = [...process.untrappable, 'EXIT']
 }
 
 function advance(run: ShellRunContext, process: Mutable<ShellProcess>, frame: ShellStackFrame): void {

@@ -125,7 +125,9 @@ function convertPart(part: Bash.WordPart, context: ParserContext, quoted: boolea
     case 'Literal':
       return quoted ? [createText(part.value)] : convertUnquotedText(part.text)
     case 'SingleQuoted':
-      return [createText(part.value)]
+      // Within `${a:-…}` in a here-document, single quotes are ordinary characters.
+      if (quoted && /[$`\\"]/.test(part.value)) return [unsupported('single quotes in this default value')]
+      return [createText(quoted ? part.text : part.value)]
     case 'AnsiCQuoted':
       requireDialect(context, "$'…'", 'ash', 'bash')
       if (/\\[eEuUc?]/.test(part.text)) requireDialect(context, "this escape of $'…'", 'bash')
@@ -199,6 +201,8 @@ function convertOperation(
       return { is: 'remove', operator, pattern: convertWord(node.operand, context) }
     case 'Replace':
       if (context.dialect === 'dash' || (context.dialect === 'ash' && /[#%]/.test(operator))) return undefined
+      // In ash, even a quoted slash ends the pattern.
+      if (context.dialect === 'ash' && /(?<!\\)\//.test(node.pattern.text)) return undefined
       return {
         is: 'replace',
         operator,

@@ -1,4 +1,5 @@
 /** Parses a script with `unbash`, and converts its lazy tree to the plain data of `syntax.ts`. */
+import { isVariableName, SPECIAL_BUILTINS } from './variables.ts'
 import type * as Bash from 'unbash'
 import { parse } from 'unbash'
 import { ShellSyntaxError } from './errors.ts'
@@ -100,7 +101,8 @@ function convertCommand(node: Bash.CommandNode | Bash.CompoundList, context: Par
         body: convertList(node.body, context),
       }
     case 'For':
-      if (!/^[A-Za-z_]\w*$/.test(node.name.text)) throw new ShellSyntaxError('syntax error: bad for loop variable')
+      if (!isVariableName(node.name.text)) throw new ShellSyntaxError('syntax error: bad for loop variable')
+      if (context.source[node.end - 1] === '}') requireDialect(context, 'for with braces', 'bash')
       return {
         is: 'for',
         name: node.name.text,
@@ -110,6 +112,8 @@ function convertCommand(node: Bash.CommandNode | Bash.CompoundList, context: Par
     case 'Case':
       return convertCase(node, context)
     case 'Function':
+      if (!isVariableName(node.name.text) || SPECIAL_BUILTINS.has(node.name.text))
+        requireDialect(context, `a function named ${node.name.text}`, 'bash')
       if (node.pos !== node.name.pos) requireDialect(context, 'function', 'ash', 'bash')
       return { is: 'function', name: node.name.value, body: toScript(convertCommand(node.body, context)) }
     case 'TestCommand':

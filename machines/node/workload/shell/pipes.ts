@@ -2,6 +2,8 @@
  * Every input of a process is a pipe, which it shares with its children. A redirected file or a here-document is a pipe
  * that has all of its text and no writer.
  */
+import { getFileEntry } from '../files.ts'
+import { UnsupportedScriptError } from './limits.ts'
 import {
   isPipeUsed,
   listOpenStreams,
@@ -31,8 +33,16 @@ export function takeFromPipe(
   length = Number.POSITIVE_INFINITY,
 ): string {
   const text = peekPipe(run, source)
+  if (length > text.length) rejectChangedFile(run, source)
   if (text !== '') run.pipes = { ...run.pipes, [source.pipe]: text.slice(length) }
   return text.slice(0, length)
+}
+
+/** The pipe has a copy of the file, whereas a real descriptor would see what was written since. */
+function rejectChangedFile(run: ShellRunContext, { file }: ShellInputSource): void {
+  const current = file && getFileEntry(run.files, file.path)
+  if (file !== undefined && current !== undefined && current.content.length !== file.length)
+    throw new UnsupportedScriptError(`${file.path} changed while it was open for reading`)
 }
 
 /** Whether more text can arrive. */

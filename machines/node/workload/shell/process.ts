@@ -50,6 +50,8 @@ export type ShellOutputSink =
 export interface ShellInputSource {
   readonly to: 'reader'
   readonly pipe: number
+  /** The file whose text the pipe holds, with its length when it was opened. */
+  readonly file?: { readonly path: string; readonly length: number }
 }
 export type ShellStream = ShellOutputSink | ShellInputSource
 type ShellStreams = Partial<Pick<ShellProcess, 'input' | 'out' | 'err' | 'descriptors' | 'isStdinOpen'>>
@@ -59,6 +61,7 @@ export interface SavedVariable {
   readonly name: string
   readonly value: string | undefined
   readonly isExported: boolean
+  readonly isReadonly?: boolean
 }
 
 interface ChildStatus {
@@ -163,7 +166,7 @@ export type ShellStackFrame =
   /** A builtin or a program with expanded arguments. See `ShellCommandInvocation` for `statusSoFar`. */
   | { readonly is: 'invoking'; readonly argv: readonly string[]; readonly statusSoFar?: number | undefined }
   /** Restores the streams after a command with redirections. */
-  | { readonly is: 'restoring'; readonly streams: ShellStreams }
+  | { readonly is: 'restoring'; readonly streams: ShellStreams; readonly changed: readonly number[] }
   /** Restores the variables that were assigned for one command. */
   | { readonly is: 'assigned'; readonly saved: readonly SavedVariable[] }
   /** A function or a file run by `.`, which `return` leaves. */
@@ -224,6 +227,8 @@ export interface ShellProcess {
   readonly directory: string
   /** Trap commands by signal name or `EXIT`. An empty command ignores the signal. */
   readonly traps: Readonly<Record<string, string>>
+  /** What `trap` cannot change: the signals that were ignored when the shell started, and EXIT once that has run. */
+  readonly untrappable: readonly string[]
   readonly pendingSignals: readonly SignalName[]
   readonly input: ShellInputSource
   /** The open file descriptors above 2. */
@@ -253,6 +258,7 @@ export const INITIAL_SHELL_STATE = {
   shellPid: 0,
   lastJobPid: undefined,
   lastMatch: [],
+  untrappable: [],
   optionOffset: 0,
   parameters: ['sh'],
   options: [],
@@ -417,11 +423,14 @@ export const isPipeUsed = ({ processes }: ShellRunContext, pipe: number, end: 'r
   processes.some((process) => listOpenStreams(process).some((stream) => stream.to === end && stream.pipe === pipe))
 
 /** Whether the current command's status is tested by `if`, `while`, `until`, `!`, `&&` or `||`. */
-export const isShellExitStatusTested = ({ isTested, frames }: ShellProcess): boolean =>
-  isTested ||
-  frames.some((frame) =>
-    frame.is === 'loop' ? frame.testing : ['if', 'andOr', 'negation', 'conditional'].includes(frame.is),
-  )
+export function isShellExitStatusTested({ isTested, frames }: ShellProcess): boolean {
+  for (const frame of frames.toReversed()) {
+    // A trap is no part of the condition that it interrupts.
+    if (frame.is === 'trapped') return false
+    if (frame.is === 'loop' ? frame.testing : ['if', 'andOr', 'negation', 'conditional'].includes(frame.is)) return true
+  }
+  return isTested
+}
 
 export function recordShellSimulationGap(
   { assumptions }: ShellRunContext,
@@ -467,7 +476,7 @@ export function forkProcess(
 export function writeToShellOutputSink(run: ShellRunContext, sink: ShellOutputSink, text: string): void {
   consumeShellStepBudgetForText(run, text.length)
   if (sink.to === 'log') run.output.push({ at: getWallClockTime(run), stream: sink.stream, text })
-  else if (sink.to === 'file') appendToFile(run, sink.path, text)
+  else if (sink.to === 'file') writeToOpenFile(run, sink.path, text)
   else if (sink.to === 'pipe') writeToPipe(run, sink.pipe, text)
   else if (sink.to === 'collector') {
     const collector = findShellProcess(run, sink.pid)
@@ -476,6 +485,12 @@ export function writeToShellOutputSink(run: ShellRunContext, sink: ShellOutputSi
       collector.collected = { ...collector.collected, [sink.stream]: collector.collected[sink.stream] + text }
     }
   }
+}
+
+/** A descriptor names a path here, so it cannot follow a file that is renamed. */
+function writeToOpenFile(run: ShellRunContext, path: string, text: string): void {
+  if (getFileEntry(run.files, path) !== undefined) appendToFile(run, path, text)
+  else recordShellSimulationGap(run, 'shell-limit', `output to ${path} is lost after it was moved or removed`)
 }
 
 function writeToPipe(run: ShellRunContext, pipe: number, text: string): void {

@@ -1,4 +1,5 @@
 /** Shell input and output redirection. */
+import { FatalShellError } from './errors.ts'
 import { createTextFile, getFileEntry, resolveAbsolutePath } from '../files.ts'
 import type { ShellWordExpander } from './expansion.ts'
 import { UnsupportedScriptError } from './limits.ts'
@@ -16,13 +17,19 @@ import type { ShellRedirect } from './syntax.ts'
 import { checkFileWrite, rejectUnknownFile } from './unknown-files.ts'
 import { withEntry } from './variables.ts'
 
-type ExpandedRedirect = Omit<ShellRedirect, 'word'> & { readonly target: string }
+type ExpandedRedirect = Omit<ShellRedirect, 'word'> & { readonly target: string; readonly error?: string }
 
-export const expandRedirections = (
-  redirects: readonly ShellRedirect[],
-  expander: ShellWordExpander,
-): readonly ExpandedRedirect[] =>
-  redirects.map(({ descriptor, mode, word }) => ({ descriptor, mode, target: expander.expandToString(word) }))
+export function expandRedirections(redirects: readonly ShellRedirect[], expander: ShellWordExpander): readonly ExpandedRedirect[] {
+  return redirects.map(({ descriptor, mode, word }) => {
+    try {
+      return { descriptor, mode, target: mode === 'text' ? expander.expandToString(word) : expander.expandToFileName(word) }
+    } catch (error) {
+      // An error in a here-document fails only its command.
+      if (mode === 'text' && error instanceof FatalShellError) return { descriptor, mode, target: '', error: error.message }
+      throw error
+    }
+  })
+}
 
 /** Redirects the process's streams and pushes a frame that restores them. On failure, prints the error and sets `$?`. */
 export function applyRedirections(
@@ -33,11 +40,15 @@ export function applyRedirections(
   if (redirects.length === 0) return true
   const { out, err, input, descriptors, isStdinOpen } = process
   // Only what is redirected here is restored, because an `exec` inside may redirect the others for good.
-  const changed = new Set(redirects.map(({ descriptor }) => Math.min(descriptor, 3)))
-  const previous = [{ input, isStdinOpen }, { out }, { err }, { descriptors }].filter((_, i) => changed.has(i))
-  pushShellStackFrames(process, { is: 'restoring', streams: Object.assign({}, ...previous) })
+  const changed = redirects.map(({ descriptor }) => descriptor)
+  const previous = [{ input, isStdinOpen }, { out }, { err }].filter((_, i) => changed.includes(i))
+  pushShellStackFrames(process, { is: 'restoring', streams: Object.assign({ descriptors }, ...previous), changed })
+  const truncated = redirects.filter(({ mode, target }) => mode === 'write' && !/^\/(?:dev|proc)\//.test(target))
+  // Each descriptor would have its own offset, and overwrite the other's text.
+  if (new Set(truncated.map(({ target }) => target)).size < truncated.length)
+    throw new UnsupportedScriptError('two redirections to the same file')
   for (const redirect of redirects) {
-    const opened = openStream(run, process, redirect)
+    const opened = redirect.error ?? openStream(run, process, redirect)
     if (typeof opened === 'string') {
       writeToShellOutputSink(run, process.err, `sh: ${opened}\n`)
       process.status = process.dialect === 'dash' ? 2 : 1
@@ -95,10 +106,10 @@ function openStream(
     if (file === undefined) return `can't open ${target}: no such file`
     if (file.kind !== 'file' || file.size > 4 * file.content.length)
       throw new UnsupportedScriptError(`the content of ${target}`)
-    return openPipe(run, file.content)
+    return { ...openPipe(run, file.content), file: { path, length: file.content.length } }
   }
   if (target === '') return "can't create : nonexistent directory"
-  if (file?.kind === 'directory') return `can't create ${target}: Is a directory`
+  if (file?.kind === 'directory' || target.endsWith('/')) return `can't create ${target}: Is a directory`
   if (file && mode === 'write' && process.options.includes('noclobber')) return `can't create ${target}: File exists`
   const reason = checkFileWrite(run, path)
   if (reason !== undefined) return `can't create ${target}: ${reason}`

@@ -1,10 +1,11 @@
 /** Runs a simple command: expands its words, applies redirections, then finds and invokes the program. */
 
+import { leaveFrame } from './unwind.ts'
 import { getOwnProperty } from '#base/collections/own-property'
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
 import { getFileEntry } from '../files.ts'
 import type { RequestResult } from '../network/types.ts'
-import { SHELL_BUILTINS, SPECIAL_BUILTINS } from './commands/builtins.ts'
+import { SHELL_BUILTINS } from './commands/builtins.ts'
 import {
   failShellCommand,
   readFileContent,
@@ -37,7 +38,7 @@ import {
 import { applyRedirections, expandRedirections } from './redirect.ts'
 import type { ShellScript, ShellSimpleCommand } from './syntax.ts'
 import { isBaseImageTool, rejectUnsupportedBuiltin, stripBinDirectory, stubUnsimulatedProgram } from './unknown.ts'
-import { exportVariable, getVariable, saveVariable, setVariable } from './variables.ts'
+import { SPECIAL_BUILTINS, exportVariable, getVariable, saveVariable, setVariable } from './variables.ts'
 
 /** Looks up a simulated program by name, or by its path in a standard bin directory. */
 export function findSimulatedProgram(name: string, hasOtherPrograms = true): SimulatedProgram | undefined {
@@ -77,6 +78,7 @@ export function runSimpleCommand(
   }
   const { frames } = process
   if (!applyRedirections(run, process, redirects)) {
+    if (process.dialect !== 'bash') leaveFrame(process, { is: 'assigned', saved })
     if (isSpecial && frames[0]?.is !== 'prompting') pushShellStackFrames(process, { is: 'exiting', status: undefined })
     return
   }
@@ -218,13 +220,25 @@ function tryCommand(invocation: ShellCommandInvocation): ShellCommandOutcome {
   }
 }
 
+/** The directory of a tool is unknown, so `$PATH` must leave no doubt that the image's own tool runs. */
+function rejectShadowedTool(invocation: ShellCommandInvocation, name: string): void {
+  const directories = getVariable(invocation.process, 'PATH') ?? '/bin'
+  // Kubernetes does not expand `$PATH:/opt/bin` in a container's `env`.
+  const expected = directories.includes('$') ? /(?:^|:)(?:\/usr)?\/bin(?::|$)/ : /\/bin\/?(?::|$)/
+  if (!expected.test(directories) || findInPath(invocation, name) !== undefined)
+    throw new UnsupportedScriptError(`which ${name} is in $PATH`, 'unknown-program')
+}
+
 function startProgram(invocation: ShellCommandInvocation): ShellCommandOutcome {
   const { run, process, argv } = invocation
   const [name = '', ...args] = argv
   const builtin = process.isShell ? getOwnProperty(BUILTINS, name) : undefined
   if (builtin !== undefined) return runTool(builtin, invocation)
   const program = findSimulatedProgram(name, run.hasOtherPrograms)
-  if (program !== undefined) return program(invocation)
+  if (program !== undefined) {
+    if (!name.includes('/') && !BUILTIN_TOOLS.has(name)) rejectShadowedTool(invocation, name)
+    return program(invocation)
+  }
   const nodeProcess = startNodeProgram(invocation)
   if (nodeProcess !== undefined) return nodeProcess
   rejectUnsupportedBuiltin(name)

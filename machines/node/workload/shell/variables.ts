@@ -4,6 +4,7 @@ import { FatalShellError } from './errors.ts'
 import { UnsupportedScriptError } from './limits.ts'
 import type { Mutable, SavedVariable, ShellProcess, ShellRunContext } from './process.ts'
 
+export const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 export const DEFAULT_IFS = ' \t\n'
 export const isVariableName = (name: string): boolean => /^[A-Za-z_]\w*$/.test(name)
 
@@ -11,8 +12,8 @@ export const getVariable = (process: ShellProcess, name: string): string | undef
   getOwnProperty(process.unexported, name) ?? getOwnProperty(process.variables, name)
 
 /** Variables that a real shell computes. */
-const COMPUTED = /^(?:RANDOM|LINENO|EPOCH(?:SECONDS|REALTIME)|-)$/
-const COMPUTED_BY_BASH = /^(?:SECONDS|SRANDOM|PIPESTATUS|_)$/
+const COMPUTED = /^(?:RANDOM|LINENO|EPOCH(?:SECONDS|REALTIME)|-|_)$/
+const COMPUTED_BY_BASH = /^(?:SECONDS|SRANDOM|PIPESTATUS)$/
 /** Variables that Bash sets unless the environment has them. */
 const SET_BY_BASH = /^(?:E?UID|GROUPS|SHELL|SHELLOPTS|(?:OS|HOST|MACH)TYPE)$|^BASH/
 
@@ -52,14 +53,16 @@ export const saveVariable = (process: ShellProcess, name: string): SavedVariable
   name,
   value: getVariable(process, name),
   isExported: Object.hasOwn(process.variables, name) || process.unsetExports.includes(name),
+  isReadonly: process.readonlyNames.includes(name),
 })
 
 /** Gives a variable exactly this state, even if it is read-only. */
-export function storeVariable(process: Mutable<ShellProcess>, { name, value, isExported }: SavedVariable): void {
+export function storeVariable(process: Mutable<ShellProcess>, { name, value, isExported, isReadonly }: SavedVariable): void {
   process.variables = withEntry(process.variables, name, isExported ? value : undefined)
   process.unexported = withEntry(process.unexported, name, isExported ? undefined : value)
   const others = process.unsetExports.filter((each) => each !== name)
   process.unsetExports = isExported && value === undefined ? [...others, name] : others
+  if (!isReadonly) process.readonlyNames = process.readonlyNames.filter((each) => each !== name)
   if (name === 'OPTIND') process.optionOffset = 0
 }
 
@@ -85,6 +88,11 @@ export function setVariable(process: Mutable<ShellProcess>, name: string, value:
 
 export const exportVariable = (process: Mutable<ShellProcess>, name: string, isExported = true): void =>
   storeVariable(process, { ...saveVariable(process, name), isExported })
+
+/** The builtins whose assignments last and whose errors end a POSIX shell. */
+export const SPECIAL_BUILTINS: ReadonlySet<string> = new Set(
+  ': . source break continue eval exec exit export local readonly return set shift trap unset'.split(' '),
+)
 
 /** POSIX shells exit after an error in an assignment or a special builtin. How far Bash skips depends on the error. */
 export function failSpecialBuiltin({ dialect }: ShellProcess, message: string): never {

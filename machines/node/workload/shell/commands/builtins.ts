@@ -56,11 +56,6 @@ export const SHELL_BUILTINS: Tools = {
   }),
 }
 
-/** The builtins whose assignments last and whose errors end a POSIX shell. */
-export const SPECIAL_BUILTINS: ReadonlySet<string> = new Set(
-  ': . source break continue eval exec exit export local readonly return set shift trap unset'.split(' '),
-)
-
 function exit({ process, operands: [code] }: ToolInvocation): number {
   const handler = process.frames.findLast((frame) => frame.is === 'trapped')
   const status = code === undefined ? (handler ?? process).status : parseCount(process, code) & 255
@@ -144,6 +139,7 @@ function trap(invocation: ToolInvocation): number {
     if (/^(?:CHLD|CONT|DEBUG|RETURN|RT.*)$/.test(name)) throw new UnsupportedScriptError(`trap on ${name}`)
     if (process.dialect === 'dash' && /^(?:SIG|ERR)/i.test(word))
       return failShellCommand(invocation, `${word}: bad trap`)
+    if (process.untrappable.includes(name)) continue
     if (TRAP_NAMES.includes(name)) process.traps = withEntry(process.traps, name, action)
     else status = failShellCommand(invocation, `${word}: invalid signal specification`)
   }

@@ -22,7 +22,7 @@ import {
 import type { ShellDialect } from '../syntax.ts'
 import { stubUnsimulatedProgram } from '../unknown.ts'
 import { isUnknownFile } from '../unknown-files.ts'
-import { DEFAULT_IFS, getVariable, rejectImageVariable } from '../variables.ts'
+import { DEFAULT_IFS, DEFAULT_PATH, isVariableName, setVariable, getVariable, rejectImageVariable } from '../variables.ts'
 import {
   failShellCommand,
   readFileContent,
@@ -109,17 +109,22 @@ function launch(
   const target = process.isShell && !canReplaceShell(process) ? forkProcess(run, process, {}) : process
   if (target.isShell) Object.assign(target, { title: argv.join(' '), frames: [] })
   Object.assign(target, INITIAL_SHELL_STATE, state)
-  if (target.isShell) initializeShell(target)
+  if (target.isShell) initializeShell(run, target)
   pushShellStackFrames(target, frame)
   return target === process ? undefined : { on: 'child', pid: target.pid }
 }
 
-function initializeShell(process: Mutable<ShellProcess>): void {
-  const { IFS: _, ...variables } = process.variables
+function initializeShell(run: ShellRunContext, process: Mutable<ShellProcess>): void {
+  // Only Bash passes on names such as `discovery.type`.
+  const isInherited = (name: string): boolean => name !== 'IFS' && (isVariableName(name) || process.dialect === 'bash')
+  const variables = Object.fromEntries(Object.entries(process.variables).filter(([name]) => isInherited(name)))
   const level = process.dialect === 'dash' ? {} : { SHLVL: String((Number(variables['SHLVL']) || 0) + 1) }
   process.shellPid = process.pid
   process.variables = { ...variables, ...level, PWD: process.directory }
   process.unexported = { IFS: DEFAULT_IFS, OPTIND: '1', PPID: String(process.parent) }
+  process.untrappable = Object.keys(process.traps).filter((name) => name !== 'EXIT')
+  const defaults = { PATH: DEFAULT_PATH, PS4: '+ ', ...(process.dialect !== 'dash' && { HOSTNAME: run.hostname }) }
+  for (const [name, value] of Object.entries(defaults)) if (!(name in variables)) setVariable(process, name, value)
 }
 
 /** Parsing a character takes about as long as copying this many. */
@@ -189,6 +194,8 @@ const SHEBANG_LENGTH = 256
 
 /** Runs a file with the interpreter that its `#!` line names, or with `sh`. */
 export function runScriptFile(invocation: ShellCommandInvocation, content: string): ShellCommandOutcome {
+  // With Windows line endings, the carriage return is part of the interpreter's name.
+  if (/^#! ?\S+\r\n/.test(content)) return failShellCommand(invocation, 'not found', 127)
   const interpreter = /^#!(.*)/.exec(content.slice(0, SHEBANG_LENGTH))?.[1]?.trim().split(/\s+/) ?? ['sh']
   return launch(invocation, createLiteralCommandStackFrame([...interpreter, ...invocation.argv]))
 }

@@ -31,6 +31,7 @@ export const readBuiltin = defineTool({
     if (source === process.input) reportOpenStdin(invocation)
     const line = scanLine(peekPipe(run, source), (options.delimiter ?? '\n')[0] ?? '\0', raw, maxLength)
     consumeShellStepBudgetForText(run, line.length)
+    if (joinSegments(line.segments).includes('\0')) throw new UnsupportedScriptError('read of a NUL character')
     if (!line.isComplete && hasWriter(run, source)) return waitForInput(invocation, source)
     takeFromPipe(run, source, line.length)
     if (names.length === 0) setVariable(process, 'REPLY', joinSegments(line.segments))

@@ -17,6 +17,11 @@ export function streamInput(
 ): ShellCommandOutcome {
   const { run, process, statusSoFar } = invocation
   const { input } = process
+  if (typeof mode === 'object' && input.file !== undefined) {
+    // `head` seeks back in a file, so that the next command gets the other lines.
+    const lines = peekPipe(run, input).split('\n', mode.lineCount)
+    return filter(takeFromPipe(run, input, lines.join('').length + lines.length))
+  }
   if (!hasWriter(run, input)) {
     const outcome = filter(undefined)
     return statusSoFar === 0 ? 0 : outcome

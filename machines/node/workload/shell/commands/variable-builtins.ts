@@ -15,6 +15,9 @@ import {
 } from '../variables.ts'
 import { booleanOption, defineTool, type ToolInvocation, type Tools } from './tool.ts'
 
+/** The options that work only on the command line of a shell. */
+const STARTUP_OPTIONS = ['command', 'interactive', 'login', 'noexec', 'noprofile', 'norc', 'stdin']
+
 export const VARIABLE_BUILTINS: Tools = {
   export: defineTool({
     options: { remove: booleanOption('-n') },
@@ -65,7 +68,8 @@ export const VARIABLE_BUILTINS: Tools = {
     run({ process, operands: words }) {
       if (words.length === 0) throw new UnsupportedScriptError('set without arguments')
       const { options, operands } = parseShellArguments(words, process.dialect, process.options)
-      if (options.includes('noexec')) throw new UnsupportedScriptError('set -n')
+      const refused = options.find((name) => STARTUP_OPTIONS.includes(name) && !process.options.includes(name))
+      if (refused !== undefined) throw new UnsupportedScriptError(`set with the option ${refused}`)
       process.options = options
       if (operands.length > 0 || words.includes('--'))
         process.parameters = [...process.parameters.slice(0, 1), ...operands]
@@ -118,6 +122,8 @@ function declareLocal(process: Mutable<ShellProcess>, name: string, value: strin
   const isNew = call?.is !== 'call' || !call.saved.some((variable) => variable.name === name)
   if (isNew && call?.is === 'call')
     process.frames = process.frames.with(depth, { ...call, saved: [...call.saved, saveVariable(process, name)] })
+  const { isExported } = saveVariable(process, name)
   // In dash, a local variable starts with the outer value.
   if (value !== undefined || (isNew && process.dialect !== 'dash')) setVariable(process, name, value)
+  if (isExported) exportVariable(process, name)
 }
