@@ -3,7 +3,6 @@
  * missing or not executable.
  */
 
-import { DEFAULT_PATH } from './shell/variables.ts'
 import { getBehaviourAnnotation, parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerConfig } from '#protocol/cri'
@@ -27,6 +26,7 @@ import type { ContainerSimulationGap, UnsimulatedProgramBehaviour } from './shel
 import { isSimulatedCommand } from './shell/shell.ts'
 import { classifyUnsimulatedProgram, isBaseImageTool, mayStartNodeProgram } from './shell/unknown.ts'
 import { toProcessSettings } from './shell/user.ts'
+import { DEFAULT_PATH } from './shell/variables.ts'
 
 export interface ContainerProgram {
   readonly runs: 'script' | 'behaviour' | 'nothing'

@@ -83,6 +83,8 @@ export function evaluateArithmetic(run: ShellRunContext, process: Mutable<ShellP
     get(name) {
       const value = readParameter(process, name)
       if (value === undefined && process.dialect === 'bash') checkUnsetVariable(run, process, name)
+      if (process.dialect === 'dash' && !/^(?:[-+]?\d\w*)?$/.test(value?.trim() ?? ''))
+        throw new FatalShellError(`Illegal number: ${value}`)
       // A variable's value is itself an expression.
       return evaluate(value ?? '')
     },

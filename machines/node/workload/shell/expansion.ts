@@ -4,7 +4,7 @@ import { FatalShellError } from './errors.ts'
 import { joinSegments, splitFields, type WordSegment } from './fields.ts'
 import { compileGlob, escapeGlob, expandPathname, findGlobEnds, hasWildcard } from './glob.ts'
 import { checkShellLimit, consumeShellStepBudgetForText, UnsupportedScriptError } from './limits.ts'
-import type { Mutable, ShellProcess, ShellRunContext } from './process.ts'
+import type { Mutable, ShellProcess, ShellRunContext, SubstitutionResult } from './process.ts'
 import type { ShellParameter, ShellParameterOperation, ShellScript, ShellWord, ShellWordPart } from './syntax.ts'
 import { checkUnsetVariable, getVariable, readParameter, rejectImageVariable, setVariable } from './variables.ts'
 
@@ -33,15 +33,17 @@ const toSegment = (text: string, quoted: boolean): WordSegment => ({ kind: quote
 export class ShellWordExpander {
   /** The first pattern that may match files which the simulator lacks. */
   incompleteGlob: string | undefined
+  /** The exit code of the last `$(…)`. */
+  substitutionStatus = 0
   private nextOutput = 0
   private length = 0
   private partCount = 0
   private readonly run: ShellRunContext
   private readonly process: Mutable<ShellProcess>
-  private readonly outputs: readonly string[]
+  private readonly outputs: readonly SubstitutionResult[]
 
   /** @param outputs The output of each command substitution that has run. */
-  constructor(run: ShellRunContext, process: Mutable<ShellProcess>, outputs: readonly string[]) {
+  constructor(run: ShellRunContext, process: Mutable<ShellProcess>, outputs: readonly SubstitutionResult[]) {
     this.run = run
     this.process = process
     this.outputs = outputs
@@ -111,7 +113,9 @@ export class ShellWordExpander {
       case 'output': {
         const output = this.outputs[this.nextOutput++]
         if (output === undefined) throw new PendingSubstitution(part.of)
-        return [toSegment(output.replaceAll('\0', '').replace(/(?<!\n)\n+$/, ''), part.quoted)]
+        this.substitutionStatus = output.status
+        if (this.process.dialect === 'bash') this.process.status = output.status
+        return [toSegment(output.text.replaceAll('\0', '').replace(/(?<!\n)\n+$/, ''), part.quoted)]
       }
       case 'arithmetic':
         return [toSegment(String(this.calculate(part.expression)), part.quoted)]
@@ -155,7 +159,9 @@ export class ShellWordExpander {
     { operator, word }: Operation<'default'>,
     value: string | undefined,
   ): readonly WordSegment[] {
-    const isMissing = value === undefined || (value === '' && operator.startsWith(':'))
+    const { dialect, parameters } = this.process
+    const isEmptyList = dialect === 'bash' && /[@*]/.test(name) && parameters.length === 1
+    const isMissing = value === undefined || isEmptyList || (value === '' && operator.startsWith(':'))
     const empty = toSegment('', quoted)
     if (operator.endsWith(isMissing ? '-' : '+')) {
       const isKept = ({ kind }: WordSegment): boolean => kind === 'quoted' || kind === 'boundary'

@@ -1,4 +1,5 @@
 /** Field splitting at the characters of `$IFS` (POSIX, Shell Command Language, 2.6.5), for words and for `read`. */
+import { checkShellLimit } from './limits.ts'
 import { DEFAULT_IFS } from './variables.ts'
 
 /**
@@ -18,6 +19,7 @@ interface Field {
 export const joinSegments = (segments: readonly WordSegment[]): string => segments.map(({ text }) => text).join('')
 
 export function splitFields(segments: readonly WordSegment[], ifs = DEFAULT_IFS): readonly Field[] {
+  checkShellLimit('characters in IFS', ifs.length)
   const fields: Field[] = []
   // White space and one other separator after it count as a single delimiter.
   let position = 'after delimiter' as 'in field' | 'after white space' | 'after delimiter'

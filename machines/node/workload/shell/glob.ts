@@ -78,8 +78,12 @@ export function findGlobEnds(
   return ends
 }
 
+/** Compiling a character of a pattern takes about as long as copying this many. */
+const COMPILE_COST = 8
+
 export function matchesGlob(run: ShellRunContext, glob: string, text: string): boolean {
   if (!hasWildcard(glob)) return unescapeGlob(glob) === text
+  consumeShellStepBudgetForText(run, text.length + glob.length * COMPILE_COST)
   const characters = [...text]
   return findGlobEnds(run, compileGlob(glob), characters).at(-1) === characters.length
 }

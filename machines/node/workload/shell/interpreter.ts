@@ -73,6 +73,8 @@ function advance(run: ShellRunContext, process: Mutable<ShellProcess>, frame: Sh
     case 'script':
       return runNextStatement(run, process, frame)
     case 'andOr':
+      // An error in one test of `[[ … ]]` is the result of the whole.
+      if (process.status > 1 && process.frames.at(-1)?.is === 'conditional') return
       return continueAndOr(run, process, frame)
     case 'pipeline':
       return waitForPipeline(process, frame)
@@ -289,21 +291,23 @@ function expandAndRun(run: ShellRunContext, process: Mutable<ShellProcess>, fram
     process.blocked = { on: 'pipe', source: substitution.source }
     return
   }
-  const outputs = substitution ? [...frame.outputs, takeFromPipe(run, substitution.source)] : frame.outputs
-  const substitutionStatus = substitution ? process.status : 0
+  const outputs = substitution
+    ? [...frame.outputs, { text: takeFromPipe(run, substitution.source), status: process.status }]
+    : frame.outputs
   if (substitution !== undefined) process.status = substitution.previousStatus
-  const { variables, unexported, unsetExports } = process
+  const { variables, unexported, unsetExports, status } = process
   try {
-    runExpandableCommand(run, process, of, new ShellWordExpander(run, process, outputs), substitutionStatus)
+    runExpandableCommand(run, process, of, new ShellWordExpander(run, process, outputs))
   } catch (thrown) {
     if (!(thrown instanceof PendingSubstitution)) throw thrown
     const source = openPipe(run)
-    const child = forkProcess(run, process, { out: { to: 'pipe', pipe: source.pipe }, isTested: false })
+    const child = forkProcess(run, process, { out: { to: 'pipe', pipe: source.pipe } })
+    child.isTested &&= child.dialect === 'bash'
     // Only dash keeps `set -e` in a command substitution.
     if (child.dialect !== 'dash') child.options = child.options.filter((name) => name !== 'errexit')
     pushShellStackFrames(child, createShellScriptStackFrame(thrown.script))
     Object.assign(process, { variables, unexported, unsetExports })
-    pushShellStackFrames(process, { ...frame, outputs, substitution: { source, previousStatus: process.status } })
+    pushShellStackFrames(process, { ...frame, outputs, substitution: { source, previousStatus: status } })
     process.blocked = { on: 'child', pid: child.pid }
   }
 }
@@ -313,11 +317,10 @@ function runExpandableCommand(
   process: Mutable<ShellProcess>,
   command: Frame<'expanding'>['of'],
   expander: ShellWordExpander,
-  substitutionStatus: number,
 ): void {
   switch (command.is) {
     case 'simple':
-      return runSimpleCommand(run, process, command, expander, substitutionStatus)
+      return runSimpleCommand(run, process, command, expander)
     case 'for': {
       const fields = command.words.flatMap((word) => expander.expandToFields(word))
       expander.rejectIncompleteGlob()
@@ -330,7 +333,7 @@ function runExpandableCommand(
     case 'redirected':
       if (applyRedirections(run, process, expandRedirections(command.redirects, expander)))
         startCommand(run, process, command.command)
-      else if (process.dialect === 'bash') pushShellStackFrames(process, { is: 'errexit' })
+      else if (process.dialect !== 'ash') pushShellStackFrames(process, { is: 'errexit' })
   }
 }
 

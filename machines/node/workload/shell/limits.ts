@@ -27,6 +27,7 @@ export const SHELL_LIMITS = {
   functions: 256,
   arguments: KIB,
   variables: 4 * KIB,
+  'characters in IFS': 128,
   'characters in a path': 4 * KIB,
   'characters in a pattern': KIB,
   'characters in a script': 256 * KIB,

@@ -18,6 +18,7 @@ export interface ParserContext {
   readonly source: string
   readonly dialect: ShellDialect
   readonly depth: number
+  readonly onExtension: ((syntax: string) => void) | undefined
   readonly convertScript: (script: Bash.ParsedScript, context: ParserContext) => ShellScript
 }
 
@@ -27,8 +28,13 @@ export function descend(context: ParserContext): ParserContext {
 }
 
 /** `unbash` accepts all of Bash, which other shells reject or read differently. */
-export function requireDialect({ dialect }: ParserContext, syntax: string, ...dialects: ShellDialect[]): void {
+export function requireDialect(
+  { dialect, onExtension }: ParserContext,
+  syntax: string,
+  ...dialects: ShellDialect[]
+): void {
   if (!dialects.includes(dialect)) throw new ShellSyntaxError(`${syntax} in ${dialect}`)
+  onExtension?.(syntax)
 }
 
 export const unsupported = (detail: string): UnsupportedSyntax => ({ is: 'unsupported', detail })
@@ -51,8 +57,9 @@ export function convertArgument(argument: Bash.CommandArgument, context: ParserC
     return [[createText(`${name}=`), ...word.map(quoteAssignedPart)]]
   }
   const parts = listParts(argument)
-  if (context.dialect !== 'bash' || !parts.some(({ type }) => type === 'BraceExpansion'))
-    return [convertWord(argument, context)]
+  const hasBraces = parts.some(({ type }) => type === 'BraceExpansion')
+  if (hasBraces) context.onExtension?.('braces')
+  if (context.dialect !== 'bash' || !hasBraces) return [convertWord(argument, context)]
   let words: readonly ShellWord[] = [[]]
   for (const part of parts) {
     const endings = part.type === 'BraceExpansion' ? expandBraces(part.text) : [convertPart(part, context, false)]
@@ -194,6 +201,7 @@ function convertOperation(
   quoted: boolean,
 ): ShellParameterOperation | undefined {
   const { operator } = node
+  if (node.type === 'Replace' || node.type === 'Slice') context.onExtension?.(`\${name${operator}…}`)
   switch (node.type) {
     case 'Default':
       return { is: 'default', operator, word: convertWord(node.operand, context, quoted) }

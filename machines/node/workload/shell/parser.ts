@@ -1,5 +1,5 @@
 /** Parses a script with `unbash`, and converts its lazy tree to the plain data of `syntax.ts`. */
-import { isVariableName, SPECIAL_BUILTINS } from './variables.ts'
+
 import type * as Bash from 'unbash'
 import { parse } from 'unbash'
 import { ShellSyntaxError } from './errors.ts'
@@ -25,11 +25,19 @@ import type {
   ShellScript,
   ShellWord,
 } from './syntax.ts'
+import { isVariableName, SPECIAL_BUILTINS } from './variables.ts'
 
-/** @throws {ShellSyntaxError} When the script is malformed, or uses an extension that the dialect lacks. */
-export function parseShellScript(source: string, dialect: ShellDialect = 'bash'): ShellScript {
+/**
+ * @param onExtension Called for syntax that the dialect accepts, and that other shells treat differently.
+ * @throws {ShellSyntaxError} When the script is malformed, or uses an extension that the dialect lacks.
+ */
+export function parseShellScript(
+  source: string,
+  dialect: ShellDialect = 'bash',
+  onExtension?: (syntax: string) => void,
+): ShellScript {
   checkShellLimit('characters in a script', source.length)
-  return convertScript(parse(source), { source, dialect, depth: 0, convertScript })
+  return convertScript(parse(source), { source, dialect, depth: 0, onExtension, convertScript })
 }
 
 function convertScript(script: Bash.ParsedScript, context: ParserContext): ShellScript {
@@ -118,6 +126,7 @@ function convertCommand(node: Bash.CommandNode | Bash.CompoundList, context: Par
       return { is: 'function', name: node.name.value, body: toScript(convertCommand(node.body, context)) }
     case 'TestCommand':
       if (context.dialect === 'dash') return unsupported('[[ in dash')
+      context.onExtension?.('[[')
       return { is: 'conditional', body: toScript(convertTest(node.expression, context)) }
     case 'ArithmeticCommand':
       return convertArithmeticCommand(node.body, context)
@@ -131,6 +140,9 @@ function convertCommand(node: Bash.CommandNode | Bash.CompoundList, context: Par
 const ALL_PARAMETERS: ShellWord = [{ is: 'variable', name: '@', quoted: true }]
 
 function convertSimpleCommand({ name, prefix, args, redirects }: Bash.Command, context: ParserContext): ShellCommand {
+  // unbash 6.0.6 drops the parenthesis of `echo (a` without an error.
+  if (name !== undefined && /^[ \t]*\(/.test(context.source.slice(name.end)))
+    throw new ShellSyntaxError("syntax error: unexpected token '('")
   const words = name === undefined ? args : [name, ...args]
   return {
     is: 'simple',

@@ -26,7 +26,8 @@ function notifyParent(parent: Mutable<ShellProcess>, child: ShellProcess, code: 
     children.map((each) => (each.pid === child.pid ? { ...each, status: each.status ?? code } : each))
   parent.jobs = record(parent.jobs)
   const frame = parent.frames.at(-1)
-  if (frame?.is === 'pipeline') parent.frames = parent.frames.with(-1, { ...frame, stages: record(frame.stages) })
+  if (frame?.is === 'pipeline')
+    parent.frames = [...parent.frames.slice(0, -1), { ...frame, stages: record(frame.stages) }]
   const { blocked, jobs } = parent
   if (blocked?.on === 'child' && blocked.pid === child.pid) {
     parent.blocked = undefined

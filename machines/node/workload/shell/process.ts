@@ -64,6 +64,11 @@ export interface SavedVariable {
   readonly isReadonly?: boolean
 }
 
+export interface SubstitutionResult {
+  readonly text: string
+  readonly status: number
+}
+
 interface ChildStatus {
   readonly pid: number
   /** The exit code, once the child has exited. */
@@ -159,7 +164,7 @@ export type ShellStackFrame =
   | {
       readonly is: 'expanding'
       readonly of: ExpandableShellCommand
-      readonly outputs: readonly string[]
+      readonly outputs: readonly SubstitutionResult[]
       /** The pipe of the substitution that is running, and `$?` from before it. */
       readonly substitution?: { readonly source: ShellInputSource; readonly previousStatus: number }
     }

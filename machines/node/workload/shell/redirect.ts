@@ -1,6 +1,7 @@
 /** Shell input and output redirection. */
-import { FatalShellError } from './errors.ts'
+
 import { createTextFile, getFileEntry, resolveAbsolutePath } from '../files.ts'
+import { FatalShellError } from './errors.ts'
 import type { ShellWordExpander } from './expansion.ts'
 import { UnsupportedScriptError } from './limits.ts'
 import { NO_INPUT, openPipe } from './pipes.ts'
@@ -19,13 +20,21 @@ import { withEntry } from './variables.ts'
 
 type ExpandedRedirect = Omit<ShellRedirect, 'word'> & { readonly target: string; readonly error?: string }
 
-export function expandRedirections(redirects: readonly ShellRedirect[], expander: ShellWordExpander): readonly ExpandedRedirect[] {
+export function expandRedirections(
+  redirects: readonly ShellRedirect[],
+  expander: ShellWordExpander,
+): readonly ExpandedRedirect[] {
   return redirects.map(({ descriptor, mode, word }) => {
     try {
-      return { descriptor, mode, target: mode === 'text' ? expander.expandToString(word) : expander.expandToFileName(word) }
+      return {
+        descriptor,
+        mode,
+        target: mode === 'text' ? expander.expandToString(word) : expander.expandToFileName(word),
+      }
     } catch (error) {
       // An error in a here-document fails only its command.
-      if (mode === 'text' && error instanceof FatalShellError) return { descriptor, mode, target: '', error: error.message }
+      if (mode === 'text' && error instanceof FatalShellError)
+        return { descriptor, mode, target: '', error: error.message }
       throw error
     }
   })

@@ -99,7 +99,12 @@ function checkVariables(run: ShellRunContext, { variables, unexported }: ShellPr
 
 /** An expansion error ends a shell unless it is interactive. */
 function failScript(process: Mutable<ShellProcess>, message: string): void {
-  const status = process.dialect === 'bash' ? 1 : 2
+  const status = getFatalStatus(process)
   pushShellStackFrames(process, process.frames[0]?.is === 'prompting' ? { is: 'aborting' } : { is: 'exiting', status })
   pushShellStackFrames(process, { is: 'failing', message: `sh: ${message}`, status })
+}
+
+function getFatalStatus({ dialect, options, pid, shellPid }: ShellProcess): number {
+  if (dialect !== 'bash') return 2
+  return pid === shellPid && options.includes('command') && !options.includes('errexit') ? 127 : 1
 }

@@ -1,6 +1,5 @@
 /** Runs a simple command: expands its words, applies redirections, then finds and invokes the program. */
 
-import { leaveFrame } from './unwind.ts'
 import { getOwnProperty } from '#base/collections/own-property'
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
 import { getFileEntry } from '../files.ts'
@@ -38,7 +37,8 @@ import {
 import { applyRedirections, expandRedirections } from './redirect.ts'
 import type { ShellScript, ShellSimpleCommand } from './syntax.ts'
 import { isBaseImageTool, rejectUnsupportedBuiltin, stripBinDirectory, stubUnsimulatedProgram } from './unknown.ts'
-import { SPECIAL_BUILTINS, exportVariable, getVariable, saveVariable, setVariable } from './variables.ts'
+import { leaveFrame } from './unwind.ts'
+import { exportVariable, getVariable, SPECIAL_BUILTINS, saveVariable, setVariable } from './variables.ts'
 
 /** Looks up a simulated program by name, or by its path in a standard bin directory. */
 export function findSimulatedProgram(name: string, hasOtherPrograms = true): SimulatedProgram | undefined {
@@ -50,13 +50,11 @@ export function findSimulatedProgram(name: string, hasOtherPrograms = true): Sim
   return getOwnProperty(kubectlCommands, base)
 }
 
-/** @param substitutionStatus The exit code of the command's last `$(…)`, or 0. */
 export function runSimpleCommand(
   run: ShellRunContext,
   process: Mutable<ShellProcess>,
   command: ShellSimpleCommand,
   expander: ShellWordExpander,
-  substitutionStatus: number,
 ): void {
   rejectUnknownCommandVariable(run, process, command)
   const argv = command.words.flatMap((word) => expander.expandToFields(word))
@@ -84,7 +82,7 @@ export function runSimpleCommand(
   }
   // The redirections of `exec` without a command are never undone.
   if (name === 'exec' && argv.length === 1) process.frames = frames
-  if (argv.length === 0) process.status = substitutionStatus
+  if (argv.length === 0) process.status = expander.substitutionStatus
   else if (body !== undefined) callFunction(invocation, body)
   else invokeCommand(invocation)
 }
@@ -110,7 +108,9 @@ function traceCommand({ run, process, argv }: ShellCommandInvocation, { assignme
   })
   const prefix = getVariable(process, 'PS4') ?? '+ '
   if (/[$`\\]/.test(prefix)) throw new UnsupportedScriptError('expansions in PS4')
-  writeToShellOutputSink(run, process.err, `${prefix}${[...assigned, ...argv.map(quote)].join(' ')}\n`)
+  const parts = argv.length === 0 ? assigned : [...assigned, argv.map(quote).join(' ')]
+  const separator = process.dialect === 'bash' ? `\n${prefix}` : ' '
+  writeToShellOutputSink(run, process.err, `${prefix}${parts.join(separator)}\n`)
 }
 
 function callFunction({ process, argv: [name, ...args] }: ShellCommandInvocation, body: ShellScript): void {
@@ -234,6 +234,11 @@ function startProgram(invocation: ShellCommandInvocation): ShellCommandOutcome {
   const [name = '', ...args] = argv
   const builtin = process.isShell ? getOwnProperty(BUILTINS, name) : undefined
   if (builtin !== undefined) return runTool(builtin, invocation)
+  if (name === 'echo' && process.isShell && process.dialect === 'dash') {
+    // The `echo` of dash always expands escapes, and its only option is `-n`.
+    const operands = args[0] === '-n' ? ['%b', args.slice(1).join(' ')] : ['%b\n', args.join(' ')]
+    return startProgram({ ...invocation, argv: ['printf', ...operands] })
+  }
   const program = findSimulatedProgram(name, run.hasOtherPrograms)
   if (program !== undefined) {
     if (!name.includes('/') && !BUILTIN_TOOLS.has(name)) rejectShadowedTool(invocation, name)

@@ -65,7 +65,7 @@ export function stubUnsimulatedProgram(
   name: string,
 ): number | ProcessBlockReason {
   const feature = classifyUnsimulatedProgram(name)
-  if (isShellOutputCaptured(run, process)) throw new UnsupportedScriptError(`output of ${name}`, feature)
+  if (isShellOutputCaptured(process)) throw new UnsupportedScriptError(`output of ${name}`, feature)
   if (isLoopOrBranchCondition(process)) throw new UnsupportedScriptError(`result of ${name}`, feature)
   recordAssumedResult(run, process, feature, name)
   // As the reader of a pipeline, the program runs for as long as the writer does.
@@ -114,7 +114,7 @@ export function precedesMainCommand({ nodeProgram }: ShellRunContext, { frames }
 }
 
 /** Whether the script itself reads the output, as opposed to the log, a file or the caller of an exec. */
-export const isShellOutputCaptured = (_: ShellRunContext, { out }: ShellProcess): boolean => out.to === 'pipe'
+export const isShellOutputCaptured = ({ out }: ShellProcess): boolean => out.to === 'pipe'
 
 /** @param name The command or construct that is not simulated. */
 function waitForUnknownProgram(run: ShellRunContext, name: string): ProcessBlockReason {

@@ -57,7 +57,10 @@ export const saveVariable = (process: ShellProcess, name: string): SavedVariable
 })
 
 /** Gives a variable exactly this state, even if it is read-only. */
-export function storeVariable(process: Mutable<ShellProcess>, { name, value, isExported, isReadonly }: SavedVariable): void {
+export function storeVariable(
+  process: Mutable<ShellProcess>,
+  { name, value, isExported, isReadonly }: SavedVariable,
+): void {
   process.variables = withEntry(process.variables, name, isExported ? value : undefined)
   process.unexported = withEntry(process.unexported, name, isExported ? undefined : value)
   const others = process.unsetExports.filter((each) => each !== name)

@@ -1,6 +1,7 @@
 /** Shell builtins, which change the shell's own state: control flow, traps, jobs and the working directory. */
 
 import { findMountForPath, getFileEntry, STANDARD_DIRECTORIES } from '../../files.ts'
+import { assumeDialect } from '../dialect.ts'
 import { FatalShellError } from '../errors.ts'
 import { checkShellLimit, UnsupportedScriptError } from '../limits.ts'
 import {
@@ -37,7 +38,8 @@ export const SHELL_BUILTINS: Tools = {
   break: withoutOptions(leaveLoop),
   continue: withoutOptions(leaveLoop),
   eval: withoutOptions(({ run, process, operands }) => {
-    pushShellStackFrames(process, loadScript(run, operands.join(' '), process.dialect))
+    const words = operands.slice(process.dialect === 'bash' && operands[0] === '--' ? 1 : 0)
+    pushShellStackFrames(process, loadScript(run, words.join(' '), process.dialect))
     return undefined
   }),
   '.': { options: {}, optionPosition: 'first', run: source },
@@ -106,6 +108,7 @@ function source(invocation: ToolInvocation): ShellCommandOutcome {
   if (name === undefined) return 2
   if (process.dialect === 'dash' && (argv[0] === 'source' || args.length > 0))
     throw new UnsupportedScriptError('source, or . with arguments, in dash')
+  if (argv[0] === 'source') assumeDialect(run, process.dialect, 'source')
   const path = findInPath(invocation, name)
   const content = readFileContent(invocation, path ?? name)
   if (content === undefined) {
@@ -148,6 +151,8 @@ function trap(invocation: ToolInvocation): number {
 
 function wait({ process, operands }: ToolInvocation): ShellCommandOutcome {
   if (operands.some((operand) => !/^\d+$/.test(operand))) throw new UnsupportedScriptError('wait without a process ID')
+  if (operands.length > 0 && process.jobs.length === 0 && process.pid !== process.shellPid)
+    throw new UnsupportedScriptError("wait for another shell's job")
   const isAwaited = (pid: number): boolean => operands.length === 0 || operands.includes(String(pid))
   process.jobs = process.jobs.map((job) => (isAwaited(job.pid) ? { ...job, isKnown: false } : job))
   const pids = process.jobs.filter(({ pid, status }) => isAwaited(pid) && status === undefined).map(({ pid }) => pid)

@@ -1,7 +1,5 @@
-/**
- * Programs whose output can be endless. The commands of a pipeline run one after another, so the reader cannot stop
- * them; their output is truncated instead.
- */
+/** Programs whose output can be endless. They write it all at once, so it is truncated. */
+import { SIGPIPE_EXIT_CODE } from '../errors.ts'
 import { consumeShellStepBudgetForText, SHELL_LIMITS } from '../limits.ts'
 import { recordShellSimulationGap } from '../process.ts'
 import { isShellOutputCaptured } from '../unknown.ts'
@@ -9,7 +7,6 @@ import { type ShellCommandInvocation, writeStdout } from './command.ts'
 import { booleanOption, defineTool, refuse, stringOption, type Tools } from './tool.ts'
 
 const PIPE_BUFFER_SIZE = 65_536
-const KILLED_BY_SIGPIPE = 141
 
 export const generatorTools: Tools = {
   seq: defineTool({
@@ -39,10 +36,10 @@ export const generatorTools: Tools = {
     options: {},
     optionPosition: 'nowhere',
     run(invocation) {
-      const { run, process, operands } = invocation
+      const { process, operands } = invocation
       const line = `${operands.length > 0 ? operands.join(' ') : 'y'}\n`
       if (process.out.to !== 'nothing') generate(invocation, PIPE_BUFFER_SIZE, () => line)
-      return isShellOutputCaptured(run, process) ? KILLED_BY_SIGPIPE : { on: 'forever' }
+      return isShellOutputCaptured(process) ? SIGPIPE_EXIT_CODE : { on: 'forever' }
     },
   }),
 }

@@ -165,8 +165,8 @@ function printResult(
 const isMissingJob = (failure: KubectlFailure): boolean =>
   isNotFound(failure) && failure.status?.details?.kind === 'jobs'
 
-const isOutputUsed = ({ run, process }: ShellCommandInvocation): boolean =>
-  process.out.to === 'file' || isShellOutputCaptured(run, process)
+const isOutputUsed = ({ process }: ShellCommandInvocation): boolean =>
+  process.out.to === 'file' || isShellOutputCaptured(process)
 
 /** The command has ended with an unknown result. The script goes on unless it depends on that result. */
 function assumeSuccess(invocation: ShellCommandInvocation): ShellCommandOutcome {

@@ -2,6 +2,7 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import { findMountForPath } from '../../files.ts'
+import { assumeDialect, selectDialect } from '../dialect.ts'
 import { checkShellLimit, consumeShellStepBudgetForText, UnsupportedScriptError } from '../limits.ts'
 import { parseShellArguments } from '../options.ts'
 import { parseShellScript } from '../parser.ts'
@@ -22,7 +23,14 @@ import {
 import type { ShellDialect } from '../syntax.ts'
 import { stubUnsimulatedProgram } from '../unknown.ts'
 import { isUnknownFile } from '../unknown-files.ts'
-import { DEFAULT_IFS, DEFAULT_PATH, isVariableName, setVariable, getVariable, rejectImageVariable } from '../variables.ts'
+import {
+  DEFAULT_IFS,
+  DEFAULT_PATH,
+  getVariable,
+  isVariableName,
+  rejectImageVariable,
+  setVariable,
+} from '../variables.ts'
 import {
   failShellCommand,
   readFileContent,
@@ -132,15 +140,7 @@ const PARSE_COST = 8
 
 export function loadScript(run: ShellRunContext, text: string, dialect: ShellDialect): ShellStackFrame {
   consumeShellStepBudgetForText(run, text.length * PARSE_COST)
-  return createShellScriptStackFrame(parseShellScript(text, dialect))
-}
-
-/** The `sh` of any other image is taken for ash. */
-const IMAGE_WITH_DASH = /(?:^|\/)(?:debian|ubuntu)(?:[:@]|$)/
-
-function selectDialect(name: string, image: string): ShellDialect {
-  if (name.endsWith('bash')) return 'bash'
-  return name.endsWith('dash') || IMAGE_WITH_DASH.test(image) ? 'dash' : 'ash'
+  return createShellScriptStackFrame(parseShellScript(text, dialect, (syntax) => assumeDialect(run, dialect, syntax)))
 }
 
 function runShell(invocation: ShellCommandInvocation): ShellCommandOutcome {
@@ -176,6 +176,7 @@ export function findInPath(invocation: ShellCommandInvocation, name: string): st
   if (name.includes('/')) return name
   const directories = getVariable(invocation.process, 'PATH') ?? ''
   checkShellLimit('characters in a path', directories.length)
+  consumeShellStepBudgetForText(invocation.run, directories.length)
   return directories
     .split(':')
     .map((directory) => `${directory || '.'}/${name}`)

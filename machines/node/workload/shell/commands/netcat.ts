@@ -26,7 +26,7 @@ function listen(invocation: NetcatInvocation): ShellCommandOutcome {
   const { port = operands.at(-1) ?? '', program = [] } = options
   if (!/^\d+$/.test(port) || options.timeout !== undefined || argv.some((word) => word.startsWith('-ll')))
     refuse(invocation, argv.slice(1).join(' '))
-  if (isShellOutputCaptured(run, process) || process.out.to === 'file') refuse(invocation, '-l whose output is used')
+  if (isShellOutputCaptured(process) || process.out.to === 'file') refuse(invocation, '-l whose output is used')
   // The connection is not attached to the program, which is right only for one that neither reads nor writes.
   if (program.length > 0 && !/(?:^|\/)(?:sleep|true|false)$/.test(program[0] as string))
     recordShellSimulationGap(run, 'network-client', `nc -e ${program[0]} sends nothing`)

@@ -39,7 +39,7 @@ export function printResponseBody(
   { body }: RequestResult,
   placeholder: string,
 ): void {
-  if (body === undefined && isShellOutputCaptured(invocation.run, invocation.process))
+  if (body === undefined && isShellOutputCaptured(invocation.process))
     throw new UnsupportedScriptError(`response to ${invocation.argv[0]}`, 'unknown-program')
   const text = body ?? placeholder
   if (text !== '') writeStdout(invocation, text)

@@ -35,7 +35,7 @@ export const writeStderr = ({ run, process }: ShellCommandInvocation, text: stri
 /** Reports that a part of the output is assumed, unless nothing reads it, as in a probe. */
 export function recordAssumedOutput({ run, process }: ShellCommandInvocation, detail: string): void {
   const isProbe = process.isExec && !process.isUserCommand
-  const goesToKubelet = isProbe && process.out.to === 'collector' && !isShellOutputCaptured(run, process)
+  const goesToKubelet = isProbe && process.out.to === 'collector' && !isShellOutputCaptured(process)
   if (process.out.to !== 'nothing' && !goesToKubelet) recordShellSimulationGap(run, 'process-environment', detail)
 }
 

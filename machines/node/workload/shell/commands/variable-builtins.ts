@@ -1,13 +1,15 @@
 /** The builtins that change variables, positional parameters and shell options. */
 
 import { evaluateArithmetic } from '../arithmetic.ts'
+import { assumeDialect } from '../dialect.ts'
 import { FatalShellError } from '../errors.ts'
-import { UnsupportedScriptError } from '../limits.ts'
+import { checkShellLimit, consumeShellStepBudgetForText, UnsupportedScriptError } from '../limits.ts'
 import { parseShellArguments } from '../options.ts'
 import type { Mutable, ShellProcess } from '../process.ts'
 import {
   exportVariable,
   failSpecialBuiltin,
+  getVariable,
   isVariableName,
   saveVariable,
   setVariable,
@@ -24,6 +26,7 @@ export const VARIABLE_BUILTINS: Tools = {
     optionPosition: 'first',
     run(invocation) {
       const { process, options } = invocation
+      if (options.remove && process.dialect === 'dash') throw new FatalShellError('export: Illegal option -n')
       for (const { name, value } of parseDeclarations(invocation)) {
         if (value !== undefined) setVariable(process, name, value)
         exportVariable(process, name, !options.remove)
@@ -56,7 +59,9 @@ export const VARIABLE_BUILTINS: Tools = {
     optionPosition: 'first',
     run({ process, options, operands }) {
       for (const name of operands) {
-        if (options.functions) process.functions = withEntry(process.functions, name, undefined)
+        const fallsBack = process.dialect === 'bash' && !options.variables && getVariable(process, name) === undefined
+        if (options.functions || (fallsBack && Object.hasOwn(process.functions, name)))
+          process.functions = withEntry(process.functions, name, undefined)
         else setVariable(process, name, undefined)
       }
       return 0
@@ -65,11 +70,12 @@ export const VARIABLE_BUILTINS: Tools = {
   set: defineTool({
     options: {},
     optionPosition: 'nowhere',
-    run({ process, operands: words }) {
+    run({ run, process, operands: words }) {
       if (words.length === 0) throw new UnsupportedScriptError('set without arguments')
       const { options, operands } = parseShellArguments(words, process.dialect, process.options)
       const refused = options.find((name) => STARTUP_OPTIONS.includes(name) && !process.options.includes(name))
       if (refused !== undefined) throw new UnsupportedScriptError(`set with the option ${refused}`)
+      if (words.includes('pipefail')) assumeDialect(run, process.dialect, 'pipefail')
       process.options = options
       if (operands.length > 0 || words.includes('--'))
         process.parameters = [...process.parameters.slice(0, 1), ...operands]
@@ -92,6 +98,7 @@ export const VARIABLE_BUILTINS: Tools = {
     run(invocation) {
       const { run, process, operands } = invocation
       if (process.dialect === 'dash') throw new UnsupportedScriptError('let in dash')
+      assumeDialect(run, process.dialect, 'let')
       if (operands.length === 0) throw new FatalShellError('expression expected')
       const values = operands.map((expression) => evaluateArithmetic(run, process, expression))
       return values.at(-1) === 0n ? 1 : 0
@@ -106,8 +113,12 @@ export function parseCount(process: ShellProcess, text: string): number {
 }
 
 /** Reads operands of the form `NAME` or `NAME=value`. */
-function parseDeclarations({ process, argv, operands }: Omit<ToolInvocation, 'options'>) {
+function parseDeclarations({ run, process, argv, operands }: Omit<ToolInvocation, 'options'>) {
   if (operands.length === 0 || operands.includes('-')) throw new UnsupportedScriptError(`${argv[0]} without a name`)
+  // Names without a value are not counted with the variables.
+  const nameCount = process.readonlyNames.length + process.unsetExports.length + operands.length
+  checkShellLimit('variables', nameCount)
+  consumeShellStepBudgetForText(run, nameCount * operands.length)
   return operands.map((operand) => {
     const [, name = '', value] = /^([^=]*)(?:=(.*))?$/s.exec(operand) ?? []
     if (!isVariableName(name)) failSpecialBuiltin(process, `${argv[0]}: ${name}: bad variable name`)

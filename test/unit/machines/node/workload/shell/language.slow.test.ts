@@ -12,4 +12,5 @@ const readScripts = (name: string): readonly string[] =>
 
 describe('as in BusyBox', () => testAgainstBusyBox(readScripts('busybox')))
 describe('as in Bash', () => testAgainstBusyBox(readScripts('bash'), { shell: 'bash' }))
+describe('as in dash', () => testAgainstBusyBox(readScripts('dash'), { shell: 'dash' }))
 testNotSimulated(readScripts('not-simulated'))

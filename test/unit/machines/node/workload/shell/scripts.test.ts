@@ -77,6 +77,19 @@ describe('a pipeline whose writer never ends', () => {
   })
 })
 
+test.each([
+  ['alpine:3', []],
+  ['debian:12', ['shell-syntax']],
+  ['example.com/app', ['process-environment']],
+])('an extension of `sh` in %s raises %j', (image, features) => {
+  for (const script of ['[[ a ]]', 'echo ${a:1}', 'true &> /dev/null', 'set -o pipefail'])
+    expect(run(sh(script), { image }).result.features).toEqual(features)
+})
+
+test('output to a file that was moved while open is reported', () => {
+  expect(run(sh('exec > /f; mv /f /g; echo a')).result.features).toEqual(['shell-limit'])
+})
+
 test('a pattern may match more in a directory of the image', () => {
   expect(run(sh('echo /etc/*')).result.features).toEqual(['image-file'])
   expect(run(sh('echo /tmp/* [INFO] ready? http://web/?a')).result.features).toEqual([])
