@@ -94,6 +94,7 @@ describe('starting', () => {
     ['command: [npm, start]', 'pid 18 args', true],
     ['command: [sh, -c, "node migrate.js && node server.js"]', 'pid 1 args', true],
     ['command: [sh, -c, "node server.js; echo done"]', 'pid 2 args', false],
+    ['command: [sh, -c, "node server.js | cat"]', 'pid 2 args', false],
     ['command: [/sbin/tini, -g, -p, SIGTERM, --, node, server.js, -a]', 'pid 2 args -a', true],
     ['args: [dumb-init, node, server.js]', 'pid 2 args', true],
     ['command: [sh, -c, "node migrate.js && tini -- node server.js"]', 'pid 2 args', true],
@@ -108,7 +109,6 @@ describe('starting', () => {
 
   test.each([
     ['node index.js', 'program-entry'],
-    ['node server.js | cat', 'shell-limit'],
     ['timeout 5 node server.js', 'unknown-program'],
     ['pm2-runtime server.js', 'unsupported-call'],
     ['. /app/env.sh; node server.js', 'unsupported-call'],

@@ -406,6 +406,9 @@ export const canReplaceShell = (process: ShellProcess): boolean =>
   (process.options.includes('command') || process.pid !== process.shellPid) &&
   Object.values(process.traps).every((action) => action === '')
 
+/** Whether a program that this process starts runs as its child, instead of replacing it. */
+export const needsChild = (process: ShellProcess): boolean => process.isShell && !canReplaceShell(process)
+
 export const keepIgnoredSignals = ({ traps }: ShellProcess): ShellProcess['traps'] =>
   Object.fromEntries(Object.entries(traps).filter(([, action]) => action === ''))
 

@@ -4,6 +4,7 @@ import {
   findShellProcess,
   isLastCommand,
   type Mutable,
+  needsChild,
   recordShellSimulationGap,
   type ShellProcess,
   type ShellRunContext,
@@ -50,14 +51,14 @@ function terminateBySignal(run: ShellRunContext, process: Mutable<ShellProcess>,
   exitProcess(run, process, 128 + SIGNAL_NUMBERS[name])
 }
 
-/** A program receives the signal only if it has replaced the shell: through `exec`, or as the script's last command. */
+/** A program receives the signal only if it has replaced the shell: through `exec`, or as the last command of `sh -c`. */
 function signalUnknownProgram(
   run: ShellRunContext,
   process: Mutable<ShellProcess>,
   name: SignalName,
   senderPid: number,
 ): boolean {
-  if (!isLastCommand(process) || !isRunningUnsimulatedProgram(process)) return false
+  if (needsChild(process) || !isRunningUnsimulatedProgram(process)) return false
   if (name !== 'TERM') recordShellSimulationGap(run, 'program-signal', `SIG${name}`)
   if (name !== 'TERM' && name !== 'QUIT') return true
   const { onTerm } = run.unknownProgram

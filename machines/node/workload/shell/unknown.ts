@@ -150,6 +150,7 @@ export function abandonUnsupportedShellScript(
     root.blocked = undefined
     return
   }
+  root.isShell = false
   root.frames = []
   root.traps = {}
   root.variables = {}

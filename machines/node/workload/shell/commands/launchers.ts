@@ -7,13 +7,13 @@ import { checkShellLimit, consumeShellStepBudgetForText, UnsupportedScriptError 
 import { parseShellArguments } from '../options.ts'
 import { parseShellScript } from '../parser.ts'
 import {
-  canReplaceShell,
   createLiteralCommandStackFrame,
   createShellScriptStackFrame,
   forkProcess,
   INITIAL_SHELL_STATE,
   keepIgnoredSignals,
   type Mutable,
+  needsChild,
   pushShellStackFrames,
   recordShellSimulationGap,
   type ShellProcess,
@@ -114,7 +114,7 @@ function launch(
   frame: ShellStackFrame,
   state: Partial<ShellProcess> = {},
 ): ShellCommandOutcome {
-  const target = process.isShell && !canReplaceShell(process) ? forkProcess(run, process, {}) : process
+  const target = needsChild(process) ? forkProcess(run, process, {}) : process
   if (target.isShell) Object.assign(target, { title: argv.join(' '), frames: [] })
   Object.assign(target, INITIAL_SHELL_STATE, state)
   if (target.isShell) initializeShell(run, target)
@@ -159,7 +159,7 @@ function runShell(invocation: ShellCommandInvocation): ShellCommandOutcome {
     return start(first, rest.length > 0 ? rest : [name])
   }
   if (first === undefined || options.includes('stdin')) {
-    if (process.isStdinOpen && (!process.isShell || canReplaceShell(process)))
+    if (process.isStdinOpen && !needsChild(process))
       return launch(invocation, { is: 'prompting' }, { isShell: true, dialect, options })
     return start(readStdin(invocation), [name, ...operands])
   }

@@ -2,11 +2,10 @@
 import {
   createLiteralCommandStackFrame,
   forkProcess,
-  isLastCommand,
+  needsChild,
   type ProcessBlockReason,
   pushShellStackFrames,
   recordShellSimulationGap,
-  type ShellProcess,
 } from '../process.ts'
 import { INIT_PROGRAM, precedesMainCommand, stripBinDirectory } from '../unknown.ts'
 import { readStdin, type ShellCommandInvocation } from './command.ts'
@@ -39,10 +38,6 @@ function startChild({ run, process }: ShellCommandInvocation, argv: readonly str
   pushShellStackFrames(child, createLiteralCommandStackFrame(argv))
   return { on: 'child', pid: child.pid } as const
 }
-
-/** Like ash, a shell without traps is replaced by its last command. */
-const needsChild = (process: ShellProcess): boolean =>
-  process.isShell && (!isLastCommand(process) || Object.keys(process.traps).length > 0)
 
 function startInit(invocation: ShellCommandInvocation): ProcessBlockReason {
   if (needsChild(invocation.process)) return startChild(invocation, invocation.argv)

@@ -50,6 +50,10 @@ describe('an unknown program', () => {
   })
   test.each([
     ['exec server', 3],
+    ['server', 3],
+    ['echo server > /tmp/s; sh /tmp/s', undefined],
+    ['echo exec server > /tmp/s; sh /tmp/s', 3],
+    ['echo alias > /tmp/s; sh /tmp/s', 3],
     ['server; echo stopped', undefined],
   ])('receives SIGTERM only as the first process: %s', (script, code) => {
     const { state } = run(sh(script), { hasOtherPrograms: true, unknownProgram: { onTerm: { afterMs: 10, code: 3 } } })
@@ -115,7 +119,7 @@ describe('work is bounded', () => {
       'function recursion': 'f() { f; }; f',
       'recursive arithmetic': 'a=a; echo $((a))',
       'brace expansion': 'bash -c "echo {1..999}{1..999}"',
-      'replacement growth': 'a=xx; while :; do a=${a//x/$a}; done',
+      'replacement growth': "bash -c 'a=xx; while :; do a=${a//x/$a}; done'",
       'unread pipe': 'while :; do echo a; done | sleep 1d',
       'nested defaults': `echo ${'${a:-'.repeat(5_000)}${'}'.repeat(5_000)}`,
       'fork bomb': 'echo "sh /f & sh /f &" > /f; sh /f; sleep 1d',
