@@ -173,8 +173,8 @@ export function* readManifests(session: Session): Steps<(ManifestObject & { read
     profile,
   )
   if (problems.length > 0) throw new CommandError(problems.map(formatManifestProblem).join('\n'))
-  const acceptsNone = session.name === 'replace' && !session.flags.force
-  if (manifests.length === 0 && !acceptsNone) throw new CommandError(`no objects passed to ${session.name}`)
+  if (manifests.length === 0 && session.name !== 'replace')
+    throw new CommandError(`no objects passed to ${session.name}`)
   return manifests.flatMap(({ resource, object }) => {
     const { namespace = session.namespace } = object.metadata
     if (session.flags.namespace && namespace !== session.namespace)

@@ -45,13 +45,13 @@ function* runDelete(session: Session): Steps {
   const options = toDeleteOptions(session.flags)
   if (force && options.gracePeriodSeconds === 0) session.writeError(FORCE_WARNING)
   const targets = yield* selectTargets(session)
-  if (targets.length === 0) session.write('No resources found\n')
   yield* deleteTargets(session, targets, options)
 }
 
 /** Deletes the objects, and waits until they are gone unless the flags say otherwise. */
 export function* deleteTargets(session: Session, targets: readonly Target[], options: RequestOptions): Steps {
   const { wait = true, timeout, dryRun = 'none' } = session.flags
+  if (targets.length === 0) session.write('No resources found\n')
   const deleted: (Target & { readonly uid?: string })[] = []
   yield* session.forEach(targets, function* (target) {
     const result = yield* deleteObject(session, target, options)

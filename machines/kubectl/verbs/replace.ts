@@ -38,6 +38,7 @@ function* runReplace(session: Session): Steps {
   // Unlike in `delete`, `--force` leaves the grace period alone.
   yield* deleteTargets(session, targets, toDeleteOptions({ ...session.flags, force: false }))
   if (session.exitCode !== 0) return
+  if (targets.length === 0) throw new CommandError('no objects passed to replace')
   yield* session.forEach(targets, (target) => {
     const { resourceVersion: _, ...metadata } = refreshLastApplied(session, target).metadata
     return createObject(session, target.info, { ...target.object, metadata }, 'replaced')

@@ -1,6 +1,8 @@
 /** The commands that follow or attach, and the namespace that outlives a command. */
+
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
+import { LiveSession } from '#cluster/live-session'
 import { replayRecording } from '#runtime/record'
 
 const base = createCluster({ nodes: 1 })
@@ -68,7 +70,7 @@ test.each([
 
 test('the shell of run -it keeps running after its restart', () => {
   const cluster = base.fork()
-  cluster.kubectl('run a -it --image=busybox -- sh', { stdin: 'true' })
+  cluster.kubectl('run a -it --image=busybox -- sh')
   cluster.run('60s')
   expect(cluster.kubectl('get pod a')).toMatch(/Running +1 /)
 })
@@ -108,4 +110,16 @@ test('a replace whose response was lost succeeds when it is retried', () => {
     'configmap/a replaced\n',
   )
   expect(faults.list()[0]?.injected).toBe(1)
+})
+
+test("the inspector's command line follows, in the namespace of the context", () => {
+  const cluster = base.fork()
+  const session = new LiveSession(cluster, () => undefined)
+  for (const line of ['config set-context --current -n kube-public', 'get sa -w -o jsonpath={.metadata.namespace}']) {
+    session.execute({ type: 'kubectl', line })
+    cluster.run('2s')
+  }
+  session.takeChunk()
+  expect(session.terminal[1]?.stdout).toBe('kube-public')
+  expect(session.terminal[1]?.exitCode).toBeUndefined()
 })

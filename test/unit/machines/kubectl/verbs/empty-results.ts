@@ -28,7 +28,7 @@ export const EMPTY_RESULTS = Object.entries({
   'logs -l none': NONE_IN_NAMESPACE,
   'patch -f - -p {}': toFailure('error: no objects passed to patch'),
   'replace -f -': SILENT,
-  'replace -f - --force': toFailure('error: no objects passed to replace'),
+  'replace -f - --force': { ...toFailure('error: no objects passed to replace'), stdout: 'No resources found\n' },
   'rollout history deploy -l none': SILENT,
   'rollout pause deploy -l none': NONE_IN_NAMESPACE,
   'rollout restart deploy -l none': NONE_IN_NAMESPACE,
