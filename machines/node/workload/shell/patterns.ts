@@ -15,7 +15,7 @@ export function translateShellPattern(pattern: string, syntax: ShellPatternSynta
   checkShellLimit('characters in a pattern', pattern.length)
   if (syntax === 'fixed') return RE2JS.quote(pattern)
   const tokens = tokenize(pattern)
-  if (syntax !== 'glob') rejectAmbiguousTokens(tokens, syntax)
+  rejectAmbiguousTokens(tokens, syntax)
   const translated: string[] = []
   for (const [i, token] of tokens.entries()) {
     if (token.length > 1 && token.startsWith('[')) translated.push(token)
