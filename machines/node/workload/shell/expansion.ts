@@ -121,6 +121,8 @@ export class ShellWordExpander {
         return [toSegment(String(this.calculate(part.expression)), part.quoted)]
       case 'variable':
         return this.expandParameter(part)
+      case 'value':
+        return [toSegment(this.expandToString(part.word), true)]
       case 'unsupported':
         throw new UnsupportedScriptError(part.detail)
     }

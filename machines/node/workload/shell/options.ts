@@ -21,7 +21,7 @@ const BY_LETTER: ReadonlyMap<string, string> = new Map(
     x: 'xtrace',
   }),
 )
-const NAMES: ReadonlySet<string> = new Set([...BY_LETTER.values(), 'pipefail', 'posix', 'noprofile', 'norc'])
+const NAMES: ReadonlySet<string> = new Set([...BY_LETTER.values(), 'pipefail', 'noprofile', 'norc'])
 
 export interface ShellArguments {
   /** The long names of the enabled options. */

@@ -54,12 +54,14 @@ export function convertArgument(argument: Bash.CommandArgument, context: ParserC
   if (argument.type === 'Assignment') {
     // The value in `export A=$B` is neither split nor matched against files.
     const { name, word } = convertAssignment(argument, context)
-    return [[createText(`${name}=`), ...word.map(quoteAssignedPart)]]
+    return [[createText(`${name}=`), { is: 'value', word }]]
   }
   const parts = listParts(argument)
   const hasBraces = parts.some(({ type }) => type === 'BraceExpansion')
   if (hasBraces) context.onExtension?.('braces')
   if (context.dialect !== 'bash' || !hasBraces) return [convertWord(argument, context)]
+  // Bash expands braces first, so `$a{b,c}` reads `$ab` and `$ac`.
+  if (/\$\w+\{/.test(argument.text)) return [[unsupported('braces directly after a variable')]]
   let words: readonly ShellWord[] = [[]]
   for (const part of parts) {
     const endings = part.type === 'BraceExpansion' ? expandBraces(part.text) : [convertPart(part, context, false)]
@@ -67,11 +69,6 @@ export function convertArgument(argument: Bash.CommandArgument, context: ParserC
     words = words.flatMap((word) => endings.map((ending) => [...word, ...ending]))
   }
   return words.map((word) => expandTildes(word))
-}
-
-function quoteAssignedPart(part: ShellWordPart): ShellWordPart {
-  if (part.is === 'variable' && part.name === '@') return { ...part, name: '*', quoted: true }
-  return part.is === 'unsupported' ? part : { ...part, quoted: true }
 }
 
 function expandBraces(text: string): readonly ShellWord[] {

@@ -477,6 +477,8 @@ export function forkProcess(
     jobs: [],
     ...overrides,
   }
+  const { ERR } = parent.traps
+  if (ERR && parent.options.includes('errtrace')) child.traps = { ...child.traps, ERR }
   run.processes.push(child)
   return child
 }

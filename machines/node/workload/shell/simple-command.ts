@@ -71,7 +71,8 @@ export function runSimpleCommand(
   if (body !== undefined && process.frames.at(-1)?.is !== 'errexit') pushShellStackFrames(process, { is: 'errexit' })
   const isSpecial = SPECIAL_BUILTINS.has(name) && process.dialect !== 'bash'
   if (saved.length > 0 && argv.length > 0 && (!isSpecial || (name === 'exec' && argv.length > 1))) {
-    pushShellStackFrames(process, { is: 'assigned', saved })
+    const temporary = saved.filter((variable) => name !== 'export' || !argv.includes(variable.name))
+    pushShellStackFrames(process, { is: 'assigned', saved: temporary })
     for (const variable of saved) exportVariable(process, variable.name)
   }
   const { frames } = process

@@ -9,6 +9,8 @@ export type ShellWordPart =
   | ShellParameter
   | { readonly is: 'output'; readonly of: ShellScript; readonly quoted: boolean }
   | { readonly is: 'arithmetic'; readonly expression: ShellWord; readonly quoted: boolean }
+  /** A word that is expanded as in an assignment. */
+  | { readonly is: 'value'; readonly word: ShellWord }
   | UnsupportedSyntax
 export type ShellWord = readonly ShellWordPart[]
 

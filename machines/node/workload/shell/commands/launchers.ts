@@ -1,7 +1,7 @@
 /** Programs that run other programs: shells, script files, `env`, `nohup` and `busybox`; also `printenv` and `pwd`. */
 
 import { getOwnProperty } from '#base/collections/own-property'
-import { findMountForPath } from '../../files.ts'
+import { findMountForPath, getFileEntry } from '../../files.ts'
 import { assumeDialect, selectDialect } from '../dialect.ts'
 import { checkShellLimit, consumeShellStepBudgetForText, UnsupportedScriptError } from '../limits.ts'
 import { parseShellArguments } from '../options.ts'
@@ -116,7 +116,7 @@ function launch(
 ): ShellCommandOutcome {
   const target = needsChild(process) ? forkProcess(run, process, {}) : process
   if (target.isShell) Object.assign(target, { title: argv.join(' '), frames: [] })
-  Object.assign(target, INITIAL_SHELL_STATE, state)
+  Object.assign(target, INITIAL_SHELL_STATE, { traps: keepIgnoredSignals(target) }, state)
   if (target.isShell) initializeShell(run, target)
   pushShellStackFrames(target, frame)
   return target === process ? undefined : { on: 'child', pid: target.pid }
@@ -143,11 +143,25 @@ export function loadScript(run: ShellRunContext, text: string, dialect: ShellDia
   return createShellScriptStackFrame(parseShellScript(text, dialect, (syntax) => assumeDialect(run, dialect, syntax)))
 }
 
+/** The image's own profiles are unknown, like its environment. Those that the pod supplies must not be skipped silently. */
+function rejectStartupFiles(
+  { run, process }: ShellCommandInvocation,
+  dialect: ShellDialect,
+  options: readonly string[],
+): void {
+  const { HOME, BASH_ENV } = process.variables
+  if (dialect === 'bash' && BASH_ENV) throw new UnsupportedScriptError('BASH_ENV')
+  const profiles = ['/etc/profile', '/etc/profile.d', `${HOME}/.profile`, `${HOME}/.bash_profile`]
+  if (options.includes('login') && profiles.some((path) => getFileEntry(run.files, path) !== undefined))
+    throw new UnsupportedScriptError('the profile of a login shell')
+}
+
 function runShell(invocation: ShellCommandInvocation): ShellCommandOutcome {
   const { argv, run, process } = invocation
   const [name = 'sh', ...args] = argv
   const dialect = selectDialect(name, run.image)
   const { options, operands } = parseShellArguments(args, dialect)
+  rejectStartupFiles(invocation, dialect, options)
   const [first, ...rest] = operands
   const start = (text: string, parameters: readonly string[]): ShellCommandOutcome => {
     const frame = loadScript(run, text, dialect)
