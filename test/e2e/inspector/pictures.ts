@@ -1,10 +1,10 @@
-/** `npm run pictures`: the README's animation and the screenshots in the guides. */
+/** `npm run pictures`: the README's animations and the screenshots in the guides. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { chromium, type Page } from 'playwright-core'
+import { chromium, type Locator, type Page } from 'playwright-core'
 import UPNG from 'upng-js'
 import { renderPlaygroundPage } from '#cli/inspector/page'
 import type { Lesson } from '#cli/inspector/protocol'
@@ -16,6 +16,7 @@ import { listChanges } from '#inspection/changes/changes'
 import { recordTrace } from '#inspection/recorder'
 import { CHROMIUM } from '#test/support/chromium'
 import { createScenarioSource, KNOWN_FAILURES } from './failures.ts'
+import { getArrowLabel, inspectModel, README_MODEL, waitForState, writeReadmeModel } from './models.ts'
 import { listNotes } from './notes.ts'
 
 const PICTURES = 'docs/guides/pictures'
@@ -67,6 +68,49 @@ async function recordWalkthrough(page: Page, file: string): Promise<Frame[]> {
   // A viewer that does not animate shows the first frame, so that is the complete picture of the second step.
   const first = (2 * FLOW_MS) / FRAME_MS - 1
   return [...frames.slice(first), ...frames.slice(0, first)]
+}
+
+/** Screenshots leave out the mouse pointer. */
+const POINTER = `<svg id="pointer" width="22" height="30" style="position: fixed; pointer-events: none">
+  <path d="M1 1V23L6.5 18L10.5 27L14.5 25L10.5 16.5H18Z" fill="#1c2738" stroke="#fff" stroke-width="1.5"/></svg>`
+const POINTER_FRAMES = 7
+const HOVER_MS = 500
+
+/** Takes three events of the README's model and goes back to its start, which closes the loop. */
+async function recordModel(page: Page, folder: string): Promise<Frame[]> {
+  const frames: Frame[] = []
+  const addFrame = async (durationMs: number) => frames.push({ png: await page.screenshot(), durationMs })
+  const pointer = { x: 600, y: 300 }
+  const clickAndWait = async (target: Locator, state: string) => {
+    const { x = 0, y = 0, width = 0, height = 0 } = (await target.boundingBox()) ?? {}
+    for (let remaining = POINTER_FRAMES; remaining > 0; remaining--) {
+      pointer.x += (x + 0.7 * width - pointer.x) / remaining
+      pointer.y += (y + 0.7 * height - pointer.y) / remaining
+      await page.evaluate(`document.getElementById('pointer').style.inset = '${pointer.y}px auto auto ${pointer.x}px'`)
+      if (remaining === 1) await target.hover()
+      await addFrame(remaining === 1 ? HOVER_MS : FRAME_MS)
+    }
+    await target.click()
+    await waitForState(page, state)
+    await addFrame(READING_MS)
+  }
+  writeReadmeModel(folder)
+  const { url, close } = await inspectModel(folder, README_MODEL)
+  try {
+    await page.emulateMedia({ reducedMotion: 'reduce' })
+    await page.setViewportSize({ width: 1_280, height: 720 })
+    await page.goto(url)
+    await waitForState(page, 'serving')
+    await page.evaluate(`document.body.insertAdjacentHTML('beforeend', ${JSON.stringify(POINTER)})`)
+    await clickAndWait(getArrowLabel(page, 'deployBadImage'), 'stalled')
+    await clickAndWait(getArrowLabel(page, 'rollBack'), 'serving')
+    await clickAndWait(getArrowLabel(page, 'stop'), 'stopped')
+    await clickAndWait(page.getByLabel('Go back to step 0'), 'serving')
+  } finally {
+    close()
+  }
+  // A viewer that does not animate shows the first frame, so that is the result of the first event.
+  return [...frames.slice(POINTER_FRAMES), ...frames.slice(0, POINTER_FRAMES)]
 }
 
 async function photographMap(page: Page, file: string): Promise<Frame> {
@@ -121,6 +165,7 @@ const browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--disa
 try {
   const page = await browser.newPage({ viewport: VIEWPORT })
   writePng('inspector.png', await recordWalkthrough(page, join(folder, 'playground.html')))
+  writePng('inspector-model.png', await recordModel(page, folder))
   writePng('inspector-map.png', [await photographMap(page, join(folder, 'report.html'))])
   await photographFailure(page, folder)
   writePng('check-report.png', [await photographCheck(page, join(folder, 'check.html'))])
