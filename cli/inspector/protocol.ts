@@ -117,7 +117,7 @@ export interface ModelSummary {
   readonly paths?: readonly ModelPathSummary[]
   /** The index in `paths` of the path that the trace shows. Absent if the user has taken other events. */
   readonly tracedPath?: number | undefined
-  /** The lines that the terminal prints if the traced path does not pass. */
+  /** The lines that the terminal prints if the traced path does not pass, without its steps and its chart. */
   readonly failure?: readonly string[] | undefined
   /** The traced path as source code, which is a value for the option `paths`. */
   readonly pathSource?: string

@@ -9,9 +9,10 @@ import type { Diagnostic } from '#testing/engine/verdict'
 import { toCoverageOverlay } from '#testing/model/coverage'
 import { listTakenTransitions } from '#testing/model/next-steps'
 import { formatModelEvent, formatSnapshot, type PlannedPath, type PlannedStep } from '#testing/model/path'
-import { createPathOverlay } from '#testing/model/path-chart'
+import { createPathOverlay, formatPathChart } from '#testing/model/path-chart'
 import { judgePathResults, type ModelRunner } from '#testing/model/run-model'
-import type { PathOutcome } from '#testing/model/run-path'
+import { formatPathSteps, type PathOutcome } from '#testing/model/run-path'
+import type { ModelPlan } from '#testing/model/test-plan'
 import type { ModelPathSummary, RecordedModelStep } from '../inspector/protocol.ts'
 import { filterText, redactSecretObject, redactSecrets } from '../output/filter.ts'
 import { formatFailure, formatWarningsAndUnchecked } from '../output/verdict.ts'
@@ -47,11 +48,14 @@ export function describeModelRun(
   })
   // A run that does not pass ends early, and then stands for the paths that begin with its steps.
   const tracedPath = plan.paths.findIndex((planned) => planned.at(verdict.ok ? -1 : path.length - 1) === path.at(-1))
-  const lines = failure ? formatPathFailure(machine.id, outcome, failure) : formatWarningsAndUnchecked(verdict)
+  const lines = failure ? formatPathFailure(plan, outcome, failure) : formatWarningsAndUnchecked(verdict)
   const problem = failure ?? verdict.inconclusive[0]
   const summary = {
     statechart: describeStatechart(machine),
-    overlay: { ...(failure && createPathOverlay(plan, path)), ...toCoverageOverlay(machine, runner.getCoverage()) },
+    overlay: {
+      ...(failure && createPathOverlay(plan, path, failure.property)),
+      ...toCoverageOverlay(machine, runner.getCoverage()),
+    },
     paths: plan.paths.map((planned) => summarizePath(runner, planned)),
     pathSource: redactSecrets(formatPathSource(plan.test, path)),
     ...(tracedPath >= 0 && { tracedPath }),
@@ -60,8 +64,16 @@ export function describeModelRun(
   return { model: { summary, steps }, ...(problem && { failure: toRecordedFailure(machine.id, problem) }) }
 }
 
-function formatPathFailure(name: string, { cluster, faults = [] }: PathOutcome, failure: Diagnostic): string[] {
-  return formatFailure(name, { ...(cluster ? explainFailure(cluster, failure) : failure), faults })
+function formatPathFailure(
+  plan: ModelPlan,
+  { cluster, path, faults = [] }: PathOutcome,
+  failure: Diagnostic,
+): string[] {
+  const explained = cluster ? explainFailure(cluster, failure) : failure
+  // The page draws the steps and the chart. As text, they would push the cause out of view.
+  const drawn = new Set([...formatPathSteps(path), ...formatPathChart(plan, path)])
+  const details = explained.details.filter((line) => !drawn.has(line))
+  return formatFailure(plan.test.machine.id, { ...explained, details, faults })
 }
 
 function summarizePath(runner: ModelRunner, path: PlannedPath): ModelPathSummary {

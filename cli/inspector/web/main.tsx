@@ -157,6 +157,8 @@ function Page({ config, source, speed, faults, terminal, error, ...chosen }: Pag
   const views = listViews(config, trace)
   const view = views.find((id) => id === selection.view) ?? views[0]
   const props = useDefaultSelection(chosen, view)
+  // The verdict of a live model is that of one path, and a banner would seem to judge the whole model.
+  const hasVerdict = view !== 'findings' && (config.model === undefined || config.source === 'report')
   const isObjectUnknown = selection.object !== undefined && !trace.objects.has(selection.object)
   const question = ['findings', 'model', 'summary', 'statecharts'].includes(view) ? undefined : findQuestion(props)
   return (
@@ -188,12 +190,8 @@ function Page({ config, source, speed, faults, terminal, error, ...chosen }: Pag
         </pre>
       )}
       {isObjectUnknown && view !== 'objects' && <p class="banner">This run has no object {selection.object}.</p>}
-      {view !== 'findings' && (
-        <VerdictBanner
-          {...props}
-          caveats={config.caveats ?? []}
-          hasDetails={view === 'summary' || (view === views[0] && view !== 'model')}
-        />
+      {hasVerdict && (
+        <VerdictBanner {...props} caveats={config.caveats ?? []} hasDetails={view === views[0] || view === 'summary'} />
       )}
       {config.lessons && <LessonBar {...props} source={source} titles={config.lessons} />}
       <div class="split">

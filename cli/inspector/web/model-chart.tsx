@@ -19,7 +19,7 @@ const takeEvent = (runner: ModelRunner, { name, sample, label }: EnabledModelEve
   runner.run({ type: 'take-event', name, sample }, `Running ${label}`)
 
 function createOverlay({ model, trace }: ModelProps, current: TracedModelStep | undefined): StatechartOverlay {
-  const { coveredStates = [], coveredTransitions = [] } = model.overlay
+  const { coveredStates = [], coveredTransitions = [], failedStates = [] } = model.overlay
   const passed = trace.modelSteps.filter(({ status }) => status === 'passed')
   const failed = trace.modelSteps.find(({ status }) => status === 'failed')
   return {
@@ -27,7 +27,7 @@ function createOverlay({ model, trace }: ModelProps, current: TracedModelStep | 
     takenTransitions: current?.transitions ?? [],
     coveredStates: [...coveredStates, ...passed.flatMap(({ states }) => states)],
     coveredTransitions: [...coveredTransitions, ...passed.flatMap(({ transitions }) => transitions)],
-    failedStates: failed?.states ?? [],
+    failedStates,
     failedTransitions: failed?.transitions ?? [],
   }
 }

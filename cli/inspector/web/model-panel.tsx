@@ -25,6 +25,9 @@ export function ModelPanel(props: ModelProps) {
 
 const ModelMap = (props: PanelProps) => <SystemMap {...props} {...useFlow(props)} />
 
+/** Returns the column at which a wrapped line continues: after its indentation and a label such as `Because:`. */
+const measureIndent = (line: string): number => /^ *([\w ]{1,12}: +)?/.exec(line)?.[0].length ?? 0
+
 function Failure({ model, trace }: ModelProps) {
   if (model.failure === undefined) return null
   const [message, ...details] = model.failure.flatMap((text) => text.split('\n'))
@@ -33,7 +36,7 @@ function Failure({ model, trace }: ModelProps) {
     <section class="verdict" aria-label="Cause" role="alert" data-status={VERDICT_LABELS[status]} tabIndex={0}>
       <h3 class="wrap">{message}</h3>
       {details.map((line) => (
-        <pre>{line}</pre>
+        <pre style={{ '--indent': `${measureIndent(line)}ch` }}>{line}</pre>
       ))}
     </section>
   )

@@ -3,7 +3,14 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { renderStateMark, type StateMark } from '#runtime/diagrams/statechart/marks'
 import { formatVirtualTime } from '#runtime/options/duration'
 import type { VerdictStatus } from '#runtime/verdict'
-import { findModelStepIndex, goBack, hasActors, type ModelProps, showModelStep } from './model-state.ts'
+import {
+  findModelStepIndex,
+  formatEnteredState,
+  goBack,
+  hasActors,
+  type ModelProps,
+  showModelStep,
+} from './model-state.ts'
 import { usePaging } from './paged.tsx'
 
 const PATHS_PER_PAGE = 100
@@ -50,14 +57,14 @@ export function ModelSteps(props: ModelProps) {
         {model.pathSource && <CopyPath key={model.pathSource} source={model.pathSource} />}
       </div>
       <ol ref={useScrollToCurrent(current)} class="scroll">
-        {trace.modelSteps.map(({ event, state, status, startMs }, index) => (
+        {trace.modelSteps.map(({ event, status, startMs }, index) => (
           <li key={index}>
             <button class="row" aria-current={index === current} onClick={() => select(showModelStep(trace, index))}>
               <StatusIcon status={status} />
               <span class="wrap grow">
-                <b>{event}</b> <small>→ {state}</small>
+                {hasActors(trace) && <time>{formatVirtualTime(startMs)}</time>}
+                <b>{event}</b> <small>→ {formatEnteredState(trace, index)}</small>
               </span>
-              {hasActors(trace) && <time>{formatVirtualTime(startMs)}</time>}
             </button>
             {runner && (
               <button

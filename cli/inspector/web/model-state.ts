@@ -50,6 +50,13 @@ export function findModelStepIndex({ trace, step }: PanelProps): number {
   return Math.max(0, index)
 }
 
+/** Names the state after a step. Of several parallel regions, only those that the step has changed are named. */
+export function formatEnteredState({ modelSteps }: ClusterTrace, index: number): string {
+  const { state = '', states = [] } = modelSteps[index] ?? {}
+  const entered = states.filter((path) => !modelSteps[index - 1]?.states.includes(path))
+  return entered.join(', ') || state
+}
+
 /** Selects the end of a model's step, where the map shows its result. */
 export function showModelStep(trace: ClusterTrace, index: number): InspectorSelection {
   const nextStart = trace.modelSteps[index + 1]?.step ?? trace.steps.length

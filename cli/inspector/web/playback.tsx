@@ -4,7 +4,7 @@ import { shortenAddress } from '#inspection/labels'
 import { listSummaryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost } from '#inspection/trace'
 import { formatVirtualTime } from '#runtime/options/duration'
-import { findModelStepIndex, showModelStep } from './model-state.ts'
+import { findModelStepIndex, formatEnteredState, showModelStep } from './model-state.ts'
 import type { TraceSource } from './sources.ts'
 import { isByMessage, type PanelProps } from './state.ts'
 
@@ -194,7 +194,7 @@ function StateLane({ toPercent, ...props }: PanelProps & { toPercent: (step: num
           aria-current={index === current}
           onClick={() => select(showModelStep(trace, index))}
         >
-          {state}
+          {formatEnteredState(trace, index)}
         </button>
       ))}
     </div>

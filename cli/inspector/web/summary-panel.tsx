@@ -4,6 +4,7 @@ import { listSummaryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace'
 import { formatRoundedDuration, formatVirtualTime } from '#runtime/options/duration'
 import type { ScriptStep } from '../protocol.ts'
+import { hasActors } from './model-state.ts'
 import { getTimeColumnStyle, type PanelProps, VERDICT_LABELS } from './state.ts'
 import { TraceTimeline } from './timeline-view.tsx'
 import { findQuestion, WhyPanel } from './why-panel.tsx'
@@ -29,12 +30,14 @@ export function VerdictBanner({
   if (marker?.verdict === undefined) return null
   const status = VERDICT_LABELS[marker.verdict.status]
   const [message, ...details] = marker.text.split('\n')
+  // The Model view shows the details itself, and needs the room.
+  const isModel = trace.modelSteps.length > 0
   return (
     <section class="verdict" role={status === 'PASS' ? 'status' : 'alert'} data-status={status}>
       <div>
         <strong>{status}</strong> <b class="clip">{marker.verdict.name}</b>{' '}
         <span class={hasDetails ? 'wrap grow' : 'clip'}>{status !== 'PASS' && message}</span>
-        {status === 'FAIL' && (
+        {status === 'FAIL' && hasActors(trace) && (
           <button
             class="link"
             onClick={() => select({ view: 'summary', step: String(marker.step), object: undefined })}
@@ -43,9 +46,9 @@ export function VerdictBanner({
           </button>
         )}
       </div>
-      {hasDetails && details.length > 0 && <pre tabIndex={0}>{details.join('\n')}</pre>}
+      {hasDetails && !isModel && details.length > 0 && <pre tabIndex={0}>{details.join('\n')}</pre>}
       {hasDetails && caveats.length > 0 && (
-        <details open={status !== 'FAIL'}>
+        <details open={status === 'INCONCLUSIVE' || (status === 'PASS' && !isModel)}>
           <summary>Coverage, warnings and assumptions</summary>
           <pre tabIndex={0}>{caveats.join('\n')}</pre>
         </details>

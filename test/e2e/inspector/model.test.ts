@@ -91,7 +91,7 @@ test("a path that is clicked together in the README's model runs in vitest", { t
   await path.getByLabel('passed').waitFor()
   await click(page, 'Summary')
   await expectText(getRegion(page, 'Steps')).toMatch(/stop → stopped.*scale.*start → serving/)
-  await expectText(getRegion(page, 'Timeline')).toMatch(/Model.*serving.*stopped.*serving.*Nodes/s)
+  await expectText(getRegion(page, 'Timeline')).toMatch(/Model.*awaiting serving.*stopped.*serving.*Nodes/s)
 })
 
 test('a report shows the failing path with its cause, and cannot run events', async (context) => {
@@ -103,6 +103,7 @@ test('a report shows the failing path with its cause, and cannot run events', as
   const page = await openPage(context, pathToFileURL(report).href)
   await waitForState(page, 'serving')
   await expectText(getRegion(page, 'Cause')).toContain('registry.invalid')
+  expect(await getRegion(page, 'Cause').textContent()).not.toMatch(/Steps and|Statechart/)
   await expectText(getRegion(page, 'Paths')).toContain('1 failed, 1 passed')
   expect(await page.locator('.enabled, .model-event, .go-back, .model-paths button').count()).toBe(0)
   await getRegion(page, 'Current path').getByText('deployBadImage').click()

@@ -98,7 +98,7 @@ async function recordModel(page: Page, folder: string): Promise<Frame[]> {
   const { url, close } = await inspectModel(folder, README_MODEL)
   try {
     await page.emulateMedia({ reducedMotion: 'reduce' })
-    await page.setViewportSize({ width: 1_280, height: 720 })
+    await page.setViewportSize({ width: 1_280, height: 660 })
     await page.goto(url)
     await waitForState(page, 'serving')
     await page.evaluate(`document.body.insertAdjacentHTML('beforeend', ${JSON.stringify(POINTER)})`)

@@ -4,6 +4,7 @@ import { formatStatePath, listStateNodes, listTransitions } from '#runtime/cover
 import {
   describeStatechart,
   formatTransitionLabel,
+  isWithinState,
   listActiveStatePaths,
   listTransitionDefinitions,
 } from '#runtime/diagrams/statechart/model'
@@ -12,10 +13,16 @@ import { toCoverageOverlay } from './coverage.ts'
 import { listActiveKeys, type PlannedPath, type PlannedStep } from './path.ts'
 import type { ModelPlan } from './test-plan.ts'
 
-/** Marks the states in which a failing path ends, highlights its transitions, and ticks the states on its way. */
-export function createPathOverlay(plan: ModelPlan, path: PlannedPath): StatechartOverlay {
+/**
+ * Marks the states in which a failing path ends, highlights its transitions, and ticks the states on its way.
+ *
+ * @param property The check that failed. If it belongs to one state, the states of other regions are not marked.
+ */
+export function createPathOverlay(plan: ModelPlan, path: PlannedPath, property: string): StatechartOverlay {
   const { coveredStates = [], coveredTransitions = [] } = toCoverageOverlay(plan.test.machine, plan.getCoverage([path]))
-  const failedStates = listActiveStatePaths((path.at(-1) as PlannedStep).state.value)
+  const active = listActiveStatePaths((path.at(-1) as PlannedStep).state.value)
+  const mismatched = active.filter((state) => isWithinState(state, property))
+  const failedStates = mismatched.length > 0 ? mismatched : active
   return { coveredStates, takenTransitions: coveredTransitions, failedStates }
 }
 

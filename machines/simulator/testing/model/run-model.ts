@@ -245,7 +245,7 @@ export class ModelRunner {
       details: [...failure.details, ...origin, ...formatPathChart(plan, path)],
       events: path.slice(1).map(({ event }) => event),
       faults,
-      overlay: createPathOverlay(plan, path),
+      overlay: createPathOverlay(plan, path, failure.property),
       ...(cluster !== undefined && { recording: cluster.recording }),
     }))
   }

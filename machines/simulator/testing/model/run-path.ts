@@ -144,9 +144,10 @@ function formatStep(step: PlannedStep, index: number): string {
   return `  ${index}. ${event}: ${state}${remark}`
 }
 
+export const formatPathSteps = (path: PlannedPath): string[] => ['Steps and expected states:', ...path.map(formatStep)]
+
 function addStepsToDiagnostics(result: RunResult, path: PlannedPath): RunResult {
-  const steps = path.map(formatStep)
-  const add = (each: Diagnostic) => ({ ...each, details: ['Steps and expected states:', ...steps, ...each.details] })
+  const add = (each: Diagnostic) => ({ ...each, details: [...formatPathSteps(path), ...each.details] })
   return { ...result, failures: result.failures.map(add), inconclusive: result.inconclusive.map(add) }
 }
 

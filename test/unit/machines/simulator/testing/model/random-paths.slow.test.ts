@@ -304,3 +304,18 @@ it('types each action and arbitrary by its event', async () => {
   // @ts-expect-error The machine has no such event.
   await expect(runModel({ ...createTest(), events: { close: ignore } })).rejects.toThrow('no action')
 })
+
+it.each([
+  ['door.open', ['door.open']],
+  ['door', ['door.open']],
+  ['*', ['door.open', 'lamp.on']],
+])('marks only the regions that the failed condition %s is about', async (key, failedStates) => {
+  const regions = { door: { initial: 'open', states: { open: {} } }, lamp: { initial: 'on', states: { on: {} } } }
+  const { failures } = await runModel({
+    machine: createMachine({ type: 'parallel', states: regions, on: { wait: {} } }),
+    setup: () => ({}),
+    events: { wait: () => undefined },
+    states: { '*': () => true, [key]: () => false },
+  })
+  expect(failures[0]?.overlay.failedStates).toEqual(failedStates)
+})
