@@ -62,8 +62,9 @@ export function ModelSteps(props: ModelProps) {
             <button class="row" aria-current={index === current} onClick={() => select(showModelStep(trace, index))}>
               <StatusIcon status={status} />
               <span class="wrap grow">
+                <b>{event}</b>
                 {hasActors(trace) && <time>{formatVirtualTime(startMs)}</time>}
-                <b>{event}</b> <small>→ {formatEnteredState(trace, index)}</small>
+                <small>→ {formatEnteredState(trace, index)}</small>
               </span>
             </button>
             {runner && (
