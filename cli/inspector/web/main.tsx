@@ -157,8 +157,10 @@ function Page({ config, source, speed, faults, terminal, error, ...chosen }: Pag
   const views = listViews(config, trace)
   const view = views.find((id) => id === selection.view) ?? views[0]
   const props = useDefaultSelection(chosen, view)
-  // The verdict of a live model is that of one path, and a banner would seem to judge the whole model.
-  const hasVerdict = view !== 'findings' && (config.model === undefined || config.source === 'report')
+  // A live model has run one path, and a banner would seem to judge all of them. It only says what was not checked.
+  const isLiveModel = config.model !== undefined && config.source === 'live'
+  const isInconclusive = trace.markers.at(-1)?.verdict?.status === 'inconclusive'
+  const hasVerdict = view !== 'findings' && (!isLiveModel || isInconclusive)
   const isObjectUnknown = selection.object !== undefined && !trace.objects.has(selection.object)
   const question = ['findings', 'model', 'summary', 'statecharts'].includes(view) ? undefined : findQuestion(props)
   return (

@@ -25,8 +25,8 @@ export function ModelPanel(props: ModelProps) {
 
 const ModelMap = (props: PanelProps) => <SystemMap {...props} {...useFlow(props)} />
 
-/** Returns the column at which a wrapped line continues: after its indentation and a label such as `Because:`. */
-const measureIndent = (line: string): number => /^ *([\w ]{1,12}: +)?/.exec(line)?.[0].length ?? 0
+/** Returns the column at which a wrapped line continues: after its indentation and a time or a label such as `Because:`. */
+const measureIndent = (line: string): number => /^ *([\w ]{1,12}: +|\S+ {2})?/.exec(line)?.[0].length ?? 0
 
 function Failure({ model, trace }: ModelProps) {
   if (model.failure === undefined) return null

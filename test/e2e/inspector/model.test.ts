@@ -60,6 +60,7 @@ test("a path that is clicked together in the README's model runs in vitest", { t
   await waitForState(page, 'serving')
   expect(await page.locator('.enabled text').allTextContents()).toEqual(['deployBadImage', 'stop'])
   expect(await page.getByLabel('kubectl command').count()).toBe(0)
+  expect(await page.locator('.verdict').count()).toBe(0)
   await getArrowLabel(page, 'deployBadImage').click()
   await waitForState(page, 'stalled')
   await expectText(getRegion(page, 'Map').locator('.pod.bad')).toContain('Pull')
