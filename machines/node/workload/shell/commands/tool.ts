@@ -12,7 +12,7 @@ interface OptionTypes {
   readonly command: readonly string[]
 }
 
-interface ToolOption {
+export interface ToolOption {
   readonly type: keyof OptionTypes
   /** Each way to write the option, such as `-n` and `--lines`. */
   readonly spellings: readonly string[]
