@@ -96,8 +96,10 @@ export function formatRedactedEvent({ event }: PlannedStep): string {
 }
 
 /** Tells the output filter of the Secret objects in a payload, which may never reach a cluster. */
-function registerSecrets(value: unknown): void {
-  if (typeof value !== 'object' || value === null) return
-  if (isRecord(value) && value['kind'] === 'Secret') redactSecretObject({ metadata: {}, ...value } as ApiObject)
-  for (const field of Object.values(value)) registerSecrets(field)
+function registerSecrets(value: unknown, visited = new Set<object>()): void {
+  // A payload can have cycles, as the reference to an actor does.
+  if (typeof value !== 'object' || value === null || visited.has(value)) return
+  visited.add(value)
+  if (isRecord(value) && value['kind'] === 'Secret') redactSecretObject({ ...value, metadata: {} } as ApiObject)
+  for (const field of Object.values(value)) registerSecrets(field, visited)
 }

@@ -2,7 +2,12 @@
 import { useMemo, useState } from 'preact/hooks'
 import { getChangeFlow, getMessageFlow } from '#inspection/flows'
 import { shortenAddress } from '#inspection/labels'
-import { isWithinState, type Statechart, type StatechartTransition } from '#runtime/diagrams/statechart/model'
+import {
+  isWithinState,
+  listFalseGuards,
+  type Statechart,
+  type StatechartTransition,
+} from '#runtime/diagrams/statechart/model'
 import { isDrawnWhole } from '#runtime/diagrams/statechart/outline'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
 import { formatVirtualTime } from '#runtime/options/duration'
@@ -96,7 +101,6 @@ function ActiveStatechart({ trace, step, select }: Pick<PanelProps, 'trace' | 's
   const listed = (moves.length > 0 ? moves : taken).slice(-MAX_LISTED_TRANSITIONS)
   const decisive = findDecisiveTransition(statechart, moves.length > 0 ? moves : taken)
   const focus = opened?.step === step ? opened.focus : decisive && findEnclosingState(statechart, decisive)
-  const getName = (path: string) => statechart.states.find((state) => state.path === path)?.name
   return (
     <>
       <div class="caption">
@@ -119,14 +123,28 @@ function ActiveStatechart({ trace, step, select }: Pick<PanelProps, 'trace' | 's
       />
       <ol class="taken-transitions" aria-label="Transitions taken">
         {listed.length === 0 && <li class="muted">{label}: no transition</li>}
-        {listed.map(({ source, targets, trigger, guard, actions }) => (
-          <li>
-            {getName(source)} {targets.length > 0 && <b>→ {targets.map(getName).join(', ')}</b>}{' '}
-            <span class="muted">{trigger}</span> {guard && <mark>[{guard}]</mark>}{' '}
-            {targets.length === 0 && actions.length > 0 && <span class="muted">/ {actions.join(', ')}</span>}
-          </li>
+        {listed.map((transition) => (
+          <TakenTransition statechart={statechart} transition={transition} />
         ))}
       </ol>
     </>
+  )
+}
+
+function TakenTransition({ statechart, transition }: { statechart: Statechart; transition: StatechartTransition }) {
+  const { source, targets, trigger, guard, actions } = transition
+  const getName = (path: string) => statechart.states.find((state) => state.path === path)?.name
+  const falseGuards = listFalseGuards(statechart, transition).map((name) => `[${name}]`)
+  return (
+    <li>
+      {getName(source)} {targets.length > 0 && <b>→ {targets.map(getName).join(', ')}</b>}{' '}
+      <span class="muted">{trigger}</span> {guard && <mark>[{guard}]</mark>}{' '}
+      {falseGuards.length > 0 && (
+        <span class="muted">
+          {falseGuards.join(', ')} {falseGuards.length === 1 ? 'was' : 'were'} false{' '}
+        </span>
+      )}
+      {targets.length === 0 && actions.length > 0 && <span class="muted">/ {actions.join(', ')}</span>}
+    </li>
   )
 }

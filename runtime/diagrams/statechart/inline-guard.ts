@@ -18,20 +18,31 @@ export function readGuardCondition(source: string): string | undefined {
   const { parameters = '', body = '' } = FUNCTION.exec(line)?.groups ?? {}
   const expression = body.startsWith('{') ? ONLY_RETURN.exec(body)?.groups?.['expression'] : body
   if (!expression) return undefined
-  const condition = expression
-    .split(STRING)
-    .map((part, i) => (i % 2 === 0 ? simplifyCode(part, parameters) : part))
-    .join('')
-    .trim()
+  const code = mapCode(expression, (part) => undoTranspilation(part, parameters))
+  const condition = removeContextPrefix(code, parameters).trim()
   return condition.length <= MAX_CONDITION_LENGTH ? condition : undefined
 }
 
-/** Removes `context.`, and what transpilers have added. */
-function simplifyCode(code: string, parameters: string): string {
-  const contextName = /\bcontext: ?(\w+)/.exec(parameters)?.[1] ?? 'context'
+/** Edits the parts of an expression that are outside its strings. */
+const mapCode = (expression: string, edit: (code: string) => string): string =>
+  expression
+    .split(STRING)
+    .map((part, i) => (i % 2 === 0 ? edit(part) : part))
+    .join('')
+
+function undoTranspilation(code: string, parameters: string): string {
   return code
     .replaceAll(/(?<![\w$)\]])\(0, ?([\w$.]+)\)(?=\()/g, '$1')
     .replaceAll(MODULE_OBJECT, (match, name: string) => (parameters.includes(name) ? match : ''))
-    .replaceAll(new RegExp(String.raw`(?<![\w$.])${contextName}\??\.(?=[\w$])`, 'g'), '')
     .replaceAll(/\bvoid 0\b/g, 'undefined')
+}
+
+/** A field keeps its `context.` if a variable has the same name, or `context.id === id` would become `id === id`. */
+function removeContextPrefix(expression: string, parameters: string): string {
+  const contextName = /\bcontext: ?(\w+)/.exec(parameters)?.[1] ?? 'context'
+  const field = new RegExp(String.raw`(?<![\w$.])${contextName}\??\.([\w$]+)`, 'g')
+  const variables = new Set(expression.replaceAll(STRING_OR_COMMENT, ' ').match(/(?<![\w$.])[\w$]+/g))
+  return mapCode(expression, (code) =>
+    code.replaceAll(field, (match, name: string) => (variables.has(name) ? match : name)),
+  )
 }

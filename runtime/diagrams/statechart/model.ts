@@ -57,6 +57,8 @@ export interface StatechartTransition {
   readonly targets: readonly string[]
   /** Its `meta.label`, or the event type, `after 10 s`, `done` or `error: fetch`. Empty for an eventless transition. */
   readonly trigger: string
+  /** The trigger that a `meta.label` has replaced. @internal */
+  readonly replacedTrigger?: string
   /** The guard's name or short condition; `else` for the unguarded fallback after guarded transitions. */
   readonly guard: string | undefined
   readonly actions: readonly string[]
@@ -77,11 +79,14 @@ export function describeStatechart(machine: AnyStateMachine): Statechart {
       const isFallback = isAlternative && previous.guard !== undefined
       const isTrigger = (name: string) =>
         [name, `xstate.after.${name}.${transition.source.id}`].includes(transition.eventType)
+      const trigger = formatTrigger(transition)
+      const label: unknown = transition.meta?.label
       return {
         id,
         source: getStatePath(transition.source),
         targets: (transition.target ?? []).map(getStatePath),
-        trigger: typeof transition.meta?.label === 'string' ? transition.meta.label : formatTrigger(transition),
+        trigger,
+        ...(typeof label === 'string' && { trigger: label, replacedTrigger: trigger }),
         guard: transition.guard === undefined ? (isFallback ? 'else' : undefined) : formatGuard(transition.guard),
         actions: formatActions(transition.actions),
         description: transition.description,
@@ -177,13 +182,13 @@ function formatInlineGuard(guard: unknown, isOperand: boolean): string {
 }
 
 /** Lists the guards that were false if an `else` transition was taken. It is empty for any other transition. */
-export function listFalseGuards(
-  { transitions }: Statechart,
-  { id, guard, source, trigger }: StatechartTransition,
-): string[] {
-  if (guard !== 'else') return []
+export function listFalseGuards({ transitions }: Statechart, fallback: StatechartTransition): string[] {
+  if (fallback.guard !== 'else') return []
+  const getEvent = ({ replacedTrigger, trigger }: StatechartTransition) => replacedTrigger ?? trigger
   return transitions
-    .filter((other) => other.id < id && other.source === source && other.trigger === trigger)
+    .filter(
+      (other) => other.id < fallback.id && other.source === fallback.source && getEvent(other) === getEvent(fallback),
+    )
     .flatMap((other) => other.guard ?? [])
 }
 

@@ -16,6 +16,7 @@ import { click, closeBrowser, expectText, getRegion, listMapDefects, openPage, p
 const directory = createTempDirectory()
 /** The binding of a pod, in a cloud cluster with three control planes and more nodes than get a card. */
 let url: string
+let fallbackUrl: string
 
 async function write(name: string, trace: RecordedTrace): Promise<string> {
   await writeReport(trace, join(directory, name))
@@ -30,6 +31,8 @@ beforeAll(async () => {
   })
   const binding = listChanges(trace).find(({ label }) => label === 'bind to node-8')
   url = `${await write('large.html', trace)}#view=map&step=${binding?.step}&change=${binding?.id}`
+  const creation = listChanges(trace).find(({ key }) => key.startsWith('replicasets'))
+  fallbackUrl = url.replace(/step=.*/, `step=${creation?.step}&change=${creation?.id}`)
 })
 afterAll(closeBrowser)
 
@@ -66,6 +69,11 @@ test('a change travels from its writer to its watchers, in light and dark at bot
       await poll(() => listMapDefects(page)).toEqual([])
       expect(await page.evaluate(`getComputedStyle(document.querySelector('.leg .line')).stroke`)).toBe(accent)
     }
+})
+
+test('a fallback transition names the guards that were false', async (context) => {
+  const page = await openPage(context, fallbackUrl)
+  await expectText(page.getByLabel('Transitions taken')).toMatch(/\[else\] \[.+\] (was|were) false/)
 })
 
 test('the map moves unless motion is reduced, and Why follows its selection', async (context) => {

@@ -109,6 +109,12 @@ describe('the live inspector', () => {
     expect((await runModel({ ...model, paths: runInThisContext(pathSource) })).status).toBe('passed')
   })
 
+  test('takes a payload that has cycles, or a Secret without metadata', async () => {
+    const event = "{ type: 'open', child: createMachine({}), secret: { kind: 'Secret', metadata: null } }"
+    const { send } = await open(`{ ...door, traversal: { events: [${event}] } }`)
+    expect((await send(take('open'))).trace.modelSteps.at(-1)).toMatchObject({ state: 'open', status: 'passed' })
+  })
+
   test('a copied path has its payloads', async () => {
     const event = `{ type: 'open', 'a-b': [1n, NaN, undefined, "it's\\n"], at: new Date(5), by: new Map([[/a/, new Set([{}])]]) }`
     const { send, model } = await open(`{ ...door, traversal: { events: [${event}] } }`)

@@ -13,6 +13,8 @@ test.each([
   ['({ context }) => (0, _rules.isHeavy)(context)', 'isHeavy(context)'],
   ['({ context }) => context.url === "http://context.a"', 'url === "http://context.a"'],
   ['(_args) => _args.event.ok', '_args.event.ok'],
+  ['({ context }, { id }) => context.open && context.id === id', 'open && context.id === id'],
+  ['({ context, event }) => context.id === (event.id ?? "id")', 'id === (event.id ?? "id")'],
   ['a => a.event.ok', 'a.event.ok'],
   [`() => ${'a'.repeat(60)}`, 'a'.repeat(60)],
   [`() => ${'a'.repeat(61)}`, undefined],
@@ -50,4 +52,11 @@ test('only a fallback has false guards, which are those of its own event', () =>
 test('a transition after an unguarded one is no fallback', () => {
   const { transitions } = describeStatechart(createMachine({ on: { go: [{ actions: 'a' }, { actions: 'b' }] } }))
   expect(transitions.map(({ guard }) => guard)).toEqual([undefined, undefined])
+})
+
+test('labels do not decide which guards were false', () => {
+  const meta = { label: 'refuse' }
+  const on = { push: { guard: 'locked', meta }, pull: [{ guard: 'strong' }, { meta }] }
+  const statechart = describeStatechart(createMachine({ on }))
+  expect(statechart.transitions.flatMap((each) => listFalseGuards(statechart, each))).toEqual(['strong'])
 })
