@@ -94,6 +94,46 @@ test('generated faults break no bound', async () => {
   expect(await run(30, 30, { faults: ['pause'], seeds: 4, every: '10s' })).toMatch(/^passed/)
 })
 
+test('generated faults do not shorten the within of the target', async () => {
+  const states = { complete: { condition: complete, within: '10m' } } as const
+  expect(await run(30, 200, { states, within: '40s', faults: ['pause'], seeds: 3, every: '5s' })).toMatch(/^passed/)
+})
+
+test('assertions wait for the upper bound if no condition shows the change', async () => {
+  const states = { complete: (c: Cluster) => c.exists('jobs', 'work') }
+  const assertions = { complete: (c: Cluster) => expect(complete(c)).toBe(true) }
+  expect(await run(30, 30, { states, assertions, stableFor: 0 })).toMatch(/^passed/)
+})
+
+test('an assertion that advances time does not hide an early end', async () => {
+  const assertions = { running: (c: Cluster) => c.run('55s') }
+  expect(await run(120, 75, { assertions })).toMatch(/^inconclusive: .*overran the timer/s)
+  expect(await run(120, 122, { assertions })).toBe('passed: ')
+})
+
+test('an early target gets a warning if the condition of the state never turns false', async () => {
+  const states = { running: (c: Cluster) => c.exists('jobs', 'work') }
+  expect(await run(30, 5, { states })).toMatch(/^passed: WARN .*"running" \(30s\) was not confirmed/)
+  expect(await run(30, 30, { states })).toBe('passed: ')
+})
+
+test('an event is not sent once the timer has ended its state', async () => {
+  const paths = [[{ type: 'create' }, { type: 'cancel' }]]
+  const events = { cancel: (c: Cluster) => c.kubectl('delete job work') }
+  const assertions = { running: (c: Cluster) => c.run('30s') }
+  expect(await run(30, 30, { paths, events, assertions }, { cancel: 'absent' })).toMatch(/INCONCLUSIVE +a path overran/)
+})
+
+test('a target that is first seen after the upper bound does not pass', async () => {
+  const assertions = { running: (c: Cluster) => c.run('1m') }
+  expect(await run(30, 60, { assertions })).toMatch(/^inconclusive: .*overran the timer/s)
+})
+
+test('the upper bound counts from the end of a slow entering action', async () => {
+  const create = (c: Cluster) => [c.run('30s'), c.kubectl('create job work --image=busybox -- sleep 30')]
+  expect(await run(30, 30, { events: { create } })).toBe('passed: ')
+})
+
 test('a named delay of the first state, and the timer of its target, are judged in turn', async () => {
   const runChain = (secondEndsAtMs: number) =>
     runModel({

@@ -21,6 +21,12 @@ import { awaitStabilityWindow, awaitTimedFaults } from './settle-period.ts'
 export type GoalRequest = Omit<GoalDefinition, 'wait'> & { readonly options?: WaitOptions | undefined }
 
 export class Conditions {
+  /**
+   * The number of assertions that `always` conditions have made.
+   *
+   * @internal
+   */
+  invariantAssertionCount = 0
   private readonly run: RunContext
   private readonly earlierWaits: number
   private readonly conditions: Condition[] = []
@@ -76,6 +82,8 @@ export class Conditions {
         if (!isAssertionError(error)) throw error
         failedAssertion = error
         return false
+      } finally {
+        this.invariantAssertionCount += this.run.assertionCount - assertionCount
       }
     })
     const period = generatedFaults.addTestedPeriod(cluster.now, Infinity)

@@ -10,7 +10,7 @@ import { Goal } from '../engine/goal.ts'
 import type { TestRun } from '../engine/run.ts'
 import type { DiagnosticInput } from '../engine/verdict.ts'
 import { startMachine } from './machine-model.ts'
-import { isTimerEvent, type PlannedStep } from './path.ts'
+import { isTimerEvent, listActiveKeys, type PlannedStep } from './path.ts'
 import { type ModelNode, stepMachine } from './step.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
@@ -32,6 +32,8 @@ interface Timer {
 export interface TimerState {
   readonly node: ModelNode
   readonly timers: readonly Timer[]
+  /** When the state's conditions were last evaluated. The state's assertions may advance time after that. */
+  readonly watchedUntilMs: number
 }
 
 /** Returns the conditions of a snapshot's active states, each named by its key in `states`. */
@@ -162,15 +164,23 @@ export class TimedStep {
     const actionEndMs = this.run.cluster.now
     const requests = this.listConditions(node.snapshot).map((request) => this.toGoal(request, timers))
     if (requests.length > 0) this.run.conditions.awaitGoals(...requests)
-    // Assertions are not retried, so they must not run before the change is certain.
-    else if (due !== undefined) this.advanceTo(getUpperBoundMs(due))
     for (const cleanup of this.cleanups) cleanup()
-    if (due !== undefined) this.requireUpperBound(due)
+    if (due !== undefined) {
+      this.requireUpperBound(due)
+      this.warnOfEarlyTarget(due)
+      // Assertions are not retried, so they must not run before the change is certain.
+      const mayAssertEarly = this.entersStateIn(this.test.assertions) && !this.hasSeenChange()
+      if (requests.length === 0 || mayAssertEarly) this.advanceTo(getUpperBoundMs(due))
+    }
     const reachedAtMs = Math.max(this.startMs, ...this.targets.map((watch) => watch.reachedAtMs ?? actionEndMs))
     let latestStartMs = Math.max(reachedAtMs, due ? 0 : actionEndMs)
     // If the conditions do not tell the two states apart, only the claim says when the change happened.
     if (due !== undefined && reachedAtMs === this.startMs) latestStartMs = due.latestStartMs + due.delayMs
-    return { node, timers: timers.map((timer) => (this.wasPending(timer) ? timer : { ...timer, latestStartMs })) }
+    return {
+      node,
+      timers: timers.map((timer) => (this.wasPending(timer) ? timer : { ...timer, latestStartMs })),
+      watchedUntilMs: this.run.cluster.now,
+    }
   }
 
   /** Whether a generated fault has kept the run from seeing the state before one of its timers fired. */
@@ -180,6 +190,17 @@ export class TimedStep {
 
   private send(node: ModelNode, event: EventObject): ModelNode {
     return stepMachine(this.test.machine, node, { event, cause: `timer:${event.type}` })
+  }
+
+  /** Whether the step enters a state that has an entry in `table`. */
+  private entersStateIn(table: object): boolean {
+    const earlierKeys = this.previous ? listActiveKeys(this.previous.node.snapshot) : []
+    return listActiveKeys(this.node.snapshot).some((key) => Object.hasOwn(table, key) && !earlierKeys.includes(key))
+  }
+
+  private hasSeenChange(): boolean {
+    const hasLeftSource = this.sources.some(({ end }) => end !== undefined)
+    return hasLeftSource || this.targets.some(({ reachedAtMs }) => reachedAtMs !== this.startMs)
   }
 
   private wasPending(timer: Timer): boolean {
@@ -231,10 +252,31 @@ export class TimedStep {
     const hasEnded = (): boolean => selectOwn(due, this.sources).some(({ end }) => end !== undefined)
     this.advanceTo(getLowerBoundMs(due), hasEnded)
     const error = this.findEarlyEnd(due, this.sources)
-    if (error === undefined) return
+    if (error === undefined) {
+      if (this.mayHaveEndedEarly(due)) throw createOverrunError(due)
+      return
+    }
     // The timer of a child or a parent can end the same conditions.
     const other = this.previous?.timers.find((timer) => timer !== due && this.hasFired(timer, this.sources))
     throw other ? createOverrunError(other) : error
+  }
+
+  /** Whether the state ended unwatched, while the previous step's assertions advanced time across the lower bound. */
+  private mayHaveEndedEarly(due: Timer): boolean {
+    const { previous } = this
+    if (!this.hasBounds || previous === undefined || previous.watchedUntilMs >= getLowerBoundMs(due)) return false
+    return this.sources.some(({ end }) => end?.atMs === this.startMs)
+  }
+
+  /** Conditions that hold in both states satisfy the lower bound, however early the system has changed. */
+  private warnOfEarlyTarget(due: Timer): void {
+    const hasLeftSource = this.sources.some(({ end }) => end !== undefined)
+    if (!this.hasBounds || hasLeftSource || !this.entersStateIn(this.test.states)) return
+    if (this.targets.some(({ reachedAtMs = Infinity }) => reachedAtMs > getLowerBoundMs(due))) return
+    const message =
+      `after: the delay of "${due.state}" (${formatElapsedTime(due.delayMs)}) was not confirmed: the next state's ` +
+      `conditions were already true before it was due. Give "${due.state}" a condition that turns false when it ends.`
+    this.run.diagnostics.report('warning', { kind: 'coverage', property: due.event.type, message })
   }
 
   private findEarlyEnd(timer: Timer, watches: readonly ConditionWatch[]): RunEndedError | undefined {
@@ -275,7 +317,9 @@ export class TimedStep {
     if (due === undefined) return goal
     // The wait goes on beyond the upper bound, so that a failure can give the observed time.
     const extraMs = resolveWait(name, { within: this.test.within }).withinMs
-    const remainingMs = this.hasBounds ? Math.max(0, this.getDeadlineMs(due, name) - now) : due.delayMs
+    // A generated fault may have made the system start over, so it gets all of its time again.
+    const fromMs = this.hasBounds ? now : due.latestStartMs
+    const remainingMs = Math.max(0, this.getDeadlineMs(due, name) - fromMs)
     return { ...goal, options: { ...options, within: Math.ceil(remainingMs + extraMs) } }
   }
 

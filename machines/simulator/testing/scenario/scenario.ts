@@ -151,7 +151,7 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
     throw new UsageError(
       'the scenario returned false, which is not a check. Use always(), eventually() or an assertion.',
     )
-  if (run.assertionCount > 0) run.diagnostics.countCheck('assertions')
+  if (run.assertions.count > 0) run.diagnostics.countCheck('assertions')
   if (run.hasEnded) return
   const { checksEarlyAssertion = typeof faults !== 'function' && faults.length === 0 } = options
   if (checksEarlyAssertion) warnOfEarlyAssertion(run, reads.lastAction, reads.listForFinalAssertion())

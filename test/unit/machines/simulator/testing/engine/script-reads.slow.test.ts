@@ -251,6 +251,14 @@ describe('always', () => {
     expect(report((t) => [watch(t), scale(t, 0)])).toMatch(/always: up \(violated.*to be 1.*\(was 1\).*kubectl scale/s)
   })
 
+  test('does not lend its assertions to an eventually that waits for a response', () => {
+    const body: Body = (t) => {
+      t.always('up', (c) => t.assert(c.node('node-1').ready))
+      t.eventually('served', (c) => c.request('http://nope').server?.includes('web'), { within: '5s', stableFor: 0 })
+    }
+    expect(report(body)).toMatch(/^FAIL +eventually: served/)
+  })
+
   test('may run out of items to assert on, but must assert once', () => {
     const watch = (t: ScenarioContext, resource: string) =>
       t.always('named', (c) => {
