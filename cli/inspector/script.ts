@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { isAbsolute, join, normalize, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { redactCommandLine } from '#inspection/redact'
+import { redactCommandLine } from '#inspection/redact-command-line'
 import type { ApiRequest } from '#protocol/api'
 import type { KubectlCommandLine, ManifestObject } from '#protocol/kubectl'
 import type { TestRun } from '#testing/engine/run'

@@ -63,8 +63,10 @@ export const RUNTIME_PROFILES: Readonly<Record<ContainerRuntimeName, RuntimeProf
     createPullError: createCriOPullError,
     formatNetworkSetupError: (id, reason) => `failed to create pod network sandbox ${id}: ${reason}`,
     formatSeccompError: (path) => `setup seccomp: unable to load local profile "${path}": ${formatOpenError(path)}`,
-    formatCreateError: (name, isDenied) => isDenied ? 'container create failed: open executable: Permission denied' :
-      `container create failed: executable file \`${name}\` not found in $PATH: No such file or directory`,
+    formatCreateError: (name, isDenied) =>
+      isDenied
+        ? 'container create failed: open executable: Permission denied'
+        : `container create failed: executable file \`${name}\` not found in $PATH: No such file or directory`,
   },
   docker: {
     liveRestore: false,

@@ -48,7 +48,16 @@ export const imagePullerMachine = setup({
     })),
     'pull next image': updateWithEffects(({ queue, runtime }, _, { at }) => [
       { pullStartedAt: at },
-      call(runtime, { type: 'cri.request', call: 'PullImage', image: queue[0]?.image ?? '', ...(queue[0]?.hasCredentials && { hasCredentials: true }) }, 'pull'),
+      call(
+        runtime,
+        {
+          type: 'cri.request',
+          call: 'PullImage',
+          image: queue[0]?.image ?? '',
+          ...(queue[0]?.hasCredentials && { hasCredentials: true }),
+        },
+        'pull',
+      ),
     ]),
     'respond with image': updateWithEffects('cri.response', (context, { reply }, { at }) => {
       const { image } = reply as { image: Image }

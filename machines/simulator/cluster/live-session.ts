@@ -2,7 +2,7 @@
 
 import { describeFault } from '#faults/kinds'
 import { TraceRecorder } from '#inspection/recorder'
-import { redactCommandLine } from '#inspection/redact'
+import { redactCommandLine } from '#inspection/redact-command-line'
 import type { TraceChunk } from '#inspection/trace'
 import { CommandLineError } from '#machines/kubectl/command-line'
 import { UsageError } from '#runtime/options/usage-error'

@@ -8,7 +8,7 @@ import type { KubectlCommand } from '#protocol/kubectl'
 import type { ExternalOperation } from '#runtime/actor-system'
 import { formatElapsedTime, formatRoundedDuration } from '#runtime/options/duration'
 import { ACTOR_START_EVENT } from '#runtime/trace'
-import { redactCommandLine } from './redact.ts'
+import { redactCommandLine } from './redact-command-line.ts'
 
 const stripGroup = (resource: string): string => resource.replace(/\..*/, '')
 

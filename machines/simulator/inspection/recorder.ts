@@ -36,6 +36,7 @@ import { toOutage } from './outages.ts'
 import { ProgramActorRecorder } from './program-actors.ts'
 import { RequestTracker } from './program-requests.ts'
 import { SecretRedactor } from './redact.ts'
+import { learnCommandLine } from './redact-command-line.ts'
 import { toRequestDetails, toStepDetails } from './step-details.ts'
 import { readSystemTopology, readTopology } from './topology.ts'
 import {
@@ -213,7 +214,7 @@ export class TraceRecorder {
     const isStart = event.type === ACTOR_START_EVENT
     const actor = isStart ? this.addActor(to, machine, from, process) : (this.actorIds.get(to) ?? -1)
     if (isStart && this.cluster && machine === 'kubectl' && after)
-      this.redactor.learnCommandLine((after.context as KubectlInput<KubectlCommandLine>).command)
+      learnCommandLine(this.redactor, (after.context as KubectlInput<KubectlCommandLine>).command)
     if (isStart && incarnation) this.causes?.addActor(to, incarnation, after?.context, this.stepCount)
     if (isStart && this.cluster && machine === 'container' && after)
       this.requests.addContainer(to, after.context as ContainerContext)

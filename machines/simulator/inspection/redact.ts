@@ -1,9 +1,6 @@
 /** Keeps Secret values and tokens out of traces and other output, which people share. */
 import { base64 } from '@scure/base'
 import { encodeBase64 } from '#base/encoding/base64'
-import { joinShellWords } from '#base/encoding/shell-words'
-import { listSecretSuffixes, listSentSecrets } from '#machines/kubectl/secret-data'
-import type { KubectlCommandLine } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 
 export const REDACTED = '<redacted>'
@@ -49,14 +46,6 @@ const IDENTIFYING_FIELDS = new Set([
 /** A key such as `password:abc` is a pair with the wrong separator. The API server quotes it as an invalid key. */
 const VALUE_IN_KEY = /(?<=[:=\s]).+/s
 
-/** Returns a command line as written, or without the data that it gives to a Secret, which may never be stored. */
-export function redactCommandLine(line: KubectlCommandLine): string {
-  const data = listSecretSuffixes(line)
-  if (!data.some(Boolean)) return line.text
-  const argv = line.argv.map((arg, i) => (data[i] ? arg.slice(0, -data[i].length) + REDACTED : arg))
-  return joinShellWords(['kubectl', ...argv])
-}
-
 export class SecretRedactor {
   private readonly values = new Set<string>()
   /** The values, in base64, whose encodings are all known. */
@@ -88,12 +77,6 @@ export class SecretRedactor {
       if (!PUBLIC_KEYS.has(key)) this.learnValue(decodeText(String(encoded)), String(encoded))
     for (const [key, text] of Object.entries(stringData ?? {}))
       if (!PUBLIC_KEYS.has(key)) this.learnValue(String(text), encodeBase64(String(text)))
-  }
-
-  /** Remembers the values that a command line gives to a Secret, which an error or a dry run may print. */
-  learnCommandLine(line: KubectlCommandLine): void {
-    for (const secret of listSentSecrets(line)) this.learnSecret(secret)
-    for (const text of listSecretSuffixes(line)) this.addValue(text)
   }
 
   private learnValue(text: string, encoded: string): void {

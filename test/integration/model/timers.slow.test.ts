@@ -43,7 +43,7 @@ test.each([
   [5, 5, /^passed: $/],
   [600, 645, /^passed: $/],
   [30, 10, /^failed: .*leaves "running" after 30s ± 10s, but the state ended after 1\ds/s],
-  [30, 40, /^failed: .*after 30s ± 10s, but "complete" became true after 4\ds/s],
+  [30, 40, /^failed: .*after 30s ± 10s, but "complete" became true after 4\ds.*when it was due.*complete = false/s],
   [600, 520, /^failed: .*after 10m ± 1m, but the state ended after 8m4\ds.*active = 0/s],
   [30, 9_000, /^failed: .*"complete" was still false after 10m40s/s],
 ])('a claim of %d s about a Job of %d s', async (claimed, actual, expected) => {

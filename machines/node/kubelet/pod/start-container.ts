@@ -1,9 +1,8 @@
 /** The steps of starting one container (kuberuntime_container.go, startContainer; image_manager.go; handlers.go). */
 
-import { hasPullCredentials } from './pull-secrets.ts'
-import { type Features, isEnabled } from '#api/versions/features'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { getContainerManifestSource } from '#api/assumptions/origin'
+import { type Features, isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import { formatDuration } from '#base/time/duration'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
@@ -18,6 +17,7 @@ import { formatPodWithUid, generateContainerConfig, verifyRunAsNonRoot } from '.
 import type { DownwardApiContext } from './environment.ts'
 import { formatImagePulledMessage, getImagePullPolicy, validateImageName } from './images.ts'
 import { withVolumeSources } from './persistent-volumes.ts'
+import { hasPullCredentials } from './pull-secrets.ts'
 import { listEnvConfigMapAndSecretKeys } from './references.ts'
 import { findLatestContainer, getContainerByName, isSidecar } from './runtime-state.ts'
 import { callContainerRuntime } from './sync-pod.ts'
@@ -188,7 +188,11 @@ export function reportImagePullBackOff(context: Context): ActionResult<Context> 
 export function requestImagePull(context: Context, at: number): ActionResult<Context> {
   const image = getImageName(context)
   const hasCredentials = hasPullCredentials(context.pod, context.objects, image)
-  const request = call(context.parts.imagePuller, { type: 'image.pullRequest', image, ...(hasCredentials && { hasCredentials }) }, 'image')
+  const request = call(
+    context.parts.imagePuller,
+    { type: 'image.pullRequest', image, ...(hasCredentials && { hasCredentials }) },
+    'image',
+  )
   return [
     { pullRequestedAt: at },
     [recordContainerEvent(context, 'Normal', 'Pulling', `Pulling image "${image}"`), request],

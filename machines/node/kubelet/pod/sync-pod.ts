@@ -294,7 +294,9 @@ export function finishPodSync({ failed, parts }: Context, seed: number, at: numb
 /** Lists the tokens, volume sources and image pull secrets that are not cached. They are fetched one at a time. */
 export function listVolumeSourcesToFetch({ pod, objects, mounted, startErrors }: Context, at: number): string[] {
   // Pull secrets are not watched, so a correction is found by reading them again.
-  const hasFailedPull = Object.values(startErrors).some(({ reason }) => ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull'].includes(reason))
+  const hasFailedPull = Object.values(startErrors).some(({ reason }) =>
+    ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull'].includes(reason),
+  )
   const tokens = listPodTokenProjections(pod).map(getTokenKey)
   return [
     ...tokens.filter((key) => (objects[key] === undefined ? !mounted : getTokenRefreshTime(objects[key]) <= at)),

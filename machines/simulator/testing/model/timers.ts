@@ -1,5 +1,6 @@
 /** Tests what the `after` transitions of a model claim against the virtual clock. See docs/reference/models.md#timers. */
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
+import { describeUnmetCondition } from '#cluster/readiness'
 import { resolveWait } from '#cluster/waiting'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
 import { formatElapsedTime, formatRoundedDuration, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
@@ -63,6 +64,9 @@ class ConditionWatch {
   reachedAtMs: number | undefined
   /** When the condition first turned from true to false, and what it read then. */
   end: (Pick<DiagnosticInput, 'details' | 'reads'> & { readonly atMs: number }) | undefined
+  /** What the condition read, and what blocked it, if it was false at its deadline. */
+  overdue: Pick<DiagnosticInput, 'details' | 'reads'> | undefined
+  private deadlineMs = Infinity
   private readonly run: TestRun
   private readonly goal: Goal
   private isTrue: boolean
@@ -75,6 +79,11 @@ class ConditionWatch {
     this.goal = new Goal(run, run.names, { name, predicate, wait: resolveWait(name) })
   }
 
+  setDeadline(atMs: number): void {
+    this.deadlineMs = atMs
+    if (atMs > this.run.cluster.now) this.run.cluster.clock.scheduleObservation(atMs)
+  }
+
   /** Evaluates the condition, and returns whether it is true. */
   update(): boolean {
     const { now } = this.run.cluster
@@ -82,6 +91,10 @@ class ConditionWatch {
     const wasTrue = this.isTrue
     this.isTrue = this.goal.holds()
     if (this.isTrue && !wasTrue) this.reachedAtMs = now
+    if (!this.isTrue && now >= this.deadlineMs && this.overdue === undefined) {
+      const { details, ...cause } = describeUnmetCondition(this.run.cluster, condition)
+      this.overdue = { ...cause, details: [`At ${formatVirtualTime(now)}, when it was due:`, ...details] }
+    }
     // As for an `always`, the write that ended the state explains it, so the objects that were read are left out.
     if (wasTrue && !this.isTrue)
       this.end ??= { atMs: now, details: condition.describeReads(), reads: { ...condition.summarize(), objects: [] } }
@@ -142,6 +155,7 @@ export class TimedStep {
       return false
     }
     if (due === undefined) return true
+    for (const target of this.targets) target.setDeadline(this.getDeadlineMs(due, target.name))
     this.watch([...selectOwn(due, this.sources), ...this.targets])
     const stopObserving = observeActions(run.cluster, () => {
       this.due = undefined
@@ -295,9 +309,9 @@ export class TimedStep {
   private requireUpperBound(due: Timer): void {
     if (!this.hasBounds) return
     const late = this.targets.filter(({ name, reachedAtMs = 0 }) => reachedAtMs > this.getDeadlineMs(due, name))
-    for (const { name, reachedAtMs = 0 } of late)
+    for (const { name, reachedAtMs = 0, overdue } of late)
       if (reachedAtMs > this.startMs)
-        throw createTimerError(due, `"${name}" became true ${describeTime(reachedAtMs, due.latestStartMs)}`)
+        throw createTimerError(due, `"${name}" became true ${describeTime(reachedAtMs, due.latestStartMs)}`, overdue)
     // The target was true when this step began, but nothing has watched since when.
     if (late.length > 0 && late.length === this.targets.length) throw createOverrunError(due)
   }

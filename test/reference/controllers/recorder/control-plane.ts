@@ -1,6 +1,5 @@
 /** A real control plane with four nodes and scripted kubelets. It keeps every watch event and audited request. */
-import { CRD_RESOURCE } from '#api/crd/crd'
-import { getEstablishedCrdResources } from '#api/crd/served-resources'
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { get } from 'node:https'
@@ -8,6 +7,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { CRD_RESOURCE } from '#api/crd/crd'
+import { getEstablishedCrdResources } from '#api/crd/served-resources'
 import type { FeatureGates } from '#api/versions/features'
 import { buildCreateRequest } from '#client/requests'
 import type { ApiRequest } from '#protocol/api'

@@ -22,7 +22,12 @@ import { SCENARIOS } from './scenarios.ts'
 const RELEASE = '1.34.3'
 const KUBERNETES_VERSION = '1.34'
 const FOLDER = join(BUNDLED_RECORDINGS_DIR, 'controllers', 'traces', `v${KUBERNETES_VERSION}`)
-const CLUSTER_SCOPED_KINDS: ReadonlySet<string> = new Set(['CustomResourceDefinition', 'Namespace', 'Node', 'PriorityClass'])
+const CLUSTER_SCOPED_KINDS: ReadonlySet<string> = new Set([
+  'CustomResourceDefinition',
+  'Namespace',
+  'Node',
+  'PriorityClass',
+])
 /** Scenarios that run side by side start this far apart, so that they do not slow one another. */
 const STAGGER_MS = 3_370
 

@@ -7,7 +7,13 @@
  */
 
 import { type DiscoveredResource, mergeDiscoveredResources } from '#client/discovery'
-import { type CacheSubscriber, getControllerAddress, type InformerInput, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import {
+  type CacheSubscriber,
+  getControllerAddress,
+  type InformerInput,
+  type ReflectorInput,
+  reflectorActor,
+} from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
 import {
   type Address,
@@ -50,7 +56,10 @@ export function resyncResourceMonitors(
     const subscribers: CacheSubscriber[] = [{ to: self, only: 'ownership' }]
     // As upstream, the quota controller shares these informers, and discovers resources with the same period.
     if (namespaced)
-      subscribers.push({ to: getControllerAddress('resourcequota-controller', getAddressHost(self)), only: 'existence' })
+      subscribers.push({
+        to: getControllerAddress('resourcequota-controller', getAddressHost(self)),
+        only: 'existence',
+      })
     const input: ReflectorInput = {
       ...informers,
       resource,

@@ -1,6 +1,5 @@
 /** Keeps the status of ResourceQuotas up to date (pkg/controller/resourcequota). */
 
-import type { DiscoveredResource } from '#client/discovery'
 import { areResourceListsEqual } from '#api/quota/resource-list'
 import { getMatchingQuotaResources, type ResourceQuota } from '#api/quota/usage'
 import { changesEffectiveResources } from '#api/scheduling/pod-resize'
@@ -8,6 +7,7 @@ import { DEFAULT_KUBERNETES_VERSION, type KubernetesVersion } from '#api/version
 import { isPodTerminalForQuota } from '#client/cache/subscriptions'
 import type { ControllerDefinition } from '#client/controller/definition'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
+import type { DiscoveredResource } from '#client/discovery'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import type { ApiObject, Pod, ResourceName } from '#protocol/objects'
 import { listQuotaInformerConfigs } from './kinds.ts'
@@ -26,8 +26,13 @@ export const resourceQuotaController: ControllerDefinition = {
 }
 
 /** @param customResources Kinds configured in the cluster options. The garbage collector discovers those of CRDs. */
-export function createResourceQuotaRegistration(release: KubernetesVersion, customResources: readonly DiscoveredResource[]): ControllerRegistration {
-  const customCaches = customResources.filter(({ namespaced }) => namespaced).map(({ resource }) => ({ resource, only: 'existence' as const }))
+export function createResourceQuotaRegistration(
+  release: KubernetesVersion,
+  customResources: readonly DiscoveredResource[],
+): ControllerRegistration {
+  const customCaches = customResources
+    .filter(({ namespaced }) => namespaced)
+    .map(({ resource }) => ({ resource, only: 'existence' as const }))
   const caches = [...listQuotaInformerConfigs(release), ...customCaches]
   return defineQueueController({ ...resourceQuotaController, caches }, resourceQuotaMachine)
 }

@@ -11,8 +11,8 @@ import { buildUpdateRequest, isSuccessResponse, REQUEST_TIMEOUT_MS, toObjectRequ
 import type { ApiResponse } from '#protocol/api'
 import {
   getSharedReflectorAddress,
-  type InformerCaches,
   type InformerCacheResponse,
+  type InformerCaches,
   type ObjectReconcilerInput,
   type SyncRequested,
 } from '#protocol/cache'

@@ -10,12 +10,12 @@ import { getResourceClaimError } from '../resource-claims.ts'
 import {
   findPendingImageVolume,
   getContainerConfigError,
-  isImageAccessible,
   getLifecycleHookError,
   getPostStartHook,
   getStartingContainer,
   getStartingContainerName,
   hasInvalidImage,
+  isImageAccessible,
   isImagePullForbidden,
   isInImagePullBackoff,
   isInRestartBackoff,
