@@ -57,7 +57,7 @@ async function writeInspectorAssets() {
   mkdirSync(folder)
   const writeAsset = async (name) => {
     const { code, notices } = await buildInspectorAsset(name)
-    writeFileSync(join(folder, `${name}.gz`), gzipSync(code))
+    writeFileSync(join(folder, `${name}.gz`), gzipSync(code, { level: 9 }))
     writeFileSync(join(folder, `${name}.notices.gz`), gzipSync(JSON.stringify(notices)))
     return notices
   }
@@ -69,7 +69,7 @@ async function writeProgramRuntime() {
   const { buildRuntime } = await import('./build-runtime.js')
   const { code, files } = await buildRuntime()
   mkdirSync(join(DIST, 'programs'), { recursive: true })
-  writeFileSync(join(DIST, 'programs/runtime.js.gz'), gzipSync(code))
+  writeFileSync(join(DIST, 'programs/runtime.js.gz'), gzipSync(code, { level: 9 }))
   writeFileSync(join(DIST, 'programs', NOTICES_FILE), renderNotices(collectNotices(files)))
 }
 
@@ -83,7 +83,11 @@ async function buildTypes() {
   const published = new Set(Object.values(exports).flatMap(({ types }) => (types ? join(ROOT, types) : [])))
   for (const file of published) {
     const text = removeNewerTypeArguments(rewriteImports(file, imports))
-    writeFileSync(file, text)
+    // The inferred types of machines are deeply nested, so tabs make the package noticeably smaller.
+    writeFileSync(
+      file,
+      text.replaceAll(/^(?: {4})+/gm, (spaces) => '\t'.repeat(spaces.length / 4)),
+    )
     for (const [, path] of text.matchAll(RELATIVE_IMPORT)) published.add(join(dirname(file), `${path}.d.ts`))
   }
   // The compiler writes a declaration for every source file, but the public types refer to only a third of them.
