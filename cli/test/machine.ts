@@ -63,7 +63,8 @@ async function importMachine(file: string, choice: string | undefined, isLenient
 
 function chooseMachine(file: string, loaded: ApplicationFile, choice: string | undefined): AnyStateMachine {
   const { exported, failure, created = [] } = loaded
-  const candidates = listMachines(loaded)
+  let candidates = listMachines(loaded)
+  if (candidates.size === 0 && failure === undefined) candidates = createConfiguredMachines(file, loaded)
   const machines = [...new Set(candidates.values())]
   const chosen = candidates.get(choice ?? 'default') ?? [...machines, ...created].find(({ id }) => id === choice)
   const machine = choice === undefined && machines.length === 1 ? machines[0] : chosen
@@ -106,6 +107,24 @@ function listMachines({ exported, models, created = [] }: ApplicationFile): Map<
     let name = machine.id
     for (let count = 2; machines.has(name); count++) name = `${machine.id}-${count}`
     machines.set(name, machine)
+  }
+  return machines
+}
+
+/** Creates machines from the exported configurations, which another file would pass to `createMachine`. */
+function createConfiguredMachines(file: string, { exported }: ApplicationFile): Map<string, AnyStateMachine> {
+  const machines = new Map<string, AnyStateMachine>()
+  for (const [name, value] of listExports(exported)) {
+    const config = Object(value)
+    const hasStart = typeof config.initial === 'string' || config.type === 'parallel'
+    if (!hasStart || typeof config.states !== 'object' || 'transition' in config) continue
+    try {
+      machines.set(name, createMachine(config))
+    } catch (error) {
+      throw new InvalidInputError(
+        `${file}#${name}: not the configuration of an XState 5 machine: ${getErrorMessage(error)}`,
+      )
+    }
   }
   return machines
 }
