@@ -47,7 +47,8 @@ type Case = [
   base: Manifest[],
   faulty: Manifest[],
   sound: Manifest[],
-  CheckManifestsOptions?,
+  options?: CheckManifestsOptions,
+  soundWarnings?: string[],
 ]
 export const UPGRADE_CASES: Case[] = [
   [
@@ -84,6 +85,9 @@ export const UPGRADE_CASES: Case[] = [
     [web(), service()],
     [rename(web(), 'site'), service()],
     [web(), rename(web(), 'site'), service()],
+    {},
+    // Until the old workload is removed, the Service selects both.
+    ['warning broad-selector Service/default/web'],
   ],
   [
     'a selector changes',

@@ -25,15 +25,18 @@ const checkUpgrade = (base: Manifest[], manifests: Manifest[], options: CheckMan
 const listNew = ({ findings }: ReturnType<typeof checkManifests>) =>
   findings.filter(({ status }) => status === 'new').map((each) => `${each.severity} ${each.cause} ${each.object}`)
 
-test.for(UPGRADE_CASES)('the upgrade fails when %s', ([, finding, base, faulty, sound, options]) => {
-  const report = checkUpgrade(base, faulty, options)
-  expect(listNew(report)).toContain(finding)
-  expect(new Set(report.findings.map(({ experiment }) => experiment))).toEqual(new Set(['upgrade']))
-  expect(report.status).toBe(finding.startsWith('error') ? 'failed' : 'passed')
-  const passed = checkUpgrade(base, sound, options)
-  expect(listNew(passed)).toEqual([])
-  expect(passed.experiments.at(-1)).toMatchObject({ name: 'upgrade', passed: true })
-})
+test.for(UPGRADE_CASES)(
+  'the upgrade fails when %s',
+  ([, finding, base, faulty, sound, options, soundWarnings = []]) => {
+    const report = checkUpgrade(base, faulty, options)
+    expect(listNew(report)).toContain(finding)
+    expect(new Set(report.findings.map(({ experiment }) => experiment))).toEqual(new Set(['upgrade']))
+    expect(report.status).toBe(finding.startsWith('error') ? 'failed' : 'passed')
+    const passed = checkUpgrade(base, sound, options)
+    expect(listNew(passed)).toEqual(soundWarnings)
+    expect(passed.experiments.at(-1)).toMatchObject({ name: 'upgrade', passed: true })
+  },
+)
 
 test.runIf(IS_SOAK).each([
   ['selector-mismatch', service({ selector: { app: 'wbe' } })],
