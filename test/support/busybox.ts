@@ -18,7 +18,7 @@ import {
   startExecProcess,
   startShell,
 } from '#node/workload/shell/shell'
-import { skipUnlessInstalled } from './prerequisites.ts'
+import { skipOnWindows, skipUnlessInstalled } from './prerequisites.ts'
 
 const findProgram = (name: string): string | undefined =>
   (process.env['PATH'] ?? '')
@@ -131,6 +131,7 @@ export function testAgainstBusyBox(scripts: readonly string[], options: Comparis
   })
   for (const script of scripts)
     test(script, { timeout: 2 * REAL_TIMEOUT_MS }, async (context) => {
+      skipOnWindows('process groups and unprivileged symbolic links')
       skipUnlessInstalled(context, 'busybox', BUSYBOX !== undefined)
       for (const name of Object.values(programs ?? {}))
         skipUnlessInstalled(context, name, findProgram(name) !== undefined)

@@ -34,7 +34,9 @@ interface SedCommand {
   readonly substitution?: Substitution
 }
 
-class SedSyntaxError extends Error {}
+class SedSyntaxError extends Error {
+  override readonly name = 'SedSyntaxError'
+}
 
 export const sedTool = defineTool({
   options: SED_OPTIONS,

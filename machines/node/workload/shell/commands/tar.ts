@@ -52,19 +52,23 @@ export const tarTool = defineTool({
     }
     if (names.length === 0) return failShellCommand(invocation, 'empty archive')
     let status = 0
+    let hasWarnedOfSlash = false
     for (const name of names) {
       const path = resolveAbsolutePath(name, directory)
       if (findFile(invocation, path) === undefined) status = handleMissingFile(invocation, path, name) || status
+      else if (name.startsWith('/') && !hasWarnedOfSlash) {
+        writeToShellOutputSink(invocation.run, process.err, "tar: removing leading '/' from member names\n")
+        hasWarnedOfSlash = true
+      }
     }
-    if (names.some((name) => name.startsWith('/')))
-      writeToShellOutputSink(invocation.run, process.err, "tar: removing leading '/' from member names\n")
     const members = names.flatMap((name) =>
       archivePath(invocation.run, resolveAbsolutePath(name, directory), name.replace(/^\/+/, '')),
     )
     const sink = openOutput(invocation, archive === '-' ? '/dev/stdout' : archive)
     if (typeof sink === 'string') return failShellCommand(invocation, `can't open '${archive}': ${sink}`)
     writeToShellOutputSink(invocation.run, sink, `${members.join('')}${'\0'.repeat(2 * BLOCK_SIZE)}`)
-    return status
+    if (status !== 0) return failShellCommand(invocation, 'error exit delayed from previous errors')
+    return 0
   },
 })
 

@@ -31,7 +31,9 @@ export const expressionTools: Tools = {
   }),
 }
 
-class InvalidExpressionError extends Error {}
+class InvalidExpressionError extends Error {
+  override readonly name = 'InvalidExpressionError'
+}
 
 /** Returns 0 for true, 1 for false and 2 for an invalid expression. */
 function reportInvalidExpression(invocation: ShellCommandInvocation, evaluate: () => boolean): number {

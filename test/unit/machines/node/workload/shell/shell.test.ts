@@ -264,7 +264,7 @@ test('tar extracts its own archives and creates parent directories', () => {
   const [copied] = run(state, ['tar', '-xmf', '-', '-C', '/c'], archive)
   expect(run(copied, ['cat', '/c/a/b/f', '/c/a/g'])[1].finished[0]?.stdout).toMatch(/^grüße\n1\n2\n[^]*200\n$/)
   expect(run(state, ['tar', 'cf', '-', '/no'])[1].finished).toMatchObject([
-    { exitCode: 1, stderr: 'tar: /no: No such file or directory\n' },
+    { exitCode: 1, stderr: 'tar: /no: No such file or directory\ntar: error exit delayed from previous errors\n' },
   ])
   const readOnlyState = { ...state, files: { ...state.files, readOnly: true } }
   expect(run(readOnlyState, ['tar', 'xf', '-'], archive)[1].finished[0]?.stderr).toContain('Read-only file system')
