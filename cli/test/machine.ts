@@ -63,8 +63,7 @@ async function importMachine(file: string, choice: string | undefined, isLenient
 
 function chooseMachine(file: string, loaded: ApplicationFile, choice: string | undefined): AnyStateMachine {
   const { exported, failure, created = [] } = loaded
-  let candidates = listMachines(loaded)
-  if (candidates.size === 0 && failure === undefined) candidates = createConfiguredMachines(file, loaded)
+  const candidates = listMachines(loaded)
   const machines = [...new Set(candidates.values())]
   const chosen = candidates.get(choice ?? 'default') ?? [...machines, ...created].find(({ id }) => id === choice)
   const machine = choice === undefined && machines.length === 1 ? machines[0] : chosen
@@ -102,7 +101,12 @@ function listMachines({ exported, models, created = [] }: ApplicationFile): Map<
     if (isMachine(machine)) machines.set(name, machine)
   }
   const tested = models.map(({ machine }) => machine)
-  for (const machine of machines.size + tested.length === 0 ? created : tested) {
+  const hasNoMachine = machines.size + tested.length === 0
+  for (const [name, value] of hasNoMachine ? listExports(exported) : []) {
+    const machine = created.find(({ config }) => config === value) ?? tryConfiguration(value)
+    if (machine !== undefined) machines.set(name, machine)
+  }
+  for (const machine of hasNoMachine ? created : tested) {
     if (!isMachine(machine) || [...machines.values()].includes(machine)) continue
     let name = machine.id
     for (let count = 2; machines.has(name); count++) name = `${machine.id}-${count}`
@@ -111,20 +115,15 @@ function listMachines({ exported, models, created = [] }: ApplicationFile): Map<
   return machines
 }
 
-/** Creates machines from the exported configurations, which another file would pass to `createMachine`. */
-function createConfiguredMachines(file: string, { exported }: ApplicationFile): Map<string, AnyStateMachine> {
-  const machines = new Map<string, AnyStateMachine>()
-  for (const [name, value] of listExports(exported)) {
-    const config = Object(value)
-    const hasStart = typeof config.initial === 'string' || config.type === 'parallel'
-    if (!hasStart || typeof config.states !== 'object' || 'transition' in config) continue
-    try {
-      machines.set(name, createMachine(config))
-    } catch (error) {
-      throw new InvalidInputError(
-        `${file}#${name}: not the configuration of an XState 5 machine: ${getErrorMessage(error)}`,
-      )
-    }
+/** Creates a machine from an exported configuration, which another file would pass to `createMachine`. */
+function tryConfiguration(value: unknown): AnyStateMachine | undefined {
+  const config = Object(value)
+  const hasStart = typeof config.initial === 'string' || config.type === 'parallel'
+  if (!hasStart || typeof config.states !== 'object' || 'transition' in config) return undefined
+  try {
+    return createMachine(config)
+  } catch {
+    // A part of a larger configuration can have targets outside itself.
+    return undefined
   }
-  return machines
 }

@@ -41,7 +41,12 @@ function undoTranspilation(code: string, parameters: string): string {
 function removeContextPrefix(expression: string, parameters: string): string {
   const contextName = /\bcontext: ?(\w+)/.exec(parameters)?.[1] ?? 'context'
   const field = new RegExp(String.raw`(?<![\w$.])${contextName}\??\.([\w$]+)`, 'g')
-  const variables = new Set(expression.replaceAll(STRING_OR_COMMENT, ' ').match(/(?<![\w$.])[\w$]+/g))
+  const variables = new Set(
+    expression
+      .replaceAll(STRING_OR_COMMENT, ' ')
+      .replaceAll('...', ' ')
+      .match(/(?<![\w$.])[\w$]+/g),
+  )
   return mapCode(expression, (code) =>
     code.replaceAll(field, (match, name: string) => (variables.has(name) ? match : name)),
   )

@@ -162,3 +162,19 @@ test('without a simulated cluster, a timer needs an action', async () => {
     'add an action',
   )
 })
+
+test('a target with only an assertion gets a warning unless the state is seen to end', async () => {
+  const listWarnings = async (first: (c: Cluster) => boolean) => {
+    const machine = createMachine({ initial: 'first', states: { first: { after: { 60000: 'second' } }, second: {} } })
+    const verdict = await runModel({
+      machine,
+      setup: () => origin.fork(),
+      events: {},
+      states: { first },
+      assertions: { second: () => undefined },
+    })
+    return formatDiagnostics(verdict)
+  }
+  expect(await listWarnings((c) => c.now > 0)).toContain('was not confirmed')
+  expect(await listWarnings((c) => c.now < 60_000)).toBe('')
+})

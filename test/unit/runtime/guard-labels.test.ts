@@ -13,6 +13,7 @@ test.each([
   ['({ context }) => (0, _rules.isHeavy)(context)', 'isHeavy(context)'],
   ['({ context }) => context.url === "http://context.a"', 'url === "http://context.a"'],
   ['(_args) => _args.event.ok', '_args.event.ok'],
+  ['({ context }) => context.ids[0] > max(...ids)', 'context.ids[0] > max(...ids)'],
   ['({ context }, { id }) => context.open && context.id === id', 'open && context.id === id'],
   ['({ context, event }) => context.id === (event.id ?? "id")', 'id === (event.id ?? "id")'],
   ['a => a.event.ok', 'a.event.ok'],

@@ -181,10 +181,10 @@ export class TimedStep {
     for (const cleanup of this.cleanups) cleanup()
     if (due !== undefined) {
       this.requireUpperBound(due)
-      this.warnOfEarlyTarget(due)
       // Assertions are not retried, so they must not run before the change is certain.
       const mayAssertEarly = this.entersStateIn(this.test.assertions) && !this.hasSeenChange()
       if (requests.length === 0 || mayAssertEarly) this.advanceTo(getUpperBoundMs(due))
+      this.warnOfEarlyTarget(due)
     }
     const reachedAtMs = Math.max(this.startMs, ...this.targets.map((watch) => watch.reachedAtMs ?? actionEndMs))
     let latestStartMs = Math.max(reachedAtMs, due ? 0 : actionEndMs)
@@ -284,12 +284,13 @@ export class TimedStep {
 
   /** Conditions that hold in both states satisfy the lower bound, however early the system has changed. */
   private warnOfEarlyTarget(due: Timer): void {
-    const hasLeftSource = this.sources.some(({ end }) => end !== undefined)
-    if (!this.hasBounds || hasLeftSource || !this.entersStateIn(this.test.states)) return
+    const hasLeftSource = selectOwn(due, this.sources).some((watch) => watch.end !== undefined || !watch.update())
+    const entersCheckedState = this.entersStateIn(this.test.states) || this.entersStateIn(this.test.assertions)
+    if (!this.hasBounds || hasLeftSource || !entersCheckedState) return
     if (this.targets.some(({ reachedAtMs = Infinity }) => reachedAtMs > getLowerBoundMs(due))) return
     const message =
-      `after: the delay of "${due.state}" (${formatElapsedTime(due.delayMs)}) was not confirmed: the next state's ` +
-      `conditions were already true before it was due. Give "${due.state}" a condition that turns false when it ends.`
+      `after: the delay of "${due.state}" (${formatElapsedTime(due.delayMs)}) was not confirmed: no condition ` +
+      `changed when it was due. Give "${due.state}" a condition that turns false when it ends.`
     this.run.diagnostics.report('warning', { kind: 'coverage', property: due.event.type, message })
   }
 
