@@ -12,9 +12,5 @@ const scenarios = ['env', 'volumes']
 test.each(scenarios)('the log of $name', (scenario) => {
   const recorded = scenario.timeline.find(({ verb }) => verb === 'logs')?.result?.stdout ?? ''
   const log = KubeletScenarioReplay.create(scenario, 7).advanceTo(scenario.until).readSoleContainerLog()
-  // The simulated shell does not export PWD and SHLVL.
-  expect(
-    matchesRecordedOutput(recorded.replace(/^(PWD|SHLVL)=.*\n/gm, '').replaceAll('<podIP', '<podip'), log),
-    log,
-  ).toBe(true)
+  expect(matchesRecordedOutput(recorded.replaceAll('<podIP', '<podip'), log), log).toBe(true)
 })
