@@ -12,12 +12,24 @@ import { cases as lateHarm } from './late-harm.ts'
 import { cases as testMistakes } from './test-mistakes.ts'
 import { cases as workloadsAndTimers } from './workloads-and-timers.ts'
 
-/** The cases that still pass silently. The engine cannot tell them from sound tests; see docs/reference/verdicts.md. */
-const KNOWN_FALSE_PASSES = [
-  'An expectation inside a wait lacks its matcher.',
-  'A recovery check mixes a live node with a stale copy of the Deployment.',
-  'An invariant over pods filters by a label that no pod has.',
-]
+const SILENT = { warnings: [] }
+const nextTimerOf = (object: string) => ({
+  ...SILENT,
+  coverage: { pending: [{ description: expect.stringContaining(object) }] },
+})
+
+/** The cases that pass against their author's intent, with what their verdicts do say. See docs/reference/verdicts.md. */
+const KNOWN_FALSE_PASSES: Readonly<Record<string, object>> = {
+  // The engine cannot tell these from sound tests. The one warning is about the crash loop's steps, not the label.
+  'An expectation inside a wait lacks its matcher.': SILENT,
+  'A recovery check mixes a live node with a stale copy of the Deployment.': SILENT,
+  'An invariant over pods filters by a label that no pod has.': { warnings: [{ property: 'look-ahead' }] },
+  // The look-ahead ends after 24 hours. The PASS line names the next timer, but that is not a warning.
+  'A worker crashes after thirty hours.': nextTimerOf('Pod/default/worker-0'),
+  'A weekly backup fails in its first week.': nextTimerOf('CronJob/default/backup'),
+  // A test without an `always` does not look ahead; see docs/decisions/0030-tests-look-ahead.md.
+  'A queue becomes available but crashes every twenty minutes.': { ...SILENT, coverage: { heldUntilMs: null } },
+}
 
 async function isAsIntended({ expected, run }: IntentCase): Promise<boolean> {
   const { status, warnings } = await run()
@@ -35,5 +47,7 @@ const cases = [
 ].flat()
 
 test.each(cases.map((each) => [each.name, each] as const))('%s', async (_, each) => {
-  expect(await isAsIntended(each)).toBe(!KNOWN_FALSE_PASSES.includes(each.name))
+  const falsePass = KNOWN_FALSE_PASSES[each.name]
+  if (falsePass === undefined) expect(await isAsIntended(each)).toBe(true)
+  else expect(await each.run()).toMatchObject({ status: 'passed', ...falsePass })
 })
