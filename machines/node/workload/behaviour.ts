@@ -2,9 +2,9 @@
 
 import { parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { parseQuantityValue } from '#api/meta/quantity'
+import { matchesWildcard } from '#base/wildcard'
 import type { AddonImageBehaviour, ContainerHealth, ImageBehaviour } from '#protocol/workload'
 import { findBuiltInImageBehaviour } from './images.ts'
-import { matchesWildcard } from './wildcard.ts'
 
 /** An image behaviour with defaults filled in. */
 export type ResolvedImageBehaviour = Required<

@@ -2,13 +2,13 @@
 
 import { groupBy } from '#base/collections/group-by'
 import { findNearestName } from '#base/collections/nearest'
+import { matchesWildcard } from '#base/wildcard'
 import {
   type ExperimentName,
   listSelectedExperiments,
   type ResolvedCheckSettings,
   type Suppression,
 } from '#cluster/options/check-settings'
-import { matchesWildcard } from '#node/workload/wildcard'
 import { createDiagnostic, type Diagnostic, judge, type Verdict } from '#testing/engine/verdict'
 import {
   type BaseResults,

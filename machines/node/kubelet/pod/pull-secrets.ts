@@ -1,7 +1,7 @@
 /** Finds the credentials for an image in a pod's pull secrets (pkg/credentialprovider/keyring.go). */
 import { parseImageName } from '#api/meta/image-name'
+import { matchesWildcard } from '#base/wildcard'
 import type { Pod, Secret } from '#protocol/objects'
-import { matchesWildcard } from '../../workload/wildcard.ts'
 import { type ConfigMapsAndSecrets, getConfigMapOrSecretData, getImagePullSecretKeys } from './references.ts'
 
 export function hasPullCredentials(pod: Pod, objects: ConfigMapsAndSecrets, image: string): boolean {

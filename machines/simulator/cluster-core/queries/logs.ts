@@ -1,6 +1,6 @@
 /** Queries the log store. */
 
-import { matchesWildcard } from '#node/workload/wildcard'
+import { matchesWildcard } from '#base/wildcard'
 import { LOG_STORE_ADDRESS, type LogRecord, type LogSource } from '#protocol/logging'
 import type { ActorSystem } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'

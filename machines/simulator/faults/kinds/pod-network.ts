@@ -2,12 +2,12 @@
 
 import * as v from 'valibot'
 import { resolveRecursively } from '#addons/coredns/resolve'
+import { matchesWildcard } from '#base/wildcard'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { ObjectReader } from '#cluster-core/queries/object-reader'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { netfilterActor } from '#node/kube-proxy/netfilter'
 import type { NetworkClientContext } from '#node/workload/network/client-context'
-import { matchesWildcard } from '#node/workload/wildcard'
 import { corednsActor } from '#protocol/dns'
 import type { Pod } from '#protocol/objects'
 import { addPacketHop, type Packet, type PacketOutcome, replyToPacket } from '#protocol/packet'

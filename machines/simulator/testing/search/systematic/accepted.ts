@@ -1,8 +1,8 @@
 /** The allowlist of known findings, which do not fail a systematic search. */
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
+import { matchesWildcard } from '#base/wildcard'
 import type { Fault } from '#faults/kinds'
-import { matchesWildcard } from '#node/workload/wildcard'
 import { listOf, oneOf, stringOf } from '#runtime/options/schema'
 import {
   createDiagnostic,

@@ -1,7 +1,7 @@
 /** Finds the writes of the controllers under test that caused the problems of a failed run. */
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
-import { matchesWildcard } from '#node/workload/wildcard'
+import { matchesWildcard } from '#base/wildcard'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/options/duration'

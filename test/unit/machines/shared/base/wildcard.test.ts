@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { matchesWildcard } from '#node/workload/wildcard'
+import { matchesWildcard } from '#base/wildcard'
 
 test.each([
   ['a*', 'abc', true],

@@ -1,4 +1,4 @@
-/** Matches a profile's pattern, where `*` is any text and `?` any character, in O(pattern × text) time at worst. */
+/** Matches a pattern, where `*` is any text and `?` any character, in O(pattern × text) time at worst. */
 export function matchesWildcard(pattern: string, text: string): boolean {
   let [inPattern, inText, lastStar, starEnd] = [0, 0, -1, 0]
   while (inText < text.length) {
