@@ -108,7 +108,8 @@ export function runInSimulatedShell(
       continue
     }
     const { port, payload } = waiting.request
-    const connection = connectToShellPort(state, state.now, port, payload?.kind === 'http' ? payload.path : '/')
+    const request = payload?.kind === 'http' ? { method: payload.method ?? 'GET', target: payload.path } : undefined
+    const connection = connectToShellPort(state, state.now, port, request)
     apply(connection)
     apply(completeNetworkRequest(state, state.now + 1, waiting.id, respond(waiting.request, connection[2])))
   }

@@ -24,7 +24,7 @@ import type { NetfilterConfig } from './config.ts'
 import { removeConnections } from './conntrack.ts'
 import { handlePacket, type NodeNetwork } from './forward.ts'
 import { EMPTY_PROXY_RULES, type ProxyRules } from './rules.ts'
-import { bindSocket, closeSockets, reportPortConflict } from './sockets.ts'
+import { bindSocket, closeSockets, isPortTaken, reportPortConflict } from './sockets.ts'
 
 /** Replaces all rules atomically, as `iptables-restore` does. The rules are passed by reference. */
 export interface ProxyRulesWrittenEvent {
@@ -72,10 +72,14 @@ export const netfilterMachine = setup({
     'remove conntrack entries of client': update('peer.lost', ({ conntrack }, { address }) => ({
       conntrack: removeConnections(conntrack, address),
     })),
-    'bind socket': updateWithEffects('socket.bound', ({ sockets }, event, { from }) => [
-      { sockets: bindSocket(sockets, from, event) },
-      [monitor(from), ...reportPortConflict(sockets, from, event)],
-    ]),
+    'bind socket': updateWithEffects('socket.bound', ({ sockets }, event, { from }) => {
+      if (event.exclusivePort !== undefined && isPortTaken(sockets, from, event.ip, event.exclusivePort))
+        return [{}, send(from, { type: 'socket.refused' })]
+      return [
+        { sockets: bindSocket(sockets, from, event) },
+        [monitor(from), ...reportPortConflict(sockets, from, event)],
+      ]
+    }),
     'close sockets': update('peer.lost', ({ sockets }, { address }) => ({ sockets: closeSockets(sockets, address) })),
     'replace proxy rules': update('rules.written', (_, { rules }) => ({ rules })),
     'confirm tables exist': effect('tables.check', (_, __, { from, call }) =>

@@ -14,11 +14,16 @@ const listOtherSockets = (sockets: NodeSockets, ip: string, owner: Address): rea
 export const bindSocket = (sockets: NodeSockets, owner: Address, event: SocketBound): NodeSockets =>
   sockets.set(event.ip, [...listOtherSockets(sockets, event.ip, owner), { ...event, owner }])
 
+/** Whether another process is known to listen on the port, as opposed to being assumed to. */
+export const isPortTaken = (sockets: NodeSockets, owner: Address, ip: string, port: number): boolean =>
+  listOtherSockets(sockets, ip, owner).some(
+    ({ exclusivePort, claim }) => exclusivePort === port || claim?.ports.includes(String(port)),
+  )
+
 /** A program's `listen` has already succeeded, so it cannot fail with `EADDRINUSE` as it should. */
 export function reportPortConflict(sockets: NodeSockets, owner: Address, { ip, claim }: SocketBound): Effect[] {
   if (claim === undefined) return []
-  const taken = listOtherSockets(sockets, ip, owner).flatMap((socket) => socket.claim?.ports ?? [])
-  const port = claim.ports.find((each) => taken.includes(each))
+  const port = claim.ports.find((each) => isPortTaken(sockets, owner, ip, Number(each)))
   if (port === undefined) return []
   const detail = `listening on port ${port}, which another process already uses (EADDRINUSE)`
   return [recordSimulatorAssumption({ feature: 'unsupported-call', ...claim.origin, detail })]

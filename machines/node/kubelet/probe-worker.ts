@@ -201,11 +201,16 @@ export const probeWorkerMachine = setup({
       const changesHealth = context.steadyUntil < Infinity
       return [
         periodic(timer, { tickMs: getProbePeriodMs(probe), roundMs: 0, idleForMs: changesHealth ? 0 : Infinity }),
-        call(containerActor.at(getAddressHost(delivery.self), context.containerId), { type: 'container.wait' }, 'exit'),
+        call(
+          containerActor.at(getAddressHost(delivery.self), context.containerId),
+          { type: 'container.wait', rootRevision: context.rootRevision },
+          'exit',
+        ),
       ]
     }),
     'stop sleeping': updateWithEffects(() => [{ steadyUntil: 0 }, [cancelTimer('steady'), closeChannel('exit')]]),
-    'store steady time': update('probe.response', (_, { steadyForMs = 0 }, clock) => ({
+    'store steady time': update('probe.response', (_, { steadyForMs = 0, rootRevision }, clock) => ({
+      rootRevision,
       steadyUntil: getMonotonicTime(clock) + steadyForMs,
     })),
     'cancel request': effect(() => closeChannel('probe')),
@@ -295,7 +300,7 @@ export const probeWorkerMachine = setup({
     },
     steady: {
       description:
-        'The probe would succeed at each tick. The worker sleeps until the container exits or its health changes, or a fault occurs.',
+        'The probe would succeed at each tick. The worker sleeps until the container exits, its health or document root changes, or a fault occurs.',
       entry: 'sleep while success repeats',
       exit: 'stop sleeping',
       on: {

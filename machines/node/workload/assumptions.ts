@@ -13,6 +13,7 @@ import type { ContainerProgram } from './program.ts'
 import { hasUnreadableFile } from './shell/permissions.ts'
 import type { ContainerSimulationGap } from './shell/process.ts'
 import { resolveUser, toProcessSettings } from './shell/user.ts'
+import type { WebRequest, WebResponse } from './web/static-files.ts'
 
 const MAX_DETAIL_LENGTH = 200
 
@@ -76,6 +77,22 @@ export function listVolumeWriteGaps(
       gaps.push({ feature: 'volume-capacity', detail: `${volume} had ${source.capacity} when it was mounted` })
   }
   return gaps
+}
+
+/** Reports a success that the real server may not give. The client reports that it has read an unknown body. */
+export function listResponseGaps(
+  { program: { webServer } }: Container,
+  port: number,
+  request: WebRequest | undefined,
+  { isAssumed }: WebResponse,
+): readonly ContainerSimulationGap[] {
+  if (!isAssumed) return []
+  if (webServer !== undefined && port !== webServer.port)
+    return [
+      { feature: 'unknown-response', detail: `port ${port}, although the image listens only on ${webServer.port}` },
+    ]
+  if (!request?.isProbe || request.target === '/') return []
+  return [{ feature: 'unknown-response', detail: `a probe of ${request.target.split('?', 1)[0]}` }]
 }
 
 /** The `detail` that identifies an `undeclared-port` assumption. */

@@ -2,6 +2,7 @@
 
 import { parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { parseQuantityValue } from '#api/meta/quantity'
+import { getOwnProperty } from '#base/collections/own-property'
 import { matchesWildcard } from '#base/wildcard'
 import type { AddonImageBehaviour, ContainerHealth, ImageBehaviour } from '#protocol/workload'
 import { findBuiltInImageBehaviour } from './images.ts'
@@ -103,11 +104,12 @@ export function getTimeToHealthChangeMs({ health = [], readyAfterMs }: ResolvedI
 export function getServedHttpStatus(
   { serves }: ResolvedImageBehaviour,
   port: number,
-  path: string,
+  target: string,
 ): number | undefined {
   if (serves === undefined) return 200
   const served = serves.find((candidate) => candidate.port === port)
   if (served === undefined) return undefined
   const { paths = {}, status = 200 } = served
-  return Object.hasOwn(paths, path) ? paths[path] : status
+  const [path = ''] = target.split('?', 1)
+  return getOwnProperty(paths, target) ?? getOwnProperty(paths, path) ?? status
 }

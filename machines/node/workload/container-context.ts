@@ -70,6 +70,7 @@ import {
 } from './shell/shell.ts'
 import { resolveUser, toProcessSettings } from './shell/user.ts'
 import { isUsageZero, measureContainerUsage } from './usage.ts'
+import { mayRootDiffer } from './web/stock-servers.ts'
 
 export interface PendingContainerCaller {
   readonly from: Address
@@ -107,6 +108,10 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   readonly heldRequests?: readonly HeldRequest[] | undefined
   /** The pending `container.wait` calls, by caller. */
   readonly exitWaiters: Readonly<Record<Address, CallId<ContainerInspectResponse>>>
+  /** How often the document root of `program.webServer` has changed, if ever. */
+  readonly rootRevision?: number
+  /** How often `program.webServer` has found its port taken. */
+  readonly bindFailures?: number
   readonly log: readonly LogLine[]
   /** The stream on which the logging agent follows the log. */
   readonly logStream?: CallId<LogAppended | LogResponse> | undefined
@@ -128,6 +133,31 @@ function rotateLog(log: readonly LogLine[]): readonly LogLine[] {
   while (lineCount < Math.min(log.length, MAX_LOG_LINES) && characters < MAX_LOG_CHARACTERS)
     characters += (log[log.length - ++lineCount] as LogLine).text.length
   return log.slice(-lineCount)
+}
+
+/** A change of the context, and its effects as a list. */
+export type ContainerUpdate = readonly [Partial<ContainerContext>, readonly Effect[]]
+
+export const appendToLog = (context: ContainerContext, line: LogLine): ContainerUpdate => [
+  { log: rotateLog([...context.log, line]) },
+  pushLogLines(context, [line]),
+]
+
+export function createInspectResponse({ id, startedAt, exit, shell }: ContainerContext): ContainerInspectResponse {
+  const mounts = shell.files.mounts.filter(({ readOnly }) => !readOnly)
+  const response = { type: 'container.inspected', id, startedAt, ...(mounts.length > 0 && { mounts }) } as const
+  if (exit !== undefined) return { ...response, state: 'EXITED', exit }
+  return { ...response, state: startedAt > 0 ? 'RUNNING' : 'CREATED' }
+}
+
+export const respondToWaiters = (context: ContainerContext): readonly Effect[] =>
+  Object.entries(context.exitWaiters).map(([from, call]) => respond(from, call, createInspectResponse(context)))
+
+/** A sleeping probe relies on getting the same response, which a change of the document root may end. */
+function wakeProbesIfRootChanged(context: ContainerContext, { files }: ShellState): ContainerUpdate {
+  const { webServer } = context.program
+  if (webServer === undefined || !mayRootDiffer(webServer, context.shell.files, files)) return [{}, []]
+  return [{ rootRevision: (context.rootRevision ?? 0) + 1, exitWaiters: {} }, respondToWaiters(context)]
 }
 
 export function createContainerContext(containerInput: ContainerInput, clock: HostClock): ContainerContext {
@@ -340,8 +370,11 @@ export function applyShellResult(
   const [usageChange, usageReports] = shell.files === context.shell.files ? [{}, []] : updateContainerUsage(next)
   const writeGaps = listVolumeWriteGaps(context, result.changes, usageChange.usage ?? context.usage)
   effects.push(...usageReports, ...recordContainerSimulationGap(context.config, writeGaps))
+  const [rootChange, wakeUps] = wakeProbesIfRootChanged(context, shell)
+  effects.push(...wakeUps)
   const change = {
     ...usageChange,
+    ...rootChange,
     shell,
     log,
     execs,

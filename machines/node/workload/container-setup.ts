@@ -3,7 +3,7 @@
 import { setup } from 'xstate'
 import { type UnitProcessEvent, unitActor } from '#protocol/host'
 import { offerPacketToNextListener } from '#protocol/packet'
-import type { ContainerInput, ContainerInspectResponse, ContainerProtocol } from '#protocol/workload'
+import type { ContainerInput, ContainerProtocol } from '#protocol/workload'
 import { DAEMON_SHUTDOWN_GRACE_MS } from '#protocol/workload'
 import {
   cancelTimer,
@@ -24,6 +24,7 @@ import {
   applyVolumeChange,
   type ContainerContext,
   createExitStatus,
+  createInspectResponse,
   createStartErrorStatus,
   getContainerLog,
   isMainProcessRunning,
@@ -31,6 +32,7 @@ import {
   type ResponseDue,
   refreshContainerMounts,
   reportContainerUsage,
+  respondToWaiters,
   resumeContainerScript,
   signalContainer,
   startMainProcess,
@@ -55,10 +57,12 @@ import {
   handleContainerProbe,
   handleRequestResult,
   PROBE_CONNECTION_REFUSED,
+  recordBindFailure,
   recordConnection,
   sendDueResponse,
 } from './serving.ts'
 import { MEMORY_ALLOCATION_MS } from './usage.ts'
+import { BIND_RETRY_MS, getBindAttempts } from './web/stock-servers.ts'
 
 type ScriptDue = { readonly type: 'script.due' }
 type ProgramExited = { readonly type: 'program.exited' }
@@ -91,13 +95,6 @@ function reportExit({ id, runtime, exit }: ContainerContext) {
   return send(runtime, { type: 'container.exited', id, ...exit })
 }
 
-function createInspectResponse({ id, startedAt, exit, shell }: ContainerContext): ContainerInspectResponse {
-  const mounts = shell.files.mounts.filter(({ readOnly }) => !readOnly)
-  const response = { type: 'container.inspected', id, startedAt, ...(mounts.length > 0 && { mounts }) } as const
-  if (exit !== undefined) return { ...response, state: 'EXITED', exit }
-  return { ...response, state: startedAt > 0 ? 'RUNNING' : 'CREATED' }
-}
-
 export const containerSetup = setup({
   types: { context: {} as ContainerContext, events: {} as ContainerEvent, input: {} as ContainerInput },
   delays: {
@@ -106,6 +103,7 @@ export const containerSetup = setup({
     'shutdown time': delay(({ program: { behaviour } }) =>
       behaviour.onTerm === 'ignored' ? 0 : behaviour.onTerm.afterMs,
     ),
+    'bind retry delay': BIND_RETRY_MS,
     'memory allocation time': MEMORY_ALLOCATION_MS,
     'grace period': delay(({ graceMs }) => graceMs),
   },
@@ -115,6 +113,14 @@ export const containerSetup = setup({
     'script handles SIGTERM': when(({ program }) => program.runs === 'script' && program.profile.onTerm === undefined),
     'program is ready immediately': when(({ program }) => program.behaviour.readyAfterMs === 0),
     'main process is running': when(isMainProcessRunning),
+    'container is as last probed': when(
+      'container.wait',
+      (context, { rootRevision }) => isMainProcessRunning(context) && rootRevision === context.rootRevision,
+    ),
+    'bind attempts remain': when(
+      ({ program: { webServer }, bindFailures = 0 }) =>
+        webServer !== undefined && bindFailures < getBindAttempts(webServer),
+    ),
     'program is a cluster component': when(({ program }) => program.role !== undefined),
     'runtime shut down': when(
       'peer.lost',
@@ -203,6 +209,8 @@ export const containerSetup = setup({
     ),
     'start program actors': effect((context, _, { self }) => spawnProgramActors(context, self)),
     'bind ports': effect(bindContainerPorts),
+    'record bind failure': updateWithEffects((context, _, clock) => recordBindFailure(context, clock)),
+    'record exit for taken port': update((context, _, clock) => ({ exit: createExitStatus(context, 1, false, clock) })),
     'serve packet': updateWithEffects('packet', handleContainerPacket),
     'pass packet on': effect('packet', (_, packet) => offerPacketToNextListener(packet)),
     'send delayed response': updateWithEffects('response.due', sendDueResponse),
@@ -228,9 +236,7 @@ export const containerSetup = setup({
     'store exit waiter': update('container.wait', ({ exitWaiters }, _, { from, call }) => ({
       exitWaiters: { ...exitWaiters, [from]: call },
     })),
-    'respond to exit waiters': effect((context) =>
-      Object.entries(context.exitWaiters).map(([from, call]) => respond(from, call, createInspectResponse(context))),
-    ),
+    'respond to exit waiters': effect(respondToWaiters),
     'respond with container log': effect((context, _, delivery) =>
       respond(delivery.from, delivery.call, { type: 'log.response', lines: getContainerLog(context, delivery) }),
     ),

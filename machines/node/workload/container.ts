@@ -61,7 +61,7 @@ export const containerMachine = containerSetup.createMachine({
     'container.inspect': { actions: 'respond with container status' },
     'network.inspect': { actions: 'respond with pod network' },
     'container.wait': [
-      { guard: 'main process is running', actions: 'store exit waiter' },
+      { guard: 'container is as last probed', actions: 'store exit waiter' },
       { actions: 'respond with container status' },
     ],
     'log.follow': { actions: ['store log stream', 'stream the log'] },
@@ -116,6 +116,7 @@ export const containerMachine = containerSetup.createMachine({
       always: { guard: 'main process exited', target: 'exited' },
       on: {
         'script.due': { actions: 'resume script' },
+        'socket.refused': '.waitingForPort',
         'process.exited': { actions: 'record component exit' },
         'peer.lost': { guard: 'runtime shut down', target: 'stopping', actions: 'use shutdown grace period' },
         'program.exited': { actions: 'record program exit' },
@@ -155,6 +156,16 @@ export const containerMachine = containerSetup.createMachine({
         warmingUp: {
           description: 'The program is running but not listening yet.',
           after: { 'time until ready': 'serving' },
+        },
+        waitingForPort: {
+          description: 'Another process listens on the port of the web server, which tries again and then gives up.',
+          entry: 'record bind failure',
+          after: {
+            'bind retry delay': [
+              { guard: 'bind attempts remain', target: 'checkingProgram', actions: 'bind ports' },
+              { actions: 'record exit for taken port' },
+            ],
+          },
         },
         serving: { description: 'The program is listening. Its health follows the timeline of its image behaviour.' },
       },

@@ -20,6 +20,8 @@ export interface MountedVolume {
   readonly readOnly: boolean
   /** Set if the kubelet wrote the files. They then belong to root and to this group. */
   readonly ownerGroup?: number
+  /** Set if the storage is older than the simulation, so that a real one need not be empty. */
+  readonly mayHaveEarlierFiles?: true
   /** The files by their path within the volume, such as `/key`. */
   readonly files: SortedMap<FileEntry>
 }

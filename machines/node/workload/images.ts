@@ -81,6 +81,12 @@ const DOCKER_HUB_MIRROR = /^(?:(?:index|registry-1)\.docker\.io|mirror\.gcr\.io|
 const parseCanonicalName = (image: string) =>
   parseImageName(image.replace(DOCKER_HUB_MIRROR, 'docker.io/').replace(/^k8s\.gcr\.io\//, 'registry.k8s.io/'))
 
+/** Returns an image's name without its tag or mirror, such as `docker.io/library/nginx`. */
+export function getRepositoryName(image: string): string {
+  const { registry, path } = parseCanonicalName(image)
+  return `${registry}/${path}`
+}
+
 const SERVER_PROGRAMS: Readonly<Record<string, string>> = {
   'nginx-unprivileged': 'nginx',
   redis: 'redis-server',
@@ -112,8 +118,7 @@ export function findMissingPasswordVariable({
   envs,
 }: ContainerConfig): string | undefined {
   if (command.length > 0 || !startsBuiltInServer(args)) return undefined
-  const { registry, path } = parseCanonicalName(image)
-  const variables = PASSWORD_VARIABLES.get(`${registry}/${path}`) ?? []
+  const variables = PASSWORD_VARIABLES.get(getRepositoryName(image)) ?? []
   return envs.some(({ key, value }) => variables.includes(key) && value !== '') ? undefined : variables[0]
 }
 
@@ -137,8 +142,7 @@ function findPostgresDirectory({ image = '', env, envFrom }: core.Container): st
 /** Returns where the server of a well-known database image keeps its data, unless a configuration file moves it. */
 export function findDataDirectory(container: core.Container): string | undefined {
   const { image = '', command = [], args = [] } = container
-  const { registry, path } = parseCanonicalName(image)
-  const name = `${registry}/${path}`
+  const name = getRepositoryName(image)
   const usual = name === 'docker.io/library/postgres' ? findPostgresDirectory(container) : DATA_DIRECTORIES.get(name)
   const argv = [...command, ...args]
   if (usual === undefined || !startsBuiltInServer(argv)) return undefined

@@ -25,8 +25,15 @@ import { isExecutionDenied } from './shell/permissions.ts'
 import type { ContainerSimulationGap, UnsimulatedProgramBehaviour } from './shell/process.ts'
 import { isSimulatedCommand } from './shell/shell.ts'
 import { classifyUnsimulatedProgram, isBaseImageTool, mayStartNodeProgram } from './shell/unknown.ts'
-import { toProcessSettings } from './shell/user.ts'
+import { resolveUser, toProcessSettings } from './shell/user.ts'
 import { DEFAULT_PATH } from './shell/variables.ts'
+import {
+  findStartupError,
+  findStockServer,
+  listStockFiles,
+  type ServerLaunch,
+  type StockServer,
+} from './web/stock-servers.ts'
 
 export interface ContainerProgram {
   readonly runs: 'script' | 'behaviour' | 'nothing'
@@ -38,6 +45,10 @@ export interface ContainerProgram {
   readonly isDenied?: true
   /** Whether the program may write files that the simulator does not know. */
   readonly writesUnknownFiles?: boolean
+  /** Set if the program is a well-known web server in its default configuration. */
+  readonly webServer?: StockServer
+  /** Set if the program fails when another process listens on this port. */
+  readonly exclusivePort?: number
   /** In a system pod, the role of the cluster component that this container runs. */
   readonly role?: string
   /** Reported when the program starts. */
@@ -78,7 +89,29 @@ export function resolveContainerProgram(
   if (runs !== 'behaviour') return { ...program, runs }
   const unknownProgram = findProgramAssumption(builtIn, config, argv, mayBeInVolume(argv, files, config.workingDir))
   const assumption = describesProgram(profile) ? undefined : (unknownProgram ?? findPasswordAssumption(config))
-  return { ...program, runs, assumption, writesUnknownFiles: unknownProgram !== undefined }
+  const webServer = describeWebServer(program, { config, argv, files, uid: resolveUser(settings).uid })
+  return { ...program, runs, assumption, writesUnknownFiles: unknownProgram !== undefined, ...webServer }
+}
+
+const FAILED_START_MS = 10
+
+/** Returns what is known of a well-known web server beyond its profile. A program that the user describes starts. */
+function describeWebServer(
+  { behaviour, profile }: Pick<ContainerProgram, 'behaviour' | 'profile'>,
+  launch: ServerLaunch,
+): Partial<ContainerProgram> {
+  const mayFail = !describesProgram(profile)
+  const error = mayFail ? findStartupError(launch) : undefined
+  if (error !== undefined) {
+    const logs = [{ afterMs: 0, stream: 'stderr', text: error }] as const
+    return { behaviour: { ...behaviour, logs, exits: { afterMs: FAILED_START_MS, code: 1 } } }
+  }
+  const webServer = profile.serves === undefined ? findStockServer(launch) : undefined
+  if (webServer === undefined) return {}
+  return {
+    webServer: { ...webServer, isClusterPartial: behaviour.assumesPartialCluster },
+    ...(mayFail && { exclusivePort: webServer.port }),
+  }
 }
 
 /** Decides what stands for the main process of a container that is not a cluster component. The first rule that applies wins. */
@@ -230,6 +263,7 @@ const NODE_SYSTEM_DIRECTORY = /^host:(?:\/?$|\/(?:boot|dev|etc|lib|proc|run|sys|
 /** Creates a container's initial file system: standard directories, files in `/etc` and its volume mounts. */
 export function createContainerFileSystem({ config, hostname, volumes }: ContainerInput): ContainerFileSystem {
   let files = ROOT_DIRECTORIES.set('/etc/hostname', createTextFile(`${hostname}\n`))
+  for (const [path, file] of listStockFiles(config.image)) files = files.set(path, file)
   if (config.etcFiles !== undefined)
     files = files
       .set('/etc/hosts', createTextFile(config.etcFiles.hosts))
@@ -252,6 +286,7 @@ export function toMountedVolume({
   readonly,
   files,
   modes,
+  source,
   fsGroup = 0,
 }: ContainerConfig['mounts'][number]): MountedVolume {
   const entries = Object.entries(files ?? {}).map(([path, content]) => {
@@ -264,6 +299,7 @@ export function toMountedVolume({
     subPath: subPath === undefined || subPath === '' ? '' : `/${subPath}`,
     readOnly: readonly,
     ...(files !== undefined && { ownerGroup: fsGroup }),
+    ...(source !== undefined && !source.isNew && { mayHaveEarlierFiles: true }),
     files: SortedMap.of(entries),
   }
 }

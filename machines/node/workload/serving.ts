@@ -29,11 +29,13 @@ import {
   send,
   setTimer,
 } from '#runtime/contract'
-import { listPortGaps, recordContainerSimulationGap } from './assumptions.ts'
+import { listPortGaps, listResponseGaps, recordContainerSimulationGap } from './assumptions.ts'
 import { getContainerHealth, getServedHttpStatus, getTimeToHealthChangeMs } from './behaviour.ts'
 import {
+  appendToLog,
   applyShellResult,
   type ContainerContext,
+  type ContainerUpdate,
   getContainerAgeMs,
   getCurrentShellState,
   type HeldRequest,
@@ -49,23 +51,18 @@ import {
   spawnNetworkClient,
 } from './network/container-requests.ts'
 import { createClusterResolverConfig, isLoopback } from './network/resolver.ts'
-import type { RequestFinished } from './network/types.ts'
+import type { RequestFinished, RequestResult } from './network/types.ts'
 import { listNodeProcesses } from './node-process/container-side.ts'
 import { createFaultResponse, explainByFault, FAULT_BODY } from './responses.ts'
 import { completeNetworkRequest, connectToShellPort } from './shell/shell.ts'
 import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
 import { reportRequestCpu } from './usage.ts'
+import { formatAccessLine, type LoggedRequest } from './web/access-log.ts'
+import { serveStaticFile, type WebRequest, type WebResponse } from './web/static-files.ts'
+import { formatBindError } from './web/stock-servers.ts'
 
 /** The outcome of a connection. `no-response` means that it was accepted but no data was sent back. */
-type ConnectionOutcome =
-  | {
-      readonly status: number | undefined
-      readonly body: string
-      readonly isHealthy: boolean
-      readonly isScripted?: true
-    }
-  | 'no-response'
-  | 'refused'
+type ConnectionOutcome = (WebResponse & { readonly isHealthy: boolean }) | 'no-response' | 'refused'
 
 const REFUSED = 'connection refused'
 
@@ -86,7 +83,8 @@ export function handleContainerProbe(
   }
   const canForward = context.network !== undefined && probe.kind !== 'grpc'
   if (canForward && !isOwnHost(context, probe.host)) return forwardProbe(context, caller, probe)
-  const [change, response, effects] = handleConnection(context, probe.port, probe.path ?? '/', clock)
+  const webRequest = probe.kind === 'http' ? { method: 'GET', target: probe.path || '/', isProbe: true } : undefined
+  const [change, response, effects] = handleConnection(context, probe.port, webRequest, clock)
   if (canForward && response === 'refused' && !ownsPort(context, probe.port)) {
     const [pending, request] = forwardProbe(context, caller, probe)
     return [{ ...change, ...pending }, [effects, request].flat()]
@@ -96,12 +94,13 @@ export function handleContainerProbe(
   return [change, [...effects, respond(caller.from, caller.call, withSteadyTime(context, reply, clock))]]
 }
 
-/** A profile's response depends only on the container's age. A script's may change with anything that it does. */
+/** A profile's response depends only on the container's age and document root. A script's may change at any time. */
 function withSteadyTime(context: ContainerContext, reply: ProbeResponse, clock: HostClock): ProbeResponse {
   const { program } = context
   if (reply.error !== undefined || !isServedByProfile(program)) return reply
   return {
     ...reply,
+    rootRevision: context.rootRevision,
     steadyForMs: getTimeToHealthChangeMs(program.behaviour, getContainerAgeMs(context, clock)),
   }
 }
@@ -159,6 +158,26 @@ function forwardHttpRequest(
   ]
 }
 
+const NO_CONNECTION = { status: 0, body: '' }
+const UNKNOWN_BODY_NOTICE = 'The body of this response is not simulated.\n'
+
+/** A real client needs some body, so it is told if the content is unknown. */
+function respondToProxy(
+  { config }: ContainerContext,
+  caller: PendingContainerCaller,
+  { status = 200, body, headers }: Pick<RequestResult, 'status' | 'body' | 'headers'>,
+): readonly Effect[] {
+  const response: HttpResponse = { type: 'http.response', status, body: body ?? UNKNOWN_BODY_NOTICE, headers }
+  const reply = respond(caller.from, caller.call, response)
+  if (body !== undefined) return [reply]
+  return [
+    reply,
+    ...recordContainerSimulationGap(config, [
+      { feature: 'unknown-response', detail: 'the body of a proxied response' },
+    ]),
+  ]
+}
+
 /** The kubelet's default `streamingConnectionIdleTimeout`. */
 const PROXY_TIMEOUT_MS = 4 * 3_600_000
 
@@ -181,13 +200,8 @@ export function handleRequestResult(
   const { [from]: caller, ...probes } = context.probes
   if (caller === undefined) return [{}, []]
   if (caller.isProxy) {
-    const response: HttpResponse = {
-      type: 'http.response',
-      status: result.status ?? 0,
-      body: result.body ?? '',
-      headers: result.headers,
-    }
-    return [{ probes }, [respond(caller.from, caller.call, response), send(from, { type: 'client.close' })]]
+    const reply = respondToProxy(context, caller, result.status === undefined ? NO_CONNECTION : result)
+    return [{ probes }, [...reply, send(from, { type: 'client.close' })]]
   }
   const { failure, status = 200, body = '', hops, ip } = result
   const reply: ProbeResponse =
@@ -260,7 +274,33 @@ export function bindContainerPorts(context: ContainerContext): Effects {
   const ports = ip === nodeIP ? [...known, ...(context.config.origin?.undeclaredServicePorts ?? [])] : known
   // On the host network, a program with known ports must not answer for the whole node.
   const anyPort = ip !== nodeIP || known.length === 0 || context.program.runs === 'script'
-  return send(getNetfilterAddress(context), { type: 'socket.bound', ip, ports, anyPort } satisfies SocketBound)
+  const { exclusivePort } = context.program
+  return send(getNetfilterAddress(context), {
+    type: 'socket.bound',
+    ip,
+    ports,
+    anyPort,
+    exclusivePort,
+  } satisfies SocketBound)
+}
+
+export function recordBindFailure(context: ContainerContext, { at }: HostClock): ContainerUpdate {
+  const { webServer } = context.program
+  if (webServer === undefined) return [{}, []]
+  const bindFailures = (context.bindFailures ?? 0) + 1
+  const [change, effects] = appendToLog(context, {
+    at,
+    stream: 'stderr',
+    text: formatBindError(webServer, bindFailures),
+  })
+  return [{ ...change, bindFailures }, effects]
+}
+
+function toWebRequest({ payload, sourceIp, port }: Packet): LoggedRequest | undefined {
+  if (payload.kind !== 'http') return undefined
+  const { method = 'GET', host, path, query = '', headers, isProbe = false } = payload
+  const authority = port === 80 ? host : `${host}:${port}`
+  return { method, target: path + query, authority, headers, isProbe, clientIp: sourceIp }
 }
 
 /** A request time up to this is covered by the network latency, which saves a timer. */
@@ -276,12 +316,7 @@ export function handleContainerPacket(
     return [{}, send(corednsActor.at(getAddressHost(delivery.self)), received)]
   if (payload.kind === 'dns' && context.program.role === 'coredns') return [{}, []]
   if (payload.kind === 'dns') return [{}, offerPacketToNextListener(received)]
-  const [change, response, effects] = handleConnection(
-    context,
-    port,
-    payload.kind === 'http' ? payload.path : '/',
-    delivery,
-  )
+  const [change, response, effects] = handleConnection(context, port, toWebRequest(received), delivery)
   const isUnanswered = response === 'no-response' && payload.kind === 'http'
   const held = isUnanswered ? holdIfPaused(context, { request: received }) : {}
   const isServed = typeof response === 'object' && payload.kind === 'http' && !payload.isProbe
@@ -304,7 +339,7 @@ function respondToPacket(context: ContainerContext, received: Packet, response: 
     ]
   }
   const packet = addPacketHop(received, 'container', name)
-  const body = response !== 'no-response' && response.isScripted ? response.body : undefined
+  const body = response === 'no-response' ? undefined : response.body
   if (packet.payload.kind === 'connect')
     return [replyToPacket(packet, { kind: 'response', status: undefined, body, server })]
   const accept = (cause: FailureCause) => replyToPacket(packet, { kind: 'pending', ...cause, accepted: true })
@@ -315,6 +350,7 @@ function respondToPacket(context: ContainerContext, received: Packet, response: 
     kind: 'response',
     status: response.status,
     body,
+    ...(response.headers && { headers: response.headers }),
     server,
     ...(requestCpuMs > 0 && { isStateful: true }),
   }
@@ -366,15 +402,14 @@ export function handleContainerHttpRequest(
   clock: HostClock,
 ): ActionResult<ContainerContext> {
   if (listNodeProcesses(context).length > 0) return forwardHttpRequest(context, caller, request)
-  const [change, response, effects] = handleConnection(context, request.port, request.path, clock)
+  const { method = 'GET', headers, isLoopback: isForwardedPort } = request.message ?? {}
+  const webRequest = { method, target: request.path, headers, clientIp: isForwardedPort && '127.0.0.1' }
+  const [change, response, effects] = handleConnection(context, request.port, webRequest, clock)
   if (response === 'no-response') return [{ ...change, ...holdIfPaused(context, { request, caller }) }, effects]
   const { httpStatus } = context.faults
   const failure = httpStatus === undefined ? {} : { status: httpStatus, body: FAULT_BODY }
-  const reply: HttpResponse =
-    response === 'refused'
-      ? { type: 'http.response', status: 0, body: '' }
-      : { type: 'http.response', status: response.status ?? 200, body: response.body, ...failure }
-  return [change, [...effects, respond(caller.from, caller.call, reply)]]
+  const reply = response === 'refused' ? NO_CONNECTION : { ...response, ...failure }
+  return [change, [...effects, ...respondToProxy(context, caller, reply)]]
 }
 
 /** The probe response when the container is not running or not listening. */
@@ -384,12 +419,44 @@ export const PROBE_CONNECTION_REFUSED: ProbeResponse = { type: 'probe.response',
 const runsOnlyNodeProcesses = ({ nodeProgram, servers, processes }: ContainerContext['shell']): boolean =>
   nodeProgram !== undefined && servers.length === 0 && processes.every(({ blocked }) => blocked?.on === 'node')
 
+type ConnectionResult = readonly [Partial<ContainerContext>, ConnectionOutcome, readonly Effect[]]
+
+/** @param request Undefined if the client only connects. */
 function handleConnection(
   context: ContainerContext,
   port: number,
-  path: string,
+  request: LoggedRequest | undefined,
   clock: HostClock,
-): readonly [Partial<ContainerContext>, ConnectionOutcome, readonly Effect[]] {
+): ConnectionResult {
+  const [change, outcome, effects] = connectToProgram(context, port, request, clock)
+  if (typeof outcome === 'string') return [change, outcome, effects]
+  const response = request?.method === 'HEAD' ? { ...outcome, body: '' } : outcome
+  const notes = recordContainerSimulationGap(context.config, listResponseGaps(context, port, request, response))
+  const [logChange, logEffects] = logRequest(context, request, response, clock)
+  return [{ ...change, ...logChange }, response, [...effects, ...notes, ...logEffects]]
+}
+
+/** Probes are left out, because the log would otherwise depend on which of them were skipped as idle time. */
+function logRequest(
+  context: ContainerContext,
+  request: LoggedRequest | undefined,
+  response: WebResponse,
+  { at }: HostClock,
+): ContainerUpdate {
+  const { webServer, profile } = context.program
+  if (webServer === undefined || profile.logs !== undefined) return [{}, []]
+  if (request === undefined || request.isProbe) return [{}, []]
+  const { httpStatus } = context.faults
+  const sent = httpStatus === undefined ? response : { status: httpStatus, body: FAULT_BODY }
+  return appendToLog(context, { at, stream: 'stdout', text: formatAccessLine(webServer, request, sent, at) })
+}
+
+function connectToProgram(
+  context: ContainerContext,
+  port: number,
+  request: WebRequest | undefined,
+  clock: HostClock,
+): ConnectionResult {
   if (context.isListenerClosed) return [{}, 'refused', []]
   if (runsOnlyNodeProcesses(context.shell)) return [{}, 'refused', []]
   if (context.faults.isPaused) {
@@ -399,7 +466,7 @@ function handleConnection(
       faults: {},
       shell: { ...context.shell, isPaused: false, now: getMonotonicTime(clock) },
     }
-    const [, response] = handleConnection(unpaused, port, path, clock)
+    const [, response] = connectToProgram(unpaused, port, request, clock)
     return [{}, response === 'refused' ? response : 'no-response', []]
   }
   const { profile, behaviour } = context.program
@@ -408,30 +475,39 @@ function handleConnection(
     (profile.readyAfterMs ?? profile.health) !== undefined &&
     getContainerHealth(behaviour, getContainerAgeMs(context, clock)) !== 'healthy'
   if (isServedByProfile(context.program) || isUnhealthy)
-    return [{}, respondByProfile(context, port, path, clock), notes]
+    return [{}, respondByProfile(context, port, request, clock), notes]
   const [shell, result, served] = connectToShellPort(
     getCurrentShellState(context, clock),
     getMonotonicTime(clock),
     port,
-    path,
+    request,
   )
   const [change, shellEffects] = applyShellResult(context, [shell, result], clock)
   const effects = shellEffects as readonly Effect[]
   if (served === 'no-response') return [change, served, effects]
-  if (served !== undefined) return [change, { ...served, isHealthy: true, isScripted: true }, effects]
+  if (served !== undefined) return [change, { ...served, isHealthy: true }, effects]
   if (!shell.processes.some(isRunningUnsimulatedProgram)) return [change, 'refused', effects]
-  return [change, respondByProfile(context, port, path, clock), [...effects, ...notes]]
+  return [change, respondByProfile(context, port, request, clock), [...effects, ...notes]]
 }
 
-function respondByProfile(context: ContainerContext, port: number, path: string, clock: HostClock): ConnectionOutcome {
+function respondByProfile(
+  context: ContainerContext,
+  port: number,
+  request: WebRequest | undefined,
+  clock: HostClock,
+): ConnectionOutcome {
   const { program } = context
   if (isSiblingPort(context, port)) return 'refused'
   const health = getContainerHealth(program.behaviour, getContainerAgeMs(context, clock))
-  const status = getServedHttpStatus(program.behaviour, port, path)
+  const status = getServedHttpStatus(program.behaviour, port, request?.target ?? '/')
   if (health === 'connection-refused' || status === undefined) return 'refused'
   if (health === 'unresponsive') return 'no-response'
-  const isHealthy = health === 'healthy'
-  return { status: isHealthy ? status : 500, body: isHealthy ? 'ok' : 'failing', isHealthy }
+  if (health !== 'healthy') return { status: 500, body: undefined, isHealthy: false }
+  if (request !== undefined && program.webServer?.port === port)
+    return { ...serveStaticFile(program.webServer, context.shell.files, request), isHealthy: true }
+  // An image without a built-in profile has been reported as a whole.
+  const hasBuiltInPorts = program.behaviour.serves !== undefined && program.profile.serves === undefined
+  return { status, body: undefined, isHealthy: true, isAssumed: hasBuiltInPorts && program.role === undefined }
 }
 
 function toProbeResponse(kind: ProbeRequest['kind'], response: ConnectionOutcome): ProbeResponse | undefined {
@@ -440,5 +516,5 @@ function toProbeResponse(kind: ProbeRequest['kind'], response: ConnectionOutcome
   if (response === 'no-response') return undefined
   if (kind === 'grpc') return { type: 'probe.response', serving: response.isHealthy ? 'SERVING' : 'NOT_SERVING' }
   if (response.status === undefined) return { type: 'probe.response', error: 'EOF' }
-  return { type: 'probe.response', statusCode: response.status, body: response.body }
+  return { type: 'probe.response', statusCode: response.status, body: response.body ?? '' }
 }

@@ -75,7 +75,7 @@ export interface HttpResponse {
   /** The HTTP status code, or 0 if the connection was refused. */
   readonly status: number
   readonly body: string
-  /** Only the user's own program has them. */
+  /** Only the user's own program and the servers of static files have them. */
   readonly headers?: HttpHeaders | undefined
 }
 

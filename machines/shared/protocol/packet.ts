@@ -152,8 +152,15 @@ export interface SocketBound {
   /** The sender is also offered packets for other ports, after the processes that list them. */
   readonly anyPort: boolean
   readonly hostPorts?: readonly PortMapping[]
+  /** If another process is known to listen on this port, the sender is not attached and gets `socket.refused`. */
+  readonly exclusivePort?: number | undefined
   /** The ports on which a user's program listens, and the container that runs it. */
   readonly claim?: { readonly ports: readonly string[]; readonly origin: { object: string; field: string } } | undefined
+}
+
+/** The `exclusivePort` of a `socket.bound` is taken (`EADDRINUSE`). */
+export interface SocketRefused {
+  readonly type: 'socket.refused'
 }
 
 /** Packets for `cidr` are sent to the actor `via`. The longest prefix wins. */

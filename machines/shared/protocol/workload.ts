@@ -25,7 +25,7 @@ import type { ContainerConfig, ContainerResources, CriErrorResponse, CriResponse
 import type { HttpRequest, HttpResponse, ResolverConfig } from './network.ts'
 import type { UsageRequest } from './node-pressure.ts'
 import type { ApiObject } from './objects.ts'
-import type { Packet, SocketBound } from './packet.ts'
+import type { Packet, SocketBound, SocketRefused } from './packet.ts'
 import type { Program, ProgramCrash, ProgramReference } from './program.ts'
 import { registerProgram } from './program-registry.ts'
 
@@ -418,6 +418,8 @@ export interface CniConfigured {
 /** Like `container.inspect`, but is answered only once the main process no longer runs. */
 export interface ContainerWaitRequest {
   readonly type: 'container.wait'
+  /** From the caller's last `probe.response`. The wait also ends when the document root has another revision. */
+  readonly rootRevision?: number | undefined
 }
 
 /** A call with which traffic learns how to send from a container. Returns `network.inspected`. */
@@ -444,6 +446,7 @@ export interface ContainerProtocol {
     | VolumeMountsRefreshed
     | VolumeChanged
     | UsageRequest
+    | SocketRefused
     | Packet
   readonly calls:
     | Exchange<ContainerExecRequest | ContainerTerminalInput, CriResponse | CriErrorResponse>

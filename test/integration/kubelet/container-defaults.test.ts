@@ -59,7 +59,7 @@ test.each([
   ['a root image', pod('image: nginx', NON_ROOT), 'CreateContainerConfigError', ''],
   ['an annotated root user', pod('image: app', NON_ROOT, 'user: 0'), 'CreateContainerConfigError', ''],
   ['unprivileged nginx', pod(`image: nginxinc/nginx-unprivileged, ${probe(8080)}`, NON_ROOT), 'ready', ''],
-  ['a declared port of a server', pod(`image: nginx:1-alpine, ${PORT}, ${probe(8080)}`), 'ready', ''],
+  ['a declared port of a server', pod(`image: nginx:1-alpine, ${PORT}, ${probe(8080)}`), 'ready', 'unknown-response'],
   ['an undeclared port of a server', pod(`image: nginx, ${probe(8080)}`), 'unready', 'undeclared-port'],
   ['an undeclared probe port', pod(`image: app, ${PORT}, ${probe(8008)}`), 'ready', 'unknown-image undeclared-port'],
   ['no declared ports', pod(`image: team/nginx, ${probe(8008)}`) + service(81), 'ready', 'unknown-image'],

@@ -34,7 +34,7 @@ beforeAll(() => {
 
 describe('clients in containers', () => {
   test.each([
-    ['client', 'curl -fsS web.default/?a=1', 0, 'ok'],
+    ['client', 'curl -fsS web.default/?a=1', 0, 'Welcome to nginx!'],
     ['client', 'curl -I alias | grep 200', 0, 'HTTP/1.1 200 OK'],
     ['client', 'curl missing.default', 6, 'Could not resolve host: missing.default'],
     ['client', 'curl -sw %{http_code} empty', 7, '000'],
@@ -45,7 +45,7 @@ describe('clients in containers', () => {
     ['client', 'getent hosts missing', 2, ''],
     ['client', 'nslookup -type=srv _http._tcp.web', 0, 'service = 0 100 80 web.default.svc.cluster.local'],
     ['pair', 'curl web', 127, 'not found'],
-    ['pair', 'wget -qO- localhost', 0, 'ok'],
+    ['pair', 'wget -qO- localhost', 0, 'Welcome to nginx!'],
     ['pair', 'x=$(wget -qO- 127.0.0.1:81); echo $x$x', 0, 'hihi'],
     ['pair', 'wget -q localhost:81 && cat index.html', 0, 'hi'],
     ['pair', 'wget localhost:81/none', 1, '404 Not Found'],
@@ -59,8 +59,8 @@ describe('clients in containers', () => {
     expect([exitCode, stdout + stderr]).toEqual([code, expect.stringContaining(output)])
   })
 
-  test("a command that reads a profile's body has no result", () => {
-    expect(() => base.fork().exec('client', 'curl -s web | grep healthy')).toThrow('not simulated')
+  test('a command that reads an unknown body has no result', () => {
+    expect(() => base.fork().exec('client', 'curl -s example.com | grep healthy')).toThrow('not simulated')
   })
 
   const init = (script: string, tag?: string) => `initContainers: [${busybox(script, tag)}], containers: [${APP}]`

@@ -17,7 +17,7 @@ const base = createCluster({
       'a.example.com': append('a'),
       'b.example.com': append('b'),
       'deny.example.com': () => ({ allowed: false, status: { message: 'no' } }),
-      'inject.example.com': () => add('/spec/containers/-', { name: 'proxy', image: 'nginx' }),
+      'inject.example.com': () => add('/spec/containers/-', { name: 'proxy', image: 'envoy' }),
       'cap.example.com': () => add('/spec/replicas', 2),
       'expose.example.com': () => add('/spec/type', 'NodePort'),
       'async.example.com': (async () => ({ allowed: true })) as never,

@@ -23,6 +23,8 @@ export interface ProbeState {
   readonly rerunRequested: boolean
   /** Until when the last probe's success is known to repeat, in monotonic ms. */
   readonly steadyUntil: number
+  /** The revision of the container's document root for which `steadyUntil` holds. */
+  readonly rootRevision?: number | undefined
 }
 export const INITIAL_PROBE_STATE: Omit<ProbeState, 'tickedAt'> = {
   containerStatus: undefined,

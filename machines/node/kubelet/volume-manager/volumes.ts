@@ -1,6 +1,8 @@
 /** Decides where the data of a pod's volume lives, and whether the volume can be mounted (pkg/kubelet/volumemanager). */
+
 import { matchesNodeSelectorTerms } from '#api/selectors/selector'
 import { getUniqueVolumeName } from '#api/storage/attachment'
+import { PROVISIONED_BY_ANNOTATION } from '#api/storage/binding'
 import { checkEphemeralClaimOwner } from '#api/storage/pod-claims'
 import type { VolumeSource } from '#protocol/cri/containers'
 import type { core, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '#protocol/objects'
@@ -40,12 +42,13 @@ export function getVolumeSource(
   // Recycling empties a volume, so each claim has data of its own.
   const suffix = persistentVolumeReclaimPolicy === 'Recycle' ? `#${claimRef?.uid}` : ''
   const capacity = persistentVolume?.spec?.capacity?.['storage']
+  const isNew = persistentVolume?.metadata.annotations?.[PROVISIONED_BY_ANNOTATION] === undefined ? undefined : true
   const directory = hostPath ?? local
-  if (directory !== undefined) return { ...toHostPathSource(directory.path + suffix), readOnly, capacity }
+  if (directory !== undefined) return { ...toHostPathSource(directory.path + suffix), readOnly, capacity, isNew }
   const id = nfs
     ? `nfs:${nfs.server}:${trimPath(nfs.path)}${suffix}`
     : ((persistentVolume && getUniqueVolumeName(persistentVolume)) ?? `pv:${persistentVolume?.metadata.name}`)
-  return { id, readOnly, capacity, filesystem: remoteFilesystemActor.at(node, id) }
+  return { id, readOnly, capacity, isNew, filesystem: remoteFilesystemActor.at(node, id) }
 }
 
 /** Formats an error that prevents the kubelet from resolving a claim to a volume. */

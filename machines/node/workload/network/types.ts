@@ -76,9 +76,9 @@ export interface RequestResult {
   readonly failure?: RequestFailure
   /** The HTTP status, if there was a response. */
   readonly status?: number | undefined
-  /** Undefined unless a program or a script in the simulated shell served the request. */
+  /** Undefined unless a program, a script or a stock web server served known content. */
   readonly body?: string | undefined
-  /** The response headers of a program, with names in lower case. A repeated header has a list of values. */
+  /** The response headers that are known, with names in lower case. A repeated header has a list of values. */
   readonly headers?: HttpMessage['headers']
   /**
    * The socket of a program that has accepted the connection of another program.

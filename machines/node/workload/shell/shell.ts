@@ -3,8 +3,9 @@
  * a pure function that returns the next state and the side effects.
  */
 
-import { type ContainerFileSystem, getFileEntry } from '../files.ts'
+import type { ContainerFileSystem } from '../files.ts'
 import type { RequestResult } from '../network/types.ts'
+import { ASSUMED_RESPONSE, serveStaticFile, type WebRequest, type WebResponse } from '../web/static-files.ts'
 import { parseSignalName } from './commands/system.ts'
 import { expireDeadline, getDeadlineTime } from './commands/timeout.ts'
 import { NO_INPUT, openPipe } from './pipes.ts'
@@ -253,32 +254,28 @@ export const killExecProcess = (state: ShellState, at: number, pid: number): rea
     run.processes = run.processes.filter((candidate) => candidate.pid !== pid)
   })
 
-/** The response of `httpd` or `nc -l`. `status` is undefined if the response is not HTTP. */
-export interface ShellHttpResponse {
-  readonly status: number | undefined
-  readonly body: string
-}
-/** Opens a connection to a port of the container. The response is undefined if no process listens on it. */
+/**
+ * Opens a connection to `httpd` or `nc -l`. The response is undefined if no process listens on the port.
+ *
+ * @param request Undefined if the client only connects.
+ */
 export function connectToShellPort(
   state: ShellState,
   at: number,
   port: number,
-  path: string,
-): readonly [ShellState, ShellRunOutput, ShellHttpResponse | 'no-response' | undefined] {
+  request?: WebRequest,
+): readonly [ShellState, ShellRunOutput, WebResponse | 'no-response' | undefined] {
   const server = state.servers.find((candidate) => candidate.port === port)
   if (server !== undefined) {
-    const file = getFileEntry(
-      state.files,
-      `${server.root === '/' ? '' : server.root}${path === '/' ? '/index.html' : path}`,
-    )
-    const served = file?.kind === 'file' ? { status: 200, body: file.content } : { status: 404, body: '' }
+    const httpd = { kind: 'busybox', root: server.root, hasUnknownImageFiles: state.hasOtherPrograms } as const
+    const served = request === undefined ? ASSUMED_RESPONSE : serveStaticFile(httpd, state.files, request)
     return [
       state,
       { assumptions: [], output: [], changes: [], finished: [], prompted: [], hasReadClock: false },
       served,
     ]
   }
-  let served: ShellHttpResponse | 'no-response' | undefined
+  let served: WebResponse | 'no-response' | undefined
   const [next, output] = advanceAndApply(state, at, (run) => {
     const listener = run.processes.find(({ blocked }) => blocked?.on === 'connection' && blocked.port === port)
     if (listener?.blocked?.on === 'connection') served = accept(listener, listener.blocked)

@@ -275,6 +275,13 @@ export const SIMULATION_GAPS = {
     assumed: 'A program without a profile listens, passes its probes, and exits 0 if its pod spec implies an end.',
     override: 'Add a profile with the `images` option or the `orrery.dev/behaviour` annotation.',
   },
+  'unknown-response': {
+    category: 'assumed',
+    assumed:
+      'A server whose configuration or files are unknown answers 200 on every path, and nothing depends on the body.',
+    override:
+      'Give its ports and paths with `serves` in a profile. For content, mount files into stock nginx, or run your own program.',
+  },
   'built-in-profile': {
     category: 'assumed',
     assumed: 'A well-known image starts as fast as its built-in profile says, so a slower start was not tried.',

@@ -71,6 +71,8 @@ export interface ProbeResponse {
   readonly serving?: 'SERVING' | 'NOT_SERVING' | 'SERVICE_UNKNOWN' | 'UNIMPLEMENTED'
   /** For how long the same probe would get the same response, unless the container exits. Undefined if unknown. */
   readonly steadyForMs?: number
+  /** How often the document root of a web server has changed. The next change ends `steadyForMs`. */
+  readonly rootRevision?: number | undefined
   /** The connection error, such as `connection refused`, `connection reset by peer` or `EOF`. */
   readonly error?: string
 }

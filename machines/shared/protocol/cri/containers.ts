@@ -81,6 +81,8 @@ export interface VolumeSource {
   /** Mounts with the same ID see the same files. */
   readonly id: string
   readonly readOnly?: boolean
+  /** Set if the volume was provisioned during the simulation. Any other may hold unknown files. */
+  readonly isNew?: true | undefined
   /** The capacity of a PersistentVolume when it was mounted, as a quantity. */
   readonly capacity?: string | undefined
   /** The address of the actor that carries writes to a remote volume. Undefined for a directory of the node. */

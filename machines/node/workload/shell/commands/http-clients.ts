@@ -6,7 +6,7 @@ import { UnsupportedScriptError } from '../limits.ts'
 import { type ProcessBlockReason, recordShellSimulationGap, writeToShellOutputSink } from '../process.ts'
 import { ANONYMOUS_USER, awaitAccessReview, parseHttpAccess, readTokenUser, recordDenial } from './api-access.ts'
 import { readFileContent, type ShellCommandInvocation } from './command.ts'
-import { printResponseBody } from './network.ts'
+import { printResponseBody, reportUnknownBody } from './network.ts'
 import { refuse, type ToolInvocation } from './tool.ts'
 import { openOutput } from './tool-io.ts'
 
@@ -129,13 +129,13 @@ export function listAttempts(
 
 /** Writes the response to a file or to `-`, and returns the reason if that fails. */
 export function saveBody(invocation: ShellCommandInvocation, result: RequestResult, name: string): string | undefined {
-  const placeholder = result.failure === undefined ? 'ok\n' : `${formatStatusLine(result.status)}\n`
-  if (name === '-' || name === '/dev/stdout') printResponseBody(invocation, result, placeholder)
+  if (name === '-' || name === '/dev/stdout') printResponseBody(invocation, result)
   if (['-', '/dev/stdout', '/dev/null'].includes(name)) return undefined
   // The rest of the script would unpack or run a file whose content is unknown.
   if (result.hops.at(-1)?.hop === 'external') throw new UnsupportedScriptError(`download of ${name}`, 'unknown-program')
   const sink = openOutput(invocation, name)
   if (typeof sink === 'string') return sink
-  writeToShellOutputSink(invocation.run, sink, result.body ?? placeholder)
+  if (result.body === undefined) reportUnknownBody(invocation)
+  else writeToShellOutputSink(invocation.run, sink, result.body)
   return undefined
 }

@@ -52,6 +52,6 @@ function connect(invocation: NetcatInvocation): ShellCommandOutcome {
   if (failure !== undefined)
     return options.verbose ? failShellCommand(invocation, `${peer}: ${formatSocketError(failure)}`) : 1
   if (options.verbose) writeToShellOutputSink(run, process.err, `${peer} open\n`)
-  if (!options.scan) printResponseBody(invocation, result, '')
+  if (!options.scan) printResponseBody(invocation, result)
   return 0
 }

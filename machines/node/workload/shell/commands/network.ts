@@ -5,10 +5,11 @@
 import { readResolverConfig } from '../../network/resolver.ts'
 import type { NetworkRequest, RequestFailure, RequestResult } from '../../network/types.ts'
 import { UnsupportedScriptError } from '../limits.ts'
-import type { ProcessBlockReason } from '../process.ts'
+import { type ProcessBlockReason, recordShellSimulationGap } from '../process.ts'
 import { isShellOutputCaptured } from '../unknown.ts'
-import { type ShellCommandInvocation, writeStdout } from './command.ts'
+import type { ShellCommandInvocation } from './command.ts'
 import { refuse } from './tool.ts'
+import { isOutputRead, printText, writeStderr } from './tool-io.ts'
 
 /** The cost of a request in interpreter steps. It limits a loop without `sleep` to about 50 requests per second. */
 const REQUEST_STEPS = 200
@@ -34,15 +35,18 @@ export function parseTimeLimit(invocation: ShellCommandInvocation, seconds: stri
 }
 
 /** @throws {UnsupportedScriptError} When the script reads a response whose content is unknown. */
-export function printResponseBody(
-  invocation: ShellCommandInvocation,
-  { body }: RequestResult,
-  placeholder: string,
-): void {
-  if (body === undefined && isShellOutputCaptured(invocation.process))
-    throw new UnsupportedScriptError(`response to ${invocation.argv[0]}`, 'unknown-program')
-  const text = body ?? placeholder
-  if (text !== '') writeStdout(invocation, text)
+export function printResponseBody(invocation: ShellCommandInvocation, result: RequestResult): void {
+  const { process, argv } = invocation
+  if (result.body !== undefined) printText(invocation, result.body)
+  else if (isShellOutputCaptured(process)) throw new UnsupportedScriptError(`response to ${argv[0]}`, 'unknown-program')
+  else if (isOutputRead(process)) reportUnknownBody(invocation)
+}
+
+/** Without the notice, a missing body would look like an empty one. */
+export function reportUnknownBody(invocation: ShellCommandInvocation): void {
+  const [name] = invocation.argv
+  recordShellSimulationGap(invocation.run, 'unknown-response', `the body that ${name} reads`)
+  writeStderr(invocation, `${name}: the server responded, but the body is not simulated\n`)
 }
 
 const SOCKET_ERRORS: Partial<Record<RequestFailure['error'], string>> = {

@@ -32,11 +32,16 @@ export const printLines = (invocation: ShellCommandInvocation, lines: readonly s
 export const writeStderr = ({ run, process }: ShellCommandInvocation, text: string): void =>
   writeToShellOutputSink(run, process.err, text)
 
-/** Reports that a part of the output is assumed, unless nothing reads it, as in a probe. */
-export function recordAssumedOutput({ run, process }: ShellCommandInvocation, detail: string): void {
+/** Nothing reads the output of a probe, or that which goes to `/dev/null`. */
+export function isOutputRead(process: ShellCommandInvocation['process']): boolean {
   const isProbe = process.isExec && !process.isUserCommand
   const goesToKubelet = isProbe && process.out.to === 'collector' && !isShellOutputCaptured(process)
-  if (process.out.to !== 'nothing' && !goesToKubelet) recordShellSimulationGap(run, 'process-environment', detail)
+  return process.out.to !== 'nothing' && !goesToKubelet
+}
+
+/** Reports that a part of the output is assumed, unless nothing reads it. */
+export function recordAssumedOutput({ run, process }: ShellCommandInvocation, detail: string): void {
+  if (isOutputRead(process)) recordShellSimulationGap(run, 'process-environment', detail)
 }
 
 /** Looks up an operand, as stat(2) does. */

@@ -81,7 +81,11 @@ describe('a container with the default behaviour', () => {
   })
   test('responds to HTTP requests', () => {
     const actor = startContainer().on({ type: 'http.request', port: 80, path: '/' }, fromKubelet)
-    expect(actor.effectsOfType('respond')[0]?.event).toEqual({ type: 'http.response', status: 200, body: 'ok' })
+    expect(actor.effectsOfType('respond')[0]?.event).toEqual({
+      type: 'http.response',
+      status: 200,
+      body: 'The body of this response is not simulated.\n',
+    })
   })
   test('keeps serving after SIGTERM and then exits with code 0', () => {
     const actor = startContainer().on(stop())
@@ -383,6 +387,26 @@ test('container.wait is answered once the main process has exited', () => {
   const response = { to: fromKubelet.from, call: 7, event: { state: 'EXITED' } }
   expect(exited.effectsOfType('respond')).toMatchObject([response])
   expect(exited.on({ type: 'container.wait' }, fromKubelet).effectsOfType('respond')).toMatchObject([response])
+})
+
+describe('stock nginx', () => {
+  const startNginx = () => startContainer({ image: 'nginx' }, [], 'docker.io/library/nginx:1')
+  test('does not let a probe sleep on a response from before a change of its root', () => {
+    const command = ['rm', '/usr/share/nginx/html/50x.html']
+    const changed = startNginx().on({ type: 'container.execute', command, timeoutMs: 0 }, fromKubelet)
+    expect(changed.on({ type: 'container.wait' }, fromKubelet).effectsOfType('respond')).toHaveLength(1)
+    const [reply] = changed.on(probe, { ...fromKubelet, at: at + 100 }).effectsOfType('respond')
+    expect(reply?.event).toMatchObject({ rootRevision: 1 })
+    expect(changed.on({ type: 'container.wait', rootRevision: 1 }, fromKubelet).effects).toEqual([])
+  })
+  test('exits when it has found its port taken five times', () => {
+    let actor = startNginx()
+    for (let attempt = 0; attempt < 5; attempt++) {
+      expect(actor.state).toBe('running.warmingUp')
+      actor = actor.on({ type: 'socket.refused' }).after('bind retry delay')
+    }
+    expect(actor.context.exit?.exitCode).toBe(1)
+  })
 })
 
 test('a container that is not running sends no traffic', () => {

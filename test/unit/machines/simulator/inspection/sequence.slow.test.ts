@@ -193,7 +193,7 @@ test('a change that arrives during a sync of kube-proxy prompts the next one, an
       metadata: { name: hooked }
       spec:
         containers:
-          - { name: web, image: nginx, lifecycle: { postStart: { httpGet: { port: 80, path: /hunter2-hunter2 } } } }`)
+          - { name: web, image: shop/web, lifecycle: { postStart: { httpGet: { port: 80, path: /hunter2-hunter2 } } } }`)
     small.apply(createSampleManifest(1))
     small.run('10s')
     small.apply({

@@ -144,6 +144,6 @@ describe('work is bounded', () => {
     expect(startExecProcess(state, 5_000, { argv: ['cat', '/ok'], ...environment })[1].finished).toMatchObject([
       { exitCode: 0 },
     ])
-    expect(connectToShellPort(state, 5_000, 80, '/')[2]).toBeDefined()
+    expect(connectToShellPort(state, 5_000, 80)[2]).toBeDefined()
   })
 })

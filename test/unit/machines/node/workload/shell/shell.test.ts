@@ -159,25 +159,28 @@ test('an exec that takes too long is killed', () => {
 
 test('httpd serves the files under its root, on its port only', () => {
   const [state] = startShell(mainProcess(['sh', '-c', 'mkdir -p /w; echo hi > /w/ok; httpd -p 8080 -h /w; sleep 100']))
-  expect(connectToShellPort(state, at, 8080, '/ok')[2]).toEqual({ status: 200, body: 'hi\n' })
-  expect(connectToShellPort(state, at, 8080, '/no')[2]).toEqual({ status: 404, body: '' })
-  expect(connectToShellPort(state, at, 80, '/')[2]).toBeUndefined()
+  expect(connectToShellPort(state, at, 8080, { method: 'GET', target: '/ok' })[2]).toMatchObject({
+    status: 200,
+    body: 'hi\n',
+  })
+  expect(connectToShellPort(state, at, 8080, { method: 'GET', target: '/no' })[2]).toMatchObject({ status: 404 })
+  expect(connectToShellPort(state, at, 80)[2]).toBeUndefined()
 })
 
 test('nc -l responds with its stdin, once per loop iteration', () => {
   const loop = 'while true; do printf "HTTP/1.0 500 no\\r\\nContent-Length: 5\\r\\n\\r\\noops\\n" | nc -l -p 8085; done'
   const [state] = startShell(mainProcess(['sh', '-c', loop]))
-  const [next, , served] = connectToShellPort(state, at, 8085, '/')
+  const [next, , served] = connectToShellPort(state, at, 8085)
   expect(served).toEqual({ status: 500, body: 'oops\n' })
-  expect(connectToShellPort(next, at, 8085, '/')[2]).toEqual(served)
+  expect(connectToShellPort(next, at, 8085)[2]).toEqual(served)
 })
 
 test('nc -e sends no response and refuses connections while its program runs', () => {
   const [state] = startShell(mainProcess(['sh', '-c', 'while true; do nc -l -p 8084 -e sleep 30; done']))
-  const [busy, , served] = connectToShellPort(state, at, 8084, '/')
+  const [busy, , served] = connectToShellPort(state, at, 8084)
   expect(served).toBe('no-response')
-  expect(connectToShellPort(busy, at + 1_000, 8084, '/')[2]).toBeUndefined()
-  expect(connectToShellPort(runShellUntil(busy, at + 30_000)[0], at + 30_000, 8084, '/')[2]).toBe('no-response')
+  expect(connectToShellPort(busy, at + 1_000, 8084)[2]).toBeUndefined()
+  expect(connectToShellPort(runShellUntil(busy, at + 30_000)[0], at + 30_000, 8084)[2]).toBe('no-response')
 })
 
 test('writes fail on a read-only volume and are reported on a writable one', () => {
