@@ -31,7 +31,7 @@ const REAL_FLAGS =
   `-R -v -w --allow-missing-template-keys --append-hash --applyset --chunk-size --cluster --context --edit
   --field-manager --help --insecure-skip-tls-verify --interactive --kubeconfig --local --overrides
   --password --prune --raw --record --recursive --request-timeout --save-config --server --show-managed-fields
-  --template --token --user --username --validate --watch --watch-only`.split(/\s+/)
+  --token --user --username --validate --watch --watch-only`.split(/\s+/)
 const REAL_VERB_FLAGS = [
   'logs --ignore-errors',
   'logs --limit-bytes',
@@ -61,6 +61,7 @@ export function parseCommandLine(argv: readonly string[]): ParsedCommandLine {
   const command = argv.slice(dash + 1)
   const accepted: FlagName[] = [...GLOBAL_FLAGS, ...verb.flags]
   if (accepted.includes('filename')) accepted.push('kustomize')
+  if (accepted.includes('output')) accepted.push('template')
   const { operands, flags } = parseFlags(name, accepted, rest)
   if (verb.takesCommand) return { name, verb, operands, flags, command }
   return { name, verb, operands: [...operands, ...command], flags, command: [] }
@@ -177,6 +178,8 @@ function parseFlags(verbName: string, accepted: readonly FlagName[], args: reado
     // The caller builds the kustomization, so to a verb it is one file of manifests.
     flags['filename'] = [flags['kustomize']]
   }
+  const { template, output = 'go-template' } = flags as Flags
+  if (template && ['go-template', 'jsonpath'].includes(output)) flags['output'] = `${output}=${template}`
   return { operands, flags: flags as Flags }
 }
 
@@ -208,7 +211,7 @@ const VALUE_PARSERS: Readonly<Record<Flag['type'], readonly [expected: string, p
 function parseFlagValue(name: FlagName, text: string): unknown {
   const { type, values } = getFlag(name)
   const problem = `invalid argument "${shortenArgument(text)}" for ${formatFlagName(name)}`
-  const isKnown = values?.some((value) => (value.endsWith('=') ? text.startsWith(value) : text === value))
+  const isKnown = values?.some((value) => (value.endsWith('=') ? `${text}=`.startsWith(value) : text === value))
   if (values !== undefined && !isKnown) {
     const otherwise = name === 'output' ? `, or for another format ${USE_REAL_KUBECTL}` : ''
     throw new CommandLineError(`${problem}; use ${values.join(', ')}${otherwise}`)

@@ -187,7 +187,7 @@ export const FLAGS = {
   output: {
     type: 'string',
     short: 'o',
-    values: ['name', 'wide', 'json', 'yaml', 'jsonpath=', 'custom-columns='],
+    values: ['name', 'wide', 'json', 'yaml', 'jsonpath=', 'go-template=', 'custom-columns='],
     description: 'The output format.',
   },
   outputWatchEvents: { type: 'boolean', description: 'Adds a column with the type of each change.' },
@@ -258,6 +258,11 @@ export const FLAGS = {
   },
   targetPort: { type: 'string', description: "The number or name of the pods' port. Default: the Service's port." },
   tcp: { type: 'list', description: 'A port of the Service, as `PORT[:TARGET_PORT]`.' },
+  template: {
+    type: 'string',
+    description:
+      'The template of `-o go-template`, which it implies, or of `-o jsonpath`. Any verb with `--output` takes it.',
+  },
   timeout: { type: 'duration', description: 'How long to wait, in virtual time.' },
   timestamps: { type: 'boolean', description: 'Starts each line with its time.' },
   toRevision: { type: 'integer', description: 'The revision to return to. Default: the previous one.' },

@@ -6,17 +6,20 @@ import { JsonPathError, parseJsonPath } from '#api/jsonpath/parse'
 import { escapeHtmlInJson, marshalGoJson, sortKeysDeep } from '#base/encoding/go-format'
 import { isLargeInteger, stringifyExactJson } from '#base/encoding/int64'
 import type { ApiObject } from '#protocol/objects'
+import { renderGoTemplate } from './go-template/render.ts'
 import { CommandError } from './session.ts'
 
 /**
- * @param output `json`, `yaml` or `jsonpath=TEMPLATE`.
+ * @param output `json`, `yaml`, `jsonpath=TEMPLATE` or `go-template=TEMPLATE`.
  * @throws {CommandError} For another format, or an invalid template.
  */
 export function formatObject(output: string, object: object): string {
   if (output === 'json') return `${escapeHtmlInJson(stringifyExactJson(sortKeysDeep(omitManagedFields(object)), 4))}\n`
   if (output === 'yaml') return formatYaml(omitManagedFields(object))
-  if (output === 'jsonpath=') throw new CommandError('template format specified but no template given')
+  if (/^(?:jsonpath|go-template)=?$/.test(output))
+    throw new CommandError('template format specified but no template given')
   if (output.startsWith('jsonpath=')) return renderTemplate(parseTemplate(output.slice('jsonpath='.length)), object)
+  if (output.startsWith('go-template=')) return renderGoTemplate(output.slice('go-template='.length), object)
   throw new CommandError(`unable to match a printer suitable for the output format "${output}"`)
 }
 

@@ -177,6 +177,8 @@ export class Session {
   readFile(path: string): KubectlFile {
     const content = path === '-' ? (this.line.stdin ?? '') : this.line.files?.[path]
     if (content !== undefined) return content
+    if (/^https?:\/\//.test(path))
+      throw toNotSimulated('reading a URL is not simulated; download the file, and pass its path')
     if (isInlineContent(path))
       throw new CommandError(
         'a flag that takes a path was given content; write it to a file, or pass a manifest with "-f -" and "stdin"',

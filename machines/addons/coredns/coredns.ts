@@ -4,7 +4,9 @@
  * Models CoreDNS with kubeadm's Corefile: it is not ready until its caches have synced, and keeps answering for the 5 s
  * `lameduck` period after SIGTERM.
  */
+
 import { setup } from 'xstate'
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { type ReflectorInput, reflectorActor } from '#protocol/cache'
 import type { CorednsInput, CorednsProtocol } from '#protocol/dns'
 import type { DnsResponse } from '#protocol/network'
@@ -31,13 +33,18 @@ const RESOURCES = ['services', 'endpointslices.discovery.k8s.io'] as const
 const SERVFAIL_RESPONSE: DnsResponse = { type: 'dns.response', code: 'SERVFAIL', answers: [] }
 
 /** @param zone Undefined until the caches have synced. */
-function answerPacket(packet: Packet, zone: DnsZone | undefined): Effect {
+function answerPacket(packet: Packet, zone: DnsZone | undefined): Effect | readonly Effect[] {
   const { payload, port } = packet
   if (port !== 53) return offerPacketToNextListener(packet)
   if (payload.kind !== 'dns')
     return replyToPacket(packet, { kind: 'response', status: undefined, body: '', server: 'coredns' })
   const response = zone === undefined ? SERVFAIL_RESPONSE : resolveRecursively(zone, payload)
-  return replyToPacket(packet, { kind: 'dns', response })
+  const reply = replyToPacket(packet, { kind: 'dns', response })
+  if (!payload.name.startsWith('kube-dns.kube-system.svc.')) return reply
+  return [
+    reply,
+    recordSimulatorAssumption({ feature: 'system-pods', object: 'Namespace/kube-system', field: 'services' }),
+  ]
 }
 
 function spawnReflectors({ host, apiserver }: CorednsContext, _: unknown, { self }: EventDeliveryMetadata) {

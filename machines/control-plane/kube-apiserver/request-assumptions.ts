@@ -42,6 +42,36 @@ const detectComponentConfig: Detector = (request, cache) => {
   return { feature: 'component-config', object: formatTarget('ConfigMap', request), field: 'data' }
 }
 
+const detectComponentRole: Detector = ({ name }) => {
+  if (name !== 'system:coredns') return undefined
+  return { feature: 'component-config', object: `ClusterRole/${name}`, field: 'rules' }
+}
+
+const SYSTEM_RESOURCES: ReadonlySet<string> = new Set([
+  'daemonsets.apps',
+  'deployments.apps',
+  'endpoints',
+  'endpointslices.discovery.k8s.io',
+  'pods',
+  'replicasets.apps',
+  'services',
+])
+/** Matches the names of the components' objects, and the label selectors that ask for them. */
+const SYSTEM_COMPONENT =
+  /(?:^|[=(, ])(?:coredns|etcd|kube-(?:dns|proxy|apiserver|scheduler|controller-manager))\b|tier=+control-plane/
+
+/** Only kubectl counts: a controller lists all pods in order to find its own. */
+function detectSystemPodUse(request: ApiRequest): SimulationGapOccurrence | undefined {
+  const { verb, resource, namespace, name, options } = request
+  const isFromKubectl = request.userAgent?.startsWith('kubectl') ?? request.wantsWarnings
+  if (!isFromKubectl || verb === 'create' || !SYSTEM_RESOURCES.has(resource)) return undefined
+  // `describe node` lists the pods of one node in every namespace, but is not a search for those of the system.
+  const coversSystem = namespace ? namespace === 'kube-system' : !options?.fieldSelector
+  const selection = name ?? options?.labelSelector
+  if (!coversSystem || (selection && !SYSTEM_COMPONENT.test(selection))) return undefined
+  return { feature: 'system-pods', object: 'Namespace/kube-system', field: resource }
+}
+
 const detectBootstrapEdit: Detector = ({ verb, namespace, name, resource }) => {
   const isEdit = verb === 'update' || verb === 'patch'
   if (!isEdit || namespace !== 'default' || name !== 'kubernetes') return undefined
@@ -74,6 +104,7 @@ const detectUnscheduledClaim: Detector = (request, cache) => {
 }
 
 const DETECTORS: ReadonlyMap<string, Detector> = new Map<string, Detector>([
+  ['clusterroles.rbac.authorization.k8s.io', detectComponentRole],
   ['configmaps', detectComponentConfig],
   ['endpoints', detectBootstrapEdit],
   ['endpointslices.discovery.k8s.io', detectBootstrapEdit],
@@ -87,6 +118,7 @@ export function recordSimulationGapsInRequest(
   request: ApiRequest,
   cache: WatchCache,
 ): readonly RecordDiagnosticNoteEffect[] {
-  const use = detectNodeUser(request) ?? DETECTORS.get(request.resource)?.(request, cache)
+  const use =
+    detectNodeUser(request) ?? DETECTORS.get(request.resource)?.(request, cache) ?? detectSystemPodUse(request)
   return use === undefined ? [] : [recordSimulatorAssumption(use)]
 }

@@ -2,6 +2,8 @@
 import { toServedObject } from '../printing.ts'
 import type { LiveTarget } from '../selection.ts'
 import type { Session, Steps } from '../session.ts'
+import { describeAutoscaler } from './autoscaler.ts'
+import { describeClaim } from './claim.ts'
 import {
   describeConfigMap,
   describeLimitRange,
@@ -29,10 +31,12 @@ const DESCRIBERS: Readonly<Record<string, (object: never, session: Session) => L
   'cronjobs.batch': describeCronJob,
   'daemonsets.apps': describeDaemonSet,
   'deployments.apps': describeDeployment,
+  'horizontalpodautoscalers.autoscaling': describeAutoscaler,
   'jobs.batch': describeJob,
   limitranges: describeLimitRange,
   namespaces: describeNamespace,
   nodes: describeNode,
+  persistentvolumeclaims: describeClaim,
   pods: describePod,
   'replicasets.apps': describeReplicaSet,
   replicationcontrollers: describeReplicaSet,

@@ -68,6 +68,7 @@ import {
   signalMainProcess,
   startShell,
 } from './shell/shell.ts'
+import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
 import { resolveUser, toProcessSettings } from './shell/user.ts'
 import { isUsageZero, measureContainerUsage } from './usage.ts'
 import { mayRootDiffer } from './web/stock-servers.ts'
@@ -259,6 +260,12 @@ export function createStartErrorStatus({ program }: ContainerContext, clock: Hos
   }
 }
 
+/** Marks the log of a program that is not run, unless a profile says what it prints. */
+export function markIncompleteLog({ program, shell }: ContainerContext): { readonly isLogIncomplete?: true } {
+  const runsUnknownProgram = program.runs === 'behaviour' || shell.processes.some(isRunningUnsimulatedProgram)
+  return runsUnknownProgram && program.profile.logs === undefined ? { isLogIncomplete: true } : {}
+}
+
 export function createExitStatus(
   context: ContainerContext,
   exitCode: number,
@@ -277,6 +284,7 @@ export function createExitStatus(
     message: '',
     terminationMessage: terminationLog?.content ?? '',
     log: getContainerLog(context, clock),
+    ...markIncompleteLog(context),
     // A script may outlive the crash of its program, and then succeed or be killed.
     ...(context.crash && exitCode > 0 && exitCode < 128 && { crash: context.crash }),
   }

@@ -28,6 +28,7 @@ import {
   createStartErrorStatus,
   getContainerLog,
   isMainProcessRunning,
+  markIncompleteLog,
   type PendingContainerCaller,
   type ResponseDue,
   refreshContainerMounts,
@@ -238,7 +239,11 @@ export const containerSetup = setup({
     })),
     'respond to exit waiters': effect(respondToWaiters),
     'respond with container log': effect((context, _, delivery) =>
-      respond(delivery.from, delivery.call, { type: 'log.response', lines: getContainerLog(context, delivery) }),
+      respond(delivery.from, delivery.call, {
+        type: 'log.response',
+        lines: getContainerLog(context, delivery),
+        ...markIncompleteLog(context),
+      }),
     ),
     'store log stream': update((_, __, { call }) => ({ logStream: call })),
     'stream the log': effect((context, _, clock) =>

@@ -348,6 +348,8 @@ export interface ContainerExitStatus {
   /** The uncaught error that has ended the user's own program. */
   readonly crash?: ProgramCrash
   readonly log: readonly LogLine[]
+  /** Set if the real program may have printed more. */
+  readonly isLogIncomplete?: true
 }
 export interface ContainerInspectResponse {
   readonly type: 'container.inspected'
@@ -366,6 +368,8 @@ export interface LogRequest {
 }
 export interface LogResponse {
   readonly type: 'log.response'
+  /** Set if the real program may have printed more. */
+  readonly isLogIncomplete?: true
   /** Set if the container, and with it its log, has been removed. */
   readonly error?: string
   readonly lines: readonly LogLine[]

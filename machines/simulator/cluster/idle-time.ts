@@ -24,7 +24,7 @@ export function hasChangedSince(store: MvccStore, revision: number): boolean {
   return hasChanged
 }
 
-function isRoutineChange({ kv, prev }: MvccKeyChange): boolean {
+export function isRoutineChange({ kv, prev }: MvccKeyChange): boolean {
   const [, registry, resource] = kv.key.split('/')
   if (registry !== 'registry') return true
   const [before, after] = [prev?.value, isLiveKeyVersion(kv) ? kv.value : undefined]

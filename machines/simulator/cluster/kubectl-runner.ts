@@ -33,6 +33,7 @@ import { rejectUnmodelled, type WaitTarget } from './checked-waits.ts'
 import { type AdminRequest, planRequestRepeat, type RepeatPlan } from './command-effects.ts'
 import { awaitPrecondition, CommandRetrier } from './command-retry.ts'
 import { explainCommandTimeout } from './command-timeout.ts'
+import { isRoutineChange } from './idle-time.ts'
 import { KubectlError, type KubectlResult, toFailedResult, toResult } from './kubectl-result.ts'
 import { awaitQuiet, trackLastChange } from './quiet.ts'
 import { DEFAULT_WITHIN_MS, IN_FLIGHT_MS, type LimitOptions, resolveLimit } from './waiting.ts'
@@ -177,10 +178,15 @@ export class KubectlRunner {
 
   private followUntilQuiet(commandId: number, withinMs: number): void {
     const { clock, reader } = this.cluster
-    const findLastChangeMs = trackLastChange(
-      clock,
-      () => `${reader.changeCount} ${this.inspect(commandId).output.stdout.length}`,
-    )
+    let seenRevision = reader.revision
+    let changeCount = 0
+    const findLastChangeMs = trackLastChange(clock, () => {
+      // Each kubelet repeats its status every five minutes. If that counted, a few nodes would never be quiet.
+      const isRoutine = reader.store !== undefined && reader.listChangesAfter(seenRevision).every(isRoutineChange)
+      if (!isRoutine) changeCount = reader.changeCount
+      seenRevision = reader.revision
+      return `${changeCount} ${this.inspect(commandId).output.stdout.length}`
+    })
     // A command that has ended needs no quiet period.
     const findLastActivityMs = () => (this.results.has(commandId) ? clock.now - QUIET_MS : findLastChangeMs())
     const isQuiet = awaitQuiet(clock, { quietMs: QUIET_MS, withinMs, every: 'step', findLastActivityMs })

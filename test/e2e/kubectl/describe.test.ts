@@ -15,6 +15,9 @@ const SETUP = [
   'create configmap one --from-literal=a=b',
   'taint node node-2 b=c:PreferNoSchedule a:PreferNoSchedule',
   `patch node node-1 --subresource=status -p '{"status":{"capacity":{"example.com/dongle":"4"}}}'`,
+  'autoscale sts/db --max=2',
+  `patch hpa many --subresource=status -p '{"status":{"currentMetrics":[{"type":"Resource","resource":{"name":"cpu","current":{"averageUtilization":7,"averageValue":"14m"}}},{"type":"Resource","resource":{"name":"memory","current":{"averageValue":"1Mi"}}}]}}'`,
+  `patch pvc copy --subresource=status -p '{"status":{"conditions":[{"type":"Resizing","status":"True","message":"soon"}]}}'`,
 ]
 const SELECTIONS = [
   'pods --show-events=false',
@@ -22,6 +25,7 @@ const SELECTIONS = [
   'pod db',
   'deploy,rs,sts,ds,rc,job,cronjob --show-events=false',
   'services',
+  'pvc,hpa --show-events=false',
   'nodes --show-events=false',
   'cm/one secret/login widget/first ns/default ns/kube-public',
   'quota,limits -n kube-public',

@@ -36,7 +36,7 @@ function listNewAssumptions(cluster: Cluster, act: () => unknown): string[] {
 
 test.each<[string, string, string, string?]>([
   ['root', 'id -u; id -g; id -un; whoami; echo $HOME', '0\n0\nroot\nroot\n/root\n'],
-  ['user', 'id; id -G; id -ru; echo $HOME', 'uid=1000 gid=3000 groups=3000,2000,4000\n3000 2000 4000\n1000\n/\n'],
+  ['user', 'id; id -G; id -ru; echo $HOME', 'uid=1000 gid=3000 groups=2000,3000,4000\n3000 2000 4000\n1000\n/\n'],
   ['root', 'A=1 printenv A HOME && printenv | grep ^HOME; printenv B; echo $?', '1\n/root\nHOME=/root\n1\n'],
   ['user', 'whoami', 'whoami: unknown ID 1000\n'],
   ['user', 'hostname; hostname -f; uname -n', 'a\na.b.default.svc.cluster.local\na\n'],
@@ -48,7 +48,12 @@ test.each<[string, string, string, string?]>([
   ['nginx', 'echo abcdef | dd status=none of=/f; dd status=none if=/f bs=2 count=2', 'abcd'],
   ['nginx', 'dd status=none of=/f bs=2M; stat -c %s /f', '0\n'],
   ['nginx', 'dd status=none if=/dev/zero of=/f bs=1k count=2; dd status=none if=/f of=/g; stat -c %s /g', '2048\n'],
-  ['nginx', 'kill -0 1 && ps | head -2', 'PID   USER     COMMAND\n    1 root     nginx\n'],
+  [
+    'nginx',
+    'kill -0 1 && ps | head -2',
+    'PID   USER     COMMAND\n    1 root     nginx\n',
+    'process-environment: ps has three columns, and omits what shells and programs have started',
+  ],
   ['nginx', 'kill -s HUP 1', '', 'program-signal: SIGHUP'],
   ['nginx', 'pkill nosuch; echo $?; killall ngin; echo $?', '1\n1\nkillall: ngin: no process killed\n'],
   ['shared', 'kill -0 1', '', 'shared-processes: kill 1'],

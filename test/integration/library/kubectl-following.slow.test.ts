@@ -123,3 +123,11 @@ test("the inspector's command line follows, in the namespace of the context", ()
   expect(session.terminal[1]?.stdout).toBe('kube-public')
   expect(session.terminal[1]?.exitCode).toBeUndefined()
 })
+
+test('the status reports of nodes do not keep a watch open', () => {
+  const cluster = createCluster({ nodes: 4 })
+  cluster.run('4m')
+  const startMs = cluster.now
+  cluster.kubectl('get pods -w')
+  expect((cluster.now - startMs) / 1_000).toBeCloseTo(90, 0)
+})

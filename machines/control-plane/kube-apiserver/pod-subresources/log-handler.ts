@@ -2,7 +2,9 @@
  * Handles `GET pods/<name>/log`: reads the pod, then fetches the container's log from its node. The lines are relayed
  * unchanged; the HTTP gateway applies options such as tailLines and timestamps.
  */
+
 import { setup } from 'xstate'
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
 import type { Node, Pod } from '#protocol/objects'
@@ -57,6 +59,9 @@ const getLocation = ({ location }: Context): ContainerLocation => location as Co
 const isContainerLocation = (result: LogLocationResult): result is ContainerLocation =>
   typeof result === 'object' && 'containerId' in result
 
+const recordIncompleteLog = ({ namespace, name }: Context['request']) =>
+  recordSimulatorAssumption({ feature: 'program-log', object: `Pod/${namespace}/${name}`, field: 'log' })
+
 export const apiLogReaderMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as PodLogHandlerInput },
   delays: { 'request timeout': 60_000, 'dial timeout': 30_000 },
@@ -89,7 +94,8 @@ export const apiLogReaderMachine = setup({
       return call(runtime, { type: 'log.request', containerId }, 'node')
     }),
     'select next etcd member': update(({ memberIndex }) => ({ memberIndex: memberIndex + 1 })),
-    'respond with log': effect('log.response', (context, { lines, error }, { at }) =>
+    'respond with log': effect('log.response', (context, { lines, error, isLogIncomplete }, { at }) => [
+      ...(isLogIncomplete ? [recordIncompleteLog(context.request)] : []),
       respondToClient(context, {
         type: 'api.response',
         code: 200,
@@ -97,7 +103,7 @@ export const apiLogReaderMachine = setup({
         // The kubelet has already sent status 200 when it finds that the log is gone.
         log: error === undefined ? lines : [{ at, stream: 'stdout', text: error }],
       }),
-    ),
+    ]),
     'respond No Content': effect((context) => respondToClient(context, { type: 'api.response', code: 204, log: [] })),
     'respond with error': effect((context) =>
       respondWithError(context, (context.location as { readonly status: Status }).status),

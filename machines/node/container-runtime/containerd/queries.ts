@@ -144,9 +144,17 @@ export function handleContainerLogRequest(
       call(getContainerAddress(runtime, id), request, channel),
     ]
   }
-  const lines = record?.exit?.log ?? []
+  const { log: lines = [], isLogIncomplete } = record?.exit ?? {}
   const failure = record === undefined ? { error: `unable to retrieve container logs for ${runtime.name}://${id}` } : {}
-  return [{}, respond(delivery.from, delivery.call, { type: 'log.response', lines, ...failure })]
+  return [
+    {},
+    respond(delivery.from, delivery.call, {
+      type: 'log.response',
+      lines,
+      ...(isLogIncomplete && { isLogIncomplete }),
+      ...failure,
+    }),
+  ]
 }
 
 /** Forwards a container's response to the original caller. */

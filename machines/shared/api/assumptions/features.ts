@@ -202,8 +202,13 @@ export const SIMULATION_GAPS = {
   'component-config': {
     category: 'assumed',
     assumed:
-      'Cluster components neither have nor read ConfigMaps, such as the Corefile of CoreDNS or those of kubeadm.',
+      'Cluster components neither have nor read ConfigMaps, such as the Corefile of CoreDNS or those of kubeadm. CoreDNS has no ClusterRole.',
     override: 'Use the cluster options. For DNS names, use `hostAliases` or a Service.',
+  },
+  'system-pods': {
+    category: 'assumed',
+    assumed: 'The control plane, CoreDNS and kube-proxy run without pods, workloads or Services in kube-system.',
+    override: 'Set the `systemPods` option (`--system-pods`).',
   },
   'node-authorizer': {
     category: 'unmodelled',
@@ -281,6 +286,11 @@ export const SIMULATION_GAPS = {
       'A server whose configuration or files are unknown answers 200 on every path, and nothing depends on the body.',
     override:
       'Give its ports and paths with `serves` in a profile. For content, mount files into stock nginx, or run your own program.',
+  },
+  'program-log': {
+    category: 'assumed',
+    assumed: 'A log was read that lacks what the real program prints, because that program is not run.',
+    override: 'Give the lines as `logs` in a profile, or as `log` in the `orrery.dev/behaviour` annotation.',
   },
   'built-in-profile': {
     category: 'assumed',

@@ -9,11 +9,11 @@ const ACCESS_MODE_ABBREVIATIONS = [
   ['ReadWriteMany', 'RWX'],
   ['ReadWriteOncePod', 'RWOP'],
 ] as const
-const formatAccessModes = (modes: readonly string[] = []): string =>
+export const formatAccessModes = (modes: readonly string[] = []): string =>
   ACCESS_MODE_ABBREVIATIONS.flatMap(([mode, short]) => (modes.includes(mode) ? [short] : [])).join(',')
 
 /** The legacy beta annotation takes precedence over `spec.storageClassName`. */
-const getStorageClassName = (
+export const getStorageClassName = (
   metadata: meta.ObjectMeta | undefined,
   spec: { readonly storageClassName?: string } | undefined,
 ) => metadata?.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName ?? ''

@@ -84,12 +84,13 @@ const hasControllerForCrd = (controllers: ClusterOptions['controllers'], crdId: 
 /** The API server records these features without knowing that an option installs the component for them. */
 export const isModelledWithOptions = (
   { feature, object }: SimulationGapOccurrence,
-  { ingress, cloud, cni, metricsServer, controllers }: ClusterOptions,
+  { ingress, cloud, cni, metricsServer, controllers, systemPods }: ClusterOptions,
 ): boolean =>
   (feature === 'operator' && hasControllerForCrd(controllers, object)) ||
   (feature === 'resource-metrics' && metricsServer) ||
   // Without metrics-server, `resource-metrics` covers it.
   (feature === 'request-cpu' && !metricsServer) ||
+  (feature === 'system-pods' && systemPods) ||
   (feature === 'ingress' && ingress) ||
   (feature === 'load-balancer' && getCloudProvider({ cloud })?.ensureLoadBalancer !== undefined) ||
   // Without a cloud, `load-balancer` covers these two. A user's provider reads its own annotations.

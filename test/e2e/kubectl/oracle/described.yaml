@@ -126,3 +126,28 @@ apiVersion: example.com/v1
 kind: Widget
 metadata: { name: first, finalizers: [example.com/hold] }
 spec: { size: 1 }
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: copy }
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: { requests: { storage: 1Gi } }
+  dataSource: { kind: PersistentVolumeClaim, name: data-store-0 }
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: { name: many }
+spec:
+  scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: absent }
+  maxReplicas: 3
+  behavior: { scaleDown: { stabilizationWindowSeconds: 60 } }
+  metrics:
+    - { type: Resource, resource: { name: cpu, target: { type: Utilization, averageUtilization: 50 } } }
+    - { type: Resource, resource: { name: memory, target: { type: AverageValue, averageValue: 1Gi } } }
+    - type: ContainerResource
+      containerResource: { name: cpu, container: app, target: { type: Utilization, averageUtilization: 60 } }
+    - { type: Pods, pods: { metric: { name: jobs }, target: { type: AverageValue, averageValue: '3' } } }
+    - { type: External, external: { metric: { name: lag }, target: { type: AverageValue, averageValue: '4' } } }
+    - type: Object
+      object: { metric: { name: hits }, describedObject: { kind: Service, name: a }, target: { type: Value, value: '5' } }

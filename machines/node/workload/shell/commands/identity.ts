@@ -3,7 +3,7 @@ import { KERNEL_VERSION } from '#protocol/host'
 import { UnsupportedScriptError } from '../limits.ts'
 import { recordShellSimulationGap } from '../process.ts'
 import { getStandardName, resolveUser } from '../user.ts'
-import { failShellCommand, readFileContent, type ShellCommandInvocation } from './command.ts'
+import { failShellCommand, isBusyBoxImage, readFileContent, type ShellCommandInvocation } from './command.ts'
 import { booleanOption, defineTool, refuse, type Tools } from './tool.ts'
 import { printLines } from './tool-io.ts'
 
@@ -87,7 +87,10 @@ function printIds(
   const { uid, name, isAssumed } = resolveUser(run.settings)
   const gid = runAsGroup ?? (name === 'nobody' ? uid : 0)
   const user = { id: uid, name }
-  const groups = [...new Set([gid, ...supplementalGroups])].map((id) => ({ id, name: getStandardName(id) }))
+  const groups = [...new Set([gid, ...supplementalGroups.toSorted((a, b) => a - b)])].map((id) => ({
+    id,
+    name: getStandardName(id),
+  }))
   const group = groups.slice(0, 1)
   const selected = kind && { user: [user], group, groups }[kind]
   const unnamed = selected?.find((each) => each.name === undefined)
@@ -99,8 +102,11 @@ function printIds(
     recordShellSimulationGap(run, 'process-environment', `${argv[0]} finds uid ${uid} and gid ${gid}`)
   const format = (entries: typeof groups): string =>
     entries.map((each) => (each.name === undefined ? each.id : `${each.id}(${each.name})`)).join(',')
-  if (selected === undefined)
-    return printLine(invocation, `uid=${format([user])} gid=${format(group)} groups=${format(groups)}`)
+  if (selected === undefined) {
+    // The kernel sorts the groups. GNU's id moves the primary one to the front, which BusyBox does only for -G.
+    const listed = isBusyBoxImage(run.image) ? groups.toSorted((a, b) => a.id - b.id) : groups
+    return printLine(invocation, `uid=${format([user])} gid=${format(group)} groups=${format(listed)}`)
+  }
   if (!showsName) return printLine(invocation, selected.map(({ id }) => id).join(' '))
   if (unnamed !== undefined) return failShellCommand(invocation, `unknown ID ${unnamed.id}`)
   return printLine(invocation, selected.map((each) => each.name).join(' '))

@@ -84,11 +84,8 @@ export const systemTools: Tools = {
       const { uid, name = String(uid), isAssumed } = resolveUser(run.settings)
       if (isAssumed) recordShellSimulationGap(run, 'process-environment', `ps finds uid ${uid}`)
       if (run.settings.sharesProcesses) recordShellSimulationGap(run, 'shared-processes', 'ps')
-      // A shell runs most tools without a process of their own.
-      const hasHiddenTool = run.processes.some(
-        ({ isShell, blocked }) => isShell && blocked && !['child', 'jobs', 'pipe', 'input'].includes(blocked.on),
-      )
-      if (hasHiddenTool) recordAssumedOutput(invocation, 'ps finds shells, but not the tools that they run')
+      // A shell runs most tools without a process of their own, and the columns depend on how ps was built.
+      recordAssumedOutput(invocation, 'ps has three columns, and omits what shells and programs have started')
       const rows = run.processes.map(({ pid, title }) => `${String(pid).padStart(5)} ${name.padEnd(8)} ${title}\n`)
       writeStdout(invocation, `PID   USER     COMMAND\n${rows.join('')}`)
       return 0

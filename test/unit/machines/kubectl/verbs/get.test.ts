@@ -74,3 +74,31 @@ test('--sort-by compares a quantity with other text as text', () => {
   fork.kubectl('annotate cm b size=5Mi')
   expect(fork.kubectl('get cm a b -o name --sort-by=.metadata.annotations.size')).toBe('configmap/b\nconfigmap/a\n')
 })
+
+test.each([
+  '{{.kind',
+  '{{end}}',
+  '{{if .kind}}',
+  '{{}}',
+  '{{(.kind}}',
+  '{{.kind)}}',
+  '{{$a}}',
+  '{{$a = 1}}',
+  '{{.kind.a}}',
+  '{{.kind 1}}',
+  '{{.data.a-b}}',
+  '{{html .kind}}',
+  '{{eq .kind 1}}',
+  '{{index .data 0}}',
+  '{{printf "%x" 1}}',
+  '{{printf "%s"}}',
+  '{{printf "" 1}}',
+  '{{base64decode "?"}}',
+  '{{range .kind}}{{end}}',
+])('the Go template %s is refused', (template) => {
+  expect(() => kubectl.attempt(['get', 'cm/a', '--template', template])).toThrow('invalid or not simulated')
+})
+
+test('a URL is refused, and not taken for a missing file', () => {
+  expect(() => kubectl.attempt('get -f https://example.com/a.yaml')).toThrow('download the file')
+})

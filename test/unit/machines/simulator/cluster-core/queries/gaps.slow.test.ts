@@ -210,11 +210,45 @@ test.each([
   [`patch flowschema probes --type merge -p '{"spec":{"matchingPrecedence":3}}'`, ['flow-control']],
   ['label service kubernetes a=b', ['bootstrap-repair']],
   ['get service kubernetes', []],
+  ['get clusterrole system:coredns --ignore-not-found', ['component-config']],
+  ['get pods -A', ['system-pods']],
+  ['get pods -A -l app=web', []],
+  ['get pods', []],
+  ['describe node node-1', []],
+  ['logs -n kube-system -l k8s-app=kube-dns', ['system-pods']],
+  ['get deployment coredns -n kube-system --ignore-not-found', ['system-pods']],
+  ['get deployment mine -n kube-system --ignore-not-found', []],
+  ['get secrets -n kube-system', []],
+  [
+    `run a --attach --restart=Never --image=busybox -- sh -c 'nslookup kube-dns.kube-system.svc.cluster.local; true'`,
+    ['system-pods'],
+  ],
 ])('kubectl %s assumes %j', (command, features) => {
   const cluster = base.fork()
   cluster.kubectl(command)
   cluster.run('1s')
   expect(listFeatures(cluster)).toEqual(features)
+})
+
+test('a cluster with system pods does not report their absence', () => {
+  const cluster = createCluster({ nodes: 1, systemPods: true })
+  expect(cluster.kubectl('get pods -A')).toContain('coredns')
+  expect(listFeatures(cluster)).toEqual([])
+})
+
+test.each([
+  ['--image=redis', true],
+  ['--image=report --restart=Never', true],
+  ['--image=app --command -- sh -c "echo starting; server"', true],
+  ['--image=app --command -- sh -c "echo starting; sleep 99"', false],
+  ['--image=redis --annotations="orrery.dev/behaviour=log: ready"', false],
+])('reading the log of a pod with %s is reported: %s', (flags, isReported) => {
+  const cluster = base.fork()
+  cluster.kubectl(`run a ${flags}`)
+  cluster.run('30s')
+  expect(listFeatures(cluster)).not.toContain('program-log')
+  cluster.logs('a')
+  expect(listFeatures(cluster).includes('program-log')).toBe(isReported)
 })
 
 test('a review of the access of a node is reported', () => {
