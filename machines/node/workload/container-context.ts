@@ -35,6 +35,7 @@ import {
 } from '#runtime/contract'
 import { listStartupGaps, listVolumeWriteGaps, recordContainerSimulationGap } from './assumptions.ts'
 import { markContentUnknown, withVolumeFile } from './files.ts'
+import { getContainerLog, rotateLog } from './log.ts'
 import { pushLogLines } from './log-follow.ts'
 import { syncNetworkClients } from './network/container-requests.ts'
 import type { FailedConnection } from './network/types.ts'
@@ -45,7 +46,6 @@ import {
   buildContainerEnv,
   type ContainerProgram,
   createContainerFileSystem,
-  formatRuncExecError,
   getProgramExit,
   inferUnsimulatedProgramBehaviour,
   resolveContainerProgram,
@@ -124,25 +124,8 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   readonly failedConnection?: FailedConnection | undefined
 }
 
-/** Log rotation keeps at most this many lines. */
-const MAX_LOG_LINES = 1_000
-const MAX_LOG_CHARACTERS = 1_048_576
-
-/** Keeps the newest entries within both limits, and always the last one. */
-function rotateLog(log: readonly LogLine[]): readonly LogLine[] {
-  let [lineCount, characters] = [0, 0]
-  while (lineCount < Math.min(log.length, MAX_LOG_LINES) && characters < MAX_LOG_CHARACTERS)
-    characters += (log[log.length - ++lineCount] as LogLine).text.length
-  return log.slice(-lineCount)
-}
-
 /** A change of the context, and its effects as a list. */
 export type ContainerUpdate = readonly [Partial<ContainerContext>, readonly Effect[]]
-
-export const appendToLog = (context: ContainerContext, line: LogLine): ContainerUpdate => [
-  { log: rotateLog([...context.log, line]) },
-  pushLogLines(context, [line]),
-]
 
 export function createInspectResponse({ id, startedAt, exit, shell }: ContainerContext): ContainerInspectResponse {
   const mounts = shell.files.mounts.filter(({ readOnly }) => !readOnly)
@@ -244,22 +227,6 @@ const scheduleHealthChanges = ({ behaviour }: ContainerContext['program']): Effe
     setTimer(`health change ${i + 1}`, afterMs, { type: 'health.changed' }),
   )
 
-/** Creates the exit status of a container whose command runc cannot execute. */
-export function createStartErrorStatus({ program }: ContainerContext, clock: HostClock): ContainerExitStatus {
-  const [name = ''] = program.argv
-  const error = formatRuncExecError(name, program.isDenied === true)
-  const message = `failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: ${error}`
-  return {
-    startedAt: 0,
-    finishedAt: clock.at,
-    exitCode: 128,
-    reason: 'StartError',
-    message,
-    terminationMessage: '',
-    log: [],
-  }
-}
-
 /** Marks the log of a program that is not run, unless a profile says what it prints. */
 export function markIncompleteLog({ program, shell }: ContainerContext): { readonly isLogIncomplete?: true } {
   const runsUnknownProgram = program.runs === 'behaviour' || shell.processes.some(isRunningUnsimulatedProgram)
@@ -301,18 +268,6 @@ export const isMainProcessRunning = ({ startedAt, exit }: ContainerContext): boo
 /** Returns the time since the container started, which clock skew does not change. */
 export const getContainerAgeMs = ({ startedAt, startSkewMs }: ContainerContext, clock: HostClock): number =>
   getMonotonicTime(clock) - (startedAt - startSkewMs)
-
-/** Returns the container's log so far. Log lines of an image behaviour are computed on demand. */
-export function getContainerLog(
-  { log, program, startedAt, startSkewMs }: ContainerContext,
-  clock: HostClock,
-): readonly LogLine[] {
-  const { logs } = program.behaviour
-  if (program.runs !== 'behaviour' || logs === undefined || startedAt === 0) return log
-  return logs
-    .filter(({ afterMs }) => startedAt - startSkewMs + afterMs <= getMonotonicTime(clock))
-    .map(({ afterMs, text, stream = 'stdout' }) => ({ at: startedAt + afterMs, stream, text }))
-}
 
 /** Resumes the script when its timer fires, and checks whether it has entered an idle loop. */
 export function resumeContainerScript(context: ContainerContext, clock: HostClock): ActionResult<ContainerContext> {

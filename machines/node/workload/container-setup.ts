@@ -19,14 +19,13 @@ import {
   send,
 } from '#runtime/contract'
 import { closesListenerOnTerm } from './behaviour.ts'
+import { bindContainerPorts, recordBindFailure } from './connections.ts'
 import {
   applyProcessReport,
   applyVolumeChange,
   type ContainerContext,
   createExitStatus,
   createInspectResponse,
-  createStartErrorStatus,
-  getContainerLog,
   isMainProcessRunning,
   markIncompleteLog,
   type PendingContainerCaller,
@@ -41,6 +40,7 @@ import {
 } from './container-context.ts'
 import { createCriError, execInContainer, handleExecTimeout, handleTerminalInput } from './exec.ts'
 import { causesOomKill, isOverMemoryLimit, storeFault, updatePause } from './faults.ts'
+import { getContainerLog } from './log.ts'
 import { type LogDue, pushWholeLog } from './log-follow.ts'
 import { stopKubectlCommands } from './network/container-requests.ts'
 import { readResolverConfig } from './network/resolver.ts'
@@ -48,17 +48,15 @@ import type { RequestFinished } from './network/types.ts'
 import { listNodeProcesses } from './node-process/container-side.ts'
 import { type ProgramActorStepped, storeActorStep } from './node-process/observation.ts'
 import type { ProcessReport } from './node-process/types.ts'
-import { getProgramExit } from './program.ts'
+import { createStartErrorStatus, getProgramExit } from './program.ts'
 import { spawnProgramActors } from './program-actors.ts'
 import {
   answerHeldRequests,
-  bindContainerPorts,
   handleContainerHttpRequest,
   handleContainerPacket,
   handleContainerProbe,
   handleRequestResult,
   PROBE_CONNECTION_REFUSED,
-  recordBindFailure,
   recordConnection,
   sendDueResponse,
 } from './serving.ts'
@@ -137,7 +135,7 @@ export const containerSetup = setup({
   },
   actions: {
     'start main process': updateWithEffects((context, _, clock) => startMainProcess(context, clock)),
-    'record StartError': update((context, _, clock) => ({ exit: createStartErrorStatus(context, clock) })),
+    'record StartError': update((context, _, clock) => ({ exit: createStartErrorStatus(context.program, clock) })),
     'report container started': effect(({ id, runtime, startedAt }) =>
       send(runtime, { type: 'container.started', id, at: startedAt }),
     ),

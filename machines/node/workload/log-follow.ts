@@ -2,7 +2,7 @@
 import type { ImageBehaviour, LogAppended, LogLine, LogResponse } from '#protocol/workload'
 import { type CallId, type Effect, getMonotonicTime, type HostClock, pushToStream, setTimer } from '#runtime/contract'
 
-interface FollowedContainer {
+export interface FollowedContainer {
   readonly logStream?: CallId<LogAppended | LogResponse> | undefined
   readonly startedAt: number
   readonly startSkewMs: number

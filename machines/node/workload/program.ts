@@ -7,7 +7,8 @@ import { getBehaviourAnnotation, parseBehaviourAnnotation } from '#api/meta/beha
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerConfig } from '#protocol/cri'
 import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
-import { ASSUMED_RUN_MS, type ContainerInput, type ImageBehaviour } from '#protocol/workload'
+import { ASSUMED_RUN_MS, type ContainerExitStatus, type ContainerInput, type ImageBehaviour } from '#protocol/workload'
+import type { HostClock } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { type ResolvedImageBehaviour, resolveImageBehaviour, resolveUserProfile } from './behaviour.ts'
 import type { ContainerFileSystem, MountedVolume } from './files.ts'
@@ -224,6 +225,22 @@ const getDefaultCommand = (
   { toolsOnly, entrypoint = [] }: ResolvedImageBehaviour,
   args: readonly string[] | undefined,
 ): readonly string[] => (toolsOnly === true && args !== undefined ? [] : entrypoint)
+
+/** Creates the exit status of a container whose command runc cannot execute. */
+export function createStartErrorStatus(program: ContainerProgram, clock: HostClock): ContainerExitStatus {
+  const [name = ''] = program.argv
+  const error = formatRuncExecError(name, program.isDenied === true)
+  const message = `failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: ${error}`
+  return {
+    startedAt: 0,
+    finishedAt: clock.at,
+    exitCode: 128,
+    reason: 'StartError',
+    message,
+    terminationMessage: '',
+    log: [],
+  }
+}
 
 /** Returns runc's error for a command that is missing from the image or not executable. */
 export const formatRuncExecError = (name: string, isDenied: boolean): string =>

@@ -4,7 +4,6 @@ import { deepEqual } from '#base/collections/equality'
 import { formatDuration } from '#base/time/duration'
 import type { ProbeRequest, ProbeResponse } from '#protocol/cri'
 import { corednsActor } from '#protocol/dns'
-import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
 import type { HttpRequest, HttpResponse } from '#protocol/network'
 import {
   addPacketHop,
@@ -12,15 +11,11 @@ import {
   offerPacketToNextListener,
   type Packet,
   type PacketOutcome,
-  type PacketPayload,
   replyToPacket,
-  type SocketBound,
-  toHttpHeaders,
 } from '#protocol/packet'
 import {
   type ActionResult,
   type Effect,
-  type Effects,
   type EventDeliveryMetadata,
   getAddressHost,
   getMonotonicTime,
@@ -29,13 +24,12 @@ import {
   send,
   setTimer,
 } from '#runtime/contract'
-import { listPortGaps, listResponseGaps, recordContainerSimulationGap } from './assumptions.ts'
-import { getContainerHealth, getServedHttpStatus, getTimeToHealthChangeMs } from './behaviour.ts'
+import { recordContainerSimulationGap } from './assumptions.ts'
+import { getTimeToHealthChangeMs } from './behaviour.ts'
+import { type ConnectionOutcome, handleConnection, isServedByProfile, ownsPort } from './connections.ts'
 import {
-  appendToLog,
   applyShellResult,
   type ContainerContext,
-  type ContainerUpdate,
   getContainerAgeMs,
   getCurrentShellState,
   type HeldRequest,
@@ -44,25 +38,14 @@ import {
 } from './container-context.ts'
 import { findConsequence, findForegroundWait } from './network/blocking.ts'
 import { formatDestination } from './network/client-context.ts'
-import {
-  getClientAddress,
-  getNetfilterAddress,
-  listNetworkWaits,
-  spawnNetworkClient,
-} from './network/container-requests.ts'
+import { getClientAddress, listNetworkWaits, spawnNetworkClient } from './network/container-requests.ts'
 import { createClusterResolverConfig, isLoopback } from './network/resolver.ts'
 import type { RequestFinished, RequestResult } from './network/types.ts'
 import { listNodeProcesses } from './node-process/container-side.ts'
 import { createFaultResponse, explainByFault, FAULT_BODY } from './responses.ts'
-import { completeNetworkRequest, connectToShellPort } from './shell/shell.ts'
-import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
+import { completeNetworkRequest } from './shell/shell.ts'
 import { reportRequestCpu } from './usage.ts'
-import { formatAccessLine, type LoggedRequest } from './web/access-log.ts'
-import { serveStaticFile, type WebRequest, type WebResponse } from './web/static-files.ts'
-import { formatBindError } from './web/stock-servers.ts'
-
-/** The outcome of a connection. `no-response` means that it was accepted but no data was sent back. */
-type ConnectionOutcome = (WebResponse & { readonly isHealthy: boolean }) | 'no-response' | 'refused'
+import type { LoggedRequest } from './web/access-log.ts'
 
 const REFUSED = 'connection refused'
 
@@ -104,9 +87,6 @@ function withSteadyTime(context: ContainerContext, reply: ProbeResponse, clock: 
     steadyForMs: getTimeToHealthChangeMs(program.behaviour, getContainerAgeMs(context, clock)),
   }
 }
-
-const isServedByProfile = ({ runs, profile }: ContainerContext['program']): boolean =>
-  runs !== 'script' || profile.serves !== undefined
 
 /** The kubelet's loopback interface is also that of pods on the host network. */
 const isOwnHost = ({ network }: ContainerContext, host: string | undefined): boolean =>
@@ -254,48 +234,6 @@ export function findAwaitedClient(context: ContainerContext | undefined): string
   return context && wait && getClientAddress(context, wait.id)
 }
 
-const listKnownPorts = ({ config, program }: ContainerContext): number[] => [
-  ...config.ports.map(({ containerPort }) => containerPort),
-  ...(program.behaviour.serves ?? []).map(({ port }) => port),
-]
-/** A program that is assumed to listen on every port leaves out those that only another container declares. */
-const isSiblingPort = (context: ContainerContext, port: number): boolean =>
-  context.network?.ports.includes(port) === true && !listKnownPorts(context).includes(port)
-/** Whether the program listens on the port when it is healthy, so that no other container can. */
-const ownsPort = (context: ContainerContext, port: number): boolean =>
-  context.program.runs === 'behaviour' &&
-  getServedHttpStatus(context.program.behaviour, port, '/') !== undefined &&
-  !isSiblingPort(context, port)
-
-export function bindContainerPorts(context: ContainerContext): Effects {
-  if (context.network === undefined) return []
-  const { ip, nodeIP } = context.network
-  const known = listKnownPorts(context)
-  const ports = ip === nodeIP ? [...known, ...(context.config.origin?.undeclaredServicePorts ?? [])] : known
-  // On the host network, a program with known ports must not answer for the whole node.
-  const anyPort = ip !== nodeIP || known.length === 0 || context.program.runs === 'script'
-  const { exclusivePort } = context.program
-  return send(getNetfilterAddress(context), {
-    type: 'socket.bound',
-    ip,
-    ports,
-    anyPort,
-    exclusivePort,
-  } satisfies SocketBound)
-}
-
-export function recordBindFailure(context: ContainerContext, { at }: HostClock): ContainerUpdate {
-  const { webServer } = context.program
-  if (webServer === undefined) return [{}, []]
-  const bindFailures = (context.bindFailures ?? 0) + 1
-  const [change, effects] = appendToLog(context, {
-    at,
-    stream: 'stderr',
-    text: formatBindError(webServer, bindFailures),
-  })
-  return [{ ...change, bindFailures }, effects]
-}
-
 function toWebRequest({ payload, sourceIp, port }: Packet): LoggedRequest | undefined {
   if (payload.kind !== 'http') return undefined
   const { method = 'GET', host, path, query = '', headers, isProbe = false } = payload
@@ -414,101 +352,6 @@ export function handleContainerHttpRequest(
 
 /** The probe response when the container is not running or not listening. */
 export const PROBE_CONNECTION_REFUSED: ProbeResponse = { type: 'probe.response', error: REFUSED }
-
-/** Nothing in such a shell listens, so a request to the user's program need not run it. */
-const runsOnlyNodeProcesses = ({ nodeProgram, servers, processes }: ContainerContext['shell']): boolean =>
-  nodeProgram !== undefined && servers.length === 0 && processes.every(({ blocked }) => blocked?.on === 'node')
-
-type ConnectionResult = readonly [Partial<ContainerContext>, ConnectionOutcome, readonly Effect[]]
-
-/** @param request Undefined if the client only connects. */
-function handleConnection(
-  context: ContainerContext,
-  port: number,
-  request: LoggedRequest | undefined,
-  clock: HostClock,
-): ConnectionResult {
-  const [change, outcome, effects] = connectToProgram(context, port, request, clock)
-  if (typeof outcome === 'string') return [change, outcome, effects]
-  const response = request?.method === 'HEAD' ? { ...outcome, body: '' } : outcome
-  const notes = recordContainerSimulationGap(context.config, listResponseGaps(context, port, request, response))
-  const [logChange, logEffects] = logRequest(context, request, response, clock)
-  return [{ ...change, ...logChange }, response, [...effects, ...notes, ...logEffects]]
-}
-
-/** Probes are left out, because the log would otherwise depend on which of them were skipped as idle time. */
-function logRequest(
-  context: ContainerContext,
-  request: LoggedRequest | undefined,
-  response: WebResponse,
-  { at }: HostClock,
-): ContainerUpdate {
-  const { webServer, profile } = context.program
-  if (webServer === undefined || profile.logs !== undefined) return [{}, []]
-  if (request === undefined || request.isProbe) return [{}, []]
-  const { httpStatus } = context.faults
-  const sent = httpStatus === undefined ? response : { status: httpStatus, body: FAULT_BODY }
-  return appendToLog(context, { at, stream: 'stdout', text: formatAccessLine(webServer, request, sent, at) })
-}
-
-function connectToProgram(
-  context: ContainerContext,
-  port: number,
-  request: WebRequest | undefined,
-  clock: HostClock,
-): ConnectionResult {
-  if (context.isListenerClosed) return [{}, 'refused', []]
-  if (runsOnlyNodeProcesses(context.shell)) return [{}, 'refused', []]
-  if (context.faults.isPaused) {
-    // The kernel accepts connections on the ports that the program listens on.
-    const unpaused = {
-      ...context,
-      faults: {},
-      shell: { ...context.shell, isPaused: false, now: getMonotonicTime(clock) },
-    }
-    const [, response] = connectToProgram(unpaused, port, request, clock)
-    return [{}, response === 'refused' ? response : 'no-response', []]
-  }
-  const { profile, behaviour } = context.program
-  const notes = recordContainerSimulationGap(context.config, listPortGaps(context, port))
-  const isUnhealthy =
-    (profile.readyAfterMs ?? profile.health) !== undefined &&
-    getContainerHealth(behaviour, getContainerAgeMs(context, clock)) !== 'healthy'
-  if (isServedByProfile(context.program) || isUnhealthy)
-    return [{}, respondByProfile(context, port, request, clock), notes]
-  const [shell, result, served] = connectToShellPort(
-    getCurrentShellState(context, clock),
-    getMonotonicTime(clock),
-    port,
-    request,
-  )
-  const [change, shellEffects] = applyShellResult(context, [shell, result], clock)
-  const effects = shellEffects as readonly Effect[]
-  if (served === 'no-response') return [change, served, effects]
-  if (served !== undefined) return [change, { ...served, isHealthy: true }, effects]
-  if (!shell.processes.some(isRunningUnsimulatedProgram)) return [change, 'refused', effects]
-  return [change, respondByProfile(context, port, request, clock), [...effects, ...notes]]
-}
-
-function respondByProfile(
-  context: ContainerContext,
-  port: number,
-  request: WebRequest | undefined,
-  clock: HostClock,
-): ConnectionOutcome {
-  const { program } = context
-  if (isSiblingPort(context, port)) return 'refused'
-  const health = getContainerHealth(program.behaviour, getContainerAgeMs(context, clock))
-  const status = getServedHttpStatus(program.behaviour, port, request?.target ?? '/')
-  if (health === 'connection-refused' || status === undefined) return 'refused'
-  if (health === 'unresponsive') return 'no-response'
-  if (health !== 'healthy') return { status: 500, body: undefined, isHealthy: false }
-  if (request !== undefined && program.webServer?.port === port)
-    return { ...serveStaticFile(program.webServer, context.shell.files, request), isHealthy: true }
-  // An image without a built-in profile has been reported as a whole.
-  const hasBuiltInPorts = program.behaviour.serves !== undefined && program.profile.serves === undefined
-  return { status, body: undefined, isHealthy: true, isAssumed: hasBuiltInPorts && program.role === undefined }
-}
 
 function toProbeResponse(kind: ProbeRequest['kind'], response: ConnectionOutcome): ProbeResponse | undefined {
   if (response === 'refused') return PROBE_CONNECTION_REFUSED

@@ -7,7 +7,7 @@ const backend = (name: string, namespace = 'default') => [
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, namespace, labels: { app: name } },
-    spec: { containers: [{ name, image: 'nginx' }] },
+    spec: { containers: [{ name, image: 'shop/web' }] },
   },
   {
     apiVersion: 'v1',
