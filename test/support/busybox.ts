@@ -38,6 +38,8 @@ interface ScriptEnvironment {
 export interface ComparisonOptions {
   /** Another real shell that runs the script, so that BusyBox supplies only the tools. */
   readonly shell?: 'bash' | 'dash'
+  /** With `debian`, this machine's GNU tools replace BusyBox's. */
+  readonly image?: 'busybox-with-bash' | 'debian'
   /** Commands that run before each script. */
   readonly setup?: string
   /** An assumption that the scripts may raise. */
@@ -89,10 +91,10 @@ async function runInBusyBox(script: string, { directory, variables }: ScriptEnvi
 export function runInSimulatedShell(
   script: string,
   environment: ScriptEnvironment,
-  { respond, programs, shell }: ComparisonOptions = {},
+  { respond, programs, shell, image = 'busybox-with-bash' }: ComparisonOptions = {},
 ) {
   const files = { ...emptyFileSystem, files: emptyFileSystem.files.set(environment.directory, DIRECTORY_ENTRY) }
-  const container = { hostname: hostname(), image: 'busybox', files, hasOtherPrograms: programs !== undefined, now: 0 }
+  const container = { hostname: hostname(), image, files, hasOtherPrograms: programs !== undefined, now: 0 }
   const [idle] = startShell({ ...container, ...environment, argv: ['sleep', 'infinity'] })
   const [started, first] = startExecProcess(idle, 0, { ...environment, argv: [shell ?? 'sh', '-c', script] })
   const outputs = [first]
@@ -138,7 +140,9 @@ export function testAgainstBusyBox(scripts: readonly string[], options: Comparis
         skipUnlessInstalled(context, name, findProgram(name) !== undefined)
       root ??= installApplets(BUSYBOX as string, programs)
       const directory = mkdtempSync(join(root, 'work-'))
-      const variables = { PATH: join(root, 'bin'), HOME: directory, TZ: 'UTC', ...options.variables }
+      if (options.image === 'debian') skipUnlessInstalled(context, 'dpkg', findProgram('dpkg') !== undefined)
+      const PATH = options.image === 'debian' ? '/usr/bin:/bin' : join(root, 'bin')
+      const variables = { PATH, HOME: directory, TZ: 'UTC', ...options.variables }
       const real = await runInBusyBox(
         setup + script,
         {

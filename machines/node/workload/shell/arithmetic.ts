@@ -77,6 +77,8 @@ export function evaluateArithmetic(run: ShellRunContext, process: Mutable<ShellP
     // BusyBox 1.35 also evaluates the operands that C skips.
     if (process.dialect === 'ash' && /(?:\?|&&|\|\|) .*(?:\+\+|--|[/%] (?![1-9])|[^=!<>]= )/.test(tokens.join(' ')))
       throw new UnsupportedScriptError('an assignment or a division after ?, && or || in ash')
+    if (process.dialect !== 'bash' && changesEarlierOperand(tokens))
+      throw new UnsupportedScriptError('a change to a variable that the expression has already used')
     return tokens.length === 0 ? 0n : new ArithmeticParser(tokens, variables).parse()()
   }
   const variables: ArithmeticVariables = {
@@ -101,6 +103,19 @@ export function evaluateArithmetic(run: ShellRunContext, process: Mutable<ShellP
       throw new UnsupportedScriptError(`${error.message} in bash`)
     throw error
   }
+}
+
+/** In `x += x *= 2` and `x + x++`, shells differ in when they read the first `x`. */
+function changesEarlierOperand(tokens: readonly string[]): boolean {
+  const used = new Set<string>()
+  for (const [i, token] of tokens.entries()) {
+    const next = tokens[i + 1] ?? ''
+    const isChanged = ASSIGNMENT.test(next) || [tokens[i - 1], next].some((each) => each === '++' || each === '--')
+    if (isChanged && used.has(token)) return true
+    if (token === ',') used.clear()
+    if (NAME.test(token)) used.add(token)
+  }
+  return false
 }
 
 interface ArithmeticVariables {

@@ -1,7 +1,8 @@
-/** Which shell an image has under the name `sh`. */
-import { isBusyBoxImage } from './commands/command.ts'
-import { recordShellSimulationGap, type ShellRunContext } from './process.ts'
+/** Which shell and which tools an image has. */
+import { recordShellSimulationGap, type ShellProcess, type ShellRunContext, writeToShellOutputSink } from './process.ts'
 import type { ShellDialect } from './syntax.ts'
+
+export const isBusyBoxImage = (image: string): boolean => /busybox|alpine/.test(image)
 
 /** The `sh` of any other image is taken for ash. */
 const IMAGE_WITH_DASH = /(?:^|\/)(?:debian|ubuntu)(?:[:@]|$)/
@@ -14,5 +15,31 @@ export function selectDialect(name: string, image: string): ShellDialect {
 /** Records that a script uses `syntax`, on which shells differ, where `sh` may be any of them. */
 export function assumeDialect(run: ShellRunContext, dialect: ShellDialect, syntax: string): void {
   if (dialect === 'ash' && !isBusyBoxImage(run.image))
-    recordShellSimulationGap(run, 'process-environment', `sh reads ${syntax} as BusyBox does`)
+    recordShellSimulationGap(run, 'tool-variant', `sh reads ${syntax} as BusyBox does`)
+}
+
+const BUSYBOX_BASE_IMAGE = /(?:^|\/)(?:busybox|alpine)(?:[:@]|$)/
+const DEBIAN_SERVER_IMAGE = /(?:^|\/)(?:nginx|httpd|redis|postgres)(?:[:@]|$)/
+const TOOLS_MISSING_IN_DEBIAN = ['ash', 'busybox', 'nc', 'nslookup', 'usleep', 'wget']
+
+/** Whether a base image, in which nothing has been installed, lacks a tool that the shell simulates. */
+export function lacksTool({ image, hasOtherPrograms }: ShellRunContext, tool: string): boolean {
+  if (hasOtherPrograms) return false
+  if (BUSYBOX_BASE_IMAGE.test(image)) return tool === 'bash' || tool === 'dash'
+  return IMAGE_WITH_DASH.test(image) && TOOLS_MISSING_IN_DEBIAN.includes(tool)
+}
+
+/** Most tags of these servers lack the tool, but some have it, and a script may have installed it. */
+export function assumeToolExists(run: ShellRunContext, tool: string): void {
+  if (TOOLS_MISSING_IN_DEBIAN.includes(tool) && DEBIAN_SERVER_IMAGE.test(run.image) && !isBusyBoxImage(run.image))
+    recordShellSimulationGap(run, 'tool-variant', `${run.image} has ${tool}`)
+}
+
+/** Writes `<program>: <text>` to stderr. The text and the exit code are BusyBox's, which is reported in other images. */
+export function writeShellError(run: ShellRunContext, process: ShellProcess, program: string, text: string): void {
+  // The kubelet only asks whether a probe or a hook has failed, and there is only one curl.
+  const goesToKubelet = process.isExec && !process.isUserCommand && process.err.to !== 'pipe'
+  if (!isBusyBoxImage(run.image) && !goesToKubelet && !program.endsWith('curl'))
+    recordShellSimulationGap(run, 'tool-variant', `${program} fails with the text and exit code of BusyBox`)
+  writeToShellOutputSink(run, process.err, `${program}: ${text}\n`)
 }

@@ -4,6 +4,7 @@ import { FatalShellError } from './errors.ts'
 import { joinSegments, splitFields, type WordSegment } from './fields.ts'
 import { compileGlob, escapeGlob, expandPathname, findGlobEnds, hasWildcard } from './glob.ts'
 import { checkShellLimit, consumeShellStepBudgetForText, UnsupportedScriptError } from './limits.ts'
+import { requireAscii } from './locale.ts'
 import type { Mutable, ShellProcess, ShellRunContext, SubstitutionResult } from './process.ts'
 import type { ShellParameter, ShellParameterOperation, ShellScript, ShellWord, ShellWordPart } from './syntax.ts'
 import { checkUnsetVariable, getVariable, readParameter, rejectImageVariable, setVariable } from './variables.ts'
@@ -27,6 +28,8 @@ const WORD_PART_COST = 16
 
 const toPattern = (segments: readonly WordSegment[], escape = escapeGlob): string =>
   segments.map(({ kind, text }) => (kind === 'quoted' ? escape(text) : text)).join('')
+const isQuotedList = (part: ShellWordPart): boolean => part.is === 'variable' && part.name === '@' && part.quoted
+
 const toSegment = (text: string, quoted: boolean): WordSegment => ({ kind: quoted ? 'quoted' : 'expanded', text })
 
 /** Expands the words of one command in order. */
@@ -69,7 +72,16 @@ export class ShellWordExpander {
 
   /** Expands a word into zero or more arguments. */
   expandToFields(word: ShellWord): readonly string[] {
-    const fields = splitFields(this.expand(word), getVariable(this.process, 'IFS'))
+    const expanded = this.expand(word)
+    const joinsEmptyList =
+      word.length > 1 &&
+      word.every(({ is }) => is !== 'text') &&
+      this.process.parameters.length === 1 &&
+      word.some(isQuotedList)
+    // Shells disagree on whether such a word is an empty field or none.
+    if (joinsEmptyList && joinSegments(expanded) === '')
+      throw new UnsupportedScriptError('an empty "$@" beside another empty expansion')
+    const fields = splitFields(expanded, getVariable(this.process, 'IFS'))
     return fields.flatMap(({ segments }) => this.matchFiles(segments))
   }
 
@@ -183,8 +195,7 @@ export class ShellWordExpander {
     consumeShellStepBudgetForText(this.run, value.length)
     if (operation.is === 'remove') return this.remove([...value], operation)
     if (operation.is === 'replace') return this.replace([...value], operation)
-    // Whether a shell counts bytes or characters depends on its build and on the locale.
-    if (/[^\0-\x7f]/.test(value)) throw new UnsupportedScriptError(`the ${operation.is} of text that is not ASCII`)
+    requireAscii(value, `the ${operation.is} of`)
     if (operation.is === 'length') return String(value.length)
     if (operation.is === 'slice') return this.slice(value, operation)
     const changed = operation.operator.startsWith('^') ? value.toUpperCase() : value.toLowerCase()

@@ -1,5 +1,6 @@
 /** Field splitting at the characters of `$IFS` (POSIX, Shell Command Language, 2.6.5), for words and for `read`. */
 import { checkShellLimit } from './limits.ts'
+import { requireAscii } from './locale.ts'
 import { DEFAULT_IFS } from './variables.ts'
 
 /**
@@ -20,6 +21,7 @@ export const joinSegments = (segments: readonly WordSegment[]): string => segmen
 
 export function splitFields(segments: readonly WordSegment[], ifs = DEFAULT_IFS): readonly Field[] {
   checkShellLimit('characters in IFS', ifs.length)
+  requireAscii(ifs, 'IFS with')
   const fields: Field[] = []
   // White space and one other separator after it count as a single delimiter.
   let position = 'after delimiter' as 'in field' | 'after white space' | 'after delimiter'

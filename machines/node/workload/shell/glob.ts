@@ -1,11 +1,12 @@
 /** Shell patterns, in which a backslash quotes the next character, and pathname expansion. */
 import { findMountForPath, getFileEntry, listDirectory, resolveAbsolutePath } from '../files.ts'
 import { checkShellLimit, consumeShellStepBudgetForText, UnsupportedScriptError } from './limits.ts'
+import { requireAscii } from './locale.ts'
 import type { ShellRunContext } from './process.ts'
 import { isUnknownFile } from './unknown-files.ts'
 
-/** A star, or the test of one character. */
-type GlobToken = '*' | ((character: string) => boolean)
+type CharacterTest = (character: string) => boolean
+type GlobToken = '*' | CharacterTest
 
 const TOKEN = /\[(?:[!^]|(?![!^]))(?:\]|(?!\]))(?:\[:[a-z]+:\]|\\.|(?!\[:[a-z]+:\])[^\]\\])*\]|\\?./gsu
 const BRACKET_MEMBER = /\[:([a-z]+):\]|\\?(.)(?:-\\?(.))?/gsu
@@ -38,14 +39,22 @@ export function compileGlob(glob: string): readonly GlobToken[] {
   checkShellLimit('characters in a pattern', glob.length)
   return Array.from(glob.matchAll(TOKEN), ([token]): GlobToken => {
     if (token === '*') return token
-    if (token === '?') return () => true
-    if (token.length > 1 && token.startsWith('[')) return compileBracket(token)
+    if (token === '?') return restrictToAscii(() => true)
+    if (token.length > 1 && token.startsWith('[')) return restrictToAscii(compileBracket(token))
     const literal = unescapeGlob(token)
     return (character) => character === literal
   })
 }
 
-function compileBracket(token: string): GlobToken {
+function restrictToAscii(test: CharacterTest): CharacterTest {
+  return (character) => {
+    if (!test(character)) return false
+    requireAscii(character, '? or […] on')
+    return true
+  }
+}
+
+function compileBracket(token: string): CharacterTest {
   const isNegated = /^.[!^]/.test(token)
   const members = token.slice(isNegated ? 2 : 1, -1).matchAll(BRACKET_MEMBER)
   const tests = Array.from(members, ([, className, first = '', last = first]) => {

@@ -1,11 +1,13 @@
 /** Translates POSIX regular expressions to RE2, which matches in linear time. */
 import { RE2JS, RE2JSException } from 're2js'
+import { deepEqual } from '#base/collections/equality'
 import {
   CHARACTERS_PER_SHELL_INTERPRETER_STEP,
   checkShellLimit,
   consumeShellStepBudgetForText,
   UnsupportedScriptError,
 } from './limits.ts'
+import { isAscii, spellBytes } from './locale.ts'
 import type { ShellRunContext } from './process.ts'
 
 export type ShellPatternSyntax = 'basic' | 'extended' | 'fixed'
@@ -105,11 +107,32 @@ export function compileShellPattern(run: ShellRunContext, source: string, ignore
 }
 
 /** Yields the successive matches in a line, as one matcher that is advanced in place. */
-export function* findPatternMatches(
+export function findPatternMatches(
   run: ShellRunContext,
   pattern: RE2JS,
   line: string,
 ): Generator<ReturnType<RE2JS['matcher']>> {
+  // In a line of ASCII, only an optional character such as `é?` makes a difference.
+  const mayDepend = !isAscii(line) || /[\x80-\uffff][*?{]/.test(pattern.pattern())
+  if (mayDepend && dependsOnLocale(run, pattern, line))
+    throw new UnsupportedScriptError('a regular expression whose matches depend on the locale')
+  return iterateMatches(run, pattern, line)
+}
+
+/** Whether the pattern matches other text in the line's bytes than in its characters. */
+function dependsOnLocale(run: ShellRunContext, pattern: RE2JS, line: string): boolean {
+  const source = pattern.pattern()
+  const ignoresCase = (pattern.flags() & RE2JS.CASE_INSENSITIVE) !== 0
+  const bytePattern = isAscii(source) ? pattern : compileShellPattern(run, spellBytes(source), ignoresCase)
+  if (bytePattern === undefined) return true
+  const listGroups = (match: ReturnType<RE2JS['matcher']>) =>
+    Array.from({ length: match.groupCount() + 1 }, (_, i) => match.group(i) ?? '')
+  const inCharacters = Array.from(iterateMatches(run, pattern, line), listGroups).flat()
+  const inBytes = Array.from(iterateMatches(run, bytePattern, spellBytes(line)), listGroups).flat()
+  return !deepEqual(inCharacters.map(spellBytes), inBytes)
+}
+
+function* iterateMatches(run: ShellRunContext, pattern: RE2JS, line: string): Generator<ReturnType<RE2JS['matcher']>> {
   const matcher = pattern.matcher(line)
   for (let end = -1; ; end = matcher.end()) {
     consumeShellStepBudgetForText(

@@ -21,6 +21,7 @@ export function openPipe(run: ShellRunContext, text = ''): ShellInputSource {
   let pipe = 1
   while (run.pipes[pipe] !== undefined) pipe++
   run.pipes = { ...run.pipes, [pipe]: text }
+  if (run.partlyReadPipes?.includes(pipe)) run.partlyReadPipes = run.partlyReadPipes.filter((other) => other !== pipe)
   return { to: 'reader', pipe }
 }
 
@@ -33,6 +34,8 @@ export function takeFromPipe(
   length = Number.POSITIVE_INFINITY,
 ): string {
   const text = peekPipe(run, source)
+  if (run.partlyReadPipes?.includes(source.pipe))
+    throw new UnsupportedScriptError('the rest of an input of which a tool has read a part')
   if (length > text.length) rejectChangedFile(run, source)
   if (text !== '') run.pipes = { ...run.pipes, [source.pipe]: text.slice(length) }
   return text.slice(0, length)

@@ -229,6 +229,8 @@ export interface ShellProcess {
   readonly options: readonly string[]
   /** Whether this is a subshell inside a condition, where `set -e` does not apply. */
   readonly isTested: boolean
+  /** Whether this is a subshell inside a trap. */
+  readonly isInTrap: boolean
   readonly directory: string
   /** Trap commands by signal name or `EXIT`. An empty command ignores the signal. */
   readonly traps: Readonly<Record<string, string>>
@@ -268,6 +270,7 @@ export const INITIAL_SHELL_STATE = {
   parameters: ['sh'],
   options: [],
   isTested: false,
+  isInTrap: false,
   jobs: [],
 } as const satisfies Partial<ShellProcess>
 
@@ -309,6 +312,8 @@ export interface ShellState {
   readonly processes: readonly ShellProcess[]
   /** The unread text of each pipe, by its ID. */
   readonly pipes: Readonly<Record<number, string>>
+  /** The pipes that a tool has emptied, although the real one may have left a part unread. */
+  readonly partlyReadPipes?: readonly number[]
   readonly files: ContainerFileSystem
   readonly hostname: string
   readonly settings: ProcessSettings
@@ -467,6 +472,7 @@ export function forkProcess(
   const child: Mutable<ShellProcess> = {
     ...parent,
     isTested: isShellExitStatusTested(parent),
+    isInTrap: parent.isInTrap || parent.frames.some(({ is }) => is === 'trapped'),
     pid: nextPid(run, parent),
     parent: parent.pid,
     frames: [],

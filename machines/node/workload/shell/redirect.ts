@@ -1,6 +1,7 @@
 /** Shell input and output redirection. */
 
 import { createTextFile, getFileEntry, resolveAbsolutePath } from '../files.ts'
+import { writeShellError } from './dialect.ts'
 import { FatalShellError } from './errors.ts'
 import type { ShellWordExpander } from './expansion.ts'
 import { UnsupportedScriptError } from './limits.ts'
@@ -12,7 +13,6 @@ import {
   type ShellRunContext,
   type ShellStream,
   setContainerFile,
-  writeToShellOutputSink,
 } from './process.ts'
 import type { ShellRedirect } from './syntax.ts'
 import { checkFileWrite, rejectUnknownFile } from './unknown-files.ts'
@@ -59,7 +59,7 @@ export function applyRedirections(
   for (const redirect of redirects) {
     const opened = redirect.error ?? openStream(run, process, redirect)
     if (typeof opened === 'string') {
-      writeToShellOutputSink(run, process.err, `sh: ${opened}\n`)
+      writeShellError(run, process, 'sh', opened)
       process.status = process.dialect === 'dash' ? 2 : 1
       return false
     }

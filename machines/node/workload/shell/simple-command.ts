@@ -6,6 +6,7 @@ import { getFileEntry } from '../files.ts'
 import type { RequestResult } from '../network/types.ts'
 import { SHELL_BUILTINS } from './commands/builtins.ts'
 import {
+  BUILTIN_TOOLS,
   failShellCommand,
   readFileContent,
   resolveCommandPath,
@@ -20,6 +21,7 @@ import { startNodeProgram } from './commands/node.ts'
 import { expireDeadline } from './commands/timeout.ts'
 import { booleanOption, defineTool, runTool } from './commands/tool.ts'
 import { SHELL_TOOLS } from './commands/tools.ts'
+import { assumeToolExists, lacksTool, writeShellError } from './dialect.ts'
 import { BrokenPipeError, FatalShellError, InputPendingError, SIGPIPE_EXIT_CODE } from './errors.ts'
 import type { ShellWordExpander } from './expansion.ts'
 import { checkShellLimit, UnsupportedScriptError } from './limits.ts'
@@ -157,9 +159,6 @@ export function resumeNetworkCommand(
   else invokeCommand({ run, process, argv, results: [...results, result] })
 }
 
-/** Tools that are also builtins, so that a broken pipe ends the shell itself. */
-const BUILTIN_TOOLS: ReadonlySet<string> = new Set(['echo', 'printf', 'test', '[', 'true', 'false', 'kill', 'pwd'])
-
 const isDefinedByShell = ({ functions }: ShellProcess, name: string): boolean =>
   Object.hasOwn(functions, name) || Object.hasOwn(BUILTINS, name) || BUILTIN_TOOLS.has(name)
 
@@ -235,13 +234,10 @@ function startProgram(invocation: ShellCommandInvocation): ShellCommandOutcome {
   const [name = '', ...args] = argv
   const builtin = process.isShell ? getOwnProperty(BUILTINS, name) : undefined
   if (builtin !== undefined) return runTool(builtin, invocation)
-  if (name === 'echo' && process.isShell && process.dialect === 'dash') {
-    // The `echo` of dash always expands escapes, and its only option is `-n`.
-    const operands = args[0] === '-n' ? ['%b', args.slice(1).join(' ')] : ['%b\n', args.join(' ')]
-    return startProgram({ ...invocation, argv: ['printf', ...operands] })
-  }
   const program = findSimulatedProgram(name, run.hasOtherPrograms)
-  if (program !== undefined) {
+  const tool = stripBinDirectory(name)
+  if (program !== undefined && !lacksTool(run, tool)) {
+    assumeToolExists(run, tool)
     if (!name.includes('/') && !BUILTIN_TOOLS.has(name)) rejectShadowedTool(invocation, name)
     return program(invocation)
   }
@@ -252,7 +248,7 @@ function startProgram(invocation: ShellCommandInvocation): ShellCommandOutcome {
   if (path !== undefined) {
     const isDirectory = getFileEntry(run.files, resolveCommandPath(invocation, path))?.kind === 'directory'
     if (isDirectory || isExecutionDenied(run, path, process.directory)) {
-      writeToShellOutputSink(run, process.err, `sh: ${name}: Permission denied\n`)
+      writeShellError(run, process, 'sh', `${name}: Permission denied`)
       return 126
     }
     const content = readFileContent(invocation, path)
@@ -262,6 +258,6 @@ function startProgram(invocation: ShellCommandInvocation): ShellCommandOutcome {
     return stubUnsimulatedProgram(invocation, name)
   if (!process.isUserCommand)
     recordShellSimulationGap(run, 'base-image', `${name} is not in ${run.image} or its volumes`)
-  writeToShellOutputSink(run, process.err, `sh: ${name}: not found\n`)
+  writeShellError(run, process, 'sh', `${name}: not found`)
   return 127
 }

@@ -314,6 +314,12 @@ export const SIMULATION_GAPS = {
       "A command's result depends on the image's users and file permissions or on the node's processor, which are unknown.",
     override: 'Set `runAsUser` and `runAsGroup` in the pod, or `user` in a profile. Write to a volume or to /tmp.',
   },
+  'tool-variant': {
+    category: 'assumed',
+    assumed:
+      "The image has a shell or tool that behaves like the simulated BusyBox. The real one's output or exit code may differ.",
+    override: 'Use a portable form, such as `printf` for `echo -e`, and do not rely on error texts or padding.',
+  },
   'program-signal': {
     category: 'assumed',
     assumed: 'A program treats SIGQUIT like SIGTERM, and keeps running after any other signal.',

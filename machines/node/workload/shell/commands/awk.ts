@@ -1,7 +1,7 @@
 /** `awk`, for programs that print fields of selected lines. */
 import { checkShellLimit, consumeShellStepBudgetForText } from '../limits.ts'
 import { compileShellPattern, findPatternMatches, translateShellPattern } from '../patterns.ts'
-import { splitLines } from './command.ts'
+import { assumeBusyBox, splitLines } from './command.ts'
 import { defineTool, refuse, stringOption } from './tool.ts'
 import { forEachInput, getText, printLines } from './tool-io.ts'
 
@@ -33,7 +33,8 @@ export const awkTool = defineTool({
     }
     function format(line: string): string {
       consumeShellStepBudgetForText(run, program.length + line.length * items.length)
-      const fields = [line, ...(separator === ' ' ? (line.match(/\S+/g) ?? []) : line.split(separator))]
+      if (separator === ' ' && line.includes('\r')) assumeBusyBox(invocation, 'splits at a carriage return')
+      const fields = [line, ...(separator === ' ' ? (line.match(/[^ \t-\r]+/g) ?? []) : line.split(separator))]
       const evaluate = (item: string) => {
         if (item === ',') return ' '
         if (item === '$NF') return fields.at(-1)

@@ -60,6 +60,9 @@ export const SHELL_BUILTINS: Tools = {
 
 function exit({ process, operands: [code] }: ToolInvocation): number {
   const handler = process.frames.findLast((frame) => frame.is === 'trapped')
+  // Shells, and versions of one shell, disagree on whether the status from before the trap applies.
+  if (code === undefined && handler === undefined && process.isInTrap)
+    throw new UnsupportedScriptError("exit without a status in a trap's subshell")
   const status = code === undefined ? (handler ?? process).status : parseCount(process, code) & 255
   pushShellStackFrames(process, { is: 'exiting', status })
   return status
@@ -73,8 +76,15 @@ function returnFromCall(invocation: ToolInvocation): number {
     return failShellCommand(invocation, "can only `return' from a function or sourced script", 2)
   if (depth < 0) return exit(invocation)
   const status = code === undefined ? process.status : parseCount(process, code) & 255
-  unwindStack(process, depth)
+  jumpOut(process, depth)
   return status
+}
+
+function jumpOut(process: ToolInvocation['process'], depth: number): void {
+  // Shells disagree on whether the status is still negated.
+  if (process.frames.slice(depth).some(({ is }) => is === 'negation'))
+    throw new UnsupportedScriptError('return, break or continue after !')
+  unwindStack(process, depth)
 }
 
 /** Implements `break` and `continue`. */
@@ -88,7 +98,7 @@ function leaveLoop({ process, argv, operands: [levels = '1'] }: ToolInvocation):
   if (loop === undefined ? process.pid !== process.shellPid : frames.slice(depth).some(({ is }) => is === 'call'))
     throw new UnsupportedScriptError(`${argv[0]} out of a function or a subshell`)
   if (loop === undefined) return 0
-  unwindStack(process, depth)
+  jumpOut(process, depth)
   if (argv[0] === 'continue') pushShellStackFrames(process, loop.is === 'loop' ? { ...loop, testing: false } : loop)
   return 0
 }
@@ -142,6 +152,7 @@ function trap(invocation: ToolInvocation): number {
     if (/^(?:CHLD|CONT|DEBUG|RETURN|RT.*)$/.test(name)) throw new UnsupportedScriptError(`trap on ${name}`)
     if (process.dialect === 'dash' && /^(?:SIG|ERR)/i.test(word))
       return failShellCommand(invocation, `${word}: bad trap`)
+    if (/^(?:SIG|ERR)/i.test(word)) assumeDialect(invocation.run, process.dialect, `trap on ${word}`)
     if (process.untrappable.includes(name)) continue
     if (TRAP_NAMES.includes(name)) process.traps = withEntry(process.traps, name, action)
     else status = failShellCommand(invocation, `${word}: invalid signal specification`)

@@ -2,6 +2,7 @@
 
 import { getFileEntry, resolveAbsolutePath } from '../../files.ts'
 import type { RequestResult } from '../../network/types.ts'
+import { isBusyBoxImage, writeShellError } from '../dialect.ts'
 import { InputPendingError } from '../errors.ts'
 import { hasWriter, peekPipe, takeFromPipe } from '../pipes.ts'
 import type { Mutable, ProcessBlockReason, ShellProcess, ShellRunContext } from '../process.ts'
@@ -11,6 +12,7 @@ import {
   recordShellSimulationGap,
   writeToShellOutputSink,
 } from '../process.ts'
+import type { ShellDialect } from '../syntax.ts'
 import { assumeFileExists, rejectUnknownFile } from '../unknown-files.ts'
 
 export interface ShellCommandInvocation {
@@ -36,7 +38,7 @@ export const writeStdout = ({ run, process }: ShellCommandInvocation, text: stri
 export function failShellCommand({ run, process, argv }: ShellCommandInvocation, text: string, status = 1): number {
   if (run.hasOtherPrograms && process.isUserCommand && text.endsWith('No such file or directory'))
     recordShellSimulationGap(run, 'image-file', `${argv[0] as string}: ${text}`)
-  writeToShellOutputSink(run, process.err, `${argv[0] as string}: ${text}\n`)
+  writeShellError(run, process, argv[0] as string, text)
   return status
 }
 
@@ -66,7 +68,30 @@ export const readFileContent = (invocation: ShellCommandInvocation, path: string
   return file?.kind === 'file' ? file.content : undefined
 }
 
-export const isBusyBoxImage = (image: string): boolean => /busybox|alpine/.test(image)
+/** Tools that are also builtins of every shell. */
+export const BUILTIN_TOOLS: ReadonlySet<string> = new Set([
+  'echo',
+  'printf',
+  'test',
+  '[',
+  'true',
+  'false',
+  'kill',
+  'pwd',
+])
+
+/** Returns the shell whose builtin runs, or undefined for a program. */
+export function findBuiltinDialect({ process, argv }: ShellCommandInvocation): ShellDialect | undefined {
+  return process.isShell && BUILTIN_TOOLS.has(argv[0] ?? '') ? process.dialect : undefined
+}
+
+/** Reports a use on which implementations differ, unless the tool is BusyBox's. `usage` follows the tool's name. */
+export function assumeBusyBox(invocation: ShellCommandInvocation, usage: string): void {
+  const { run, argv } = invocation
+  const dialect = findBuiltinDialect(invocation) ?? 'ash'
+  if (dialect !== 'ash' || !isBusyBoxImage(run.image))
+    recordShellSimulationGap(run, 'tool-variant', `${argv[0]} ${usage}`)
+}
 
 /** A command cannot wait for the input of a client that attaches later. */
 export function reportOpenStdin({ run, process, argv }: ShellCommandInvocation): void {

@@ -1,7 +1,8 @@
 /** `date`, in UTC and the C locale. */
 import { formatRfc3339 } from '#base/time/time'
+import { isBusyBoxImage } from '../dialect.ts'
 import { getWallClockTime, recordShellSimulationGap } from '../process.ts'
-import { isBusyBoxImage, type ShellCommandInvocation } from './command.ts'
+import type { ShellCommandInvocation } from './command.ts'
 import { booleanOption, defineTool, refuse, stringOption } from './tool.ts'
 import { printLines } from './tool-io.ts'
 
@@ -67,7 +68,7 @@ function formatTime(invocation: ShellCommandInvocation, format: string, timeMs: 
     text.replace(/%(-?)([1-9]N|.?)/gs, (conversion, flag: string, key: string) => {
       if (key.endsWith('N')) {
         // Most builds of BusyBox lack this extension of GNU.
-        if (isBusyBoxImage(run.image)) recordShellSimulationGap(run, 'process-environment', 'date supports %N')
+        if (isBusyBoxImage(run.image)) recordShellSimulationGap(run, 'tool-variant', 'date supports %N')
         const nanoseconds = String(Math.round((timeMs % 1_000) * 1_000_000)).padStart(9, '0')
         return nanoseconds.slice(0, Number.parseInt(key, 10) || 9)
       }

@@ -12,6 +12,7 @@ import { checkShellLimit } from '../limits.ts'
 import { recordShellSimulationGap, setContainerFile } from '../process.ts'
 import { assumeFileExists, assumeWritePermission, recordUnknownWrites } from '../unknown-files.ts'
 import {
+  assumeBusyBox,
   failShellCommand,
   resolveCommandPath,
   type ShellCommandInvocation,
@@ -193,8 +194,21 @@ function copyTree(invocation: ShellCommandInvocation, from: string, to: string, 
   const status = forEachName(listDirectory(run.files, source), (name) =>
     copyTree(invocation, joinPath(from, name), joinPath(to, name), options),
   )
+  if (options.verbose && file?.kind === 'directory') assumeBusyBox(invocation, '-v lists a directory last')
   if (options.verbose) printLines(invocation, [`'${from}' -> '${to}'`])
   return status
+}
+
+/** The entries of a ConfigMap or Secret volume are links into `..data`, which dangle when they are copied as links. */
+function reportCopiedLink(invocation: ShellCommandInvocation, name: string): void {
+  const path = resolveCommandPath(invocation, name)
+  const mount = findMountForPath(invocation.run.files, path)
+  if (mount?.ownerGroup === undefined || mount.subPath !== '' || mount.path === path) return
+  recordShellSimulationGap(
+    invocation.run,
+    'tool-variant',
+    `cp -r without -L copies the files in ${mount.path}, not their links`,
+  )
 }
 
 const cp = defineTool({
@@ -215,6 +229,7 @@ const cp = defineTool({
     return forEachSource({ ...invocation, options }, (from, to) => {
       if (findFile(invocation, from)?.kind === 'directory' && !options.recursive)
         return failShellCommand(invocation, `omitting directory '${from}'`)
+      if (options.recursive && !options.dereference) reportCopiedLink(invocation, from)
       return copyTree(invocation, from, to, options)
     })
   },
@@ -274,6 +289,7 @@ function runDd(invocation: ToolInvocation): ShellCommandOutcome {
 const dd = defineTool({
   options: {},
   syntax: '`if`, `of`, `bs`, `count`, `status=none`, `conv=fsync`, `oflag=direct`',
+  stopsEarly: ({ operands }) => operands.some((word) => word.startsWith('count=')),
   run: runDd,
 })
 

@@ -1,7 +1,7 @@
 /** `grep`, `egrep` and `fgrep`. */
 import type { FileEntry } from '../../files.ts'
 import { compileShellPattern, findPatternMatches, type ShellPatternSyntax, translateShellPattern } from '../patterns.ts'
-import { failShellCommand, type ShellCommandInvocation, splitLines } from './command.ts'
+import { assumeBusyBox, failShellCommand, type ShellCommandInvocation, splitLines } from './command.ts'
 import { readDirectory } from './listing.ts'
 import { booleanOption, defineTool, listOption, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
 import { findFile, forEachInput, getText, joinPath, parseCount, printLines } from './tool-io.ts'
@@ -43,6 +43,7 @@ const defineGrep = (syntax: ShellPatternSyntax) =>
     ],
     failureStatus: 2,
     syntax: 'No back-references',
+    stopsEarly: ({ options }) => Boolean(options.quiet || options.onlyNames || options.maxCount),
     streams({ options, operands }) {
       const needsEarlierLines =
         options.count || options.lineNumbers || options.after || options.before || options.context
@@ -93,6 +94,7 @@ function runGrep(invocation: GrepInvocation, syntax: ShellPatternSyntax): number
   if (options.onlyMatching && patterns.length > 1) refuse(invocation, '-o with several patterns')
   const search = compileSearch(invocation, patterns, syntax)
   if (search === undefined) return failShellCommand(invocation, `bad regex '${patterns.join('\n')}'`, 2)
+  if (options.recursive && operands.length === 0) assumeBusyBox(invocation, '-r without a file')
   const names = options.recursive ? operands.flatMap((name) => listFilesBelow(invocation, name)) : operands
   if (names.length === 0 && operands.length > 0) return 1
   const showsNames = !options.noNames && (options.withNames || operands.length > 1 || names[0] !== operands[0])
@@ -105,6 +107,7 @@ function runGrep(invocation: GrepInvocation, syntax: ShellPatternSyntax): number
   const visit = (file: FileEntry, operand: string) => {
     const name = operand === '-' ? '(standard input)' : operand
     const lines = splitLines(getText(invocation, file))
+    if (!options.asText && file.content.includes('\0')) assumeBusyBox(invocation, 'of a binary file')
     const matches = lines.map(search)
     const selected = [...lines.keys()]
       .filter((i) => (matches[i]?.length === 0) === (options.invert === true))

@@ -1,10 +1,11 @@
 /** `head` and `tail`. A `tail` that follows prints new text at once, whereas BusyBox looks every second. */
 import { SortedMap } from '#runtime/sorted-map'
 import { type FileRemovals, getFileEntry } from '../../files.ts'
+import { isBusyBoxImage } from '../dialect.ts'
 import { checkShellLimit } from '../limits.ts'
 import type { FollowedFile, Mutable, ShellProcess, ShellRunContext } from '../process.ts'
 import { isUnknownFile } from '../unknown-files.ts'
-import { failShellCommand, isBusyBoxImage, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
+import { failShellCommand, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
 import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
 import {
   describeOpenFailure,
@@ -51,6 +52,7 @@ const head = defineTool({
   conflicts: RANGE_CONFLICTS,
   syntax: '`-N` for `-n N`',
   normalizeArguments: (words) => words.map((word, i) => (i === 0 ? word.replace(/^-(?=\d)/, '-n') : word)),
+  stopsEarly: () => true,
   streams({ options: { lines = '10', bytes }, operands }) {
     if (operands.length > 0 || bytes !== undefined || !/^\d+$/.test(lines)) return undefined
     return { lineCount: Number(lines) }

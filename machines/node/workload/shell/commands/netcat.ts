@@ -30,6 +30,8 @@ function listen(invocation: NetcatInvocation): ShellCommandOutcome {
   // The connection is not attached to the program, which is right only for one that neither reads nor writes.
   if (program.length > 0 && !/(?:^|\/)(?:sleep|true|false)$/.test(program[0] as string))
     recordShellSimulationGap(run, 'network-client', `nc -e ${program[0]} sends nothing`)
+  if (program.length === 0 && process.out.to !== 'nothing')
+    recordShellSimulationGap(run, 'tool-variant', 'nc -l does not print what it receives')
   return { on: 'connection', port: Number(port), reply: readStdin(invocation), program }
 }
 

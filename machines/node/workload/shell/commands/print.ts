@@ -1,7 +1,7 @@
 /** Tools that print their arguments: `echo`, `printf`, `basename` and `dirname`. */
 import { encodeUtf8 } from '#base/encoding/base64'
 import { consumeShellStepBudgetForText } from '../limits.ts'
-import { failShellCommand, type ShellCommandInvocation } from './command.ts'
+import { assumeBusyBox, failShellCommand, findBuiltinDialect, type ShellCommandInvocation } from './command.ts'
 import { defineTool, refuse, type ToolInvocation, type Tools } from './tool.ts'
 import { printLines, printText, sliceBytes } from './tool-io.ts'
 
@@ -10,14 +10,7 @@ export const printTools: Tools = {
     options: {},
     optionPosition: 'nowhere',
     syntax: '`-n`, `-e` and `-E`',
-    run(invocation) {
-      const words = [...invocation.operands]
-      let flags = ''
-      // Any other word that starts with a dash is text.
-      while (/^-[neE]+$/.test(words[0] ?? '')) flags += words.shift()
-      const line = words.join(' ') + (flags.includes('n') ? '' : '\n')
-      return printText(invocation, flags.includes('e') ? expandEchoEscapes(invocation, line).text : line)
-    },
+    run: runEcho,
   }),
   printf: defineTool({
     options: {},
@@ -48,9 +41,31 @@ export const printTools: Tools = {
       const segments = path.split('/')
       const parents = segments.slice(0, segments.findLastIndex(Boolean))
       const parent = parents.slice(0, parents.findLastIndex(Boolean) + 1).join('/')
+      // POSIX leaves the meaning of exactly two leading slashes to the C library.
+      if (parent === '' && /^\/\/(?!\/)/.test(path)) refuse(invocation, path)
       return printLines(invocation, [parent || (path.startsWith('/') ? '/' : '.')])
     },
   }),
+}
+
+function runEcho(invocation: ToolInvocation): number {
+  const dialect = findBuiltinDialect(invocation)
+  const words = [...invocation.operands]
+  let flags = ''
+  if (dialect === 'dash') {
+    // The `echo` of dash always expands escapes, and its only option is `-n`.
+    flags = 'e'
+    if (words[0] === '-n') flags += words.shift()
+  } else {
+    // Any other word that starts with a dash is text.
+    while (/^-[neE]+$/.test(words[0] ?? '')) flags += words.shift()
+  }
+  const line = words.join(' ') + (flags.includes('n') ? '' : '\n')
+  const differsFromDash = /e/i.test(flags) || /\\[abcefnrtv0-7\\]/.test(line)
+  if (dialect === 'ash' && differsFromDash) assumeBusyBox(invocation, 'with -e or a backslash')
+  if (!flags.includes('e')) return printText(invocation, line)
+  if (flags.includes('E') || /\\[1-7xuUE]/.test(line)) assumeBusyBox(invocation, 'with this escape')
+  return printText(invocation, expandEchoEscapes(invocation, line).text)
 }
 
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -98,6 +113,14 @@ function runPrintf(invocation: ToolInvocation): number {
   // bash has `printf -v`.
   if (operands[0] === '-v') refuse(invocation, '-v')
   const [format = '', ...values] = operands[0] === '--' ? operands.slice(1) : operands
+  if (/^-./.test(format) && operands[0] !== '--') {
+    const dialect = findBuiltinDialect(invocation)
+    if (dialect === 'bash' || dialect === 'dash')
+      return failShellCommand(invocation, `${format.slice(0, 2)}: invalid option`, 2)
+    assumeBusyBox(invocation, 'with a format that starts with a dash')
+  }
+  const escaped = format.includes('%b') ? operands.join(' ') : format
+  if (/\\[cxuUE"'?]/.test(escaped)) assumeBusyBox(invocation, 'with this escape')
   let output = ''
   let next = 0
   let status = 0

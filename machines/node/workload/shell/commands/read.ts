@@ -1,6 +1,9 @@
 /** The builtins that parse text into variables: `read` and `getopts`. */
+
+import { assumeDialect } from '../dialect.ts'
 import { joinSegments, splitFields, type WordSegment } from '../fields.ts'
 import { consumeShellStepBudgetForText, UnsupportedScriptError } from '../limits.ts'
+import { requireAscii } from '../locale.ts'
 import { hasWriter, peekPipe, takeFromPipe } from '../pipes.ts'
 import { type Mutable, type ShellProcess, writeToShellOutputSink } from '../process.ts'
 import { getStream } from '../redirect.ts'
@@ -23,6 +26,8 @@ export const readBuiltin = defineTool({
     const { raw = false, prompt: _, ...extensions } = options
     if (process.dialect === 'dash' && (names.length === 0 || Object.keys(extensions).length > 0))
       throw new UnsupportedScriptError('this form of read in dash')
+    if (names.length === 0 || Object.keys(extensions).length > 0)
+      assumeDialect(run, process.dialect, 'this form of read')
     const badName = names.find((name) => !isVariableName(name))
     if (badName !== undefined) return failShellCommand(invocation, `'${badName}': bad variable name`)
     const source = getStream(process, Number(options.descriptor ?? 0))
@@ -33,6 +38,7 @@ export const readBuiltin = defineTool({
     consumeShellStepBudgetForText(run, line.length)
     if (joinSegments(line.segments).includes('\0')) throw new UnsupportedScriptError('read of a NUL character')
     if (!line.isComplete && hasWriter(run, source)) return waitForInput(invocation, source)
+    if (options.count !== undefined) requireAscii(joinSegments(line.segments), 'read -n of')
     takeFromPipe(run, source, line.length)
     if (names.length === 0) setVariable(process, 'REPLY', joinSegments(line.segments))
     else assignFields(process, names, line.segments)

@@ -1,10 +1,14 @@
 /** `sed`, with the commands that need neither the hold space nor branches. */
 
 import { createTextFile, findMountForPath } from '../../files.ts'
-import { CHARACTERS_PER_SHELL_INTERPRETER_STEP, consumeShellStepBudgetForText } from '../limits.ts'
+import {
+  CHARACTERS_PER_SHELL_INTERPRETER_STEP,
+  consumeShellStepBudgetForText,
+  UnsupportedScriptError,
+} from '../limits.ts'
 import { compileShellPattern, findPatternMatches, translateShellPattern } from '../patterns.ts'
 import { type ShellRunContext, setContainerFile } from '../process.ts'
-import { failShellCommand, resolveCommandPath, splitLines } from './command.ts'
+import { assumeBusyBox, failShellCommand, resolveCommandPath, splitLines } from './command.ts'
 import { streamInput } from './streaming.ts'
 import { booleanOption, defineTool, listOption, refuse, type ToolInvocation } from './tool.ts'
 import { findWriteError, forEachInput, getText, printText } from './tool-io.ts'
@@ -41,6 +45,7 @@ class SedSyntaxError extends Error {
 export const sedTool = defineTool({
   options: SED_OPTIONS,
   syntax: '`s d p q =` and one-line `a i c`, with line numbers, `$`, patterns, ranges and `!`',
+  stopsEarly: ({ argv }) => argv.some((word) => /q *(?:;|$)/m.test(word)),
   run(invocation) {
     const { options, argv } = invocation
     // In `-ie`, the `e` is the suffix of a backup.
@@ -70,6 +75,9 @@ function editFiles(invocation: SedInvocation, commands: readonly SedCommand[], n
   let writeStatus = 0
   const status = forEachInput(invocation, names, (file, name) => {
     const text = getText(invocation, file)
+    const isUnterminated = text !== '' && !text.endsWith('\n')
+    if (isUnterminated && commands.some((command) => command.name === 'p'))
+      assumeBusyBox(invocation, 'p ends the last line')
     if (!options.inPlace) {
       input += input === '' || text === '' || input.endsWith('\n') ? text : `\n${text}`
       return
@@ -129,7 +137,12 @@ function parseScript(invocation: SedInvocation, script: string): readonly SedCom
     if (/^[gpiI\d]*[^gpiI\dwemM\s]/.test(flags)) throw new SedSyntaxError('bad option in substitution expression')
     if (!/^(?:[gpiI]*|[1-9]\d*[piI]*)$/.test(flags)) refuse(invocation, `s with the flags ${flags}`)
     if (/\\[ULul]/.test(replacement)) refuse(invocation, 's with case conversion')
-    return { pattern: compile(source, /i/i.test(flags)), replacement, flags }
+    const pattern = compile(source, /i/i.test(flags))
+    const lacksGroup = [...replacement.matchAll(/\\(.)/g)].some(([, digit]) => Number(digit) > pattern.groupCount())
+    const escapesOperator = delimiter === '|' && source.includes('\\|')
+    if (lacksGroup || escapesOperator || /\\[acdfovx]/.test(replacement))
+      assumeBusyBox(invocation, 's with this escape')
+    return { pattern, replacement, flags }
   }
   const commands: SedCommand[] = []
   for (take(/^[\s;]*/); rest !== ''; take(/^[\s;]*/)) {
@@ -216,9 +229,16 @@ function substitute(
   line: string,
 ): string | undefined {
   let matchesToSkip = (Number.parseInt(flags, 10) || 1) - 1
+  const repeatsBoundary = /[g\d]/.test(flags) && /\\b/i.test(pattern.pattern())
   let edited = ''
   let end: number | undefined
   for (const match of findPatternMatches(run, pattern, line)) {
+    if (repeatsBoundary) {
+      // BusyBox searches the rest of the line afresh, and so finds a word boundary at its start.
+      const touchesOther = match.start() === end || pattern.matcher(line.slice(match.end())).lookingAt()
+      if (touchesOther || match.start() === match.end())
+        throw new UnsupportedScriptError('sed with adjacent matches of a word boundary')
+    }
     if (matchesToSkip-- > 0) continue
     consumeShellStepBudgetForText(run, replacement.length * (1 + match.end() - match.start()))
     edited += line.slice(end, match.start())

@@ -2,7 +2,7 @@
 import { compareStrings } from '#base/collections/compare'
 import type { FileEntry } from '../../files.ts'
 import { consumeShellStepBudgetForText } from '../limits.ts'
-import type { ShellCommandInvocation } from './command.ts'
+import { assumeBusyBox, type ShellCommandInvocation } from './command.ts'
 import { booleanOption, defineTool, listOption, refuse, stringOption } from './tool.ts'
 import { forEachInput, getLines, printLines } from './tool-io.ts'
 
@@ -15,6 +15,8 @@ interface SortKey extends Ordering {
   readonly firstField: number
   readonly lastField: number
 }
+
+const NUMBER_UNKNOWN_TO_GNU = /\+\d|\de-?\d|\b(?:0x|inf)/i
 
 export const sortTool = defineTool({
   options: {
@@ -50,6 +52,10 @@ export const sortTool = defineTool({
     }
     rows.sort((a, b) => compareKeys(a, b) || compareStrings(a.line, b.line) * (options.reverse ? -1 : 1))
     const shown = rows.filter((row, i) => !options.unique || i === 0 || compareKeys(row, rows[i - 1] as Row) !== 0)
+    if (options.unique && shown.length < new Set(rows.map(({ line }) => line)).size)
+      assumeBusyBox(invocation, '-u of different lines with equal keys')
+    if (keys.some(({ numeric }) => numeric) && rows.some(({ line }) => NUMBER_UNKNOWN_TO_GNU.test(line)))
+      assumeBusyBox(invocation, '-n of numbers that are not plain decimals')
     return printLines(
       invocation,
       shown.map(({ line }) => line),
@@ -74,7 +80,7 @@ function parseLeadingNumber(text: string): number {
 function extractKey(line: string, key: SortKey, separator: string | undefined): string | number {
   // Without a separator, a field includes the blanks before it.
   const text = line
-    .split(separator ?? /(?<=\S)(?=\s)/)
+    .split(separator ?? /(?<=[^ \t-\r])(?=[ \t-\r])/)
     .slice(key.firstField - 1, key.lastField)
     .join(separator ?? '')
   if (key.numeric) return parseLeadingNumber(text)

@@ -8,7 +8,9 @@ import { stubUnsimulatedProgram } from '../unknown.ts'
 import { assumeFileExists } from '../unknown-files.ts'
 import { resolveUser } from '../user.ts'
 import {
+  assumeBusyBox,
   failShellCommand,
+  findBuiltinDialect,
   resolveCommandPath,
   type ShellCommandInvocation,
   type ShellCommandOutcome,
@@ -55,6 +57,11 @@ export const systemTools: Tools = {
     options: KILL_OPTIONS,
     run(invocation) {
       const signal = getSignal(invocation)
+      if (/^SIG/i.test(invocation.options.signal ?? '')) {
+        const dialect = findBuiltinDialect(invocation)
+        if (dialect === 'dash') return failShellCommand(invocation, 'Illegal option -S', 2)
+        if (dialect === 'ash') assumeBusyBox(invocation, 'with the prefix SIG')
+      }
       let failures = 0
       for (const word of invocation.operands) {
         if (/^[-%]|^0?$/.test(word)) refuse(invocation, `'${word}'`)

@@ -3,7 +3,13 @@ import { compareStrings } from '#base/collections/compare'
 import { findFileWriteError } from '../../files.ts'
 import { mayExecute } from '../permissions.ts'
 import { rejectUnknownFile } from '../unknown-files.ts'
-import { failShellCommand, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
+import {
+  assumeBusyBox,
+  failShellCommand,
+  findBuiltinDialect,
+  resolveCommandPath,
+  type ShellCommandInvocation,
+} from './command.ts'
 import { defineTool, refuse, type ToolInvocation, type Tools } from './tool.ts'
 import { findFile, printLines } from './tool-io.ts'
 
@@ -70,6 +76,8 @@ const COMPARISONS = new Map(
 )
 
 function runTest(invocation: ShellCommandInvocation, args: readonly string[]): number {
+  if (args.length === 4 && args[0] === '!' && /^-[ao]$/.test(args[2] ?? ''))
+    assumeBusyBox(invocation, 'with ! before -a or -o')
   const words = [...args]
   const accept = (word: string): boolean => words[0] === word && words.shift() !== undefined
   const take = (): string => {
@@ -90,6 +98,11 @@ function runTest(invocation: ShellCommandInvocation, args: readonly string[]): n
     const [operator] = words
     if (operator === undefined) return word !== ''
     if (['-nt', '-ot', '-ef', '=~'].includes(operator)) refuse(invocation, operator)
+    if (operator === '==') {
+      const dialect = findBuiltinDialect(invocation)
+      if (dialect === 'dash') throw new InvalidExpressionError(`${word}: unexpected operator`)
+      if (dialect === 'ash') assumeBusyBox(invocation, 'with ==')
+    }
     const orders = COMPARISONS.get(operator)
     if (orders !== undefined && words.length > 1) {
       take()

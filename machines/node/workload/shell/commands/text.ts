@@ -2,7 +2,8 @@
 import { decodeBase64, encodeBase64, encodeUtf8 } from '#base/encoding/base64'
 import { createTextFile } from '../../files.ts'
 import { checkShellLimit, consumeShellStepBudgetForText } from '../limits.ts'
-import { failShellCommand, readStdin, type ShellCommandInvocation } from './command.ts'
+import { isAscii } from '../locale.ts'
+import { assumeBusyBox, failShellCommand, readStdin, type ShellCommandInvocation } from './command.ts'
 import { decodeEscape } from './print.ts'
 import { booleanOption, defineTool, refuse, stringOption, type Tools } from './tool.ts'
 import {
@@ -13,7 +14,6 @@ import {
   getByteSize,
   getLines,
   getText,
-  isAscii,
   openOutput,
   parseCount,
   printLines,
@@ -25,6 +25,8 @@ const cat = defineTool({
   options: { numbered: booleanOption('-n') },
   streams: ({ options, operands }) => (options.numbered || operands.length > 0 ? undefined : 'text'),
   run(invocation) {
+    if (invocation.options.numbered && invocation.operands.length > 1)
+      assumeBusyBox(invocation, '-n with several files')
     let count = 0
     const addNumber = (line: string) => `${String(++count).padStart(6)}\t${line}`
     return forEachInput(
@@ -66,6 +68,7 @@ const wc = defineTool({
     const hasSelection = Object.keys(options).length > 0
     const columns = (['lines', 'words', 'bytes'] as const).filter((column) => !hasSelection || options[column])
     const width = columns.length === 1 && operands.length <= 1 ? 0 : 9
+    if (width > 0) assumeBusyBox(invocation, 'pads its columns as BusyBox does')
     const printRow = (counts: readonly number[], name: string) => {
       const row = counts.map((count) => String(count).padStart(width)).join(' ')
       printLines(invocation, [operands.length === 0 ? row : `${row} ${name}`])
@@ -172,6 +175,7 @@ function expandCharacterSet(invocation: ShellCommandInvocation, set: string): re
   checkShellLimit('characters in a pattern', set.length)
   // Versions of BusyBox disagree on whether an escaped dash forms a range.
   if (!isAscii(set) || /\[=|\\-/.test(set)) refuse(invocation, set)
+  if (/\[.+\*\d*\]|\\[^abfnrtv0-7\\]/.test(set)) assumeBusyBox(invocation, set)
   const decoded = set.replace(/\\(?:[0-7]{1,3}|x[\da-fA-F]{1,2}|.)/gs, (sequence) => decodeEscape(invocation, sequence))
   return (decoded.match(/\[:\w+:\]|.-.|./gs) ?? []).flatMap((token) => {
     if (token.length === 1) return [token]
@@ -192,6 +196,9 @@ const tr = defineTool({
     const { options, operands } = invocation
     const [listed = [], to] = operands.map((set) => expandCharacterSet(invocation, set))
     if (to?.length === 0) return failShellCommand(invocation, 'STRING2 cannot be empty')
+    const expectsTwoSets = options.delete === options.squeeze
+    const onlySqueezes = options.squeeze && !options.delete
+    if (!onlySqueezes && expectsTwoSets !== (to !== undefined)) assumeBusyBox(invocation, 'with this number of sets')
     const from = options.complement ? ASCII.filter((char) => !listed.includes(char)) : listed
     const replacements = new Map(from.map((char, i) => [char, options.delete ? '' : (to?.[i] ?? to?.at(-1) ?? char)]))
     const squeezed = new Set(options.squeeze ? (to ?? from) : [])

@@ -1,4 +1,6 @@
 /** `timeout`, which gives a child process a deadline. */
+
+import { isBusyBoxImage } from '../dialect.ts'
 import {
   createLiteralCommandStackFrame,
   findShellProcess,
@@ -11,7 +13,7 @@ import {
 } from '../process.ts'
 import { deliverSignal } from '../signals.ts'
 import { isRunningUnsimulatedProgram } from '../unknown.ts'
-import { failShellCommand, isBusyBoxImage } from './command.ts'
+import { failShellCommand } from './command.ts'
 import { parseSignalName, parseSleepDurationMs } from './system.ts'
 import { defineTool, refuse, stringOption } from './tool.ts'
 
@@ -49,7 +51,7 @@ export function expireDeadline(run: ShellRunContext, { deadline }: ShellProcess)
   const { pid, signal } = deadline
   for (const process of run.processes) if (process.deadline?.pid === pid) process.deadline = undefined
   if (!isBusyBoxImage(run.image))
-    recordShellSimulationGap(run, 'process-environment', 'timeout has the exit code of BusyBox, not 124')
+    recordShellSimulationGap(run, 'tool-variant', 'timeout has the exit code of BusyBox, not 124')
   if (signal === 'KILL' || findShellProcess(run, pid)?.traps[signal] === undefined) removeDescendantProcesses(run, pid)
   deliverSignal(run, pid, signal, pid)
 }

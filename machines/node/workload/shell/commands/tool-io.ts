@@ -58,7 +58,6 @@ export function findFile(invocation: ShellCommandInvocation, name: string): File
 }
 
 export const joinPath = (directory: string, name: string): string => `${directory.replace(/\/$/, '')}/${name}`
-export const isAscii = (text: string): boolean => !/[\x80-\uffff]/.test(text)
 export const getByteSize = ({ content, size }: FileEntry): number => Math.max(size, encodeUtf8(content).length)
 export const isEndlessDevice = (name: string): boolean => /^\/dev\/(?:zero|u?random)$/.test(name)
 

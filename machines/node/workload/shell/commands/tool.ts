@@ -1,6 +1,7 @@
 /** A tool of the shell is one record that declares its options. One parser reads them, and refuses any other. */
 
 import { checkShellLimit, UnsupportedScriptError } from '../limits.ts'
+import { hasWriter, peekPipe } from '../pipes.ts'
 import { failShellCommand, type ShellCommandInvocation, type ShellCommandOutcome } from './command.ts'
 import { type StreamingMode, streamInput } from './streaming.ts'
 
@@ -52,6 +53,8 @@ export interface Tool<Options extends ToolOptions = ToolOptions> {
   normalizeArguments?(words: readonly string[]): readonly string[]
   /** How the tool reads a pipe whose writer is still running. By default it waits for the end, and that is reported. */
   streams?(invocation: ToolInvocation<Options>): StreamingMode | undefined
+  /** Whether the real tool may exit before the end of stdin. What it leaves for the next command is then unknown. */
+  stopsEarly?(invocation: ToolInvocation<Options>): boolean
   run(invocation: ToolInvocation<Options>): ShellCommandOutcome
 }
 
@@ -76,9 +79,19 @@ export function runTool(tool: Tool, invocation: ShellCommandInvocation): ShellCo
   if (conflict !== undefined)
     refuse(invocation, conflict.map((name) => tool.options[name]?.spellings[0]).join(' with '))
   const parsed = { ...invocation, options, operands }
-  const mode = tool.streams?.(parsed)
-  if (mode === undefined) return tool.run(parsed)
-  return streamInput(invocation, mode, tool.failureStatus ?? 1, (chunk) => tool.run({ ...parsed, chunk }))
+  const { run } = invocation
+  const { input } = invocation.process
+  const hadInput = peekPipe(run, input) !== ''
+  const outcome = runOnInput(tool, parsed)
+  const hasEmptiedInput = hadInput && peekPipe(run, input) === '' && !hasWriter(run, input)
+  if (hasEmptiedInput && tool.stopsEarly?.(parsed)) run.partlyReadPipes = [...(run.partlyReadPipes ?? []), input.pipe]
+  return outcome
+}
+
+function runOnInput(tool: Tool, invocation: ToolInvocation): ShellCommandOutcome {
+  const mode = tool.streams?.(invocation)
+  if (mode === undefined) return tool.run(invocation)
+  return streamInput(invocation, mode, tool.failureStatus ?? 1, (chunk) => tool.run({ ...invocation, chunk }))
 }
 
 /** Reads the arguments as `getopt_long` does. `incomplete` is a last option that lacks its value. */

@@ -1,6 +1,7 @@
 /** BusyBox's `wget`, without its progress bar. */
 import type { RequestFailure, RequestResult } from '../../network/types.ts'
-import { failShellCommand, isBusyBoxImage, type ShellCommandOutcome } from './command.ts'
+import { isBusyBoxImage } from '../dialect.ts'
+import { failShellCommand, type ShellCommandOutcome } from './command.ts'
 import {
   formatHeaderLines,
   formatStatusLine,

@@ -25,7 +25,7 @@ test.each([
   [['sh', '/missing.sh'], 2, ''],
   [sh('cd /tmp; echo a > __proto__; cat __proto__; toString'), 127, 'a\n'],
 ])('%j fails on a base image, with an explanation', (argv, code, stdout) => {
-  expect(run(argv).result).toEqual({ code, stdout, features: ['base-image'] })
+  expect(run(argv, { image: 'busybox' }).result).toEqual({ code, stdout, features: ['base-image'] })
 })
 
 describe('an unknown program', () => {
@@ -84,7 +84,7 @@ describe('a pipeline whose writer never ends', () => {
 test.each([
   ['alpine:3', []],
   ['debian:12', ['shell-syntax']],
-  ['example.com/app', ['process-environment']],
+  ['example.com/app', ['tool-variant']],
 ])('an extension of `sh` in %s raises %j', (image, features) => {
   for (const script of ['[[ a ]]', 'echo ${a:1}', 'true &> /dev/null', 'set -o pipefail'])
     expect(run(sh(script), { image }).result.features).toEqual(features)

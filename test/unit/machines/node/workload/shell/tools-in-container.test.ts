@@ -7,7 +7,7 @@ function run(script: string, image = 'busybox') {
   const volume = { subPath: '', readOnly: false, files: emptyFileSystem.files.set('/a', createTextFile('a\n')) }
   const mounts = [
     { ...volume, volume: 'data', path: '/data' },
-    { ...volume, volume: 'config', path: '/config', readOnly: true },
+    { ...volume, volume: 'config', path: '/config', readOnly: true, ownerGroup: 0 },
     { ...volume, volume: 'single', path: '/single', subPath: '/a' },
   ]
   const container = { image, hostname: 'web', files: { ...emptyFileSystem, mounts }, hasOtherPrograms: false }
@@ -47,10 +47,52 @@ test.each([
   ['mkdir /opt/a', 'alpine', ['image-directory']],
   ['TZ=Asia/Tokyo date', 'busybox', ['process-environment']],
   ['TZ=Asia/Tokyo date -u', 'busybox', []],
-  ['date +%N', 'busybox', ['process-environment']],
+  ['date +%N', 'busybox', ['tool-variant']],
   ['date +%N', 'debian', []],
-  ['timeout 1 sleep 2', 'debian', ['process-environment']],
+  ['timeout 1 sleep 2', 'debian', ['tool-variant']],
+  ['echo | nc -l -p 80', 'busybox', ['tool-variant']],
+  ['cp -r /config/* /data', 'busybox', ['tool-variant']],
+  ['cp -rL /config/* /data; cp -r /config /data', 'busybox', []],
   ['timeout 2 sleep 1', 'debian', []],
 ])('`%s` in %s assumes %j', (script, image, features) => {
   expect(run(script, image).features).toEqual(features)
+})
+
+test.each([
+  'echo -e a',
+  "echo 'a\\nb'",
+  "printf '\\x41'",
+  'printf -a',
+  '[ a == a ]',
+  '[ ! a -o b ]',
+  'trap : SIGTERM',
+  'sleep 1 & kill -SIGTERM $!',
+  'read -n1 a < /data/a',
+  'ls /data/none 2> /dev/null',
+  'echo > /config/a',
+  'wc /data/a',
+  'cat -n /data/a /data/a',
+  "echo | tr a '[x*]'",
+  'echo | tr a',
+  'echo 1e2 | sort -n',
+  "printf '1 b\\n1 a' | sort -nu",
+  'grep -r a',
+  "printf 'a\\0' | grep a",
+  "printf 'a\\r' | awk '{print $1}'",
+  "sed 's/a/\\1/' /data/a",
+  'printf a | sed p',
+  'cp -rv /config /data',
+  'busybox true',
+])('`%s` is reported only in an image that may lack BusyBox', (script) => {
+  expect(run(script, 'nginx').features).toEqual(['tool-variant'])
+  expect(run(script, 'nginx:alpine').features).toEqual([])
+})
+
+test.each([
+  ['/bin/bash -c :', 'alpine:3', 127],
+  ['/bin/bash -c :', 'debian', 0],
+  ['apk add bash; bash -c :', 'alpine', 0],
+  ['wget web', 'ubuntu', 127],
+])('`%s` in %s exits with %d', (script, image, exitCode) => {
+  expect(run(script, image).exitCode).toBe(exitCode)
 })

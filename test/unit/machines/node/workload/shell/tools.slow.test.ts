@@ -35,6 +35,9 @@ const SUITES: Readonly<Record<string, ComparisonOptions>> = {
 }
 
 describe.each(Object.entries(SUITES))('%s', (name, options) => testAgainstBusyBox(readScripts(name), options))
+describe.each(['dash', 'bash'] as const)('%s in Debian', (shell) =>
+  testAgainstBusyBox(readScripts('debian'), { setup, shell, image: 'debian' }),
+)
 testNotSimulated(readScripts('not-simulated'))
 
 /** The real programs would signal this machine's processes or ask its name server. Tests with a cluster cover these. */
