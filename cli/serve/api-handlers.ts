@@ -27,6 +27,7 @@ import type {
   ApiHealthResponse,
   ApiRequest,
   ApiResponse,
+  ApiRouteRequest,
   Status,
   UserInfo,
   WatchEvents,
@@ -97,6 +98,7 @@ export class ApiHttpHandlers {
     const route = routeHttpRequest(this, httpRequest, user)
     switch (route.actionType) {
       case 'respond':
+        if (route.unmodelledPath !== undefined) this.reportUnmodelledPath(route.unmodelledPath)
         return writeHttpResponse(response, route.response)
       case 'health':
         return this.health(route, response)
@@ -109,6 +111,12 @@ export class ApiHttpHandlers {
       default:
         return writeHttpResponse(response, statusToHttpResponse(newBadRequest('Upgrade request required')))
     }
+  }
+
+  /** Only an actor can record an assumption, so the API server is shown the path too. */
+  private reportUnmodelledPath(path: string): void {
+    const request: ApiRouteRequest = { type: 'api.route', method: 'GET', path }
+    const number = this.gateway.call(request, () => this.gateway.closeChannel(number))
   }
 
   /** Handles a non-streaming API request. */

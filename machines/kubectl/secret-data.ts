@@ -81,6 +81,38 @@ function listCredentialVariables({ name, operands, flags }: Invocation): string[
   return [...given, ...(flags.env ?? []).filter(isCredential)]
 }
 
+/** What precedes a password in the command of a container: an option, a variable, a URL's user or a header. */
+const PASSWORD_PREFIXES = [
+  /(?:password|passwd|passphrase|[-_](?:pass|pwd|auth)|token|secret|(?:api|access|secret)[-_]?key)=/gi,
+  /--(?:[a-z]+-)?(?:password|passwd|pass|token|api-key) /g,
+  /:\/\/[^\s/:@]*:(?=[^\s/]*@)/g,
+  /\bauthorization: ?(?:bearer|basic) /gi,
+  /\b(?:mysql|mariadb)[^;|&\n]{0,256}? -p/g,
+  /\b(?:redis-cli[^;|&\n]{0,256}? -a|mongo(?:sh)? (?:[^;|&\n]{0,256}? )?-p) /g,
+  /\bcurl[^;|&\n]{0,256}? (?:-u|--user) ?['"]?[^\s:]*:/g,
+]
+
+/** Finds the passwords in the command of `exec`, `run` or a generator, each with the `suffix` of its argument. */
+function listCommandPasswords({ command }: Invocation) {
+  // A password may be a word of its own, or stand within the script of `sh -c`.
+  const text = command.join(' ')
+  const starts = PASSWORD_PREFIXES.flatMap((prefix) =>
+    Array.from(text.matchAll(prefix), (match) => match.index + match[0].length),
+  ).sort((a, b) => a - b)
+  const passwords: { argument: string; suffix: string; value: string }[] = []
+  let offset = 0
+  for (const argument of command) {
+    for (const start of starts.filter((each) => each >= offset)) {
+      const suffix = argument.slice(start - offset)
+      const value = /^['"]?([^\s'";]+)/.exec(suffix)?.[1]
+      const isReference = /^"?\$(?:[({]|[A-Z_]+\b)/.test(suffix)
+      if (value !== undefined && !isReference) passwords.push({ argument, suffix, value })
+    }
+    offset += argument.length + 1
+  }
+  return passwords
+}
+
 /** Returns the value of `KEY=VALUE`, or all of a text without a key. */
 const removeKey = (pair: string): string => pair.slice(pair.indexOf('=') + 1)
 
@@ -93,10 +125,11 @@ export function listSecretSuffixes(line: KubectlCommandLine): string[] {
   // One value can be the end of another.
   inline.sort((a, b) => b.value.length - a.value.length)
   const strays = [...listStrayOperands(invocation), ...listMisplacedData(invocation)]
+  const passwords = listCommandPasswords(invocation)
   return argv.map((arg) => {
     if (strays.includes(arg)) return arg
     const flag = inline.find(({ value }) => arg === value || (arg.startsWith('-') && arg.endsWith(value)))
-    if (flag === undefined) return ''
+    if (flag === undefined) return passwords.find(({ argument }) => argument === arg)?.suffix ?? ''
     return flag.secretData === 'pairs' ? flag.value.replace(PAIR_KEY, '') : flag.value
   })
 }
@@ -136,7 +169,8 @@ export function listSentSecrets(command: KubectlCommand): ApiObject[] {
     const pairs = isPath ? texts.flatMap((text) => text.match(/^[^#=\n]+=.*/gm) ?? []) : texts
     return pairs.map(pairToSecret)
   })
-  return [...given, ...misplaced, ...listCredentialVariables(invocation).map(pairToSecret)]
+  const passwords = listCommandPasswords(invocation).map(({ value }) => toSecret('stringData', 'value', value))
+  return [...given, ...misplaced, ...passwords, ...listCredentialVariables(invocation).map(pairToSecret)]
 }
 
 /** Returns a Secret without a name that holds `KEY=VALUE`. */

@@ -36,6 +36,7 @@ import type { HttpRequest, HttpResponse, HttpRoutingResult, ResponseFormat } fro
 import { authorizeUnknownResource } from './http/unknown-resources.ts'
 import { serveVersionInfo } from './http/version.ts'
 import { listFieldReleaseHints, listKindReleaseHints } from './http/version-hints.ts'
+import { findUnmodelledPath } from './request-assumptions.ts'
 import { newMethodNotAllowed, newResourceNotFound } from './statuses.ts'
 
 export { formatPodLog, type PodLogOptions } from '#api/printers/pod-log'
@@ -129,12 +130,14 @@ function routeNonResourceRequest(
       serveVersionInfo(path, profile))
   if (document !== undefined) return method === 'GET' ? respondWith(document) : rejectWith(newMethodNotAllowed())
   if (isBuiltInGroupPath(profile, path)) return rejectWith(newResourceNotFound())
-  if (UNMODELLED_PATH.test(path)) return respondWith(withWarnings(PAGE_NOT_FOUND, [`${path} is not simulated`]))
+  if (findUnmodelledPath(path) !== undefined)
+    return {
+      actionType: 'respond',
+      response: withWarnings(PAGE_NOT_FOUND, [`${path} is not simulated`]),
+      unmodelledPath: path,
+    }
   return respondWith(withWarnings(PAGE_NOT_FOUND, listKindReleaseHints(profile, path)))
 }
-
-/** A real server has these paths. A request for one reaches no actor that could record an assumption. */
-const UNMODELLED_PATH = /^\/(?:metrics(?:\/slis)?|flagz|statusz|openid\/v1\/jwks|\.well-known\/openid-configuration)?$/
 
 const PAGE_NOT_FOUND: HttpResponse = {
   code: 404,

@@ -103,6 +103,14 @@ const detectUnscheduledClaim: Detector = (request, cache) => {
   return { feature: 'single-pod-volume', object: formatTarget('Pod', request), field: 'spec.nodeName' }
 }
 
+/** Only a request over HTTP has a user agent. The built-in kubectl gets the warning. */
+function detectUncheckedPatch(request: ApiRequest): SimulationGapOccurrence | undefined {
+  const { patchType, userAgent, options, body, resource } = request
+  if (patchType !== 'json' || userAgent === undefined || options?.fieldValidation !== undefined) return undefined
+  if (!Array.isArray(body) || !body.some((operation) => operation?.op === 'add')) return undefined
+  return { feature: 'api-warning', object: `User/${request.user.name}`, field: resource, detail: 'a JSON patch' }
+}
+
 const DETECTORS: ReadonlyMap<string, Detector> = new Map<string, Detector>([
   ['clusterroles.rbac.authorization.k8s.io', detectComponentRole],
   ['configmaps', detectComponentConfig],
@@ -119,6 +127,21 @@ export function recordSimulationGapsInRequest(
   cache: WatchCache,
 ): readonly RecordDiagnosticNoteEffect[] {
   const use =
-    detectNodeUser(request) ?? DETECTORS.get(request.resource)?.(request, cache) ?? detectSystemPodUse(request)
+    detectNodeUser(request) ??
+    DETECTORS.get(request.resource)?.(request, cache) ??
+    detectSystemPodUse(request) ??
+    detectUncheckedPatch(request)
   return use === undefined ? [] : [recordSimulatorAssumption(use)]
+}
+
+const UNMODELLED_PATH =
+  /^\/(?:metrics(?:\/slis)?|flagz|statusz|openid\/v1\/jwks|\.well-known\/openid-configuration)?(?=\?|$)/
+
+/** Returns the path of a request's target if only a real server has it. */
+export const findUnmodelledPath = (target: string): string | undefined => UNMODELLED_PATH.exec(target)?.[0]
+
+export function recordSimulationGapsInPath(target: string): readonly RecordDiagnosticNoteEffect[] {
+  const path = findUnmodelledPath(target)
+  if (path === undefined) return []
+  return [recordSimulatorAssumption({ feature: 'api-path', object: 'Service/default/kubernetes', field: path })]
 }

@@ -51,7 +51,7 @@ import {
 } from './handlers/request-delegation.ts'
 import { routeInClusterRequest } from './http.ts'
 import type { LocalApiServerProtocol } from './messages.ts'
-import { recordSimulationGapsInRequest } from './request-assumptions.ts'
+import { recordSimulationGapsInPath, recordSimulationGapsInRequest } from './request-assumptions.ts'
 import { addEstablishedCrds, findServedResource, getServedResources, type ServedApi } from './served-resources.ts'
 import { newServiceUnavailable, newStorageInitializingError } from './statuses.ts'
 import { etcdCompactorActor } from './storage/compactor.ts'
@@ -265,13 +265,14 @@ export const kubeApiserverSetup = setup({
     'reject request': effect('api.request', (context, request, { from, call: callId }) =>
       rejectInvalidRequest(context, request, from, callId),
     ),
-    'route HTTP request': effect('api.route', ({ cache, servedApi }, request, { from, call: callId, at: now }) =>
+    'route HTTP request': effect('api.route', ({ cache, servedApi }, request, { from, call: callId, at: now }) => [
+      ...recordSimulationGapsInPath(request.path),
       respond(
         from,
         callId,
         routeInClusterRequest({ cache, now, profile: getServedResources(servedApi).profile }, request),
       ),
-    ),
+    ]),
     'respond with custom resources': effect('api.discover', ({ servedApi }, _, { from, call: callId }) => {
       const { customResources } = servedApi
       const view = customResources.map(({ kind, version }) => `${kind}/${version}`).join(' ')

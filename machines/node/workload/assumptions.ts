@@ -74,7 +74,7 @@ export function listVolumeWriteGaps(
       gaps.push({ feature: 'file-ownership', detail: `a write to the volume ${volume}` })
     const usedBytes = getOwnProperty(usage?.volumeBytes, volume) ?? 0
     if (source.capacity !== undefined && usedBytes > parseQuantityValue(source.capacity))
-      gaps.push({ feature: 'volume-capacity', detail: `${volume} had ${source.capacity} when it was mounted` })
+      gaps.push({ feature: 'volume-capacity', detail: `${volume} has ${source.capacity}` })
   }
   return gaps
 }

@@ -418,12 +418,19 @@ export function applyVolumeChange(
   return applyShellResult(context, runShellUntil({ ...shell, files: fileSystem }, getMonotonicTime(clock)), clock)
 }
 
-/** Applies the kubelet's update of ConfigMap, Secret or downward API volumes. */
+/** Applies the kubelet's update of ConfigMap, Secret or downward API volumes, or of a volume's capacity. */
 export function refreshContainerMounts(
   context: ContainerContext,
-  { mounts }: VolumeMountsRefreshed,
+  { mounts, expanded }: VolumeMountsRefreshed,
   clock: HostClock,
 ): ActionResult<ContainerContext> {
+  if (expanded !== undefined) {
+    const { config } = context
+    const resized = config.mounts.map((mount) =>
+      mount.source?.id === expanded.id ? { ...mount, source: expanded } : mount,
+    )
+    return [{ config: { ...config, mounts: resized } }, []]
+  }
   const shell = getCurrentShellState(context, clock)
   const renewed = new Map(mounts.map(toMountedVolume).map((mount) => [mount.path, mount] as const))
   const updatedMounts = shell.files.mounts.map((mount) => renewed.get(mount.path) ?? mount)

@@ -292,6 +292,8 @@ export interface VolumeFile {
 export interface VolumeMountsRefreshed {
   readonly type: 'mounts.renewed'
   readonly mounts: readonly Mount[]
+  /** A persistent volume with its new capacity. */
+  readonly expanded?: Mount['source']
 }
 export interface ContainerLimitsChanged {
   readonly type: 'limits.changed'

@@ -229,6 +229,13 @@ describe('a container', () => {
     const command = `run piped-${code} -i --rm --quiet --image=busybox --restart=Never -- sh`
     expect(await kubectl.run(command, undefined, { input })).toMatchObject({ code, out: 'hi\n' })
   })
+  test('reports a missing path and a missing warning as assumptions', async () => {
+    expect((await kubectl.run('get --raw /metrics?a=b')).code).toBe(1)
+    await kubectl.getOutput(['patch', 'ns/default', '--type=json', '-p', '[{"op":"add","path":"/typo","value":1}]'])
+    expect(kubectl.cluster.assumptions.map(({ feature }) => feature)).toEqual(
+      expect.arrayContaining(['api-path', 'api-warning']),
+    )
+  })
   test('serves requests through the API server proxy and port-forward', async () => {
     await kubectl.getOutput('run site --image=nginx --port=80 --expose')
     await kubectl.getOutput('wait --for=condition=Ready pod/site --timeout=60s')

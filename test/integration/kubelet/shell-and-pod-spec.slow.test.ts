@@ -55,7 +55,12 @@ test.each<[string, string, string, string?]>([
     'process-environment: ps has three columns, and omits what shells and programs have started',
   ],
   ['nginx', 'kill -s HUP 1', '', 'program-signal: SIGHUP'],
-  ['nginx', 'pkill nosuch; echo $?; killall ngin; echo $?', '1\n1\nkillall: ngin: no process killed\n'],
+  [
+    'nginx',
+    'pkill nosuch; echo $?; killall ngin; echo $?',
+    '1\n1\nkillall: ngin: no process killed\n',
+    'tool-variant: killall fails with the text and exit code of BusyBox',
+  ],
   ['shared', 'kill -0 1', '', 'shared-processes: kill 1'],
 ])('in the pod %s, `%s` follows the spec', (pod, script, output, assumption) => {
   const cluster = fork()

@@ -35,7 +35,7 @@ export type ResponseMediaType = 'application/json' | 'application/yaml' | 'appli
  * cluster.
  */
 export type HttpRoutingResult =
-  | { readonly actionType: 'respond'; readonly response: HttpResponse }
+  | { readonly actionType: 'respond'; readonly response: HttpResponse; readonly unmodelledPath?: string }
   | { readonly actionType: 'health'; readonly path: '/readyz' | '/livez'; readonly healthyResponse: HttpResponse }
   | {
       readonly actionType: 'call' | 'watch' | 'log' | 'exec' | 'attach' | 'forward'

@@ -3,7 +3,9 @@
  * rewrites the files. The periodic sync runs only when it has something to write.
  */
 import { deepEqual } from '#base/collections/equality'
+import { getOwnProperty } from '#base/collections/own-property'
 import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
+import type { VolumeMounted } from '#protocol/storage'
 import { containerActor, type VolumeMountsRefreshed } from '#protocol/workload'
 import {
   type ActionResult,
@@ -104,4 +106,16 @@ function refreshRunningContainers(context: Context): Effect[] {
     const event: VolumeMountsRefreshed = { type: 'mounts.renewed', mounts }
     return mounts.length === 0 ? [] : [send(containerActor.at(parts.node, id), event)]
   })
+}
+
+/** A volume is reported again when it has been expanded, which the running containers must learn. */
+export function storeMountedVolume(
+  { mountedVolumes, parts, syncSnapshot }: Context,
+  { name, source }: VolumeMounted,
+): ActionResult<Context> {
+  const change = { mountedVolumes: { ...mountedVolumes, [name]: source } }
+  if (source === undefined || getOwnProperty(mountedVolumes, name) === undefined) return [change, []]
+  const event: VolumeMountsRefreshed = { type: 'mounts.renewed', mounts: [], expanded: source }
+  const running = syncSnapshot.containers.filter(({ state }) => state === 'RUNNING')
+  return [change, running.map(({ id }) => send(containerActor.at(parts.node, id), event))]
 }

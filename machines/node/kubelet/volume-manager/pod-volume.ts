@@ -67,7 +67,7 @@ interface Context extends PodVolumeInput {
   readonly source?: VolumeSource
 }
 type Events = ProtocolEvent<PodVolumeProtocol> | ApiResponse | CallLostEvent | InformerCacheResponse | FilesystemStatus
-const { update, effect, when } = createActionHelpers<Context, Events, PodVolumeProtocol>()
+const { update, updateWithEffects, effect, when } = createActionHelpers<Context, Events, PodVolumeProtocol>()
 
 const getFilesystemAddress = (source: Context['source']): ActorAddress<RemoteFilesystemProtocol> =>
   source?.filesystem ?? ''
@@ -194,6 +194,15 @@ const podVolumeSetup = withCreateStateConfig(
       'notify pod worker': effect(({ worker, volume: { name }, source }) =>
         send(worker, { type: 'volume.mounted', name, source } satisfies VolumeMounted),
       ),
+      'report new capacity': updateWithEffects(
+        'api.response',
+        ({ worker, volume: { name }, source: previous }, { object }) => {
+          const capacity = (object as PersistentVolumeClaim | undefined)?.status?.capacity?.['storage']
+          if (previous === undefined || capacity === undefined || capacity === previous.capacity) return [{}, []]
+          const source = { ...previous, capacity }
+          return [{ source }, [send(worker, { type: 'volume.mounted', name, source } satisfies VolumeMounted)]]
+        },
+      ),
       'mark resize finished': effect(markResizeFinished),
       'record FileSystemResizeSuccessful': effect(({ parts, pod, claim }) => {
         const message = `MountVolume.NodeExpandVolume succeeded for volume "${claim?.spec.volumeName}" ${parts.node}`
@@ -263,7 +272,8 @@ const mountedState = podVolumeSetup.createStateConfig({
     idle: { after: { 'pod resync period': 'expanding' } },
     expanding: {
       initial: 'gettingClaim',
-      on: { 'api.response': 'idle', 'call.lost': 'idle' },
+      // Another pod's kubelet may have finished the expansion.
+      on: { 'api.response': { target: 'idle', actions: 'report new capacity' }, 'call.lost': 'idle' },
       after: { 'request timeout': { target: 'idle', actions: 'cancel request' } },
       states: {
         gettingClaim: {
@@ -282,7 +292,7 @@ const mountedState = podVolumeSetup.createStateConfig({
             'api.response': {
               guard: 'request succeeded',
               target: '#pod-volume.mounted.idle',
-              actions: 'record FileSystemResizeSuccessful',
+              actions: ['record FileSystemResizeSuccessful', 'report new capacity'],
             },
           },
         },

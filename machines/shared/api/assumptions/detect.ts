@@ -1,6 +1,7 @@
 /** Finds the registered features that a stored object uses. */
 
-import type { ApiObject } from '#protocol/objects'
+import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
+import type { ApiObject, core } from '#protocol/objects'
 import type { CrdVersion } from '../crd/crd.ts'
 import { formatObjectId, type SimulationGapOccurrence } from './assumption.ts'
 import type { SimulationGapId } from './features.ts'
@@ -46,6 +47,33 @@ const PROBES = ['startupProbe', 'readinessProbe', 'livenessProbe']
 const isLocalhost = (type: unknown): boolean => type === 'Localhost'
 const LOCAL_APPARMOR_ANNOTATION = /^container\.apparmor\.security\.beta\.kubernetes\.io\/[^=]*=localhost\//
 
+const LOOPBACK_SETTING =
+  /(?:(?:bind|listen)[\w.-]{0,32}|(?:^|\s)(?:-b|(?:--)?(?:server[._])?(?:host|addr|address)))[= ](?:\w+:\/\/)?(?:127\.0\.0\.1|localhost)\b/i
+
+function namesLoopbackAddress(container: unknown): boolean {
+  const { command = [], args = [], env = [] } = container as core.Container
+  const variables = env.map(({ name, value }) => `${name}=${value}`)
+  return LOOPBACK_SETTING.test([...command, ...args, ...variables].join(' '))
+}
+
+/** A user other than root has no effective capabilities, whatever is added or dropped. */
+function changesRootCapabilities(spec: unknown): boolean {
+  const { securityContext, containers = [], initContainers = [] } = spec as core.PodSpec
+  return [...initContainers, ...containers].some((container) => {
+    const { capabilities, runAsUser, runAsNonRoot } = { ...securityContext, ...container.securityContext }
+    const mayBeRoot = !runAsUser && !runAsNonRoot
+    return mayBeRoot && Boolean(capabilities?.add?.length || capabilities?.drop?.length)
+  })
+}
+
+/** The built-in system pods have no such settings, so any that exist are the user's. */
+function configuresComponent(value: unknown, object: ApiObject): boolean {
+  const { name, command, args, env } = value as core.Container
+  const { metadata } = (object as { spec?: { template?: core.PodTemplateSpec } }).spec?.template ?? object
+  const isComponent = metadata?.annotations?.[PROCESS_ANNOTATION_PREFIX + name] !== undefined
+  return isComponent && (command ?? args ?? env) !== undefined
+}
+
 function podRules(kind: string): readonly Rule[] {
   const spec = POD_SPEC_PATHS.get(kind) ?? 'spec'
   const containers = [`${spec}.initContainers.*`, `${spec}.containers.*`]
@@ -54,6 +82,10 @@ function podRules(kind: string): readonly Rule[] {
     ...CLOUD_DISK_SOURCES.map((source) => rule('attached-volume', `${spec}.volumes.*.${source}`)),
     rule('remote-volume', `${spec}.volumes.*.csi`),
     rule('device-allocation', `${spec}.resourceClaims.*`),
+    rule('cpu-throttling', `${spec}.resources.limits.cpu`),
+    rule('capabilities', spec, changesRootCapabilities),
+    rule('component-config', `${spec}.containers.*`, configuresComponent),
+    ...containers.map((path) => rule('bind-address', path, namesLoopbackAddress)),
     rule('runtime-handler', `${spec}.runtimeClassName`),
     rule('apparmor-profile', spec.replace(/spec$/, 'metadata.annotations'), hasAnnotation(LOCAL_APPARMOR_ANNOTATION)),
     ...[spec, ...containers].flatMap((path) => [
@@ -130,8 +162,9 @@ function isOnlyAudited(_: unknown, { metadata }: ApiObject): boolean {
 
 const isReview = (resource: unknown): boolean =>
   /(?:token|subjectaccess|subjectrules|selfsubject)reviews$/.test(String(resource))
+const isConnect = (resource: unknown): boolean => /\/(?:exec|attach|portforward|proxy)$/.test(String(resource))
 const isNeverMutated = (resource: unknown): boolean =>
-  isReview(resource) || /\/(?:eviction|exec|attach|portforward|proxy)$|webhookconfigurations$/.test(String(resource))
+  isReview(resource) || isConnect(resource) || /\/eviction$|webhookconfigurations$/.test(String(resource))
 
 const UNCHECKED_FORMAT = /"format":"(?:bsonobjectid|isbn(?:1[03])?|creditcard|rgbcolor)"/
 const OFFSET_AS_TIME_ZONE = /\.get\w+\(\\?['"][-+]?\d\d:\d\d/
@@ -140,6 +173,13 @@ const VALIDATION_RULE = rule('validation-rule', 'spec', (spec) => {
   const json = JSON.stringify(spec)
   return UNCHECKED_FORMAT.test(json) || OFFSET_AS_TIME_ZONE.test(json)
 })
+
+const hasOwnKeyPair = (type: unknown, { metadata }: ApiObject): boolean =>
+  type === 'kubernetes.io/tls' && metadata.annotations?.['orrery.dev/placeholder'] === undefined
+
+/** Stored objects can break a CRD's rules only after the CRD has changed. */
+const mayRatchetRules = (versions: unknown, { metadata: { generation = 1 } }: ApiObject): boolean =>
+  generation > 1 && JSON.stringify(versions).includes('"x-kubernetes-validations"')
 
 const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
   Object.entries({
@@ -180,7 +220,12 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
       ENCRYPTED_RULE,
       rule('component-config', 'data', (_, { metadata }) => isComponentConfigMap(metadata)),
     ],
-    secrets: [PLACEHOLDER_RULE, ENCRYPTED_RULE, rule('issued-credential', 'data.usage-bootstrap-authentication')],
+    secrets: [
+      PLACEHOLDER_RULE,
+      ENCRYPTED_RULE,
+      rule('issued-credential', 'data.usage-bootstrap-authentication'),
+      rule('api-warning', 'type', hasOwnKeyPair),
+    ],
     'storageclasses.storage.k8s.io': [
       PLACEHOLDER_RULE,
       rule('storage-parameter', 'parameters', hasUnknownStorageParameter),
@@ -193,6 +238,7 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
     'prioritylevelconfigurations.flowcontrol.apiserver.k8s.io': [FLOW_CONTROL_RULE],
     'validatingwebhookconfigurations.admissionregistration.k8s.io': [
       rule('admission-scope', 'webhooks.*.rules.*.resources.*', isReview),
+      rule('api-warning', 'webhooks.*.rules.*.resources.*', isConnect),
     ],
     'mutatingwebhookconfigurations.admissionregistration.k8s.io': [
       rule('admission-scope', 'webhooks.*.rules.*.resources.*', isNeverMutated),
@@ -203,6 +249,7 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
     ],
     'validatingadmissionpolicies.admissionregistration.k8s.io': [
       VALIDATION_RULE,
+      rule('api-warning', 'spec.validations'),
       rule('audit', 'spec.auditAnnotations.*'),
     ],
     'validatingadmissionpolicybindings.admissionregistration.k8s.io': [
@@ -233,6 +280,7 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
     'customresourcedefinitions.apiextensions.k8s.io': [
       rule('missing-crd', 'metadata', isPlaceholder('assumed')),
       rule('operator', 'spec'),
+      rule('api-warning', 'spec.versions', mayRatchetRules),
       VALIDATION_RULE,
       rule('converted-field-selector', 'spec', hasConvertedSelectableFields),
     ],

@@ -4,6 +4,7 @@
  */
 
 import { ACTOR_GAPS, type SimulationGap } from '#runtime/contract'
+import { API_SERVER_GAPS } from './api-server-features.ts'
 import { STORAGE_GAPS } from './storage-features.ts'
 
 const DESCRIBE_CONTAINER = 'Describe the container with the `orrery.dev/behaviour` annotation.'
@@ -180,8 +181,18 @@ export const SIMULATION_GAPS = {
   },
   'cpu-throttling': {
     category: 'assumed',
-    assumed: 'A container that needs more CPU than its limit is not slowed down.',
+    assumed: 'A container that needs more CPU than its limit, or that of its pod, is not slowed down.',
     override: 'Give the slower times in a profile, or use the fault `slow-http`.',
+  },
+  'bind-address': {
+    category: 'assumed',
+    assumed: 'A server listens on every address, although its arguments or variables name only the loopback address.',
+    override: 'Bind to 0.0.0.0 if probes or other pods must reach the port.',
+  },
+  capabilities: {
+    category: 'assumed',
+    assumed: 'A program has the Linux capabilities that it needs, whatever the pod and the runtime add or drop.',
+    override: 'Test the capabilities on a real cluster.',
   },
   'critical-pod-admission': {
     category: 'unmodelled',
@@ -202,7 +213,7 @@ export const SIMULATION_GAPS = {
   'component-config': {
     category: 'assumed',
     assumed:
-      'Cluster components neither have nor read ConfigMaps, such as the Corefile of CoreDNS or those of kubeadm. CoreDNS has no ClusterRole.',
+      'Cluster components neither have nor read ConfigMaps, such as the Corefile of CoreDNS or those of kubeadm. They ignore the arguments and variables of their pods. CoreDNS has no ClusterRole.',
     override: 'Use the cluster options. For DNS names, use `hostAliases` or a Service.',
   },
   'system-pods': {
@@ -210,46 +221,7 @@ export const SIMULATION_GAPS = {
     assumed: 'The control plane, CoreDNS and kube-proxy run without pods, workloads or Services in kube-system.',
     override: 'Set the `systemPods` option (`--system-pods`).',
   },
-  'node-authorizer': {
-    category: 'unmodelled',
-    assumed:
-      'A node may do anything except approve or sign certificates: the Node authorizer and NodeRestriction do not limit it.',
-    override: 'Test the permissions of nodes on a real cluster.',
-  },
-  audit: {
-    category: 'assumed',
-    assumed: 'There is no audit log: what Pod Security or an admission policy only audits is not shown.',
-    override: 'Also warn of it, with the label `pod-security.kubernetes.io/warn` or the action `Warn`.',
-  },
-  'admission-scope': {
-    category: 'assumed',
-    assumed:
-      'Admission does not see access and token reviews, and does not mutate Evictions, CONNECT options or webhook configurations.',
-    override: 'Test these rules on a real cluster.',
-  },
-  'validation-rule': {
-    category: 'assumed',
-    assumed:
-      'The formats `bsonobjectid`, `isbn`, `creditcard` and `rgbcolor` accept any string, and CEL takes no offset as a time zone.',
-    override: 'Use a `pattern`, or a named time zone.',
-  },
-  'certificate-request': {
-    category: 'assumed',
-    assumed: 'The signature of a certificate request is valid. A malformed request fails only when it is signed.',
-    override: 'Check the request with `openssl req -verify`.',
-  },
-  'ip-family': {
-    category: 'assumed',
-    assumed:
-      'The cluster has only IPv4: a Service that prefers dual stack gets one address, and one that requires IPv6 is rejected.',
-    override: 'Test IPv6 on a real cluster.',
-  },
-  'bootstrap-repair': {
-    category: 'assumed',
-    assumed:
-      'An edit of the `kubernetes` Service or its endpoints stays, where the real API server may undo it within 10 s.',
-    override: 'Delete the object, which restores it.',
-  },
+  ...API_SERVER_GAPS,
   'rollback-annotation': {
     category: 'assumed',
     assumed: 'The annotation `deprecated.deployment.rollback.to` rolls nothing back.',

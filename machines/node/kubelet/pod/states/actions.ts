@@ -75,7 +75,12 @@ import {
   stopProbeWorkers,
   syncTerminatedPod,
 } from '../termination.ts'
-import { handleVolumeSourceChange, stopWatchingVolumeSources, updateVolumeContents } from '../volume-updates.ts'
+import {
+  handleVolumeSourceChange,
+  stopWatchingVolumeSources,
+  storeMountedVolume,
+  updateVolumeContents,
+} from '../volume-updates.ts'
 import { getDelayToActiveDeadlineMs, POD_DEADLINE_EXCEEDED, recordPodEvent, setPodStatus } from '../worker.ts'
 import { effect, update, updateWithEffects } from './events.ts'
 
@@ -141,9 +146,7 @@ export const podWorkerActions = {
     objects: { ...objects, [keysToFetch[0] ?? '']: object },
   })),
   'mount persistent volumes': updateWithEffects((context, _, { self }) => startPodVolumes(context, self)),
-  'store mounted volume': update('volume.mounted', ({ mountedVolumes }, { name, source }) => ({
-    mountedVolumes: { ...mountedVolumes, [name]: source },
-  })),
+  'store mounted volume': updateWithEffects('volume.mounted', storeMountedVolume),
   'unmount persistent volumes': effect((context, _, { self }) => unmountPodVolumes(context, self)),
   'mark volumes mounted': update(() => ({ mounted: true })),
   'record FailedMount': effect((context, _event, delivery) =>

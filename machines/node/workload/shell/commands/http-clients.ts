@@ -49,7 +49,8 @@ export const formatHeaderLines = ({ status, headers = {} }: RequestResult): read
 
 export function requireUrl(invocation: ToolInvocation): ParsedUrl {
   const [text = ''] = invocation.operands
-  return parseUrl(text) ?? refuse(invocation, `with the URL '${text}'`)
+  // What precedes an `@` may be a password.
+  return parseUrl(text) ?? refuse(invocation, `with the URL '${text.slice(text.lastIndexOf('@') + 1)}'`)
 }
 
 export const readRequestFile = (invocation: ShellCommandInvocation, name: string): string =>

@@ -32,6 +32,8 @@ function listen(invocation: NetcatInvocation): ShellCommandOutcome {
     recordShellSimulationGap(run, 'network-client', `nc -e ${program[0]} sends nothing`)
   if (program.length === 0 && process.out.to !== 'nothing')
     recordShellSimulationGap(run, 'tool-variant', 'nc -l does not print what it receives')
+  if (operands.some((word) => /^(?:127\.|localhost$)/.test(word)))
+    recordShellSimulationGap(run, 'bind-address', 'nc -l')
   return { on: 'connection', port: Number(port), reply: readStdin(invocation), program }
 }
 

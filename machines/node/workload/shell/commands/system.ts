@@ -106,7 +106,7 @@ export const systemTools: Tools = {
       const { foreground, address = '80', home = '.' } = invocation.options
       const [, ip = '0.0.0.0', digits] = /^(?:([\d.]+):)?(\d+)$/.exec(address) ?? refuse(invocation, `-p ${address}`)
       if (ip !== '0.0.0.0')
-        recordShellSimulationGap(run, 'process-environment', `httpd listens on every address, not only ${ip}`)
+        recordShellSimulationGap(run, 'bind-address', `httpd listens on every address, not only ${ip}`)
       const port = Number(digits)
       const root = resolveCommandPath(invocation, home)
       // The BusyBox image has an empty /var/www.

@@ -96,3 +96,7 @@ test.each([
 ])('`%s` in %s exits with %d', (script, image, exitCode) => {
   expect(run(script, image).exitCode).toBe(exitCode)
 })
+
+test('a URL is refused without its password', () => {
+  expect(run('wget ftp://me:walrus@web').log).toBe("sh: not simulated: wget with the URL 'web'\n")
+})

@@ -83,6 +83,22 @@ test.each<[feature: SimulationGapId, reported: string, unreported: string, templ
     'example.com',
     pod('', "image: nginx, readinessProbe: {exec: {command: [curl, 'https://%']}}"),
   ],
+  ['cpu-throttling', 'cpu: 1', 'memory: 1Gi', pod('resources: {limits: {%}}')],
+  ['bind-address', '127.0.0.1', '0.0.0.0', pod('', 'image: redis, args: [--bind, %]')],
+  ['bind-address', 'HOST', 'DB_HOST', pod('', 'image: app, env: [{name: %, value: localhost}]')],
+  [
+    'capabilities',
+    '0',
+    '7',
+    pod('securityContext: {runAsUser: %}', 'image: app, securityContext: {capabilities: {drop: [ALL]}}'),
+  ],
+  [
+    'api-warning',
+    'kubernetes.io/tls',
+    'Opaque',
+    manifest('v1', 'Secret', 'type: %, stringData: {tls.crt: a, tls.key: b}'),
+  ],
+  ['api-warning', 'pods/exec', 'pods', admission('ValidatingWebhookConfiguration', WEBHOOKS)],
   ['cpu-throttling', '199m', '200m', pod('', 'image: busy, resources: {limits: {cpu: %}}')],
   [
     'critical-pod-admission',
@@ -187,6 +203,13 @@ const REQUEST = btoa('-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIF
 
 test.each([
   [
+    'api-warning',
+    admission(
+      'ValidatingAdmissionPolicy',
+      `spec: {matchConstraints: {resourceRules: ${rules('pods')}}, validations: [{expression: 'true'}]}`,
+    ),
+  ],
+  [
     'flow-control',
     manifest('flowcontrol.apiserver.k8s.io/v1', 'FlowSchema', 'spec: {priorityLevelConfiguration: {name: exempt}}'),
   ],
@@ -257,6 +280,32 @@ test('a review of the access of a node is reported', () => {
   const body = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', metadata: {}, spec }
   cluster.kubectl.request({ verb: 'create', resource: 'subjectaccessreviews.authorization.k8s.io', body })
   expect(listFeatures(cluster)).toEqual(['node-authorizer'])
+})
+
+test('the arguments of a system pod are reported', () => {
+  const cluster = createCluster({ nodes: 1, systemPods: true })
+  cluster.kubectl(
+    `patch deployment/coredns -n kube-system -p 'spec: {template: {spec: {containers: [{name: coredns, args: [-quiet]}]}}}'`,
+  )
+  cluster.run('1s')
+  expect(listFeatures(cluster)).toEqual(['component-config'])
+})
+
+test('a running container may fill an expanded volume', () => {
+  const cluster = base.fork()
+  cluster.apply(
+    manifest('storage.k8s.io/v1', 'StorageClass', 'provisioner: disk.example.com, allowVolumeExpansion: true'),
+  )
+  cluster.apply(
+    claim().replace('accessModes', 'storageClassName: a, accessModes') + pod(CLAIMED, script('sleep infinity')),
+  )
+  cluster.waitForReady()
+  cluster.kubectl(`patch pvc a -p 'spec: {resources: {requests: {storage: 2Gi}}}'`)
+  cluster.run('3m')
+  cluster.exec('a', 'dd if=/dev/zero of=/v/f bs=1G count=2')
+  expect(listFeatures(cluster)).not.toContain('volume-capacity')
+  cluster.exec('a', 'dd if=/dev/zero of=/v/g bs=1M count=1')
+  expect(listFeatures(cluster)).toContain('volume-capacity')
 })
 
 test('the fidelity page links only to assumptions that exist', () => {

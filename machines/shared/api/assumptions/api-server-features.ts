@@ -1,0 +1,57 @@
+/** The part of the registry in `features.ts` that concerns the API server's own checks and endpoints. */
+
+import type { SimulationGap } from '#runtime/contract'
+
+export const API_SERVER_GAPS = {
+  'node-authorizer': {
+    category: 'unmodelled',
+    assumed:
+      'A node may do anything except approve or sign certificates: the Node authorizer and NodeRestriction do not limit it.',
+    override: 'Test the permissions of nodes on a real cluster.',
+  },
+  audit: {
+    category: 'assumed',
+    assumed: 'There is no audit log: what Pod Security or an admission policy only audits is not shown.',
+    override: 'Also warn of it, with the label `pod-security.kubernetes.io/warn` or the action `Warn`.',
+  },
+  'admission-scope': {
+    category: 'assumed',
+    assumed:
+      'Admission does not see access and token reviews, and does not mutate Evictions, CONNECT options or webhook configurations.',
+    override: 'Test these rules on a real cluster.',
+  },
+  'validation-rule': {
+    category: 'assumed',
+    assumed:
+      'The formats `bsonobjectid`, `isbn`, `creditcard` and `rgbcolor` accept any string, and CEL takes no offset as a time zone.',
+    override: 'Use a `pattern`, or a named time zone.',
+  },
+  'certificate-request': {
+    category: 'assumed',
+    assumed: 'The signature of a certificate request is valid. A malformed request fails only when it is signed.',
+    override: 'Check the request with `openssl req -verify`.',
+  },
+  'ip-family': {
+    category: 'assumed',
+    assumed:
+      'The cluster has only IPv4: a Service that prefers dual stack gets one address, and one that requires IPv6 is rejected.',
+    override: 'Test IPv6 on a real cluster.',
+  },
+  'bootstrap-repair': {
+    category: 'assumed',
+    assumed:
+      'An edit of the `kubernetes` Service or its endpoints stays, where the real API server may undo it within 10 s.',
+    override: 'Delete the object, which restores it.',
+  },
+  'api-warning': {
+    category: 'assumed',
+    assumed:
+      'The API server fills no `status.typeChecking`. It omits the warnings for a TLS key that does not match, unchanged invalid values, unknown fields in a JSON patch over HTTP, and those of webhooks on CONNECT.',
+    override: 'Look for these warnings on a real cluster.',
+  },
+  'api-path': {
+    category: 'unmodelled',
+    assumed: 'The API server answers 404 for its metrics, OIDC discovery, `/flagz`, `/statusz` and the index of paths.',
+    override: 'Verify tokens with a TokenReview, and read the other paths on a real cluster.',
+  },
+} as const satisfies Readonly<Record<string, SimulationGap>>
