@@ -43,6 +43,12 @@ test.each<[string, PodOptions, string, string]>([
   ['the usual command', { container: "command: [nginx, -g, 'daemon off;']" }, '/x', '404'],
   ['a ConfigMap', { container: mount(ROOT), volume: SITE }, '/?a', 'blue200'],
   ['a private file', { container: mount(ROOT), volume: 'configMap: {name: site, defaultMode: 256}' }, '/', '403'],
+  [
+    'index.htm',
+    { container: mount(ROOT), volume: 'configMap: {name: site, items: [{key: index.html, path: index.htm}]}' },
+    '/',
+    'blue200',
+  ],
   ['an emptyDir', { container: mount(ROOT) }, '/', '403'],
   ['a new volume', { container: mount(ROOT), volume: CLAIM }, '/', '403'],
   ['Apache', { image: 'httpd' }, '/', 'It works!'],
@@ -105,13 +111,14 @@ test('requests are logged, except for probes', () => {
   expect(cluster.logs('a')).toMatch(/^[\d.]+ - - \[.*] "GET \/\?a=1 HTTP\/1.1" 200 4 "-" "me" "-"\n$/)
 })
 
-describe('the start of nginx', () => {
+describe('the start of a server', () => {
   test.each<[PodOptions, string]>([
     [{ container: READ_ONLY }, 'mkdir() "/var/cache/nginx/client_temp" failed (30: Read-only file system)'],
     [{ container: 'securityContext: {runAsUser: 7}' }, '(13: Permission denied)'],
     [{ container: `${READ_ONLY}, ${mount('/var/cache/nginx')}` }, 'open() "/var/run/nginx.pid" failed'],
     [{ container: `${READ_ONLY}, ${mount('/etc/nginx/conf.d')}`, volume: SITE }, 'client_temp'],
     [{ container: READ_ONLY, image: 'nginxinc/nginx-unprivileged' }, '/tmp/proxy_temp'],
+    [{ container: READ_ONLY, image: 'httpd' }, 'httpd.pid'],
   ])('fails with %j', (options, error) => {
     const cluster = deploy(options)
     expect([listExitCodes(cluster), cluster.logs('a')]).toEqual([[1], expect.stringContaining(error)])
@@ -122,6 +129,7 @@ describe('the start of nginx', () => {
     { container: READ_ONLY, behaviour: 'readyAfter: 1s' },
     { others: '{name: second, image: nginx}', behaviour: 'readyAfter: 1s' },
     { others: '{name: second, image: nginxinc/nginx-unprivileged}' },
+    { container: `${READ_ONLY}, ${mount('/usr/local/apache2/logs')}`, image: 'httpd' },
   ])('succeeds with %j', (options) => {
     expect(deploy(options).pod('a').ready).toBe(true)
   })

@@ -66,7 +66,7 @@ export function serveStaticFile(server: FileServer, files: ContainerFileSystem, 
     return createRedirect(server, request, withSlash)
   }
 
-  const filePath = wantsIndex ? resolveAbsolutePath('index.html', location) : location
+  const filePath = wantsIndex ? selectIndexFile(server, files, location) : location
   const file = getFileEntry(files, filePath)
   const lacksIndex = wantsIndex && file === undefined
   if (kind === 'busybox' && !isRead && !lacksIndex) return createErrorResponse(server, 501)
@@ -81,6 +81,13 @@ export function serveStaticFile(server: FileServer, files: ContainerFileSystem, 
   const isStored = file.size <= file.content.length
   const extension = filePath.slice(filePath.lastIndexOf('.') + 1)
   return { status: 200, body: isStored ? file.content : undefined, headers: createHeaders(server, extension) }
+}
+
+/** The images of nginx configure `index index.html index.htm`. */
+function selectIndexFile({ kind }: FileServer, files: ContainerFileSystem, directory: string): string {
+  const usual = resolveAbsolutePath('index.html', directory)
+  if (kind !== 'nginx') return usual
+  return [usual, resolveAbsolutePath('index.htm', directory)].find((path) => getFileEntry(files, path)) ?? usual
 }
 
 /** Returns undefined if the path is malformed or leaves the root. */

@@ -22,8 +22,8 @@ interface WebImage {
   /** A mount at, in or above one of these may change the configuration. */
   readonly configPaths: readonly string[]
   readonly pages: Readonly<Record<string, string>>
-  /** What nginx creates when it starts: the first directory of its cache, and its PID file. */
-  readonly writes?: { readonly cache: string; readonly pid: string }
+  /** What the server creates when it starts: the first directory of its cache, and its PID file. */
+  readonly writes: { readonly cache?: string; readonly pid: string }
 }
 
 const abridgePage = (title: string, heading: string): string =>
@@ -53,6 +53,7 @@ const WEB_IMAGES: ReadonlyMap<string, WebImage> = new Map(
       command: /^(?:\/usr\/local\/bin\/)?httpd-foreground$/,
       configPaths: ['/usr/local/apache2/conf'],
       pages: { 'index.html': '<html><body><h1>It works!</h1></body></html>\n' },
+      writes: { pid: '/usr/local/apache2/logs/httpd.pid' },
     },
   }),
 )
@@ -99,15 +100,17 @@ const keepsWritePaths = ({ path, files, ownerGroup }: MountedVolume): boolean =>
   ownerGroup !== undefined &&
   files.values().every(({ content }) => !content.includes('_temp_path'))
 
-/** Returns the line with which nginx exits if it cannot write its cache or its PID file. */
+/** Returns the line with which the server exits if it cannot write its cache or its PID file. */
 export function findStartupError(launch: ServerLaunch): string | undefined {
   const image = findLaunchedImage(launch)
-  if (image?.writes === undefined || !listConfigMounts(image, launch.files).every(keepsWritePaths)) return undefined
+  if (image === undefined || !listConfigMounts(image, launch.files).every(keepsWritePaths)) return undefined
   const { cache, pid } = image.writes
-  const cacheError = findWriteError(launch, cache)
+  const cacheError = cache && findWriteError(launch, cache)
   if (cacheError !== undefined) return `nginx: [emerg] mkdir() "${cache}" failed (${cacheError})\n`
   const pidError = findWriteError(launch, pid)
-  return pidError && `nginx: [emerg] open() "${pid}" failed (${pidError})\n`
+  if (pidError === undefined) return undefined
+  if (image.server.kind === 'apache') return `AH00099: could not create ${pid} (${pidError})\n`
+  return `nginx: [emerg] open() "${pid}" failed (${pidError})\n`
 }
 
 function findWriteError({ files, uid }: ServerLaunch, path: string): string | undefined {

@@ -15,10 +15,7 @@ export interface PodLogOptions {
 
 /** @param sentCount The number of log entries already sent to a client that follows the log. */
 export function formatPodLog(lines: readonly LogLine[], options: PodLogOptions, now: number, sentCount = 0): string {
-  const rows = lines
-    .slice(sentCount)
-    .flatMap(splitLogEntry)
-    .filter(({ at }) => at >= getSinceTimeMs(options, now))
+  const rows = listLogRows(lines.slice(sentCount)).filter(({ at }) => at >= getSinceTimeMs(options, now))
   const { tailLines, limitBytes }: PodLogOptions = sentCount > 0 ? {} : options
   const tail = tailLines === undefined ? rows : rows.slice(Math.max(0, rows.length - tailLines))
   const text = tail
@@ -27,14 +24,19 @@ export function formatPodLog(lines: readonly LogLine[], options: PodLogOptions, 
   return limitBytes === undefined ? text : text.slice(0, limitBytes)
 }
 
-interface LogRow {
-  readonly at: number
-  readonly text: string
+/** One write may contain several lines, and one line may take several writes. A line has the time of its end. */
+function listLogRows(entries: readonly LogLine[]): readonly LogLine[] {
+  const rows: LogLine[] = []
+  for (const entry of entries) {
+    for (const text of entry.text.match(/[^\n]*\n|[^\n]+$/g) ?? []) {
+      const last = rows.at(-1)
+      const continuesLine = last !== undefined && last.stream === entry.stream && !last.text.endsWith('\n')
+      if (continuesLine) rows[rows.length - 1] = { ...entry, text: last.text + text }
+      else rows.push({ ...entry, text })
+    }
+  }
+  return rows
 }
-
-/** Splits a log entry into lines, since one write may contain several. */
-const splitLogEntry = ({ at, text }: LogLine): readonly LogRow[] =>
-  (text.match(/[^\n]*\n|[^\n]+$/g) ?? []).map((row) => ({ at, text: row }))
 
 function getSinceTimeMs({ sinceSeconds, sinceTime }: PodLogOptions, now: number): number {
   if (sinceSeconds !== undefined) return now - sinceSeconds * 1_000

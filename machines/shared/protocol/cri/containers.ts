@@ -83,7 +83,7 @@ export interface VolumeSource {
   readonly readOnly?: boolean
   /** Set if the volume was provisioned during the simulation. Any other may hold unknown files. */
   readonly isNew?: true | undefined
-  /** The capacity of a PersistentVolume when it was mounted, as a quantity. */
+  /** The capacity of a PersistentVolume as the kubelet last saw it, as a quantity. */
   readonly capacity?: string | undefined
   /** The address of the actor that carries writes to a remote volume. Undefined for a directory of the node. */
   readonly filesystem?: string

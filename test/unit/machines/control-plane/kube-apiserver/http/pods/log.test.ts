@@ -23,6 +23,10 @@ test('parses the query as PodLogOptions', () => {
 test('returns log lines unchanged by default', () => {
   expect(formatPodLog(lines, {}, at)).toBe('one\ntwo\nthree\nrest')
 })
+test('a line that took several writes counts once', () => {
+  const log = [...lines, { at: at + 3_000, stream: 'stdout' as const, text: 'ed\n' }]
+  expect(formatPodLog(log, { tailLines: 1, timestamps: true }, at)).toBe('2026-01-01T00:00:03Z rested\n')
+})
 test('applies tailLines, sinceSeconds, sinceTime and limitBytes', () => {
   expect(formatPodLog(lines, { tailLines: 2 }, at)).toBe('three\nrest')
   expect(formatPodLog(lines, { sinceSeconds: 1 }, at + 2_500)).toBe('three\nrest')
