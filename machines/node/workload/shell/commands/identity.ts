@@ -1,9 +1,10 @@
 /** Programs that describe the container's user, host name and node. */
 import { KERNEL_VERSION } from '#protocol/host'
+import { isBusyBoxImage } from '../dialect.ts'
 import { UnsupportedScriptError } from '../limits.ts'
 import { recordShellSimulationGap } from '../process.ts'
 import { getStandardName, resolveUser } from '../user.ts'
-import { failShellCommand, isBusyBoxImage, readFileContent, type ShellCommandInvocation } from './command.ts'
+import { failShellCommand, readFileContent, type ShellCommandInvocation } from './command.ts'
 import { booleanOption, defineTool, refuse, type Tools } from './tool.ts'
 import { printLines } from './tool-io.ts'
 
