@@ -9,30 +9,40 @@ import type { HttpMessage } from './packet.ts'
 /** Where a program's package is, and its working directory, unless the container has a `workingDir`. */
 export const DEFAULT_PACKAGE_FOLDER = '/app'
 
-/** A Node.js program with its dependencies, as `loadProgram` returns it. It is plain data. */
+/** A Node.js program, as `loadProgram` returns it. It is plain data, which refers to the package's files on this machine. */
 export interface Program {
   /** The entry file, relative to the working directory of `loadProgram`. */
   readonly name: string
-  /** The SHA-256 of the script and that of the package's files, in hexadecimal and joined by a hyphen. */
+  /** The SHA-256, in hexadecimal, of the package's files and its lock file, without results, tests and coverage. */
   readonly hash: string
-  /** A JavaScript expression whose value is a `ProgramFactory`. It includes the package's files and stand-ins for Node's modules. */
-  readonly code: string
-  /** The source map of `code`, as JSON text. */
-  readonly sourceMap: string
+  /** The version of Node.js that runs the program, such as `v24.11.0`. Another version may give another run. */
+  readonly nodeVersion: string
+  readonly source: ProgramSource
+}
+
+/** Where a program's code is on the host. Only the thread that runs the program reads this. */
+export interface ProgramSource {
+  /** The real, absolute path of the nearest folder with a `package.json`. */
+  readonly root: string
+  /** The entry file, relative to `root` and with forward slashes. */
+  readonly entry: string
 }
 
 /** What options, snapshots and recordings hold in place of a program. */
-export type ProgramReference = Pick<Program, 'name' | 'hash'>
+export type ProgramReference = Pick<Program, 'name' | 'hash' | 'nodeVersion'>
 
 /** Creates an instance with its own globals and modules. No user code runs before the input `start`. */
-export type ProgramFactory = (sourceMap: string) => ProgramInstance
+export type ProgramFactory = (program: Program) => ProgramInstance
 
 export interface ProgramInstance {
+  /** An instance is only a cache, which may be ended between two inputs to free memory. It is then rebuilt. */
+  readonly isDisposed: boolean
   /**
    * Handles one input, and runs the event loop until nothing more is due. It never throws for an error of the program,
    * and must not be called after the effect `exit`.
    */
   handle(input: ProgramInput, system: ProgramSystem): readonly ProgramEffect[]
+  dispose(): void
 }
 
 /** What a program can read or change synchronously, while it handles one input. */
@@ -100,6 +110,12 @@ export type SocketMessage = { readonly socket: SocketId } & (
 export type ProgramInput =
   | {
       readonly type: 'start'
+      /** The absolute path of the script in the container. By default, the loaded entry runs. */
+      readonly script?: string
+      /** The modules of `--require` and `--import`, from the command and `NODE_OPTIONS`. They load in this order. */
+      readonly preloads?: readonly { readonly kind: 'require' | 'import'; readonly specifier: string }[]
+      /** Where the package is in the container. Default `/app`. */
+      readonly packageFolder?: string
       /** The arguments after the script's name. */
       readonly args: readonly string[]
       readonly env: Readonly<Record<string, string>>
@@ -158,6 +174,8 @@ export type ProgramEffect =
   | { readonly type: 'unsupported'; readonly call: string; readonly place: string }
   /** The program relies on something that is assumed, which is reported and does not affect the verdict. */
   | { readonly type: 'assumption'; readonly feature: 'tls' | 'program-runtime'; readonly detail: string }
+  /** The program has called `process.emitWarning` with the code `ORRERY_WARNING`. The test shows the text once. */
+  | { readonly type: 'warning'; readonly text: string }
   | ProgramActorChanged
 
 /** An uncaught error or an unhandled rejection. */
