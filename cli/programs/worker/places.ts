@@ -1,0 +1,23 @@
+/** Finds the line of the program that an error or a call comes from. */
+
+/** A call can be far below the user's own code, under frames of libraries and of Node. */
+const FRAME_LIMIT = 100
+const FRAME = /^ {4}at (?:async )?(?:.*? \()?(?:file:\/\/)?(\/.+:\d+:\d+)\)?$/gm
+/** The line with which Node starts the stack of a syntax error, which has no frame in the file. */
+const SYNTAX_ERROR_HEADING = /^(?:file:\/\/)?(\/.+:\d+)\n/g
+
+export function captureStack(): string {
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = FRAME_LIMIT
+  const { stack } = new Error()
+  Error.stackTraceLimit = stackTraceLimit
+  return String(stack)
+}
+
+/** Returns the topmost frame in the user's own source, or else in a library, such as `src/server.ts:12:5`. */
+export function findPlace(stack: string, packageFolder: string): string | undefined {
+  const prefix = packageFolder.replace(/\/?$/, '/')
+  const places = [...stack.matchAll(SYNTAX_ERROR_HEADING), ...stack.matchAll(FRAME)].map(([, place = '']) => place)
+  const place = places.find((each) => !each.includes('/node_modules/')) ?? places[0]
+  return place?.startsWith(prefix) ? place.slice(prefix.length) : place
+}
