@@ -15,8 +15,8 @@ export default {
     // Bundled for the browser.
     'cli/inspector/web/{editor.ts,main.tsx,worker.ts}!',
     'cli/dev/site/{config,theme,typedoc.config,typedoc-plugin}.js!',
-    // Bundled into each program. They load each other lazily with `require`, whose members knip does not follow.
-    'cli/programs/runtime/**/*.ts!',
+    // Bundled for the threads of programs.
+    'cli/programs/worker/main.ts!',
     // Run by hand or as child processes.
     'test/integration/programs/{libraries,oracle/libraries}/*.mjs',
     'test/integration/programs/fixtures/autoload/routes/**/*.js',

@@ -27,7 +27,7 @@ else installAll()
 mkdirSync(DIST, { recursive: true })
 if (!hasFlag('--types')) await buildIfOutdated('code', buildCode)
 if (!hasFlag('--code')) await buildIfOutdated('types', buildTypes)
-// `npm start` builds only the code, so it need not install the libraries that programs run on.
+// `npm start` builds only the code, so it need not install esbuild.
 if (!hasFlag('--code') && !hasFlag('--types')) await buildIfOutdated('programs', writeProgramRuntime)
 
 async function buildCode() {
@@ -69,7 +69,7 @@ async function writeProgramRuntime() {
   const { buildRuntime } = await import('./build-runtime.js')
   const { code, files } = await buildRuntime()
   mkdirSync(join(DIST, 'programs'), { recursive: true })
-  writeFileSync(join(DIST, 'programs/runtime.js.gz'), gzipSync(code, { level: 9 }))
+  writeFileSync(join(DIST, 'programs/worker.cjs'), code)
   writeFileSync(join(DIST, 'programs', NOTICES_FILE), renderNotices(collectNotices(files)))
 }
 

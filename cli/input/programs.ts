@@ -4,7 +4,7 @@
  */
 import type { ClusterOptionsInput } from '#cluster-core/options/options'
 import type { ProgramReference } from '#protocol/program'
-import { findProgram, hasProgramNamed, registerProgram } from '#protocol/program-registry'
+import { findProgram, hasProgramNamed, toProgramReference } from '#protocol/program-registry'
 import { InvalidInputError } from '../errors.ts'
 import { quoteForShell } from '../output/shell.ts'
 
@@ -25,24 +25,24 @@ export interface ProgramFlag {
   readonly loadedPrograms?: readonly ImageProgram[] | undefined
 }
 
-/** The bundler is imported only when a program is named, so that other commands start as fast without it. */
+/** The loader is imported only when a program is named, so that other commands start as fast without it. */
 async function loadProgramFile(file: string): Promise<ProgramReference> {
   const { loadProgram } = await import('../programs/load-program.ts')
-  return registerProgram(await loadProgram(file))
+  return toProgramReference(await loadProgram(file))
 }
 
-/** @throws {InvalidInputError} When a file is missing or cannot be bundled. */
+/** @throws {InvalidInputError} When a file is missing or cannot be loaded. */
 export const loadProgramFiles = (files: readonly ProgramFile[] = []): Promise<ImageProgram[]> =>
   Promise.all(files.map(async ({ image, file }) => ({ image, program: await loadProgramFile(file) })))
 
 /**
- * Bundles a worker's own copy of the programs of a job.
+ * Loads a worker's own copy of the programs of a job.
  *
  * @throws {InvalidInputError} When a copy differs from the one that the command has loaded.
  */
 export async function loadProgramsOfJob(programs: readonly ProgramReference[]): Promise<void> {
   for (const { name, hash } of programs) {
-    // A copy from an earlier check may have the same script, but older files.
+    // A copy from an earlier check may have the same code, but older files.
     if (findProgram({ name, hash })?.hash === hash) continue
     await loadProgramFile(name)
     if (findProgram({ name, hash }) === undefined)
@@ -56,20 +56,13 @@ export async function loadProgramsOfJob(programs: readonly ProgramReference[]): 
 export const listImagePrograms = ({ images }: ClusterOptionsInput = {}): ImageProgram[] =>
   (Array.isArray(images) ? images : []).filter((entry) => typeof entry?.program?.hash === 'string')
 
-/** Replaces the code of programs with references, and keeps it where a cluster finds it. */
+/** Replaces programs with references, which have no paths of this machine. */
 export function toProgramReferences(options: ClusterOptionsInput): ClusterOptionsInput {
   if (listImagePrograms(options).length === 0) return options
   const images = (options.images ?? []).map((entry) =>
-    entry.program && 'code' in entry.program ? { ...entry, program: registerProgram(entry.program as never) } : entry,
+    entry.program ? { ...entry, program: toProgramReference(entry.program) } : entry,
   )
   return { ...options, images }
-}
-
-/** Whether data has the code of a program at any depth, which a cluster would run if it were given it as an option. */
-export function containsInlineProgram(data: unknown): boolean {
-  if (typeof data !== 'object' || data === null) return false
-  const program: object = Object(Reflect.get(data, 'program'))
-  return ('code' in program && 'hash' in program) || Object.values(data).some(containsInlineProgram)
 }
 
 /** Gives each image the program that `--program` names for it now, in place of a recorded one. */
@@ -90,7 +83,7 @@ export function requireRecordedPrograms(programs: readonly ImageProgram[]): void
   const name = JSON.stringify(missing.program.name)
   if (hasProgramNamed(missing.program.name))
     throw new InvalidInputError(
-      `the program ${name}, or a module that it imports, has changed since this recording was made. Restore it, or run the test again.`,
+      `the program ${name}, or other code in its package, has changed since this recording was made. Restore it, or run the test again.`,
     )
   const flag = toProgramFlags([missing]).flat().map(quoteForShell).join(' ')
   throw new InvalidInputError(

@@ -5,7 +5,6 @@ import { deserialize, serialize } from 'node:v8'
 import { LRUCache } from 'lru-cache'
 import { getErrorMessage } from '#runtime/error-message'
 import { describeError, InvalidInputError } from '../errors.ts'
-import { containsInlineProgram } from '../input/programs.ts'
 import { pluralize, printErrorLine, printLine } from '../output/terminal.ts'
 import { confineToCheckout, digestCodeFiles, getBuildVersion } from './checkout.ts'
 import {
@@ -76,8 +75,6 @@ class JobProcessor {
       throw new InvalidInputError(
         'a worker runs only the operator on its own command line. Give orrery tools worker the same --operator as orrery test.',
       )
-    if (containsInlineProgram(context))
-      throw new InvalidInputError('a worker runs only the programs in its own checkout, and no code from the queue.')
     const digests = Object.entries(digestCodeFiles(context))
     for (const [file, digest] of digests)
       if (queued.digests[file] !== digest)

@@ -1,26 +1,22 @@
 import type { Program } from '#protocol/program'
+import type { LoadProgramOptions } from './prepare-program.ts'
 
-export interface LoadProgramOptions {
-  /**
-   * Replaces imports, such as `{ stripe: './test/fake-stripe.ts' }`. A key is a package or one of Node's modules. A
-   * value is another package, or a path relative to the working directory. A package, file or folder that is its own
-   * alias is bundled for code that loads it by a computed name.
-   */
-  readonly alias?: Readonly<Record<string, string>>
-}
+export type { LoadProgramOptions }
 
 /**
- * Bundles a Node.js program with its dependencies, so that it can run in a pod as `images[].program`. The entry file is
- * JavaScript or TypeScript, and an ES module or CommonJS. This needs the package `esbuild`.
+ * Prepares a Node.js program to run in a pod as `images[].program`. Each of its processes runs on the real Node.js, in
+ * a thread of this process. The entry file is JavaScript or TypeScript, and an ES module or CommonJS. TypeScript needs
+ * the package `esbuild`. The files are read as the program runs, so they must stay in place.
  *
  * The simulation is no security boundary: the program runs with your rights.
  *
  * @param file A URL, or a path relative to the working directory.
- * @throws {InvalidInputError} When esbuild is not installed, and for a syntax error or a missing import; gives file and line.
+ * @throws {InvalidInputError} When a file or esbuild is missing, a TypeScript entry has a syntax error, or programs
+ *   cannot run on this version of Node.js.
  * @example
  * const cluster = createCluster({ images: [{ image: 'shop/api', program: await loadProgram('./src/server.ts') }] })
  */
 export async function loadProgram(file: string | URL, options: LoadProgramOptions = {}): Promise<Program> {
-  const { buildProgram } = await import('./build-program.ts')
-  return buildProgram(file, options.alias ?? {})
+  const { prepareProgram } = await import('./prepare-program.ts')
+  return prepareProgram(file, options)
 }

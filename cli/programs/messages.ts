@@ -10,6 +10,10 @@ export interface WorkerData {
   /** One element in shared memory. */
   readonly turn: Int32Array
   readonly port: MessagePort
+  /** The thread only holds this port, whose closing tells the simulation that the thread has died. */
+  readonly lifeline: MessagePort
+  /** Whether the entry or an alias is a TypeScript file. */
+  readonly hasCompiler: boolean
 }
 
 export interface InputMessage {
@@ -23,5 +27,25 @@ export type WorkerMessage =
   | { readonly type: 'effects'; readonly effects: readonly ProgramEffect[] }
   /** The answer is the method's result. */
   | { readonly type: 'files'; readonly method: keyof ProgramFiles; readonly args: readonly unknown[] }
+  | { readonly type: 'compiler'; readonly method: keyof Compiler; readonly args: readonly unknown[] }
   /** The runtime itself has failed, for example because this version of Node.js lacks something that it replaces. */
   | { readonly type: 'failure'; readonly message: string }
+
+export type ModuleFormat = 'module' | 'commonjs'
+
+export type CompileResult = { readonly code: string } | { readonly error: string; readonly place: string }
+
+export interface Compiler {
+  compile(path: string, text: string, format: ModuleFormat): CompileResult
+  /** Applies `paths` and `baseUrl` of tsconfig.json. The results are relative to the package. */
+  matchPaths(specifier: string): readonly string[]
+}
+
+export const TYPESCRIPT_FILE = /\.([cm]?ts|tsx)$/
+
+/** Lists the files that a path in a TypeScript import may mean, in the order in which they are tried. */
+export function listSourceCandidates(path: string): string[] {
+  const suffixes = ['.ts', '.tsx', '.js', '.json', '/index.ts', '/index.tsx', '/index.js']
+  const sources = [path.replace(/\.([cm]?)js$/, '.$1ts'), path.replace(/\.jsx?$/, '.tsx')]
+  return [...new Set([path, ...sources]), ...suffixes.map((suffix) => path + suffix)]
+}

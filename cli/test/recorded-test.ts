@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { createCluster } from '#cluster/create'
-import { getScriptHash } from '#protocol/program-registry'
+import { getCodeHash } from '#protocol/program-registry'
 import { formatVirtualTime } from '#runtime/options/duration'
 import type { Recording } from '#runtime/record'
 import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
@@ -123,9 +123,9 @@ function repeatSearch(runner: ScenarioRunner): Verdict {
 
 /** Describes a program of the new run whose code the recorded run did not have, if there is any. */
 function describeChangedProgram(original: RunRecording, repeated: RunRecording): { message: string } | undefined {
-  const hashes = listRecordedPrograms(original.setting).map(({ program }) => getScriptHash(program.hash))
+  const hashes = listRecordedPrograms(original.setting).map(({ program }) => getCodeHash(program.hash))
   const changed = listRecordedPrograms(repeated.setting).find(
-    ({ program }) => !hashes.includes(getScriptHash(program.hash)),
+    ({ program }) => !hashes.includes(getCodeHash(program.hash)),
   )
   if (changed === undefined) return undefined
   const name = JSON.stringify(changed.program.name)

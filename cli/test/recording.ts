@@ -11,7 +11,6 @@ import { getErrorMessage } from '#runtime/error-message'
 import { RECORDING_VERSION, type ReplayBreakpoint, replayRecording as replay } from '#runtime/record'
 import { InvalidInputError } from '../errors.ts'
 import { readTextFile } from '../input/manifests.ts'
-import { containsInlineProgram } from '../input/programs.ts'
 import { registerUntrustedText } from '../output/filter.ts'
 import type { RunRecording } from './recording-setup.ts'
 import { decodeReplayToken, InvalidReplayTokenError } from './token.ts'
@@ -66,10 +65,6 @@ export function readRecording(text: string): RunRecording {
       )
     if (recording === null || !isComplete(recording))
       throw new InvalidReplayTokenError('not a complete recording; use one from orrery run, test or check')
-    if (containsInlineProgram([recording.setting, recording.test]))
-      throw new InvalidReplayTokenError(
-        'the recording contains the code of a program, which orrery never writes and will not run',
-      )
     registerUntrustedText([recording.setting, recording.operations, recording.failure?.name])
     return recording
   } catch (error) {

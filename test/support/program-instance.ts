@@ -3,31 +3,27 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { type LoadProgramOptions, loadProgram } from '#cli/programs/load-program'
-import type {
-  Program,
-  ProgramEffect,
-  ProgramFactory,
-  ProgramFiles,
-  ProgramInput,
-  ProgramInstance,
-} from '#protocol/program'
+import type { Program, ProgramEffect, ProgramFiles, ProgramInput, ProgramInstance } from '#protocol/program'
+import { requireProgram } from '#protocol/program-registry'
 
 const START_TIME_MS = Date.UTC(2025, 0, 1)
-const factories = new WeakMap<Program, ProgramFactory>()
+
+/** A program reads its files as it runs, so they stay until the process ends. */
+const folders: string[] = []
+process.on('exit', () => {
+  for (const folder of folders) rmSync(folder, { recursive: true, force: true })
+})
 
 /** Loads a program from text, or from files by name, of which the first is the entry. It cannot import packages. */
 export async function loadSource(source: string | Record<string, string>, options?: LoadProgramOptions) {
   const files = Object.entries(typeof source === 'string' ? { 'main.mjs': source } : source)
   const folder = mkdtempSync(join(tmpdir(), 'orrery-program-'))
-  try {
-    for (const [name, text] of files) {
-      mkdirSync(dirname(join(folder, name)), { recursive: true })
-      writeFileSync(join(folder, name), text)
-    }
-    return await loadProgram(join(folder, files[0]?.[0] ?? ''), options)
-  } finally {
-    rmSync(folder, { recursive: true })
+  folders.push(folder)
+  for (const [name, text] of [['package.json', '{}'] as const, ...files]) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true })
+    writeFileSync(join(folder, name), text)
   }
+  return loadProgram(join(folder, files[0]?.[0] ?? ''), options)
 }
 
 function createMemoryFiles(): ProgramFiles {
@@ -54,9 +50,7 @@ export class DrivenProgram {
   private readonly instance: ProgramInstance
 
   constructor(program: Program) {
-    const factory = factories.get(program) ?? new Function(`return ${program.code}`)()
-    factories.set(program, factory)
-    this.instance = factory(program.sourceMap)
+    this.instance = requireProgram(program).createInstance()
   }
 
   start(input: Partial<ProgramInput & { type: 'start' }> = {}): this {

@@ -1,11 +1,11 @@
-/** Programs that are written directly against the interface of the simulation, so that tests need no bundler. */
+/** Programs that are written directly against the interface of the simulation, so that tests need no thread. */
 import type { Program, ProgramEffect, ProgramInput, ProgramSystem } from '#protocol/program'
 import { hashString } from '#runtime/contract'
+import { defineScriptedProgram } from '#testing/model/runs/programs'
 
 type Handler = (input: ProgramInput, system: ProgramSystem) => readonly ProgramEffect[]
 
-/** @param createHandler Is called for each instance. It becomes text, so it cannot use anything outside itself. */
+/** @param createHandler Is called for each instance. */
 export function createScriptedProgram(name: string, createHandler: () => Handler): Program {
-  const code = `() => ({ handle: (${createHandler})() })`
-  return { name, hash: String(hashString(code)), code, sourceMap: '' }
+  return defineScriptedProgram(name, String(hashString(`${name} ${createHandler}`)), createHandler)
 }

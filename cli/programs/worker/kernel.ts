@@ -30,6 +30,7 @@ let effects: ProgramEffect[] = []
 let current = receive<InputMessage>()
 
 export const source: ProgramSource = data.source
+export const hasCompiler: boolean = data.hasCompiler
 export const start = current.input as InputOf<'start'>
 export const startMonotonicMs: number = current.monotonicMs
 export const packageFolder: string = start.packageFolder ?? DEFAULT_PACKAGE_FOLDER

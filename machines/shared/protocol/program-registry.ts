@@ -1,33 +1,42 @@
 /**
- * The code of the programs that this thread knows, by hash. Options, snapshots and recordings hold only references, and
- * a hash always means the same script.
+ * The programs that this thread has loaded, by hash. Options, snapshots, recordings and jobs hold only references, so
+ * no data can make a cluster run code that the user has not loaded.
  */
 import { UsageError } from '#runtime/contract'
-import type { Program, ProgramReference } from './program.ts'
+import type { Program, ProgramFactory, ProgramReference } from './program.ts'
 
-const programs = new Map<string, Program>()
+type LoadedProgram = Program & { readonly createInstance: ProgramFactory }
+type ProgramKey = Pick<Program, 'name' | 'hash'>
 
-export function registerProgram(program: Program): ProgramReference {
-  const { name, hash } = program
+const programs = new Map<string, LoadedProgram>()
+
+export function registerProgram(program: Program, createInstance: ProgramFactory): void {
   // The program that was loaded last comes last.
-  programs.delete(hash)
-  programs.set(hash, program)
-  return { name, hash }
+  programs.delete(program.hash)
+  programs.set(program.hash, { ...program, createInstance })
 }
 
-export const getScriptHash = (hash: string): string | undefined => hash.split('-')[0]
+export const toProgramReference = ({ name, hash, nodeVersion }: ProgramReference): ProgramReference => ({
+  name,
+  hash,
+  nodeVersion,
+})
 
-/** Saving a recording in a package changes its files, so a program with the same name and script is the second choice. */
-export const findProgram = ({ name, hash }: ProgramReference): Program | undefined =>
+export const getCodeHash = (hash: string): string | undefined => hash.split('-')[0]
+
+/** Saving a recording in a package changes its files, so a program with the same name and code is the second choice. */
+export const findProgram = ({ name, hash }: ProgramKey): LoadedProgram | undefined =>
   programs.get(hash) ??
-  [...programs.values()].findLast((each) => each.name === name && getScriptHash(each.hash) === getScriptHash(hash))
+  [...programs.values()].findLast((each) => each.name === name && getCodeHash(each.hash) === getCodeHash(hash))
 
 export const hasProgramNamed = (name: string): boolean => [...programs.values()].some((each) => each.name === name)
 
-/** @throws {UsageError} When the code has not been loaded. */
-export function requireProgram({ name, hash }: ProgramReference): Program {
+/** @throws {UsageError} When the program has not been loaded. */
+export function requireProgram({ name, hash }: ProgramKey): LoadedProgram {
   const program = findProgram({ name, hash })
   if (program !== undefined) return program
+  if (!('process' in globalThis))
+    throw new UsageError(`the program ${name} needs Node.js, and cannot run in a browser; give its image a profile`)
   throw new UsageError(
     `the program ${name} (hash ${hash.slice(0, 12)}) is not loaded, or has changed; load it with loadProgram or --program`,
   )

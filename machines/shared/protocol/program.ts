@@ -13,7 +13,10 @@ export const DEFAULT_PACKAGE_FOLDER = '/app'
 export interface Program {
   /** The entry file, relative to the working directory of `loadProgram`. */
   readonly name: string
-  /** The SHA-256, in hexadecimal, of the package's files and its lock file, without results, tests and coverage. */
+  /**
+   * Two SHA-256 hashes in hexadecimal, joined by a hyphen: that of the package's code and its lock file, and that of its
+   * other files. Results, tests and coverage are left out.
+   */
   readonly hash: string
   /** The version of Node.js that runs the program, such as `v24.11.0`. Another version may give another run. */
   readonly nodeVersion: string
@@ -26,13 +29,17 @@ export interface ProgramSource {
   readonly root: string
   /** The entry file, relative to `root` and with forward slashes. */
   readonly entry: string
+  /** The replacement of each import: a module's name, or a path relative to `root` that starts with `./`. */
+  readonly alias: Readonly<Record<string, string>>
+  /** The real, absolute paths of the other packages that contain a replacement. The program may read those too. */
+  readonly aliasRoots: readonly string[]
 }
 
 /** What options, snapshots and recordings hold in place of a program. */
 export type ProgramReference = Pick<Program, 'name' | 'hash' | 'nodeVersion'>
 
 /** Creates an instance with its own globals and modules. No user code runs before the input `start`. */
-export type ProgramFactory = (program: Program) => ProgramInstance
+export type ProgramFactory = () => ProgramInstance
 
 export interface ProgramInstance {
   /** An instance is only a cache, which may be ended between two inputs to free memory. It is then rebuilt. */

@@ -26,8 +26,8 @@ import type { HttpRequest, HttpResponse, ResolverConfig } from './network.ts'
 import type { UsageRequest } from './node-pressure.ts'
 import type { ApiObject } from './objects.ts'
 import type { Packet, SocketBound, SocketRefused } from './packet.ts'
-import type { Program, ProgramCrash, ProgramReference } from './program.ts'
-import { registerProgram } from './program-registry.ts'
+import type { ProgramCrash, ProgramReference } from './program.ts'
+import { toProgramReference } from './program-registry.ts'
 
 const exitCodeSchema = wholeNumber(0, 255)
 const httpStatusSchema = wholeNumber(100, 599)
@@ -92,7 +92,7 @@ const programSchema = v.pipe(
     name: stringOf('the name of a program from loadProgram'),
     hash: stringOf('the hash of a program from loadProgram'),
   }),
-  v.transform((program) => ('code' in program ? registerProgram(program as Program) : program)),
+  v.transform(toProgramReference),
 )
 
 const pullOutcomeSchema = oneOf([

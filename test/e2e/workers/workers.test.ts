@@ -5,7 +5,6 @@ import { once } from 'node:events'
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
-import { gzipSync } from 'node:zlib'
 import { Redis } from 'ioredis'
 import { build } from 'vite'
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
@@ -113,7 +112,7 @@ test('Ctrl-C prints partial results, even during an endless run', async () => {
 describe('--program', () => {
   beforeAll(async () => {
     mkdirSync(join(directory, 'dist/programs'), { recursive: true })
-    writeFileSync(join(directory, 'dist/programs/runtime.js.gz'), gzipSync((await buildRuntime()).code))
+    writeFileSync(join(directory, 'dist/programs/worker.cjs'), (await buildRuntime()).code)
   })
 
   test('runs on the threads of a test', async () => {

@@ -2,7 +2,7 @@
  * The state of a program, as the list of its inputs. The live instance is only a cache, which a fork or a rewind
  * rebuilds from the list when it next needs it. See docs/decisions/0036-programs-run-in-the-simulation.md.
  */
-import type { ProgramFactory, ProgramInput, ProgramInstance, ProgramReference } from '#protocol/program'
+import type { ProgramInput, ProgramInstance, ProgramReference } from '#protocol/program'
 import { requireProgram } from '#protocol/program-registry'
 import { hashString } from '#runtime/contract'
 import type { ContainerFileSystem } from '../files.ts'
@@ -14,17 +14,6 @@ interface LoggedInput {
   readonly monotonicMs: number
   readonly wallClockMs: number
   readonly files: ContainerFileSystem
-}
-
-const factories = new Map<string, ProgramFactory>()
-
-function createInstance(reference: ProgramReference): ProgramInstance {
-  const { hash, code, sourceMap } = requireProgram(reference)
-  // The evaluation is indirect, so the code cannot see the variables of this module.
-  // oxlint-disable-next-line no-eval
-  const factory = factories.get(hash) ?? (globalThis.eval(code) as ProgramFactory)
-  factories.set(hash, factory)
-  return factory(sourceMap)
 }
 
 function handleInput(instance: ProgramInstance, { input, monotonicMs, wallClockMs, files: fileSystem }: LoggedInput) {
@@ -68,7 +57,7 @@ export class InputLog {
   static #rebuild(log: InputLog | undefined, program: ProgramReference): ProgramInstance {
     const entries: InputLog[] = []
     for (let entry = log; entry !== undefined; entry = entry.#previous) entries.push(entry)
-    const instance = createInstance(program)
+    const instance = requireProgram(program).createInstance()
     for (const entry of entries.reverse()) {
       if (handleInput(instance, entry.#last).effectsHash === entry.effectsHash) continue
       throw new Error(

@@ -1,19 +1,38 @@
 /** A sample run for a user's own program. */
 import type { Cluster } from '#cluster/cluster'
 import type { ClusterOptionsInput } from '#cluster-core/options/options'
-import type { Program } from '#protocol/program'
+import type { Program, ProgramEffect, ProgramInstance } from '#protocol/program'
+import { registerProgram } from '#protocol/program-registry'
 import { buildPod } from '../manifests.ts'
 
-/** Reads and watches the Kubernetes API. It is written against `ProgramInstance`, so it needs no bundler. */
-const code = `() => ({ handle({ type, socket }, { files }) {
-  const connect = (socket) => ({ type: 'socket.connect', socket, ip: '10.96.0.1', port: 443, host: '' })
-  if (type === 'start') return [connect(1), connect(2)]
-  if (type !== 'socket.connected') return []
-  const headers = { authorization: 'Bearer ' + files.get('/var/run/secrets/kubernetes.io/serviceaccount/token').content }
-  return [{ type: 'http.request', socket, method: 'GET', path: '/api/v1/pods?watch=' + (socket === 2), headers }]
-} })`
+/** Defines a program that is written directly against `ProgramInstance`, so that it needs no files and no thread. */
+export function defineScriptedProgram(
+  name: string,
+  hash: string,
+  createHandler: () => ProgramInstance['handle'],
+): Program {
+  const program = { name, hash, nodeVersion: '', source: { root: '', entry: name, alias: {}, aliasRoots: [] } }
+  registerProgram(program, () => ({ isDisposed: false, handle: createHandler(), dispose() {} }))
+  return program
+}
 
-const program: Program = { name: 'watcher.js', hash: 'sample-watcher', code, sourceMap: '' }
+const connect = (socket: number): ProgramEffect => ({
+  type: 'socket.connect',
+  socket,
+  ip: '10.96.0.1',
+  port: 443,
+  host: '',
+})
+
+/** Reads and watches the Kubernetes API. */
+const program = defineScriptedProgram('watcher.js', 'sample-watcher', () => (input, { files }) => {
+  if (input.type === 'start') return [connect(1), connect(2)]
+  if (input.type !== 'socket.connected') return []
+  const { socket } = input
+  const token = files.get('/var/run/secrets/kubernetes.io/serviceaccount/token')?.content
+  const headers = { authorization: `Bearer ${token}` }
+  return [{ type: 'http.request', socket, method: 'GET', path: `/api/v1/pods?watch=${socket === 2}`, headers }]
+})
 
 export const PROGRAM_OPTIONS: ClusterOptionsInput = { nodes: 1, images: [{ image: 'watcher', program }] }
 

@@ -4,7 +4,7 @@ import { nodeProcessMachine } from '#node/workload/node-process/node-process'
 import type { ProcessReport } from '#node/workload/node-process/types'
 import type { Packet, PacketReply } from '#protocol/packet'
 import type { Program } from '#protocol/program'
-import { registerProgram } from '#protocol/program-registry'
+import { toProgramReference } from '#protocol/program-registry'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { createTestPacket, findSentEvent, getPacketOutcome } from '#test/support/packets'
 import { createScriptedProgram } from '#test/support/scripted-program'
@@ -27,7 +27,7 @@ const logger = createScriptedProgram('logger.js', () => {
 
 const start = (program: Program = logger) =>
   startMachine(nodeProcessMachine, {
-    program: registerProgram(program),
+    program: toProgramReference(program),
     pod: 'default/a',
     containerName: 'main',
     source: { ip: '10.244.0.2', firstHop: 'netfilter/host' },

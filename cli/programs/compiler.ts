@@ -1,0 +1,93 @@
+/**
+ * Compiles a program's TypeScript files one at a time, as Node.js loads them. This runs in the simulation's thread, so
+ * that all instances share the results.
+ */
+import { createRequire } from 'node:module'
+import { join, posix, relative, sep } from 'node:path'
+import type * as Esbuild from 'esbuild'
+import { createPathsMatcher } from 'get-tsconfig'
+import type { ProgramSource } from '#protocol/program'
+import { findProject } from '../input/tsconfig.ts'
+import { loadOptionalPeer } from '../optional-peers.ts'
+import type { CompileResult, Compiler, ModuleFormat } from './messages.ts'
+
+interface TypeScript {
+  transpileModule(text: string, options: object): { readonly outputText: string }
+}
+
+/** @throws {InvalidInputError} When a compiler that the project needs is not installed. */
+export async function createCompiler({ root, entry }: ProgramSource, name: string): Promise<Compiler> {
+  const esbuild = await loadOptionalPeer(
+    () => import('esbuild'),
+    `The program ${name} has TypeScript files, which need esbuild.\nRun: npm install --save-dev esbuild`,
+  )
+  const { tsconfig } = findProject(join(root, entry))
+  const compilerOptions = tsconfig?.config.compilerOptions ?? {}
+  const matchPaths = tsconfig && createPathsMatcher(tsconfig)
+  // esbuild cannot write the types that NestJS and TypeORM read at run time.
+  const typeScript = compilerOptions.emitDecoratorMetadata ? await loadTypeScript(root, name) : undefined
+
+  function compile(path: string, text: string, format: ModuleFormat): CompileResult {
+    const result = compileWithEsbuild(esbuild, compilerOptions, { path, text, format })
+    if (typeScript === undefined || 'error' in result) return result
+    return compileWithTypeScript(typeScript, compilerOptions, { path, text, format })
+  }
+
+  const results = new Map<string, CompileResult>()
+  return {
+    compile(...args) {
+      const key = args.join('\0')
+      const result = results.get(key) ?? compile(...args)
+      results.set(key, result)
+      return result
+    },
+    matchPaths: (specifier) => (matchPaths?.(specifier) ?? []).map((path) => relative(root, path).replaceAll(sep, '/')),
+  }
+}
+
+function loadTypeScript(root: string, name: string): Promise<TypeScript> {
+  return loadOptionalPeer(
+    () => createRequire(join(root, 'package.json'))('typescript'),
+    `The program ${name} uses emitDecoratorMetadata, which needs the package typescript. Install that, or load the build output.`,
+  )
+}
+
+interface SourceFile {
+  readonly path: string
+  readonly text: string
+  readonly format: ModuleFormat
+}
+
+function compileWithEsbuild(esbuild: typeof Esbuild, compilerOptions: object, file: SourceFile): CompileResult {
+  try {
+    const { code } = esbuild.transformSync(file.text, {
+      loader: file.path.endsWith('x') ? 'tsx' : 'ts',
+      ...(file.format === 'commonjs' && { format: 'cjs' }),
+      platform: 'node',
+      target: `node${process.versions.node}`,
+      tsconfigRaw: { compilerOptions },
+      sourcefile: posix.basename(file.path),
+      sourcemap: 'inline',
+      sourcesContent: false,
+      logOverride: { 'empty-import-meta': 'error' },
+    })
+    return { code }
+  } catch (error) {
+    const [first] = (error as Partial<Esbuild.TransformFailure>).errors ?? []
+    if (!first?.location) throw error
+    return { error: first.text, place: `${file.path}:${first.location.line}:${first.location.column + 1}` }
+  }
+}
+
+function compileWithTypeScript(typeScript: TypeScript, options: object, file: SourceFile): CompileResult {
+  const compilerOptions = {
+    ...options,
+    module: file.format === 'module' ? 'esnext' : 'commonjs',
+    outDir: undefined,
+    sourceRoot: undefined,
+    sourceMap: false,
+    inlineSourceMap: true,
+  }
+  const fileName = posix.basename(file.path)
+  return { code: typeScript.transpileModule(file.text, { compilerOptions, fileName }).outputText }
+}

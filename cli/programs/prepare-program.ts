@@ -1,0 +1,77 @@
+/** Does the work of `loadProgram`. See docs/decisions/0036-programs-run-in-the-simulation.md. */
+import { existsSync, readFileSync, realpathSync } from 'node:fs'
+import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { Program, ProgramSource } from '#protocol/program'
+import { registerProgram } from '#protocol/program-registry'
+import { InvalidInputError } from '../errors.ts'
+import { isFile } from '../input/confine.ts'
+import { type Compiler, listSourceCandidates, TYPESCRIPT_FILE } from './messages.ts'
+import { hashPackage } from './package-hash.ts'
+import { ProgramThread } from './thread.ts'
+import { provideWorkerFile } from './worker-file.ts'
+
+export interface LoadProgramOptions {
+  /**
+   * Replaces imports, such as `{ stripe: './test/fake-stripe.ts' }`. A key is a package or one of Node's modules. A
+   * value is another such name, or a path relative to the working directory. A replacement may import what it replaces.
+   */
+  readonly alias?: Readonly<Record<string, string>>
+}
+
+let sharedWorkerFile: Promise<string> | undefined
+
+const toRelativePath = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/')
+
+export async function prepareProgram(file: string | URL, options: LoadProgramOptions): Promise<Program> {
+  const path = typeof file === 'string' ? resolve(file) : fileURLToPath(file)
+  const name = toRelativePath('.', path)
+  if (!isFile(path)) throw new InvalidInputError(`Cannot load the program ${name}: there is no such file.`)
+  const source = locateSource(realpathSync(path), name, options)
+  const compiler = await prepareCompiler(source, name)
+  sharedWorkerFile ??= provideWorkerFile()
+  const workerFile = await sharedWorkerFile
+  const program = { name, hash: hashPackage(source), nodeVersion: process.version, source }
+  registerProgram(program, () => new ProgramThread({ name, source, compiler, workerFile }))
+  return program
+}
+
+function findPackageRoot(file: string): string {
+  for (let folder = dirname(file); ; folder = dirname(folder)) {
+    if (existsSync(join(folder, 'package.json'))) return folder
+    if (dirname(folder) === folder) return dirname(file)
+  }
+}
+
+function locateSource(entry: string, name: string, options: LoadProgramOptions): ProgramSource {
+  const root = findPackageRoot(entry)
+  const alias: Record<string, string> = {}
+  const aliasRoots = new Set<string>()
+  for (const [key, target] of Object.entries(options.alias ?? {})) {
+    alias[key] = target
+    if (!target.startsWith('.') && !isAbsolute(target)) continue
+    const file = listSourceCandidates(resolve(target)).find((candidate) => isFile(candidate))
+    if (file === undefined)
+      throw new InvalidInputError(`Cannot load the program ${name}: the alias of ${key}, ${target}, is not a file.`)
+    const path = toRelativePath(root, realpathSync(file))
+    alias[key] = `./${path}`
+    if (path.startsWith('../')) aliasRoots.add(findPackageRoot(realpathSync(file)))
+  }
+  return { root, entry: toRelativePath(root, entry), alias, aliasRoots: [...aliasRoots] }
+}
+
+/** Compiles the entry and the replacements at once, so that a mistake in them is reported before any test runs. */
+async function prepareCompiler(source: ProgramSource, name: string): Promise<Compiler | undefined> {
+  const replacements = Object.values(source.alias).filter((target) => target.startsWith('.'))
+  const paths = [source.entry, ...replacements].filter((path) => TYPESCRIPT_FILE.test(path))
+  if (paths.length === 0) return undefined
+  const { createCompiler } = await import('./compiler.ts')
+  const compiler = await createCompiler(source, name)
+  for (const path of paths) {
+    const file = join(source.root, path)
+    const result = compiler.compile(toRelativePath('.', file), readFileSync(file, 'utf8'), 'module')
+    if ('error' in result)
+      throw new InvalidInputError(`Cannot load the program ${name}:\n  ${result.place}: ${result.error}`)
+  }
+  return compiler
+}
