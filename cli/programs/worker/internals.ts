@@ -1,5 +1,19 @@
 /** Access to Node's internals, which the thread has because it is started with `--expose-internals`. */
 
+export type Method = (...args: unknown[]) => unknown
+
+interface TestBinding {
+  internalBinding<T>(name: string): T
+  readonly primordials: object
+}
+
+interface BuiltinModule {
+  readonly constructor: { readonly map: ReadonlyMap<string, BuiltinModule> }
+  readonly exports: unknown
+  loaded: boolean
+  compileForInternalLoader(): unknown
+}
+
 const { getBuiltinModule } = process
 const replacedNames = new WeakMap<object, Set<string>>()
 
@@ -13,17 +27,58 @@ export function requireBuiltin<T>(id: string): T {
   return exports as T
 }
 
-function loadInternalBinding(): <T>(name: string) => T {
+function loadTestBinding(): TestBinding {
   // The only module that exports `internalBinding` warns as it loads, which would reach the program's log.
   const { emitWarning } = process
   process.emitWarning = () => {}
-  const { internalBinding } = requireBuiltin<{ internalBinding<T>(name: string): T }>('internal/test/binding')
+  const exports = requireBuiltin<TestBinding>('internal/test/binding')
   process.emitWarning = emitWarning
-  return internalBinding
+  return exports
 }
 
+const { internalBinding, primordials } = loadTestBinding()
+
 /** Returns the object through which Node's JavaScript calls one part of its C++, such as `tcp_wrap`. */
-export const getBinding: <T = Record<string, unknown>>(name: string) => T = loadInternalBinding()
+export const getBinding: <T = Record<string, unknown>>(name: string) => T = internalBinding
+
+// The class of Node's own modules is not exposed, but its instances are.
+const builtins = requireBuiltin<{ loadBuiltinModule(id: string): BuiltinModule }>(
+  'internal/modules/helpers',
+).loadBuiltinModule('path').constructor.map
+
+/** Patches one of Node's modules, such as `os`, before anything uses it. A program that never loads it pays nothing. */
+export function whenLoaded<Exports = object>(id: string, patch: (exports: Exports) => void): void {
+  const builtin = builtins.get(id)
+  if (builtin === undefined) return
+  if (builtin.loaded) return patch(builtin.exports as Exports)
+  const load = builtin.compileForInternalLoader
+  builtin.compileForInternalLoader = () => {
+    builtin.compileForInternalLoader = load
+    patch(builtin.compileForInternalLoader() as Exports)
+    return builtin.exports
+  }
+}
+
+/**
+ * Node's modules use frozen copies of JavaScript's built-ins, such as `DateNow`, which no patch reaches. This gives
+ * other copies to the modules that load from now on. It follows `compileForInternalLoader` in Node's realm.js.
+ */
+export function replacePrimordials(ids: readonly string[], members: object): void {
+  const copies = Object.create(primordials, Object.getOwnPropertyDescriptors(members))
+  const { compileFunction } = getBinding<{ compileFunction(id: string): Method }>('builtins')
+  const requireInternal = (id: string) => builtins.get(id)?.compileForInternalLoader()
+  for (const id of ids) {
+    const builtin = builtins.get(id)
+    if (builtin === undefined) continue
+    if (builtin.loaded) throw new Error(`Node.js ${process.version} loads ${id} too early.`)
+    builtin.compileForInternalLoader = () => {
+      if (builtin.loaded) return builtin.exports
+      builtin.loaded = true
+      compileFunction(id)(builtin.exports, requireInternal, builtin, process, internalBinding, copies)
+      return builtin.exports
+    }
+  }
+}
 
 /**
  * Replaces members of one of Node's objects, even read-only ones. A getter in `members` stays a getter.
@@ -46,6 +101,20 @@ export function replaceIfPresent(target: object, members: object): void {
     Object.defineProperty(target, name, { ...descriptor, enumerable, configurable })
     names.add(name)
   }
+}
+
+/** Replaces a method by `wrapper`, which gets the original, bound to the object of the call. */
+export function wrap<Self = unknown>(
+  target: object,
+  name: string,
+  wrapper: (original: Method, args: unknown[], self: Self) => unknown,
+): void {
+  const original: Method = Reflect.get(target, name)
+  replace(target, {
+    [name](this: Self, ...args: unknown[]) {
+      return wrapper(original.bind(this), args, this)
+    },
+  })
 }
 
 export const isReplaced = (target: object, name: string): boolean => replacedNames.get(target)?.has(name) ?? false

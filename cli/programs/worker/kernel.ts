@@ -22,6 +22,7 @@ const ALIAS_ADVICE = 'Replace the module that calls it with the option alias of 
 // These are replaced before the program runs.
 const data: WorkerData = workerData
 const { wait } = Atomics
+const postMessage = data.port.postMessage.bind(data.port)
 const endThread: () => void = Reflect.get(process, 'reallyExit').bind(process, 0)
 
 const handlers = new Map<string, (input: never) => void>()
@@ -50,7 +51,7 @@ function receive<Message>(): Message {
 
 /** Gives the turn to the simulation, and blocks until it answers. */
 export function exchange<Answer>(message: WorkerMessage): Answer {
-  data.port.postMessage(message)
+  postMessage(message)
   Atomics.compareExchange(data.turn, 0, TURN.program, TURN.simulation)
   Atomics.notify(data.turn, 0)
   return receive()

@@ -1,4 +1,7 @@
 /** Finds the line of the program that an error or a call comes from. */
+import { getBinding, requireBuiltin } from './internals.ts'
+
+type FormatStack = (realm: object, error: Error, frames: NodeJS.CallSite[]) => unknown
 
 /** A call can be far below the user's own code, under frames of libraries and of Node. */
 const FRAME_LIMIT = 100
@@ -20,4 +23,18 @@ export function findPlace(stack: string, packageFolder: string): string | undefi
   const places = [...stack.matchAll(SYNTAX_ERROR_HEADING), ...stack.matchAll(FRAME)].map(([, place = '']) => place)
   const place = places.find((each) => !each.includes('/node_modules/')) ?? places[0]
   return place?.startsWith(prefix) ? place.slice(prefix.length) : place
+}
+
+/** Leaves the frames of this runtime out of all stack traces, also for a program's own `Error.prepareStackTrace`. */
+export function installStackTraces(): void {
+  const { setPrepareStackTraceCallback } = getBinding<{ setPrepareStackTraceCallback(format: FormatStack): void }>(
+    'errors',
+  )
+  const { prepareStackTraceCallback } = requireBuiltin<{ prepareStackTraceCallback: FormatStack }>('internal/errors')
+  setPrepareStackTraceCallback((_realm, _error, frames) => frames[0]?.getFileName())
+  const runtimeFile = new Error().stack
+  setPrepareStackTraceCallback((realm, error, frames) => {
+    const visibleFrames = frames.filter((frame) => frame.getFileName() !== runtimeFile)
+    return prepareStackTraceCallback(realm, error, visibleFrames)
+  })
 }

@@ -1,0 +1,38 @@
+/** The entry of a program's thread. It replaces the edge of Node.js, and then runs the program. */
+import { installActors } from './actors.ts'
+import { installClock } from './clock.ts'
+import { installContainment } from './containment.ts'
+import { installCrypto } from './crypto.ts'
+import { installEventLoop, startEventLoop } from './event-loop.ts'
+import { installFiles } from './files/index.ts'
+import { exchange } from './kernel.ts'
+import { installLifecycle } from './lifecycle.ts'
+import { installMetrics } from './metrics.ts'
+import { runMain } from './modules.ts'
+import { installNetwork } from './network/index.ts'
+import { installOs } from './os.ts'
+import { installStackTraces } from './places.ts'
+import { installProcess } from './process.ts'
+import { installRealms } from './realm.ts'
+import { installZlib } from './zlib.ts'
+
+try {
+  // Node's modules copy from the bindings as they load, so the parts that load no module come first.
+  installClock()
+  installMetrics()
+  installOs()
+  installCrypto()
+  installZlib()
+  installRealms()
+  installProcess()
+  installLifecycle()
+  installEventLoop()
+  installActors()
+  installNetwork()
+  installFiles()
+  installContainment()
+  installStackTraces()
+  startEventLoop(runMain)
+} catch (error) {
+  exchange({ type: 'failure', message: error instanceof Error ? error.message : String(error) })
+}

@@ -1,0 +1,133 @@
+/** Makes the thread look like the main thread of a container's process. */
+import { posix } from 'node:path'
+import { Readable, Writable } from 'node:stream'
+import { StringDecoder } from 'node:string_decoder'
+import { getErrno, replace, replaceIfPresent, requireBuiltin, whenLoaded, wrap } from './internals.ts'
+import { emit, packageFolder, reportUnsupported, source, start, throwUnsupported } from './kernel.ts'
+import { readFixed } from './metrics.ts'
+
+const EXEC_PATH = '/usr/local/bin/node'
+
+/**
+ * By module, the calls that start or reach another thread or process, or change the host's process. Refusing them
+ * here, above the bindings, gives the name that the user knows.
+ */
+const UNSUPPORTED_CALLS = {
+  child_process: ['exec', 'execFile', 'execFileSync', 'execSync', 'fork', 'spawn', 'spawnSync'],
+  cluster: ['fork'],
+  module: ['register'],
+  worker_threads: ['Worker', 'BroadcastChannel', 'postMessageToThread'],
+}
+const UNSUPPORTED_PROCESS_CALLS = ['execve', 'initgroups', 'setegid', 'seteuid', 'setgid', 'setgroups', 'setuid']
+
+const warnings = new Set<string>()
+let cwd = start.cwd
+let umask = 0o22
+
+export function installProcess(): void {
+  Object.assign(process.env, start.env)
+  replace(process, {
+    stdin: createInput(),
+    stdout: createOutput('stdout', 1),
+    stderr: createOutput('stderr', 2),
+    _rawDebug: console.error,
+    pid: start.pid,
+    ppid: start.pid === 1 ? 0 : 1,
+    title: 'node',
+    argv: [EXEC_PATH, start.script ?? posix.join(packageFolder, source.entry), ...start.args],
+    execArgv: [],
+    execPath: EXEC_PATH,
+    cwd: () => cwd,
+    chdir: changeDirectory,
+    umask: setUmask,
+  })
+  // Windows has no users and groups of this kind.
+  replaceIfPresent(process, {
+    getuid: () => start.uid,
+    geteuid: () => start.uid,
+    getgid: readFixed('process.getgid', start.uid),
+    getegid: readFixed('process.getegid', start.uid),
+    getgroups: readFixed('process.getgroups', [start.uid]),
+  })
+  whenLoaded('worker_threads', (threads: object) =>
+    replace(threads, { isMainThread: true, threadId: 0, parentPort: null, workerData: null, resourceLimits: {} }),
+  )
+  for (const [id, names] of Object.entries(UNSUPPORTED_CALLS))
+    whenLoaded(id, (exports: object) => refuse(exports, id, names))
+  refuse(process, 'process', UNSUPPORTED_PROCESS_CALLS)
+  refuse(globalThis, 'worker_threads', ['BroadcastChannel'])
+  installWarnings()
+}
+
+function refuse(target: object, prefix: string, names: readonly string[]): void {
+  for (const name of names) {
+    // Unlike an arrow function, this can be extended and called with `new`.
+    function refused(): never {
+      throwUnsupported(`${prefix}.${name}`)
+    }
+    replaceIfPresent(target, { [name]: refused })
+  }
+}
+
+function createInput(): Readable {
+  const input = new Readable({
+    read() {
+      this.push(start.stdin)
+      this.push(null)
+    },
+  })
+  return Object.assign(input, { fd: 0, ref: () => input, unref: () => input })
+}
+
+function createOutput(stream: 'stdout' | 'stderr', fd: number): Writable {
+  const decoder = new StringDecoder()
+  const output = new Writable({
+    write(bytes, _encoding, done) {
+      emit({ type: 'output', stream, text: decoder.write(bytes) })
+      done()
+    },
+    // As in Node, the standard streams cannot be closed.
+    destroy(error, done) {
+      done(error)
+      Reflect.get(this, '_undestroy').call(this)
+    },
+  })
+  return Object.assign(output, { fd, _isStdio: true, ref: () => output, unref: () => output })
+}
+
+function changeDirectory(directory: string): void {
+  const path = posix.resolve(cwd, directory)
+  const stats = requireBuiltin<typeof import('node:fs')>('fs').statSync(path, { throwIfNoEntry: false })
+  if (!stats?.isDirectory()) {
+    const errno = getErrno(stats === undefined ? 'ENOENT' : 'ENOTDIR')
+    const { UVException } = requireBuiltin<{ UVException: new (fields: object) => Error }>('internal/errors')
+    throw new UVException({ errno, syscall: 'chdir', path: cwd, dest: directory })
+  }
+  cwd = path
+}
+
+function setUmask(mask: string | number = umask): number {
+  const previous = umask
+  umask = typeof mask === 'string' ? Number.parseInt(mask, 8) : mask
+  return previous
+}
+
+/** A stand-in reports its limits as warnings. The event `warning` would be too late for one that then exits. */
+function installWarnings(): void {
+  // Node added the listener that prints warnings before it had the pod's environment.
+  if (start.env['NODE_NO_WARNINGS'] === '1') process.removeAllListeners('warning')
+  wrap(process, 'emitWarning', (emitWarning, args) => {
+    emitWarning(...args)
+    const { message, code } = readWarning(args)
+    if (warnings.has(`${code} ${message}`)) return
+    warnings.add(`${code} ${message}`)
+    if (code === 'ORRERY_NOT_SIMULATED') reportUnsupported(message)
+    if (code === 'ORRERY_WARNING') emit({ type: 'warning', text: message })
+  })
+}
+
+/** The arguments are an error, a text with options, or a text with a type and a code. */
+function readWarning([warning, options, code]: unknown[]): { message: string; code?: unknown } {
+  if (warning instanceof Error) return warning
+  return { message: String(warning), code: Object(options).code ?? code }
+}
