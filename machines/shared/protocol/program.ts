@@ -99,6 +99,13 @@ export interface SocketEndpoints {
   readonly remotePort: number
 }
 
+/** The socket options `TCP_KEEPIDLE`, `TCP_KEEPINTVL` and `TCP_KEEPCNT` of tcp(7). */
+export interface KeepAlive {
+  readonly idleMs: number
+  readonly intervalMs: number
+  readonly count: number
+}
+
 /** The messages on an open connection. Each arrives as an input, and leaves as an effect, in order. */
 export type SocketMessage = { readonly socket: SocketId } & (
   | { readonly type: 'socket.data'; readonly bytes: Bytes }
@@ -106,10 +113,16 @@ export type SocketMessage = { readonly socket: SocketId } & (
   | { readonly type: 'socket.end' }
   /** The sender has aborted the connection (RST). */
   | { readonly type: 'socket.reset' }
-  | ({ readonly type: 'http.request'; readonly method: string; readonly path: string } & HttpMessage)
+  /** With `acceptsPartial`, the client is a program behind a proxy, and can take a partial response. */
+  | ({
+      readonly type: 'http.request'
+      readonly method: string
+      readonly path: string
+      readonly acceptsPartial?: true
+    } & HttpMessage)
   /**
    * `body` is undefined if the server has none to give, as a profile. With `isPartial`, as for a watch, `socket.data`
-   * continues the body, and `socket.end` ends it.
+   * continues the body, and `socket.end` ends it. After the status 101, they carry the new protocol in both directions.
    */
   | ({ readonly type: 'http.response'; readonly status: number; readonly isPartial?: true } & HttpMessage)
 )
@@ -176,6 +189,8 @@ export type ProgramEffect =
     }
   /** The program has closed the socket, after `socket.end` or `socket.reset`. Data that still arrives is answered with a reset. */
   | { readonly type: 'socket.close'; readonly socket: SocketId }
+  /** Sets the keep-alive probes of an open connection. Undefined turns them off. */
+  | { readonly type: 'socket.keepAlive'; readonly socket: SocketId; readonly keepAlive: KeepAlive | undefined }
   | SocketMessage
   /** The program did something that is not simulated, which makes the test inconclusive even if it catches the error. */
   | { readonly type: 'unsupported'; readonly call: string; readonly place: string }

@@ -106,6 +106,8 @@ function applyEffect(step: ProcessStep, effect: ProgramEffect): unknown {
       return queryDns(step, effect)
     case 'socket.connect':
       return connect(step, effect)
+    case 'socket.keepAlive':
+      return undefined
     case 'socket.close':
       return closeSocket(step, effect.socket)
     case 'unsupported':

@@ -1,0 +1,61 @@
+/** Carries the bytes of a socket to another program, as they are. */
+import type { Bytes, SocketId, SocketMessage } from '#protocol/program'
+import { emit } from '../kernel.ts'
+
+/** The socket, as its transport sees it. */
+export interface Receiver {
+  onData(bytes: Bytes): void
+  /** The next data is the response for `path`, whose empty body stands for one that the server cannot give. */
+  onUnknownBody(path: string): void
+  /** The peer will never answer, so the program must not be waiting for that. */
+  onUnanswerable(): void
+}
+
+/** What the stand-in for a TLS handshake carries: the extensions ALPN and SNI. */
+export interface Hello {
+  readonly protocols: readonly string[]
+  readonly servername?: string | undefined
+}
+
+/** A hello is one line that starts like a handshake record, and so is not valid HTTP. */
+const HELLO_PREFIX = '\x16\x03\x01'
+
+export class Transport {
+  protected readonly socket: SocketId
+  protected readonly receiver: Receiver
+  #onHello: ((hello: Hello | undefined) => void) | undefined
+
+  constructor(socket: SocketId, receiver: Receiver) {
+    this.socket = socket
+    this.receiver = receiver
+  }
+
+  sendHello(hello: Hello): void {
+    this.write(Buffer.from(`${HELLO_PREFIX}${JSON.stringify(hello)}\n`))
+  }
+
+  /** The callback gets undefined if the peer does not use TLS. */
+  awaitHello(onHello: (hello: Hello | undefined) => void): void {
+    this.#onHello = onHello
+  }
+
+  write(bytes: Buffer): void {
+    emit({ type: 'socket.data', socket: this.socket, bytes: bytes.toString('latin1') })
+  }
+
+  end(): void {
+    emit({ type: 'socket.end', socket: this.socket })
+  }
+
+  receive(message: SocketMessage): void {
+    if (message.type !== 'socket.data') return
+    const { bytes } = message
+    const onHello = this.#onHello
+    if (onHello === undefined) return this.receiver.onData(bytes)
+    this.#onHello = undefined
+    if (!bytes.startsWith(`${HELLO_PREFIX}{`)) return onHello(undefined)
+    const lineEnd = bytes.indexOf('\n')
+    this.receiver.onData(bytes.slice(lineEnd + 1))
+    onHello(JSON.parse(bytes.slice(HELLO_PREFIX.length, lineEnd)))
+  }
+}
