@@ -3,6 +3,7 @@
  * is stored only if it was created explicitly; otherwise it is implied by the files in it.
  */
 import { SortedMap } from '#runtime/sorted-map'
+import type { FileBlocks } from './file-blocks.ts'
 
 export interface FileEntry {
   readonly kind: 'file' | 'directory'
@@ -11,6 +12,10 @@ export interface FileEntry {
   readonly size: number
   /** The permission bits. `getFileMode` supplies the default. */
   readonly mode?: number
+  /** Binary or very long data that a program wrote. `content` is then empty, so scripts know only the size. */
+  readonly blocks?: FileBlocks
+  /** When a program last changed the file, on the wall clock. */
+  readonly modifiedMs?: number
 }
 export interface MountedVolume {
   readonly path: string

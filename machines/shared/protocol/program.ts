@@ -63,21 +63,39 @@ export interface ProgramSystem {
 
 /** The container's files and volumes. Paths are absolute and normalized. */
 export interface ProgramFiles {
-  get(path: string): ProgramFileEntry | undefined
+  stat(path: string): ProgramFileStatus | undefined
   list(directory: string): readonly string[]
-  /** Writes an entry, or removes it. Returns Node's error code if that is not allowed. */
-  set(path: string, entry: ProgramFileEntry | undefined): 'EROFS' | 'EBUSY' | undefined
-  /** Returns the path at which the volume that contains `path` is mounted, if any. */
-  findMount(path: string): string | undefined
+  /** Returns up to `length` bytes, or undefined if the file is gone or only its size is known. */
+  read(path: string, position: number, length: number): Uint8Array | undefined
+  /** `atMs` is the time on the wall clock. Returns why the change was not made, if it was not. */
+  change(path: string, change: ProgramFileChange, atMs: number): 'EROFS' | 'EBUSY' | 'unknown-content' | undefined
   /** Notes that the program takes a path to be absent. That is an assumption if the real image may have it. */
   reportMissing(path: string): void
 }
 
-export interface ProgramFileEntry {
+export interface ProgramFileStatus {
   readonly kind: 'file' | 'directory'
-  /** Text. The program's side encodes bytes that are not UTF-8 without loss. */
-  readonly content: string
+  /** In bytes. */
+  readonly size: number
+  /** The permission bits. */
+  readonly mode: number
+  /** When a program last changed the file. Other writers leave no time, so their files have a `contentHash`. */
+  readonly modifiedMs?: number | undefined
+  readonly contentHash?: number | undefined
+  /** The path at which the volume that contains the file is mounted. */
+  readonly mount?: string | undefined
 }
+
+export type ProgramFileChange =
+  | { readonly type: 'create'; readonly kind: 'file' | 'directory'; readonly mode: number }
+  | { readonly type: 'write'; readonly position: number; readonly bytes: Uint8Array }
+  | { readonly type: 'truncate'; readonly size: number }
+  | { readonly type: 'attributes'; readonly attributes: { readonly mode?: number; readonly modifiedMs?: number } }
+  /** Copies one entry with its attributes, but not the children of a directory. */
+  | { readonly type: 'copy'; readonly from: string }
+  | { readonly type: 'remove' }
+  /** Changes nothing, and only finds out whether the path is writable. */
+  | { readonly type: 'check' }
 
 /** Bytes as text with one character for each, as in the encoding `latin1`. */
 export type Bytes = string

@@ -1,0 +1,56 @@
+/** The only access to the host's disk, which is to read. */
+import { constants } from 'node:fs'
+import { getBinding } from '../internals.ts'
+
+interface HostCalls {
+  lstat(path: string, isBigInt: false, request: undefined, mustExist: false): Float64Array | undefined
+  realpath(path: string, encoding: 'utf8'): string
+  readdir(path: string, encoding: 'utf8', hasTypes: false): string[]
+  open(path: string, flags: number, mode: number): number
+  read(fd: number, target: Uint8Array, offset: number, length: number, position: number): number
+  close(fd: number): void
+}
+
+/** A copy of the binding from before its members are replaced. `node:fs` itself leads to the container's files. */
+const host = { ...getBinding<HostCalls>('fs') }
+
+const KINDS = new Map<number, 'file' | 'directory' | 'link'>([
+  [constants.S_IFREG, 'file'],
+  [constants.S_IFDIR, 'directory'],
+  [constants.S_IFLNK, 'link'],
+])
+
+/** The host's errors name its paths, so none may reach the program. */
+function attempt<Result>(call: () => Result): Result | undefined {
+  try {
+    return call()
+  } catch {
+    return undefined
+  }
+}
+
+/** Does not follow a link. Devices, sockets and pipes count as absent. */
+export function statOnHost(path: string) {
+  const values = attempt(() => host.lstat(path, false, undefined, false))
+  if (values === undefined) return undefined
+  const { 1: mode = 0, 8: size = 0 } = values
+  const kind = KINDS.get(mode & constants.S_IFMT)
+  return kind && { kind, size }
+}
+
+export const resolveOnHost = (path: string): string | undefined => attempt(() => host.realpath(path, 'utf8'))
+
+export const listOnHost = (path: string): string[] => attempt(() => host.readdir(path, 'utf8', false)) ?? []
+
+export function readOnHost(path: string, position: number, length: number): Uint8Array | undefined {
+  if (length <= 0) return new Uint8Array()
+  return attempt(() => {
+    const fd = host.open(path, constants.O_RDONLY, 0)
+    try {
+      const bytes = new Uint8Array(length)
+      return bytes.subarray(0, host.read(fd, bytes, 0, length, position))
+    } finally {
+      host.close(fd)
+    }
+  })
+}

@@ -1,0 +1,122 @@
+/** What Node's module loaders look up in C++, past `fs`. The originals are in src/node_file.cc and src/node_modules.cc. */
+import { posix } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { evaluateBuiltinAgain, getBinding, replace, replaceIfPresent, requireBuiltin } from '../internals.ts'
+import { toBuffer } from './requests.ts'
+import { locate, readBytes, reportWithheld, requireEntry } from './tree.ts'
+
+/** The name, main, type, imports, exports and path of a `package.json`. */
+type PackageConfig = readonly (string | undefined)[]
+
+const MODULE_STAT = { file: 0, directory: 1, missing: -2 }
+/** `legacyMainResolve` answers with an index into these two lists, one after the other. */
+const MAIN_SUFFIXES = ['', '.js', '.json', '.node', '/index.js', '/index.json', '/index.node']
+const INDEX_FILES = ['index.js', 'index.json', 'index.node']
+
+const packageConfigs = new Map<string, PackageConfig>()
+
+const toPath = (pathOrUrl: string): string => (pathOrUrl.startsWith('file:') ? fileURLToPath(pathOrUrl) : pathOrUrl)
+
+/** Some releases of Node 22 pass a receiver before the path. */
+function statModule(...args: unknown[]): number {
+  const location = locate(args.at(-1) as string)
+  reportWithheld(location)
+  if (location.entry === undefined) return MODULE_STAT.missing
+  return location.entry.kind === 'directory' ? MODULE_STAT.directory : MODULE_STAT.file
+}
+
+function readText(path: string): string | undefined {
+  const location = locate(path)
+  if (location.entry?.kind !== 'file') return undefined
+  return toBuffer(readBytes(requireEntry(location))).toString().replace(/^\ufeff/, '')
+}
+
+function resolveLegacyMain(location: string, main: string | undefined, base: string | undefined): number {
+  // Node 20 passes the URL of package.json, and later versions the path of its folder.
+  const folder = location.startsWith('file:') ? posix.dirname(toPath(location)) : location
+  const candidates = [...MAIN_SUFFIXES.map((suffix) => main && main + suffix), ...INDEX_FILES]
+  const index = candidates.findIndex((name) => name && statModule(posix.resolve(folder, name)) === MODULE_STAT.file)
+  if (index >= 0) return index
+  const message = `Cannot find package '${posix.resolve(folder, main ?? 'index.js')}' imported from ${toPath(base ?? '<base unknown>')}`
+  throw Object.assign(new Error(message), { code: 'ERR_MODULE_NOT_FOUND' })
+}
+
+function parsePackageConfig(text: string, path: string): PackageConfig {
+  const keepString = (value: unknown) => (typeof value === 'string' ? value : undefined)
+  const serialize = (value: unknown) => (value instanceof Object ? JSON.stringify(value) : keepString(value))
+  try {
+    const json = JSON.parse(text) as Record<'name' | 'main' | 'type' | 'imports' | 'exports', unknown>
+    const type = json.type === 'module' || json.type === 'commonjs' ? json.type : 'none'
+    return [keepString(json.name), keepString(json.main), type, serialize(json.imports), serialize(json.exports), path]
+  } catch {
+    throw Object.assign(new Error(`Invalid package config ${path}.`), { code: 'ERR_INVALID_PACKAGE_CONFIG' })
+  }
+}
+
+function readPackageConfig(path: string): PackageConfig | undefined {
+  const text = packageConfigs.has(path) ? undefined : readText(path)
+  if (text !== undefined) packageConfigs.set(path, parsePackageConfig(text, path))
+  return packageConfigs.get(path)
+}
+
+/** Returns the nearest `package.json` above a file, or else the path at which the search ended. */
+function findPackageScope(pathOrUrl: string): PackageConfig | string {
+  const file = toPath(pathOrUrl)
+  for (let folder = file.endsWith('/') ? file : posix.dirname(file); ; folder = posix.dirname(folder)) {
+    const path = posix.join(folder, 'package.json')
+    if (posix.basename(folder) === 'node_modules') return path
+    const config = readPackageConfig(path)
+    if (config !== undefined || folder === posix.dirname(folder)) return config ?? path
+  }
+}
+
+function findPackageConfig(pathOrUrl: string): PackageConfig | undefined {
+  const scope = findPackageScope(pathOrUrl)
+  return typeof scope === 'string' ? undefined : scope
+}
+
+function findPackageType(pathOrUrl: string): string | undefined {
+  const type = findPackageConfig(pathOrUrl)?.[2]
+  return type === 'none' ? undefined : type
+}
+
+/** Node 20 parses `package.json` in JavaScript. Its CommonJS loader has copied the binding's members already. */
+function redirectNode20Loader(Module: object): void {
+  replace(getBinding('fs'), { internalModuleReadJSON: (path: string) => [readText(path), true] })
+  const readerId = 'internal/modules/package_json_reader'
+  const reader = evaluateBuiltinAgain<{ readPackage: unknown }>(readerId)
+  Object.assign(requireBuiltin<object>(readerId), reader)
+  // These two setters would tell the program that they are experimental.
+  const { emitWarning } = process
+  process.emitWarning = () => undefined
+  Object.assign(Module, { _stat: statModule, _readPackage: reader.readPackage })
+  process.emitWarning = emitWarning
+}
+
+function redirectPackageReaders(Module: object): void {
+  const binding = getBinding<object>('modules')
+  replace(binding, {
+    readPackageJSON: readPackageConfig,
+    getPackageScopeConfig: findPackageScope,
+    getNearestParentPackageJSONType: findPackageType,
+  })
+  replaceIfPresent(binding, { getNearestParentPackageJSON: findPackageConfig, getPackageType: findPackageType })
+  // This module has started the thread, and so has copied a member of the binding already.
+  const runnerId = 'internal/modules/run_main'
+  const runner = evaluateBuiltinAgain<{ executeUserEntryPoint: unknown }>(runnerId)
+  Object.assign(requireBuiltin<object>(runnerId), runner)
+  replace(Module, { runMain: runner.executeUserEntryPoint })
+}
+
+export function installModuleLookups(): void {
+  const binding = getBinding<object>('fs')
+  replace(binding, {
+    internalModuleStat: statModule,
+    legacyMainResolve: resolveLegacyMain,
+    getFormatOfExtensionlessFile: (path: string) => Number(readText(path)?.startsWith('\0asm') ?? false),
+  })
+  // The public `node:module` would load the resolver of ES modules, which a CommonJS program may never need.
+  const { Module } = requireBuiltin<{ Module: object }>('internal/modules/cjs/loader')
+  if ('internalModuleReadJSON' in binding) redirectNode20Loader(Module)
+  else redirectPackageReaders(Module)
+}
