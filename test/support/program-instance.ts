@@ -3,6 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { type LoadProgramOptions, loadProgram } from '#cli/programs/load-program'
+import { emptyFileSystem } from '#machines/node/workload/files'
+import { openProgramFiles } from '#machines/node/workload/node-process/files'
 import type { Program, ProgramEffect, ProgramFiles, ProgramInput, ProgramInstance } from '#protocol/program'
 import { requireProgram } from '#protocol/program-registry'
 
@@ -26,26 +28,10 @@ export async function loadSource(source: string | Record<string, string>, option
   return loadProgram(join(folder, files[0]?.[0] ?? ''), options)
 }
 
-function createMemoryFiles(): ProgramFiles {
-  const entries = new Map<string, ReturnType<ProgramFiles['get']>>(
-    ['/', '/tmp'].map((path) => [path, { kind: 'directory', content: '' }]),
-  )
-  return {
-    get: (path) => entries.get(path),
-    findMount: () => undefined,
-    reportMissing: () => undefined,
-    list: (directory) =>
-      [...entries.keys()]
-        .filter((path) => path !== '/' && (path.slice(0, path.lastIndexOf('/')) || '/') === directory)
-        .map((path) => path.slice(path.lastIndexOf('/') + 1)),
-    set: (path, entry) => void (entry === undefined ? entries.delete(path) : entries.set(path, entry)),
-  }
-}
-
 export class DrivenProgram {
   /** Every effect so far. */
   readonly effects: ProgramEffect[] = []
-  readonly files = createMemoryFiles()
+  readonly files: ProgramFiles = openProgramFiles(emptyFileSystem).files
   nowMs = 0
   private readonly instance: ProgramInstance
 

@@ -59,14 +59,26 @@ export function whenLoaded<Exports = object>(id: string, patch: (exports: Export
   }
 }
 
+/** Follows `compileForInternalLoader` in Node's realm.js. */
+function evaluateBuiltin(id: string, module: { readonly exports: unknown }, builtIns: object): void {
+  const { compileFunction } = getBinding<{ compileFunction(id: string): Method }>('builtins')
+  const requireInternal = (name: string) => builtins.get(name)?.compileForInternalLoader()
+  compileFunction(id)(module.exports, requireInternal, module, process, internalBinding, builtIns)
+}
+
+/** Returns a second instance of a module that copied members of a binding before they were replaced. */
+export function evaluateBuiltinAgain<T>(id: string): T {
+  const module = { exports: {} }
+  evaluateBuiltin(id, module, primordials)
+  return module.exports as T
+}
+
 /**
  * Node's modules use frozen copies of JavaScript's built-ins, such as `DateNow`, which no patch reaches. This gives
- * other copies to the modules that load from now on. It follows `compileForInternalLoader` in Node's realm.js.
+ * other copies to the modules that load from now on.
  */
 export function replacePrimordials(ids: readonly string[], members: object): void {
   const copies = Object.create(primordials, Object.getOwnPropertyDescriptors(members))
-  const { compileFunction } = getBinding<{ compileFunction(id: string): Method }>('builtins')
-  const requireInternal = (id: string) => builtins.get(id)?.compileForInternalLoader()
   for (const id of ids) {
     const builtin = builtins.get(id)
     if (builtin === undefined) continue
@@ -74,7 +86,7 @@ export function replacePrimordials(ids: readonly string[], members: object): voi
     builtin.compileForInternalLoader = () => {
       if (builtin.loaded) return builtin.exports
       builtin.loaded = true
-      compileFunction(id)(builtin.exports, requireInternal, builtin, process, internalBinding, copies)
+      evaluateBuiltin(id, builtin, copies)
       return builtin.exports
     }
   }

@@ -28,6 +28,7 @@ const endThread: () => void = Reflect.get(process, 'reallyExit').bind(process, 0
 const handlers = new Map<string, (input: never) => void>()
 const assumptions = new Set<string>()
 let effects: ProgramEffect[] = []
+let inputCount = 1
 let current = receive<InputMessage>()
 
 export const source: ProgramSource = data.source
@@ -61,6 +62,7 @@ export function exchange<Answer>(message: WorkerMessage): Answer {
 export function waitForInput(): ProgramInput {
   current = exchange({ type: 'effects', effects })
   effects = []
+  inputCount++
   return current.input
 }
 
@@ -83,10 +85,10 @@ export function onInput<Type extends ProgramInput['type']>(type: Type, handler: 
 export const dispatchInput = (input: ProgramInput): void => handlers.get(input.type)?.(input as never)
 
 export const files: ProgramFiles = {
-  get: (...args) => exchange({ type: 'files', method: 'get', args }),
+  stat: (...args) => exchange({ type: 'files', method: 'stat', args }),
   list: (...args) => exchange({ type: 'files', method: 'list', args }),
-  set: (...args) => exchange({ type: 'files', method: 'set', args }),
-  findMount: (...args) => exchange({ type: 'files', method: 'findMount', args }),
+  read: (...args) => exchange({ type: 'files', method: 'read', args }),
+  change: (...args) => exchange({ type: 'files', method: 'change', args }),
   reportMissing: (...args) => exchange({ type: 'files', method: 'reportMissing', args }),
 }
 
@@ -110,6 +112,8 @@ export function queueClose(callback: () => void): void {
 
 /** The time since the start. It is rounded to microseconds, so that a timer is due at the time that it asked for. */
 export const getUptimeMs = (): number => Math.round((current.monotonicMs - startMonotonicMs) * 1000) / 1000
+
+export const getInputCount = (): number => inputCount
 
 export const getWallClockMs = (): number => current.wallClockMs
 

@@ -1,5 +1,4 @@
 /** Teaches both of Node's module loaders `alias` and TypeScript. JavaScript files always run as they are written. */
-import { createRequire, isBuiltin } from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { ModuleFormat } from '../messages.ts'
 import { replace, requireBuiltin } from './internals.ts'
@@ -21,15 +20,18 @@ type NextHook = (specifier: string, context: HookContext) => object
 type Hook = (specifier: string, context: HookContext, next: NextHook) => object
 type CommonJsStep = (specifier: string, parent: CommonJsModule | null, ...others: unknown[]) => unknown
 
-interface ModuleApi {
+interface ModuleApi extends Pick<typeof import('node:module'), 'createRequire' | 'isBuiltin'> {
   readonly _extensions: Record<string, (module: CommonJsModule, path: string) => void>
   readonly _load: CommonJsStep
   readonly _resolveFilename: CommonJsStep
   readonly registerHooks?: (hooks: { resolve: Hook; load: Hook }) => void
 }
 
+/** An import would load Node's resolver before the bindings that it copies from are replaced. */
+const getModuleApi = () => requireBuiltin<ModuleApi>('node:module')
+
 export function installModuleHooks(): void {
-  const api = requireBuiltin<ModuleApi>('node:module')
+  const api = getModuleApi()
   if (hasCompiler) process.setSourceMapsEnabled(true)
   hookRequire(api)
   if (api.registerHooks) api.registerHooks({ resolve: resolveImport, load: loadImport })
@@ -49,7 +51,7 @@ function findAlias(specifier: string, importer: string): string | undefined {
 function redirect(specifier: string, importer: string): string {
   const alias = findAlias(specifier, importer)
   if (alias !== undefined) return alias
-  if (isBuiltin(specifier)) return specifier
+  if (getModuleApi().isBuiltin(specifier)) return specifier
   return findSourceFile(specifier, importer) ?? specifier
 }
 
@@ -92,7 +94,7 @@ const loadImport: Hook = (url, context, next) => {
 
 /** Node would give CommonJS code from a hook a reduced `require`, so an ES module passes on the file's exports. */
 function renderReexports(path: string): string {
-  const names = Object.keys(createRequire(path)(path) ?? {}).filter((name) => name !== 'default')
+  const names = Object.keys(getModuleApi().createRequire(path)(path) ?? {}).filter((name) => name !== 'default')
   const quotedNames = names.map((name) => JSON.stringify(name))
   return [
     `const all = process.getBuiltinModule('module').createRequire(import.meta.url)(import.meta.filename)`,

@@ -1,8 +1,9 @@
 /** Finds and compiles TypeScript files as the project's own build would. The compiler is in the simulation's thread. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
-import { posix } from 'node:path'
+import { join, posix } from 'node:path'
 import { type Compiler, listSourceCandidates, type ModuleFormat, TYPESCRIPT_FILE } from '../messages.ts'
-import { exchange, hasCompiler, packageFolder } from './kernel.ts'
+import { exposeHostFile } from './files/image.ts'
+import { exchange, hasCompiler, packageFolder, source } from './kernel.ts'
 
 const compiler: Compiler = {
   compile: (...args) => exchange({ type: 'compiler', method: 'compile', args }),
@@ -48,4 +49,4 @@ export function findSourceFile(specifier: string, importer: string): string | un
 }
 
 /** Returns the container's path for one that is relative to the package on the host. */
-export const toPackagePath = (path: string): string => posix.join(packageFolder, path)
+export const toPackagePath = (path: string): string => exposeHostFile(join(source.root, path))

@@ -6,8 +6,7 @@
  * differently. Every other way to it is a link. So modules resolve as on the host, and no path names a host's folder.
  */
 import { basename, dirname, join, posix, sep } from 'node:path'
-import { DEFAULT_PACKAGE_FOLDER } from '#protocol/program'
-import { source, start } from '../kernel.ts'
+import { packageFolder, source, start } from '../kernel.ts'
 import { listOnHost, resolveOnHost, statOnHost } from './host-disk.ts'
 
 export interface ImageEntry {
@@ -27,12 +26,10 @@ const EMPTY_DIRECTORY: ImageEntry = { kind: 'directory', size: 0 }
 const entries = new Map<string, ImageEntry | undefined>()
 /** The container's path of each package that has been placed, by its real path on the host. */
 const placements = new Map<string, string>()
-/** The host's files that the user has named. They are readable even in a hidden folder, such as `.output`. */
-const namedFiles: string[] = []
+/** The host's files that the user has named, and their folders. They are readable even if hidden, as `.output` is. */
+const namedPaths = new Set<string>()
 /** The container's paths of what the host has, but the program may not see. */
 export const withheldPaths = new Set<string>()
-
-export const getPackageFolder = (): string => start.packageFolder ?? DEFAULT_PACKAGE_FOLDER
 
 /** Returns a path on the host, and then each folder above it. */
 function listAncestors(path: string): string[] {
@@ -68,7 +65,7 @@ function findDependency(path: string, searchFolders: readonly string[]): ImageEn
   const hostPath = nearest && resolveOnHost(nearest)
   if (hostPath === undefined) return undefined
   // This lookup places the dependency at the top, if the package resolves the same one.
-  const topPath = posix.join(getPackageFolder(), path.slice(path.lastIndexOf(`/${MODULES}/`)))
+  const topPath = posix.join(packageFolder, path.slice(path.lastIndexOf(`/${MODULES}/`)))
   if (topPath !== path) findImageEntry(topPath)
   const knownPath = findContainerPath(hostPath)
   if (knownPath === undefined) placements.set(hostPath, path)
@@ -80,8 +77,11 @@ function findDependency(path: string, searchFolders: readonly string[]): ImageEn
 function isWithheld(hostPath: string): boolean {
   const name = basename(hostPath)
   if (!name.startsWith('.') && name !== 'orrery-results') return false
-  const isInstalled = hostPath.replace(source.root + sep, '').split(sep).includes(MODULES)
-  return !isInstalled && !namedFiles.some((file) => listAncestors(file).includes(hostPath))
+  const isInstalled = hostPath
+    .replace(source.root + sep, '')
+    .split(sep)
+    .includes(MODULES)
+  return !isInstalled && !namedPaths.has(hostPath)
 }
 
 function findChild(path: string, hostFolder: string): ImageEntry | undefined {
@@ -138,17 +138,17 @@ function placePackage(hostFolder: string, path: string): void {
 
 /** Returns the container's path of a file that the user has named, and adds its package to the image if necessary. */
 export function exposeHostFile(hostPath: string): string {
-  namedFiles.push(hostPath)
+  for (const path of listAncestors(hostPath)) namedPaths.add(path)
   if (findContainerPath(hostPath) === undefined) {
     const root = listAncestors(hostPath).find((folder) => statOnHost(join(folder, 'package.json')) !== undefined)
-    placePackage(root ?? dirname(hostPath), posix.join(getPackageFolder(), `.linked-${placements.size}`))
+    placePackage(root ?? dirname(hostPath), posix.join(packageFolder, `.linked-${placements.size}`))
   }
   return findContainerPath(hostPath) as string
 }
 
 export function createImage(): void {
   entries.set('/', EMPTY_DIRECTORY)
-  placePackage(source.root, getPackageFolder())
+  placePackage(source.root, packageFolder)
   exposeHostFile(join(source.root, source.entry))
   // The container runtime creates the working directory.
   addDirectory(start.cwd)

@@ -1,7 +1,8 @@
 /** What Node's module loaders look up in C++, past `fs`. The originals are in src/node_file.cc and src/node_modules.cc. */
 import { posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { evaluateBuiltinAgain, getBinding, replace, replaceIfPresent, requireBuiltin } from '../internals.ts'
+import { evaluateBuiltinAgain, getBinding, replace, replaceIfPresent, requireBuiltin, wrap } from '../internals.ts'
+import { throwUnsupported } from '../kernel.ts'
 import { toBuffer } from './requests.ts'
 import { locate, readBytes, reportWithheld, requireEntry } from './tree.ts'
 
@@ -28,7 +29,9 @@ function statModule(...args: unknown[]): number {
 function readText(path: string): string | undefined {
   const location = locate(path)
   if (location.entry?.kind !== 'file') return undefined
-  return toBuffer(readBytes(requireEntry(location))).toString().replace(/^\ufeff/, '')
+  return toBuffer(readBytes(requireEntry(location)))
+    .toString()
+    .replace(/^\ufeff/, '')
 }
 
 function resolveLegacyMain(location: string, main: string | undefined, base: string | undefined): number {
@@ -116,7 +119,13 @@ export function installModuleLookups(): void {
     getFormatOfExtensionlessFile: (path: string) => Number(readText(path)?.startsWith('\0asm') ?? false),
   })
   // The public `node:module` would load the resolver of ES modules, which a CommonJS program may never need.
-  const { Module } = requireBuiltin<{ Module: object }>('internal/modules/cjs/loader')
+  const { Module } = requireBuiltin<{ Module: { _initPaths(): void } }>('internal/modules/cjs/loader')
   if ('internalModuleReadJSON' in binding) redirectNode20Loader(Module)
   else redirectPackageReaders(Module)
+  // The global folders were derived from the host's `process.execPath`, and without the container's `NODE_PATH`.
+  Module._initPaths()
+  wrap(process, 'dlopen', (dlopen, [module, path, ...flags]) => {
+    const { hostPath } = requireEntry(locate(String(path))).entry
+    return dlopen(module, hostPath ?? throwUnsupported('an addon that is no part of the package'), ...flags)
+  })
 }

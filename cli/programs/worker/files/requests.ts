@@ -1,7 +1,7 @@
 /** Gives a synchronous function the calling conventions and the errors of Node's `fs` binding. */
 import { getSystemErrorMap } from 'node:util'
 import { getBinding, getErrno } from '../internals.ts'
-import { bindContext, queueIo } from '../kernel.ts'
+import { queueIo } from '../kernel.ts'
 
 export type PathArgument = string | Uint8Array
 
@@ -60,7 +60,7 @@ export function runLater(work: () => unknown, callback: Callback): void {
     if (result === undefined) callback(null)
     else callback(null, result)
   }
-  queueIo(bindContext(complete))
+  queueIo(complete)
 }
 
 /** Node asks for a promise by passing a symbol, and for a callback by passing a request. */
@@ -81,7 +81,9 @@ export function createSystemCall(syscall: string, call: (...args: never[]) => un
       }
     }
     if (args.includes(kUsePromises))
-      return new Promise((resolve, reject) => runLater(run, (error, result) => (error ? reject(error) : resolve(result))))
+      return new Promise((resolve, reject) =>
+        runLater(run, (error, result) => (error ? reject(error) : resolve(result))),
+      )
     const request = args.find((each) => each instanceof FSReqCallback)
     if (request === undefined) return run()
     return runLater(run, (...results) => request.oncomplete(...results))

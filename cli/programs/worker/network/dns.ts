@@ -77,7 +77,9 @@ function cancel(this: object): void {
 }
 
 function getServers(): [ip: string, port: number][] {
-  const lines = (files.get('/etc/resolv.conf')?.content ?? '').matchAll(/^nameserver\s+(\S+)/gm)
+  const lines = Buffer.from(files.read('/etc/resolv.conf', 0, Infinity) ?? [])
+    .toString()
+    .matchAll(/^nameserver\s+(\S+)/gm)
   return Array.from(lines, ([, ip = '']) => [ip, 53])
 }
 

@@ -17,9 +17,9 @@ interface LoggedInput {
 }
 
 function handleInput(instance: ProgramInstance, { input, monotonicMs, wallClockMs, files: fileSystem }: LoggedInput) {
-  const { files, writes, unknownPaths } = openProgramFiles(fileSystem)
+  const { files, writes, unknownPaths, getWritesHash } = openProgramFiles(fileSystem)
   const effects = instance.handle(input, { monotonicMs, wallClockMs, files })
-  return { effects, writes, unknownPaths, effectsHash: hashString(JSON.stringify([effects, writes])) }
+  return { effects, writes, unknownPaths, effectsHash: hashString(JSON.stringify([effects, getWritesHash()])) }
 }
 
 /** The instance that has handled exactly the inputs of a log. Whichever fork continues first takes it. */

@@ -29,7 +29,7 @@ const program = defineScriptedProgram('watcher.js', 'sample-watcher', () => (inp
   if (input.type === 'start') return [connect(1), connect(2)]
   if (input.type !== 'socket.connected') return []
   const { socket } = input
-  const token = files.get('/var/run/secrets/kubernetes.io/serviceaccount/token')?.content
+  const token = new TextDecoder().decode(files.read('/var/run/secrets/kubernetes.io/serviceaccount/token', 0, Infinity))
   const headers = { authorization: `Bearer ${token}` }
   return [{ type: 'http.request', socket, method: 'GET', path: `/api/v1/pods?watch=${socket === 2}`, headers }]
 })

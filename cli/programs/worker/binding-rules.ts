@@ -1,0 +1,102 @@
+/**
+ * What a program may call in each of Node's bindings. Everything else is not simulated, including the members and
+ * bindings that a later version of Node.js adds. Lists are separated by white space.
+ */
+
+export interface BindingRule {
+  /** What users know the binding as. */
+  readonly feature: string
+  /** The members that this runtime implements. One that has not in fact been replaced is refused. */
+  readonly replaced?: string
+  /** The members that do not reach the host. */
+  readonly harmless?: string
+}
+
+/** The bindings that can do I/O, or read or change the host's process. */
+export const BINDING_RULES: Readonly<Record<string, BindingRule>> = {
+  blob: { feature: 'Blob', harmless: 'concat createBlob getDataObject revokeObjectURL storeDataObject' },
+  cares_wrap: {
+    feature: 'dns',
+    replaced: 'ChannelWrap getaddrinfo getnameinfo',
+    harmless: 'canonicalizeIP convertIpv6StringToBuffer GetAddrInfoReqWrap GetNameInfoReqWrap QueryReqWrap strerror',
+  },
+  // These two read the thread's own environment, which is the container's.
+  credentials: { feature: 'process', harmless: 'getTempDir safeGetenv' },
+  ffi: { feature: 'ffi' },
+  fs: {
+    feature: 'fs',
+    replaced: `access chmod chown close copyFile CpDirJob cpSyncCheckPaths cpSyncCopyDir cpSyncOverrideFile existsSync
+      fchmod fchown fdatasync fstat fsync ftruncate futimes getFormatOfExtensionlessFile internalModuleReadJSON
+      internalModuleStat lchown legacyMainResolve lstat lutimes mkdir mkdtemp open openFileHandle read readBuffers
+      readdir readdirRecursive ReadFileJob readFileUtf8 readlink realpath rename rmdir rmSync stat unlink utimes
+      writeBuffer writeBuffers WriteFileJob writeFileUtf8 writeString`,
+    harmless: 'FSReqCallback',
+  },
+  fs_dir: { feature: 'fs', replaced: 'opendir opendirSync' },
+  fs_event_wrap: { feature: 'fs.watch' },
+  heap_utils: { feature: 'a heap snapshot' },
+  inspector: {
+    feature: 'inspector',
+    replaced: 'url',
+    harmless: `asyncTaskCanceled asyncTaskFinished asyncTaskScheduled asyncTaskStarted consoleCall emitProtocolEvent
+      isEnabled registerAsyncHook setConsoleExtensionInstaller setupNetworkTracking`,
+  },
+  // All threads of the host's process share the locks.
+  locks: { feature: 'navigator.locks' },
+  modules: {
+    feature: 'module',
+    replaced:
+      'getNearestParentPackageJSON getNearestParentPackageJSONType getPackageScopeConfig getPackageType readPackageJSON',
+    harmless: 'getCompileCacheEntry parsePackageJSON saveCompileCacheEntry setLazyPathHelpers',
+  },
+  os: {
+    feature: 'os',
+    replaced: `getAvailableParallelism getCPUs getFreeMem getHomeDirectory getHostname getInterfaceAddresses getLoadAvg
+      getOSInformation getPriority getTotalMem getUptime getUserInfo setPriority`,
+  },
+  pipe_wrap: { feature: 'a Unix domain socket or a pipe', harmless: 'PipeConnectWrap' },
+  // Most members are replaced on `process`, to which Node has copied them.
+  process_methods: {
+    feature: 'process',
+    replaced: 'hrtime hrtimeBigInt',
+    harmless: '_getActiveHandles _getActiveRequests getActiveResourcesInfo setEmitWarningSync',
+  },
+  process_wrap: { feature: 'child_process' },
+  profiler: { feature: 'code coverage' },
+  report: {
+    feature: 'process.report',
+    replaced: 'getReport',
+    harmless: `getCompact getDirectory getExcludeEnv getExcludeNetwork getFilename getSignal setExcludeEnv
+      setExcludeNetwork shouldReportOnFatalError shouldReportOnSignal shouldReportOnUncaughtException`,
+  },
+  signal_wrap: { feature: 'a signal of the host' },
+  spawn_sync: { feature: 'child_process' },
+  // Even a database in memory can attach a file, and has the host's clock and randomness.
+  sqlite: { feature: 'sqlite' },
+  tcp_wrap: { feature: 'net', replaced: 'TCP', harmless: 'TCPConnectWrap' },
+  tls_wrap: { feature: 'tls', replaced: 'wrap' },
+  trace_events: {
+    feature: 'trace_events',
+    harmless: 'getCategoryEnabledBuffer getEnabledCategories hasAgent isTraceCategoryEnabled trace',
+  },
+  tty_wrap: { feature: 'a terminal', replaced: 'isTTY' },
+  udp_wrap: { feature: 'dgram' },
+  v8: {
+    feature: 'v8',
+    replaced: 'updateHeapCodeStatisticsBuffer updateHeapSpaceStatisticsBuffer updateHeapStatisticsBuffer',
+    harmless: 'cachedDataVersionTag isStringOneByteRepresentation',
+  },
+  wasi: { feature: 'wasi' },
+  watchdog: { feature: 'a signal of the host' },
+  webstorage: { feature: 'localStorage or sessionStorage' },
+  worker: { feature: 'worker_threads', harmless: 'getEnvMessagePort' },
+}
+
+/** The bindings that only compute. Those with a clock or with randomness are made deterministic elsewhere. */
+export const COMPUTING_BINDINGS = `async_context_frame async_wrap block_list buffer builtins cjs_lexer config constants
+  contextify crypto diagnostics_channel encoding_binding errors http_parser http2 icu ipc_serdes js_stream messaging
+  mksnapshot module_wrap options performance permission sea serdes stream_pipe stream_wrap string_decoder symbols
+  task_queue timers types url url_pattern util uv wasm_web_api zlib`
+
+/** The members of `crypto` that read the host's files, or configure OpenSSL for the host's process. */
+export const CRYPTO_EXCEPTIONS = 'getSystemCACertificates setEngine setFipsCrypto startLoadingCertificatesOffThread'

@@ -1,0 +1,74 @@
+/** Refuses every way to the host that binding-rules.ts does not allow. This guards against accidents, not attacks. */
+import { BINDING_RULES, type BindingRule, COMPUTING_BINDINGS, CRYPTO_EXCEPTIONS } from './binding-rules.ts'
+import { getBinding, isReplaced, replace, replaceIfPresent, whenLoaded } from './internals.ts'
+import { throwUnsupported } from './kernel.ts'
+
+const BINDING_PREFIX = 'Internal Binding '
+/** `module.constants.compileCacheStatus.DISABLED`. */
+const COMPILE_CACHE_DISABLED = 3
+
+const toNames = (list = ''): string[] => list.split(/\s+/)
+
+const listFunctions = (target: object): string[] =>
+  Object.entries(Object.getOwnPropertyDescriptors(target))
+    .filter(([, { value }]) => typeof value === 'function')
+    .map(([name]) => name)
+
+function deny(binding: object, name: string, feature: string): void {
+  const original: { prototype?: object } | undefined = Reflect.get(binding, name)
+  if (original === undefined) return
+  const refuse = (): never => throwUnsupported(`${feature} (${name})`)
+  // A proxy keeps the prototype, which Node's modules extend and test for as they load.
+  const refused = { [name]: new Proxy(original, { apply: refuse, construct: refuse }) }
+  replace(binding, refused)
+  // Node copied some members while the thread started: functions to `process`, and classes into its modules.
+  if (Object.getOwnPropertyDescriptor(process, name)?.value === original) replace(process, refused)
+  const { prototype = {} } = original
+  for (const method of listFunctions(prototype)) Reflect.set(prototype, method, refuse)
+}
+
+function contain(id: string): void {
+  if (toNames(COMPUTING_BINDINGS).includes(id)) return
+  const binding = getBinding<object>(id)
+  const rule: BindingRule = BINDING_RULES[id] ?? { feature: `Node's binding ${id}` }
+  const allowed = [...toNames(rule.harmless), ...toNames(rule.replaced).filter((name) => isReplaced(binding, name))]
+  for (const name of listFunctions(binding)) if (!allowed.includes(name)) deny(binding, name, rule.feature)
+}
+
+/**
+ * Visits every binding, now or as it loads. Node has no list of them, but it appends each to `process.moduleLoadList`
+ * before the module that asked gets it. Appending to an array consults its prototype, which here is a proxy.
+ */
+function forEachBinding(visit: (id: string) => void): void {
+  const loadList: string[] = Reflect.get(process, 'moduleLoadList')
+  const visitEntry = (entry: string): void => {
+    if (entry.startsWith(BINDING_PREFIX)) visit(entry.slice(BINDING_PREFIX.length))
+  }
+  loadList.forEach(visitEntry)
+  const observer = new Proxy(Array.prototype, {
+    set(target, key, entry, receiver) {
+      visitEntry(String(entry))
+      return Reflect.set(target, key, entry, receiver)
+    },
+  })
+  Object.setPrototypeOf(loadList, observer)
+}
+
+/** Must be called after everything else has been replaced. */
+export function installContainment(): void {
+  replace(getBinding('tty_wrap'), { isTTY: () => false })
+  if (process.features.inspector) replace(getBinding('inspector'), { url: () => undefined })
+  // A compile cache would be written to the host's disk. Programs work without one, so it is declined, not refused.
+  whenLoaded('module', (exports: object) =>
+    replaceIfPresent(exports, {
+      enableCompileCache: () => ({ status: COMPILE_CACHE_DISABLED }),
+      flushCompileCache: () => undefined,
+      getCompileCacheDir: () => undefined,
+    }),
+  )
+  for (const name of toNames(CRYPTO_EXCEPTIONS)) deny(getBinding('crypto'), name, 'crypto')
+  forEachBinding(contain)
+  // Nothing has loaded this binding yet, so it shows whether later ones are noticed.
+  if (!isReplaced(getBinding('spawn_sync'), 'spawn'))
+    throw new Error(`Node.js ${process.version} loads its bindings in an unknown way.`)
+}
