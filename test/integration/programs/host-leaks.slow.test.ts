@@ -1,64 +1,153 @@
-/** The less obvious ways in which the host could show through a program. */
-import { execFileSync } from 'node:child_process'
+/** The ways in which the host could show through a program, and what is reported where that cannot be prevented. */
+import { execFile } from 'node:child_process'
+import { generateKeyPairSync } from 'node:crypto'
+import { cpSync, mkdtempSync, rmSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
+import { loadProgram } from '#cli/programs/load-program'
 import { DrivenProgram, loadSource } from '#test/support/program-instance'
+import { IS_SOAK } from '#test/support/soak'
 
-const run = async (source: string) => new DrivenProgram(await loadSource(source)).start().run()
+const PROBES = join(import.meta.dirname, 'fixtures/leaks')
+const START_MS = Date.UTC(2025, 0, 1)
+const HOSTS = [
+  { TZ: 'UTC', LC_ALL: 'C' },
+  { TZ: 'Asia/Tokyo', LC_ALL: 'sv_SE.UTF-8' },
+]
 
-test('a variable that is assigned without a declaration belongs to one instance', async () => {
-  const program = await loadSource({
-    'main.cjs': `console.log(typeof leakedIndex, typeof leakedLast)
-      for (leakedIndex = 0; leakedIndex < 2; leakedIndex++) console.log(leakedIndex, globalThis.leakedIndex)
-      try { neverAssigned } catch (error) { console.log(error.name) }
-      process.on('exit', () => { leakedLast = 1 })`,
-  })
-  for (const instance of [new DrivenProgram(program), new DrivenProgram(program)]) {
-    expect(instance.start().log).toEqual(['undefined undefined', '0 0', '1 1', 'ReferenceError'])
-    expect(Object.keys(globalThis).filter((name) => name.startsWith('leaked'))).toEqual([])
+const run = async (...args: Parameters<typeof loadSource>) => new DrivenProgram(await loadSource(...args)).start().run()
+
+async function runOnHost(env: object | undefined): Promise<unknown> {
+  const cwd = mkdtempSync(join(tmpdir(), 'orrery-leaks-'))
+  try {
+    cpSync(PROBES, cwd, { recursive: true })
+    const args = [createRequire(import.meta.url).resolve('tsx/cli'), join(import.meta.dirname, 'print-run.ts')]
+    const options = { cwd, env: { ...process.env, ...env }, timeout: 280_000 }
+    return JSON.parse((await promisify(execFile)(process.execPath, args, options)).stdout)
+  } finally {
+    rmSync(cwd, { recursive: true })
   }
+}
+
+test('simultaneous runs in different folders, time zones and locales give one hash', { timeout: 300_000 }, async () => {
+  const hosts = Array.from({ length: IS_SOAK ? 10 : 2 }, (_, index) => HOSTS[index % HOSTS.length])
+  const [first, ...others] = await Promise.all(hosts.map(runOnHost))
+  expect(first).toMatchObject({ phase: 'Succeeded', hashes: [expect.any(String), expect.any(String)] })
+  for (const other of others) expect(other).toEqual(first)
 })
 
-test("WebAssembly, which libraries compile as they load, runs on the program's promises", async () => {
-  const program = await run(`const bytes = Buffer.from('AGFzbQEAAAABBQFgAAF/AwIBAAcFAQFmAAAKBgEEAEEHCw==', 'base64')
-    console.log(new WebAssembly.Instance(new WebAssembly.Module(bytes)).exports.f())
-    console.log((await WebAssembly.instantiate(bytes)).instance.exports.f())
-    console.log((await WebAssembly.instantiate(await WebAssembly.compile(bytes))).exports.f())`)
-  expect(program.log).toEqual(['7', '7', '7'])
-  expect(program.listEffects('unsupported')).toEqual([])
+test.for([
+  [
+    {},
+    [
+      'Wed Jan 01 2025 00:00:01 GMT+0000 (Coordinated Universal Time)',
+      START_MS,
+      '00:00:01',
+      '2025',
+      '1,234.5',
+      '1,234',
+      '0.5',
+      -1,
+    ],
+  ],
+  [
+    { TZ: 'Europe/Berlin', LANG: 'de_DE.UTF-8' },
+    [
+      'Wed Jan 01 2025 01:00:01 GMT+0100 (Mitteleuropäische Normalzeit)',
+      START_MS - 3_600_000,
+      '01:00:01',
+      '2025',
+      '1.234,5',
+      '1.234',
+      '0,5',
+      -1,
+    ],
+  ],
+] as const)('with the variables %j, a program sees only its pod', async ([env, builtIns]) => {
+  const { log, exit } = new DrivenProgram(await loadProgram(join(PROBES, 'main.mjs'))).start({ env }).run()
+  expect(exit, log.join('\n')).toEqual({ type: 'exit', code: 0 })
+  expect(Object.fromEntries(log.map((line) => JSON.parse(line)))).toMatchObject({
+    wallClock: Array(3).fill(START_MS + 1500),
+    uptime: [1500, 1500, 1500],
+    builtIns,
+    context: builtIns,
+    machine: ['pod', 'root', 1, '10.0.0.1/24'],
+    header: 'Wed, 01 Jan 2025 00:00:01 GMT',
+    garbage: [[], {}, expect.any(String)],
+    delay: [5, 20],
+  })
+  expect(log.join()).not.toContain(process.cwd())
 })
 
-test("Atomics.wait, which would wait on the host's clock, is unsupported", async () => {
-  const program = await run(`const cells = new Int32Array(new SharedArrayBuffer(4))
-    console.log(Atomics.add(cells, 0, 1))
-    Atomics.wait(cells, 0, 1, 1)`)
-  expect(program.log[0]).toBe('0')
-  expect(program.listEffects('unsupported')).toMatchObject([{ call: 'Atomics.wait' }])
+test('a timer that starts between two milliseconds does not fire early', async () => {
+  const program = await run(`setTimeout(() => {}, 1e6)
+    process.on('SIGHUP', () => setTimeout(() => console.log(performance.now()), 10))`)
+  program.nowMs += 0.5
+  program.send({ type: 'signal', name: 'SIGHUP' })
+  expect(program.run().log).toEqual(['60011'])
 })
 
-test("a time zone that is passed as undefined is UTC, not the host's", async ({ onTestFinished }) => {
-  const { TZ } = process.env
-  onTestFinished(() => void (TZ === undefined ? delete process.env['TZ'] : (process.env['TZ'] = TZ)))
-  process.env['TZ'] = 'Asia/Tokyo'
-  const { log } = await run(`const options = { timeZone: undefined, hour: 'numeric', hourCycle: 'h23' }
-    console.log(new Intl.DateTimeFormat('en', options).format(), new Date().toLocaleTimeString('en', options))
-    console.log(structuredClone(new Map([[1, [new Date()]]])).get(1)[0].getHours())`)
-  expect(log).toEqual(['00 00', '0'])
-})
-
-test("the locale is en-US, not the host's", async () => {
-  const { code } = await loadSource(
-    `console.log(1234.5.toLocaleString(), new Intl.NumberFormat().format(0.5), 'ä'.localeCompare('z'))`,
+test('what would reach another thread or process is not simulated, even if the program catches the error', async () => {
+  const calls = {
+    'Atomics.wait': 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1)',
+    'Atomics.waitAsync': 'Atomics.waitAsync(new Int32Array(new SharedArrayBuffer(4)), 0, 0)',
+    'child_process.execSync': "require('child_process').execSync('true')",
+    'cluster.fork': "require('cluster').fork()",
+    'module.register': "require('module').register('data:text/javascript,')",
+    'worker_threads.Worker': "new (class extends require('worker_threads').Worker {})('', { eval: true })",
+    'worker_threads.BroadcastChannel': "new BroadcastChannel('a')",
+    'os.setPriority': "require('os').setPriority(1)",
+    'process.kill with the signal 0': 'process.kill(99, 0)',
+  }
+  const lines = Object.values(calls).map((statement) => `try { ${statement} } catch {}`)
+  const program = await run({ 'main.cjs': lines.join('\n') })
+  expect(program.listEffects('unsupported')).toMatchObject(
+    Object.keys(calls).map((call, index) => ({ call, place: expect.stringMatching(`^main.cjs:${index + 1}:`) })),
   )
-  const input = `const { handle } = (${code})('')
-    const effects = handle({ type: 'start', args: [], env: {}, cwd: '/' }, { monotonicMs: 0, wallClockMs: 0 })
-    console.log(effects[0].text, 0.5.toLocaleString())`
-  const output = execFileSync(process.execPath, { input, env: { LC_ALL: 'sv_SE.UTF-8' }, timeout: 30_000 })
-  expect(String(output)).toBe('1,234.5 0.5 -1\n 0,5\n')
 })
 
-test("what the runtime lacks is an unsupported call, not an error of the program's", async () => {
-  const program = await run(`import fs from 'node:fs'
-    const inherit = () => fs.WriteStream.call(Object.create(fs.WriteStream.prototype), '/tmp/log')
-    for (const call of [inherit, () => process.getgid(), () => process.kill(99, 0)]) try { call() } catch {}`)
-  expect(program.listEffects('unsupported')).toHaveLength(3)
+const KEYS = {
+  EC: String(generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' })),
+  RSA: String(generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey.export({ type: 'pkcs8', format: 'pem' })),
+}
+
+test.for([
+  ["crypto.sign('sha256', data, RSA), crypto.createSign('sha256').sign(RSA), crypto.randomBytes(8)", []],
+  ["crypto.sign('sha256', data, EC), crypto.generateKeyPairSync('ed25519')", ['signs', 'generates']],
+  ["crypto.createSign('sha256').sign(EC), crypto.createECDH('prime256v1').generateKeys()", ['signs', 'generates']],
+  [
+    "crypto.sign('sha256', data, RSA), crypto.publicEncrypt(RSA, data), crypto.sign('sha256', data, pss)",
+    ['encrypts', 'signs'],
+  ],
+] as const)('the unseeded cryptography in %s is %j', async ([statement, actions]) => {
+  const program = await loadSource(`import crypto from 'node:crypto'
+    const { EC, RSA } = process.env, data = Buffer.from('a')
+    const pss = { key: RSA, padding: crypto.constants.RSA_PKCS1_PSS_PADDING }
+    ${statement}`)
+  const driven = new DrivenProgram(program).start({ env: KEYS })
+  expect(driven.exit?.code).toBe(0)
+  expect(driven.listEffects('assumption').map(({ detail }) => detail.split(' ')[0])).toEqual(actions)
+})
+
+test('the jobs of a native addon take no virtual time, and are an assumption', async () => {
+  const program = new DrivenProgram(await loadProgram(new URL('libraries/addon.mjs', import.meta.url))).start().run()
+  expect(program.log).toEqual(['Program 0', 'Program 1000', 'beforeExit'])
+  expect(program.listEffects('assumption').map(({ detail }) => detail)).toContainEqual(expect.stringContaining('addon'))
+})
+
+test.for([
+  [{ 'main.mjs': '\nconst = 1' }, 'main.mjs:2'],
+  [{ 'main.cjs': "require('./a.cjs')", 'a.cjs': '\n\nconst = 1' }, 'a.cjs:3'],
+  [
+    {
+      'main.mjs': "import a from 'a'\nawait a()",
+      'node_modules/a/index.js': 'module.exports = async () => JSON.parse(await "{")',
+    },
+    'main.mjs:2:1',
+  ],
+] as const)('the crash of %j is at %s', async ([files, place]) => {
+  expect((await run(files)).exit).toMatchObject({ code: 1, crash: { place } })
 })

@@ -1,11 +1,13 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
+import { loadProgram } from '#cli/programs/load-program'
 import { getActorState } from '#inspection/actor-state'
 import { createStatechartRunOverlay } from '#inspection/draw'
 import { recordTrace } from '#inspection/recorder'
 import { selectSequence } from '#inspection/sequence'
 import type { RecordedTrace } from '#inspection/trace'
 import { type Cluster, createCluster, scenario } from '#machines/index'
+import { DrivenProgram, loadSource } from '#test/support/program-instance'
 import { createScriptedProgram } from '#test/support/scripted-program'
 import { runModel } from '#testing/model/run-model'
 import { runScenario } from '#testing/scenario/scenario'
@@ -51,6 +53,11 @@ describe('pod.machine', () => {
     fork.faults.powerOff(fork.pod('checkout').node ?? '')
     expect(readCheckout(fork)).toBeUndefined()
   })
+})
+
+test('the actors of a CommonJS program are observed too', async () => {
+  const program = new DrivenProgram(await loadProgram(new URL('libraries/xstate.cjs', import.meta.url))).start().run()
+  expect(program.listEffects('actor').map(({ value }) => value)).toEqual(['open', 'shut'])
 })
 
 describe('a trace', () => {
@@ -137,6 +144,22 @@ describe('a verdict', () => {
       expect(judgeJob(command).inconclusive).toMatchObject([{ message: expect.stringMatching(reason) }])
     },
   )
+  test.for([
+    ["'locks differ', { code: 'ORRERY_WARNING' }", 'passed', ['a program warns: locks differ']],
+    ["'LISTEN', 'Warning', 'ORRERY_NOT_SIMULATED'", 'inconclusive', []],
+    ["Object.assign(new Error('LISTEN'), { code: 'ORRERY_NOT_SIMULATED' })", 'inconclusive', []],
+    ["'ORRERY_WARNING', { code: 'OTHER' }", 'passed', []],
+  ] as const)('after process.emitWarning(%s) in two pods is %s', async ([args, status, messages]) => {
+    const images = [{ image: 'db', program: await loadSource(`process.emitWarning(${args}); process.exit()`) }]
+    const verdict = runScenario(
+      scenario('stand-in', { nodes: 1, images }, ({ cluster: target, run, assert }) => {
+        for (const name of ['a', 'b']) target.kubectl(`run ${name} --image=db --restart=Never`)
+        run('10s')
+        assert(true)
+      }),
+    )
+    expect(verdict).toMatchObject({ status, warnings: messages.map((message) => ({ message })) })
+  })
   test('is inconclusive if the image of a program is misspelled', () => {
     expect(judgeJob('node, a.js', [{ image: 'apo', program }])).toMatchObject({
       inconclusive: [{ message: expect.stringMatching(/a\.js never started.*Did you mean api\?/) }],

@@ -114,6 +114,8 @@ function applyEffect(step: ProcessStep, effect: ProgramEffect): unknown {
       return report.assumptions.push({ feature: 'unsupported-call', detail: `${effect.call} at ${effect.place}` })
     case 'assumption':
       return report.assumptions.push({ feature: effect.feature, detail: `${context.program.name} ${effect.detail}` })
+    case 'warning':
+      return report.assumptions.push({ feature: 'program-warning', detail: effect.text })
     case 'actor':
       return step.effects.push(
         send<ProgramActorStepped>(context.container, { type: EMBEDDED_STEP_EVENT, change: effect }),

@@ -349,8 +349,13 @@ export const SIMULATION_GAPS = {
   'program-runtime': {
     category: 'assumed',
     assumed:
-      'A Node.js program runs in UTC and en-US, has fixed resource usage, sends no TCP keep-alive probes, has peers that read at once, and loses no write to a power failure. An ES module that it loads on demand does not rely on strict mode.',
+      'A Node.js program has fixed resource usage, has peers that read at once, and loses no write to a power failure. Its native addons, and its keys and signatures, which do not follow the seed, do not change the run.',
     override: 'If its behaviour depends on that, test it on a real cluster.',
+  },
+  'program-warning': {
+    category: 'assumed',
+    assumed: 'A stand-in program is close enough to the real server, although it has warned of a difference.',
+    override: 'If the result depends on that difference, test with the real server.',
   },
   tls: {
     category: 'assumed',

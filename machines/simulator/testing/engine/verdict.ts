@@ -107,7 +107,7 @@ export const createDiagnostic = (input: DiagnosticInput): Diagnostic => ({
 
 /** Completes the result of a run. The defaults are those of a run that had no simulated cluster. */
 export const createRunResult = (fields: Partial<RunResult>): RunResult =>
-  applyUnsupportedCalls({ ...EMPTY_RUN_RESULT, ...fields })
+  applyUnsupportedCalls(addProgramWarnings({ ...EMPTY_RUN_RESULT, ...fields }))
 
 const EMPTY_RUN_RESULT: RunResult = {
   seed: 0,
@@ -120,6 +120,21 @@ const EMPTY_RUN_RESULT: RunResult = {
   faults: [],
   hasTestedFault: false,
   assumptions: [],
+}
+
+/** These warnings name no pod, so that a test shows each once, however many pods and runs have it. */
+function addProgramWarnings(result: RunResult): RunResult {
+  const warnings = result.assumptions
+    .filter(({ feature }) => feature === 'program-warning')
+    .map(({ detail }) =>
+      createDiagnostic({
+        kind: 'coverage',
+        property: `program-warning ${detail}`,
+        seed: result.seed,
+        message: `a program warns: ${detail}`,
+      }),
+    )
+  return { ...result, warnings: [...result.warnings, ...warnings] }
 }
 
 export const listUnsupportedCalls = ({ assumptions }: RunResult): SimulatorAssumption[] =>
