@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import type { ProgramSource } from '#protocol/program'
+import type { ProgramImage } from '#protocol/program-image'
 
 /** Secrets and the state of tools, dependencies, tests, and what running tests writes. */
 const LEFT_OUT =
@@ -19,18 +20,22 @@ const digest = (data: string | Uint8Array): string => createHash('sha256').updat
 const digestsByVersion = new Map<string, string>()
 
 /** Returns the hash of the code and that of the other files, joined by a hyphen. */
-export function hashPackage({ root, entry, alias }: ProgramSource): string {
+export function hashPackage(
+  { root, entry, alias }: ProgramSource,
+  { config, shellScripts, dockerfileNote }: ProgramImage,
+): string {
   const describe = (path: string) => [path, digestFile(join(root, path))]
   const paths = listFiles(root, entry)
   const code = [entry, ...paths.filter((path) => CODE_FILE.test(path))].map(describe)
   const others = paths.filter((path) => !CODE_FILE.test(path)).map(describe)
   const replacements = Object.entries(alias).map(([name, target]) => [name, describe(target)])
   const locks = findLockFiles(root).map(digestFile)
-  return `${digest(JSON.stringify([code, replacements, locks]))}-${digest(JSON.stringify(others))}`
+  const start = [config, shellScripts, dockerfileNote]
+  return `${digest(JSON.stringify([code, replacements, locks, start]))}-${digest(JSON.stringify(others))}`
 }
 
 /** The search is breadth-first, so the limit leaves out the deepest files. It does not enter linked folders. */
-function listFiles(root: string, entry: string): string[] {
+export function listFiles(root: string, entry: string, leftOut = LEFT_OUT): string[] {
   const files: string[] = []
   const folders = ['']
   for (const folder of folders) {
@@ -38,7 +43,7 @@ function listFiles(root: string, entry: string): string[] {
     const children = readIfAllowed(() => readdirSync(join(root, folder), { withFileTypes: true })) ?? []
     for (const child of children.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       const path = posix.join(folder, child.name)
-      if (LEFT_OUT.test(path) && !entry.startsWith(`${path}/`)) continue
+      if (leftOut.test(path) && !entry.startsWith(`${path}/`)) continue
       if (child.isDirectory()) folders.push(path)
       else files.push(path)
     }
@@ -64,7 +69,7 @@ function digestFile(file: string): string | undefined {
 }
 
 /** What is gone or forbidden cannot affect the program, which has the same rights. */
-function readIfAllowed<T>(read: () => T): T | undefined {
+export function readIfAllowed<T>(read: () => T): T | undefined {
   try {
     return read()
   } catch {

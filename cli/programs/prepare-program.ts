@@ -1,6 +1,6 @@
 /** Does the work of `loadProgram`. See docs/decisions/0036-programs-run-in-the-simulation.md. */
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
-import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Program, ProgramSource } from '#protocol/program'
 import { registerProgram } from '#protocol/program-registry'
@@ -8,6 +8,7 @@ import { InvalidInputError } from '../errors.ts'
 import { isFile } from '../input/confine.ts'
 import { type Compiler, listSourceCandidates, TYPESCRIPT_FILE } from './messages.ts'
 import { hashPackage } from './package-hash.ts'
+import { readImage, toRelativePath } from './read-image.ts'
 import { ProgramThread } from './thread.ts'
 import { provideWorkerFile } from './worker-file.ts'
 
@@ -17,11 +18,15 @@ export interface LoadProgramOptions {
    * value is another such name, or a path relative to the working directory. A replacement may import what it replaces.
    */
   readonly alias?: Readonly<Record<string, string>>
+  /**
+   * The Dockerfile whose last stage gives `ENTRYPOINT`, `CMD`, `ENV`, `WORKDIR` and `STOPSIGNAL`: a URL, a path relative
+   * to the working directory, or `false` for none. The default is the `Dockerfile` beside `package.json`, if its command
+   * leads to the loaded entry.
+   */
+  readonly dockerfile?: string | URL | false
 }
 
 let sharedWorkerFile: Promise<string> | undefined
-
-const toRelativePath = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/')
 
 export async function prepareProgram(file: string | URL, options: LoadProgramOptions): Promise<Program> {
   const path = typeof file === 'string' ? resolve(file) : fileURLToPath(file)
@@ -31,7 +36,8 @@ export async function prepareProgram(file: string | URL, options: LoadProgramOpt
   const compiler = await prepareCompiler(source, name)
   sharedWorkerFile ??= provideWorkerFile()
   const workerFile = await sharedWorkerFile
-  const program = { name, hash: hashPackage(source), nodeVersion: process.version, source }
+  const image = await readImage(source, options.dockerfile)
+  const program = { name, hash: hashPackage(source, image), nodeVersion: process.version, source, image }
   registerProgram(program, () => new ProgramThread({ name, source, compiler, workerFile }))
   return program
 }

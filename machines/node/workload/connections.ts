@@ -70,7 +70,9 @@ export function recordBindFailure(context: ContainerContext, { at }: HostClock):
 
 /** Nothing in such a shell listens, so a request to the user's program need not run it. */
 const runsOnlyNodeProcesses = ({ nodeProgram, servers, processes }: ContainerContext['shell']): boolean =>
-  nodeProgram !== undefined && servers.length === 0 && processes.every(({ blocked }) => blocked?.on === 'node')
+  nodeProgram !== undefined &&
+  servers.length === 0 &&
+  processes.every(({ blocked }) => blocked?.on === 'node' || blocked?.on === 'child')
 
 type ConnectionResult = readonly [Partial<ContainerContext>, ConnectionOutcome, readonly Effect[]]
 

@@ -7,7 +7,7 @@ import { evictionManagerActor } from '#protocol/kubelet'
 import type { HttpRequest, HttpResponse } from '#protocol/network'
 import { type ContainerUsage, type ContainerUsageChanged, NO_MEMORY_OR_DISK_USAGE } from '#protocol/node-pressure'
 import type { Packet, PacketOutcome } from '#protocol/packet'
-import { DEFAULT_PACKAGE_FOLDER, type ProgramCrash } from '#protocol/program'
+import type { ProgramCrash } from '#protocol/program'
 import type {
   ContainerExitStatus,
   ContainerInput,
@@ -51,6 +51,7 @@ import {
   resolveContainerProgram,
   toMountedVolume,
 } from './program.ts'
+import { parseSignalName } from './shell/commands/system.ts'
 import {
   detectShellIdleLoop,
   fastForwardShellIdleLoop,
@@ -70,6 +71,7 @@ import {
 } from './shell/shell.ts'
 import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
 import { resolveUser, toProcessSettings } from './shell/user.ts'
+import { addShellScripts, getProgramImage } from './start/image.ts'
 import { isUsageZero, measureContainerUsage } from './usage.ts'
 import { mayRootDiffer } from './web/stock-servers.ts'
 
@@ -146,8 +148,10 @@ function wakeProbesIfRootChanged(context: ContainerContext, { files }: ShellStat
 
 export function createContainerContext(containerInput: ContainerInput, clock: HostClock): ContainerContext {
   const { behaviours: _, volumes: __, ...input } = containerInput
-  const files = createContainerFileSystem(containerInput)
+  let files = createContainerFileSystem(containerInput)
   const program = resolveContainerProgram(containerInput, files)
+  if (program.behaviour.program && program.packageFolder)
+    files = addShellScripts(files, getProgramImage(program.behaviour.program), program.packageFolder)
   return {
     program,
     faults: {},
@@ -178,17 +182,21 @@ export function getProcessEnvironment({
 }: Pick<ContainerContext, 'config' | 'hostname' | 'program'>) {
   const settings = toProcessSettings(config, program.behaviour)
   return {
-    variables: buildContainerEnv(config, hostname, resolveUser(settings).uid),
-    directory: config.workingDir ?? (program.behaviour.program ? DEFAULT_PACKAGE_FOLDER : '/'),
+    variables: buildContainerEnv(config, hostname, resolveUser(settings).uid, program.imageConfig?.env),
+    directory: config.workingDir ?? program.packageFolder ?? '/',
     hostname,
     settings,
-    image: config.image,
+    image: program.imageConfig?.distribution ?? config.image,
     hasOtherPrograms: program.behaviour.toolsOnly !== true,
     nodeProgram: program.behaviour.program,
+    packageFolder: program.packageFolder,
     isClusterPartial: program.behaviour.assumesPartialCluster,
     unknownProgram: inferUnsimulatedProgramBehaviour(program.behaviour),
   }
 }
+
+export const getStopSignal = ({ program }: ContainerContext): SignalName =>
+  parseSignalName(program.imageConfig?.stopSignal ?? 'TERM') ?? 'TERM'
 
 function getMainProcessInput({ config }: ContainerContext) {
   const { stdin = false, tty = false, annotations, metadata } = config

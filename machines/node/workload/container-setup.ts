@@ -26,6 +26,7 @@ import {
   type ContainerContext,
   createExitStatus,
   createInspectResponse,
+  getStopSignal,
   isMainProcessRunning,
   markIncompleteLog,
   type PendingContainerCaller,
@@ -167,7 +168,7 @@ export const containerSetup = setup({
     'repeat usage report': effect(reportContainerUsage),
     'store grace period': update('container.stop', (_, { graceMs }) => ({ graceMs })),
     'send SIGTERM': updateWithEffects((context, _, clock) =>
-      context.program.profile.onTerm === undefined ? signalContainer(context, 'TERM', clock) : [{}, []],
+      context.program.profile.onTerm === undefined ? signalContainer(context, getStopSignal(context), clock) : [{}, []],
     ),
     'close listener if the profile says so': update(({ program: { profile } }) =>
       closesListenerOnTerm(profile) ? { isListenerClosed: true } : {},

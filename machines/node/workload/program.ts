@@ -7,6 +7,8 @@ import { getBehaviourAnnotation, parseBehaviourAnnotation } from '#api/meta/beha
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerConfig } from '#protocol/cri'
 import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
+import type { ProgramReference } from '#protocol/program'
+import type { ImageConfig } from '#protocol/program-image'
 import { ASSUMED_RUN_MS, type ContainerExitStatus, type ContainerInput, type ImageBehaviour } from '#protocol/workload'
 import type { HostClock } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
@@ -25,9 +27,10 @@ import { findBuiltInImageBehaviour, findMissingPasswordVariable, startsBuiltInSe
 import { isExecutionDenied } from './shell/permissions.ts'
 import type { ContainerSimulationGap, UnsimulatedProgramBehaviour } from './shell/process.ts'
 import { isSimulatedCommand } from './shell/shell.ts'
-import { classifyUnsimulatedProgram, isBaseImageTool, mayStartNodeProgram } from './shell/unknown.ts'
+import { classifyUnsimulatedProgram, isBaseImageTool } from './shell/unknown.ts'
 import { resolveUser, toProcessSettings } from './shell/user.ts'
 import { DEFAULT_PATH } from './shell/variables.ts'
+import { getProgramImage, locatePackage, resolveImageCommand } from './start/image.ts'
 import {
   findStartupError,
   findStockServer,
@@ -52,6 +55,10 @@ export interface ContainerProgram {
   readonly exclusivePort?: number
   /** In a system pod, the role of the cluster component that this container runs. */
   readonly role?: string
+  /** Where the package of the user's own program is. */
+  readonly packageFolder?: string
+  /** The settings of that program's Dockerfile. */
+  readonly imageConfig?: ImageConfig
   /** Reported when the program starts. */
   readonly assumption?: ContainerSimulationGap | undefined
 }
@@ -82,7 +89,8 @@ export function resolveContainerProgram(
     inferFromPodSpec(builtIn, config, argv),
   )
   // The user's own program decides what the container serves and when it exits, whatever else a profile says.
-  if (behaviour.program !== undefined) return { runs: 'script', argv, behaviour, profile: {} }
+  if (behaviour.program !== undefined)
+    return { runs: 'script', behaviour, profile: {}, ...resolveNodeStart(behaviour.program, config, files) }
   const settings = toProcessSettings(config, behaviour)
   const isDenied = isExecutionDenied({ files, settings }, argv[0] ?? '', config.workingDir)
   const program = { argv, behaviour, profile, ...(isDenied && { isDenied }) }
@@ -115,6 +123,18 @@ function describeWebServer(
   }
 }
 
+function resolveNodeStart(program: ProgramReference, config: ContainerConfig, files: ContainerFileSystem) {
+  const image = getProgramImage(program)
+  const packageFolder = locatePackage(image, files, config.workingDir)
+  const feature = image.config === undefined ? 'unused-dockerfile' : 'dockerfile'
+  return {
+    argv: resolveImageCommand(image, config, packageFolder),
+    packageFolder,
+    ...(image.config && { imageConfig: image.config }),
+    ...(image.dockerfileNote && { assumption: { feature, detail: image.dockerfileNote } as const }),
+  }
+}
+
 /** Decides what stands for the main process of a container that is not a cluster component. The first rule that applies wins. */
 function chooseRunner(
   { argv, behaviour, profile, isDenied }: Pick<ContainerProgram, 'argv' | 'behaviour' | 'profile' | 'isDenied'>,
@@ -135,11 +155,6 @@ function chooseRunner(
 }
 
 function resolveArguments(behaviour: ResolvedImageBehaviour, { command, args }: ContainerConfig): readonly string[] {
-  // The entry point of the Node.js images runs its arguments if they are a command.
-  const [name = ''] = args ?? []
-  const isCommand = mayStartNodeProgram(name) || /^(?:.*\/)?(?:ba)?sh$/.test(name)
-  if (behaviour.program !== undefined && command === undefined)
-    return [...(isCommand ? [] : ['node', behaviour.program.name]), ...(args ?? [])]
   return [...(command ?? getDefaultCommand(behaviour, args)), ...(args ?? [])]
 }
 
@@ -206,6 +221,8 @@ export function runsInShell(
   files: ContainerFileSystem,
   directory = '/',
 ): boolean {
+  // Only the shell can tell whether a command leads to a file of the user's package.
+  if (behaviour.program !== undefined) return true
   const [name = ''] = argv
   if (isSimulatedCommand(argv, behaviour.toolsOnly !== true) || (behaviour.toolsOnly === true && isBaseImageTool(name)))
     return true
@@ -258,11 +275,13 @@ export function buildContainerEnv(
   { envs }: ContainerConfig,
   hostname: string,
   uid = 0,
+  imageEnv: ImageConfig['env'] = {},
 ): Readonly<Record<string, string>> {
   return {
     PATH: DEFAULT_PATH,
     HOSTNAME: hostname,
     HOME: uid === 0 ? '/root' : '/',
+    ...imageEnv,
     ...Object.fromEntries(envs.map(({ key, value }) => [key, value])),
   }
 }

@@ -5,6 +5,7 @@
  */
 import type { DnsRecord, DnsRecordType } from './network.ts'
 import type { HttpMessage } from './packet.ts'
+import type { ProgramImage } from './program-image.ts'
 
 /** Where a program's package is, and its working directory, unless the container has a `workingDir`. */
 export const DEFAULT_PACKAGE_FOLDER = '/app'
@@ -21,6 +22,8 @@ export interface Program {
   /** The version of Node.js that runs the program, such as `v24.11.0`. Another version may give another run. */
   readonly nodeVersion: string
   readonly source: ProgramSource
+  /** Without it, only the entry is known. */
+  readonly image?: ProgramImage
 }
 
 /** Where a program's code is on the host. Only the thread that runs the program reads this. */

@@ -102,6 +102,7 @@ test.each([
     '@peculiar/x509',
     'bullmq',
     'diff',
+    'dockerfile-ast',
     'elkjs',
     'esbuild',
     'get-tsconfig',

@@ -91,7 +91,7 @@ describe('starting', () => {
   test.each([
     ['args: [a]', 'pid 1 args a', true],
     ['command: [node, --require, x, dist/server.js, a]', 'pid 1 args a', true],
-    ['command: [npm, start]', 'pid 18 args', true],
+    ['command: [npm, -s, start]', 'pid 3 args', true],
     ['command: [sh, -c, "node migrate.js && node server.js"]', 'pid 1 args', true],
     ['command: [sh, -c, "node server.js; echo done"]', 'pid 2 args', false],
     ['command: [sh, -c, "node server.js | cat"]', 'pid 2 args', false],
@@ -109,7 +109,7 @@ describe('starting', () => {
 
   test.each([
     ['node index.js', 'program-entry'],
-    ['timeout 5 node server.js', 'unknown-program'],
+    ['node -e 1', 'unknown-program'],
     ['pm2-runtime server.js', 'unsupported-call'],
     ['. /app/env.sh; node server.js', 'unsupported-call'],
     ['node server.js & node server.js', 'unsupported-call'],

@@ -44,6 +44,8 @@ function spawnNodeProcess(container: Container, shell: ShellState, wait: NodePro
     requestUsage: reportRequestCpu(container, container.program.behaviour),
     start: { type: 'start', ...wait.command, uid: resolveUser(shell.settings).uid, hostname, ip },
   })
+  // Another file of the package, such as a migration, does not test the entry.
+  if (wait.command.script !== undefined) return [start]
   return [start, { do: 'note', topic: PROGRAM_START_TOPIC, key: program.hash, value: program }]
 }
 

@@ -3,6 +3,7 @@
  * that the process can be suspended whenever it blocks.
  */
 import { loadScript } from './commands/launchers.ts'
+import { stepPackageScripts } from './commands/npm.ts'
 import { runTest } from './conditional.ts'
 import { PendingSubstitution, ShellWordExpander } from './expansion.ts'
 import { matchesGlob } from './glob.ts'
@@ -98,6 +99,8 @@ function advance(run: ShellRunContext, process: Mutable<ShellProcess>, frame: Sh
       return continueFor(process, frame)
     case 'expanding':
       return expandAndRun(run, process, frame)
+    case 'package-scripts':
+      return stepPackageScripts(run, process, frame)
     case 'invoking':
       return invokeCommand({ run, process, argv: frame.argv, statusSoFar: frame.statusSoFar })
     case 'conditional':

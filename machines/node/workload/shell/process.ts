@@ -14,6 +14,7 @@ import {
   withContainerFile,
 } from '../files.ts'
 import type { NetworkRequest, RequestResult } from '../network/types.ts'
+import type { PackageScript } from '../start/package-scripts.ts'
 import { BrokenPipeError } from './errors.ts'
 import { CHARACTERS_PER_SHELL_INTERPRETER_STEP, checkShellLimit, consumeShellStepBudgetForText } from './limits.ts'
 import type {
@@ -79,7 +80,10 @@ interface ChildStatus {
 export interface NodeProcessWait {
   readonly on: 'node'
   readonly id: number
-  readonly command: Pick<Extract<ProgramInput, { type: 'start' }>, 'args' | 'env' | 'cwd' | 'pid' | 'stdin'>
+  readonly command: Pick<
+    Extract<ProgramInput, { type: 'start' }>,
+    'script' | 'preloads' | 'packageFolder' | 'args' | 'env' | 'cwd' | 'pid' | 'stdin'
+  >
   /** The signals that have been sent to the program so far. */
   readonly signals: readonly SignalName[]
   /** The number of the program's file writes that have been applied. */
@@ -110,12 +114,29 @@ export interface FollowedFile {
   readonly removalCount: number
 }
 
+/** How an init program or npm passes signals on: to its child, or to the child's whole process group. */
+export interface SignalForwarding {
+  readonly to: 'child' | 'group'
+  /** By default, every signal that can be caught is passed on. */
+  readonly only?: readonly SignalName[]
+}
+
+/** A package manager that runs scripts of `package.json`, one after the other. */
+export interface PackageScriptsFrame {
+  readonly is: 'package-scripts'
+  readonly tool: string
+  readonly shell: ShellDialect
+  /** The name of the script that has started last. */
+  readonly running: string
+  readonly remaining: readonly PackageScript[]
+}
+
 /** What a blocked process is waiting for. */
 export type ProcessBlockReason =
   | NodeProcessWait
   | { readonly on: 'time'; readonly until: number; readonly status: number; readonly isUnknownProgram?: true }
-  /** Waiting for a foreground command. An init program passes signals on to it. */
-  | { readonly on: 'child'; readonly pid: number; readonly isInit?: true }
+  /** Waiting for a foreground command. */
+  | { readonly on: 'child'; readonly pid: number; readonly forwards?: SignalForwarding }
   /** In the `wait` builtin, which a trapped signal interrupts immediately. */
   | { readonly on: 'jobs'; readonly pids: readonly number[]; readonly reportedPid: number | undefined }
   /** Waiting until the pipe has no writer or, with `seenLength`, has other text. */
@@ -146,6 +167,7 @@ export type ProcessBlockReason =
 
 /** An unfinished construct on the interpreter's stack. The last frame of a process is the innermost. */
 export type ShellStackFrame =
+  | PackageScriptsFrame
   | { readonly is: 'script'; readonly script: ShellScript; readonly next: number }
   | { readonly is: 'andOr'; readonly rest: ShellScript[number]['rest']; readonly next: number }
   | { readonly is: 'pipeline'; readonly stages: readonly ChildStatus[] }
@@ -321,6 +343,8 @@ export interface ShellState {
   readonly image: string
   /** The user's own program, which the command `node` runs. */
   readonly nodeProgram?: ProgramReference | undefined
+  /** Where the package of `nodeProgram` is. */
+  readonly packageFolder?: string | undefined
   /** The number of network requests and Node.js processes so far. */
   readonly requestCount: number
   /** See `assumesPartialCluster` in `ImageBehaviour`. */
@@ -487,6 +511,13 @@ export function forkProcess(
   if (ERR && parent.options.includes('errtrace')) child.traps = { ...child.traps, ERR }
   run.processes.push(child)
   return child
+}
+
+/** Runs a program in a child process, and returns the reason for which the parent then waits. */
+export function startChildCommand(run: ShellRunContext, parent: Mutable<ShellProcess>, argv: readonly string[]) {
+  const child = forkProcess(run, parent, { title: argv.join(' '), isShell: false, options: [] })
+  pushShellStackFrames(child, createLiteralCommandStackFrame(argv))
+  return { on: 'child', pid: child.pid } as const
 }
 
 export function writeToShellOutputSink(run: ShellRunContext, sink: ShellOutputSink, text: string): void {

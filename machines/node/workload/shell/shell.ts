@@ -48,6 +48,7 @@ export interface MainProcessOptions {
   readonly hasOtherPrograms: boolean
   readonly unknownProgram?: UnsimulatedProgramBehaviour
   readonly nodeProgram?: ShellState['nodeProgram']
+  readonly packageFolder?: string | undefined
   readonly isClusterPartial?: boolean | undefined
   readonly now: number
   readonly skewMs?: number
@@ -72,6 +73,7 @@ export function createShellState({
   image = '',
   unknownProgram = {},
   nodeProgram,
+  packageFolder,
   isClusterPartial,
   now,
   skewMs = 0,
@@ -86,7 +88,7 @@ export function createShellState({
     settings,
     hasOtherPrograms,
     unknownProgram,
-    ...(nodeProgram && { nodeProgram }),
+    ...(nodeProgram && { nodeProgram, packageFolder }),
     ...(isClusterPartial && { isClusterPartial }),
     image,
     requestCount: 0,
@@ -164,7 +166,7 @@ export const applyNodeProcessOutput = (
   advanceAndApply(state, at, (run) => {
     const process = run.processes.find(({ blocked }) => blocked?.on === 'node' && blocked.id === id)
     if (process?.blocked?.on !== 'node') return
-    const { command, writeCount } = process.blocked
+    const { writeCount } = process.blocked
     process.blocked = { ...process.blocked, writeCount: writeCount + writes.length }
     for (const { feature, detail } of assumptions) recordShellSimulationGap(run, feature, detail)
     stepWithinLimits(run, process, () => {
@@ -175,7 +177,7 @@ export const applyNodeProcessOutput = (
     for (const { pid, name } of kills) {
       const signal = parseSignalName(name)
       if (signal === undefined) recordShellSimulationGap(run, 'unsupported-call', `process.kill with ${name}`)
-      else deliverSignal(run, pid === command.pid ? process.pid : pid, signal, process.pid)
+      else deliverSignal(run, pid, signal, process.pid)
     }
     if (exitCode !== undefined) Object.assign(process, { blocked: undefined, status: exitCode })
   })

@@ -23,8 +23,9 @@ export function deliverSignal(run: ShellRunContext, pid: number, name: SignalNam
   const { blocked } = process
   // Go's runtime handles SIGTERM, so kubectl exits even as PID 1.
   const endsKubectl = name === 'TERM' && blocked?.on === 'network' && blocked.request.kubectl && isLastCommand(process)
+  const recipients = listForwardingRecipients(run, process, name)
   if (canBeCaught && blocked?.on === 'node') process.blocked = { ...blocked, signals: [...blocked.signals, name] }
-  else if (canBeCaught && blocked?.on === 'child' && blocked.isInit) deliverSignal(run, blocked.pid, name, pid)
+  else if (canBeCaught && recipients.length > 0) for (const each of recipients) deliverSignal(run, each, name, pid)
   else if (trap !== undefined) {
     if (trap !== '') queueTrap(process, name)
   } else if (canBeCaught && process.dialect === 'bash' && process.traps['EXIT']) {
@@ -37,6 +38,16 @@ export function deliverSignal(run: ShellRunContext, pid: number, name: SignalNam
     return false
   }
   return true
+}
+
+function listForwardingRecipients(run: ShellRunContext, { blocked }: ShellProcess, name: SignalName): number[] {
+  if (blocked?.on !== 'child' || blocked.forwards === undefined) return []
+  const { to, only } = blocked.forwards
+  if (only?.includes(name) === false) return []
+  const pids = [blocked.pid]
+  if (to === 'child') return pids
+  for (const pid of pids) pids.push(...run.processes.filter(({ parent }) => parent === pid).map((child) => child.pid))
+  return pids
 }
 
 /** A shell runs a trap only after the foreground command finishes, but the signal interrupts `wait`. */

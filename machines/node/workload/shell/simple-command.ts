@@ -241,8 +241,6 @@ function startProgram(invocation: ShellCommandInvocation): ShellCommandOutcome {
     if (!name.includes('/') && !BUILTIN_TOOLS.has(name)) rejectShadowedTool(invocation, name)
     return program(invocation)
   }
-  const nodeProcess = startNodeProgram(invocation)
-  if (nodeProcess !== undefined) return nodeProcess
   rejectUnsupportedBuiltin(name)
   const path = findInPath(invocation, name)
   if (path !== undefined) {
@@ -254,6 +252,8 @@ function startProgram(invocation: ShellCommandInvocation): ShellCommandOutcome {
     const content = readFileContent(invocation, path)
     if (content !== undefined) return runScriptFile({ ...invocation, argv: [path, ...args] }, content)
   }
+  const nodeProcess = startNodeProgram(invocation)
+  if (nodeProcess !== undefined) return nodeProcess
   if (run.hasOtherPrograms || isBaseImageTool(name) || (path !== undefined && fileMayExist(invocation, path)))
     return stubUnsimulatedProgram(invocation, name)
   if (!process.isUserCommand)

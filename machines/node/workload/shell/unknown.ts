@@ -1,6 +1,7 @@
 /** What happens when a script reaches a program or a construct that the simulated shell does not know. */
 
 import type { SimulationGapId } from '#api/assumptions/features'
+import { isStartScript } from '../start/package-scripts.ts'
 import type { ShellCommandInvocation } from './commands/command.ts'
 import { InputPendingError } from './errors.ts'
 import { UnsupportedScriptError } from './limits.ts'
@@ -15,6 +16,7 @@ import {
   removeDescendantProcesses,
   type ShellProcess,
   type ShellRunContext,
+  type ShellStackFrame,
 } from './process.ts'
 import type { ShellPipeline } from './syntax.ts'
 import { recordUnknownWrites } from './unknown-files.ts'
@@ -36,8 +38,8 @@ const UNSUPPORTED_BUILTINS =
   setOf(`[[ alias bg builtin caller chdir compgen complete declare dirs disown enable fg hash help
   history jobs mapfile popd pushd readarray shopt times type typeset unalias`)
 
-/** Init programs, which run their arguments as a child and pass signals on to it. */
-export const INIT_PROGRAM = /^(?:.*\/)?(?:tini(?:-static)?|dumb-init|docker-init|catatonit)$/
+/** Init programs and `cross-env`, which run their arguments as a child and pass signals on to it. */
+export const INIT_PROGRAM = /^(?:.*\/)?(?:tini(?:-static)?|dumb-init|docker-init|catatonit|cross-env)$/
 
 export const mayStartNodeProgram = (name: string): boolean =>
   /^(?:.*\/)?(?:node|npm|pnpm|yarn)$/.test(name) || INIT_PROGRAM.test(name)
@@ -101,8 +103,45 @@ const isEndlessMonitor = (tool: string, argv: readonly string[]): boolean =>
 const isLoopOrBranchCondition = ({ frames }: ShellProcess): boolean =>
   frames.some((frame) => frame.is === 'if' || (frame.is === 'loop' && frame.testing))
 
+/** Lists a process and then its ancestors, as far as each waits for the one before. */
+function listCallers(run: ShellRunContext, process: ShellProcess): ShellProcess[] {
+  const parent = findShellProcess(run, process.parent)
+  const isAwaited = parent?.blocked?.on === 'child' && parent.blocked.pid === process.pid
+  return isAwaited ? [process, ...listCallers(run, parent)] : [process]
+}
+
+const findPackageScripts = ({ frames }: ShellProcess) => frames.find((frame) => frame.is === 'package-scripts')
+const runsStartScript = (process: ShellProcess): boolean => isStartScript(findPackageScripts(process)?.running ?? '')
+
+/** Whether the current command is the one that serves in the container's `npm start`. */
+export function endsStartScript(run: ShellRunContext, process: ShellProcess): boolean {
+  // In `nest start | pino-pretty`, the first stage serves.
+  const parent = findShellProcess(run, process.parent)
+  const frame = parent?.frames.at(-1)
+  const isFirstStage = parent !== undefined && frame?.is === 'pipeline' && frame.stages[0]?.pid === process.pid
+  const caller = isFirstStage ? parent : process
+  return !process.isExec && listCallers(run, caller).some(runsStartScript) && !precedesMainCommand(run, caller)
+}
+
 /** In `./migrate && exec ./server`, the first program must finish. So must one before the user's own program. */
-export function precedesMainCommand({ nodeProgram }: ShellRunContext, { frames }: ShellProcess): boolean {
+export function precedesMainCommand(run: ShellRunContext, process: ShellProcess): boolean {
+  if (run.nodeProgram === undefined) return hasMainCommandLeft(run, process)
+  const callers = listCallers(run, process)
+  const lastManager = callers.findLastIndex(findPackageScripts)
+  return callers.some((caller, i) => {
+    const scripts = findPackageScripts(caller)
+    if (scripts !== undefined) return scripts.remaining.some(({ name }) => scripts.running === `pre${name}`)
+    // The last command of a package's script is its main one, even if it is unknown, as in `tsc && nest start`.
+    return hasMainCommandLeft(run, caller) || (i < lastManager && caller.frames.some(continuesAfterSuccess))
+  })
+}
+
+function continuesAfterSuccess(frame: ShellStackFrame): boolean {
+  if (frame.is === 'andOr') return frame.rest.slice(frame.next).some(({ after }) => after === 'success')
+  return frame.is === 'script' && frame.next < frame.script.length
+}
+
+function hasMainCommandLeft({ nodeProgram }: ShellRunContext, { frames }: ShellProcess): boolean {
   const isMainName = (name: string) => name === 'exec' || (nodeProgram !== undefined && mayStartNodeProgram(name))
   const isMain = ({ commands: [command] }: ShellPipeline): boolean =>
     command?.is === 'simple' && command.words[0]?.some((part) => part.is === 'text' && isMainName(part.text)) === true

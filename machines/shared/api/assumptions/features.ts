@@ -229,8 +229,27 @@ export const SIMULATION_GAPS = {
   },
   'program-entry': {
     category: 'assumed',
-    assumed: "A script that `node` runs is the image's program, although their file names differ.",
-    override: 'If it is another program, give that its own entry in `images`, with a `command` pattern.',
+    assumed:
+      "A file that the package lacks, or a start script that is missing or unknown, stands for the program's own file.",
+    override:
+      'If it is another program, build it first, or give it its own entry in `images`, with a `command` pattern.',
+  },
+  'program-shell': {
+    category: 'assumed',
+    assumed:
+      "Whether SIGTERM reaches a program under `npm start` or `sh -c` depends on the image's shell: Debian's dash keeps it from the program, and Alpine's ash does not.",
+    override: 'Start the program with `node` itself, or write `exec node …` in the script.',
+  },
+  dockerfile: {
+    category: 'assumed',
+    assumed:
+      "The program's Dockerfile is used for ENTRYPOINT, CMD, ENV, WORKDIR and STOPSIGNAL, with the defaults of its ARGs.",
+    override: 'Name another file, or `false`, in `loadProgram(file, { dockerfile })`.',
+  },
+  'unused-dockerfile': {
+    category: 'assumed',
+    assumed: 'The Dockerfile beside `package.json` is not used, so the image starts the loaded entry with `node`.',
+    override: 'Name the file, or `false`, in `loadProgram(file, { dockerfile })`.',
   },
   'network-client': {
     category: 'unmodelled',

@@ -302,6 +302,13 @@ function adviseOnDroppedRequests({ request, first }: Harm<'failed-requests'>, is
   }
 }
 
+/** A handler for SIGTERM cannot finish the requests in progress if a shell keeps the signal from it. */
+function adviseOnShell({ assumptions }: ClusterView, { id }: Workload, { first }: Harm<'failed-requests'>) {
+  const shell = assumptions.find(({ object, feature }) => object === id && feature === 'program-shell')
+  if (shell === undefined || first.error !== 'reset') return {}
+  return { assumption: `${shell.assumed} Here, ${shell.detail}. ${shell.override}` }
+}
+
 export const droppedRequests = defineRule({
   id: 'dropped-requests',
   summary: 'Requests reach a pod that has stopped listening, or has not begun to.',
@@ -310,6 +317,7 @@ export const droppedRequests = defineRule({
     findStartOrStopFailures(observation).map((each) => ({
       ...each,
       ...adviseOnDroppedRequests(each.harm, each.isStart, closesListenerEarly(observation.after, each.target)),
+      ...(!each.isStart && adviseOnShell(observation.after, each.target, each.harm)),
     })),
   fix: 'Sleep in a preStop hook, so that the pod leaves the Service before it stops.',
   patches({ harm, target, isStart }) {

@@ -166,7 +166,10 @@ function runShell(invocation: ShellCommandInvocation): ShellCommandOutcome {
   const start = (text: string, parameters: readonly string[]): ShellCommandOutcome => {
     const frame = loadScript(run, text, dialect)
     if (options.includes('noexec')) return 0
-    return launch(invocation, frame, { isShell: true, dialect, options, parameters })
+    // Debian's dash is not replaced by the last command of `-c`, which keeps signals from the user's program.
+    const staysParent = dialect === 'dash' && run.nodeProgram !== undefined && !process.isUserCommand
+    const shellOptions = staysParent ? options.filter((option) => option !== 'command') : options
+    return launch(invocation, frame, { isShell: true, dialect, options: shellOptions, parameters })
   }
   if (options.includes('command')) {
     if (first === undefined) return failShellCommand(invocation, '-c requires an argument', 2)

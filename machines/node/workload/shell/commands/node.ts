@@ -1,71 +1,125 @@
-/** `node`, `npm start` and init programs in an image that has the user's own program. */
+/** `node`, and the commands that lead to it, in an image that has the user's own program. */
+import { getFileEntry } from '../../files.ts'
+import { getProgramImage, type ImageWithEntry, isInFolder, locatePackage } from '../../start/image.ts'
+import { NODE_COMMAND, type NodeArguments, parseNodeArguments } from '../../start/node-arguments.ts'
+import { parseRunScript } from '../../start/package-scripts.ts'
+import { resolveScript } from '../../start/resolve-script.ts'
+import { UnsupportedScriptError } from '../limits.ts'
+import { needsChild, type ProcessBlockReason, recordShellSimulationGap, startChildCommand } from '../process.ts'
+import { endsStartScript, INIT_PROGRAM, isBaseImageTool, precedesMainCommand } from '../unknown.ts'
 import {
-  createLiteralCommandStackFrame,
-  forkProcess,
-  needsChild,
-  type ProcessBlockReason,
-  pushShellStackFrames,
-  recordShellSimulationGap,
-} from '../process.ts'
-import { INIT_PROGRAM, precedesMainCommand, stripBinDirectory } from '../unknown.ts'
-import { readStdin, type ShellCommandInvocation } from './command.ts'
+  isBusyBoxImage,
+  readStdin,
+  resolveCommandPath,
+  type ShellCommandInvocation,
+  type ShellCommandOutcome,
+} from './command.ts'
+import { runPackageScripts } from './npm.ts'
 
-const START_SCRIPT = /^(?:npm|pnpm|yarn)(?: run)? start(?::\S+)?(?: |$)/
-const OPTION_WITH_VALUE = /^(?:-r|--require|--import|--loader|--experimental-loader|--env-file|-C|--conditions)$/
-const OPTION_WITHOUT_SCRIPT = /^(?:-[epvhc]|-pe|--(?:eval|print|version|help|check|test))(?:=|$)/
-const INIT_OPTION_WITH_VALUE = /^(?:-[per]|--rewrite)$/
-/** A package manager passes signals on to a child, so the program is not PID 1. */
-const CHILD_PID_OFFSET = 17
-
-/** Returns the script and its arguments. The script of `npm start` is unknown. */
-function parseNodeCommand([name = '', ...words]: readonly string[]): { script?: string; args: string[] } | undefined {
-  const tool = stripBinDirectory(name)
-  if (START_SCRIPT.test([tool, ...words].join(' ')))
-    return { args: words.includes('--') ? words.slice(words.indexOf('--') + 1) : [] }
-  if (tool !== 'node' && tool !== 'nodejs') return undefined
-  for (let word = words.shift(); word !== undefined && !OPTION_WITHOUT_SCRIPT.test(word); word = words.shift()) {
-    if (!word.startsWith('-')) return { script: word, args: words }
-    if (OPTION_WITH_VALUE.test(word)) words.shift()
-  }
-  return undefined
+interface NodeInvocation extends ShellCommandInvocation {
+  readonly image: ImageWithEntry
+  readonly packageFolder: string
 }
 
-/** A build changes the directory and the extension of a file, but rarely its name. */
-const getStem = (path: string): string => path.replace(/^.*\//, '').replace(/\.[cm]?[jt]sx?$/, '')
-
-function startChild({ run, process }: ShellCommandInvocation, argv: readonly string[]) {
-  const child = forkProcess(run, process, { title: argv.join(' '), isShell: false, options: [] })
-  pushShellStackFrames(child, createLiteralCommandStackFrame(argv))
-  return { on: 'child', pid: child.pid } as const
+/** Returns undefined if the command is not simulated. */
+export function startNodeProgram(shellInvocation: ShellCommandInvocation): ShellCommandOutcome {
+  const { run, process, argv } = shellInvocation
+  if (run.nodeProgram === undefined) return undefined
+  const image = getProgramImage(run.nodeProgram)
+  const packageFolder = locatePackage(image, run.files, process.directory, run.packageFolder)
+  const invocation = { ...shellInvocation, image, packageFolder }
+  const [name = '', ...words] = argv
+  if (NODE_COMMAND.test(name)) return startNode(invocation, words)
+  if (INIT_PROGRAM.test(name)) return runInOwnProcess(invocation, () => startInit(invocation))
+  const command = parseRunScript(argv, image.manifest.scripts)
+  if (command !== undefined)
+    return runInOwnProcess(invocation, () => runPackageScripts(invocation, command, image, packageFolder))
+  if (isExecutableModule(invocation, name)) return startNode(invocation, argv)
+  if (isBaseImageTool(name) || !endsStartScript(run, process)) return undefined
+  recordShellSimulationGap(run, 'program-entry', `${argv.join(' ')} runs ${image.entry}`)
+  return startNode(invocation, [`${packageFolder}/${image.entry}`])
 }
 
-function startInit(invocation: ShellCommandInvocation): ProcessBlockReason {
-  if (needsChild(invocation.process)) return startChild(invocation, invocation.argv)
-  const words = invocation.argv.slice(1)
-  while (words[0]?.startsWith('-')) words.splice(0, INIT_OPTION_WITH_VALUE.test(words[0]) ? 2 : 1)
-  return { ...startChild(invocation, words), isInit: true }
+/** A module of the package that is used as a command, such as `./bin/www`, names `node` in its `#!` line. */
+function isExecutableModule(invocation: NodeInvocation, name: string): boolean {
+  if (!name.includes('/')) return false
+  const script = resolveScript(invocation.image, invocation.packageFolder, resolveCommandPath(invocation, name))
+  return script?.isAssumed === false && !isInFolder(script.file, 'node_modules')
 }
 
-/**
- * Returns undefined if the command is not the image's program. The command of an exec never is, nor is that of
- * `timeout`, which could not end it.
- */
-export function startNodeProgram(invocation: ShellCommandInvocation): ProcessBlockReason | undefined {
-  const { run, process, argv } = invocation
-  if (run.nodeProgram === undefined || process.isExec || process.deadline !== undefined) return undefined
-  if (INIT_PROGRAM.test(argv[0] ?? '')) return startInit(invocation)
-  const command = parseNodeCommand(argv)
-  if (command === undefined) return undefined
-  const { script, args } = command
-  const { name } = run.nodeProgram
-  if (script !== undefined && getStem(script) !== getStem(name)) {
-    if (precedesMainCommand(run, process)) return undefined
-    recordShellSimulationGap(run, 'program-entry', `${script} is ${name}`)
-  }
-  if (needsChild(process)) return startChild(invocation, argv)
+/** Calls `start` in a process that is no longer a shell. A shell that stays runs the command again in a child. */
+function runInOwnProcess(
+  { run, process, argv }: NodeInvocation,
+  start: () => ShellCommandOutcome,
+): ShellCommandOutcome {
+  if (needsChild(process)) return startChildCommand(run, process, argv)
+  const replacesShell = process.isShell && process.pid === process.shellPid
+  const isShellUnknown = process.dialect === 'ash' && !isBusyBoxImage(run.image)
+  if (replacesShell && isShellUnknown && !process.isExec)
+    recordShellSimulationGap(run, 'program-shell', `sh is ash, so ${argv[0]} replaces it`)
   Object.assign(process, { title: argv.join(' '), isShell: false })
-  const { variables: env, directory: cwd } = process
-  const stdin = process.isStdinOpen ? '' : readStdin(invocation)
-  const pid = script === undefined ? process.pid + CHILD_PID_OFFSET : process.pid
-  return { on: 'node', id: ++run.requestCount, command: { args, env, cwd, pid, stdin }, signals: [], writeCount: 0 }
+  return start()
+}
+
+function startInit({ run, process, argv: [name = '', ...words] }: NodeInvocation): ProcessBlockReason {
+  const { TINI_KILL_PROCESS_GROUP, DUMB_INIT_SETSID } = process.variables
+  let signalsGroup = name.endsWith('dumb-init') ? DUMB_INIT_SETSID !== '0' : TINI_KILL_PROCESS_GROUP !== undefined
+  while (words[0]?.startsWith('-')) {
+    const option = words.shift() as string
+    if (/^-[svw]*g[svw]*$/.test(option)) signalsGroup = true
+    else if (option === '-c' || option === '--single-child') signalsGroup = false
+    // This names the signal for the death of the parent, which is outside the container.
+    else if (option === '-p') words.shift()
+    else if (!/^(?:-[svw]+|--|--verbose)$/.test(option)) throw new UnsupportedScriptError(`${name} ${option}`)
+  }
+  if (name.endsWith('cross-env')) words.unshift('env')
+  return { ...startChildCommand(run, process, words), forwards: { to: signalsGroup ? 'group' : 'child' } }
+}
+
+/** Returns the absolute path of the file that stands for `name`, unless the container lacks it. */
+function findScript(invocation: NodeInvocation, name: string): string | undefined {
+  const { run, image, packageFolder } = invocation
+  const path = resolveCommandPath(invocation, name)
+  if ([path, `${path}.js`].some((each) => getFileEntry(run.files, each)?.kind === 'file')) return path
+  const script = resolveScript(image, packageFolder, path)
+  if (script?.isAssumed) recordShellSimulationGap(run, 'program-entry', `${name} is ${script.file}`)
+  return script && `${packageFolder}/${script.file}`
+}
+
+/** A file that only the real image has must not look like the program's failure to start. */
+function findPreloads(invocation: NodeInvocation, { preloads }: NodeArguments): NodeArguments['preloads'] {
+  return preloads.flatMap((preload) => {
+    if (!/^[./]/.test(preload.specifier)) return preload
+    const specifier = findScript(invocation, preload.specifier)
+    if (specifier !== undefined) return { ...preload, specifier }
+    const detail = `node --${preload.kind} ${preload.specifier}, which the package lacks`
+    recordShellSimulationGap(invocation.run, 'unsupported-call', detail)
+    return []
+  })
+}
+
+function startNode(invocation: NodeInvocation, words: readonly string[]): ShellCommandOutcome {
+  const { run, process, image, packageFolder } = invocation
+  const parsed = parseNodeArguments(words, process.variables['NODE_OPTIONS'])
+  if (parsed === undefined) return undefined
+  const script = findScript(invocation, parsed.script)
+  if (script === undefined) {
+    if (process.isExec || precedesMainCommand(run, process)) return undefined
+    recordShellSimulationGap(run, 'program-entry', `${parsed.script} is ${image.entry}`)
+  }
+  for (const option of parsed.unsupportedOptions) recordShellSimulationGap(run, 'unsupported-call', `node ${option}`)
+  const isEntry = script === undefined || script === `${packageFolder}/${image.entry}`
+  return runInOwnProcess(invocation, () => {
+    const command = {
+      ...(!isEntry && { script }),
+      preloads: findPreloads(invocation, parsed),
+      packageFolder,
+      args: parsed.args,
+      env: process.variables,
+      cwd: process.directory,
+      pid: process.pid,
+      stdin: process.isStdinOpen ? '' : readStdin(invocation),
+    }
+    return { on: 'node', id: ++run.requestCount, command, signals: [], writeCount: 0 }
+  })
 }

@@ -1,0 +1,109 @@
+/** Collects what a container needs to know of a package in order to start its program. */
+import { readFileSync, statSync } from 'node:fs'
+import { dirname, join, posix, relative, resolve, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import * as v from 'valibot'
+import type { ProgramSource } from '#protocol/program'
+import type { PackageManifest, ProgramImage } from '#protocol/program-image'
+import { getErrorMessage } from '#runtime/error-message'
+import { InvalidInputError } from '../errors.ts'
+import { isFile } from '../input/confine.ts'
+import { findProject } from '../input/tsconfig.ts'
+import type { DockerfileStage } from './dockerfile.ts'
+import { leadsToEntry } from './leads-to-entry.ts'
+import { listFiles, readIfAllowed } from './package-hash.ts'
+
+const HIDDEN_OR_INSTALLED = /(?:^|\/)(?:\.[^/]*|node_modules)$/
+const MODULE_FILE = /\.(?:[cm]?[jt]s|[jt]sx)$/
+const MAX_SCRIPT_BYTES = 64 * 1024
+
+const manifestSchema = v.object({
+  name: v.optional(v.string()),
+  version: v.optional(v.string()),
+  main: v.fallback(v.optional(v.string()), undefined),
+  // Comments are often kept as arrays among the scripts.
+  scripts: v.optional(v.record(v.string(), v.fallback(v.string(), ''))),
+})
+
+/** @throws {InvalidInputError} When `package.json`, or a Dockerfile that the user has named, cannot be read. */
+export async function readImage(source: ProgramSource, dockerfile?: string | URL | false): Promise<ProgramImage> {
+  const image = readPackage(source)
+  if (dockerfile === false) return image
+  if (dockerfile === undefined) return applyDefaultDockerfile(image, source)
+  const file = typeof dockerfile === 'string' ? resolve(dockerfile) : fileURLToPath(dockerfile)
+  if (!isFile(file)) throw new InvalidInputError(`Cannot read the Dockerfile ${dockerfile}: there is no such file.`)
+  return applyDockerfile(image, source, file)
+}
+
+function readPackage({ root, entry }: ProgramSource): ProgramImage {
+  // A container may run a test of the package, although tests are left out of its hash.
+  const modules = listFiles(root, entry, HIDDEN_OR_INSTALLED).filter((path) => MODULE_FILE.test(path))
+  const shellScripts: Record<string, string> = {}
+  for (const path of listFiles(root, entry)) {
+    const extension = posix.extname(path)
+    const text = extension === '' || extension === '.sh' ? readScript(join(root, path)) : undefined
+    if (text === undefined) continue
+    if (/^#!.*\bnode\b/.test(text)) modules.push(path)
+    else if (extension === '.sh' || /^#!.*sh\b/.test(text)) shellScripts[path] = text
+  }
+  const buildFolders = ['dist', 'build']
+  const { tsconfig } = findProject(join(root, entry))
+  const outDir = tsconfig?.config.compilerOptions?.outDir
+  if (tsconfig && outDir) buildFolders.push(toRelativePath(root, resolve(dirname(tsconfig.path), outDir)))
+  return { modules, shellScripts, buildFolders, manifest: readManifest(join(root, 'package.json')) }
+}
+
+export const toRelativePath = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/')
+
+function readScript(file: string): string | undefined {
+  return readIfAllowed(() => {
+    const stats = statSync(file)
+    return stats.isFile() && stats.size <= MAX_SCRIPT_BYTES ? readFileSync(file, 'utf8') : undefined
+  })
+}
+
+function readManifest(file: string): PackageManifest {
+  if (!isFile(file)) return {}
+  try {
+    return v.parse(manifestSchema, JSON.parse(readFileSync(file, 'utf8').trim()))
+  } catch (error) {
+    throw new InvalidInputError(`Cannot read ${toRelativePath('.', file)}: ${getErrorMessage(error)}`)
+  }
+}
+
+async function applyDefaultDockerfile(image: ProgramImage, source: ProgramSource): Promise<ProgramImage> {
+  const { root, entry } = source
+  const file = join(root, 'Dockerfile')
+  if (!isFile(file)) return image
+  try {
+    const built = await applyDockerfile(image, source, file)
+    if (leadsToEntry({ ...built, entry })) return built
+    return { ...image, dockerfileNote: `${built.dockerfileNote}, which is not known to run ${entry}` }
+  } catch (error) {
+    if (!(error instanceof InvalidInputError)) throw error
+    return { ...image, dockerfileNote: error.message }
+  }
+}
+
+async function applyDockerfile(image: ProgramImage, { root }: ProgramSource, file: string) {
+  const { parseDockerfile } = await import('./dockerfile.ts')
+  const name = toRelativePath(root, file)
+  const { config, copies } = parseDockerfile(readFileSync(file, 'utf8'), name)
+  const shellScripts = { ...image.shellScripts }
+  for (const copy of copies)
+    for (const [path, text] of Object.entries(image.shellScripts)) {
+      const target = findCopyTarget(copy, path)
+      if (target !== undefined) shellScripts[target] = text
+    }
+  const command = [...config.entrypoint, ...config.cmd].join(' ')
+  return { ...image, shellScripts, config, dockerfileNote: `${name} starts ${command || 'nothing'}` }
+}
+
+/** Returns where a `COPY` puts a file of the package, if it copies that file. */
+function findCopyTarget({ source, target }: DockerfileStage['copies'][number], path: string): string | undefined {
+  const from = posix.resolve('/', source)
+  // In an earlier stage, or in the build context of a workspace, the package is in some folder.
+  if (from.endsWith(`/${path}`)) return target.endsWith('/') ? posix.join(target, posix.basename(path)) : target
+  const pathInFolder = posix.relative(from, `/${path}`)
+  return pathInFolder.startsWith('..') ? undefined : posix.join(target, pathInFolder)
+}

@@ -1,0 +1,218 @@
+/** How a container's command leads to a program. npm, dash and ash are compared with the real ones. */
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { constants, tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { loadProgram } from '#cli/programs/load-program'
+import { type Cluster, createCluster } from '#machines/index'
+import { PROGRAM_START_TOPIC } from '#node/workload/node-process/observation'
+import { skipUnlessInstalled } from '#test/support/prerequisites'
+
+const scripts = {
+  start: 'node src/server.js',
+  direct: 'exec node src/server.js',
+  prejob: 'echo $npm_lifecycle_event $npm_package_name $npm_package_version',
+  job: 'node -r ./b.js tool',
+  postjob: 'npm run -s broken',
+  broken: 'echo failing; exit 7',
+  postbroken: 'echo unreachable',
+  build: 'tsc',
+  'prestart:nest': 'npm run build',
+  'start:nest': 'prisma migrate && cross-env MODE=cross nest start',
+  'start:piped': 'nest start | cat',
+  serve: 'nest start',
+}
+const FILES = {
+  'package.json': JSON.stringify({ name: 'shop', version: '1.2.3', main: 'out/server.js', scripts }),
+  'tsconfig.json': '{ "compilerOptions": { "outDir": "out" } }',
+  'src/server.js': `
+    setTimeout(() => {}, 120_000)
+    for (const name of ['SIGTERM', 'SIGINT'])
+      process.on(name, () => { console.log(name); setTimeout(() => process.exit(3), 10) })
+    const { MODE } = process.env
+    console.log('server', ...process.argv.slice(2), ...(MODE ? [MODE, __dirname] : []))`,
+  'dist/server.js': "console.log('stale')",
+  'src/admin/server.js': '',
+  'dist/admin/server.js': "console.log('admin')",
+  'tool.js': "console.log('tool', process.argv.slice(2).join())",
+  'test/fail.js': 'process.exit(4)',
+  'bin/www': "#!/usr/bin/env node\nconsole.log('www')",
+  'a.js': "console.log('a')",
+  'b.js': "console.log('b')",
+  'c.mjs': "console.log('c')",
+  'docker/entrypoint.sh': '#!/bin/sh\nset -e\nnode tool.js migrate\nexec "$@"\n',
+  ash: '#!/bin/sh\nexec busybox ash "$@"\n',
+  Dockerfile: `FROM node:24 AS base
+    WORKDIR /srv/shop
+    ENV MODE=image
+    FROM base
+    COPY docker/entrypoint.sh /usr/local/bin/
+    STOPSIGNAL SIGINT
+    ENTRYPOINT ["tini", "--", "entrypoint.sh"]
+    CMD ["node", "dist/server.js"]`,
+  'debian.dockerfile': 'FROM node:24-slim\nCMD node src/server.js',
+  'alpine.dockerfile': 'FROM node:24-alpine\nCMD node src/server.js',
+}
+
+let folder: string
+let base: Cluster
+
+beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'orrery-start-'))
+  for (const [path, text] of Object.entries(FILES)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true })
+    writeFileSync(join(folder, path), text, { mode: 0o755 })
+  }
+  const entry = join(folder, 'src/server.js')
+  const programs = {
+    plain: await loadProgram(entry, { dockerfile: false }),
+    built: await loadProgram(entry),
+    other: await loadProgram(join(folder, 'a.js')),
+    'with-dash': await loadProgram(entry, { dockerfile: join(folder, 'debian.dockerfile') }),
+    'with-ash': await loadProgram(entry, { dockerfile: join(folder, 'alpine.dockerfile') }),
+  }
+  base = createCluster({ nodes: 1, images: Object.entries(programs).map(([image, program]) => ({ image, program })) })
+})
+afterAll(() => rmSync(folder, { recursive: true }))
+
+function startPod(container: object): Cluster {
+  const cluster = base.fork()
+  const spec = { restartPolicy: 'Never', containers: [{ name: 'main', image: 'plain', ...container }] }
+  cluster.apply(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'app' }, spec }))
+  cluster.runUntil((c) => c.pod('app').object?.status?.phase !== 'Pending')
+  cluster.run('1s')
+  return cluster
+}
+
+/** A deadline stops the container as a deletion does, but keeps the pod and its log. */
+function stopPod(cluster: Cluster) {
+  cluster.kubectl(`patch pod app -p '{"spec":{"activeDeadlineSeconds":1}}'`)
+  return waitForExit(cluster)
+}
+
+function waitForExit(cluster: Cluster) {
+  const getExitCode = () => cluster.pod('app').object?.status?.containerStatuses?.[0]?.state?.terminated?.exitCode
+  cluster.runUntil(() => getExitCode() !== undefined)
+  return { log: cluster.logs('app').trim(), exitCode: getExitCode() }
+}
+
+const listAssumptions = ({ assumptions }: Cluster) =>
+  [...new Set(assumptions.map(({ feature }) => feature))].sort().join()
+
+describe('commands', () => {
+  test.each([
+    ['node --max_old_space_size=64 -r ts-node/register dist/server -x', 'server -x', ''],
+    ['node .', 'server', ''],
+    ['node dist/admin/server.js', 'admin', ''],
+    ['./bin/www', 'www', ''],
+    ['sh docker/entrypoint.sh node a.js', 'tool migrate\na', ''],
+    ['node missing.js', 'server', 'program-entry'],
+    ['node /usr/src/app/a.js', 'a', 'program-entry'],
+    ['node --env-file .env a.js', 'a', 'unsupported-call'],
+    ['node -r ./dist/tracing.js a.js', 'a', 'unsupported-call'],
+    ['yarn start -x', 'server -x', 'program-shell'],
+    ['pnpm direct', 'server', 'program-shell'],
+    ['npm -s run direct', 'server', ''],
+    ['npm -s run start:prod', 'server', 'program-entry,program-shell'],
+    ['npm -s run start:piped', 'server', 'program-entry,program-shell'],
+    ['npm -s run start:nest', 'server cross /app/src', 'program-entry,program-shell,unknown-program'],
+    ['npm -s run serve', '', 'program-shell,unknown-program'],
+    ['npm start --workspace=api', '', 'unknown-program'],
+  ])('%s logs %j', (command, log, assumptions) => {
+    const cluster = startPod({ command: command.split(' ') })
+    expect([cluster.logs('app').trim(), listAssumptions(cluster)]).toEqual([log, assumptions])
+    // Without this note, a test is inconclusive.
+    expect(cluster.system.notes.get(PROGRAM_START_TOPIC) !== undefined).toBe(log.startsWith('server'))
+  })
+
+  test('probes, hooks and exec run files of the package and of the container, but never guess the entry', () => {
+    const cluster = startPod({
+      readinessProbe: { exec: { command: ['node', 'test/fail.js'] } },
+      lifecycle: { postStart: { exec: { command: ['sh', '-c', 'node tool.js hook > /tmp/hook'] } } },
+    })
+    expect(cluster.pod('app').ready).toBe(false)
+    expect(cluster.exec('app', ['cat', '/tmp/hook']).stdout).toBe('tool hook\n')
+    expect(cluster.exec('app', ['sh', '-c', 'echo "process.exit(5)" > /tmp/a.js; node /tmp/a.js']).exitCode).toBe(5)
+    expect(cluster.exec('app', ['timeout', '1', 'node', '.']).stdout).toBe('server\nSIGTERM\n')
+    const guessed = startPod({ readinessProbe: { exec: { command: ['node', 'missing.js'] } } })
+    expect(listAssumptions(guessed)).toBe('unknown-program')
+  })
+})
+
+describe('stopping', () => {
+  const waitingShell = ['bash', '-c', 'trap : TERM; node .']
+  test.each([
+    [{ image: 'built' }, 'tool migrate\nserver image /srv/shop/src\nSIGINT', 3],
+    [{ image: 'built', args: ['node', 'a.js'] }, 'tool migrate\na', 0],
+    [
+      { image: 'built', command: ['node', '.'], env: [{ name: 'MODE', value: 'pod' }] },
+      'server pod /srv/shop/src\nSIGINT',
+      3,
+    ],
+    [{ image: 'with-dash' }, 'server', 137],
+    [{ image: 'with-dash', args: ['a.js'] }, 'a', 0],
+    [{ image: 'with-ash' }, 'server\nSIGTERM', 3],
+    [{ command: ['npm', '-s', 'start'] }, 'server\nnpm error signal SIGTERM', 1],
+    [{ command: ['dumb-init', ...waitingShell] }, 'server\nSIGTERM', 3],
+    [{ command: ['tini', '-g', ...waitingShell] }, 'server\nSIGTERM', 3],
+    [{ command: ['tini', ...waitingShell] }, 'server', 137],
+  ])('%j', (container, log, exitCode) => {
+    expect(stopPod(startPod(container))).toEqual({ log, exitCode })
+  })
+})
+
+test.each([
+  [{ image: 'built' }, 'dockerfile', 'Dockerfile starts tini -- entrypoint.sh node dist/server.js'],
+  [{ image: 'other' }, 'unused-dockerfile', 'which is not known to run a.js'],
+  [{ command: ['sh', '-c', 'node a.js'] }, 'program-shell', 'sh is ash'],
+])('%j is reported as %s', (container, feature, detail) => {
+  expect(startPod(container).assumptions).toMatchObject([{ feature, detail: expect.stringContaining(detail) }])
+})
+
+test('a Dockerfile that is named must exist', async () => {
+  await expect(loadProgram(join(folder, 'a.js'), { dockerfile: 'typo' })).rejects.toThrow('Dockerfile typo')
+})
+
+describe('compared with the real programs', () => {
+  /** Sends SIGTERM once the server has started. A server that does not get it outlives the command. */
+  async function runOnHost([name = '', ...args]: readonly string[], shell: string) {
+    const env = {
+      PATH: process.env['PATH'],
+      HOME: folder,
+      npm_config_script_shell: shell,
+      npm_config_update_notifier: 'false',
+    }
+    const child = spawn(name, args, { cwd: folder, env, detached: true, stdio: ['ignore', 'pipe', 'ignore'] })
+    const killGroup = () => void spawnSync('dash', ['-c', `kill -KILL -${child.pid}`])
+    onTestFinished(killGroup)
+    child.on('exit', killGroup)
+    let log = ''
+    child.stdout.on('data', (text) => {
+      log += text
+      if (log.endsWith('\nserver\n')) child.kill('SIGTERM')
+    })
+    const [code, signal] = await once(child, 'close')
+    return { log: log.trim(), exitCode: code ?? 128 + constants.signals[signal as NodeJS.Signals] }
+  }
+
+  test.for([
+    ['dash', 'npm start'],
+    ['dash', 'npm run direct'],
+    ['ash', 'npm start'],
+    ['dash', 'npm run job x -- --y'],
+    ['dash', 'npm run job --ignore-scripts'],
+    ['dash', 'npm run missing'],
+    ['dash', 'npm run --if-present missing'],
+    ['dash', `env NODE_OPTIONS='--import=./c.mjs -r "./a.js"' node --require ./b.js -- tool.js -r`],
+  ])('%s: %s', async ([shell, line], context) => {
+    // Debian keeps its dash from being replaced by the last command, unlike other builds.
+    const isInstalled = spawnSync('dash', ['-c', 'test -e /etc/debian_version && busybox true']).status === 0
+    skipUnlessInstalled(context, "Debian's dash or busybox", isInstalled)
+    const command = ['sh', '-c', `exec ${line} 2>/dev/null`]
+    const expected = await runOnHost(command, shell === 'ash' ? join(folder, 'ash') : 'dash')
+    // Under an init program the command is not PID 1, as it is not on the host.
+    expect(stopPod(startPod({ image: `with-${shell}`, command: ['tini', ...command] }))).toEqual(expected)
+  })
+})
