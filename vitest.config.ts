@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestUserConfig } from 'vitest/config'
+import { isTestedVersion, TESTED_VERSIONS } from './cli/programs/node-versions.ts'
 import { IS_SOAK } from './test/support/soak.ts'
 import tsconfig from './tsconfig.json' with { type: 'json' }
 
@@ -19,6 +20,11 @@ const END_TO_END = 'test/e2e/**/*.test.ts'
 const OPERATORS = 'test/e2e/operator/**/*.test.ts'
 /** These spy on a module's exports, which needs Vitest's module runner. They are slow. */
 const MOCKED = 'test/**/*.mocked.test.ts'
+
+/** Only programs in pods depend on Node's internals, so everything else is tested on any version. */
+const skipsPrograms = !isTestedVersion(process.versions.node) && !process.env.ORRERY_REQUIRE_TOOLS
+const PROGRAMS = skipsPrograms ? ['**/programs/**', '**/programs.slow.test.ts'] : []
+if (skipsPrograms) console.warn(`The tests of programs in pods are skipped, because they run on ${TESTED_VERSIONS}.`)
 
 /** Lets Node load the product code itself, which runs much faster than through Vitest's module runner. */
 const nativeModules = {
@@ -45,7 +51,7 @@ const simulation = defineProject('simulation', {
   ...nativeModules,
   isolate: false,
   include: ['{test,docs/examples}/**/*.test.ts'],
-  exclude: [END_TO_END, MOCKED, ...SOAK, ...(includesSlowTests ? [] : SLOW)],
+  exclude: [END_TO_END, MOCKED, ...SOAK, ...PROGRAMS, ...(includesSlowTests ? [] : SLOW)],
 })
 
 /** Each of these files gets a process, so that leaked resources are released. */

@@ -278,3 +278,11 @@ function parseOverload<C, E, R>(a: unknown, b: unknown): readonly [string | unde
 
 const markCompilable = <T extends object>(action: T, compilable: Omit<CompilableAction, 'run'> & { run: unknown }): T =>
   Object.assign(action, { compilable })
+
+/**
+ * Identifies the system whose machine took the latest step, among the systems and forks of this thread. It depends on
+ * what ran before, so only a cache may read it.
+ *
+ * @internal
+ */
+export const steppingSystem = { id: 0 }

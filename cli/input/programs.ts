@@ -41,6 +41,9 @@ export const loadProgramFiles = (files: readonly ProgramFile[] = []): Promise<Im
  * @throws {InvalidInputError} When a copy differs from the one that the command has loaded.
  */
 export async function loadProgramsOfJob(programs: readonly ProgramReference[]): Promise<void> {
+  const versionChange = describeNodeVersionChange(programs)
+  if (versionChange !== undefined)
+    throw new InvalidInputError(`a worker needs the check's version of Node.js: ${versionChange}.`)
   for (const { name, hash } of programs) {
     // A copy from an earlier check may have the same code, but older files.
     if (findProgram({ name, hash })?.hash === hash) continue
@@ -75,6 +78,15 @@ export function replacePrograms(options: ClusterOptionsInput, programs: readonly
 
 export const toProgramFlags = (programs: readonly ImageProgram[]): [flag: string, value: string][] =>
   programs.map(({ image, program }) => ['--program', `${image}=${program.name}`])
+
+/** Returns undefined if this version of Node.js is the one that ran the programs. */
+export function describeNodeVersionChange(programs: readonly ProgramReference[]): string | undefined {
+  const other = programs.find(({ nodeVersion }) => nodeVersion !== process.version)
+  return (
+    other &&
+    `the program ${JSON.stringify(other.name)} first ran on Node.js ${other.nodeVersion}, and this is ${process.version}`
+  )
+}
 
 /** @throws {InvalidInputError} When a program of a recording has not been loaded, or has changed. */
 export function requireRecordedPrograms(programs: readonly ImageProgram[]): void {

@@ -9,6 +9,7 @@ import { isFile } from '../input/confine.ts'
 import { type Compiler, listSourceCandidates, TYPESCRIPT_FILE } from './messages.ts'
 import { hashPackage } from './package-hash.ts'
 import { readImage, toRelativePath } from './read-image.ts'
+import { requireWorkingNode } from './self-test.ts'
 import { ProgramThread } from './thread.ts'
 import { provideWorkerFile } from './worker-file.ts'
 
@@ -34,12 +35,18 @@ export async function prepareProgram(file: string | URL, options: LoadProgramOpt
   if (!isFile(path)) throw new InvalidInputError(`Cannot load the program ${name}: there is no such file.`)
   const source = locateSource(realpathSync(path), name, options)
   const compiler = await prepareCompiler(source, name)
-  sharedWorkerFile ??= provideWorkerFile()
+  sharedWorkerFile ??= prepareWorkerFile()
   const workerFile = await sharedWorkerFile
   const image = await readImage(source, options.dockerfile)
   const program = { name, hash: hashPackage(source, image), nodeVersion: process.version, source, image }
   registerProgram(program, () => new ProgramThread({ name, source, compiler, workerFile }))
   return program
+}
+
+async function prepareWorkerFile(): Promise<string> {
+  const file = await provideWorkerFile()
+  requireWorkingNode(file)
+  return file
 }
 
 function findPackageRoot(file: string): string {
@@ -52,18 +59,15 @@ function findPackageRoot(file: string): string {
 function locateSource(entry: string, name: string, options: LoadProgramOptions): ProgramSource {
   const root = findPackageRoot(entry)
   const alias: Record<string, string> = {}
-  const aliasRoots = new Set<string>()
   for (const [key, target] of Object.entries(options.alias ?? {})) {
     alias[key] = target
     if (!target.startsWith('.') && !isAbsolute(target)) continue
     const file = listSourceCandidates(resolve(target)).find((candidate) => isFile(candidate))
     if (file === undefined)
       throw new InvalidInputError(`Cannot load the program ${name}: the alias of ${key}, ${target}, is not a file.`)
-    const path = toRelativePath(root, realpathSync(file))
-    alias[key] = `./${path}`
-    if (path.startsWith('../')) aliasRoots.add(findPackageRoot(realpathSync(file)))
+    alias[key] = `./${toRelativePath(root, realpathSync(file))}`
   }
-  return { root, entry: toRelativePath(root, entry), alias, aliasRoots: [...aliasRoots] }
+  return { root, entry: toRelativePath(root, entry), alias }
 }
 
 /** Compiles the entry and the replacements at once, so that a mistake in them is reported before any test runs. */

@@ -1,7 +1,9 @@
 /** The simulation's side of a program's thread. The simulation blocks while the thread handles an input. */
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import type { ProgramEffect, ProgramInput, ProgramInstance, ProgramSource, ProgramSystem } from '#protocol/program'
+import { LimitExceededError } from '#runtime/options/usage-error'
 import { type Compiler, type InputMessage, TURN, type WorkerData, type WorkerMessage } from './messages.ts'
+import { ThreadPool } from './thread-pool.ts'
 
 export interface ThreadOptions {
   readonly name: string
@@ -17,6 +19,8 @@ const LIVENESS_INTERVAL_MS = 200
 
 /** Unlike the other clocks, this one is not replaced by a test runner's fake timers. */
 const getRealTimeMs = (): number => process.uptime() * 1000
+
+const pool = new ThreadPool()
 
 export class ProgramThread implements ProgramInstance {
   isDisposed = false
@@ -50,7 +54,9 @@ export class ProgramThread implements ProgramInstance {
     this.worker.unref()
   }
 
-  handle(input: ProgramInput, { monotonicMs, wallClockMs, files }: ProgramSystem): readonly ProgramEffect[] {
+  /** @throws {LimitExceededError} When the thread hangs or dies. */
+  handle(input: ProgramInput, { clusterId, monotonicMs, wallClockMs, files }: ProgramSystem): readonly ProgramEffect[] {
+    pool.use(this, clusterId)
     const deadlineMs = getRealTimeMs() + this.timeoutMs
     const services = { files, compiler: this.options.compiler }
     let message = this.exchange({ input, monotonicMs, wallClockMs } satisfies InputMessage, deadlineMs)
@@ -65,6 +71,7 @@ export class ProgramThread implements ProgramInstance {
 
   dispose(): void {
     this.isDisposed = true
+    pool.remove(this)
     // A waiting thread ends itself, because `terminate` creates a promise, which a scenario must not.
     const isRunning = Atomics.exchange(this.turn, 0, TURN.disposed) === TURN.program
     Atomics.notify(this.turn, 0)
@@ -97,6 +104,6 @@ export class ProgramThread implements ProgramInstance {
 
   private fail(problem: string): never {
     this.dispose()
-    throw new Error(`the program ${this.options.name} ${problem}`)
+    throw new LimitExceededError(`the program ${this.options.name} ${problem}`)
   }
 }

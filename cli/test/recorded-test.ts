@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { createCluster } from '#cluster/create'
-import { getCodeHash } from '#protocol/program-registry'
+import { findProgram, getCodeHash } from '#protocol/program-registry'
 import { formatVirtualTime } from '#runtime/options/duration'
 import type { Recording } from '#runtime/record'
 import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
@@ -10,7 +10,12 @@ import { runSearch } from '#testing/search/search'
 import { repeatExperiment } from '../check/manifest-jobs.ts'
 import { InvalidInputError } from '../errors.ts'
 import { type Config, restoreConfigCode } from '../input/config.ts'
-import { type ImageProgram, replacePrograms, requireRecordedPrograms } from '../input/programs.ts'
+import {
+  describeNodeVersionChange,
+  type ImageProgram,
+  replacePrograms,
+  requireRecordedPrograms,
+} from '../input/programs.ts'
 import { listLifecycleScenarios } from '../operator/manifests.ts'
 import { pluralize } from '../output/terminal.ts'
 import { recordReadinessRun, runReadinessTest } from '../until.ts'
@@ -61,10 +66,13 @@ export async function repeatRecordedTest(
   // An operator's timing is not recorded, so its runs always differ.
   if (repeated === undefined || hasOperator) return repeated
   const { verdict } = repeated
-  const divergence =
-    describeChangedProgram(original, repeated.recording) ?? describeDivergence(original, repeated.recording)
-  if (divergence === undefined) return repeated
-  const warning = createDiagnostic({ kind: 'coverage', property: 'replay', seed: original.seed, ...divergence })
+  const changes = listProgramChanges(original, repeated.recording)
+  const divergence = describeDivergence(original, repeated.recording)
+  if (divergence !== undefined) changes.push(divergence.message)
+  if (changes.length === 0) return repeated
+  const message = `${changes.join('; ')}. The verdict is that of the new run.`
+  const atMs = divergence?.atMs ?? 0
+  const warning = createDiagnostic({ kind: 'coverage', property: 'replay', seed: original.seed, atMs, message })
   return { ...repeated, verdict: { ...verdict, warnings: [warning, ...verdict.warnings] } }
 }
 
@@ -121,15 +129,20 @@ function repeatSearch(runner: ScenarioRunner): Verdict {
   return { ...verdict, failures: verdict.failures.map(({ recording, ...failure }) => failure) }
 }
 
-/** Describes a program of the new run whose code the recorded run did not have, if there is any. */
-function describeChangedProgram(original: RunRecording, repeated: RunRecording): { message: string } | undefined {
-  const hashes = listRecordedPrograms(original.setting).map(({ program }) => getCodeHash(program.hash))
-  const changed = listRecordedPrograms(repeated.setting).find(
-    ({ program }) => !hashes.includes(getCodeHash(program.hash)),
-  )
-  if (changed === undefined) return undefined
-  const name = JSON.stringify(changed.program.name)
-  return { message: `the program ${name} differs from the one in the recording. The verdict is that of the new run.` }
+/** Says how the programs of the new run, or the Node.js that runs them, differ from the recorded ones. */
+function listProgramChanges(original: RunRecording, repeated: RunRecording): string[] {
+  const recorded = listRecordedPrograms(original.setting).map(({ program }) => program)
+  const changes = new Set<string>()
+  for (const { program } of listRecordedPrograms(repeated.setting)) {
+    const name = JSON.stringify(program.name)
+    const { hash } = findProgram(program) ?? program
+    if (!recorded.some((each) => getCodeHash(each.hash) === getCodeHash(hash)))
+      changes.add(`the program ${name} differs from the one in the recording`)
+    else if (!recorded.some((each) => each.hash === hash))
+      changes.add(`the package of the program ${name} has the same code as in the recording, but other files differ`)
+  }
+  const versionChange = describeNodeVersionChange(recorded)
+  return versionChange === undefined ? [...changes] : [...changes, versionChange]
 }
 
 /** Describes where a new run first differs from its recording. Returns undefined if they are identical. */
@@ -141,6 +154,6 @@ function describeDivergence(original: Recording, repeated: Recording): { atMs: n
   if (recorded === undefined && actual === undefined && isDeepStrictEqual(before.end, after.end)) return undefined
   const atMs = Math.min(recorded?.at ?? before.end.at, actual?.at ?? after.end.at)
   const place = recorded === undefined && actual === undefined ? 'its end' : `its operation ${position + 1}`
-  const message = `the run diverged from the recording by ${formatVirtualTime(atMs)}, at ${place}. The verdict is that of the new run.`
+  const message = `the run diverged from the recording by ${formatVirtualTime(atMs)}, at ${place}`
   return { atMs, message }
 }

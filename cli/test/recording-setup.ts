@@ -24,6 +24,7 @@ import { applyManifestInput } from '../input/apply-manifests.ts'
 import { type Config, containsCode, overrideOptions, restoreConfigCode } from '../input/config.ts'
 import type { ManifestInput } from '../input/manifests.ts'
 import {
+  describeNodeVersionChange,
   type ImageProgram,
   listImagePrograms,
   requireRecordedPrograms,
@@ -31,6 +32,7 @@ import {
 } from '../input/programs.ts'
 import type { ModelSummary, RecordedModelStep } from '../inspector/protocol.ts'
 import type { OperatorSettings } from '../operator/options.ts'
+import { printErrorLine } from '../output/terminal.ts'
 import { type LoadedScenario, loadScenarios } from './load.ts'
 import { type RecordedModelPath, replayModelPath } from './recorded-model.ts'
 
@@ -211,6 +213,8 @@ export async function createClusterForReplay(
 ): Promise<Cluster> {
   try {
     const programs = listRecordedPrograms(setting)
+    const versionChange = describeNodeVersionChange(programs.map(({ program }) => program))
+    if (versionChange !== undefined) printErrorLine(`The replay may differ: ${versionChange}.`)
     if (!isScenarioReference(setting)) {
       const lacksProgram = programs.some(({ program }) => findProgram(program) === undefined)
       // Loading a scenario registers the programs in its options.

@@ -3,7 +3,7 @@
 import type { EventObject } from 'xstate'
 import { isAssertionError } from '../assertion.ts'
 import type { Address, Effect } from '../contract.ts'
-import { EMBEDDED_STEP_EVENT } from '../contract.ts'
+import { EMBEDDED_STEP_EVENT, steppingSystem } from '../contract.ts'
 import { DiskFullError } from '../disk.ts'
 import { getErrorMessage } from '../error-message.ts'
 import type { ActorSnapshot, MachineStepResult } from '../logic.ts'
@@ -44,7 +44,10 @@ export class MachineCrashedError extends Error {
   }
 }
 
+let systemCount = 0
+
 export class ActorStepper {
+  readonly #systemId = ++systemCount
   private readonly state: ActorSystemState
   private readonly observers: Observers
   cachedSteps: StepSource | undefined
@@ -121,6 +124,7 @@ export class ActorStepper {
 
   /** Runs the machine. Its exceptions propagate. */
   computeStep({ logic, snapshot, event, delivery }: StepInput, transitions?: object[]): MachineStepResult {
+    steppingSystem.id = this.#systemId
     return withEventDeliveryMetadata(delivery, () =>
       snapshot === undefined
         ? logic.start(event, transitions, this.state)

@@ -1,8 +1,11 @@
 /** The `program-…` rows: the Express service of the shutdown example. Each returns milliseconds of CPU time. */
 import { readFileSync } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
 import { loadProgram } from '#cli/library/node'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import { scenario } from '#testing/scenario/scenario'
+import { checkScenario } from '#testing/search/seeds'
 
 const EXAMPLE = 'docs/examples/programs/shutdown'
 
@@ -47,7 +50,7 @@ export async function measureRequests(version: Version, requests: number): Promi
   return measureCpu(() => sendRequests(cluster, requests))
 }
 
-/** Includes bundling the programs and booting the clusters. */
+/** Includes loading the programs and booting the clusters. */
 export const measureShutdown = (versions: readonly Version[]): Promise<number> =>
   measureCpu(async () => {
     for (const version of versions) {
@@ -60,6 +63,42 @@ export const measureShutdown = (versions: readonly Version[]): Promise<number> =
       if (hasLostRequests !== (version === 'faulty')) throw new Error(`${version} lost ${traffic.failed} requests`)
     }
   })
+
+/** Searches a rollout under traffic. The peak memory must not depend on the number of seeds. */
+export const measureRolloutSeeds = (seeds: number): Promise<number> =>
+  measureCpu(async () => {
+    const images = [{ image: 'shop/api', program: await loadProgram(`${EXAMPLE}/repaired.mjs`) }]
+    const rollout = scenario('rollout', { nodes: 2, images }, ({ cluster, assert }) => {
+      cluster.apply(readFileSync(`${EXAMPLE}/app.yaml`, 'utf8'))
+      cluster.waitForReady()
+      const traffic = cluster.traffic('http://api/report', { perSecond: 5, timeout: '10s' })
+      cluster.kubectl.rolloutRestart('deployment/api')
+      cluster.run('1m')
+      assert(traffic.failed === 0)
+    })
+    const { status } = checkScenario(rollout, { seeds, faults: 'none' })
+    if (status !== 'passed') throw new Error(`the search is ${status}`)
+  })
+
+/** Sends 20 requests for each pod. It fails if an instance has had to be rebuilt. */
+export async function measureProgramPods(replicas: number): Promise<number> {
+  const cluster = await deploy('repaired')
+  const addedPods = replicas - cluster.deployment('api').pods.length
+  let threadCount = 0
+  const countThread = () => threadCount++
+  // Node.js announces each thread in the next tick.
+  await setImmediate()
+  process.on('worker', countThread)
+  const cpuMs = await measureCpu(() => {
+    cluster.kubectl.scale('deployment/api', replicas)
+    cluster.runUntil((c) => c.deployment('api').readyReplicas === replicas)
+    sendRequests(cluster, 20 * replicas)
+  })
+  await setImmediate()
+  process.off('worker', countThread)
+  if (threadCount > addedPods) throw new Error(`${threadCount - addedPods} instances were rebuilt`)
+  return cpuMs
+}
 
 /** Forks a cluster 100 times after its programs have logged this many requests. */
 export async function measureProgramForks(requests: number): Promise<number> {

@@ -85,6 +85,9 @@ const UNCOUNTED = [
   'check-repository-50',
   'scenario-tests-1',
   'program-fork-10000',
+  'program-pods-50',
+  'program-seeds-20',
+  'program-seeds-200',
 ]
 
 test('every row of the benchmark is counted', () => {

@@ -19,7 +19,14 @@ import {
 } from './manifest-check.ts'
 import { measureOperatorSearch } from './operator-search.ts'
 import { measurePodFaults } from './pod-faults.ts'
-import { measureProgramForks, measureProgramStarts, measureRequests, measureShutdown } from './programs.ts'
+import {
+  measureProgramForks,
+  measureProgramPods,
+  measureProgramStarts,
+  measureRequests,
+  measureRolloutSeeds,
+  measureShutdown,
+} from './programs.ts'
 import { measureRandomPaths } from './random-paths.ts'
 import { measureScenarioTests } from './scenario-tests.ts'
 import { measureServeStartup } from './serve-startup.ts'
@@ -62,6 +69,9 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['program-requests-10000', () => measureRequests('repaired', 10_000)],
   ['profile-requests-10000', () => measureRequests('profile', 10_000)],
   ['program-shutdown', () => measureShutdown(['faulty', 'repaired'])],
+  ['program-seeds-20', () => measureRolloutSeeds(20)],
+  ['program-seeds-200', () => measureRolloutSeeds(200)],
+  ['program-pods-50', () => measureProgramPods(50)],
   ['program-fork-10', () => measureProgramForks(10)],
   ['program-fork-10000', () => measureProgramForks(10_000)],
   ['operator-go', measureOperatorSearch],
@@ -75,7 +85,7 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
 ])
 
 /** Rows that run only when `--only` names them. */
-export const OPTIONAL_WORKLOADS: readonly string[] = ['operator-go', 'pods-150000']
+export const OPTIONAL_WORKLOADS: readonly string[] = ['operator-go', 'pods-150000', 'program-seeds-200']
 
 function measure(work: () => unknown): number {
   const startedAt = performance.now()

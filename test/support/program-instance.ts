@@ -28,11 +28,15 @@ export async function loadSource(source: string | Record<string, string>, option
   return loadProgram(join(folder, files[0]?.[0] ?? ''), options)
 }
 
+let drivenCount = 0
+
+/** Nothing rebuilds the instance, so only the eight that were used last are sure to be alive. */
 export class DrivenProgram {
   /** Every effect so far. */
   readonly effects: ProgramEffect[] = []
   readonly files: ProgramFiles = openProgramFiles(emptyFileSystem).files
   nowMs = 0
+  private readonly clusterId = -++drivenCount
   private readonly instance: ProgramInstance
 
   constructor(program: Program) {
@@ -57,7 +61,12 @@ export class DrivenProgram {
 
   /** Returns the effects of this input alone. */
   send(input: ProgramInput): readonly ProgramEffect[] {
-    const system = { monotonicMs: this.nowMs, wallClockMs: START_TIME_MS + this.nowMs, files: this.files }
+    const system = {
+      clusterId: this.clusterId,
+      monotonicMs: this.nowMs,
+      wallClockMs: START_TIME_MS + this.nowMs,
+      files: this.files,
+    }
     const effects = this.instance.handle(input, system)
     this.effects.push(...effects)
     return effects

@@ -15,7 +15,6 @@ const STANDARD_LICENSES = ['Apache-2.0', 'BSD-3-Clause', 'MIT']
 /** The files whose first comment is a licence that their package has no file for. */
 const LICENSE_HEADERS = {
   '@bufbuild/protobuf': ['dist/esm/index.js', 'dist/esm/wire/varint.js'],
-  pako: ['lib/zlib/deflate.js'],
 }
 
 /** Section 3.1 of EPL-2.0 requires a statement of where the source code is. */
@@ -105,7 +104,7 @@ const readMatchingFiles = (folders, pattern) =>
     .filter((text) => text.trim() !== '')
 
 function readLicenseHeader(file) {
-  const comment = /^\/\/ (Copyright|\(C\)) .*\n(\/\/.*\n)+/m.exec(readText(file))?.[0]
+  const comment = /^\/\/ Copyright .*\n(\/\/.*\n)+/m.exec(readText(file))?.[0]
   if (comment === undefined)
     throw new Error(`${file} no longer has a licence comment. Update LICENSE_HEADERS in cli/dev/licenses/notices.js.`)
   return comment.replaceAll(/^\/\/ ?/gm, '')

@@ -34,8 +34,6 @@ export interface ProgramSource {
   readonly entry: string
   /** The replacement of each import: a module's name, or a path relative to `root` that starts with `./`. */
   readonly alias: Readonly<Record<string, string>>
-  /** The real, absolute paths of the other packages that contain a replacement. The program may read those too. */
-  readonly aliasRoots: readonly string[]
 }
 
 /** What options, snapshots and recordings hold in place of a program. */
@@ -57,6 +55,8 @@ export interface ProgramInstance {
 
 /** What a program can read or change synchronously, while it handles one input. */
 export interface ProgramSystem {
+  /** Differs between clusters and between forks. The program does not see it: it only decides which instances are kept. */
+  readonly clusterId: number
   /** The node's monotonic clock, in milliseconds. It does not advance during one input. */
   readonly monotonicMs: number
   /** The node's wall clock, in milliseconds since the Unix epoch. */
@@ -216,7 +216,13 @@ export type ProgramEffect =
   /** The program did something that is not simulated, which makes the test inconclusive even if it catches the error. */
   | { readonly type: 'unsupported'; readonly call: string; readonly place: string }
   /** The program relies on something that is assumed, which is reported and does not affect the verdict. */
-  | { readonly type: 'assumption'; readonly feature: 'tls' | 'program-runtime'; readonly detail: string }
+  | {
+      readonly type: 'assumption'
+      readonly feature: 'tls' | 'program-runtime'
+      readonly detail: string
+      /** Set for what the seed does not control, which is named if a rebuilt instance then differs. */
+      readonly isUnrepeatable?: true
+    }
   /** The program has called `process.emitWarning` with the code `ORRERY_WARNING`. The test shows the text once. */
   | { readonly type: 'warning'; readonly text: string }
   | ProgramActorChanged

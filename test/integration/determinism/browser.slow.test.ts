@@ -1,4 +1,4 @@
-/** Runs the shop scenario and two programs in headless Chromium from a bundle of the library and compares the log with Node's. */
+/** Runs the shop scenario in headless Chromium from a bundle of the library and compares the log with Node's. */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,9 +9,7 @@ import { build } from 'vite'
 import { afterAll, expect, test } from 'vitest'
 import { CHROMIUM } from '#test/support/chromium'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
-import { loadCheckoutImages } from '../programs/checkout-images.ts'
-import { runCheckoutScenario } from '../programs/checkout-scenario.ts'
-import { createLogHasher, hashShopScenarioLog, SHOP_MANIFESTS, simulatorLibrary } from './digest.ts'
+import { hashShopScenarioLog, SHOP_MANIFESTS } from './digest.ts'
 
 const ORIGIN = 'http://localhost'
 const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -23,12 +21,11 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-test('a browser produces the same log as Node', async (context) => {
+test('a browser produces the same log as Node, and refuses programs', async (context) => {
   skipUnlessInstalled(context, 'Chromium', CHROMIUM !== undefined)
   const entry = {
     'kube-orrery': 'machines/index.ts',
     scenario: 'test/integration/determinism/shop-scenario.ts',
-    checkout: 'test/integration/programs/checkout-scenario.ts',
     log: 'runtime/inspect/log.ts',
   }
   await build({
@@ -45,23 +42,17 @@ test('a browser produces the same log as Node', async (context) => {
     return route.fulfill({ contentType: 'text/javascript', body: readFileSync(join(folder, pathname), 'utf8') })
   })
   await page.goto(ORIGIN)
-  const images = await loadCheckoutImages()
-  const hashes = await page.evaluate(`(${PAGE_SCRIPT})(${JSON.stringify(SHOP_MANIFESTS)}, ${JSON.stringify(images)})`)
-  expect(hashes).toEqual({ shop: hashShopScenarioLog(), programs: hashProgramsLog(images) })
+  const result = await page.evaluate(`(${PAGE_SCRIPT})(${JSON.stringify(SHOP_MANIFESTS)})`)
+  expect(result).toEqual({
+    shop: hashShopScenarioLog(),
+    refusal: expect.stringContaining('the program a.js needs Node.js'),
+  })
 })
 
-function hashProgramsLog(images: Awaited<ReturnType<typeof loadCheckoutImages>>): string {
-  const { line, hex } = createLogHasher()
-  const cluster = simulatorLibrary.createCluster({ nodes: 2, images })
-  cluster.system.observers.trace.subscribe((record) => line(simulatorLibrary.formatTraceRecord(record)))
-  runCheckoutScenario(cluster)
-  return hex()
-}
-
 /** The script is a string because it needs DOM types, which this project's Node configuration lacks. */
-const PAGE_SCRIPT = `async (manifests, images) => {
-  const [{ createCluster }, { formatTraceRecord }, { runShopScenario }, { runCheckoutScenario }] = await Promise.all(
-    ['kube-orrery', 'log', 'scenario', 'checkout'].map((name) => import('${ORIGIN}/' + name + '.js')),
+const PAGE_SCRIPT = `async (manifests) => {
+  const [{ createCluster }, { formatTraceRecord }, { runShopScenario }] = await Promise.all(
+    ['kube-orrery', 'log', 'scenario'].map((name) => import('${ORIGIN}/' + name + '.js')),
   )
   async function hashLog(run) {
     const lines = []
@@ -70,10 +61,9 @@ const PAGE_SCRIPT = `async (manifests, images) => {
     return [...new Uint8Array(hash)].map((byte) => byte.toString(16).padStart(2, '0')).join('')
   }
   const shop = await hashLog((line) => runShopScenario({ createCluster, formatTraceRecord }, manifests, { line }))
-  const programs = await hashLog((line) => {
-    const cluster = createCluster({ nodes: 2, images })
-    cluster.system.observers.trace.subscribe((record) => line(formatTraceRecord(record)))
-    runCheckoutScenario(cluster)
-  })
-  return { shop, programs }
+  try {
+    createCluster({ images: [{ image: 'a', program: { name: 'a.js', hash: '0' } }] })
+  } catch (error) {
+    return { shop, refusal: error.message }
+  }
 }`

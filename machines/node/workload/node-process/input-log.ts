@@ -2,10 +2,11 @@
  * The state of a program, as the list of its inputs. The live instance is only a cache, which a fork or a rewind
  * rebuilds from the list when it next needs it. See docs/decisions/0036-programs-run-in-the-simulation.md.
  */
-import type { ProgramInput, ProgramInstance, ProgramReference } from '#protocol/program'
+import type { ProgramEffect, ProgramInput, ProgramInstance, ProgramReference } from '#protocol/program'
 import { requireProgram } from '#protocol/program-registry'
-import { hashString } from '#runtime/contract'
+import { hashString, steppingSystem } from '#runtime/contract'
 import type { ContainerFileSystem } from '../files.ts'
+import { describeFirstDifference } from './effect-difference.ts'
 import { openProgramFiles } from './files.ts'
 
 /** An input, with everything that the program can read while it handles that. */
@@ -16,53 +17,118 @@ interface LoggedInput {
   readonly files: ContainerFileSystem
 }
 
-function handleInput(instance: ProgramInstance, { input, monotonicMs, wallClockMs, files: fileSystem }: LoggedInput) {
-  const { files, writes, unknownPaths, getWritesHash } = openProgramFiles(fileSystem)
-  const effects = instance.handle(input, { monotonicMs, wallClockMs, files })
-  return { effects, writes, unknownPaths, effectsHash: hashString(JSON.stringify([effects, getWritesHash()])) }
+/** What a program has done in response to one input. */
+interface Response extends Pick<ReturnType<typeof openProgramFiles>, 'writes' | 'unknownPaths'> {
+  readonly effects: readonly ProgramEffect[]
+  readonly writesHash: number
 }
+
+/** Says how a rebuilt instance has departed from its log. The text starts with the program's name. */
+interface Leak {
+  readonly leak: string
+}
+
+function handleInput(
+  instance: ProgramInstance,
+  { input, monotonicMs, wallClockMs, files: fileSystem }: LoggedInput,
+): Response {
+  const { files, writes, unknownPaths, getWritesHash } = openProgramFiles(fileSystem)
+  const effects = instance.handle(input, { clusterId: steppingSystem.id, monotonicMs, wallClockMs, files })
+  return { effects, writes, unknownPaths, writesHash: getWritesHash() }
+}
+
+const listOutputs = ({ effects, writes, writesHash }: Response): object[] => [
+  ...effects,
+  { writesHash, writtenFiles: writes.map(({ path }) => path) },
+]
 
 /** The instance that has handled exactly the inputs of a log. Whichever fork continues first takes it. */
 const instances = new WeakMap<InputLog, ProgramInstance>()
+const observers = new Set<(log: InputLog) => void>()
 
 /** An immutable linked list. Its links are private, so that nothing which walks a snapshot follows them. */
 export class InputLog {
+  readonly program: ProgramReference
   readonly length: number
   /** A hash of the effects of the last input. */
   readonly effectsHash: number
   readonly #previous: InputLog | undefined
   readonly #last: LoggedInput
+  readonly #response: Response
 
-  private constructor(previous: InputLog | undefined, last: LoggedInput, effectsHash: number) {
+  private constructor(
+    program: ProgramReference,
+    previous: InputLog | undefined,
+    last: LoggedInput,
+    response: Response,
+  ) {
+    this.program = program
     this.length = (previous?.length ?? 0) + 1
-    this.effectsHash = effectsHash
+    this.effectsHash = hashString(JSON.stringify([response.effects, response.writesHash]))
     this.#previous = previous
     this.#last = last
+    this.#response = response
   }
 
-  /**
-   * Lets the program handle one more input, and returns the longer log with the program's effects and file writes.
-   *
-   * @throws {Error} When the program has to be rebuilt, and does not repeat its effects.
-   */
-  static append(log: InputLog | undefined, program: ProgramReference, next: LoggedInput) {
-    const instance = (log && instances.get(log)) ?? InputLog.#rebuild(log, program)
-    if (log !== undefined) instances.delete(log)
-    const { effectsHash, ...result } = handleInput(instance, next)
-    const inputLog = new InputLog(log, next, effectsHash)
+  /** Lets the program handle one more input, and returns the longer log with the program's effects and file writes. */
+  static append(
+    log: InputLog | undefined,
+    program: ProgramReference,
+    next: LoggedInput,
+  ): (Response & { readonly inputLog: InputLog }) | Leak {
+    const instance = log === undefined ? requireProgram(program).createInstance() : log.#takeInstance()
+    if ('leak' in instance) return instance
+    const response = handleInput(instance, next)
+    const inputLog = new InputLog(program, log, next, response)
     instances.set(inputLog, instance)
-    return { inputLog, ...result }
+    for (const observer of observers) observer(inputLog)
+    return { inputLog, ...response }
   }
 
-  static #rebuild(log: InputLog | undefined, program: ProgramReference): ProgramInstance {
-    const entries: InputLog[] = []
-    for (let entry = log; entry !== undefined; entry = entry.#previous) entries.push(entry)
-    const instance = requireProgram(program).createInstance()
+  /** Calls `observer` with each log that is created during `work`, in any cluster. */
+  static observe<Result>(work: () => Result, observer: (log: InputLog) => void): Result {
+    observers.add(observer)
+    try {
+      return work()
+    } finally {
+      observers.delete(observer)
+    }
+  }
+
+  /** Ends the live instance. A fork in which the process goes on rebuilds it. */
+  release(): void {
+    instances.get(this)?.dispose()
+  }
+
+  /** Gives the inputs to a new instance, and describes its first effect that differs, if any. */
+  findLeak(): string | undefined {
+    const instance = this.#rebuild()
+    if ('leak' in instance) return instance.leak
+    instance.dispose()
+    return undefined
+  }
+
+  #takeInstance(): ProgramInstance | Leak {
+    const instance = instances.get(this)
+    instances.delete(this)
+    return instance === undefined || instance.isDisposed ? this.#rebuild() : instance
+  }
+
+  #rebuild(): ProgramInstance | Leak {
+    const entries: InputLog[] = [this]
+    for (let entry = this.#previous; entry !== undefined; entry = entry.#previous) entries.push(entry)
+    const instance = requireProgram(this.program).createInstance()
+    const suspects: string[] = []
     for (const entry of entries.reverse()) {
-      if (handleInput(instance, entry.#last).effectsHash === entry.effectsHash) continue
-      throw new Error(
-        `the program ${program.name} is not deterministic: when it was rebuilt after a fork or a rewind, its input ${entry.length} (${entry.#last.input.type}) had other effects. Look for state that outlives the process, such as a property of a built-in object`,
-      )
+      for (const effect of entry.#response.effects)
+        if (effect.type === 'assumption' && effect.isUnrepeatable) suspects.push(effect.detail)
+      const response = handleInput(instance, entry.#last)
+      const difference = describeFirstDifference(listOutputs(entry.#response), listOutputs(response))
+      if (difference === undefined) continue
+      instance.dispose()
+      const input = `input ${entry.length} (${entry.#last.input.type})`
+      const causes = suspects.map((suspect) => `. It ${suspect}`).join('')
+      return { leak: `${this.program.name} is not deterministic: its ${input} gave ${difference}${causes}` }
     }
     return instance
   }

@@ -17,7 +17,7 @@ import { SortedMap } from '#runtime/sorted-map'
 import { readResolverConfig } from '../network/resolver.ts'
 import { closeClientConnection } from './incoming.ts'
 import { receiveFromServer, receiveResult } from './outgoing.ts'
-import { handlePeerLoss, releaseResources, runStep, servePacket } from './run.ts'
+import { handlePeerLoss, releaseResources, runStep, SIGKILL_EXIT_CODE, servePacket } from './run.ts'
 import { retransmitSegment } from './streams.ts'
 import type { NodeProcessContext, NodeProcessInput, NodeProcessProtocol, SendDue } from './types.ts'
 
@@ -26,7 +26,6 @@ const { update, effect, updateWithEffects, when } = createActionHelpers<NodeProc
 
 /** Linux's `tcp_fin_timeout`. */
 const ORPHAN_TIMEOUT_MS = 60_000
-const SIGKILL_EXIT_CODE = 137
 
 function createContext(
   { start, ...input }: NodeProcessInput,

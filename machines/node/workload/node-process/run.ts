@@ -23,6 +23,8 @@ import { failSocket, getSocket, listSockets, removeSocket } from './socket-table
 import { receiveSegment, writeToStream } from './streams.ts'
 import type { NodeProcessContext, ProcessReport, ProcessStep } from './types.ts'
 
+export const SIGKILL_EXIT_CODE = 137
+
 /** Performs one step: `handle` turns an event into inputs, which the program then handles unless it is paused. */
 export function runStep(
   context: NodeProcessContext,
@@ -49,12 +51,14 @@ export function runStep(
 function runInputs(step: ProcessStep): void {
   const { context, delivery, inputs } = step
   while (inputs.length > 0 && !context.faults.isPaused && context.exitCode === undefined) {
-    const { inputLog, effects, writes, unknownPaths } = InputLog.append(context.inputLog, context.program, {
+    const result = InputLog.append(context.inputLog, context.program, {
       input: inputs.shift() as ProgramInput,
       monotonicMs: getMonotonicTime(delivery),
       wallClockMs: delivery.at,
       files: context.files,
     })
+    if ('leak' in result) return abandonProcess(step, result.leak)
+    const { inputLog, effects, writes, unknownPaths } = result
     context.inputLog = inputLog
     for (const detail of unknownPaths) step.report.assumptions.push({ feature: 'program-file', detail })
     for (const write of writes) {
@@ -68,6 +72,13 @@ function runInputs(step: ProcessStep): void {
       step.report.assumptions.push({ feature: 'unsupported-call', detail })
     }
   }
+}
+
+/** The state of a process that cannot be rebuilt is lost, so it ends as if it had been killed. */
+function abandonProcess({ context, report }: ProcessStep, leak: string): void {
+  report.assumptions.push({ feature: 'unrepeatable-program', detail: leak })
+  report.output.push({ stream: 'stderr', text: `orrery: the program ${leak}\n` })
+  context.exitCode = SIGKILL_EXIT_CODE
 }
 
 /** Only the node sees whether two processes listen on one port. Packets still arrive through the container. */
@@ -144,6 +155,7 @@ function closeSocket(step: ProcessStep, id: number): void {
 export function releaseResources(step: ProcessStep): void {
   for (const [id] of listSockets(step)) closeSocket(step, id)
   if (Object.keys(step.context.listeners).length > 0) setListeners(step, {})
+  step.context.inputLog?.release()
   step.context.inputLog = undefined
   step.effects.push(cancelTimer('program'))
 }

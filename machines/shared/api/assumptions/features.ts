@@ -7,6 +7,8 @@ import { ACTOR_GAPS, type SimulationGap } from '#runtime/contract'
 import { API_SERVER_GAPS } from './api-server-features.ts'
 import { STORAGE_GAPS } from './storage-features.ts'
 
+export const UNREPEATABLE_PROGRAM_ADVICE =
+  'Replace the source of the difference, such as a native addon or a generated key, with `loadProgram(file, { alias })`. Do not change the files of its package during a test.'
 const DESCRIBE_CONTAINER = 'Describe the container with the `orrery.dev/behaviour` annotation.'
 
 export const SIMULATION_GAPS = {
@@ -358,7 +360,13 @@ export const SIMULATION_GAPS = {
     category: 'unmodelled',
     assumed: 'A Node.js program did something that is not simulated, so a test of it is inconclusive.',
     override:
-      'If your own code does this, keep the test from reaching it. If a library does, replace that with `loadProgram(file, { alias })`; a package that is resolved at run time can be its own alias. If a server has no content to give, run a stand-in program as that server.',
+      'If your own code does this, keep the test from reaching it. If a library does, replace that with `loadProgram(file, { alias })`. If a server has no content to give, run a stand-in program as that server.',
+  },
+  'unrepeatable-program': {
+    category: 'unmodelled',
+    assumed:
+      'A Node.js program had other effects when it was given the same inputs again, so a test of it is inconclusive.',
+    override: UNREPEATABLE_PROGRAM_ADVICE,
   },
   'grpc-probe': {
     category: 'assumed',

@@ -138,7 +138,7 @@ function addProgramWarnings(result: RunResult): RunResult {
 }
 
 export const listUnsupportedCalls = ({ assumptions }: RunResult): SimulatorAssumption[] =>
-  assumptions.filter(({ feature }) => feature === 'unsupported-call')
+  assumptions.filter(({ feature }) => feature === 'unsupported-call' || feature === 'unrepeatable-program')
 
 /**
  * Makes a run inconclusive if a program did something that is not simulated. The program then took a path that it
@@ -147,19 +147,25 @@ export const listUnsupportedCalls = ({ assumptions }: RunResult): SimulatorAssum
 function applyUnsupportedCalls(result: RunResult): RunResult {
   const calls = listUnsupportedCalls(result)
   if (calls.length === 0) return result
-  const failures = result.failures.filter(({ kind }) => kind === 'internal')
-  const doubtful = result.failures.filter((failure) => !failures.includes(failure))
-  const reasons = calls.map(({ object, detail, override }) =>
+  const reasons = calls.map(({ feature, object, detail, override }) =>
     createDiagnostic({
       kind: 'coverage',
-      property: `unsupported-call ${detail}`,
+      property: `${feature} ${detail}`,
       object,
       seed: result.seed,
       message: `the program of ${object} did something that is not simulated: ${detail}. ${override}`,
-      details: doubtful.map(({ message }) => `This may have caused a failure: ${message}`),
     }),
   )
-  return { ...result, failures, inconclusive: [...reasons, ...result.inconclusive] }
+  return discountFailures(result, reasons)
+}
+
+/** Makes a run inconclusive for reasons that may have caused its failures. */
+export function discountFailures(result: RunResult, reasons: readonly Diagnostic[]): RunResult {
+  const failures = result.failures.filter(({ kind }) => kind === 'internal')
+  const doubtful = result.failures.filter((failure) => !failures.includes(failure))
+  const details = doubtful.map(({ message }) => `This may have caused a failure: ${message}`)
+  const inconclusive = [...reasons.map((reason) => ({ ...reason, details })), ...result.inconclusive]
+  return { ...result, failures, inconclusive }
 }
 
 /** Returns a key that is equal for diagnostics about the same property and object. */

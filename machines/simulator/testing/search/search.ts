@@ -17,6 +17,7 @@ import {
   type TestDiagnostics,
   type Verdict,
 } from '../engine/verdict.ts'
+import { runWithLeakCheck } from './program-leaks.ts'
 import type { LearnedVariation } from './systematic/variation.ts'
 
 /** One run of a search, as JSON data. It depends on no other job, so any thread or machine can run it. */
@@ -197,7 +198,8 @@ export function runSearchJob<F, R extends FinishedRun, K>(
   keep?: (run: R) => K,
   mayRunReference?: MayRunReference,
 ): SearchJobResult<F, K> {
-  const run = strategy.run(job, mayRunReference)
+  const perform = () => strategy.run(job, mayRunReference)
+  const run = strategy.isSingleRun ? perform() : runWithLeakCheck(strategy, perform)
   // The hints are large, and only a job that has failed is run again.
   const { hints, ...plainJob } = job
   const { found } = run

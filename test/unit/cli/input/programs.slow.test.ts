@@ -8,6 +8,7 @@ import { testCommand } from '#cli/commands/test'
 import { whyCommand } from '#cli/commands/why'
 import { loadProgramsOfJob } from '#cli/input/programs'
 import { loadProgram } from '#cli/library/node'
+import { hashPackage } from '#cli/programs/package-hash'
 import { readRecording } from '#cli/test/recording'
 import { findProgram } from '#protocol/program-registry'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
@@ -17,6 +18,7 @@ function write(name: string, text: string): string {
   writeFileSync(join(directory, name), text)
   return relative('.', join(directory, name))
 }
+write('package.json', '{}')
 const manifest = write('web.yaml', WEB_DEPLOYMENT_YAML.replace('replicas: 2', 'replicas: 1'))
 const crashing = write('crashing.js', "console.log('connecting')\nthrow new TypeError('no database')")
 const crashingFlag = `nginx=${crashing}`
@@ -41,7 +43,7 @@ describe('a failed run with --program', () => {
   })
   test('is repeated by the printed command, from a recording without code', async () => {
     expect(findReplayArguments(out)).toEqual([recording, '--program', crashingFlag])
-    expect(JSON.stringify(readRecording(recording))).not.toContain('"code":"((')
+    expect(JSON.stringify(readRecording(recording))).not.toContain('"root":')
     const replay = await runCliCommand(replayCommand(), ...findReplayArguments(out))
     expect(replay.code).toBe(1)
     expect(replay.out).not.toContain('diverged')
@@ -68,9 +70,17 @@ describe('a failed run with --program', () => {
       /needs the program "gone.js".*--program nginx=gone.js/,
     )
   })
-  test('is rejected if code is added to it', async () => {
-    const hostile = withOtherHash(recording, (text) => text.replace('"hash":"0"', '"hash":"0","code":"1"'))
-    expect((await runCliCommand(replayCommand(), hostile)).err).toContain('contains the code of a program')
+  test.for([
+    [process.version, 'v18.0.0', `first ran on Node.js v18.0.0, and this is ${process.version}`],
+    [/(?<=\w{64}-)\w{64}/g, '0', 'other files differ'],
+  ] as const)('is replayed with a warning if %s has changed', async ([from, to, warning]) => {
+    const edited = write('other.json', JSON.stringify(readRecording(recording)).replaceAll(from, to))
+    expect((await runCliCommand(replayCommand(), edited, '--program', crashingFlag)).out).toContain(warning)
+  })
+  test('cannot name the files to run', async () => {
+    const source = JSON.stringify({ root: directory, entry: 'idle.js' })
+    const hostile = withOtherHash(recording, (text) => text.replaceAll('"hash":"0"', `"hash":"0","source":${source}`))
+    expect((await runCliCommand(replayCommand(), hostile)).code).toBe(2)
     expect(findProgram({ name: '', hash: '0' })).toBeUndefined()
   })
 })
@@ -158,13 +168,14 @@ test.each([
   expect(findProgram({ name: '', hash: 'inline' })).toBeUndefined()
 })
 
-test('a worker bundles its own copy of a program, which must be the same', async () => {
-  const { name, hash } = await loadProgram(write('job.js', "console.log('job')"))
-  await loadProgramsOfJob([{ name, hash }])
-  expect(findProgram({ name, hash })?.name).toBe(name)
+test('a worker loads its own copy of a program, which must have the same code and Node.js', async () => {
+  const name = write('job.js', "console.log('job')")
+  const { source, image } = await loadProgram(name)
   write('settings.txt', 'changed')
-  const changed = await loadProgram(name)
-  await loadProgramsOfJob([changed])
-  expect(findProgram(changed)?.hash).toBe(changed.hash)
-  await expect(loadProgramsOfJob([{ name, hash: 'other' }])).rejects.toThrow("differs from the check's")
+  const hash = hashPackage(source, image)
+  const job = { name, hash, nodeVersion: process.version }
+  await loadProgramsOfJob([job])
+  expect(findProgram(job)?.hash).toBe(hash)
+  await expect(loadProgramsOfJob([{ ...job, hash: 'other' }])).rejects.toThrow("differs from the check's")
+  await expect(loadProgramsOfJob([{ ...job, nodeVersion: 'v18.0.0' }])).rejects.toThrow('on Node.js v18.0.0')
 })

@@ -11,7 +11,7 @@ export function defineScriptedProgram(
   hash: string,
   createHandler: () => ProgramInstance['handle'],
 ): Program {
-  const program = { name, hash, nodeVersion: '', source: { root: '', entry: name, alias: {}, aliasRoots: [] } }
+  const program = { name, hash, nodeVersion: '', source: { root: '', entry: name, alias: {} } }
   registerProgram(program, () => ({ isDisposed: false, handle: createHandler(), dispose() {} }))
   return program
 }

@@ -36,7 +36,13 @@ test.each<Record<string, string>>([
 })
 
 test('a licence in a comment is read from the installed version, which must still have it', () => {
-  const collect = (code: string) => collectPackageNotices('pako', { 'lib/zlib/deflate.js': code })
-  expect(collect('// (C) Author\n// Terms\nrun()\n')).toEqual(['## pako 1.0.0: MIT\n\n    (C) Author\n    Terms\n'])
+  const collect = (code: string) =>
+    collectPackageNotices('@bufbuild/protobuf', {
+      'dist/esm/index.js': code,
+      'dist/esm/wire/varint.js': '// Copyright B\n// More\n',
+    })
+  expect(collect('// Copyright A\n// Terms\nrun()\n')).toEqual([
+    '## @bufbuild/protobuf 1.0.0: MIT\n\n    Copyright A\n    Terms\n\n    Copyright B\n    More\n',
+  ])
   expect(() => collect('// Compresses\n// data.\n')).toThrow('no longer has a licence comment')
 })

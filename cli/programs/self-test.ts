@@ -1,0 +1,57 @@
+/** Finds out whether programs can run on this version of Node.js, before a gap can look like a bug in one of them. */
+import { dirname } from 'node:path'
+import { emptyFileSystem } from '#node/workload/files'
+import { openProgramFiles } from '#node/workload/node-process/files'
+import type { ProgramInput } from '#protocol/program'
+import { getErrorMessage } from '#runtime/error-message'
+import { InvalidInputError } from '../errors.ts'
+import { isTestedVersion, TESTED_VERSIONS } from './node-versions.ts'
+import { ProgramThread } from './thread.ts'
+
+const SCRIPT_PATH = '/self-test.cjs'
+/** Some parts of Node.js are replaced only when their module first loads. */
+const SCRIPT = "for (const name of ['crypto', 'dns', 'fs', 'http', 'http2', 'os', 'tls', 'v8', 'zlib']) require(name)"
+
+const START: ProgramInput = {
+  type: 'start',
+  script: SCRIPT_PATH,
+  args: [],
+  env: {},
+  cwd: '/',
+  pid: 1,
+  uid: 0,
+  hostname: 'pod',
+  ip: '10.0.0.1',
+  stdin: '',
+  seed: 0,
+}
+
+/** @throws {InvalidInputError} When Node.js lacks something that a program's thread replaces. */
+export function requireWorkingNode(workerFile: string, version = process.versions.node): void {
+  const problem = findProblem(workerFile)
+  if (problem !== undefined)
+    throw new InvalidInputError(
+      `Programs cannot run on Node.js ${version}. They work on ${TESTED_VERSIONS}.\n  ${problem}`,
+    )
+  if (!isTestedVersion(version))
+    process.emitWarning(`Programs in pods are not tested on Node.js ${version}. They work on ${TESTED_VERSIONS}.`)
+}
+
+function findProblem(workerFile: string): string | undefined {
+  const source = { root: dirname(workerFile), entry: '', alias: {} }
+  const { files } = openProgramFiles(emptyFileSystem)
+  files.change(SCRIPT_PATH, { type: 'create', kind: 'file', mode: 0o644 }, 0)
+  files.change(SCRIPT_PATH, { type: 'write', position: 0, bytes: Buffer.from(SCRIPT) }, 0)
+  const thread = new ProgramThread({ name: SCRIPT_PATH, source, workerFile })
+  try {
+    for (const effect of thread.handle(START, { clusterId: 0, monotonicMs: 0, wallClockMs: 0, files })) {
+      if (effect.type === 'unsupported') return `${effect.call} is not simulated.`
+      if (effect.type === 'exit') return effect.crash?.message
+    }
+    return 'A program with nothing to do did not exit.'
+  } catch (error) {
+    return getErrorMessage(error)
+  } finally {
+    thread.dispose()
+  }
+}

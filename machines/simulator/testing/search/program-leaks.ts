@@ -1,0 +1,38 @@
+/** Finds programs that depend on something outside the simulation, whose runs would not be repeatable. */
+
+import { UNREPEATABLE_PROGRAM_ADVICE } from '#api/assumptions/features'
+import { InputLog } from '#node/workload/node-process/input-log'
+import type { FinishedRun } from '../engine/run.ts'
+import { createDiagnostic, discountFailures } from '../engine/verdict.ts'
+
+/** The hashes of the programs that each search has rebuilt on this thread. */
+const rebuiltPrograms = new WeakMap<object, Set<string>>()
+
+/**
+ * Performs one run of a search, and rebuilds the busiest instance of each program that the search has not rebuilt yet.
+ * The run is inconclusive if that instance does not repeat its effects.
+ */
+export function runWithLeakCheck<Run extends FinishedRun>(search: object, perform: () => Run): Run {
+  const rebuilt = rebuiltPrograms.get(search) ?? new Set()
+  rebuiltPrograms.set(search, rebuilt)
+  const longestLogs = new Map<string, InputLog>()
+  const run = InputLog.observe(perform, (log) => {
+    const { hash } = log.program
+    if (!rebuilt.has(hash) && log.length > (longestLogs.get(hash)?.length ?? 0)) longestLogs.set(hash, log)
+  })
+  const reasons = [...longestLogs].flatMap(([hash, log]) => {
+    const leak = log.findLeak()
+    if (leak === undefined) {
+      rebuilt.add(hash)
+      return []
+    }
+    const message = `the program ${leak}. ${UNREPEATABLE_PROGRAM_ADVICE}`
+    return createDiagnostic({
+      kind: 'coverage',
+      property: `unrepeatable-program ${log.program.name}`,
+      seed: run.result.seed,
+      message,
+    })
+  })
+  return reasons.length === 0 ? run : { ...run, result: discountFailures(run.result, reasons) }
+}

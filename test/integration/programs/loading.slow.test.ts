@@ -1,0 +1,162 @@
+/** How a program's files are found, compiled and identified. */
+import { mkdirSync, symlinkSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { loadProgram } from '#cli/programs/load-program'
+import { findProgram, getCodeHash } from '#protocol/program-registry'
+import { DrivenProgram, loadSource } from '#test/support/program-instance'
+
+const run = async (...args: Parameters<typeof loadSource>) => new DrivenProgram(await loadSource(...args)).start().run()
+
+describe('TypeScript', () => {
+  test.for([
+    ['module', 'import.meta.dirname', 'undefined'],
+    ['commonjs', '__dirname', 'function'],
+  ])('in a package of the type %s loads files by every kind of name', async ([type, folder, typeOfRequire]) => {
+    const { log } = await run({
+      'src/main.ts': `import { readdirSync } from 'node:fs'
+        import { Color } from './color.js'
+        import { applied } from './state'
+        import { name } from '@lib/name'
+        import data from './data.json'
+        async function migrate(folder: string) {
+          for (const file of readdirSync(folder)) (await import(folder + '/' + file)).up()
+          console.log(folder, applied, Color[0], name, data, typeof require, migrate.constructor.name)
+        }
+        migrate(${folder} + '/migrations')`,
+      'src/color.ts': 'export enum Color { Red }',
+      'src/state/index.ts': 'export const applied: number[] = []',
+      'src/data.json': '[7]',
+      'src/migrations/1.ts': "import { applied } from '../state'; export const up = () => applied.push(1)",
+      'lib/name.ts': "export const name: string = 'api'",
+      'tsconfig.json': '{ "compilerOptions": { "paths": { "@lib/*": ["./lib/*"] } } }',
+      'package.json': JSON.stringify({ type }),
+    })
+    expect(log).toEqual([`/app/src/migrations [ 1 ] Red api [ 7 ] ${typeOfRequire} AsyncFunction`])
+  })
+
+  test('is an ES module if it must be, and leaves JavaScript as it is', async () => {
+    const { log } = await run({
+      'main.ts': `import './first.mjs'
+        import './second.ts'
+        const { describe } = await import('./other.cjs')
+        console.log(describe(), import.meta.url)`,
+      'first.mjs': 'console.log(1)',
+      'second.ts': 'console.log(2)',
+      'other.cjs': 'exports.describe = () => [__filename, typeof require.cache, ()=>/* kept */1].join()',
+    })
+    expect(log).toEqual(['1', '2', '/app/other.cjs,object,()=>/* kept */1 file:///app/main.ts'])
+  })
+
+  test.for(['module', 'commonjs'])('of the type %s reports a crash in terms of the source', async (type) => {
+    const { log, exit } = await run({
+      'main.ts': "import { fail } from './fail.ts'\ntype Unused = 1\nsetTimeout(() => fail(), 5)",
+      'fail.ts': "type A = 1\nexport function fail(): never {\n  throw new RangeError('boom')\n}",
+      'package.json': JSON.stringify({ type }),
+    })
+    expect(log.join('\n')).toMatch(/\/app\/fail\.ts:3:9.*\n.*\/app\/main\.ts:3:18/)
+    expect(log.join('\n')).not.toContain(process.cwd())
+    expect(exit).toEqual({ type: 'exit', code: 1, crash: { message: 'RangeError: boom', place: 'fail.ts:3:9' } })
+  })
+
+  test('reports a syntax error with its line', async () => {
+    await expect(loadSource({ 'main.ts': '\nconst = 1' })).rejects.toThrow(/main\.ts:2:7: Expected identifier/)
+    expect((await run({ 'main.ts': "import './a'", 'a.ts': '\nconst = 1' })).exit?.crash?.place).toBe('a.ts:2:7')
+  })
+
+  test("has the metadata of decorators from the project's own compiler", async () => {
+    const { source } = await loadSource({
+      'empty.js': '',
+      'main.ts': `Reflect.metadata = (key, value) => () => console.log(key, value.name, require.main === module)
+        const column = () => {}
+        export class User { @column name: string }`,
+      'tsconfig.json': '{ "compilerOptions": { "experimentalDecorators": true, "emitDecoratorMetadata": true } }',
+    })
+    const entry = join(source.root, 'main.ts')
+    await expect(loadProgram(entry)).rejects.toThrow('needs the package typescript')
+    mkdirSync(join(source.root, 'node_modules'))
+    symlinkSync(resolve('node_modules/typescript'), join(source.root, 'node_modules/typescript'), 'junction')
+    expect(new DrivenProgram(await loadProgram(entry)).start().log).toEqual(['design:type String true'])
+  })
+
+  test('finds a neighbouring folder through paths', async () => {
+    const { log } = await run({
+      'api/main.ts': "import { name } from '@shared/name'; console.log(name)",
+      'api/package.json': '{}',
+      'api/tsconfig.json': '{ "compilerOptions": { "paths": { "@shared/*": ["../shared/*"] } } }',
+      'shared/name.ts': "export const name: string = 'shared'",
+    })
+    expect(log).toEqual(['shared'])
+  })
+})
+
+describe('alias', () => {
+  test.for([
+    ['main.mjs', "import { charge } from 'stripe'; import os from 'node:child_process'"],
+    ['main.cjs', "const { charge } = require('stripe'); const os = require('node:child_process')"],
+  ] as const)("replaces packages and Node's modules in %s, except for the replacement", async ([name, imports]) => {
+    const { source } = await loadSource({
+      [name]: `${imports}; console.log(charge, os.type())`,
+      'test/fake.ts': "import real from 'stripe'; export const charge: string = 'not ' + real",
+      'node_modules/stripe/index.js': "module.exports = 'real'",
+    })
+    const alias = { stripe: join(source.root, 'test/fake.ts'), child_process: 'node:os' }
+    const program = await loadProgram(join(source.root, name), { alias })
+    expect(new DrivenProgram(program).start().log).toEqual(['not real Linux'])
+  })
+
+  test('may be in another package, and must exist', async () => {
+    const other = await loadSource({ 'fake.cjs': "module.exports = require('./name.json')", 'name.json': '"fake"' })
+    const { log } = await run("import a from 'a'; console.log(a)", {
+      alias: { a: join(other.source.root, 'fake.cjs') },
+    })
+    expect(log).toEqual(['fake'])
+    await expect(loadSource('', { alias: { a: './absent' } })).rejects.toThrow('./absent, is not a file')
+  })
+})
+
+test('the modules of --require, then those of --import, load before the script', async () => {
+  const program = await loadSource({
+    'main.js': '',
+    'bin/www': 'console.log(require.main === module)',
+    'a.mjs': "await new Promise((resolve) => setTimeout(resolve, 5)); console.log('a')",
+    'b.cjs': "console.log('b')",
+  })
+  const preloads = [
+    { kind: 'import', specifier: './a.mjs' },
+    { kind: 'require', specifier: './b.cjs' },
+  ] as const
+  const { log } = new DrivenProgram(program).start({ cwd: '/app', script: '/app/bin/www', preloads }).run()
+  expect(log).toEqual(['b', 'a', 'true'])
+})
+
+describe('the hash', () => {
+  const files = { 'main.js': '// hashed' }
+
+  test.for([
+    ['lib/a.js', 'code'],
+    ['yarn.lock', 'code'],
+    ['views/a.html', 'files'],
+    ['test/a.js', 'nothing'],
+    ['lib/a.test.ts', 'nothing'],
+    ['coverage/a.json', 'nothing'],
+    ['orrery-results/a.json', 'nothing'],
+    ['.env', 'nothing'],
+  ] as const)('takes %s for a change of %s, in any folder', async ([path, change]) => {
+    const before = await loadSource({ ...files, [path]: '1' })
+    const after = await loadSource({ ...files, [path]: '2' })
+    expect(after.hash === before.hash).toBe(change === 'nothing')
+    expect(getCodeHash(after.hash) === getCodeHash(before.hash)).toBe(change !== 'code')
+  })
+
+  test('depends on alias', async () => {
+    expect((await loadSource(files, { alias: { a: 'b' } })).hash).not.toBe((await loadSource(files)).hash)
+  })
+
+  test('of the code is enough for a recording to find the program', async () => {
+    const { name, hash } = await loadSource(files)
+    const recorded = `${getCodeHash(hash)}-0`
+    expect(findProgram({ name, hash: recorded })?.hash).toBe(hash)
+    expect(findProgram({ name: 'other.js', hash: recorded })).toBeUndefined()
+  })
+})
