@@ -3,7 +3,7 @@
  * Random bytes and secret keys follow the seed. OpenSSL's own generator cannot be seeded, so using it is an assumption.
  */
 import { getBinding, type Method, replace, requireBuiltin, wrap } from './internals.ts'
-import { assume, queueIo } from './kernel.ts'
+import { assumeRepeatable, queueIo } from './kernel.ts'
 import { fillRandomly } from './random.ts'
 
 type JobResult = [error: unknown, value?: unknown]
@@ -24,7 +24,8 @@ const UNSEEDED_JOBS = /(KeyPairGen|RandomPrime|KEMEncapsulate)Job$/
 const binding = getBinding<CryptoBinding>('crypto')
 const checkedSignatureKinds = new Set<string>()
 
-const assumeUnseeded = (action: string): void => assume(`${action} with randomness that does not follow the seed`)
+const assumeUnseeded = (action: string): void =>
+  assumeRepeatable(`${action} with randomness that does not follow the seed`)
 
 export function installCrypto(): void {
   for (const [name, Job] of Object.entries(binding))

@@ -5,7 +5,7 @@
  */
 import { getBinding, replace, requireBuiltin, wrap } from './internals.ts'
 import {
-  assume,
+  assumeRepeatable,
   dispatchInput,
   emit,
   getUptimeMs,
@@ -68,7 +68,7 @@ export function installEventLoop(): void {
       return original(...args)
     })
   wrap(process, 'dlopen', (dlopen, args) => {
-    assume('loads a native addon, whose clock, randomness, threads and I/O are real')
+    assumeRepeatable('loads a native addon, whose clock, randomness, threads and I/O are real')
     hasAddon = true
     return dlopen(...args)
   })

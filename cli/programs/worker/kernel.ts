@@ -123,6 +123,12 @@ export function assume(detail: string, feature: 'tls' | 'program-runtime' = 'pro
   assumptions.add(detail)
 }
 
+/** Like `assume`, for what the seed does not control. It is named if a rebuilt instance then has other effects. */
+export function assumeRepeatable(detail: string): void {
+  if (!assumptions.has(detail)) emit({ type: 'assumption', feature: 'program-runtime', detail, isUnrepeatable: true })
+  assumptions.add(detail)
+}
+
 /** Makes the test inconclusive. `call` is such as `child_process.spawn`. */
 export function reportUnsupported(call: string): void {
   emit({ type: 'unsupported', call, place: findPlace(captureStack(), packageFolder) ?? source.entry })
