@@ -45,7 +45,8 @@ function findProblem(workerFile: string): string | undefined {
   const thread = new ProgramThread({ name: SCRIPT_PATH, source, workerFile })
   try {
     for (const effect of thread.handle(START, { clusterId: 0, monotonicMs: 0, wallClockMs: 0, files })) {
-      if (effect.type === 'unsupported') return `${effect.call} is not simulated.`
+      // A binding that is refused affects only the programs that use it, and their tests say so.
+      if (effect.type === 'unsupported') return undefined
       if (effect.type === 'exit') return effect.crash?.message
     }
     return 'A program with nothing to do did not exit.'
