@@ -99,4 +99,4 @@ export const COMPUTING_BINDINGS = `async_context_frame async_wrap block_list buf
   task_queue timers types url url_pattern util uv wasm_web_api zlib`
 
 /** The members of `crypto` that read the host's files, or configure OpenSSL for the host's process. */
-export const CRYPTO_EXCEPTIONS = 'getSystemCACertificates setEngine setFipsCrypto startLoadingCertificatesOffThread'
+export const CRYPTO_EXCEPTIONS = 'getSystemCACertificates setEngine setFipsCrypto'

@@ -66,6 +66,8 @@ export function installContainment(): void {
       getCompileCacheDir: () => undefined,
     }),
   )
+  // `node:tls` calls this as it loads, only to fill a cache.
+  replaceIfPresent(getBinding('crypto'), { startLoadingCertificatesOffThread() {} })
   for (const name of toNames(CRYPTO_EXCEPTIONS)) deny(getBinding('crypto'), name, 'crypto')
   forEachBinding(contain)
   // Nothing has loaded this binding yet, so it shows whether later ones are noticed.

@@ -14,7 +14,7 @@ interface CryptoBinding extends Record<'ECDH' | 'DiffieHellman' | 'DiffieHellman
   readonly kCryptoJobAsync: number
   readonly kSignJobModeSign: number
   readonly kWebCryptoCipherEncrypt: number
-  readonly kKeyObjectSecret: number
+  readonly kKeyTypeSecret: number
   readonly KeyObjectHandle: new () => { init: Method }
   readonly Sign: new () => { init: Method; sign: Method }
 }
@@ -88,7 +88,7 @@ function fillBuffer(target: ArrayBuffer | ArrayBufferView, offset: number, size:
 
 function generateSecretKey(bitCount: number): JobResult {
   const handle = new binding.KeyObjectHandle()
-  handle.init(binding.kKeyObjectSecret, fillRandomly(new Uint8Array(Math.floor(bitCount / 8))))
+  handle.init(binding.kKeyTypeSecret, fillRandomly(new Uint8Array(Math.floor(bitCount / 8))))
   return [undefined, handle]
 }
 
