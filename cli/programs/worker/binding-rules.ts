@@ -94,7 +94,8 @@ export const BINDING_RULES: Readonly<Record<string, BindingRule>> = {
 
 /** The bindings that only compute. Those with a clock or with randomness are made deterministic elsewhere. */
 export const COMPUTING_BINDINGS = `async_context_frame async_wrap block_list buffer builtins cjs_lexer config constants
-  contextify crypto diagnostics_channel encoding_binding errors http_parser http2 icu ipc_serdes js_stream messaging
+  contextify crypto diagnostics_channel encoding_binding errors http_parser http2 icu
+  internal_only_v8 ipc_serdes js_stream messaging
   mksnapshot module_wrap options performance permission sea serdes stream_pipe stream_wrap string_decoder symbols
   task_queue timers types url url_pattern util uv wasm_web_api zlib`
 
