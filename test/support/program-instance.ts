@@ -1,26 +1,19 @@
 /** Drives one instance of a program without a cluster. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { type LoadProgramOptions, loadProgram } from '#cli/programs/load-program'
 import { emptyFileSystem } from '#machines/node/workload/files'
 import { openProgramFiles } from '#machines/node/workload/node-process/files'
 import type { Program, ProgramEffect, ProgramFiles, ProgramInput, ProgramInstance } from '#protocol/program'
 import { requireProgram } from '#protocol/program-registry'
+import { createProgramFolder } from './program-folders.ts'
 
 const START_TIME_MS = Date.UTC(2025, 0, 1)
-
-/** A program reads its files as it runs, so they stay until the process ends. */
-const folders: string[] = []
-process.on('exit', () => {
-  for (const folder of folders) rmSync(folder, { recursive: true, force: true })
-})
 
 /** Loads a program from text, or from files by name, of which the first is the entry. It cannot import packages. */
 export async function loadSource(source: string | Record<string, string>, options?: LoadProgramOptions) {
   const files = Object.entries(typeof source === 'string' ? { 'main.mjs': source } : source)
-  const folder = mkdtempSync(join(tmpdir(), 'orrery-program-'))
-  folders.push(folder)
+  const folder = createProgramFolder()
   for (const [name, text] of [['package.json', '{}'] as const, ...files]) {
     mkdirSync(dirname(join(folder, name)), { recursive: true })
     writeFileSync(join(folder, name), text)

@@ -3,12 +3,14 @@ import { afterAll } from 'vitest'
 import { resetFilter } from '#cli/output/filter'
 import { currentEventDeliveryMetadata } from '#runtime/contract'
 import { resetMachineCoverage } from './machine-harness.ts'
+import { removeProgramFolders } from './program-folders.ts'
 
 // Build services set these, and they change what the CLI, Node.js and a nested Vitest print.
 for (const name of ['CI', 'GITHUB_ACTIONS', 'FORCE_COLOR']) delete process.env[name]
 
 resetMachineCoverage()
 resetFilter()
+afterAll(removeProgramFolders)
 
 // Test harnesses set the delivery directly, and files share a process.
 const initialDelivery = { ...currentEventDeliveryMetadata }

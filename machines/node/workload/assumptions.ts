@@ -17,6 +17,10 @@ import type { WebRequest, WebResponse } from './web/static-files.ts'
 
 const MAX_DETAIL_LENGTH = 200
 
+/** The description of a leak already consists of excerpts, and ends with the likely cause. */
+const shortenDetail = (feature: ContainerSimulationGap['feature'], detail: string): string =>
+  feature === 'unrepeatable-program' ? detail : detail.slice(0, MAX_DETAIL_LENGTH)
+
 /** Containers that no kubelet created have no manifest, and report nothing. */
 export function recordContainerSimulationGap(
   { origin }: ContainerConfig,
@@ -28,7 +32,7 @@ export function recordContainerSimulationGap(
       feature,
       object: origin.object,
       field: feature === 'unknown-image' ? `${origin.field}.image` : origin.field,
-      detail: detail.slice(0, MAX_DETAIL_LENGTH).replace(/\p{Cc}/gu, ' '),
+      detail: shortenDetail(feature, detail).replace(/\p{Cc}/gu, ' '),
     }),
   )
 }
