@@ -36,7 +36,7 @@ function setState(field: StateField, value: number): void {
 }
 
 export abstract class StreamHandle extends JSStream {
-  bytesWritten = 0
+  protected sentBytes = 0
   readonly writeQueueSize = 0
   /** Whether an HTTP/2 session uses the stream. It reads without a listener on the socket. */
   protected hasNativeWriter = false
@@ -53,8 +53,13 @@ export abstract class StreamHandle extends JSStream {
   protected abstract sendEnd(): void
   protected abstract updateReference(): void
 
+  /** The counter of `JSStream` is read-only, and misses the writes from JavaScript. */
+  get bytesWritten(): number {
+    return this.sentBytes
+  }
+
   protected get socket(): Socket {
-    return Reflect.get(this, getBinding<{ owner_symbol: symbol }>('symbols').owner_symbol)
+    return Reflect.get(this as object, getBinding<{ owner_symbol: symbol }>('symbols').owner_symbol)
   }
 
   protected get isAwaitingData(): boolean {

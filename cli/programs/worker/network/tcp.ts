@@ -197,7 +197,7 @@ export class TcpHandle extends StreamHandle {
   protected send(bytes: Buffer): number {
     if (this.transport === undefined || this.isClosed) return getErrno('EBADF')
     if (!this.#isWritable) return getErrno('EPIPE')
-    this.bytesWritten += bytes.length
+    this.sentBytes += bytes.length
     if (bytes.length > 0) this.transport.write(bytes)
     return 0
   }
