@@ -74,7 +74,7 @@ const toModuleUrl = (source: string): string => `data:text/javascript,${encodeUR
 const LOGGING_HOOK = `import { writeSync } from 'node:fs'
 export const load = (url, context, next) => (writeSync(1, '\\nloaded ' + url + '\\n'), next(url, context))`
 
-/** Runs Node, and returns the dependencies that it imported and the size of the package's own files among its imports. */
+/** Runs Node, and returns the dependencies that it imported and the code of the package's own files among its imports. */
 function measureImports(...args: readonly string[]) {
   const register = `import { register } from 'node:module'; register(${JSON.stringify(toModuleUrl(LOGGING_HOOK))})`
   const output = run(process.execPath, ['--import', toModuleUrl(register), ...args], installed)
@@ -82,18 +82,19 @@ function measureImports(...args: readonly string[]) {
   const names = urls.map((url) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(url)?.[1] ?? 'kube-orrery')
   const ownFiles = urls.filter((_, i) => names[i] === 'kube-orrery').map((url) => readFileSync(new URL(url)))
   const packages = [...new Set(names)].filter((name) => name !== 'kube-orrery').sort()
-  return { packages, ownBytes: Buffer.concat(ownFiles).length }
+  return { packages, ownCode: Buffer.concat(ownFiles) }
 }
 
 test.each(['--help', '--version'])('orrery %s loads neither the simulator nor a command', (flag) => {
-  const { packages, ownBytes } = measureImports('cli/orrery.js', flag)
+  const { packages, ownCode } = measureImports('cli/orrery.js', flag)
   expect(packages).toEqual(['@commander-js/extra-typings', '@scure/base'])
-  expect(ownBytes).toBeLessThan(100_000)
+  expect(ownCode.length).toBeLessThan(100_000)
 })
 
 test.each([
   'dist/machines/index.js',
   'dist/cli/library/node-test.js',
+  'dist/cli/library/node.js',
   'dist/cli/jobs/thread.js',
   'cli/orrery.js draw --help',
   'cli/orrery.js serve --help',
@@ -113,7 +114,8 @@ test.each([
     'piscina',
     'ws',
   ]
-  const { packages } = measureImports(...args.split(' '))
+  const { packages, ownCode } = measureImports(...args.split(' '))
+  expect(ownCode.includes('--expose-internals'), 'the threads of programs are loaded').toBe(false)
   expect(packages).toContain('valibot')
   expect(packages.filter((name) => onDemand.includes(name))).toEqual([])
 })
