@@ -9,7 +9,6 @@ import {
   dispatchInput,
   emit,
   getUptimeMs,
-  queueIo,
   queues,
   referencedHandles,
   startMonotonicMs,
@@ -61,12 +60,7 @@ export function installEventLoop(): void {
     scheduleTimer() {},
     toggleTimerRef() {},
   })
-  for (const name of ['postMessage', 'close'])
-    wrap(MessagePort.prototype, name, (original, args) => {
-      // libuv delivers this in its next turn, so the loop is not idle yet.
-      queueIo(() => {})
-      return original(...args)
-    })
+  replace(process, { getActiveResourcesInfo, _getActiveHandles: listHandleOwners, _getActiveRequests: () => [] })
   wrap(process, 'dlopen', (dlopen, args) => {
     assumeRepeatable('loads a native addon, whose clock, randomness, threads and I/O are real')
     hasAddon = true
@@ -159,4 +153,18 @@ function getNextWakeMs(): number | undefined {
   let uptimeMs = (timerListQueue.peek()?.expiry ?? Infinity) - LOOP_START_MS
   if (batchMs > 0) uptimeMs = Math.min(uptimeMs, getUptimeMs() + batchMs)
   return uptimeMs === Infinity ? undefined : startMonotonicMs + uptimeMs
+}
+
+/** Returns the servers and sockets that keep the process alive. Node links each to its handle with this symbol. */
+function listHandleOwners(): object[] {
+  const ownerKey = getBinding<{ owner_symbol: symbol }>('symbols').owner_symbol
+  return [...referencedHandles].flatMap((handle) => Reflect.get(handle, ownerKey) ?? [])
+}
+
+function getActiveResourcesInfo(): string[] {
+  return [
+    ...listHandleOwners().map((owner) => ('listen' in owner ? 'TCPServerWrap' : 'TCPSocketWrap')),
+    ...Array(timeoutInfo[0]).fill('Timeout'),
+    ...Array(immediateInfo[REFERENCED_COUNT] - Number(isTurning)).fill('Immediate'),
+  ]
 }

@@ -7,6 +7,7 @@ import { installEventLoop, startEventLoop } from './event-loop.ts'
 import { installFiles } from './files/index.ts'
 import { exchange } from './kernel.ts'
 import { installLifecycle } from './lifecycle.ts'
+import { installMessagePorts } from './message-ports.ts'
 import { installMetrics } from './metrics.ts'
 import { runMain } from './modules.ts'
 import { installNetwork } from './network/index.ts'
@@ -27,6 +28,7 @@ try {
   installProcess()
   installLifecycle()
   installEventLoop()
+  installMessagePorts()
   installActors()
   installNetwork()
   installFiles()

@@ -32,8 +32,6 @@ export function installProcess(): void {
     stderr: createOutput('stderr', 2),
     _rawDebug: console.error,
     pid: start.pid,
-    ppid: start.pid === 1 ? 0 : 1,
-    title: 'node',
     argv: [EXEC_PATH, start.script ?? posix.join(packageFolder, source.entry), ...start.args],
     execArgv: [],
     execPath: EXEC_PATH,
@@ -41,6 +39,9 @@ export function installProcess(): void {
     chdir: changeDirectory,
     umask: setUmask,
   })
+  // C++ provides these two, and on Node 20 defining them again does not make them ordinary properties.
+  for (const name of ['ppid', 'title']) Reflect.deleteProperty(process, name)
+  Object.assign(process, { ppid: start.pid === 1 ? 0 : 1, title: 'node' })
   // Windows has no users and groups of this kind.
   replaceIfPresent(process, {
     getuid: () => start.uid,

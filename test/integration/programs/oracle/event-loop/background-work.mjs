@@ -31,6 +31,7 @@ for (let count = 0; count < 10; count++) {
   port1.postMessage(count)
   console.log(await once(port1, 'message'))
 }
-port1.close()
+// Only the listening port keeps the process alive now.
+setTimeout(() => port1.close(), 5).unref()
 await once(port2, 'close')
 console.log('closed')
