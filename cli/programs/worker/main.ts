@@ -5,6 +5,7 @@ import { installContainment } from './containment.ts'
 import { installCrypto } from './crypto.ts'
 import { installEventLoop, startEventLoop } from './event-loop.ts'
 import { installFiles } from './files/index.ts'
+import { installHttpClocks } from './http-clocks.ts'
 import { exchange } from './kernel.ts'
 import { installLifecycle } from './lifecycle.ts'
 import { installMessagePorts } from './message-ports.ts'
@@ -20,6 +21,7 @@ import { installZlib } from './zlib.ts'
 try {
   // Node's modules copy from the bindings as they load, so the parts that load no module come first.
   installClock()
+  installHttpClocks()
   installMetrics()
   installOs()
   installCrypto()

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
+import { createCluster } from '#machines/index'
 import { DrivenProgram, loadSource } from '#test/support/program-instance'
 import { IS_SOAK } from '#test/support/soak'
 
@@ -43,9 +44,9 @@ test.for([
   [
     {},
     [
-      'Wed Jan 01 2025 00:00:01 GMT+0000 (Coordinated Universal Time)',
+      'Wed Jan 01 2025 00:01:00 GMT+0000 (Coordinated Universal Time)',
       START_MS,
-      '00:00:01',
+      '00:01:00',
       '2025',
       '1,234.5',
       '1,234',
@@ -56,9 +57,9 @@ test.for([
   [
     { TZ: 'Europe/Berlin', LANG: 'de_DE.UTF-8' },
     [
-      'Wed Jan 01 2025 01:00:01 GMT+0100 (Mitteleuropäische Normalzeit)',
+      'Wed Jan 01 2025 01:01:00 GMT+0100 (Mitteleuropäische Normalzeit)',
       START_MS - 3_600_000,
-      '01:00:01',
+      '01:01:00',
       '2025',
       '1.234,5',
       '1.234',
@@ -67,15 +68,20 @@ test.for([
     ],
   ],
 ] as const)('with the variables %j, a program sees only its pod', async ([env, builtIns]) => {
-  const { log, exit } = new DrivenProgram(await loadProgram(join(PROBES, 'main.mjs'))).start({ env }).run()
-  expect(exit, log.join('\n')).toEqual({ type: 'exit', code: 0 })
+  const program = await loadProgram(join(PROBES, 'main.mjs'))
+  const cluster = createCluster({ nodes: 1, images: [{ image: 'app', program }] })
+  const flags = Object.entries(env).map(([name, value]) => `--env=${name}=${value}`)
+  cluster.kubectl(`run app --image=app --restart=Never ${flags.join(' ')}`)
+  cluster.run('70s')
+  const log = cluster.logs('app').trimEnd().split('\n')
+  expect(cluster.pod('app').phase, log.join('\n')).toBe('Succeeded')
   expect(Object.fromEntries(log.map((line) => JSON.parse(line)))).toMatchObject({
-    wallClock: Array(3).fill(START_MS + 1500),
-    uptime: [1500, 1500, 1500],
+    wallClock: Array(3).fill(START_MS + 60_500),
+    uptime: [0, 0, 0],
     builtIns,
     context: builtIns,
-    machine: ['pod', 'root', 1, '10.0.0.1/24'],
-    header: 'Wed, 01 Jan 2025 00:00:01 GMT',
+    machine: ['app', 'root', 1, `${cluster.pod('app').object?.status?.podIP}/24`],
+    header: 'Wed, 01 Jan 2025 00:01:00 GMT',
     garbage: [[], {}, expect.any(String)],
     delay: [5, 20],
   })
