@@ -58,7 +58,6 @@ export const BINDING_RULES: Readonly<Record<string, BindingRule>> = {
   // Most members are replaced on `process`, to which Node has copied them.
   process_methods: {
     feature: 'process',
-    replaced: 'hrtime hrtimeBigInt',
     harmless: '_getActiveHandles _getActiveRequests getActiveResourcesInfo setEmitWarningSync',
   },
   process_wrap: { feature: 'child_process' },

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { type Compiler, listSourceCandidates, type ModuleFormat, TYPESCRIPT_FILE } from '../messages.ts'
-import { exposeHostFile } from './files/image.ts'
+import { exposeHostFile, findOutsideImport } from './files/image.ts'
 import { exchange, hasCompiler, packageFolder, source } from './kernel.ts'
 
 const compiler: Compiler = {
@@ -43,7 +43,8 @@ export function findSourceFile(specifier: string, importer: string): string | un
   let paths: string[] = []
   if (specifier.startsWith('/')) paths = [specifier]
   else if (importer.includes('/node_modules/')) return undefined
-  else if (specifier.startsWith('.')) paths = [posix.join(posix.dirname(importer), specifier)]
+  else if (specifier.startsWith('.'))
+    paths = [findOutsideImport(specifier, importer) ?? posix.join(posix.dirname(importer), specifier)]
   else paths = compiler.matchPaths(specifier).map(toPackagePath)
   return paths.flatMap(listSourceCandidates).find((path) => existsSync(path) && statSync(path).isFile())
 }

@@ -1,11 +1,12 @@
 /**
  * The files that stand for the container's image: the program's package on the host, and what Node resolves from it.
  *
- * A dependency may be anywhere on the host: in a parent's `node_modules`, in pnpm's store or behind a workspace link.
+ * An installed dependency may be anywhere on the host, such as in a parent's `node_modules` or in pnpm's store.
  * It is placed in the package's `node_modules`, or in that of its first dependent if the package resolves the name
- * differently. Every other way to it is a link. So modules resolve as on the host, and no path names a host's folder.
+ * differently. The user's other packages, as in a workspace, are placed in `/app-linked-1` and so on. Every other
+ * way to a package is a link. So modules resolve as on the host, and no path names a host's folder.
  */
-import { basename, dirname, join, posix, sep } from 'node:path'
+import { basename, dirname, join, parse, posix, sep } from 'node:path'
 import { packageFolder, source, start } from '../kernel.ts'
 import { listOnHost, resolveOnHost, statOnHost } from './host-disk.ts'
 
@@ -20,6 +21,8 @@ export interface ImageEntry {
 }
 
 const MODULES = 'node_modules'
+/** Inside the package, its `package.json` and its dependencies would apply to the other packages too. */
+const LINKED_PACKAGE_PREFIX = '/app-linked-'
 const EMPTY_DIRECTORY: ImageEntry = { kind: 'directory', size: 0 }
 
 /** By path in the container. The host's files are taken not to change while a program runs. */
@@ -30,6 +33,10 @@ const placements = new Map<string, string>()
 const namedPaths = new Set<string>()
 /** The container's paths of what the host has, but the program may not see. */
 export const withheldPaths = new Set<string>()
+let linkedPackageCount = 0
+
+export const isInPackage = (path: string): boolean =>
+  path.startsWith(posix.join(packageFolder, '/')) || path.startsWith(LINKED_PACKAGE_PREFIX)
 
 /** Returns a path on the host, and then each folder above it. */
 function listAncestors(path: string): string[] {
@@ -57,13 +64,23 @@ function mergeFolders(folders: readonly string[]): ImageEntry | undefined {
   return searchFolders.length === 0 ? undefined : { ...EMPTY_DIRECTORY, searchFolders }
 }
 
+/** The package itself does not count as installed, even in a `node_modules`. */
+function isInstalled(hostPath: string): boolean {
+  const path = hostPath.startsWith(source.root + sep) ? hostPath.slice(source.root.length) : hostPath
+  return path.split(sep).includes(MODULES)
+}
+
 function findDependency(path: string, searchFolders: readonly string[]): ImageEntry | undefined {
   const name = posix.basename(path)
   const candidates = searchFolders.map((folder) => join(folder, name))
   if (name.startsWith('@')) return mergeFolders(candidates)
   const nearest = candidates.find((candidate) => statOnHost(candidate) !== undefined)
-  const hostPath = nearest && resolveOnHost(nearest)
+  if (nearest === undefined) return undefined
+  const hostPath = resolveOnHost(nearest)
   if (hostPath === undefined) return undefined
+  // A workspace's package is the user's own code, which Node and this runtime recognize by its path.
+  const isWorkspaceLink = !isInstalled(hostPath) && statOnHost(nearest)?.kind === 'link'
+  if (isWorkspaceLink) return createLink(findContainerPath(hostPath) ?? placeLinkedPackage(hostPath))
   // This lookup places the dependency at the top, if the package resolves the same one.
   const topPath = posix.join(packageFolder, path.slice(path.lastIndexOf(`/${MODULES}/`)))
   if (topPath !== path) findImageEntry(topPath)
@@ -77,11 +94,7 @@ function findDependency(path: string, searchFolders: readonly string[]): ImageEn
 function isWithheld(hostPath: string): boolean {
   const name = basename(hostPath)
   if (!name.startsWith('.') && name !== 'orrery-results') return false
-  const isInstalled = hostPath
-    .replace(source.root + sep, '')
-    .split(sep)
-    .includes(MODULES)
-  return !isInstalled && !namedPaths.has(hostPath)
+  return !isInstalled(hostPath) && !namedPaths.has(hostPath)
 }
 
 function findChild(path: string, hostFolder: string): ImageEntry | undefined {
@@ -136,12 +149,32 @@ function placePackage(hostFolder: string, path: string): void {
   entries.set(path, readEntry(hostFolder))
 }
 
+function placeLinkedPackage(hostFolder: string): string {
+  const path = LINKED_PACKAGE_PREFIX + ++linkedPackageCount
+  placePackage(hostFolder, path)
+  return path
+}
+
+/** Returns the container's path for an import such as `../shared/a.js`, if that leaves the package of the user's file. */
+export function findOutsideImport(specifier: string, importer: string): string | undefined {
+  if (!specifier.includes('../') || !specifier.startsWith('.') || !importer.startsWith('/')) return undefined
+  const hostImporter = findImageEntry(importer)?.hostPath
+  if (hostImporter === undefined || isInstalled(hostImporter)) return undefined
+  const hostPath = join(hostImporter, '..', specifier)
+  const staysInside = findContainerPath(hostPath) === posix.join(importer, '..', specifier)
+  if (staysInside) return undefined
+  // The extension may be left out, or be that of the build output. What the host lacks may be on a volume.
+  const stems = [basename(hostPath), parse(hostPath).name]
+  const isOnHost = listOnHost(dirname(hostPath)).some((name) => stems.includes(parse(name).name))
+  return isOnHost ? exposeHostFile(hostPath) : undefined
+}
+
 /** Returns the container's path of a file that the user has named, and adds its package to the image if necessary. */
 export function exposeHostFile(hostPath: string): string {
   for (const path of listAncestors(hostPath)) namedPaths.add(path)
   if (findContainerPath(hostPath) === undefined) {
     const root = listAncestors(hostPath).find((folder) => statOnHost(join(folder, 'package.json')) !== undefined)
-    placePackage(root ?? dirname(hostPath), posix.join(packageFolder, `.linked-${placements.size}`))
+    placeLinkedPackage(root ?? dirname(hostPath))
   }
   return findContainerPath(hostPath) as string
 }

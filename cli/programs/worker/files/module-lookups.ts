@@ -1,8 +1,17 @@
 /** What Node's module loaders look up in C++, past `fs`. The originals are in src/node_file.cc and src/node_modules.cc. */
 import { posix } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { evaluateBuiltinAgain, getBinding, replace, replaceIfPresent, requireBuiltin, wrap } from '../internals.ts'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import {
+  evaluateBuiltinAgain,
+  getBinding,
+  replace,
+  replaceIfPresent,
+  requireBuiltin,
+  whenLoaded,
+  wrap,
+} from '../internals.ts'
 import { throwUnsupported } from '../kernel.ts'
+import { findOutsideImport } from './image.ts'
 import { toBuffer } from './requests.ts'
 import { locate, readBytes, reportWithheld, requireEntry } from './tree.ts'
 
@@ -111,6 +120,20 @@ function redirectPackageReaders(Module: object): void {
   replace(Module, { runMain: runner.executeUserEntryPoint })
 }
 
+/** The container has nothing beside the package, so a relative import of a neighbour on the host is redirected. */
+function redirectOutsideImports(Module: object): void {
+  wrap(Module, '_resolveFilename', (resolve, [specifier, parent, ...others]) => {
+    const path = findOutsideImport(String(specifier), Object(parent).filename ?? '')
+    return resolve(path ?? specifier, parent, ...others)
+  })
+  whenLoaded('internal/modules/esm/resolve', (resolver: object) =>
+    wrap(resolver, 'defaultResolve', (resolve, [specifier, context]) => {
+      const path = findOutsideImport(String(specifier), toPath(String(Object(context).parentURL)))
+      return resolve(path === undefined ? specifier : pathToFileURL(path).href, context)
+    }),
+  )
+}
+
 export function installModuleLookups(): void {
   const binding = getBinding<object>('fs')
   replace(binding, {
@@ -122,6 +145,7 @@ export function installModuleLookups(): void {
   const { Module } = requireBuiltin<{ Module: { _initPaths(): void } }>('internal/modules/cjs/loader')
   if ('internalModuleReadJSON' in binding) redirectNode20Loader(Module)
   else redirectPackageReaders(Module)
+  redirectOutsideImports(Module)
   // The global folders were derived from the host's `process.execPath`, and without the container's `NODE_PATH`.
   Module._initPaths()
   wrap(process, 'dlopen', (dlopen, [module, path, ...flags]) => {

@@ -1,10 +1,10 @@
 /** The container's files and volumes, laid over the image as with overlayfs. */
 import { posix } from 'node:path'
 import type { ProgramFileChange, ProgramFileStatus } from '#protocol/program'
-import { assume, emit, files, getInputCount, getWallClockMs, packageFolder, throwUnsupported } from '../kernel.ts'
+import { assume, emit, files, getInputCount, getWallClockMs, throwUnsupported } from '../kernel.ts'
 import { DEVICES } from './devices.ts'
 import { readOnHost } from './host-disk.ts'
-import { findImageEntry, type ImageEntry, listImageNames, withheldPaths } from './image.ts'
+import { findImageEntry, type ImageEntry, isInPackage, listImageNames, withheldPaths } from './image.ts'
 import { fail, type PathArgument, toText } from './requests.ts'
 
 export interface Entry extends Omit<ProgramFileStatus, 'kind'>, Omit<ImageEntry, 'kind'> {
@@ -91,8 +91,7 @@ export function reportWithheld({ path, parent, entry }: Location): void {
 
 /** Outside the package, the real image may have what is missing here. */
 function reportMissing(path: string): void {
-  const isInPackage = path.startsWith(posix.join(packageFolder, '/'))
-  if (path !== '' && !isInPackage && !removedPaths.has(path)) files.reportMissing(path)
+  if (path !== '' && !isInPackage(path) && !removedPaths.has(path)) files.reportMissing(path)
 }
 
 /** Answers a question of the program, and reports an answer that may differ in the real image. */
@@ -139,7 +138,7 @@ export function changeStored(path: string, change: ProgramFileChange): void {
   const keepsDirectories = change.type !== 'remove' && walk(posix.dirname(path)).entry?.isStored
   const cachedEntry = locations.get(path)?.entry
   const isFileChange = change.type === 'write' || cachedEntry?.kind === 'file'
-  const mayHaveLinks = path.startsWith(packageFolder)
+  const mayHaveLinks = isInPackage(path)
   if (keepsDirectories && isFileChange && !mayHaveLinks) locations.delete(path)
   else locations.clear()
 }

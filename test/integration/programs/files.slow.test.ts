@@ -1,0 +1,167 @@
+/** What a program finds of its package and its dependencies, and what it keeps on a volume. */
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { loadProgram } from '#cli/programs/load-program'
+import { type Cluster, createCluster } from '#machines/index'
+import { DrivenProgram, loadSource } from '#test/support/program-instance'
+
+/** A text that starts with `-> ` is the target of a link. */
+function writeTree(files: Record<string, string>): string {
+  const folder = mkdtempSync(join(tmpdir(), 'orrery-files-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  for (const [name, text] of Object.entries(files)) {
+    const path = join(folder, name)
+    mkdirSync(dirname(path), { recursive: true })
+    if (text.startsWith('-> ')) symlinkSync(join(folder, text.slice(3)), path)
+    else writeFileSync(path, text)
+  }
+  return folder
+}
+
+const run = async (entry: string) => new DrivenProgram(await loadProgram(entry)).start({ cwd: '/app' }).run()
+
+const ATTEMPT = `const fs = require('fs')
+  const attempt = (call) => { try { return call() ?? 'ok' } catch ({ code }) { return code } }`
+
+const WORKSPACE = {
+  'apps/api/package.json': '{ "type": "module", "imports": { "#probe": "./probe.cjs" } }',
+  'apps/api/main.js': `import hoisted from 'hoisted'
+    import version from 'version'
+    import stored from 'stored'
+    import lib from '@shop/lib'
+    import near from '../../shared/near.js'
+    console.log(version, hoisted.version, stored, lib.hoisted === hoisted, lib.version, near)
+    await import('#probe')`,
+  'apps/api/probe.cjs': `${ATTEMPT}
+    console.log(['peer', 'absent', 'broken', '../../shared/near'].map((name) => attempt(() => require(name))).join())
+    console.error(__filename, ...['hoisted', 'stored', '@shop/lib'].map((name) => require.resolve(name)))
+    console.error(require('module').globalPaths.join(), fs.statSync(__filename).mtimeMs)
+    console.error(JSON.stringify([fs.statSync(__filename), new Error().stack, Object.keys(require.cache)]))`,
+  'apps/api/node_modules/version/index.js': 'module.exports = 2',
+  'apps/api/node_modules/stored': '-> node_modules/.pnpm/stored@1/node_modules/stored',
+  'node_modules/.pnpm/stored@1/node_modules/stored/index.js': "module.exports = require('peer')",
+  'node_modules/.pnpm/stored@1/node_modules/peer': '-> node_modules/.pnpm/peer@1/node_modules/peer',
+  'node_modules/.pnpm/peer@1/node_modules/peer/index.js': "module.exports = 'peer'",
+  'node_modules/version/index.js': 'module.exports = 1',
+  'node_modules/broken/package.json': '{',
+  'node_modules/hoisted/package.json': '{ "main": "lib" }',
+  'node_modules/hoisted/lib/index.js': "exports.version = require('version')",
+  'node_modules/@shop/lib': '-> packages/lib',
+  'packages/lib/package.json': '{ "exports": { ".": "./lib.js" } }',
+  'packages/lib/lib.js': "module.exports = { hoisted: require('hoisted'), version: require('version') }",
+  'shared/near.js': "module.exports = 'near' + require('version')",
+}
+
+test('modules of a workspace resolve as under Node, to paths that are the same in any folder', async () => {
+  const entry = join(writeTree(WORKSPACE), 'apps/api/main.js')
+  const expected = execFileSync(process.execPath, [entry], { encoding: 'utf8', stdio: 'pipe' })
+  const { log, effects } = await run(entry)
+  expect(log.slice(0, 4)).toEqual([
+    ...expected.trimEnd().split('\n'),
+    '/app/probe.cjs /app/node_modules/hoisted/lib/index.js /app/node_modules/stored/index.js /app-linked-1/lib.js',
+    '/usr/local/lib/node 0',
+  ])
+  expect(effects.filter(({ type }) => type === 'unsupported')).toEqual([])
+  expect((await run(join(writeTree(WORKSPACE), 'apps/api/main.js'))).effects).toEqual(effects)
+})
+
+test('hidden files and links out of the package are withheld, and the user is told', async () => {
+  const folder = writeTree({
+    'app/package.json': '{}',
+    'app/.output/main.cjs': `${ATTEMPT}
+      const read = (path) => attempt(() => fs.readFileSync(path, 'utf8'))
+      console.log(['.env', '.git/HEAD', 'to-env', 'outside', 'node_modules/lib/.env', '../secret', '.absent'].map(read).join())
+      console.log(['inside', 'node_modules/dep/.data'].map(read).join(), fs.readdirSync('.').join())`,
+    'app/.env': 'secret',
+    'app/.git/HEAD': 'secret',
+    'app/to-env': '-> app/.env',
+    'app/outside': '-> secret',
+    'app/inside': '-> app/package.json',
+    'app/node_modules/dep/.data': 'data',
+    'app/node_modules/lib': '-> lib',
+    'lib/.env': 'secret',
+    secret: 'secret',
+  })
+  const program = await run(join(folder, 'app/.output/main.cjs'))
+  expect(program.log).toEqual([
+    Array(7).fill('ENOENT').join(),
+    '{},data .output,inside,node_modules,package.json,to-env',
+  ])
+  const paths = program.listEffects('warning').map(({ text }) => /\/app\S+/.exec(text)?.[0])
+  expect([...new Set(paths)]).toEqual(['/app/.env', '/app/.git', '/app/outside', '/app-linked-1/.env'])
+  expect(program.listEffects('unsupported')).toEqual([])
+})
+
+test('loading modules does not ask the simulation about each file', async () => {
+  const program = new DrivenProgram(await loadSource({ 'main.cjs': "require('a')", 'node_modules/a/index.js': '' }))
+  const paths: string[] = []
+  const { stat } = program.files
+  program.files.stat = (path) => {
+    paths.push(path)
+    return stat(path)
+  }
+  expect(program.start().exit?.code).toBe(0)
+  expect(paths).toEqual(['/', '/app'])
+})
+
+/** Runs a pod with the volume `/data` to its end, and returns its log. */
+function runPod(cluster: Cluster, script: string, fields: object = {}): string[] {
+  const volumeMounts = [{ name: 'data', mountPath: '/data' }]
+  const containers = [{ name: 'main', image: 'app', command: ['sh', '-c', script], volumeMounts, ...fields }]
+  const spec = { restartPolicy: 'OnFailure', containers, volumes: [{ name: 'data', emptyDir: {} }] }
+  cluster.apply(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'app' }, spec }))
+  cluster.runUntil(() => cluster.pod('app').object?.status?.phase === 'Succeeded')
+  return cluster.logs('app').trimEnd().split('\n')
+}
+
+const createClusterWith = async (source: string, others: Record<string, string> = {}) =>
+  createCluster({
+    nodes: 1,
+    images: [{ image: 'app', program: await loadSource({ 'main.cjs': `${ATTEMPT}\n${source}`, ...others }) }],
+  })
+
+test("a database's files survive a restart on a volume", async () => {
+  const cluster = await createClusterWith(`
+    const page = (n) => Buffer.alloc(8192, Buffer.of(0, n, 255))
+    if (fs.existsSync('/data/wal')) {
+      const wal = fs.readFileSync('/data/wal')
+      console.log(fs.readdirSync('/data').length, wal.length, wal.subarray(200 * 8192, 201 * 8192).equals(page(200)))
+      process.exit()
+    }
+    for (let n = 0; n < 1000; n++) fs.writeFileSync('/data/' + n, Buffer.alloc(40960, page(n)))
+    const fd = fs.openSync('/data/wal', 'w')
+    for (let n = 0; n < 2048; n++) fs.writeSync(fd, Buffer.alloc(8192))
+    let n = 0
+    setInterval(() => ++n > 500 ? process.exit(1) : fs.writeSync(fd, page(n), 0, 8192, n * 8192), 10)`)
+  expect(runPod(cluster, 'node main.cjs')).toEqual([`1001 ${16 * 2 ** 20} true`])
+})
+
+test('a program and a script see the text that the other writes', async () => {
+  const cluster = await createClusterWith(`
+    const { size, mtimeMs } = fs.statSync('/data/in')
+    for (const byte of fs.readFileSync('/data/in')) fs.appendFileSync('/data/out', Buffer.of(byte))
+    console.log(size, fs.existsSync('/data/late'), attempt(() => fs.renameSync('/data/in', '/tmp/in')))
+    console.log(attempt(() => fs.readFileSync('/data/noise')))
+    setTimeout(() => console.log(fs.existsSync('/data/late'), fs.statSync('/data/in').mtimeMs > mtimeMs), 3000)`)
+  const script = `echo é > /data/in; dd if=/dev/urandom of=/data/noise count=1 2>/dev/null
+    node main.cjs & sleep 2; touch /data/late; echo è > /data/in; wait; cat /data/out`
+  expect(runPod(cluster, script)).toEqual(['3 false EXDEV', 'ERR_NOT_SIMULATED', 'true true', 'é'])
+})
+
+test('a volume hides files of the package, and a read-only root refuses writes', async () => {
+  const source = `console.log(fs.readdirSync('/app/views').length, ...[
+    () => fs.openSync(__filename, 'r+'),
+    () => fs.unlinkSync(__filename),
+    () => fs.accessSync('/tmp', fs.constants.W_OK),
+    () => fs.rmdirSync('/app/views'),
+    () => fs.writeFileSync('/app/views/b', ''),
+  ].map(attempt))`
+  const log = runPod(await createClusterWith(source, { 'views/a': '' }), 'node main.cjs', {
+    volumeMounts: [{ name: 'data', mountPath: '/app/views' }],
+    securityContext: { readOnlyRootFilesystem: true },
+  })
+  expect(log).toEqual(['0 EROFS EROFS EROFS EBUSY ok'])
+})
