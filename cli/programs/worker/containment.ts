@@ -58,6 +58,8 @@ function forEachBinding(visit: (id: string) => void): void {
 export function installContainment(): void {
   replace(getBinding('tty_wrap'), { isTTY: () => false })
   if (process.features.inspector) replace(getBinding('inspector'), { url: () => undefined })
+  // In a thread, merely importing `node:trace_events` would fail, as if by the program's fault.
+  whenLoaded('internal/worker', (exports: object) => replace(exports, { ownsProcessState: true }))
   // A compile cache would be written to the host's disk. Programs work without one, so it is declined, not refused.
   whenLoaded('module', (exports: object) =>
     replaceIfPresent(exports, {
