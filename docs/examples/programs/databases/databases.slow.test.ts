@@ -28,10 +28,21 @@ test('two pods share a counter in Redis and a table in PostgreSQL', () => {
   expect(visits).toEqual(visited.map(({ name }, i) => ({ number: i + 1, pod: name })))
 })
 
-test('after Redis has lost its counter, PostgreSQL rejects the repeated number', () => {
+test('both keep their data on a volume', () => {
+  const cluster = deployed.fork()
+  cluster.request('http://visits', { method: 'POST' })
+  cluster.kubectl.rolloutRestart('deployment/redis')
+  cluster.faults.crash(`pod/${cluster.deployment('postgres').pods[0]?.metadata.name}`)
+  cluster.run('1m')
+
+  expect(cluster.request('http://visits', { method: 'POST' }).body).toBe('{"number":2}')
+  expect(JSON.parse(cluster.request('http://visits').body ?? '')).toHaveLength(2)
+})
+
+test('after Redis has lost its counter in a crash, PostgreSQL rejects the repeated number', () => {
   const cluster = deployed.fork()
   expect(cluster.request('http://visits', { method: 'POST' }).body).toBe('{"number":1}')
-  cluster.kubectl.rolloutRestart('deployment/redis')
+  cluster.faults.crash(`pod/${cluster.deployment('redis').pods[0]?.metadata.name}`)
   cluster.run('30s')
 
   const { status, body } = cluster.request('http://visits', { method: 'POST' })

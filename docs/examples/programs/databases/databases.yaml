@@ -3,6 +3,7 @@ kind: Deployment
 metadata: { name: redis }
 spec:
   replicas: 1
+  strategy: { type: Recreate }
   selector: { matchLabels: { app: redis } }
   template:
     metadata: { labels: { app: redis } }
@@ -11,6 +12,13 @@ spec:
         - name: redis
           image: redis:8
           ports: [{ containerPort: 6379 }]
+          volumeMounts: [{ name: data, mountPath: /data }]
+      volumes: [{ name: data, persistentVolumeClaim: { claimName: redis } }]
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: redis }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
 ---
 apiVersion: v1
 kind: Service
@@ -24,6 +32,7 @@ kind: Deployment
 metadata: { name: postgres }
 spec:
   replicas: 1
+  strategy: { type: Recreate }
   selector: { matchLabels: { app: postgres } }
   template:
     metadata: { labels: { app: postgres } }
@@ -32,6 +41,14 @@ spec:
         - name: postgres
           image: postgres:18
           ports: [{ containerPort: 5432 }]
+          env: [{ name: POSTGRES_USER, value: shop }, { name: POSTGRES_PASSWORD, value: example }]
+          volumeMounts: [{ name: data, mountPath: /var/lib/postgresql }]
+      volumes: [{ name: data, persistentVolumeClaim: { claimName: postgres } }]
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: postgres }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
 ---
 apiVersion: v1
 kind: Service

@@ -1,129 +1,218 @@
 /**
- * A stand-in for PostgreSQL: its wire protocol in front of `pg-mem`. It accepts any user, and its data is lost when the
- * container ends. See https://www.postgresql.org/docs/current/protocol-message-formats.html.
+ * A stand-in for the image `postgres`: PGlite, which is PostgreSQL compiled to WebAssembly, behind `pglite-socket`.
+ * PGlite has only one session. This file lends it to one connection at a time, and reports whatever would tell that
+ * from separate sessions. See https://www.postgresql.org/docs/current/protocol-message-formats.html.
  */
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { newDb } from 'pg-mem'
+import { PGlite, protocol } from '@electric-sql/pglite'
+import { citext } from '@electric-sql/pglite/contrib/citext'
+import { pg_trgm } from '@electric-sql/pglite/contrib/pg_trgm'
+import { pgcrypto } from '@electric-sql/pglite/contrib/pgcrypto'
+import { uuid_ossp } from '@electric-sql/pglite/contrib/uuid_ossp'
+import { dataDir as readEmptyDatabase } from '@electric-sql/pglite-prepopulatedfs'
+import { PGLiteSocketHandler } from '@electric-sql/pglite-socket'
 
-const { Client } = newDb().adapters.createPg()
-const database = new Client()
+const { PGDATA = '/var/lib/postgresql/data', PGPORT = 5432, SERIAL_TRANSACTIONS } = process.env
+const { POSTGRES_USER = 'postgres', POSTGRES_DB = POSTGRES_USER, POSTGRES_PASSWORD } = process.env
+const INIT_FOLDER = '/docker-entrypoint-initdb.d'
+const MAX_CONNECTIONS = 100
 
-const SSL_REQUEST_CODE = 80_877_103
-const TYPE_IDS = { boolean: 16, integer: 23, text: 25, json: 114, float: 701, timestamp: 1184 }
+/** Statements that need other sessions, other databases, a clock that runs during a query, or a dialogue. */
+const UNSUPPORTED_SQL = [
+  /\bpg_(sleep\w*|backend_pid|terminate_backend|cancel_backend|stat_activity)\b/i,
+  /\b(idle_in_transaction_session|idle_session|transaction)_timeout\b(?!\s*=\s*0)/i,
+  /\b(create|drop|alter)\s+(database|system|subscription)\b/i,
+  /\b(discard|deallocate)\s+all\b/i,
+  /\bfrom\s+stdin\b/i,
+]
 
-const int16 = (value) => Buffer.from(Int16Array.of(value).buffer).swap16()
-const int32 = (value) => Buffer.from(Int32Array.of(value).buffer).swap32()
-const string = (text) => Buffer.from(`${text}\0`)
+/** Lists the state of the session that cannot be put aside for another connection. */
+const SESSION_STATE = `
+  SELECT 'an advisory lock' AS state FROM pg_locks WHERE locktype = 'advisory'
+  UNION SELECT 'a LISTEN' FROM pg_listening_channels()
+  UNION SELECT 'a temporary table' FROM pg_class WHERE relnamespace = pg_my_temp_schema()
+  UNION SELECT 'a cursor' FROM pg_cursors WHERE is_holdable
+  UNION SELECT 'a PREPARE' FROM pg_prepared_statements WHERE from_sql`
 
-function createMessage(type, ...parts) {
-  const body = Buffer.concat(parts)
-  return Buffer.concat([Buffer.from(type), int32(body.length + 4), body])
-}
-const READY = createMessage('Z', Buffer.from('I'))
+const reported = new Set()
 
-/** The adapter of `pg-mem` returns values without their SQL types. */
-function inferType(values) {
-  const value = values.find((each) => each !== null)
-  if (typeof value === 'number') return values.every((each) => Number.isInteger(each ?? 0)) ? 'integer' : 'float'
-  if (value instanceof Date) return 'timestamp'
-  return { boolean: 'boolean', object: 'json' }[typeof value] ?? 'text'
-}
-
-function encodeValue(value) {
-  if (value === null || value === undefined) return int32(-1)
-  const bytes = Buffer.from(formatValue(value))
-  return Buffer.concat([int32(bytes.length), bytes])
-}
-
-function formatValue(value) {
-  if (typeof value === 'boolean') return value ? 't' : 'f'
-  if (value instanceof Date) return value.toISOString().replace('T', ' ').replace('Z', '+00')
-  return typeof value === 'object' ? JSON.stringify(value) : String(value)
-}
-
-function describeColumn(name, rows) {
-  const typeId = TYPE_IDS[inferType(rows.map((row) => row[name]))]
-  return Buffer.concat([string(name), int32(0), int16(0), int32(typeId), int16(-1), int32(-1), int16(0)])
+function report(text, code = 'ORRERY_NOT_SIMULATED') {
+  if (!reported.has(text)) process.emitWarning(text, { code })
+  reported.add(text)
 }
 
-/** Returns the messages with the rows of a query, or with its error. */
-async function runQuery(text, values) {
-  try {
-    // In `pg-mem`, a later ROLLBACK would silently keep the changes.
-    if (/^\s*(?:begin|start transaction)\b/i.test(text)) throw new Error('this stand-in has no transactions')
-    const { rows, rowCount, command } = await database.query(text, values)
-    const names = Object.keys(rows[0] ?? {})
-    return [
-      createMessage('T', int16(names.length), ...names.map((name) => describeColumn(name, rows))),
-      ...rows.map((row) => createMessage('D', int16(names.length), ...names.map((name) => encodeValue(row[name])))),
-      createMessage('C', string(`${command === 'INSERT' ? 'INSERT 0' : command} ${rowCount}`)),
-    ]
-  } catch (error) {
-    const fields = ['SERROR', `C${error.code ?? 'XX000'}`, `M${error.data?.error ?? error.message}`, '']
-    return [createMessage('E', ...fields.map(string))]
+function createMessage(type, body) {
+  const message = Buffer.from(`${type}\0\0\0\0${body}`, 'latin1')
+  message.writeInt32BE(message.length - 1, 1)
+  return message
+}
+
+async function openDatabase() {
+  const options = { dataDir: PGDATA, extensions: { citext, pg_trgm, pgcrypto, uuid_ossp } }
+  if (existsSync(`${PGDATA}/PG_VERSION`)) return PGlite.create({ ...options, database: POSTGRES_DB })
+  mkdirSync(PGDATA, { recursive: true })
+  // Loading an empty database and renaming it takes a fraction of the time of initdb.
+  const created = await PGlite.create({ ...options, loadDataDir: await readEmptyDatabase() })
+  await created.query('UPDATE pg_database SET datname = $1 WHERE datname = current_database()', [POSTGRES_DB])
+  if (POSTGRES_USER !== 'postgres') await created.exec(`CREATE ROLE "${POSTGRES_USER}" SUPERUSER LOGIN`)
+  for (const name of existsSync(INIT_FOLDER) ? readdirSync(INIT_FOLDER).sort() : []) {
+    if (name.endsWith('.sql')) await created.exec(readFileSync(`${INIT_FOLDER}/${name}`, 'utf8'))
+    else if (!name.startsWith('.')) report(`PostgreSQL's initialization script ${name}`)
   }
+  return created
 }
 
-/** Reads a Bind message, whose parameters must be text. */
-function parseBind(body) {
-  const [portal, statement] = body.toString('latin1').split('\0')
-  let offset = portal.length + statement.length + 2
-  offset += 2 + 2 * body.readInt16BE(offset)
-  const count = body.readInt16BE(offset)
-  offset += 2
-  const values = Array.from({ length: count }, () => {
-    const length = body.readInt32BE(offset)
-    offset += 4 + Math.max(0, length)
-    return length < 0 ? null : body.toString('utf8', offset - length, offset)
+const flags = process.argv.slice(2).filter((argument) => argument !== 'postgres')
+if (flags.length > 0) report(`The stand-in for PostgreSQL ignores its arguments: ${flags.join(' ')}`, 'ORRERY_WARNING')
+
+const database = await openDatabase().catch((error) => {
+  report(`Opening PostgreSQL's data in ${PGDATA} after "${error.message}"`)
+  throw error
+})
+const greeting = Buffer.from(await database.execProtocolRaw(protocol.serialize.startup({ user: POSTGRES_USER })))
+
+/** By the ID of their handler. Each has its `socket`, and the `settings` that it has made. */
+const connections = new Map()
+/** The connection whose state the session has. */
+let owner
+/** Whether the owner has sent a part of an extended query, but not yet its Sync. */
+let isInQuery = false
+/** `pg_settings` lists neither the role nor custom settings such as `app.tenant`. */
+const unlistedSettings = new Set(['role'])
+
+async function switchSession(connection) {
+  if (owner !== undefined) {
+    for (const { state } of (await database.query(SESSION_STATE)).rows)
+      report(`A second connection to PostgreSQL while another has ${state}`)
+    const { rows } = await database.query(
+      `SELECT name, setting FROM pg_settings WHERE source = 'session' AND name NOT LIKE 'transaction%'
+       UNION ALL SELECT name, current_setting(name, true) FROM unnest($1::text[]) AS name`,
+      [[...unlistedSettings]],
+    )
+    owner.settings = rows.filter(({ setting }) => setting !== null).map(({ name, setting }) => [name, setting])
+  }
+  owner = connection
+  await database.exec('RESET ROLE; RESET ALL')
+  for (const setting of connection.settings) await database.query('SELECT set_config($1, $2, false)', setting)
+}
+
+async function endSession() {
+  if (isInQuery) await database.execProtocolRaw(protocol.serialize.query('ROLLBACK'))
+  await database.execProtocolRaw(protocol.serialize.sync())
+  await database.exec('ROLLBACK')
+  await database.exec('CLOSE ALL; UNLISTEN *; DISCARD TEMP; SELECT pg_advisory_unlock_all()')
+  owner = undefined
+  isInQuery = false
+}
+
+const waiting = []
+let isRunning = false
+
+/** Runs `work` when the session is free for `connection`. */
+function runInTurn(connection, work) {
+  return new Promise((resolve, reject) => {
+    waiting.push({ connection, run: () => work().then(resolve, reject) })
+    if (!isRunning) void runWaiting()
   })
-  return { statement, values }
 }
 
-/** Returns the handlers for the messages of one connection, by their type. */
-function createSession() {
-  const statements = new Map()
-  let bound
-  return {
-    Q: async (body) => [...(await runQuery(body.toString().slice(0, -1))), READY],
-    P(body) {
-      const [name, text] = body.toString().split('\0')
-      statements.set(name, text)
-      return [createMessage('1')]
-    },
-    B(body) {
-      bound = parseBind(body)
-      return [createMessage('2')]
-    },
-    E: () => runQuery(statements.get(bound.statement), bound.values),
-    S: () => [READY],
+async function runWaiting() {
+  isRunning = true
+  for (;;) {
+    const isTaken = isInQuery || database.isInTransaction()
+    const index = waiting.findIndex(({ connection }) => !isTaken || connection === owner)
+    if (index < 0) break
+    await waiting.splice(index, 1)[0].run()
   }
+  isRunning = false
+  if (waiting.length === 0 || !database.isInTransaction()) return
+  if (SERIAL_TRANSACTIONS === '1')
+    report('PostgreSQL ran transactions one at a time, which hides lost updates and deadlocks.', 'ORRERY_WARNING')
+  else report("A query during another connection's transaction (SERIAL_TRANSACTIONS=1 lets PostgreSQL delay it)")
+}
+
+function reject({ socket }, code, text) {
+  socket.end(createMessage('E', `SFATAL\0C${code}\0M${text}\0\0`))
+}
+
+function refuse(connection, what) {
+  report(`${what} in PostgreSQL`)
+  reject(connection, '0A000', `${what} is not simulated`)
+}
+
+function handleStartup(connection, message) {
+  const pairs = [...message.toString('utf8', 8).matchAll(/([^\0]+)\0([^\0]*)\0/g)].map((match) => match.slice(1))
+  const { user, database: name = user, options = '', ...settings } = Object.fromEntries(pairs)
+  for (const [, key, value] of options.matchAll(/(?:-c\s*|--)([\w.]+)=(\S*)/g)) settings[key] = value
+  connection.settings = Object.entries({ ...settings, role: user })
+  const unsupported = findUnsupported(Object.keys(settings).join(' '))
+  if (connections.size > MAX_CONNECTIONS) reject(connection, '53300', 'sorry, too many clients already')
+  else if (unsupported !== undefined) refuse(connection, unsupported)
+  else if (user !== POSTGRES_USER) refuse(connection, `A user other than POSTGRES_USER (${user})`)
+  else if (name !== POSTGRES_DB) refuse(connection, `A database other than POSTGRES_DB (${name})`)
+  else connection.socket.write(POSTGRES_PASSWORD ? createMessage('R', '\0\0\0\x03') : greeting)
+}
+
+function findUnsupported(sql) {
+  const isSequenceShared = connections.size > 1 && !database.isInTransaction()
+  const patterns = isSequenceShared ? [...UNSUPPORTED_SQL, /\b(currval|lastval)\b/i] : UNSUPPORTED_SQL
+  return patterns.map((pattern) => pattern.exec(sql)?.[0]).find(Boolean)
+}
+
+/** What precedes the name of a prepared statement in Parse, Bind, Describe and Close. Each connection has its own names. */
+const BEFORE_STATEMENT_NAME = { P: /^(?!\0)/, B: /^[^\0]*\0(?!\0)/, D: /^S(?!\0)/, C: /^S(?!\0)/ }
+
+async function execute(connection, type, body) {
+  if (!connection.socket.writable) return
+  if (connection !== owner) await switchSession(connection)
+  if (type === 'Q' || type === 'P') {
+    const unsupported = findUnsupported(body)
+    if (unsupported !== undefined) return refuse(connection, unsupported)
+  }
+  // The name of a custom setting may also be a parameter of set_config.
+  if (/\bset_config\b/i.test(body)) connection.usesSetConfig = true
+  if (connection.usesSetConfig || /\bset\s+(session\s+)?"?\w+\./i.test(body))
+    for (const [name] of body.matchAll(/[a-z_]\w*(\.[a-z_]\w*)+/gi)) unlistedSettings.add(name)
+
+  const prefix = BEFORE_STATEMENT_NAME[type]
+  const message = createMessage(type, prefix ? body.replace(prefix, (text) => `${text}${connection.id}:`) : body)
+  isInQuery = type !== 'Q' && type !== 'S'
+  const chunks = []
+  await database.execProtocolRawStream(message, { onRawData: (data) => chunks.push(Buffer.from(data)) })
+  const response = Buffer.concat(chunks)
+  if (/\bcreate\s+extension\b/i.test(body) && response.includes('\0C0A000\0'))
+    report('An extension of PostgreSQL that postgres.mjs does not import')
+  connection.socket.write(response)
+}
+
+/** Takes the place of the queue of `pglite-socket`, which shares the session silently. */
+const queryQueue = {
+  async enqueue(id, bytes) {
+    const connection = connections.get(id)
+    const message = Buffer.from(bytes)
+    const type = message.toString('latin1', 0, 1)
+    if (connection.settings === undefined) handleStartup(connection, message)
+    else if (type === 'X') await queryQueue.clearTransactionIfNeeded(id).then(() => connection.socket.end())
+    else if (type !== 'p') await runInTurn(connection, () => execute(connection, type, message.toString('latin1', 5)))
+    else if (message.toString('utf8', 5) === `${POSTGRES_PASSWORD}\0`) connection.socket.write(greeting)
+    else reject(connection, '28P01', `password authentication failed for user "${POSTGRES_USER}"`)
+  },
+  clearQueueForHandler() {},
+  async clearTransactionIfNeeded(id) {
+    const connection = connections.get(id)
+    if (!connections.delete(id) || connection !== owner) return
+    await runInTurn(connection, async () => connection === owner && endSession())
+  },
 }
 
 createServer((socket) => {
-  const session = createSession()
-  let buffer = Buffer.alloc(0)
-  let hasStarted = false
-  let previous = Promise.resolve()
-  socket.on('error', () => socket.destroy())
-  socket.on('data', (data) => {
-    buffer = Buffer.concat([buffer, data])
-    for (;;) {
-      // The first message has no type.
-      const start = hasStarted ? 1 : 0
-      if (buffer.length < start + 4 || buffer.length < start + buffer.readInt32BE(start)) return
-      const type = buffer.toString('latin1', 0, start)
-      const body = buffer.subarray(start + 4, start + buffer.readInt32BE(start))
-      buffer = buffer.subarray(start + 4 + body.length)
-      if (hasStarted)
-        previous = previous.then(async () => {
-          for (const message of (await session[type]?.(body)) ?? []) socket.write(message)
-        })
-      else {
-        hasStarted = body.readInt32BE(0) !== SSL_REQUEST_CODE
-        socket.write(hasStarted ? Buffer.concat([createMessage('R', int32(0)), READY]) : 'N')
-      }
-    }
+  const handler = new PGLiteSocketHandler({ queryQueue, closeOnDetach: true })
+  connections.set(handler.handlerId, { id: handler.handlerId, socket })
+  handler.addEventListener('error', ({ detail }) => {
+    if (detail !== socket.errored) report(`A query for which PGlite fails with "${detail.message}"`)
   })
-}).listen(5432)
+  void handler.attach(socket)
+}).listen(PGPORT, () => console.log('database system is ready to accept connections'))
 
-process.on('SIGTERM', () => process.exit(0))
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => database.close().then(() => process.exit(0)))

@@ -1,99 +1,282 @@
-/** A stand-in for Redis: the protocol RESP2 in front of `ioredis-mock`. Its data is lost when the container ends. */
+/**
+ * A stand-in for the image `redis`, with the protocol RESP2. It has the commands of redis-commands.mjs, MULTI and Lua
+ * scripts, and reports everything else as not simulated. It saves its data when the real server would.
+ */
+import { createHash } from 'node:crypto'
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
-import RedisMock from 'ioredis-mock'
+import { parseArgs } from 'node:util'
+import { COMMANDS, changedKeys, entries, NotSimulatedError, OK, ReplyError, variadic } from './redis-commands.mjs'
 
-const redis = new RedisMock()
+const reportNotSimulated = (text) => process.emitWarning(text, { code: 'ORRERY_NOT_SIMULATED' })
 
-/** These keep state for each connection, or wait. They fail, so that no test relies on them by accident. */
-const UNSUPPORTED = /^(?:hello|select|watch|monitor|wait\w*|[ps]?(?:un)?subscribe|b[lrz]\w+|xread\w*)$/
-
-/** Returns the first command in `buffer` and its length in bytes, or undefined if it is incomplete. */
-function parseCommand(buffer) {
-  let offset = 0
-  const readNumber = () => {
-    const end = buffer.indexOf('\r\n', offset)
-    if (end < 0) return undefined
-    const number = Number(buffer.toString('latin1', offset + 1, end))
-    offset = end + 2
-    return number
+function readConfiguration() {
+  const values = { port: '6379', dir: '/data', appendonly: 'no', save: '3600 1 300 100 60 10000', requirepass: '' }
+  const harmless = ['loglevel', 'appendfsync', 'protected-mode']
+  let name
+  for (const token of parseArgs({ strict: false, tokens: true }).tokens) {
+    if (token.kind === 'option') {
+      name = token.name
+      if (!(name in values || harmless.includes(name))) reportNotSimulated(`The option --${name} of Redis`)
+      values[name] = ''
+    } else if (name !== undefined) values[name] = `${values[name]} ${token.value}`.trim()
+    else if (token.value !== 'redis-server') reportNotSimulated(`The configuration file ${token.value} of Redis`)
   }
-  const count = readNumber()
-  if (count === undefined) return undefined
+  return values
+}
+
+const { port, dir, appendonly, save, requirepass } = readConfiguration()
+
+// Persistence. The file has a line of JSON for each version of a key.
+
+const DATA_FILE = `${dir}/${appendonly === 'yes' ? 'appendonly' : 'dump'}.jsonl`
+const savePoints = [...save.matchAll(/(\d+) (\d+)/g)]
+let savedAtMs = Date.now()
+let unsavedChanges = 0
+let saveTimer
+
+function writeKeys(write, keys) {
+  const encodeMap = (_, value) => (value instanceof Map ? { map: [...value] } : value)
+  try {
+    mkdirSync(dir, { recursive: true })
+    write(DATA_FILE, Array.from(keys, (key) => `${JSON.stringify([key, entries.get(key)], encodeMap)}\n`).join(''))
+  } catch (error) {
+    reportNotSimulated(`A Redis that loses its data because it cannot write to ${dir} (${error.code})`)
+  }
+}
+
+function saveSnapshot() {
+  writeKeys(writeFileSync, entries.keys())
+  savedAtMs = Date.now()
+  unsavedChanges = 0
+}
+
+function saveChanges() {
+  if (changedKeys.size === 0) return
+  if (appendonly === 'yes') writeKeys(appendFileSync, changedKeys)
+  unsavedChanges += changedKeys.size
+  changedKeys.clear()
+  const delays = savePoints.filter(([, , changes]) => unsavedChanges >= changes).map(([, seconds]) => seconds * 1000)
+  clearTimeout(saveTimer)
+  if (delays.length > 0) saveTimer = setTimeout(saveSnapshot, Math.max(0, savedAtMs + Math.min(...delays) - Date.now()))
+}
+
+for (const line of existsSync(DATA_FILE) ? readFileSync(DATA_FILE, 'utf8').split('\n').slice(0, -1) : []) {
+  const [key, entry] = JSON.parse(line, (_, value) => (Array.isArray(value?.map) ? new Map(value.map) : value))
+  if (entry === null) entries.delete(key)
+  else entries.set(key, entry)
+}
+
+// Scripts. Values enter Lua as its source code, and leave it as JSON, so that every byte stays as it is.
+
+const LUA_PRELUDE = String.raw`
+  local function encode(value)
+    if type(value) == 'string' then
+      return '"' .. value:gsub('%W', function(byte) return ('\\u%04x'):format(byte:byte()) end) .. '"'
+    end
+    if type(value) == 'number' then return ('%.0f'):format((math.modf(value))) end
+    if type(value) ~= 'table' then return value and '1' or 'null' end
+    if value.err then return '{"err":' .. encode(value.err) .. '}' end
+    if value.ok then return '{"ok":' .. encode(value.ok) .. '}' end
+    local items = {}
+    for i, item in ipairs(value) do items[i] = encode(item) end
+    return '[' .. table.concat(items, ',') .. ']'
+  end
+  local function refuse(name) reportMissing(name) error(name .. ' is not simulated') end
+  local redis = setmetatable({}, { __index = function(_, name) refuse('redis.' .. name) end })
+  function redis.error_reply(text) return { err = text } end
+  function redis.status_reply(text) return { ok = text } end
+  function redis.pcall(...)
+    local words = { ... }
+    for i = 1, select('#', ...) do
+      if type(words[i]) == 'number' then words[i] = ('%.17g'):format(words[i]) end
+      if type(words[i]) ~= 'string' then return { err = 'ERR command arguments must be strings or integers' } end
+    end
+    return loadstring('return ' .. runCommand(encode(words)))()
+  end
+  function redis.call(...)
+    local reply = redis.pcall(...)
+    if type(reply) == 'table' and reply.err then error(reply) end
+    return reply
+  end
+  function runScript(source, keys, arguments)
+    local globals = { redis = redis, KEYS = keys, ARGV = arguments }
+    for name in ('assert error ipairs math next pairs select string table tonumber tostring type unpack'):gmatch('%S+') do
+      globals[name] = _G[name]
+    end
+    setmetatable(globals, {
+      __index = function(_, name) refuse(name) end,
+      __newindex = function() error('Attempt to modify a readonly table') end,
+    })
+    local isDone, result = pcall(function() return setfenv(assert(loadstring(source)), globals)() end)
+    if not isDone and type(result) ~= 'table' then result = { err = 'ERR ' .. tostring(result) } end
+    return encode(result)
+  end`
+
+const scripts = new Map()
+let lua
+
+function toLua(value) {
+  if (typeof value === 'string')
+    return `"${value.replaceAll(/\W/g, (byte) => `\\${String(byte.charCodeAt(0)).padStart(3, '0')}`)}"`
+  if (Array.isArray(value)) return `{${value.map(toLua).join(',')}}`
+  if (value?.ok) return `{ok=${toLua(value.ok)}}`
+  if (value?.err) return `{err=${toLua(value.err)}}`
+  return String(value ?? false)
+}
+
+/** Redis has Lua 5.1, whose numbers differ from those of later versions. */
+async function loadLua() {
+  const { Lua } = (await import('wasmoon-lua5.1')).default
+  lua = await Lua.create()
+  lua.ctx.runCommand = (json) => toLua(execute(JSON.parse(json), COMMANDS))
+  lua.ctx.reportMissing = (name) => reportNotSimulated(`${name} in a script of Redis`)
+  lua.doStringSync(LUA_PRELUDE)
+}
+
+function addScript(source) {
+  const hash = createHash('sha1').update(source, 'latin1').digest('hex')
+  scripts.set(hash, source)
+  return hash
+}
+
+function runScript(hash, keyCount, ...words) {
+  const source = scripts.get(hash.toLowerCase())
+  if (source === undefined) throw new ReplyError('NOSCRIPT No matching script. Please use EVAL.')
+  if (!/^\d+$/.test(keyCount) || keyCount > words.length) throw new ReplyError('ERR invalid number of keys')
+  const parameters = [source, words.slice(0, keyCount), words.slice(keyCount)]
+  return JSON.parse(lua.doStringSync(`return runScript(${parameters.map(toLua).join(',')})`))
+}
+
+// Connections
+
+function requireOneOf(word, ...allowed) {
+  if (!allowed.includes(word.toUpperCase())) throw new NotSimulatedError(word.toUpperCase())
+  return OK
+}
+
+const SERVER_COMMANDS = {
+  ...COMMANDS,
+  eval: variadic((source, keyCount, ...words) => runScript(addScript(source), keyCount, ...words)),
+  evalsha: variadic(runScript),
+  script: variadic((action, source = '') => requireOneOf(action, 'LOAD') && addScript(source)),
+  select: (index) => requireOneOf(index, '0'),
+  client: variadic((action) => requireOneOf(action, 'SETNAME', 'SETINFO')),
+  info: () => 'redis_version:7.0.0\r\nloading:0\r\nrole:master\r\n',
+}
+
+/** Returns the error for a command that cannot even be queued. */
+function validate([name, ...args], commands) {
+  const run = Object.hasOwn(commands, name.toLowerCase()) && commands[name.toLowerCase()]
+  if (!run) return refuse(name.toUpperCase())
+  if (args.length < run.length) return { err: `ERR wrong number of arguments for '${name}' command` }
+  if (args.length > run.length && !run.isVariadic) return refuse(`${name.toUpperCase()} with ${args.length} arguments`)
+  return undefined
+}
+
+function refuse(command) {
+  reportNotSimulated(`The Redis command ${command}`)
+  return { err: `ERR ${command} is not simulated` }
+}
+
+function execute([name, ...args], commands) {
+  try {
+    return validate([name, ...args], commands) ?? commands[name.toLowerCase()](...args)
+  } catch (error) {
+    if (error instanceof ReplyError) return { err: error.message }
+    return refuse(`${name.toUpperCase()} ${error.message}`)
+  }
+}
+
+function authenticate(session, args) {
+  if (requirepass === '' && args.length === 1)
+    return { err: 'ERR AUTH <password> called without any password configured for the default user.' }
+  const isRight = (args.at(-2) ?? 'default') === 'default' && (requirepass === '' || args.at(-1) === requirepass)
+  session.isAuthenticated ||= isRight
+  return isRight ? OK : { err: 'WRONGPASS invalid username-password pair or user is disabled.' }
+}
+
+function answer(session, words) {
+  const name = words[0].toUpperCase()
+  const { transaction } = session
+  // This answer makes a client fall back to RESP2.
+  if (name === 'HELLO') return { err: "ERR unknown command 'HELLO'" }
+  if (name === 'QUIT') return OK
+  if (name === 'AUTH') return authenticate(session, words.slice(1))
+  if (!session.isAuthenticated) return { err: 'NOAUTH Authentication required.' }
+  if (name === 'MULTI') {
+    session.transaction ??= { commands: [], hasError: false }
+    return transaction ? { err: 'ERR MULTI calls can not be nested' } : OK
+  }
+  if (name === 'EXEC' || name === 'DISCARD') {
+    session.transaction = undefined
+    if (transaction === undefined) return { err: `ERR ${name} without MULTI` }
+    if (name === 'DISCARD') return OK
+    if (transaction.hasError) return { err: 'EXECABORT Transaction discarded because of previous errors.' }
+    return transaction.commands.map((queued) => execute(queued, SERVER_COMMANDS))
+  }
+  if (transaction === undefined) return execute(words, SERVER_COMMANDS)
+  const error = validate(words, SERVER_COMMANDS)
+  transaction.hasError ||= error !== undefined
+  transaction.commands.push(words)
+  return error ?? { ok: 'QUEUED' }
+}
+
+/** Returns the first command in `text` and its length, or undefined if it is incomplete. */
+function parseCommand(text) {
+  let offset = 0
+  const readLine = () => {
+    const end = text.indexOf('\n', offset)
+    if (end < 0) return undefined
+    const line = text.slice(offset, end).trim()
+    offset = end + 1
+    return line
+  }
+  const first = readLine()
+  if (first === undefined) return undefined
+  if (!first.startsWith('*')) return { words: first.split(/\s+/), length: offset }
   const words = []
-  while (words.length < count) {
-    const length = readNumber()
-    if (length === undefined || offset + length + 2 > buffer.length) return undefined
-    words.push(buffer.toString('utf8', offset, offset + length))
+  while (words.length < Number(first.slice(1))) {
+    const length = Number(readLine()?.slice(1) ?? Infinity)
+    if (offset + length + 2 > text.length) return undefined
+    words.push(text.slice(offset, offset + length))
     offset += length + 2
   }
   return { words, length: offset }
 }
 
-function encodeReply(value) {
-  if (value === null || value === undefined) return '$-1\r\n'
-  if (value instanceof Error) return `-${value.message.replace(/^(?![A-Z]+ )/, 'ERR ').replaceAll(/\s+/g, ' ')}\r\n`
-  if (Number.isInteger(value)) return `:${value}\r\n`
-  if (Array.isArray(value)) return `*${value.length}\r\n${value.map(encodeReply).join('')}`
-  // The mock has already turned the reply of HGETALL into an object.
-  if (typeof value === 'object' && !Buffer.isBuffer(value)) return encodeReply(Object.entries(value).flat())
-  return `$${Buffer.byteLength(String(value))}\r\n${value}\r\n`
-}
-
-async function execute([command, ...args]) {
-  const name = command.toLowerCase()
-  if (name === 'client' || name === 'quit') return 'OK'
-  if (name === 'info') return 'loading:0\r\n'
-  if (UNSUPPORTED.test(name) || typeof redis[name] !== 'function') {
-    // Clients recognize the first words. The log has the message too, because a client may ignore the error.
-    const message = `unknown command '${command}': this stand-in for Redis does not support ${name.toUpperCase()}. Add it to redis.mjs, or replace its caller with the option alias of loadProgram.`
-    console.error(message)
-    return new Error(message)
-  }
-  try {
-    return await redis[name](...args)
-  } catch (error) {
-    return error
-  }
-}
-
-/** Returns the function that answers the commands of one connection. */
-function createSession() {
-  let transaction
-  return async (words) => {
-    const name = words[0].toUpperCase()
-    if (name === 'MULTI') {
-      transaction = []
-      return 'OK'
-    }
-    if (transaction === undefined) return execute(words)
-    if (name !== 'EXEC' && name !== 'DISCARD') {
-      transaction.push(words)
-      return 'QUEUED'
-    }
-    const commands = transaction
-    transaction = undefined
-    if (name === 'DISCARD') return 'OK'
-    const replies = []
-    for (const queued of commands) replies.push(await execute(queued))
-    return replies
-  }
+function encodeReply(reply) {
+  if (reply === null) return '$-1\r\n'
+  if (typeof reply === 'number') return `:${reply}\r\n`
+  if (typeof reply === 'string') return `$${reply.length}\r\n${reply}\r\n`
+  if (Array.isArray(reply)) return `*${reply.length}\r\n${reply.map(encodeReply).join('')}`
+  return 'ok' in reply ? `+${reply.ok}\r\n` : `-${reply.err.replaceAll(/\s/g, ' ')}\r\n`
 }
 
 /** As in Redis, the commands of all connections run one after another. */
 let previous = Promise.resolve()
 
-createServer((socket) => {
-  const answer = createSession()
-  let buffer = Buffer.alloc(0)
+createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 300_000 }, (socket) => {
+  const session = { isAuthenticated: requirepass === '' }
+  let text = ''
   socket.on('error', () => socket.destroy())
-  socket.on('data', (data) => {
-    buffer = Buffer.concat([buffer, data])
-    for (let command = parseCommand(buffer); command !== undefined; command = parseCommand(buffer)) {
+  socket.setEncoding('latin1').on('data', (data) => {
+    text += data
+    for (let command = parseCommand(text); command !== undefined; command = parseCommand(text)) {
       const { words, length } = command
-      buffer = buffer.subarray(length)
-      previous = previous.then(async () => socket.write(encodeReply(await answer(words))))
+      text = text.slice(length)
+      previous = previous.then(async () => {
+        if (lua === undefined && /^eval/i.test(words[0])) await loadLua()
+        const reply = answer(session, words)
+        saveChanges()
+        socket.write(encodeReply(reply), 'latin1')
+        if (/^quit$/i.test(words[0])) socket.end()
+      })
     }
   })
-}).listen(6379)
+}).listen(port, () => console.log('Ready to accept connections'))
 
-process.on('SIGTERM', () => process.exit(0))
+process.on('SIGTERM', () => {
+  if (savePoints.length > 0 && unsavedChanges > 0) saveSnapshot()
+  process.exit(0)
+})

@@ -14,7 +14,7 @@ spec:
           readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 2 }
           env:
             - { name: REDIS_URL, value: 'redis://redis' }
-            - { name: DATABASE_URL, value: 'postgres://shop@postgres/shop' }
+            - { name: DATABASE_URL, value: 'postgres://shop:example@postgres/shop' }
 ---
 apiVersion: v1
 kind: Service

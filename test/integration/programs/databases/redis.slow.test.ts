@@ -1,0 +1,119 @@
+/** Compares the stand-in for Redis with the real server. */
+import { spawnSync } from 'node:child_process'
+import { resolve } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { Redis } from 'ioredis'
+import { expect, onTestFinished, test } from 'vitest'
+import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { findFreePort } from '#test/support/real-etcd'
+import { createTempDirectory } from '#test/unit/cli/helpers'
+import { STAND_IN_FOLDER, startServer } from './servers.ts'
+
+const directory = createTempDirectory()
+
+/** Every command runs on a missing key, and on a key of each type with and without a lifetime. */
+const VALUES = [
+  'set k 7',
+  'set k \xff\0',
+  'hset k a 1 b x',
+  'rpush k a b a c',
+  'rpush k a',
+  'sadd k a',
+  'zadd k 2 a 1 c 1 b',
+]
+const STATES = ['ping', ...VALUES, ...VALUES.map((command) => `${command}, expire k 5000`)]
+const READ_STATE =
+  'type k, ttl k, get k, hgetall k, lrange k 0 -1, scard k, zrange k 0 -1 withscores, lrange d 0 -1, dbsize'
+const COMMANDS = String.raw`
+  ping; echo a; flushall; flushdb; dbsize; keys *; keys ?; keys .; scan 0 match k* count 100; type k; exists k k d; del k d
+  unlink k; expire k 9000; expire k 9000 nx; expire k 9000 XX; expire k 9 nx xx; expire k 0; expire k x; pexpire k 9000000
+  ttl k; pttl d; get k; get; set k v; set k v nx; set k v XX; set k v nx xx; set k v get; set k v nx get; set k v keepttl
+  set k v ex 9000; set k v px 9000000 nx; set k v ex 0; set k v ex; set k v ex 1 px 1; setnx k v; setex k 9000 v
+  psetex k 9000000 v; getset k v; getdel k; mget k d; mset k 1 d 2; mset k; incr k; decr k; incrby k 5; incrby k 01; decrby k 9
+  hset k a 2 c 3; hset k a; hmset k c 1; hsetnx k a 5; hget k a; hmget k a z; hgetall k; hkeys k; hvals k; hlen k; hexists k a
+  hdel k a z; hdel k a b; hincrby k a 2; hincrby k b 1; lpush k x y z; rpush k x y; lpop k; rpop k; lmove k d left right
+  rpoplpush k d; rpoplpush k k; rpush d x, rpoplpush d k; llen k; lindex k -1; lindex k 9; lrange k 1 -2; lrange k -9 0
+  lrange k 0 -9; ltrim k 1 2; lrem k 0 a; lrem k 1 a; lrem k -1 a; sadd k a b b; srem k a; sismember k a; smembers k; scard k
+  zadd k 0 a 5 d; zadd k 1; zrem k a z; zscore k a; zcard k; zrange k 0 1; zrangebyscore k (1 +inf withscores
+  zrangebyscore k -inf (2; zremrangebyscore k 0 1; multi, incr k, get k, exec; multi, del k, discard; multi, del k, get, exec
+  exec; multi, multi, exec; select 0; client setname a; auth wrong; auth default secret; evalsha 00 0
+  script load return(1); eval return(redis.call('get',KEYS[1])) 1 k; eval return(redis.pcall('get','k')==false) 0
+  eval return(tostring(tonumber(ARGV[1])/2)) 0 10; eval return{1.9,'a',false,{-2.5},nil,3} 0; eval error('x') 0; eval x=1 0
+  eval return(redis.call('set','k',1/3)) 0; eval return(redis.error_reply('NO')) 2; eval ( 0`
+  .trim()
+  .split(/\s*[;\n]\s*/)
+
+const REFUSED = [
+  'watch k',
+  'blpop k 1',
+  'publish c x',
+  'xadd k * a b',
+  'config set maxmemory 1',
+  'select 1',
+  'set k v exat 1',
+  'expire k 1 gt',
+  'lpop k 2',
+  'zadd k nx 1 a',
+  'zadd k 0.5 a',
+  'keys [k]',
+  'incrby k 9007199254740993',
+  'eval return(cjson.encode(1)) 0',
+]
+
+async function connect(command: string, ...args: string[]) {
+  const port = await findFreePort()
+  const flags = ['--port', String(port), '--dir', directory, '--save', '', '--requirepass', 'secret']
+  const takeReports = await startServer(command, [...args, ...flags])
+  const client = new Redis({ port, password: 'secret', protocol: 2 })
+  onTestFinished(() => client.disconnect())
+  async function send(line: string): Promise<string> {
+    const [name = '', ...words] = line.split(' ')
+    const reply = await client
+      .callBuffer(name.toUpperCase(), ...words.map((word) => Buffer.from(word, 'latin1')))
+      .catch((error: Error) => error)
+    // Real time passes between setting a lifetime and reading it.
+    if (name === 'ttl' && Number(reply) > 0) return `${Math.ceil(Number(reply) / 1000)} ks`
+    return JSON.stringify(reply, (_, value) => (value instanceof Error ? value.message.split(' ')[0] : value))
+  }
+  return { run: (script: string) => Promise.all(script.split(', ').map(send)), takeReports }
+}
+
+const connectToStandIn = () => connect(process.execPath, `${STAND_IN_FOLDER}/redis.mjs`)
+
+test('each command has the reply and the effect that it has in Redis', async (context) => {
+  skipUnlessInstalled(context, 'redis-server', spawnSync('redis-server', ['--version']).status === 0)
+  const real = await connect('redis-server', '--bind', '127.0.0.1')
+  const standIn = await connectToStandIn()
+  for (const state of STATES)
+    for (const command of COMMANDS) {
+      const script = `flushall, ${state}, ${command}, ${READ_STATE}`
+      expect.soft(await standIn.run(script), `${state}, ${command}`).toEqual(await real.run(script))
+    }
+  for (const server of [real, standIn]) await server.run('set k v px 1')
+  await setTimeout(20)
+  expect(await standIn.run(READ_STATE)).toEqual(await real.run(READ_STATE))
+  expect(standIn.takeReports()).toEqual([])
+})
+
+test('the comparison covers every command', async () => {
+  const implemented = await import(resolve(STAND_IN_FOLDER, 'redis-commands.mjs'))
+  const compared = new Set(COMMANDS.map((line) => line.split(' ')[0]))
+  expect(Object.keys(implemented.COMMANDS).filter((name) => !compared.has(name))).toEqual([])
+})
+
+test('any other command or option is reported', async () => {
+  const { run, takeReports } = await connectToStandIn()
+  for (const command of REFUSED) {
+    expect(await run(command), command).toEqual(['"ERR"'])
+    await expect.poll(takeReports, { message: command, timeout: 30_000 }).toHaveLength(1)
+  }
+})
+
+test('with --appendonly, another process finds every write', async () => {
+  const start = () => connect(process.execPath, `${STAND_IN_FOLDER}/redis.mjs`, '--appendonly', 'yes')
+  const writer = await start()
+  await writer.run('hset k map \xff, expire k 5000, rpush d a b, set gone 1, del gone')
+  const reader = await start()
+  expect(await reader.run(READ_STATE)).toEqual(await writer.run(READ_STATE))
+  expect(await reader.run('dbsize')).toEqual(['2'])
+})
