@@ -29,6 +29,10 @@ interface TimersModule {
   readonly timerListQueue: { peek(): { expiry: number } | undefined }
 }
 
+interface QueuedImmediate extends NodeJS.Immediate {
+  readonly _idleNext: QueuedImmediate | null
+}
+
 /** After this many turns at one instant, virtual time passes, so that an endless `setImmediate` loop does not stop it. */
 const MAX_TURNS = 1000
 /** Each further batch of turns takes a millisecond more, up to this limit, which keeps an endless loop cheap. */
@@ -161,10 +165,20 @@ function listHandleOwners(): object[] {
   return [...referencedHandles].flatMap((handle) => Reflect.get(handle, ownerKey) ?? [])
 }
 
+/** The count in `immediateInfo` also has the loop's own turn and the immediates of C++. */
+function countImmediates(): number {
+  let count = 0
+  const { head } = requireBuiltin<{ immediateQueue: { head: QueuedImmediate | null } }>(
+    'internal/timers',
+  ).immediateQueue
+  for (let immediate = head; immediate !== null; immediate = immediate._idleNext) if (immediate.hasRef()) count++
+  return count
+}
+
 function getActiveResourcesInfo(): string[] {
   return [
     ...listHandleOwners().map((owner) => ('listen' in owner ? 'TCPServerWrap' : 'TCPSocketWrap')),
     ...Array(timeoutInfo[0]).fill('Timeout'),
-    ...Array(immediateInfo[REFERENCED_COUNT] - Number(isTurning)).fill('Immediate'),
+    ...Array(countImmediates()).fill('Immediate'),
   ]
 }

@@ -79,12 +79,13 @@ describe('TypeScript', () => {
     expect(new DrivenProgram(await loadProgram(entry)).start().log).toEqual(['design:type String true'])
   })
 
-  test('finds a neighbouring folder through paths', async () => {
+  test('finds neighbouring folders through paths and relative imports', async () => {
     const { log } = await run({
       'api/main.ts': "import { name } from '@shared/name'; console.log(name)",
       'api/package.json': '{}',
       'api/tsconfig.json': '{ "compilerOptions": { "paths": { "@shared/*": ["../shared/*"] } } }',
-      'shared/name.ts': "export const name: string = 'shared'",
+      'shared/name.ts': "export * from '../other/name'",
+      'other/name.ts': "export const name: string = 'shared'",
     })
     expect(log).toEqual(['shared'])
   })

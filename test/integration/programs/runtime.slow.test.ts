@@ -47,12 +47,12 @@ test('metrics are those of an idle process', async () => {
     new PerformanceObserver(() => {}).observe({ entryTypes: ['gc'] })
     const { heapUsed } = process.memoryUsage()
     console.log(v8.getHeapStatistics().used_heap_size / heapUsed, v8.getHeapSpaceStatistics()[0].space_used_size / heapUsed)
-    console.log(monitorEventLoopDelay({ resolution: 20 }).percentile(99))
+    console.log(monitorEventLoopDelay({ resolution: 20 }).percentile(99).toPrecision(3))
     setTimeout(() => console.log(performance.eventLoopUtilization({ idle: 100 })), 500)
     setInterval(() => {}, 1000).unref()
     setImmediate(() => {})
     console.log(process.getActiveResourcesInfo())`)
-  expect(log).toEqual(['1 1', '20000000', "[ 'Timeout', 'Immediate' ]", '{ idle: 400, active: 0, utilization: 0 }'])
+  expect(log).toEqual(['1 1', '2.00e+7', "[ 'Timeout', 'Immediate' ]", '{ idle: 400, active: 0, utilization: 0 }'])
   expect(effects).toContainEqual({
     type: 'assumption',
     feature: 'program-runtime',
