@@ -109,6 +109,8 @@ export default {
   options: {
     moduleSystems: ['es6'],
     tsPreCompilationDeps: true,
+    // Only the soak installs what these programs import.
+    exclude: { path: '^test/integration/programs/packages/' },
     doNotFollow: { path: 'node_modules|^dist/' },
     skipAnalysisNotInRules: true,
     enhancedResolveOptions: { exportsFields: ['exports'], conditionNames: ['import', 'node', 'default', 'types'] },

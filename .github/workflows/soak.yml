@@ -20,7 +20,7 @@ jobs:
         parts:
           - slow-tests
           - operators
-          - determinism,nodes,clone,peers,data-dir
+          - determinism,nodes,clone,peers,packages,data-dir
           - schedules,differential,model-check
           - faults
           - convergence,machine-models

@@ -6,6 +6,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'vitest'
+import { formatCrashCause, listProgramCrashes } from '#cluster-core/queries/programs'
 import type { Cluster } from '#machines/index'
 
 async function findFreePort(): Promise<number> {
@@ -24,8 +25,7 @@ function runInNode(cwd: string, name: string, port: string) {
   return { log: String(stdout).trimEnd(), exitCode: signal === null ? status : 128 + constants.signals[signal] }
 }
 
-function runInPod(base: Cluster, name: string, port: string) {
-  const cluster = base.fork()
+function runInPod(cluster: Cluster, name: string, port: string) {
   const container = {
     name: 'main',
     image: name,
@@ -50,6 +50,8 @@ function runInPod(base: Cluster, name: string, port: string) {
 export async function expectSameAsNode(base: Cluster, packageFolder: string, name: string) {
   const port = String(await findFreePort())
   const expected = runInNode(packageFolder, name, port)
-  expect(runInPod(base, name, port)).toEqual(expected)
+  const cluster = base.fork()
+  const actual = runInPod(cluster, name, port)
+  expect(actual, listProgramCrashes(cluster.system).map(formatCrashCause).join()).toEqual(expected)
   return expected
 }
