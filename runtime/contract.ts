@@ -56,6 +56,8 @@ export interface PeerLostEvent {
   readonly type: 'peer.lost'
   readonly address: Address
   readonly reason: 'ended' | 'crashed' | 'unreachable'
+  /** The fault that has made a running actor unreachable. It is absent if the actor's host has lost power. */
+  readonly cause?: 'partition' | 'reset'
 }
 /**
  * A `send` to another process failed because no actor has the address. `event` is the type of the undelivered event.

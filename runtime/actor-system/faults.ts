@@ -3,7 +3,7 @@
  * loss.
  */
 import type { EventObject } from 'xstate'
-import { type Address, deriveRandom, getAddressHost } from '../contract.ts'
+import { type Address, deriveRandom, getAddressHost, type PeerLostEvent } from '../contract.ts'
 import { applyPowerLoss, EMPTY_DISK } from '../disk.ts'
 import type { OpenChannel } from './channel-table.ts'
 import { createChannelLostEvent } from './channels.ts'
@@ -181,12 +181,17 @@ export function eraseDisk(state: ActorSystemState, process: Address): void {
 }
 
 /** Resets all connections between two hosts. Messages in flight are lost and both ends are notified immediately. */
-export function resetConnections(state: ActorSystemState, a: string, b: string): void {
+export function resetConnections(
+  state: ActorSystemState,
+  a: string,
+  b: string,
+  cause: PeerLostEvent['cause'] = 'reset',
+): void {
   for (const pair of [`${a}>${b}`, `${b}>${a}`]) {
     state.network.resets.set(pair, state.seq++)
     state.network.held.delete(pair)
   }
-  for (const notice of disconnectHosts(state, a, b)) enqueueDisconnectNotice(state, notice)
+  for (const notice of disconnectHosts(state, a, b, cause)) enqueueDisconnectNotice(state, notice)
 }
 
 function scheduleHealthCheck(state: ActorSystemState, from: string, to: string): void {
@@ -211,7 +216,7 @@ export function handleConnectionTimeout(
   if (number > 0) handleConnectTimeout(state, item)
   else if (to === undefined) timeOutPausedProcess(state, from, upTo)
   else if (from === to) timeOutPoweredOffHost(state, from, upTo)
-  else if (state.network.partitions.get(key) === upTo) resetConnections(state, from, to)
+  else if (state.network.partitions.get(key) === upTo) resetConnections(state, from, to, 'partition')
   return undefined
 }
 
@@ -243,7 +248,12 @@ const createStreamClosedNotice = (client: Address, { number, to }: OpenChannel):
 })
 
 /** Breaks all calls, streams and monitors between two hosts and returns the notices for both sides. */
-function disconnectHosts(state: ActorSystemState, a: string, b: string): DisconnectNotice[] {
+function disconnectHosts(
+  state: ActorSystemState,
+  a: string,
+  b: string,
+  cause: PeerLostEvent['cause'],
+): DisconnectNotice[] {
   const spansHosts = (x: Address, y: Address): boolean => {
     const [hostX, hostY] = [getAddressHost(x), getAddressHost(y)]
     return (hostX === a && hostY === b) || (hostX === b && hostY === a)
@@ -252,7 +262,7 @@ function disconnectHosts(state: ActorSystemState, a: string, b: string): Disconn
   for (const [address, watchers] of state.monitors) {
     const remoteWatchers = watchers.filter((watcher) => spansHosts(watcher.address, address))
     if (remoteWatchers.length === 0) continue
-    const event = { type: 'peer.lost', address, reason: 'unreachable' } as EventObject
+    const event = { type: 'peer.lost', address, reason: 'unreachable', cause } as EventObject
     for (const { address: to } of remoteWatchers) notices.push({ from: address, to, event, number: 0 })
     state.monitors.set(
       address,

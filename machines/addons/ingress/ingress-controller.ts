@@ -27,6 +27,7 @@ import { listUnmodelledRouteFields } from './http-routing.ts'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from './manifests.ts'
 import { handleUpstreamExit, handleUpstreamReply, type IngressProxy, proxyPacket, tryNextUpstream } from './proxy.ts'
 import { hasOwnClass, INGRESSES, type Ingress, listIngresses } from './routing.ts'
+import { closeTunnel } from './tunnels.ts'
 
 export interface IngressControllerInput {
   readonly apiserver: ApiServerAddress
@@ -51,6 +52,7 @@ type Events =
   | CallLostEvent
   | PeerLostEvent
   | { readonly type: 'upstream.timeout'; readonly id: number }
+  | { readonly type: 'tunnel.timeout'; readonly id: number }
 const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events, IngressControllerProtocol>()
 
 const RESOURCES = [INGRESSES, 'services', 'endpointslices.discovery.k8s.io']
@@ -167,6 +169,7 @@ export const ingressControllerMachine = setup({
     'relay upstream reply': updateWithEffects('packet.reply', handleUpstreamReply),
     'fail attempts of exited server': updateWithEffects('peer.lost', handleUpstreamExit),
     'try next endpoint': updateWithEffects('upstream.timeout', (context, { id }) => tryNextUpstream(context, id)),
+    'close idle tunnel': updateWithEffects('tunnel.timeout', (context, { id }) => closeTunnel(context, id)),
     'update Ingress statuses': effect((context) =>
       listStatusUpdates(context).map((ingress, i) =>
         call(
@@ -188,6 +191,7 @@ export const ingressControllerMachine = setup({
       caches: {},
       gatewayResources: [],
       requests: SortedMap.of(),
+      tunnels: SortedMap.of(),
       lastId: 0,
       turns: SortedMap.of(),
     }),
@@ -209,6 +213,7 @@ export const ingressControllerMachine = setup({
         'packet.reply': { actions: 'relay upstream reply' },
         'peer.lost': { actions: 'fail attempts of exited server' },
         'upstream.timeout': { actions: 'try next endpoint' },
+        'tunnel.timeout': { actions: 'close idle tunnel' },
       },
       states: {
         published: {

@@ -7,10 +7,11 @@ import {
   createPacket,
   type FailureCause,
   type Packet,
+  type PacketOutcome,
   type PacketReply,
   replyToPacket,
 } from '#protocol/packet'
-import type { PodNetwork } from '#protocol/workload'
+import { isSegment } from '#protocol/segment'
 import {
   type ActionResult,
   type Address,
@@ -26,6 +27,7 @@ import {
 import type { SortedMap } from '#runtime/sorted-map'
 import { findHttpRouteEntry, pickBackend } from './http-routing.ts'
 import { findIngressRoute, type IngressRoute } from './routing.ts'
+import { getProxySocket, READ_TIMEOUT_MS, relaySegment, startIdleTimeout, type TunnelTable } from './tunnels.ts'
 
 interface ProxiedRequest {
   readonly packet: Packet
@@ -36,9 +38,7 @@ interface ProxiedRequest {
   /** The process that accepted the current attempt. */
   readonly server?: { readonly address: Address; readonly packetId: number }
 }
-export interface IngressProxy {
-  readonly self: Address
-  readonly network: PodNetwork
+export interface IngressProxy extends TunnelTable {
   readonly caches: InformerCaches
   /** By the ID of the upstream packet. */
   readonly requests: SortedMap<ProxiedRequest>
@@ -49,7 +49,6 @@ export interface IngressProxy {
 type Result = ActionResult<IngressProxy>
 
 const CONNECT_TIMEOUT_MS = 5_000
-const READ_TIMEOUT_MS = 60_000
 const MAX_TRIES = 3
 const MAX_HOPS = 32
 
@@ -59,6 +58,7 @@ const startTimeout = (id: number, ms: number): Effect =>
   setTimer(`upstream ${id}`, ms, { type: 'upstream.timeout', id })
 
 export function proxyPacket(proxy: IngressProxy, received: Packet): Result {
+  if (isSegment(received)) return [{}, relaySegment(proxy, received)]
   const { payload } = received
   if (payload.kind !== 'http')
     return [{}, replyToPacket(received, { kind: 'response', status: undefined, body: '', server: proxy.network.pod })]
@@ -102,18 +102,16 @@ function proxyToBackend(
   return [{ ...change, turns: proxy.turns.set(description, turn + 1) }, effects]
 }
 
-function sendUpstream(
-  { self, network, requests, lastId }: IngressProxy,
-  packet: Packet,
-  endpoints: readonly Endpoint[],
-): Result {
+function sendUpstream(proxy: IngressProxy, packet: Packet, endpoints: readonly Endpoint[]): Result {
+  const { self, network, requests, lastId } = proxy
+  const { payload } = packet
   const id = lastId + 1
   const { ip, port } = endpoints[0] as Endpoint
   const upstream = createPacket(
     self,
     id,
     { protocol: 'TCP', sourceIp: network.ip, destinationIp: ip, port },
-    packet.payload,
+    payload.kind === 'http' && payload.peer ? { ...payload, peer: getProxySocket(proxy, id, port) } : payload,
   )
   const cause = { hop: 'ingress', reason: `${ip}:${port} does not respond` } as const
   return [
@@ -133,11 +131,7 @@ export function handleUpstreamReply(
   const request = proxy.requests.get(String(id))
   if (request === undefined || outcome.kind === 'dns') return [{}, []]
   const packet = { ...request.packet, hops }
-  if (outcome.kind === 'response')
-    return [
-      { requests: proxy.requests.delete(String(id)) },
-      [cancelTimer(`upstream ${id}`), replyToPacket(packet, outcome)],
-    ]
+  if (outcome.kind === 'response') return relayResponse(proxy, id, packet, outcome)
   const cause = { hop: outcome.hop, reason: outcome.reason, ...(outcome.faultId && { faultId: outcome.faultId }) }
   if (outcome.kind !== 'pending' && outcome.kind !== 'dropped')
     return tryNextUpstream(proxy, id, cause, outcome.kind === 'reset')
@@ -145,6 +139,23 @@ export function handleUpstreamReply(
   if (!('accepted' in outcome)) return [{ requests: proxy.requests.set(String(id), { ...request, cause }) }, notice]
   const requests = proxy.requests.set(String(id), { ...request, cause, server: { address: from, packetId: id } })
   return [{ requests }, [notice, startTimeout(id, READ_TIMEOUT_MS), monitor(from)]]
+}
+
+function relayResponse(
+  proxy: IngressProxy,
+  id: number,
+  packet: Packet,
+  response: PacketOutcome & { kind: 'response' },
+): Result {
+  const requests = proxy.requests.delete(String(id))
+  const stopTimeout = cancelTimer(`upstream ${id}`)
+  const client = packet.payload.kind === 'http' ? packet.payload.peer : undefined
+  const server = response.peer
+  if (client === undefined || server === undefined)
+    return [{ requests }, [stopTimeout, replyToPacket(packet, response)]]
+  const tunnels = proxy.tunnels.set(String(id), { client, server, isUpgraded: response.status === 101 })
+  const reply = replyToPacket(packet, { ...response, peer: getProxySocket(proxy, -id, packet.port) })
+  return [{ requests, tunnels }, [stopTimeout, startIdleTimeout(id), reply]]
 }
 
 /** Fails the attempts that a terminated process had accepted. */

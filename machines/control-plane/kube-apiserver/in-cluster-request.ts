@@ -130,7 +130,7 @@ export const inClusterRequestMachine = setup({
     'reset connection': effect((context) =>
       deliver(context, [{ type: 'socket.reset', socket: context.request.socket }]),
     ),
-    'open watch': effect(({ apiserver, route }) => openStream(apiserver, route.request)),
+    'open watch': effect(({ apiserver, route }) => openStream(apiserver, { ...route.request, isFromProgram: true })),
     'deliver rejection': effect('watch.failed', (context, { status }) =>
       respondWith(context, statusToHttpResponse(status, context.route.format)),
     ),

@@ -12,6 +12,7 @@ import {
   ROUTER_ADDRESS,
   replyToPacket,
 } from '#protocol/packet'
+import { answerSegment, isSegment } from '#protocol/segment'
 import { type Address, type Effects, type EventDeliveryMetadata, getAddressHost, monitor } from '#runtime/contract'
 import { addConnection, findConnection } from './conntrack.ts'
 import { filterPacket, type NetfilterTables, shouldTrackConnection, translatePacket } from './hooks.ts'
@@ -33,6 +34,8 @@ export function handlePacket(
   delivery: EventDeliveryMetadata,
 ): readonly [Partial<NetfilterTables>, Effects] {
   const { sourceIp, destinationIp } = packet
+  // The node answers a program's keep-alive probes for the servers and clients that have no sockets.
+  if (isSegment(packet)) return [{}, answerSegment(packet, 'tcp.ack')]
   // Traffic within a pod does not leave its network namespace.
   if (sourceIp === destinationIp && sourceIp !== node.nodeIP) return [{}, deliverPacket(node, packet)]
   // Without CoreDNS pods, the DNS address has a route instead of a Service.

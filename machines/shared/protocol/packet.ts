@@ -40,19 +40,27 @@ export interface SocketPeer {
   readonly ip: string
   /** The port of the server. */
   readonly port: number
+  /** The end belongs to the ingress controller, which relays to the other program. */
+  readonly isProxy?: true
 }
 
 /** What the client sends. `connect` only opens a connection, as `nc -z` does. */
 export type PacketPayload =
   /** A program gives its socket as `peer`. */
   | { readonly kind: 'connect'; readonly peer?: SocketPeer }
-  | ({ readonly kind: 'http'; readonly host: string; readonly isProbe?: true } & HttpRequestMessage)
+  /** With `peer`, another program may turn the connection into a stream, as for a WebSocket. */
+  | ({
+      readonly kind: 'http'
+      readonly host: string
+      readonly isProbe?: true
+      readonly peer?: SocketPeer
+    } & HttpRequestMessage)
   /** A message on an open connection between two programs. It goes directly to the process `to`. */
   | {
       readonly kind: 'segment'
       readonly to: Address
       readonly sequence: number
-      /** A `SocketMessage` with the ID of the receiver's socket. */
+      /** A `SocketMessage`, `tcp.ack` or `tcp.probe`, with the ID of the receiver's socket. */
       readonly message: { readonly type: string; readonly socket: number }
       /** Set on a client's first data after a response. `call` is the HTTP method and path, or `write`. */
       readonly request?: { readonly host: string; readonly call: string } | undefined
@@ -119,7 +127,7 @@ export type PacketOutcome =
       /** Undefined if the content is unknown. */
       readonly body: string | undefined
       readonly headers?: HttpMessage['headers']
-      /** The socket of a program that has accepted another program's connection. */
+      /** The socket of a program that has accepted another program's connection, or that streams its response. */
       readonly peer?: SocketPeer | undefined
       /** A pod's `namespace/name`, or the name of another server. */
       readonly server: string

@@ -23,6 +23,8 @@ export class RequestTracker {
   private readonly containers = new Map<string, { readonly lane: string; readonly hasProgram: boolean }>()
   /** The connections that have carried HTTP, whose other data is part of a message that is already shown. */
   private readonly httpConnections = new Set<string>()
+  /** The segments that are shown. A slow network delivers their retransmissions too. */
+  private readonly segments = new Set<string>()
   private readonly getProcess: (address: string) => string | undefined
 
   constructor(getProcess: (address: string) => string | undefined) {
@@ -49,7 +51,10 @@ export class RequestTracker {
     if (sender === undefined || receiver === undefined || !(sender.hasProgram || receiver.hasProgram)) return undefined
     const ends = { from: sender.lane, to: receiver.lane }
     if (payload.kind === 'segment') {
+      const key = `${to} ${payload.message.socket} ${payload.sequence} ${payload.message.type}`
+      if (this.segments.has(key)) return undefined
       const description = this.describeSegment(to, payload.message as SocketMessage)
+      if (description !== undefined) this.segments.add(key)
       return description && { ...ends, ...description }
     }
     const isPassedOn = effects.some((effect) => 'event' in effect && (effect.event as Packet).payload === payload)

@@ -236,7 +236,7 @@ describe('connecting', () => {
 
   test.each([
     [{ kind: 'crash', pods: 'pod/api' }, 'socket.end'],
-    [{ kind: 'power', host: 'node-1' }, 'ECONNRESET'],
+    [{ kind: 'power', host: 'node-1', duration: '10s' }, 'ECONNRESET'],
     [{ kind: 'reset', from: 'node-1', to: 'node-2' }, 'ECONNRESET'],
   ] as const)('after %o the client sees %s', (fault, line) => {
     const cluster = connected.fork()

@@ -1,4 +1,5 @@
 /** A program's side of connections to parties that know only whole HTTP messages, and of DNS and TLS. */
+import { getDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
 import { beforeAll, expect, test } from 'vitest'
 import type { Program, ProgramInput } from '#protocol/program'
 import { DrivenProgram, loadSource } from '#test/support/program-instance'
@@ -14,6 +15,7 @@ const cases = {
   serveLocally: () => net.createServer().listen(80, 'localhost'),
   fetchStatus: async () => (await fetch(url)).status,
   fetchText: async () => (await fetch(url, { method: 'PUT', body: 'ü' })).text(),
+  fetchStream: async () => (await fetch(url)).clone().body.getReader().read(),
   fetchSecurely: () => fetch('https://10.0.0.2'),
   discard: () => void http.get(url, (response) => response.resume().on('end', () => console.log('ended'))),
   read: () => void http.get(url, (response) => response.on('data', () => {})),
@@ -21,10 +23,12 @@ const cases = {
   ask: () => net.connect(80, '10.0.0.2').on('data', () => {}).write('PING'),
   tell: () => net.connect(80, '10.0.0.2').write('PING'),
   awaitGreeting: () => net.connect(80, '10.0.0.2').on('data', () => {}),
-  connectByName: () => net.connect(80, 'peers').setKeepAlive(true, 5000),
+  connectByName: () => net.connect(80, 'peers'),
+  probeSoon: () => net.connect(80, '10.0.0.2').setKeepAlive(true, 5999),
+  probeLate: () => net.connect(80, '10.0.0.2').setKeepAlive(true, 999),
   lookup: () => dns.lookup('api'),
   resolveSrv: () => dns.resolveSrv('db'),
-  http2: async () => http2.connect(url),
+  http2: () => void http2.connect(url),
 }
 const result = cases[process.argv[2]]()
 if (result instanceof Promise) result.then((value) => console.log(JSON.stringify(value)), (error) => console.log(error.cause?.code ?? error.message))
@@ -94,7 +98,7 @@ test.for([
   expect([client.log, client.listEffects('unsupported'), client.exit?.code]).toEqual([[line], [], 0])
 })
 
-test.for(['fetchText', 'read'])('%s of an unknown body is unsupported', (name) => {
+test.for(['fetchText', 'fetchStream', 'read'])('%s of an unknown body is unsupported', (name) => {
   expect(run(name, CONNECTED, WITHOUT_BODY).listEffects('unsupported')).toMatchObject([
     { call: 'reading the body of a response from 10.0.0.2, which is not a program' },
   ])
@@ -103,6 +107,7 @@ test.for(['fetchText', 'read'])('%s of an unknown body is unsupported', (name) =
 test.for([
   ['ask', ['reading bytes from 10.0.0.2:80, which is not a program']],
   ['awaitGreeting', ['reading bytes from 10.0.0.2:80, which is not a program']],
+  ['http2', ['reading bytes from 10.0.0.2:80, which is not a program']],
   ['tell', []],
 ] as const)('another protocol is unsupported only if the program waits for an answer: %s', ([name, calls]) => {
   expect(
@@ -119,7 +124,7 @@ test('fetch assumes that TLS succeeds, and gives up a connection that is not ans
   expect(client.log).toEqual(['UND_ERR_CONNECT_TIMEOUT'])
 })
 
-test('a connection tries the next address after 250 ms, and reports a keep-alive probe that is due', () => {
+test('a connection tries the next address after the attempt timeout', () => {
   const records = ['10.0.0.2', '10.0.0.3'].map((value) => ({
     name: 'peers.',
     record: 'A' as const,
@@ -128,22 +133,22 @@ test('a connection tries the next address after 250 ms, and reports a keep-alive
   }))
   const client = new DrivenProgram(program).start({ args: ['connectByName'] })
   client.send({ type: 'dns.answer', id: 1, records })
-  expect(client.run(249).listEffects('socket.connect')).toHaveLength(1)
+  expect(client.run(getDefaultAutoSelectFamilyAttemptTimeout() - 1).listEffects('socket.connect')).toHaveLength(1)
   expect(client.run(1).listEffects('socket.connect').at(-1)).toMatchObject({ socket: 2, ip: '10.0.0.3' })
-  client.send({ ...CONNECTED, socket: 2 })
-  expect(client.run(4999).listEffects('assumption')).toEqual([])
-  expect(client.run(1).listEffects('assumption')).toMatchObject([{ feature: 'program-runtime' }])
+})
+
+// These values were read with getsockopt(2) from real sockets of Node.js 20, 22, 24 and 26 on Linux.
+test.for([
+  ['probeSoon', { idleMs: 5_000, intervalMs: 1_000, count: 10 }],
+  ['probeLate', { idleMs: 7_200_000, intervalMs: 75_000, count: 9 }],
+] as const)('%s sets the keep-alive options %j', ([name, keepAlive]) => {
+  expect(run(name, CONNECTED).listEffects('socket.keepAlive').at(-1)).toMatchObject({ keepAlive })
 })
 
 test('DNS answers have the shapes and errors of Node', () => {
   const answer = { type: 'dns.answer', id: 1, records: [] } as const
   expect(run('lookup', { ...answer, error: 'EAI_AGAIN' }).log).toEqual(['getaddrinfo EAI_AGAIN api'])
   const records = [{ name: 'db.', record: 'SRV', ttlSeconds: 30, value: '0 100 5432 db-0.db.' }] as const
-  expect(run('resolveSrv', { ...answer, records }).log).toEqual([
-    '[{"name":"db-0.db","port":5432,"priority":0,"weight":100}]',
-  ])
-})
-
-test('HTTP/2 can be imported, and a call is unsupported', () => {
-  expect(run('http2').listEffects('unsupported')).toMatchObject([{ call: 'http2.connect' }])
+  const [line = ''] = run('resolveSrv', { ...answer, records }).log
+  expect(JSON.parse(line)).toMatchObject([{ name: 'db-0.db', port: 5432, priority: 0, weight: 100 }])
 })

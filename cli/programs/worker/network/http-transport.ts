@@ -179,7 +179,9 @@ export class HttpClientTransport extends HttpTransport {
     const body = toBytes(response.body)
     if (response.isPartial) {
       this.content = 'response body'
-      const head = statusLine + formatHeaders({ ...headers, connection: 'close' })
+      // The connection ends with the body, and this hint keeps clients from using it again. With `connection: close`,
+      // undici would take a body that is cut off for a complete one.
+      const head = statusLine + formatHeaders({ ...headers, 'keep-alive': 'timeout=1' })
       return `${head}transfer-encoding: chunked\r\n\r\n${body && formatChunk(body)}`
     }
     if (response.body === undefined) this.receiver.onUnknownBody(request?.path ?? '')

@@ -72,8 +72,9 @@ export function openWatch(
   const effects: Effect[] = batches.map((batch) => pushToStream(stream, batch))
   const timeoutMs = computeWatchTimeoutMs(options?.timeoutSeconds, seed, stream)
   const timer = setTimer(`watch ${stream}`, timeoutMs, { type: 'watch.expired', stream })
-  // An external client sees its watch end. The components' informers open the next one unnoticed.
-  effects.push(request.userAgent === undefined ? periodic(timer, { roundMs: 0 }) : housekeeping(timer))
+  // A program or an external client sees its watch end. The components' informers open the next one unnoticed.
+  const isFromComponent = request.userAgent === undefined && !request.isFromProgram
+  effects.push(isFromComponent ? periodic(timer, { roundMs: 0 }) : housekeeping(timer))
   return [addWatcher(watchers, resource, watcher), effects]
 }
 

@@ -196,6 +196,14 @@ export function describePendingConnection(context: Context): PendingConnection |
   return failure && { destination: formatDestination(current.request), ip, failure, startedAt }
 }
 
+function describeEndpoint(
+  { payload, destinationIp, port }: Packet,
+  server: Address,
+): Pick<RequestFinished, 'endpoint'> {
+  if (payload.kind !== 'connect' || payload.peer === undefined) return {}
+  return { endpoint: { host: getAddressHost(server), ip: destinationIp, port } }
+}
+
 /** Reports what the last reply implies, and closes the connection unless it is kept alive. */
 export function finishRequest(context: Context, _: unknown, delivery: EventDeliveryMetadata): ActionResult<Context> {
   const { from } = delivery
@@ -221,6 +229,7 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
     source: current.source,
     result,
     ...(response?.isStateful && { isStateful: true }),
+    ...(reply && describeEndpoint(reply.packet, from)),
   })
   if (current.request.keepAlive === true && response !== undefined)
     return [{ peer: from }, from === context.peer ? report : [report, monitor(from)]]

@@ -10,7 +10,7 @@ import {
 import type { SocketId, SocketMessage, SocketMode } from '#protocol/program'
 import { type Address, monitor } from '#runtime/contract'
 import { createFaultResponse, explainByFault } from '../responses.ts'
-import { getSocket, listSockets, removeSocket, setSocket } from './socket-table.ts'
+import { getOwnEnd, getSocket, listSockets, removeSocket, setSocket } from './socket-table.ts'
 import { NEW_STREAM, openStream, sendAfter } from './streams.ts'
 import type { IncomingHttpSocket, NodeProcessContext, ProcessStep } from './types.ts'
 
@@ -59,22 +59,30 @@ export function receivePacket(step: ProcessStep, received: Packet): SocketId | u
   if (packet.payload.kind !== 'http') return void acceptConnection(step, packet)
   const failure = isProbe(packet) || context.faults.isPaused ? undefined : createFaultResponse(context, context.pod)
   if (failure !== undefined) return void reply(step, packet, failure)
-  const { host, path, query = '', method = 'GET', headers, body } = packet.payload
+  const { host, path, query = '', method = 'GET', headers, body, peer } = packet.payload
   if (!isProbe(packet)) step.effects.push(...context.requestUsage)
   const socket = established ?? accept(step, packet, 'http')
   setSocket(step, socket, { kind: 'incoming', packet, isAnswered: false })
-  step.inputs.push({ type: 'http.request', socket, method, path: path + query, headers: { host, ...headers }, body })
+  step.inputs.push({
+    type: 'http.request',
+    socket,
+    method,
+    path: path + query,
+    headers: { host, ...headers },
+    body,
+    ...(peer && { acceptsPartial: true }),
+  })
   return socket
 }
 
 /** A client that is no program, such as a TCP probe, closes its connection at once. */
 function acceptConnection(step: ProcessStep, packet: Packet): void {
-  const { context, delivery } = step
+  const { context } = step
   const socket = accept(step, packet, 'bytes')
   const client = packet.payload.kind === 'connect' ? packet.payload.peer : undefined
   if (client === undefined) step.inputs.push({ type: 'socket.end', socket })
   else openStream(step, socket, NEW_STREAM, client)
-  const peer = client && { process: delivery.self, socket, ip: context.source.ip, port: packet.port }
+  const peer = client && { ...getOwnEnd(step, socket), port: packet.port }
   const outcome = {
     kind: 'response',
     status: undefined,
@@ -122,6 +130,11 @@ export function writeToClient(
   if (message.type === 'http.response') {
     const { status, headers, body = '' } = message
     const outcome = { kind: 'response', status, headers, body, server: step.context.pod, isStateful: true } as const
+    const client = packet.payload.kind === 'http' ? packet.payload.peer : undefined
+    if (message.isPartial && client !== undefined) {
+      reply(step, packet, { ...outcome, peer: { ...getOwnEnd(step, socket), port: packet.port } })
+      return openStream(step, socket, { ...NEW_STREAM, isResponseBody: status !== 101 }, client)
+    }
     reply(step, packet.keepAlive ? trackClient(step, packet) : packet, outcome)
     if (packet.keepAlive) return setSocket(step, socket, { kind: 'incoming', packet, isAnswered: true })
   } else if (!isAnswered) {

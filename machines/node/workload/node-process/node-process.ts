@@ -11,17 +11,26 @@ import {
   initialContext,
   type PeerLostEvent,
   type ProtocolEvent,
+  type SendRefusedEvent,
   send,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { readResolverConfig } from '../network/resolver.ts'
+import { handlePeerLoss, handleRefusedSegment, handleRetransmissionTimeout } from './dead-peers.ts'
 import { closeClientConnection } from './incoming.ts'
+import { probeIdleSocket } from './keep-alive.ts'
 import { receiveFromServer, receiveResult } from './outgoing.ts'
-import { handlePeerLoss, releaseResources, runStep, SIGKILL_EXIT_CODE, servePacket } from './run.ts'
-import { retransmitSegment } from './streams.ts'
-import type { NodeProcessContext, NodeProcessInput, NodeProcessProtocol, SendDue } from './types.ts'
+import { releaseResources, runStep, SIGKILL_EXIT_CODE, servePacket } from './run.ts'
+import type { NodeProcessContext, NodeProcessInput, NodeProcessProtocol, SendDue, SocketTimerDue } from './types.ts'
 
-type Events = ProtocolEvent<NodeProcessProtocol> | PeerLostEvent | SendDue | { readonly type: 'timer.due' }
+type Events =
+  | ProtocolEvent<NodeProcessProtocol>
+  | PeerLostEvent
+  | SendRefusedEvent
+  | SendDue
+  | SocketTimerDue<'retransmission.due'>
+  | SocketTimerDue<'keepAlive.due'>
+  | { readonly type: 'timer.due' }
 const { update, effect, updateWithEffects, when } = createActionHelpers<NodeProcessContext, Events>()
 
 /** Linux's `tcp_fin_timeout`. */
@@ -41,6 +50,7 @@ function createContext(
     writeCount: 0,
     listeners: {},
     sockets: SortedMap.of(),
+    keepAlives: SortedMap.of(),
     acceptedCount: 0,
     dnsQueries: {},
     activeUntilMs: 0,
@@ -55,7 +65,6 @@ export const nodeProcessMachine = setup({
     'program has exited': when(({ exitCode }) => exitCode !== undefined),
     'container is paused': when(({ faults }) => faults.isPaused === true),
     'container is not paused': when(({ faults }) => faults.isPaused === undefined),
-    'segment was dropped': when('packet.reply', (_, { outcome }) => outcome.kind === 'dropped'),
     'files include all own writes': when(
       'process.files',
       (context, { writeCount }) => writeCount === context.writeCount,
@@ -72,8 +81,8 @@ export const nodeProcessMachine = setup({
     'serve packet': updateWithEffects('packet', (context, packet, delivery) =>
       runStep(context, delivery, (step) => servePacket(step, packet)),
     ),
-    'handle network result': updateWithEffects('request.finished', (context, { result }, delivery) =>
-      runStep(context, delivery, (step) => receiveResult(step, result)),
+    'handle network result': updateWithEffects('request.finished', (context, finished, delivery) =>
+      runStep(context, delivery, (step) => receiveResult(step, finished)),
     ),
     'handle API response': updateWithEffects('api.received', (context, { messages }, delivery) =>
       runStep(context, delivery, (step) => {
@@ -83,15 +92,21 @@ export const nodeProcessMachine = setup({
     'end connection of client': updateWithEffects('connection.closed', (context, { connection }, delivery) =>
       runStep(context, delivery, (step) => closeClientConnection(step, delivery.from, connection)),
     ),
-    'end connections of peer': updateWithEffects('peer.lost', (context, event, delivery) =>
+    'handle loss of peer': updateWithEffects('peer.lost', (context, event, delivery) =>
       runStep(context, delivery, (step) => handlePeerLoss(step, event)),
     ),
-    'schedule retransmission': updateWithEffects('packet.reply', (context, reply, delivery) =>
-      runStep(context, delivery, (step) => retransmitSegment(step, reply)),
+    'retransmit or give up': updateWithEffects('retransmission.due', (context, { socket, attempts }, delivery) =>
+      runStep(context, delivery, (step) => handleRetransmissionTimeout(step, socket, attempts)),
+    ),
+    'probe peer or give up': updateWithEffects('keepAlive.due', (context, { socket, attempts }, delivery) =>
+      runStep(context, delivery, (step) => probeIdleSocket(step, socket, attempts)),
+    ),
+    'reset connections to peer': updateWithEffects('send.refused', (context, { to }, delivery) =>
+      runStep(context, delivery, (step) => handleRefusedSegment(step, to)),
     ),
     'send delayed packet': effect('send.due', (_, { to, message }) => send(to, message)),
     'close sockets': updateWithEffects((context, _, delivery) => runStep(context, delivery, releaseResources)),
-    'record SIGKILL': update(() => ({ exitCode: SIGKILL_EXIT_CODE })),
+    'record SIGKILL': update(() => ({ exitCode: SIGKILL_EXIT_CODE, isKilled: true })),
     'store faults': update('process.faults', (_, { faults, faultOrigins }) => ({ faults, faultOrigins })),
     'store files': update('process.files', (_, { files }) => ({ files })),
   },
@@ -102,7 +117,8 @@ export const nodeProcessMachine = setup({
   initial: 'alive',
   on: {
     packet: { actions: 'serve packet' },
-    'packet.reply': { guard: 'segment was dropped', actions: 'schedule retransmission' },
+    'retransmission.due': { actions: 'retransmit or give up' },
+    'send.refused': { actions: 'reset connections to peer' },
     'send.due': { actions: 'send delayed packet' },
     'request.finished': { actions: 'handle network result' },
   },
@@ -112,13 +128,14 @@ export const nodeProcessMachine = setup({
       always: { guard: 'program has exited', target: 'exited' },
       on: {
         'timer.due': { actions: 'run timers' },
+        'keepAlive.due': { actions: 'probe peer or give up' },
         'api.received': { actions: 'handle API response' },
         'process.signal': { actions: 'deliver signal' },
         'process.kill': { target: 'exited', actions: 'record SIGKILL' },
         'process.faults': { actions: 'store faults' },
         'process.files': { guard: 'files include all own writes', actions: 'store files' },
         'connection.closed': { actions: 'end connection of client' },
-        'peer.lost': { actions: 'end connections of peer' },
+        'peer.lost': { actions: 'handle loss of peer' },
       },
       states: {
         running: {

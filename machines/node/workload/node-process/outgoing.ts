@@ -1,17 +1,25 @@
 /** The DNS queries, connections and requests of a program. Each query and each connection has a `network-client`. */
+import { nodeNetworkActor } from '#protocol/cni'
 import type { PacketPayload } from '#protocol/packet'
 import type { ProgramEffect, SocketId, SocketMessage } from '#protocol/program'
-import { hashString, send, spawn } from '#runtime/contract'
+import { getAddressHost, hashString, monitor, send, spawn } from '#runtime/contract'
 import { isLoopback } from '../network/resolver.ts'
-import type { NetworkRequest, RequestFailure, RequestResult, RequestStarted } from '../network/types.ts'
+import type {
+  NetworkRequest,
+  RequestFailure,
+  RequestFinished,
+  RequestResult,
+  RequestStarted,
+} from '../network/types.ts'
 import { toEphemeralPort } from './incoming.ts'
+import { restartKeepAlive, sendProbe } from './keep-alive.ts'
 import { isApiServer, startApiRequest } from './kubernetes-api.ts'
-import { failSocket, getClientAddress, getSocket, removeSocket, setSocket } from './socket-table.ts'
-import { NEW_STREAM, openStream, sendSegment } from './streams.ts'
+import { failSocket, getClientAddress, getOwnEnd, getSocket, removeSocket, setSocket } from './socket-table.ts'
+import { NEW_STREAM, openStream, scheduleRetransmission, sendControlSegment } from './streams.ts'
 import type { Destination, OutgoingHttpSocket, ProcessStep, StreamSocket } from './types.ts'
 
 /** A program sets its own timeouts. This one stands for the time after which TCP gives up. */
-const REQUEST_TIMEOUT_MS = 900_000
+const REQUEST_TIMEOUT_MS = 924_600
 
 const ERROR_CODES: Partial<Record<RequestFailure['error'], string>> = {
   refused: 'ECONNREFUSED',
@@ -48,20 +56,31 @@ function answerDnsQuery(step: ProcessStep, id: number, { ip, records, failure }:
 
 /** The request 0 of a socket opens its connection. */
 const createSocketRequest = (step: ProcessStep, number: number, { ip, port }: Destination, payload: PacketPayload) =>
-  createRequest(step, number, { host: ip, port, payload, keepAlive: true })
+  createRequest(step, number, {
+    host: ip,
+    port,
+    payload,
+    keepAlive: true,
+    connectTimeoutMs: number === 0 ? undefined : REQUEST_TIMEOUT_MS,
+  })
 
 export function connect(
   step: ProcessStep,
   { socket, ip, port, host }: ProgramEffect & { type: 'socket.connect' },
 ): void {
   const destination = { ip, port, host }
-  const peer = { process: step.delivery.self, socket, ip: step.context.source.ip, port }
+  const peer = { ...getOwnEnd(step, socket), port }
   setSocket(step, socket, { ...NEW_STREAM, destination })
   const request = createSocketRequest(step, 0, destination, { kind: 'connect', peer })
   step.effects.push(spawn(getClientAddress(step, 'socket', socket), 'network-client', request))
 }
 
-function finishConnecting(step: ProcessStep, id: SocketId, socket: StreamSocket, result: RequestResult): void {
+function finishConnecting(
+  step: ProcessStep,
+  id: SocketId,
+  socket: StreamSocket,
+  { result, endpoint }: RequestFinished,
+): void {
   const { peer, hops } = result
   const destination = socket.destination as Destination
   step.inputs.push({
@@ -75,14 +94,28 @@ function finishConnecting(step: ProcessStep, id: SocketId, socket: StreamSocket,
   })
   if (peer !== undefined) return openStream(step, id, socket, peer)
   const isExternal = hops.at(-1)?.hop === 'external'
+  const isApi = isApiServer(destination, result)
   setSocket(step, id, {
     kind: 'outgoing',
+    ...(endpoint !== undefined && (isApi || !isExternal) && watchServerHost(step, endpoint, isApi)),
+    earlySegments: {},
     destination,
     isExternal,
-    isApiServer: isApiServer(destination, result),
+    isApiServer: isApi,
     requestCount: 0,
     isAwaitingResponse: false,
   })
+}
+
+/** The API server is not on the data path, so its connections depend on the host to which its requests go. */
+function watchServerHost(
+  step: ProcessStep,
+  { host, ip, port }: NonNullable<RequestFinished['endpoint']>,
+  isApi: boolean,
+) {
+  const monitored = (isApi && step.context.source.apiserver) || nodeNetworkActor.at(host)
+  step.effects.push(monitor(monitored))
+  return { monitored, peer: { process: nodeNetworkActor.at(getAddressHost(monitored)), socket: -1, ip, port } }
 }
 
 /** Handles what the program writes to a server that takes only whole requests. */
@@ -99,13 +132,18 @@ export function writeToServer(step: ProcessStep, socket: OutgoingHttpSocket, mes
       .replace(/:\d+$/, '')
       .toLowerCase()
     const requestCount = socket.requestCount + 1
-    const payload = { kind: 'http', host: virtualHost, path, query, method, headers, body } as const
+    const peer = { ...getOwnEnd(step, id), port: destination.port }
+    const payload = { kind: 'http', host: virtualHost, path, query, method, headers, body, peer } as const
     setSocket(step, id, {
       ...socket,
       requestCount,
       isAwaitingResponse: true,
+      isAcknowledged: false,
       ...(socket.isApiServer && { apiRequest: message }),
     })
+    if (socket.outage !== undefined) return scheduleRetransmission(step, id, 0)
+    // Such a server acknowledges nothing, so its node is asked to.
+    if (socket.peer !== undefined) sendProbe(step, id, socket.peer)
     // For the API server, the packet only tests the path.
     const request = createSocketRequest(
       step,
@@ -127,16 +165,23 @@ export function writeToServer(step: ProcessStep, socket: OutgoingHttpSocket, mes
 
 function finishHttpRequest(step: ProcessStep, id: SocketId, socket: OutgoingHttpSocket, result: RequestResult): void {
   const { status, headers, body, failure } = result
+  if (socket.outage !== undefined) return
   if (status === undefined) return failSocket(step, id, failure?.error === 'timeout' ? 'ETIMEDOUT' : 'ECONNRESET')
-  if (socket.isApiServer) startApiRequest(step, id, socket, result.server ?? '')
-  else receiveFromServer(step, { type: 'http.response', socket: id, status, headers, body })
+  if (socket.isApiServer) return startApiRequest(step, id, socket, result.server ?? '')
+  const response = { type: 'http.response', socket: id, status, headers, body } as const
+  if (result.peer === undefined) return receiveFromServer(step, response)
+  const { destination, earlySegments } = socket
+  step.inputs.push({ ...response, isPartial: true })
+  restartKeepAlive(step, id)
+  openStream(step, id, { ...NEW_STREAM, destination, earlySegments }, result.peer)
 }
 
 /** Passes a response, or a part of one, from a server that takes only whole requests to the program. */
 export function receiveFromServer(step: ProcessStep, message: SocketMessage): void {
   const id = message.socket
   const socket = getSocket(step, id)
-  if (socket?.kind !== 'outgoing') return
+  if (socket?.kind !== 'outgoing' || socket.outage !== undefined) return
+  restartKeepAlive(step, id)
   step.inputs.push(message)
   if (message.type === 'socket.end' || message.type === 'socket.reset') return removeSocket(step, id)
   const idle = { ...socket, isAwaitingResponse: false }
@@ -145,14 +190,15 @@ export function receiveFromServer(step: ProcessStep, message: SocketMessage): vo
 }
 
 /** Passes the result of the network client that has sent the current event to the program. */
-export function receiveResult(step: ProcessStep, result: RequestResult): void {
+export function receiveResult(step: ProcessStep, finished: RequestFinished): void {
+  const { result } = finished
   const [, purpose, digits] = /(dns|socket)-(\d+)$/.exec(step.delivery.from) ?? []
   const id = Number(digits)
   if (purpose === 'dns') return answerDnsQuery(step, id, result)
   const socket = getSocket(step, id)
   if (socket?.kind === 'outgoing') return finishHttpRequest(step, id, socket, result)
-  if (socket?.kind === 'stream' && result.failure === undefined) return finishConnecting(step, id, socket, result)
+  if (socket?.kind === 'stream' && result.failure === undefined) return finishConnecting(step, id, socket, finished)
   step.effects.push(send(getClientAddress(step, 'socket', id), { type: 'client.close' }))
   if (result.failure !== undefined) failSocket(step, id, ERROR_CODES[result.failure.error] ?? 'ECONNRESET')
-  else if (result.peer !== undefined) sendSegment(step, result.peer, { type: 'socket.reset', socket: id })
+  else if (result.peer !== undefined) sendControlSegment(step, id, result.peer, 'socket.reset')
 }

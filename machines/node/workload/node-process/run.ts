@@ -3,6 +3,7 @@
 import { nodeNetworkActor } from '#protocol/cni'
 import type { Packet } from '#protocol/packet'
 import type { ProgramEffect, ProgramInput, SocketMessage } from '#protocol/program'
+import { isSegment } from '#protocol/segment'
 import {
   type ActionResult,
   cancelTimer,
@@ -10,17 +11,17 @@ import {
   type EventDeliveryMetadata,
   getAddressHost,
   getMonotonicTime,
-  type PeerLostEvent,
   send,
   setTimer,
 } from '#runtime/contract'
 import { withContainerFile } from '../files.ts'
-import { acknowledgeRequest, closeClientConnection, receivePacket, writeToClient } from './incoming.ts'
+import { acknowledgeRequest, receivePacket, writeToClient } from './incoming.ts'
 import { InputLog } from './input-log.ts'
+import { setKeepAlive } from './keep-alive.ts'
 import type { ProgramActorStepped } from './observation.ts'
 import { connect, queryDns, writeToServer } from './outgoing.ts'
-import { failSocket, getSocket, listSockets, removeSocket } from './socket-table.ts'
-import { receiveSegment, writeToStream } from './streams.ts'
+import { getSocket, listSockets, removeSocket } from './socket-table.ts'
+import { closeStream, orphanStream, receiveSegment, writeToStream } from './streams.ts'
 import type { NodeProcessContext, ProcessReport, ProcessStep } from './types.ts'
 
 export const SIGKILL_EXIT_CODE = 137
@@ -66,7 +67,7 @@ function runInputs(step: ProcessStep): void {
       context.writeCount++
       step.report.writes.push(write)
     }
-    for (const effect of effects) applyEffect(step, effect)
+    for (const effect of joinWrites(effects)) applyEffect(step, effect)
     if (context.exitCode && unknownPaths.length > 0) {
       const detail = `looking for ${unknownPaths.at(-1)}, which its image may have, just before it failed`
       step.report.assumptions.push({ feature: 'unsupported-call', detail })
@@ -79,6 +80,18 @@ function abandonProcess({ context, report }: ProcessStep, leak: string): void {
   report.assumptions.push({ feature: 'unrepeatable-program', detail: leak })
   report.output.push({ stream: 'stderr', text: `orrery: the program ${leak}\n` })
   context.exitCode = SIGKILL_EXIT_CODE
+}
+
+/** Consecutive writes to a socket travel in one segment, because no time passes between them. */
+function joinWrites(effects: readonly ProgramEffect[]): ProgramEffect[] {
+  const joined: ProgramEffect[] = []
+  for (const effect of effects) {
+    const last = joined.at(-1)
+    if (effect.type === 'socket.data' && last?.type === 'socket.data' && last.socket === effect.socket)
+      joined[joined.length - 1] = { ...last, bytes: last.bytes + effect.bytes }
+    else joined.push(effect)
+  }
+  return joined
 }
 
 /** Only the node sees whether two processes listen on one port. Packets still arrive through the container. */
@@ -118,7 +131,7 @@ function applyEffect(step: ProcessStep, effect: ProgramEffect): unknown {
     case 'socket.connect':
       return connect(step, effect)
     case 'socket.keepAlive':
-      return undefined
+      return setKeepAlive(step, effect.socket, effect.keepAlive)
     case 'socket.close':
       return closeSocket(step, effect.socket)
     case 'unsupported':
@@ -143,17 +156,17 @@ function sendOnSocket(step: ProcessStep, message: SocketMessage): void {
   else writeToStream(step, message)
 }
 
-/** Like close(2), sends FIN unless the program has done so. */
 function closeSocket(step: ProcessStep, id: number): void {
   const socket = getSocket(step, id)
   if (socket?.kind === 'incoming') writeToClient(step, socket, { type: 'socket.reset', socket: id })
-  if (socket?.kind === 'stream' && !socket.hasEnded) writeToStream(step, { type: 'socket.end', socket: id })
-  removeSocket(step, id)
+  if (socket?.kind === 'stream') closeStream(step, id)
+  else removeSocket(step, id)
 }
 
 /** Closes the sockets of a process that has ended, as the kernel does, and frees its instance. */
 export function releaseResources(step: ProcessStep): void {
   for (const [id] of listSockets(step)) closeSocket(step, id)
+  for (const [id, socket] of listSockets(step)) if (socket.kind === 'stream') orphanStream(step, id, socket)
   if (Object.keys(step.context.listeners).length > 0) setListeners(step, {})
   step.context.inputLog?.release()
   step.context.inputLog = undefined
@@ -164,7 +177,7 @@ export function releaseResources(step: ProcessStep): void {
 const ACTIVE_MS = 1_000
 
 export function servePacket(step: ProcessStep, packet: Packet): void {
-  if (packet.payload.kind === 'segment') return receiveSegment(step, packet)
+  if (isSegment(packet)) return receiveSegment(step, packet)
   const socket = receivePacket(step, packet)
   const nowMs = getMonotonicTime(step.delivery)
   if (step.inputs.length > 0 && nowMs >= step.context.activeUntilMs) {
@@ -173,14 +186,4 @@ export function servePacket(step: ProcessStep, packet: Packet): void {
   }
   runInputs(step)
   if (socket !== undefined && step.context.exitCode === undefined) acknowledgeRequest(step, socket)
-}
-
-/** Ends the connections with an actor that has gone, or that has been unreachable for too long. */
-export function handlePeerLoss(step: ProcessStep, { address }: PeerLostEvent): void {
-  for (const [id, socket] of listSockets(step)) {
-    if (socket.kind === 'incoming' && socket.packet.client === address)
-      closeClientConnection(step, address, socket.packet.connection)
-    if (socket.kind === 'stream' && socket.peer?.process === address && !socket.hasPeerEnded)
-      failSocket(step, id, 'ECONNRESET')
-  }
 }

@@ -1,7 +1,7 @@
 /** The open sockets of a process. */
 import type { InClusterRequestProtocol } from '#protocol/in-cluster-request'
 import type { SocketId } from '#protocol/program'
-import { defineChildActor, send, stop } from '#runtime/contract'
+import { cancelTimer, defineChildActor, send, stop } from '#runtime/contract'
 import type { NetworkClientProtocol } from '../network/types.ts'
 import type { OutgoingHttpSocket, ProcessStep, Socket } from './types.ts'
 
@@ -25,18 +25,38 @@ export function setSocket({ context }: ProcessStep, id: SocketId, socket: Socket
   context.sockets = context.sockets.set(String(id), socket)
 }
 
+export const getOwnEnd = ({ context, delivery }: ProcessStep, socket: SocketId) => ({
+  process: delivery.self,
+  socket,
+  ip: context.source.ip,
+})
+
+export function hasUnacknowledgedData(socket: Socket): boolean {
+  if (socket.kind === 'stream') return socket.acknowledgedCount < socket.sentCount
+  return socket.kind === 'outgoing' && socket.isAwaitingResponse && !socket.isAcknowledged
+}
+
+export function stopKeepAlive({ context, effects }: ProcessStep, id: SocketId): void {
+  if (!context.keepAlives.has(String(id))) return
+  context.keepAlives = context.keepAlives.delete(String(id))
+  effects.push(cancelTimer(`keep-alive ${id}`))
+}
+
 /** A client that is still connecting is closed once it has a result, because a server may have accepted it. */
 export function removeSocket(step: ProcessStep, id: SocketId): void {
   const socket = getSocket(step, id)
   if (socket === undefined) return
   step.context.sockets = step.context.sockets.delete(String(id))
+  stopKeepAlive(step, id)
+  if (socket.kind !== 'incoming') step.effects.push(cancelTimer(`retransmission ${id}`))
   if (socket.kind === 'outgoing' && socket.apiRequest) step.effects.push(stop(getApiRequestAddress(step, id, socket)))
   const isConnecting = socket.kind === 'stream' && socket.peer === undefined
   if (id > 0 && !isConnecting) step.effects.push(send(getClientAddress(step, 'socket', id), { type: 'client.close' }))
 }
 
 export function failSocket(step: ProcessStep, id: SocketId, code: string): void {
-  if (getSocket(step, id) === undefined) return
+  const socket = getSocket(step, id)
   removeSocket(step, id)
+  if (socket === undefined || (socket.kind === 'stream' && socket.isClosed)) return
   step.inputs.push({ type: 'socket.failed', socket: id, code })
 }

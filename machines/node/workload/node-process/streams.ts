@@ -2,29 +2,24 @@
  * Connections between two programs. Once the data path has opened one, its segments go directly from process to
  * process, where partitions and the faults of the pod network still apply to them.
  */
-import {
-  createPacket,
-  getRetransmissionTimeoutMs,
-  type Packet,
-  type PacketReply,
-  type SocketPeer,
-} from '#protocol/packet'
+import { getRetransmissionTimeoutMs, type Packet, type PacketReply, type SocketPeer } from '#protocol/packet'
 import type { SocketId, SocketMessage } from '#protocol/program'
-import { type Address, monitor, send, setTimer } from '#runtime/contract'
+import { answerForClosedSocket, answerSegment, createSegment, type Segment, UNORDERED } from '#protocol/segment'
+import { type Address, cancelTimer, getMonotonicTime, housekeeping, monitor, send, setTimer } from '#runtime/contract'
+import { SortedMap } from '#runtime/sorted-map'
 import { FAULT_BODY } from '../responses.ts'
-import { failSocket, getSocket, removeSocket, setSocket } from './socket-table.ts'
-import type { ProcessStep, SendDue, StreamSocket } from './types.ts'
+import { receiveAnswerOfHost, restartKeepAlive } from './keep-alive.ts'
+import { getOwnEnd, getSocket, hasUnacknowledgedData, removeSocket, setSocket, stopKeepAlive } from './socket-table.ts'
+import type { ProcessStep, QueuedSegment, SendDue, SocketTimerDue, StreamSocket } from './types.ts'
 
-/** Linux's `tcp_retries2`, which gives up after about 15 minutes. */
-const MAX_RETRANSMISSIONS = 15
-/** The sequence number of a reset from a socket that no longer exists. It takes effect at once. */
-const UNORDERED = -1
 const HTTP_REQUEST_LINE = /^[A-Z]+ \S+ HTTP\/1\.[01]\r\n/
 
 export const NEW_STREAM: StreamSocket = {
   kind: 'stream',
   peer: undefined,
   sentCount: 0,
+  acknowledgedCount: 0,
+  unacknowledged: SortedMap.of(),
   receivedCount: 0,
   earlySegments: {},
 }
@@ -44,40 +39,104 @@ function describeRequest(step: ProcessStep, message: SocketMessage) {
   return { host: `${destination.host || destination.ip}:${destination.port}`, call }
 }
 
-/** Like a request, a segment has the address of the connection's client as its source, whichever side sends it. */
-export function sendSegment(
+export function sendControlSegment(
   step: ProcessStep,
+  id: SocketId,
   peer: SocketPeer,
-  message: SocketMessage,
+  type: 'tcp.ack' | 'socket.reset',
   sequence = UNORDERED,
-  faultId?: number,
 ): void {
-  const { source, faults, faultOrigins } = step.context
-  const isServer = message.socket < 0
-  const [sourceIp, destinationIp] = isServer ? [peer.ip, source.ip] : [source.ip, peer.ip]
-  const delayMs = isServer ? (faults.requestMs ?? 0) : 0
-  const packet = createPacket(
-    step.delivery.self,
-    0,
-    { protocol: 'TCP', sourceIp, destinationIp, port: peer.port },
-    {
-      kind: 'segment',
-      to: peer.process,
-      sequence,
-      message: { ...message, socket: peer.socket },
-      request: describeRequest(step, message),
-      faultId: faultId ?? (delayMs > 0 ? faultOrigins.requestMs?.faultId : undefined),
-    },
-  )
-  sendAfter(step, delayMs, peer.process, { ...packet, connection: message.socket })
+  step.effects.push(send(peer.process, createSegment(getOwnEnd(step, id), peer, { message: { type }, sequence })))
 }
 
 export function writeToStream(step: ProcessStep, message: SocketMessage, faultId?: number): void {
-  const socket = getSocket(step, message.socket)
-  if (socket?.kind !== 'stream' || socket.peer === undefined) return
-  sendSegment(step, socket.peer, message, socket.sentCount, faultId)
-  const end = message.type === 'socket.data' ? {} : ({ hasEnded: true } as const)
-  setSocket(step, message.socket, { ...socket, ...end, sentCount: socket.sentCount + 1, isRequesting: true })
+  const id = message.socket
+  const socket = getSocket(step, id)
+  if (socket?.kind !== 'stream' || socket.peer === undefined || socket.isClosed) return
+  const { faults, faultOrigins } = step.context
+  const delayMs = id < 0 ? (faults.requestMs ?? 0) : 0
+  const segment = createSegment(getOwnEnd(step, id), socket.peer, {
+    message,
+    sequence: socket.sentCount,
+    request: describeRequest(step, message),
+    faultId: faultId ?? (delayMs > 0 ? faultOrigins.requestMs?.faultId : undefined),
+  })
+  sendAfter(step, delayMs, socket.peer.process, segment)
+  if (!hasUnacknowledgedData(socket)) scheduleRetransmission(step, id, 0)
+  const dueMs = getMonotonicTime(step.delivery) + delayMs
+  setSocket(step, id, {
+    ...socket,
+    ...(message.type !== 'socket.data' && { hasEnded: true }),
+    unacknowledged: socket.unacknowledged.set(String(socket.sentCount), { message, dueMs }),
+    sentCount: socket.sentCount + 1,
+    isRequesting: true,
+  })
+}
+
+/** Like close(2), sends FIN unless the program has done so. */
+export function closeStream(step: ProcessStep, id: SocketId): void {
+  const { hasEnded, isResponseBody } = getSocket(step, id) as StreamSocket
+  if (!hasEnded) writeToStream(step, { type: isResponseBody ? 'socket.reset' : 'socket.end', socket: id })
+  const socket = getSocket(step, id) as StreamSocket
+  stopKeepAlive(step, id)
+  if (hasUnacknowledgedData(socket)) setSocket(step, id, { ...socket, isClosed: true })
+  else removeSocket(step, id)
+}
+
+/** Prepares the segments of a process that has ended, whose timers may not last. */
+export function orphanStream(step: ProcessStep, id: SocketId, socket: StreamSocket): void {
+  let { unacknowledged } = socket
+  for (const [sequence, { message, dueMs }] of listUnacknowledged(socket)) {
+    if (dueMs > getMonotonicTime(step.delivery)) resendSegment(step, socket, message, sequence, 1)
+    // A fault that crashes a program before a request takes that request off the wire, and it must not come back.
+    else if (step.context.isKilled && id > 0 && !socket.isRetransmitting)
+      unacknowledged = unacknowledged.set(String(sequence), { message: { type: 'socket.end', socket: id }, dueMs })
+  }
+  setSocket(step, id, { ...socket, unacknowledged })
+}
+
+function listUnacknowledged({ acknowledgedCount, sentCount, unacknowledged }: StreamSocket) {
+  const segments: [sequence: number, segment: QueuedSegment][] = []
+  for (let sequence = acknowledgedCount; sequence < sentCount; sequence++)
+    segments.push([sequence, unacknowledged.get(String(sequence)) as QueuedSegment])
+  return segments
+}
+
+export function scheduleRetransmission(step: ProcessStep, id: SocketId, attempts: number): void {
+  const event: SocketTimerDue<'retransmission.due'> = { type: 'retransmission.due', socket: id, attempts }
+  const timer = setTimer(`retransmission ${id}`, getRetransmissionTimeoutMs(attempts), event)
+  const socket = getSocket(step, id)
+  step.effects.push(socket?.kind === 'stream' && socket.isClosed ? housekeeping(timer) : timer)
+}
+
+/** The packet's ID counts its retransmissions. */
+function resendSegment(
+  step: ProcessStep,
+  socket: StreamSocket,
+  message: SocketMessage,
+  sequence: number,
+  attempt: number,
+): void {
+  const peer = socket.peer as SocketPeer
+  const segment = createSegment(getOwnEnd(step, message.socket), peer, { message, sequence })
+  step.effects.push(send(peer.process, { ...segment, id: attempt }))
+}
+
+export function retransmitSegments(step: ProcessStep, id: SocketId, socket: StreamSocket, attempt: number): void {
+  setSocket(step, id, { ...socket, isRetransmitting: true })
+  for (const [sequence, { message, dueMs }] of listUnacknowledged(socket))
+    if (dueMs < getMonotonicTime(step.delivery)) resendSegment(step, socket, message, sequence, attempt)
+}
+
+function receiveAcknowledgement(step: ProcessStep, id: SocketId, socket: StreamSocket, count: number): void {
+  if (count <= socket.acknowledgedCount) return
+  let { unacknowledged } = socket
+  for (let sequence = socket.acknowledgedCount; sequence < count; sequence++)
+    unacknowledged = unacknowledged.delete(String(sequence))
+  setSocket(step, id, { ...socket, unacknowledged, acknowledgedCount: count, isRetransmitting: false })
+  if (count < socket.sentCount) scheduleRetransmission(step, id, 0)
+  else if (socket.isClosed) removeSocket(step, id)
+  else step.effects.push(cancelTimer(`retransmission ${id}`))
 }
 
 export function openStream(step: ProcessStep, id: SocketId, socket: StreamSocket, peer: SocketPeer): void {
@@ -85,36 +144,47 @@ export function openStream(step: ProcessStep, id: SocketId, socket: StreamSocket
   deliverSegments(step, id, { ...socket, peer })
 }
 
-export function receiveSegment(step: ProcessStep, packet: Packet): void {
-  if (packet.payload.kind !== 'segment') return
-  const { sequence } = packet.payload
-  const message = packet.payload.message as SocketMessage
+export function receiveSegment(step: ProcessStep, segment: Segment): void {
+  const { sequence, message } = segment.payload
   const id = message.socket
   const socket = getSocket(step, id)
-  if (socket?.kind === 'stream') {
-    const earlySegments = {
-      ...socket.earlySegments,
-      [sequence === UNORDERED ? socket.receivedCount : sequence]: message,
-    }
-    return deliverSegments(step, id, { ...socket, earlySegments, isRequesting: false })
-  }
-  if (message.type !== 'socket.data') return
-  const ip = id < 0 ? packet.sourceIp : packet.destinationIp
-  const peer = { process: packet.client, socket: packet.connection, ip, port: packet.port }
-  sendSegment(step, peer, { type: 'socket.reset', socket: id })
+  if (socket === undefined) return void step.effects.push(...answerForClosedSocket(segment))
+  restartKeepAlive(step, id)
+  if (socket.kind === 'stream') receiveOnStream(step, id, socket, segment)
+  else if (sequence === UNORDERED) receiveAnswerOfHost(step, id, socket)
+  else if (socket.kind === 'outgoing')
+    setSocket(step, id, { ...socket, earlySegments: { ...socket.earlySegments, [sequence]: message as SocketMessage } })
 }
 
-/** Stores the socket, and passes to the program the segments that are next in order. */
+function receiveOnStream(step: ProcessStep, id: SocketId, socket: StreamSocket, segment: Segment): void {
+  const { sequence, message } = segment.payload
+  if (message.type === 'tcp.ack') return receiveAcknowledgement(step, id, socket, sequence)
+  const position = sequence === UNORDERED ? socket.receivedCount : sequence
+  if (message.type === 'tcp.probe' || position < socket.receivedCount)
+    return void step.effects.push(answerSegment(segment, 'tcp.ack', socket.receivedCount))
+  if (socket.isClosed) {
+    step.effects.push(...answerForClosedSocket(segment))
+    if (message.type !== 'socket.end') removeSocket(step, id)
+    return
+  }
+  const earlySegments = { ...socket.earlySegments, [position]: message as SocketMessage }
+  deliverSegments(step, id, { ...socket, earlySegments, isRequesting: false })
+}
+
+/** Stores the socket, and acknowledges and passes to the program the segments that are next in order. */
 function deliverSegments(step: ProcessStep, id: SocketId, socket: StreamSocket): void {
+  if (socket.peer === undefined || !(socket.receivedCount in socket.earlySegments)) return setSocket(step, id, socket)
   const earlySegments = { ...socket.earlySegments }
   const messages: SocketMessage[] = []
-  let { receivedCount } = socket
-  for (; socket.peer !== undefined && receivedCount in earlySegments; receivedCount++) {
-    messages.push(earlySegments[receivedCount] as SocketMessage)
+  let { receivedCount, hasPeerEnded } = socket
+  for (; receivedCount in earlySegments; receivedCount++) {
+    const message = earlySegments[receivedCount] as SocketMessage
     delete earlySegments[receivedCount]
+    if (!hasPeerEnded || message.type === 'socket.reset') messages.push(message)
+    if (message.type === 'socket.end') hasPeerEnded = true
   }
-  const end = messages.some(({ type }) => type === 'socket.end') ? ({ hasPeerEnded: true } as const) : {}
-  setSocket(step, id, { ...socket, ...end, earlySegments, receivedCount })
+  setSocket(step, id, { ...socket, ...(hasPeerEnded && { hasPeerEnded }), earlySegments, receivedCount })
+  sendControlSegment(step, id, socket.peer, 'tcp.ack', receivedCount)
   const { httpStatus } = step.context.faults
   for (const message of messages) {
     const isRequest = id < 0 && message.type === 'socket.data' && HTTP_REQUEST_LINE.test(message.bytes)
@@ -130,14 +200,6 @@ function respondWithFault(step: ProcessStep, socket: SocketId, status: number): 
   const head = `HTTP/1.1 ${status} Injected Fault\r\nconnection: close\r\ncontent-length: ${FAULT_BODY.length}`
   const faultId = step.context.faultOrigins.httpStatus?.faultId
   writeToStream(step, { type: 'socket.data', socket, bytes: `${head}\r\n\r\n${FAULT_BODY}` }, faultId)
-  writeToStream(step, { type: 'socket.end', socket })
-  removeSocket(step, socket)
+  closeStream(step, socket)
   step.inputs.push({ type: 'socket.end', socket })
-}
-
-/** Sends a dropped segment again, with exponential backoff. The packet's ID counts its retransmissions. */
-export function retransmitSegment(step: ProcessStep, { packet }: PacketReply): void {
-  if (packet.id >= MAX_RETRANSMISSIONS) return failSocket(step, packet.connection, 'ETIMEDOUT')
-  if (packet.payload.kind !== 'segment') return
-  sendAfter(step, getRetransmissionTimeoutMs(packet.id), packet.payload.to, { ...packet, id: packet.id + 1, hops: [] })
 }

@@ -2,7 +2,14 @@
 import type { InClusterRequestInput, InClusterResponse } from '#protocol/in-cluster-request'
 import type { ResolverConfig } from '#protocol/network'
 import type { ConnectionClosed, Packet, PacketReply, SocketPeer } from '#protocol/packet'
-import type { ProgramCrash, ProgramInput, ProgramReference, SocketMessage } from '#protocol/program'
+import type {
+  KeepAlive,
+  ProgramCrash,
+  ProgramInput,
+  ProgramReference,
+  SocketId,
+  SocketMessage,
+} from '#protocol/program'
 import type { ContainerFaults } from '#protocol/workload'
 import { type Address, defineActor, type Effect, type EventDeliveryMetadata, type Recipient } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
@@ -44,6 +51,15 @@ export interface StreamSocket {
   /** Undefined until the connection is open. */
   readonly peer: SocketPeer | undefined
   readonly sentCount: number
+  readonly acknowledgedCount: number
+  /** The segments that the peer has yet to acknowledge, by sequence number. */
+  readonly unacknowledged: SortedMap<QueuedSegment>
+  /** Whether the segments have been sent again since the last acknowledgement. */
+  readonly isRetransmitting?: boolean
+  /** The program has closed the socket, which the kernel keeps until all its segments are acknowledged. */
+  readonly isClosed?: true
+  /** The stream is the body of a response, which is incomplete unless the program ends it. */
+  readonly isResponseBody?: boolean
   readonly receivedCount: number
   /** The segments that have arrived before an earlier one, by sequence number. */
   readonly earlySegments: Readonly<Record<number, SocketMessage>>
@@ -55,6 +71,11 @@ export interface StreamSocket {
   readonly destination?: Destination
   /** Whether the program has written since it last received something. */
   readonly isRequesting?: boolean
+}
+export interface QueuedSegment {
+  readonly message: SocketMessage
+  /** The monotonic time until which the fault `slow-http` holds it. */
+  readonly dueMs: number
 }
 export interface Destination {
   readonly ip: string
@@ -75,10 +96,20 @@ export interface OutgoingHttpSocket {
   /** Whether the server is only assumed to exist, as a host outside the cluster is. */
   readonly isExternal: boolean
   readonly isApiServer: boolean
+  /** The server's node, unless the server is only assumed to exist. */
+  readonly peer?: SocketPeer
+  /** An actor on the server's host, whose loss shows an outage. */
+  readonly monitored?: Address
+  /** The outage in which the server has lost the connection. The program does not know of it yet. */
+  readonly outage?: 'partition' | 'power loss'
+  /** The segments of a streamed response that have overtaken its head. */
+  readonly earlySegments: StreamSocket['earlySegments']
   /** The latest request to the API server. */
   readonly apiRequest?: InClusterRequestInput['request']
   readonly requestCount: number
   readonly isAwaitingResponse: boolean
+  /** Whether the server's node has been heard from since the latest request. */
+  readonly isAcknowledged?: boolean
   /** Whether the program has sent FIN. */
   readonly hasEnded?: true
 }
@@ -97,12 +128,15 @@ export interface NodeProcessContext extends Omit<NodeProcessInput, 'start'> {
   readonly listeners: Readonly<Record<number, { readonly isLoopbackOnly: boolean }>>
   /** The open sockets, by ID. */
   readonly sockets: SortedMap<Socket>
+  /** The sockets that send keep-alive probes, by ID. */
+  readonly keepAlives: SortedMap<KeepAlive & { readonly isProbing: boolean }>
   readonly acceptedCount: number
   /** The name of each DNS query in progress, by ID. */
   readonly dnsQueries: Readonly<Record<number, string>>
   /** The monotonic time until which a timer keeps the cluster from being idle. */
   readonly activeUntilMs: number
   readonly exitCode: number | undefined
+  readonly isKilled?: true
   readonly crash?: ProgramCrash | undefined
 }
 
@@ -124,11 +158,18 @@ export interface FilesChanged {
   readonly writeCount: number
 }
 
-/** The time has come to send a packet that a fault has delayed or dropped. */
+/** The time has come to send a packet that a fault has delayed. */
 export interface SendDue {
   readonly type: 'send.due'
   readonly to: Address
   readonly message: Packet | PacketReply
+}
+
+/** `attempts` counts the retransmissions or probes that have had no answer. */
+export interface SocketTimerDue<Type extends 'retransmission.due' | 'keepAlive.due'> {
+  readonly type: Type
+  readonly socket: SocketId
+  readonly attempts: number
 }
 
 export interface NodeProcessProtocol {

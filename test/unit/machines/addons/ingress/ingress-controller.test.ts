@@ -74,6 +74,27 @@ test.each([
   const next = first.on({ type: 'packet.reply', packet: findSentEvent<Packet>(first, 'packet'), outcome: { kind } })
   expect(getPacketOutcome(next)).toEqual(status && expect.objectContaining({ status }))
 })
+test.each([
+  [101, 'socket.end'],
+  [200, 'socket.reset'],
+])('closes an idle stream with the status %i by %s, and then resets its data', (status, type) => {
+  const peer = { process: 'client', socket: 7, ip: '10.0.0.9', port: 80 }
+  const first = start().on(createTestPacket('', 80, { kind: 'http', host: 'web', path: '/', peer }))
+  const outcome = { kind: 'response', status, peer: { ...peer, process: 'server', socket: -3 } }
+  const open = first.on({ type: 'packet.reply', packet: findSentEvent<Packet>(first, 'packet'), outcome })
+  const closed = open.on({ type: 'tunnel.timeout', id: 1 })
+  expect(closed.effectsOfType('send')).toMatchObject([
+    { to: 'server', event: { payload: { message: { type: 'socket.end', socket: -3 } } } },
+    { to: 'client', event: { payload: { message: { type, socket: 7 } } } },
+  ])
+  const data = createTestPacket('', 80, {
+    kind: 'segment',
+    to: '',
+    sequence: 0,
+    message: { type: 'socket.data', socket: -1 },
+  })
+  expect(findSentEvent<Packet>(closed.on(data), 'packet')).toHaveProperty('payload.message.type', 'socket.reset')
+})
 test('repeats the status update until the cache shows it', () => {
   expect(start().after('status sync period').effectsOfType('call')).toMatchObject([
     { event: { body: { status: { loadBalancer: { ingress: [{ ip: '10.96.0.5' }] } } } } },

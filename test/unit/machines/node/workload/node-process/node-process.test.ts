@@ -20,6 +20,9 @@ const logger = createScriptedProgram('logger.js', () => {
     if (input.name === 'exit') return [{ type: 'exit', code: 1, crash: { message: 'boom', place: 'a.ts:1:1' } }]
     if (input.name === 'sleep') return [{ type: 'wake', atMs: Number.MAX_SAFE_INTEGER }]
     if (input.name === 'query') return [{ type: 'dns.query', id: 1, name: 'web', record: 'A' }]
+    if (input.name === 'send') return [{ type: 'socket.data', socket: -1, bytes: 'a' }]
+    const keepAlive = { idleMs: 5_000, intervalMs: 1_000, count: 10 }
+    if (input.name === 'probe') return [{ type: 'socket.keepAlive', socket: -1, keepAlive }]
     if (input.name === 'write') files.set('/a', { kind: 'file', content: 'own' })
     return [{ ...output, text: files.get('/a')?.content ?? '' }]
   }
@@ -110,27 +113,54 @@ test('an injected error answers the HTTP request of another program', () => {
   expect(getLog(failing.on(createSegment(0, 'PING')))).toEqual(['3 PING'])
   const answered = failing.on(createSegment(0, 'GET / HTTP/1.1\r\n\r\n'))
   expect(getLog(answered)).toEqual(['3 socket.end'])
-  expect(findSentEvent<Packet>(answered, 'packet').payload).toHaveProperty(
-    'message.bytes',
+  expect(answered.effectsOfType('send')[1]).toHaveProperty(
+    'event.payload.message.bytes',
     expect.stringMatching(/^HTTP\/1.1 503/),
   )
 })
 
-test('a dropped segment is sent again with backoff, until the connection times out', () => {
-  const drop = (id: number) =>
-    connect().on({
-      type: 'packet.reply',
-      packet: { ...createSegment(0, 'a'), id, connection: -1 },
-      outcome: { kind: 'dropped' },
-    })
-  const [timer] = drop(2).effectsOfType('setTimer')
-  expect(timer?.afterMs).toBe(800)
-  expect(findSentEvent<Packet>(drop(2).on(timer?.event ?? TIMER), 'packet').id).toBe(3)
-  expect([getLog(drop(14)), getLog(drop(15))]).toEqual([[], ['3 socket.failed']])
+test('a segment that arrives twice reaches the program once', () => {
+  const again = connect().on(createSegment(0, 'a')).on(createSegment(0, 'a'))
+  expect(getLog(again)).toEqual([])
+  expect(findSentEvent<Packet>(again, 'packet').payload).toMatchObject({ sequence: 1, message: { type: 'tcp.ack' } })
 })
 
-test('the loss of a peer breaks its connections', () => {
-  expect(getLog(connect().on({ type: 'peer.lost', address: peer.process }))).toEqual(['3 socket.failed'])
+test.each([
+  ['send', 924_600],
+  ['probe', 15_000],
+])('a connection whose peer is silent fails after "%s" and %i ms', (name, expectedMs) => {
+  let actor = connect().on(signal(name))
+  let elapsedMs = 0
+  for (let timer = actor.effectsOfType('setTimer')[0]; timer; timer = actor.effectsOfType('setTimer')[0]) {
+    elapsedMs += timer.afterMs
+    actor = actor.on(timer.event)
+  }
+  expect([elapsedMs, getLog(actor)]).toEqual([expectedMs, ['4 socket.failed']])
+})
+
+test('a segment that a fault delays is sent when it is due, or when the process ends', () => {
+  const slow = connect()
+    .on({ type: 'process.faults', faults: { requestMs: 900 }, faultOrigins: {} })
+    .on(signal('send'))
+  const [delay, retransmission] = slow.effectsOfType('setTimer')
+  const sendsData = (event = TIMER) => JSON.stringify(slow.on(event).effectsOfType('send')).includes('socket.data')
+  expect([retransmission?.event, delay?.event, signal('exit')].map(sendsData)).toEqual([false, true, true])
+})
+
+test.each([
+  [{ reason: 'unreachable' }, []],
+  [{ reason: 'unreachable', cause: 'partition' }, []],
+  [{ reason: 'ended' }, []],
+  [{ reason: 'unreachable', cause: 'reset' }, ['3 socket.failed']],
+  [{ reason: 'crashed' }, ['3 socket.failed']],
+])('the loss of a peer by %j gives %j', (loss, log) => {
+  expect(getLog(connect().on({ type: 'peer.lost', address: peer.process, ...loss }))).toEqual(log)
+})
+
+test('a host without the peer resets only the connections that have sent something', () => {
+  const refusal = { type: 'send.refused', to: peer.process }
+  expect(getLog(connect().on(refusal))).toEqual([])
+  expect(getLog(connect().on(signal('send')).on(refusal))).toEqual(['4 socket.failed'])
 })
 
 test('an exit is reported with its crash, and resets the open requests', () => {
