@@ -4,7 +4,15 @@ import type { SocketPeer } from '#protocol/packet'
 import type { KeepAlive, SocketId } from '#protocol/program'
 import { createSegment, UNORDERED } from '#protocol/segment'
 import { getAddressHost, housekeeping, periodic, send, setTimer } from '#runtime/contract'
-import { failSocket, getOwnEnd, getSocket, hasUnacknowledgedData, setSocket, stopKeepAlive } from './socket-table.ts'
+import {
+  failSocket,
+  getOwnEnd,
+  getSocket,
+  hasUnacknowledgedData,
+  reportAssumedReset,
+  setSocket,
+  stopKeepAlive,
+} from './socket-table.ts'
 import type { ProcessStep, Socket, SocketTimerDue } from './types.ts'
 
 /** Idle time is skipped only after a whole round of each periodic timer, so rarer probes are simply sent on time. */
@@ -44,6 +52,7 @@ export function restartKeepAlive(step: ProcessStep, id: SocketId): void {
 /** The host of a peer that is not a program has answered a probe. */
 export function receiveAnswerOfHost(step: ProcessStep, id: SocketId, socket: Socket): void {
   if (socket.kind !== 'outgoing') return
+  if (socket.outage === 'partition') reportAssumedReset(step, socket)
   if (socket.outage !== undefined) failSocket(step, id, 'ECONNRESET')
   else setSocket(step, id, { ...socket, isAcknowledged: true })
 }

@@ -14,7 +14,15 @@ import type {
 import { toEphemeralPort } from './incoming.ts'
 import { restartKeepAlive, sendProbe } from './keep-alive.ts'
 import { isApiServer, startApiRequest } from './kubernetes-api.ts'
-import { failSocket, getClientAddress, getOwnEnd, getSocket, removeSocket, setSocket } from './socket-table.ts'
+import {
+  failSocket,
+  getClientAddress,
+  getOwnEnd,
+  getSocket,
+  removeSocket,
+  reportAssumedReset,
+  setSocket,
+} from './socket-table.ts'
 import { NEW_STREAM, openStream, scheduleRetransmission, sendControlSegment } from './streams.ts'
 import type { Destination, OutgoingHttpSocket, ProcessStep, StreamSocket } from './types.ts'
 
@@ -183,6 +191,7 @@ export function receiveFromServer(step: ProcessStep, message: SocketMessage): vo
   if (socket?.kind !== 'outgoing' || socket.outage !== undefined) return
   restartKeepAlive(step, id)
   step.inputs.push(message)
+  if (message.type === 'socket.reset') reportAssumedReset(step, socket)
   if (message.type === 'socket.end' || message.type === 'socket.reset') return removeSocket(step, id)
   const idle = { ...socket, isAwaitingResponse: false }
   setSocket(step, id, idle)

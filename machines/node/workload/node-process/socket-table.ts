@@ -36,6 +36,10 @@ export function hasUnacknowledgedData(socket: Socket): boolean {
   return socket.kind === 'outgoing' && socket.isAwaitingResponse && !socket.isAcknowledged
 }
 
+export function reportAssumedReset({ report }: ProcessStep, { destination }: OutgoingHttpSocket): void {
+  report.assumptions.push({ feature: 'connection-reset', detail: `${destination.host}:${destination.port}` })
+}
+
 export function stopKeepAlive({ context, effects }: ProcessStep, id: SocketId): void {
   if (!context.keepAlives.has(String(id))) return
   context.keepAlives = context.keepAlives.delete(String(id))

@@ -368,6 +368,12 @@ export const SIMULATION_GAPS = {
       'A Node.js program had other effects when it was given the same inputs again, so a test of it is inconclusive.',
     override: UNREPEATABLE_PROGRAM_ADVICE,
   },
+  'connection-reset': {
+    category: 'assumed',
+    assumed:
+      'A simulated server resets the connection of a Node.js program when it fails, or has been paused or cut off for 45 s. A real connection may resume instead, or stay silent.',
+    override: 'Give the request a timeout, so that the program does not depend on the reset.',
+  },
   'grpc-probe': {
     category: 'assumed',
     assumed: 'A gRPC probe of a Node.js program succeeds whenever the program listens on its port.',

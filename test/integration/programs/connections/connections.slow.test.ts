@@ -107,6 +107,8 @@ describe('a dead peer', () => {
 describe('a watch', () => {
   test('ends after timeoutSeconds, or after 30 to 60 minutes, while idle time is skipped', () => {
     const { cluster, run } = startClient('watches')
+    // The timers of the other program would keep the cluster busy.
+    cluster.kubectl('delete pod server --wait=false')
     expect(run('595s')).toEqual([])
     expect(cluster.system.idle.skippedMs).toBeGreaterThan(base.system.idle.skippedMs)
     expect(run('5s')).toEqual(['probing end'])
@@ -124,6 +126,7 @@ describe('a watch', () => {
     const { cluster, run } = startClient('watches')
     cluster.faults.inject({ kind: 'partition', from: 'cp-1', to: nodes.client, duration: '1m' })
     expect(run('90s')).toEqual(['idle ECONNRESET', 'probing ETIMEDOUT'])
+    expect(cluster.assumptions).toContainEqual(expect.objectContaining({ feature: 'connection-reset' }))
   })
 })
 
