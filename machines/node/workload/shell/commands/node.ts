@@ -4,16 +4,11 @@ import { getProgramImage, type ImageWithEntry, isInFolder, locatePackage } from 
 import { NODE_COMMAND, type NodeArguments, parseNodeArguments } from '../../start/node-arguments.ts'
 import { parseRunScript } from '../../start/package-scripts.ts'
 import { resolveScript } from '../../start/resolve-script.ts'
+import { isBusyBoxImage } from '../dialect.ts'
 import { UnsupportedScriptError } from '../limits.ts'
 import { needsChild, type ProcessBlockReason, recordShellSimulationGap, startChildCommand } from '../process.ts'
 import { endsStartScript, INIT_PROGRAM, isBaseImageTool, precedesMainCommand } from '../unknown.ts'
-import {
-  isBusyBoxImage,
-  readStdin,
-  resolveCommandPath,
-  type ShellCommandInvocation,
-  type ShellCommandOutcome,
-} from './command.ts'
+import { readStdin, resolveCommandPath, type ShellCommandInvocation, type ShellCommandOutcome } from './command.ts'
 import { runPackageScripts } from './npm.ts'
 
 interface NodeInvocation extends ShellCommandInvocation {

@@ -2,6 +2,7 @@
 import { joinShellWords } from '#base/encoding/shell-words'
 import type { ImageWithEntry } from '../../start/image.ts'
 import { isStartScript, listScriptsToRun, type RunScriptCommand } from '../../start/package-scripts.ts'
+import { isBusyBoxImage } from '../dialect.ts'
 import {
   type Mutable,
   type PackageScriptsFrame,
@@ -14,7 +15,7 @@ import {
   writeToShellOutputSink,
 } from '../process.ts'
 import { DEFAULT_PATH } from '../variables.ts'
-import { isBusyBoxImage, type ShellCommandInvocation, type ShellCommandOutcome } from './command.ts'
+import { type ShellCommandInvocation, type ShellCommandOutcome } from './command.ts'
 
 const FORWARDED_SIGNALS = ['INT', 'TERM'] as const
 /** If a signal ends a script, npm sends the same signal to itself, and fails if it is still alive after this time. */
