@@ -2,6 +2,7 @@
 import { constants } from 'node:fs'
 import { requireBuiltin } from '../internals.ts'
 import { DEVICES } from './devices.ts'
+import { readTextOnHost } from './host-disk.ts'
 import { fail, type PathArgument, toBuffer } from './requests.ts'
 import {
   changeEntry,
@@ -146,7 +147,18 @@ export function readFile(file: PathArgument | number, flags: number): Buffer {
   }
 }
 
-export function writeFile(file: PathArgument | number, data: string | ArrayBufferView, flags: number, mode: number): void {
+/** Modules are read in this way, so a file of the image takes only one call to the host. */
+export function readTextFile(file: PathArgument | number, flags: number = O_RDONLY): string {
+  const hostPath = typeof file !== 'number' && flags === O_RDONLY ? locate(file).entry?.hostPath : undefined
+  return (hostPath && readTextOnHost(hostPath)) ?? readFile(file, flags).toString()
+}
+
+export function writeFile(
+  file: PathArgument | number,
+  data: string | ArrayBufferView,
+  flags: number,
+  mode: number,
+): void {
   const fd = typeof file === 'number' ? file : open(file, flags, mode)
   try {
     write(fd, typeof data === 'string' ? Buffer.from(data) : toBuffer(data))

@@ -9,6 +9,7 @@ interface HostCalls {
   open(path: string, flags: number, mode: number): number
   read(fd: number, target: Uint8Array, offset: number, length: number, position: number): number
   close(fd: number): void
+  readFileUtf8(path: string, flags: number): string
 }
 
 /** A copy of the binding from before its members are replaced. `node:fs` itself leads to the container's files. */
@@ -38,9 +39,14 @@ export function statOnHost(path: string) {
   return kind && { kind, size }
 }
 
-export const resolveOnHost = (path: string): string | undefined => attempt(() => host.realpath(path, 'utf8'))
+/** Looks first, because an error is costly. */
+export const resolveOnHost = (path: string): string | undefined =>
+  statOnHost(path) && attempt(() => host.realpath(path, 'utf8'))
 
 export const listOnHost = (path: string): string[] => attempt(() => host.readdir(path, 'utf8', false)) ?? []
+
+export const readTextOnHost = (path: string): string | undefined =>
+  attempt(() => host.readFileUtf8(path, constants.O_RDONLY))
 
 export function readOnHost(path: string, position: number, length: number): Uint8Array | undefined {
   if (length <= 0) return new Uint8Array()

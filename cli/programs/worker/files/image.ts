@@ -33,7 +33,12 @@ const placements = new Map<string, string>()
 const namedPaths = new Set<string>()
 /** The container's paths of what the host has, but the program may not see. */
 export const withheldPaths = new Set<string>()
+const searchFoldersCache = new Map<string, readonly string[]>()
 let linkedPackageCount = 0
+
+// A start splits thousands of normalized paths, for which `node:path` is several times slower.
+export const getParent = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/'
+export const getName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
 export const isInPackage = (path: string): boolean =>
   path.startsWith(posix.join(packageFolder, '/')) || path.startsWith(LINKED_PACKAGE_PREFIX)
@@ -52,17 +57,43 @@ function findContainerPath(hostPath: string): string | undefined {
   return undefined
 }
 
-function readEntry(hostPath: string): ImageEntry | undefined {
+function readEntry(hostPath: string) {
   const status = statOnHost(hostPath)
   return status && { ...status, hostPath }
 }
 
 const createLink = (target: string): ImageEntry => ({ kind: 'link', size: target.length, target })
 
-function mergeFolders(folders: readonly string[]): ImageEntry | undefined {
-  const searchFolders = folders.filter((folder) => statOnHost(folder) !== undefined)
+const resolveFolders = (folders: readonly string[]): string[] =>
+  folders.flatMap((folder) => resolveOnHost(folder) ?? [])
+
+function mergeFolders(searchFolders: readonly string[]): ImageEntry | undefined {
   return searchFolders.length === 0 ? undefined : { ...EMPTY_DIRECTORY, searchFolders }
 }
+
+/** Returns the `node_modules` in which Node searches from a folder on the host, nearest first. */
+function listSearchFolders(hostFolder: string): readonly string[] {
+  const known = searchFoldersCache.get(hostFolder)
+  if (known !== undefined) return known
+  const parent = dirname(hostFolder)
+  const folders = resolveFolders([join(hostFolder, MODULES)])
+  if (parent !== hostFolder) folders.push(...listSearchFolders(parent))
+  searchFoldersCache.set(hostFolder, folders)
+  return folders
+}
+
+function findModulesFolder(hostFolder: string): ImageEntry | undefined {
+  const own = resolveFolders([hostFolder + sep + MODULES])
+  const placement = placements.get(hostFolder)
+  if (placement === undefined) return mergeFolders(own)
+  const inherited = listSearchFolders(dirname(hostFolder))
+  // A hoisted dependency usually finds the others in the package's `node_modules`, which is cheaper than through links.
+  const isHoisted = placement === toTopPath(placement) && inherited.join() === listSearchFolders(source.root).join()
+  return mergeFolders(isHoisted ? own : [...own, ...inherited])
+}
+
+/** Returns the path that the dependency at `path` would have in the package's own `node_modules`. */
+const toTopPath = (path: string): string => posix.join(packageFolder, MODULES, path.split(`/${MODULES}/`).at(-1) ?? '')
 
 /** The package itself does not count as installed, even in a `node_modules`. */
 function isInstalled(hostPath: string): boolean {
@@ -71,18 +102,17 @@ function isInstalled(hostPath: string): boolean {
 }
 
 function findDependency(path: string, searchFolders: readonly string[]): ImageEntry | undefined {
-  const name = posix.basename(path)
-  const candidates = searchFolders.map((folder) => join(folder, name))
-  if (name.startsWith('@')) return mergeFolders(candidates)
-  const nearest = candidates.find((candidate) => statOnHost(candidate) !== undefined)
-  if (nearest === undefined) return undefined
-  const hostPath = resolveOnHost(nearest)
+  const name = getName(path)
+  const candidates = searchFolders.map((folder) => folder + sep + name)
+  if (name.startsWith('@')) return mergeFolders(resolveFolders(candidates))
+  const nearest = candidates.map(readEntry).find((entry) => entry !== undefined)
+  const hostPath = nearest?.kind === 'link' ? resolveOnHost(nearest.hostPath) : nearest?.hostPath
   if (hostPath === undefined) return undefined
   // A workspace's package is the user's own code, which Node and this runtime recognize by its path.
-  const isWorkspaceLink = !isInstalled(hostPath) && statOnHost(nearest)?.kind === 'link'
+  const isWorkspaceLink = nearest?.kind === 'link' && !isInstalled(hostPath)
   if (isWorkspaceLink) return createLink(findContainerPath(hostPath) ?? placeLinkedPackage(hostPath))
   // This lookup places the dependency at the top, if the package resolves the same one.
-  const topPath = posix.join(packageFolder, path.slice(path.lastIndexOf(`/${MODULES}/`)))
+  const topPath = toTopPath(path)
   if (topPath !== path) findImageEntry(topPath)
   const knownPath = findContainerPath(hostPath)
   if (knownPath === undefined) placements.set(hostPath, path)
@@ -98,12 +128,9 @@ function isWithheld(hostPath: string): boolean {
 }
 
 function findChild(path: string, hostFolder: string): ImageEntry | undefined {
-  const name = posix.basename(path)
-  if (name === MODULES) {
-    const owners = placements.has(hostFolder) ? listAncestors(hostFolder) : [hostFolder]
-    return mergeFolders(owners.map((folder) => join(folder, MODULES)))
-  }
-  const hostPath = join(hostFolder, name)
+  const name = getName(path)
+  if (name === MODULES) return findModulesFolder(hostFolder)
+  const hostPath = hostFolder + sep + name
   const entry = readEntry(hostPath)
   if (entry === undefined) return undefined
   if (!isWithheld(hostPath)) {
@@ -119,7 +146,7 @@ function findChild(path: string, hostFolder: string): ImageEntry | undefined {
 /** @param path An absolute path, with no link before its last name. */
 export function findImageEntry(path: string): ImageEntry | undefined {
   if (entries.has(path)) return entries.get(path)
-  const parent = findImageEntry(posix.dirname(path))
+  const parent = findImageEntry(getParent(path))
   let entry: ImageEntry | undefined
   if (parent?.searchFolders !== undefined) entry = findDependency(path, parent.searchFolders)
   else if (parent?.hostPath !== undefined) entry = findChild(path, parent.hostPath)
@@ -133,18 +160,18 @@ export function listImageNames(path: string): string[] {
   if (entry === undefined) return []
   const hostFolder = entry.hostPath ?? entry.searchFolders?.[0]
   if (hostFolder !== undefined) return listOnHost(hostFolder)
-  const children = [...entries.keys()].filter((each) => each !== '/' && posix.dirname(each) === path)
-  return children.map((each) => posix.basename(each))
+  const children = [...entries.keys()].filter((each) => each !== '/' && getParent(each) === path)
+  return children.map(getName)
 }
 
 function addDirectory(path: string): void {
   if (findImageEntry(path) !== undefined) return
-  addDirectory(posix.dirname(path))
+  addDirectory(getParent(path))
   entries.set(path, EMPTY_DIRECTORY)
 }
 
 function placePackage(hostFolder: string, path: string): void {
-  addDirectory(posix.dirname(path))
+  addDirectory(getParent(path))
   placements.set(hostFolder, path)
   entries.set(path, readEntry(hostFolder))
 }

@@ -4,11 +4,33 @@ import { parseEnv } from 'node:util'
 import { evaluateBuiltinAgain, getBinding, replace, replaceIfPresent } from '../internals.ts'
 import { assume } from '../kernel.ts'
 import { checkCopyPaths, copyDirectory, overwriteFile } from './copy.ts'
-import { close, getDescriptor, locateDescriptor, open, type Position, read, readFile, truncate, write, writeFile } from './descriptors.ts'
+import {
+  close,
+  getDescriptor,
+  locateDescriptor,
+  open,
+  type Position,
+  read,
+  readFile,
+  readTextFile,
+  truncate,
+  write,
+  writeFile,
+} from './descriptors.ts'
 import { openDirectory, readDirectory, readDirectoryTree } from './directories.ts'
 import { createImage } from './image.ts'
 import { installModuleLookups } from './module-lookups.ts'
-import { access, copyFile, makeDirectory, makeTemporaryDirectory, removeDirectory, removeTree, rename, setAttributes, unlink } from './paths.ts'
+import {
+  access,
+  copyFile,
+  makeDirectory,
+  makeTemporaryDirectory,
+  removeDirectory,
+  removeTree,
+  rename,
+  setAttributes,
+  unlink,
+} from './paths.ts'
 import { type Callback, createSystemCall, encodeName, fail, type PathArgument, runLater, toBuffer } from './requests.ts'
 import { toStatValues } from './status.ts'
 import { exists, type Location, locate, locateLink, requireEntry } from './tree.ts'
@@ -34,7 +56,9 @@ const chownWith = (find: Locator) => (file: never) => {
 }
 
 const slice = (view: ArrayBufferView, offset?: number | null, length?: number | null): Buffer =>
-  toBuffer(view).subarray(offset ?? 0).subarray(0, length ?? undefined)
+  toBuffer(view)
+    .subarray(offset ?? 0)
+    .subarray(0, length ?? undefined)
 
 /** Returns a stand-in for the binding's `FileHandle`. */
 function openFileHandle(path: PathArgument, flags: number, mode: number) {
@@ -67,7 +91,7 @@ const CALLS: Calls = {
   read: (fd: number, target: ArrayBufferView, offset: number, length: number, position: Position) =>
     read(fd, [slice(target, offset, length)], position),
   readBuffers: read,
-  readFileUtf8: (file: PathArgument | number, flags: number) => readFile(file, flags).toString(),
+  readFileUtf8: readTextFile,
   writeBuffer: (fd: number, source: ArrayBufferView, offset: number, length: number, position: Position) =>
     write(fd, slice(source, offset, length), position),
   writeBuffers: (fd: number, sources: ArrayBufferView[], position: Position) =>
@@ -119,7 +143,9 @@ const SYSCALL_NAMES: Record<string, string> = {
 }
 
 const toSystemCalls = (calls: Calls): Calls =>
-  Object.fromEntries(Object.entries(calls).map(([name, call]) => [name, createSystemCall(SYSCALL_NAMES[name] ?? name, call)]))
+  Object.fromEntries(
+    Object.entries(calls).map(([name, call]) => [name, createSystemCall(SYSCALL_NAMES[name] ?? name, call)]),
+  )
 
 /** Returns a class like those with which Node 26 does several calls in one task of the thread pool. */
 function createJobClass(work: Calls[string]) {
@@ -159,7 +185,9 @@ function installJobs(binding: object): void {
 /** These functions open files in C++, through members of other bindings that Node has copied already. */
 function installOtherReaders(): void {
   const openAsBlobSync = (path: string, options?: { type?: string }) => new Blob([fs.readFileSync(path)], options)
-  replace(fs, { openAsBlob: (path: string, options?: { type?: string }) => Promise.resolve(openAsBlobSync(path, options)) })
+  replace(fs, {
+    openAsBlob: (path: string, options?: { type?: string }) => Promise.resolve(openAsBlobSync(path, options)),
+  })
   replaceIfPresent(fs, { openAsBlobSync })
   replace(process, {
     loadEnvFile(path = '.env'): void {

@@ -11,9 +11,9 @@ import {
   wrap,
 } from '../internals.ts'
 import { throwUnsupported } from '../kernel.ts'
-import { findOutsideImport } from './image.ts'
-import { toBuffer } from './requests.ts'
-import { locate, readBytes, reportWithheld, requireEntry } from './tree.ts'
+import { readTextFile } from './descriptors.ts'
+import { findOutsideImport, getName, getParent } from './image.ts'
+import { locate, reportWithheld, requireEntry } from './tree.ts'
 
 /** The name, main, type, imports, exports and path of a `package.json`. */
 type PackageConfig = readonly (string | undefined)[]
@@ -38,9 +38,7 @@ function statModule(...args: unknown[]): number {
 function readText(path: string): string | undefined {
   const location = locate(path)
   if (location.entry?.kind !== 'file') return undefined
-  return toBuffer(readBytes(requireEntry(location)))
-    .toString()
-    .replace(/^\ufeff/, '')
+  return readTextFile(path).replace(/^\ufeff/, '')
 }
 
 function resolveLegacyMain(location: string, main: string | undefined, base: string | undefined): number {
@@ -73,13 +71,12 @@ function readPackageConfig(path: string): PackageConfig | undefined {
 
 /** Returns the nearest `package.json` above a file, or else the path at which the search ended. */
 function findPackageScope(pathOrUrl: string): PackageConfig | string {
-  const file = toPath(pathOrUrl)
-  for (let folder = file.endsWith('/') ? file : posix.dirname(file); ; folder = posix.dirname(folder)) {
-    const path = posix.join(folder, 'package.json')
-    if (posix.basename(folder) === 'node_modules') return path
-    const config = readPackageConfig(path)
-    if (config !== undefined || folder === posix.dirname(folder)) return config ?? path
-  }
+  const folder = getParent(toPath(pathOrUrl))
+  const path = folder === '/' ? '/package.json' : `${folder}/package.json`
+  if (getName(folder) === 'node_modules') return path
+  const config = readPackageConfig(path)
+  if (config !== undefined) return config
+  return folder.includes('/') && folder !== '/' ? findPackageScope(folder) : path
 }
 
 function findPackageConfig(pathOrUrl: string): PackageConfig | undefined {

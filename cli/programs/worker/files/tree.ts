@@ -4,7 +4,15 @@ import type { ProgramFileChange, ProgramFileStatus } from '#protocol/program'
 import { assume, emit, files, getInputCount, getWallClockMs, throwUnsupported } from '../kernel.ts'
 import { DEVICES } from './devices.ts'
 import { readOnHost } from './host-disk.ts'
-import { findImageEntry, type ImageEntry, isInPackage, listImageNames, withheldPaths } from './image.ts'
+import {
+  findImageEntry,
+  getName,
+  getParent,
+  type ImageEntry,
+  isInPackage,
+  listImageNames,
+  withheldPaths,
+} from './image.ts'
 import { fail, type PathArgument, toText } from './requests.ts'
 
 export interface Entry extends Omit<ProgramFileStatus, 'kind'>, Omit<ImageEntry, 'kind'> {
@@ -29,6 +37,8 @@ export type Existing = Location & { readonly entry: Entry }
 const IMAGE_MODES = { file: 0o644, directory: 0o755, link: 0o777 }
 /** The simulation keeps all files in memory. */
 const MAX_FILE_MIB = 256
+/** A path that is relative, or has a name that is empty, `.` or `..`. */
+const NEEDS_RESOLVING = /^[^/]|\/\.{0,2}(?:\/|$)/
 
 /** What this process has removed, which hides the image's entry. */
 const removedPaths = new Set<string>()
@@ -53,8 +63,8 @@ function followLink(location: Location): Location {
 
 function lookUp(absolutePath: string): Location {
   if (absolutePath === '/') return { path: '/', entry: findEntry('/', undefined) }
-  const parent = followLink(walk(posix.dirname(absolutePath)))
-  const path = `${parent.path === '/' ? '' : parent.path}/${posix.basename(absolutePath)}`
+  const parent = followLink(walk(getParent(absolutePath)))
+  const path = `${parent.path === '/' ? '' : parent.path}/${getName(absolutePath)}`
   if (parent.entry === undefined) return { path, parent, error: parent.error ?? 'ENOENT' }
   if (parent.entry.kind !== 'directory') return { path, parent, error: 'ENOTDIR' }
   return { path, parent, entry: findEntry(path, parent.entry) }
@@ -72,7 +82,7 @@ export function locateLink(argument: PathArgument): Location {
   cachedInput = getInputCount()
   const path = toText(argument)
   if (path === '') return { path, error: 'ENOENT' }
-  const location = locations.get(path) ?? walk(posix.resolve(path))
+  const location = locations.get(path) ?? walk(NEEDS_RESOLVING.test(path) ? posix.resolve(path) : path)
   if (path.endsWith('/') && location.entry?.kind === 'file') return { path: location.path, error: 'ENOTDIR' }
   return location
 }
@@ -135,7 +145,7 @@ export function changeStored(path: string, change: ProgramFileChange): void {
   if (error !== undefined) fail(error)
   if (change.type === 'remove') removedPaths.add(path)
   // The directories above a stored file stay as they are, and asking for them again would cost a round trip each.
-  const keepsDirectories = change.type !== 'remove' && walk(posix.dirname(path)).entry?.isStored
+  const keepsDirectories = change.type !== 'remove' && walk(getParent(path)).entry?.isStored
   const cachedEntry = locations.get(path)?.entry
   const isFileChange = change.type === 'write' || cachedEntry?.kind === 'file'
   const mayHaveLinks = isInPackage(path)
