@@ -11,12 +11,12 @@ import {
   getContainerAgeMs,
   getCurrentShellState,
 } from './container-context.ts'
-import { appendToLog } from './log.ts'
+import { appendToAccessLog, appendToLog } from './log.ts'
 import { getNetfilterAddress } from './network/container-requests.ts'
 import { FAULT_BODY } from './responses.ts'
 import { connectToShellPort } from './shell/shell.ts'
 import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
-import { formatAccessLine, type LoggedRequest } from './web/access-log.ts'
+import type { LoggedRequest } from './web/access-log.ts'
 import { serveStaticFile, type WebRequest, type WebResponse } from './web/static-files.ts'
 import { formatBindError } from './web/stock-servers.ts'
 
@@ -103,7 +103,7 @@ function logRequest(
   if (request === undefined || request.isProbe) return [{}, []]
   const { httpStatus } = context.faults
   const sent = httpStatus === undefined ? response : { status: httpStatus, body: FAULT_BODY }
-  return appendToLog(context, { at, stream: 'stdout', text: formatAccessLine(webServer, request, sent, at) })
+  return appendToAccessLog(context, { at, server: webServer, request, response: sent })
 }
 
 function connectToProgram(
@@ -159,7 +159,7 @@ function respondByProfile(
   if (health === 'unresponsive') return 'no-response'
   if (health !== 'healthy') return { status: 500, body: undefined, isHealthy: false }
   if (request !== undefined && program.webServer?.port === port)
-    return { ...serveStaticFile(program.webServer, context.shell.files, request), isHealthy: true }
+    return { isHealthy: true, ...serveStaticFile(program.webServer, context.shell.files, request) }
   // An image without a built-in profile has been reported as a whole.
   const hasBuiltInPorts = program.behaviour.serves !== undefined && program.profile.serves === undefined
   return { status, body: undefined, isHealthy: true, isAssumed: hasBuiltInPorts && program.role === undefined }

@@ -35,7 +35,7 @@ import {
 } from '#runtime/contract'
 import { listStartupGaps, listVolumeWriteGaps, recordContainerSimulationGap } from './assumptions.ts'
 import { markContentUnknown, withVolumeFile } from './files.ts'
-import { getContainerLog, rotateLog } from './log.ts'
+import { type AccessLog, getContainerLog, markIncompleteLog, rotateLog } from './log.ts'
 import { pushLogLines } from './log-follow.ts'
 import { syncNetworkClients } from './network/container-requests.ts'
 import type { FailedConnection } from './network/types.ts'
@@ -69,7 +69,6 @@ import {
   signalMainProcess,
   startShell,
 } from './shell/shell.ts'
-import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
 import { resolveUser, toProcessSettings } from './shell/user.ts'
 import { addShellScripts, getProgramImage } from './start/image.ts'
 import { isUsageZero, measureContainerUsage } from './usage.ts'
@@ -116,6 +115,7 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   /** How often `program.webServer` has found its port taken. */
   readonly bindFailures?: number
   readonly log: readonly LogLine[]
+  readonly accessLog?: AccessLog
   /** The stream on which the logging agent follows the log. */
   readonly logStream?: CallId<LogAppended | LogResponse> | undefined
   readonly exit: ContainerExitStatus | undefined
@@ -234,12 +234,6 @@ const scheduleHealthChanges = ({ behaviour }: ContainerContext['program']): Effe
   (behaviour.health ?? []).map(({ afterMs }, i) =>
     setTimer(`health change ${i + 1}`, afterMs, { type: 'health.changed' }),
   )
-
-/** Marks the log of a program that is not run, unless a profile says what it prints. */
-export function markIncompleteLog({ program, shell }: ContainerContext): { readonly isLogIncomplete?: true } {
-  const runsUnknownProgram = program.runs === 'behaviour' || shell.processes.some(isRunningUnsimulatedProgram)
-  return runsUnknownProgram && program.profile.logs === undefined ? { isLogIncomplete: true } : {}
-}
 
 export function createExitStatus(
   context: ContainerContext,

@@ -28,7 +28,6 @@ import {
   createInspectResponse,
   getStopSignal,
   isMainProcessRunning,
-  markIncompleteLog,
   type PendingContainerCaller,
   type ResponseDue,
   refreshContainerMounts,
@@ -41,7 +40,7 @@ import {
 } from './container-context.ts'
 import { createCriError, execInContainer, handleExecTimeout, handleTerminalInput } from './exec.ts'
 import { causesOomKill, isOverMemoryLimit, storeFault, updatePause } from './faults.ts'
-import { getContainerLog } from './log.ts'
+import { getContainerLog, markIncompleteLog } from './log.ts'
 import { type LogDue, pushWholeLog } from './log-follow.ts'
 import { stopKubectlCommands } from './network/container-requests.ts'
 import { readResolverConfig } from './network/resolver.ts'

@@ -57,7 +57,7 @@ export function serveStaticFile(server: FileServer, files: ContainerFileSystem, 
   const isRead = method === 'GET' || method === 'HEAD'
   if (kind !== 'busybox' && !isRead && method !== 'POST') return createErrorResponse(server, 405)
 
-  const location = resolveAbsolutePath(`./${path}`, root)
+  const location = path === '/' ? root : resolveAbsolutePath(`./${path}`, root)
   const isDirectory = getFileEntry(files, location)?.kind === 'directory'
   const wantsIndex = /(?:^|\/)\.{0,2}$/.test(path)
   if (isDirectory && !wantsIndex) {
@@ -133,7 +133,10 @@ const CONTENT_TYPES: ReadonlyMap<string, string> = new Map([
 
 function createHeaders({ kind, signature }: FileServer, extension: string): Record<string, string> {
   const type = extension === 'json' && kind !== 'busybox' ? 'application/json' : CONTENT_TYPES.get(extension)
-  return { ...(signature && { server: signature }), ...(type && { 'content-type': type }) }
+  const headers: Record<string, string> = {}
+  if (signature !== undefined) headers['server'] = signature
+  if (type !== undefined) headers['content-type'] = type
+  return headers
 }
 
 function createRedirect(server: FileServer, { authority }: WebRequest, target: string): WebResponse {

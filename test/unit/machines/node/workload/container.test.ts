@@ -399,6 +399,14 @@ describe('stock nginx', () => {
     expect(reply?.event).toMatchObject({ rootRevision: 1 })
     expect(changed.on({ type: 'container.wait', rootRevision: 1 }, fromKubelet).effects).toEqual([])
   })
+  test('keeps the last 1,000 requests in its log, and streams each to a follower', () => {
+    const delivery = { ...fromKubelet, at: at + 100 }
+    let actor = startNginx().on({ type: 'log.follow' }, delivery)
+    for (let i = 0; i < 1_051; i++) actor = actor.on({ type: 'http.request', port: 80, path: `/${i}` }, delivery)
+    expect(JSON.stringify(actor.effects)).toContain('GET /1050 ')
+    const paths = actor.on(stop(0)).context.exit?.log.map(({ text }) => text.split(' ')[6])
+    expect(paths).toEqual(Array.from({ length: 1_000 }, (_, i) => `/${i + 51}`))
+  })
   test('exits when it has found its port taken five times', () => {
     let actor = startNginx()
     for (let attempt = 0; attempt < 5; attempt++) {
