@@ -323,6 +323,7 @@ export function toMountedVolume({
   files,
   modes,
   source,
+  isSourceUnknown,
   fsGroup = 0,
 }: ContainerConfig['mounts'][number]): MountedVolume {
   const entries = Object.entries(files ?? {}).map(([path, content]) => {
@@ -335,7 +336,7 @@ export function toMountedVolume({
     subPath: subPath === undefined || subPath === '' ? '' : `/${subPath}`,
     readOnly: readonly,
     ...(files !== undefined && { ownerGroup: fsGroup }),
-    ...(source !== undefined && !source.isNew && { mayHaveEarlierFiles: true }),
+    ...((isSourceUnknown || (source !== undefined && !source.isNew)) && { mayHaveEarlierFiles: true }),
     files: SortedMap.of(entries),
   }
 }

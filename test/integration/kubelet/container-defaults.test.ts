@@ -83,7 +83,7 @@ test.each([
     'unknown-image image-file',
   ],
   ['a file that nothing writes', pod(`image: nginx, ${execProbe('cat /tmp/ok')}`), 'unready', ''],
-  ['a deleted file', once(sh('app', 'rm /app/x; cat /app/x')), 'exit 1', 'image-file'],
+  ['a deleted file', once(sh('app', 'rm /app/x; cat /app/x')), 'exit 1', 'tool-variant image-file'],
   ['image files', once(sh('app', 'cat /app/x && echo > /app/y')), 'exit 0', 'image-file'],
   ['a failure after reading an image file', once(sh('app', 'cat /app/x; exit 3')), 'exit 3', 'image-file'],
   [

@@ -98,6 +98,13 @@ test.each<[string, PodOptions, boolean]>([
   expect([cluster.pod('a').ready, listGaps(cluster)]).toEqual([isReady, []])
 })
 
+test.each(['nodes,pods', 'nodes,pods,pvc,pv'])('a volume in a dump of %s may have files', (types) => {
+  const original = deploy({ container: `${mount(ROOT)}, ${probe('/')}`, volume: CLAIM })
+  const restored = createCluster({ objects: JSON.parse(original.kubectl(`get ${types} -o json`)).items })
+  restored.run('70s')
+  expect([original.pod('a').ready, restored.pod('a').ready]).toEqual([false, true])
+})
+
 test('a response to HEAD has no body', () => {
   expect(deploy({}).request('http://localhost', { from: 'pod/a', method: 'HEAD' })).toMatchObject({
     status: 200,

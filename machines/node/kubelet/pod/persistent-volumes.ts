@@ -37,6 +37,8 @@ export function withVolumeSources({ pod, mountedVolumes }: Context, config: Cont
   const mounts = config.mounts.map((mount) => {
     const hostPath = pod.spec.volumes?.find(({ name }) => name === mount.volume)?.hostPath
     const source = hostPath ? toHostPathSource(hostPath.path) : getOwnProperty(mountedVolumes, mount.volume)
+    if (source === undefined && Object.hasOwn(mountedVolumes ?? {}, mount.volume))
+      return { ...mount, isSourceUnknown: true }
     return source === undefined ? mount : { ...mount, source, readonly: mount.readonly || source.readOnly === true }
   })
   return { ...config, mounts }

@@ -2,7 +2,7 @@
 
 import { matchesNodeSelectorTerms } from '#api/selectors/selector'
 import { getUniqueVolumeName } from '#api/storage/attachment'
-import { PROVISIONED_BY_ANNOTATION } from '#api/storage/binding'
+import { PROVISIONED_BY_ANNOTATION, RESTORED_ANNOTATION } from '#api/storage/binding'
 import { checkEphemeralClaimOwner } from '#api/storage/pod-claims'
 import type { VolumeSource } from '#protocol/cri/containers'
 import type { core, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '#protocol/objects'
@@ -42,7 +42,8 @@ export function getVolumeSource(
   // Recycling empties a volume, so each claim has data of its own.
   const suffix = persistentVolumeReclaimPolicy === 'Recycle' ? `#${claimRef?.uid}` : ''
   const capacity = persistentVolume?.spec?.capacity?.['storage']
-  const isNew = persistentVolume?.metadata.annotations?.[PROVISIONED_BY_ANNOTATION] === undefined ? undefined : true
+  const annotations = persistentVolume?.metadata.annotations ?? {}
+  const isNew = (PROVISIONED_BY_ANNOTATION in annotations && !(RESTORED_ANNOTATION in annotations)) || undefined
   const directory = hostPath ?? local
   if (directory !== undefined) return { ...toHostPathSource(directory.path + suffix), readOnly, capacity, isNew }
   const id = nfs

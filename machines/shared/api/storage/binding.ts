@@ -11,6 +11,8 @@ export const BIND_COMPLETED_ANNOTATION = 'pv.kubernetes.io/bind-completed'
 /** Marks a binding made by a controller rather than the user, so the controller may undo it. */
 export const BOUND_BY_CONTROLLER_ANNOTATION = 'pv.kubernetes.io/bound-by-controller'
 export const PROVISIONED_BY_ANNOTATION = 'pv.kubernetes.io/provisioned-by'
+/** Marks a PersistentVolume from a dump, which has the object but not the files. */
+export const RESTORED_ANNOTATION = 'orrery.dev/restored'
 /** Names the provisioner that should create a volume for the PVC. */
 export const STORAGE_PROVISIONER_ANNOTATION = 'volume.kubernetes.io/storage-provisioner'
 /** Names the node for which the scheduler wants the volume provisioned. */

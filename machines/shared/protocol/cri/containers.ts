@@ -74,6 +74,8 @@ export interface Mount {
   readonly modes?: Readonly<Record<string, number>>
   /** The pod's `fsGroup`, which becomes the group of the volume's files. */
   readonly fsGroup?: number
+  /** Set for a claim of a pod that was restored from a dump without its storage objects. */
+  readonly isSourceUnknown?: boolean
 }
 
 /** Storage that outlives a pod. */

@@ -12,6 +12,7 @@ import { applyDefaults } from '#api/defaults/defaults'
 import { withCustomResources } from '#api/schema/custom-resource'
 import { decodeObject } from '#api/schema/decoding'
 import { type ApiProfile, findResourceByKind, type ResourceInfo } from '#api/schema/schema'
+import { RESTORED_ANNOTATION } from '#api/storage/binding'
 import { getKindReleaseHint } from '#api/versions/other-releases'
 import type { KubernetesVersion } from '#api/versions/releases'
 import { formatRfc3339, parseTime } from '#base/time/time'
@@ -186,11 +187,15 @@ function deriveUid({ kind, metadata }: ApiObject): string {
   return `${a}-${b.slice(0, 4)}-4${b.slice(5)}-a${c.slice(1, 4)}-${c.slice(4)}${d}`
 }
 
-/** Defaults a Pod's phase to Pending, and clears a Node's pod CIDRs so that they are allocated again. */
+/** Defaults a Pod's phase to Pending, marks a volume, and clears a Node's pod CIDRs so that they are allocated again. */
 function withInitialState(object: ApiObject): ApiObject {
   if (object.kind === 'Pod') {
     const pod = object as Pod
     return { ...pod, status: { phase: 'Pending', ...pod.status } } as ApiObject
+  }
+  if (object.kind === 'PersistentVolume') {
+    const annotations = { ...object.metadata.annotations, [RESTORED_ANNOTATION]: 'true' }
+    return { ...object, metadata: { ...object.metadata, annotations } }
   }
   if (object.kind !== 'Node') return object
   const node = object as Node
