@@ -4,6 +4,7 @@ import { deepEqual } from '#base/collections/equality'
 import { formatDuration } from '#base/time/duration'
 import type { ProbeRequest, ProbeResponse } from '#protocol/cri'
 import { corednsActor } from '#protocol/dns'
+import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
 import type { HttpRequest, HttpResponse } from '#protocol/network'
 import {
   addPacketHop,
@@ -11,7 +12,9 @@ import {
   offerPacketToNextListener,
   type Packet,
   type PacketOutcome,
+  type PacketPayload,
   replyToPacket,
+  toHttpHeaders,
 } from '#protocol/packet'
 import {
   type ActionResult,

@@ -100,7 +100,9 @@ test.each<[string, PodOptions, boolean]>([
 
 test.each(['nodes,pods', 'nodes,pods,pvc,pv'])('a volume in a dump of %s may have files', (types) => {
   const original = deploy({ container: `${mount(ROOT)}, ${probe('/')}`, volume: CLAIM })
-  const restored = createCluster({ objects: JSON.parse(original.kubectl(`get ${types} -o json`)).items })
+  // The containers of a restored pod start again.
+  const dump = original.kubectl(`get ${types} -o json`).replace('"Never"', '"Always"')
+  const restored = createCluster({ objects: JSON.parse(dump).items })
   restored.run('70s')
   expect([original.pod('a').ready, restored.pod('a').ready]).toEqual([false, true])
 })
