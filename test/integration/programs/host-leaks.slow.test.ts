@@ -13,7 +13,11 @@ import { DrivenProgram, loadSource } from '#test/support/program-instance'
 import { IS_SOAK } from '#test/support/soak'
 
 const PROBES = join(import.meta.dirname, 'fixtures/leaks')
-const START_MS = Date.UTC(2025, 0, 1)
+/** Node's own support for TypeScript starts much faster. */
+const TYPESCRIPT_RUNNER = Reflect.get(process.features, 'typescript')
+  ? []
+  : [createRequire(import.meta.url).resolve('tsx/cli')]
+const START_MS = Date.UTC(2026, 0, 1)
 const HOSTS = [
   { TZ: 'UTC', LC_ALL: 'C' },
   { TZ: 'Asia/Tokyo', LC_ALL: 'sv_SE.UTF-8' },
@@ -25,7 +29,7 @@ async function runOnHost(env: object | undefined): Promise<unknown> {
   const cwd = mkdtempSync(join(tmpdir(), 'orrery-leaks-'))
   try {
     cpSync(PROBES, cwd, { recursive: true })
-    const args = [createRequire(import.meta.url).resolve('tsx/cli'), join(import.meta.dirname, 'print-run.ts')]
+    const args = [...TYPESCRIPT_RUNNER, join(import.meta.dirname, 'print-run.ts')]
     const options = { cwd, env: { ...process.env, ...env }, timeout: 280_000 }
     return JSON.parse((await promisify(execFile)(process.execPath, args, options)).stdout)
   } finally {
@@ -44,10 +48,10 @@ test.for([
   [
     {},
     [
-      'Wed Jan 01 2025 00:01:00 GMT+0000 (Coordinated Universal Time)',
+      'Thu Jan 01 2026 00:01:00 GMT+0000 (Coordinated Universal Time)',
       START_MS,
       '00:01:00',
-      '2025',
+      '2026',
       '1,234.5',
       '1,234',
       '0.5',
@@ -57,10 +61,10 @@ test.for([
   [
     { TZ: 'Europe/Berlin', LANG: 'de_DE.UTF-8' },
     [
-      'Wed Jan 01 2025 01:01:00 GMT+0100 (Mitteleuropäische Normalzeit)',
+      'Thu Jan 01 2026 01:01:00 GMT+0100 (Mitteleuropäische Normalzeit)',
       START_MS - 3_600_000,
       '01:01:00',
-      '2025',
+      '2026',
       '1.234,5',
       '1.234',
       '0,5',
@@ -81,7 +85,7 @@ test.for([
     builtIns,
     context: builtIns,
     machine: ['app', 'root', 1, `${cluster.pod('app').object?.status?.podIP}/24`],
-    header: 'Wed, 01 Jan 2025 00:01:00 GMT',
+    header: 'Thu, 01 Jan 2026 00:01:00 GMT',
     garbage: [[], {}, expect.any(String)],
     delay: [5, 20],
   })

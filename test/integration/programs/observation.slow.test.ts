@@ -137,7 +137,7 @@ describe('a verdict', () => {
       }),
     )
 
-  test.each(['prisma, migrate', 'timeout, 5s, node, a.js'])(
+  test.each(['prisma, migrate', 'pm2-runtime, a.js'])(
     'is inconclusive if %s runs in place of the program',
     (command) => {
       const reason = `a.js never started, .* Pod/default/a-.* with the command "${command.replaceAll(',', '')}"`
