@@ -119,6 +119,8 @@ export interface SignalForwarding {
   readonly to: 'child' | 'group'
   /** By default, every signal that can be caught is passed on. */
   readonly only?: readonly SignalName[]
+  /** If set, the process then exits with this code, and does not wait for its child. */
+  readonly exitCode?: number
 }
 
 /** A package manager that runs scripts of `package.json`, one after the other. */

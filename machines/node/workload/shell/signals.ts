@@ -23,9 +23,8 @@ export function deliverSignal(run: ShellRunContext, pid: number, name: SignalNam
   const { blocked } = process
   // Go's runtime handles SIGTERM, so kubectl exits even as PID 1.
   const endsKubectl = name === 'TERM' && blocked?.on === 'network' && blocked.request.kubectl && isLastCommand(process)
-  const recipients = listForwardingRecipients(run, process, name)
+  if (canBeCaught && forwardSignal(run, process, name)) return true
   if (canBeCaught && blocked?.on === 'node') process.blocked = { ...blocked, signals: [...blocked.signals, name] }
-  else if (canBeCaught && recipients.length > 0) for (const each of recipients) deliverSignal(run, each, name, pid)
   else if (trap !== undefined) {
     if (trap !== '') queueTrap(process, name)
   } else if (canBeCaught && process.dialect === 'bash' && process.traps['EXIT']) {
@@ -40,14 +39,21 @@ export function deliverSignal(run: ShellRunContext, pid: number, name: SignalNam
   return true
 }
 
-function listForwardingRecipients(run: ShellRunContext, { blocked }: ShellProcess, name: SignalName): number[] {
-  if (blocked?.on !== 'child' || blocked.forwards === undefined) return []
-  const { to, only } = blocked.forwards
-  if (only?.includes(name) === false) return []
-  const pids = [blocked.pid]
-  if (to === 'child') return pids
-  for (const pid of pids) pids.push(...run.processes.filter(({ parent }) => parent === pid).map((child) => child.pid))
-  return pids
+/** Returns false if the process does not pass this signal on. */
+function forwardSignal(run: ShellRunContext, process: Mutable<ShellProcess>, name: SignalName): boolean {
+  const { blocked } = process
+  if (blocked?.on !== 'child' || blocked.forwards === undefined) return false
+  const { to, only, exitCode } = blocked.forwards
+  if (only?.includes(name) === false) return false
+  const recipients = to === 'group' ? listProcessTree(run, blocked.pid) : [blocked.pid]
+  for (const pid of recipients) deliverSignal(run, pid, name, process.pid)
+  if (exitCode !== undefined) exitProcess(run, process, exitCode)
+  return true
+}
+
+function listProcessTree(run: ShellRunContext, pid: number): number[] {
+  const children = run.processes.filter(({ parent }) => parent === pid)
+  return [pid, ...children.flatMap((child) => listProcessTree(run, child.pid))]
 }
 
 /** A shell runs a trap only after the foreground command finishes, but the signal interrupts `wait`. */

@@ -30,7 +30,8 @@ export function parseRunScript(
   const options: string[] = []
   const operands: string[] = []
   let hasRunVerb = false
-  for (let word = words.shift(); word !== undefined && word !== '--'; word = words.shift()) {
+  for (let word = words.shift(); word !== undefined; word = words.shift()) {
+    if (word === '--' && tool !== 'pnpm') break
     // Only npm takes options after the script's name for its own.
     if (word.startsWith('-') && (tool === 'npm' || operands.length === 0)) options.push(word)
     else if (!hasRunVerb && operands.length === 0 && /^run(?:-script)?$/.test(word)) hasRunVerb = true

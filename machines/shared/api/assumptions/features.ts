@@ -240,7 +240,7 @@ export const SIMULATION_GAPS = {
     category: 'assumed',
     assumed:
       "Whether SIGTERM reaches a program under `npm start` or `sh -c` depends on the image's shell: Debian's dash keeps it from the program, and Alpine's ash does not.",
-    override: 'Start the program with `node` itself, or write `exec node …` in the script.',
+    override: 'Start the program with `node` itself, or with `exec node …` in a script of npm or the shell.',
   },
   dockerfile: {
     category: 'assumed',

@@ -1,4 +1,4 @@
-/** `npm run`, after `@npmcli/run-script`. Yarn and pnpm are assumed to do the same. */
+/** `npm run`, after `@npmcli/run-script`. Yarn and pnpm are assumed to differ only where this file says so. */
 import { joinShellWords } from '#base/encoding/shell-words'
 import type { ImageWithEntry } from '../../start/image.ts'
 import { isStartScript, listScriptsToRun, type RunScriptCommand } from '../../start/package-scripts.ts'
@@ -11,6 +11,7 @@ import {
   type ShellProcess,
   type ShellRunContext,
   SIGNAL_NUMBERS,
+  type SignalForwarding,
   startChildCommand,
   writeToShellOutputSink,
 } from '../process.ts'
@@ -18,6 +19,9 @@ import { DEFAULT_PATH } from '../variables.ts'
 import { type ShellCommandInvocation, type ShellCommandOutcome } from './command.ts'
 
 const FORWARDED_SIGNALS = ['INT', 'TERM'] as const
+const NPM_FORWARDING: SignalForwarding = { to: 'child', only: FORWARDED_SIGNALS }
+/** Yarn 1, which the Node.js images have, gives a script no time to shut down. */
+const YARN_FORWARDING: SignalForwarding = { to: 'child', only: ['TERM'], exitCode: 1 }
 /** If a signal ends a script, npm sends the same signal to itself, and fails if it is still alive after this time. */
 const SIGNAL_TIMEOUT_MS = 500
 
@@ -40,8 +44,9 @@ export function runPackageScripts(
   }
   const shell = isBusyBoxImage(run.image) ? 'ash' : 'dash'
   const isSignalCertain = tool === 'npm' && /\bexec\s/.test(scripts[name] ?? '')
+  const onSignal = tool === 'yarn' ? 'exits at once on SIGTERM, as Yarn 1 does' : `passes signals to ${shell}`
   if (!process.isExec && !isSignalCertain)
-    recordShellSimulationGap(run, 'program-shell', `${argv.join(' ')} passes signals to ${shell}`)
+    recordShellSimulationGap(run, 'program-shell', `${argv.join(' ')} ${onSignal}`)
   const isSilent = options.some((option) => /^-s$|silent$/.test(option))
   process.variables = {
     ...process.variables,
@@ -79,5 +84,5 @@ export function stepPackageScripts(
   process.variables = { ...process.variables, npm_lifecycle_event: script.name }
   pushShellStackFrames(process, { ...frame, running: script.name, remaining })
   const child = startChildCommand(run, process, [frame.shell, '-c', script.text])
-  process.blocked = { ...child, forwards: { to: 'child', only: FORWARDED_SIGNALS } }
+  process.blocked = { ...child, forwards: frame.tool === 'yarn' ? YARN_FORWARDING : NPM_FORWARDING }
 }
