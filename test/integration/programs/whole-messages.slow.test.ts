@@ -65,6 +65,15 @@ test('a server closes an idle connection after six seconds', () => {
   expect(server.run(1).listEffects('socket.close')).toHaveLength(1)
 })
 
+test('a server checks its timeouts every 30 s from its start, and has no timer without a connection', () => {
+  const server = run('serve')
+  expect(server.listEffects('wake').at(-1)?.atMs).toBeUndefined()
+  server.send({ type: 'socket.accepted', socket: -1, ...ENDPOINTS })
+  expect(server.run(78_999).listEffects('socket.close')).toHaveLength(0)
+  expect(server.run(1).listEffects('socket.close')).toHaveLength(1)
+  expect(server.listEffects('wake').filter(({ atMs = 0 }) => atMs > server.nowMs)).toEqual([])
+})
+
 test.for([
   ['serve', false],
   ['serveLocally', true],

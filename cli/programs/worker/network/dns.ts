@@ -86,7 +86,7 @@ function getServers(): [ip: string, port: number][] {
 export function installDns(): void {
   const binding = getBinding<{ ChannelWrap: { prototype: object } }>('cares_wrap')
   // A real channel would read the host's configuration as it is created.
-  class ChannelWrap {}
+  function ChannelWrap(): void {}
   for (const method of Object.keys(binding.ChannelWrap.prototype))
     Reflect.set(ChannelWrap.prototype, method, createQueryMethod(method))
   replace(ChannelWrap.prototype, {

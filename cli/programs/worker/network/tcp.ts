@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net'
 import type { KeepAlive, ProgramInput, SocketEndpoints, SocketId, SocketMessage } from '#protocol/program'
 import { getBinding, getErrno, replace } from '../internals.ts'
 import { bindContext, emit, onInput, queueClose, referencedHandles, start, throwUnsupported } from '../kernel.ts'
+import { ConnectionChecks } from './connection-checks.ts'
 import { HttpClientTransport, HttpServerTransport } from './http-transport.ts'
 import { StreamHandle } from './stream-handle.ts'
 import { type Receiver, Transport } from './transport.ts'
@@ -47,6 +48,7 @@ export class TcpHandle extends StreamHandle {
   /** The name or address to which the program has connected. */
   #host = ''
   #onConnect: ((status: number) => void) | undefined
+  #onClose: (() => void) | undefined
   #keepAlive = DEFAULT_KEEP_ALIVE
   #sendsProbes = false
   #isListening = false
@@ -122,8 +124,12 @@ export class TcpHandle extends StreamHandle {
   listen(): number {
     const { address, port } = this.#local
     if (listeners.has(port)) return getErrno('EADDRINUSE')
+    const checks = new ConnectionChecks(this.socket)
+    this.#onClose = () => checks.stop()
     const accept = (opening: Opening): void => {
       const client = new TcpHandle()
+      checks.addConnection()
+      client.#onClose = () => checks.removeConnection()
       // A server on `::` sees IPv4 addresses in their mapped form.
       client.establish(opening, address === '::' ? '::ffff:' : '')
       this.onconnection(0, client)
@@ -217,6 +223,7 @@ export class TcpHandle extends StreamHandle {
   close(callback?: () => void): void {
     if (this.isClosed) return
     this.isClosed = true
+    this.#onClose?.()
     if (this.#isListening) {
       this.#isListening = false
       listeners.delete(this.#local.port)

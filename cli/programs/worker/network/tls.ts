@@ -4,7 +4,7 @@
  */
 import type { NetConnectOpts, Socket } from 'node:net'
 import type { ConnectionOptions, Server } from 'node:tls'
-import { getBinding, getErrno, replace, requireBuiltin } from '../internals.ts'
+import { getBinding, getErrno, replace, requireBuiltin, whenLoaded } from '../internals.ts'
 import { assume, bindContext, throwUnsupported } from '../kernel.ts'
 import type { TcpHandle } from './tcp.ts'
 import type { Hello, Transport } from './transport.ts'
@@ -15,11 +15,6 @@ type Protocols = ConnectionOptions['ALPNProtocols']
 interface TlsServer extends Server {
   readonly ALPNProtocols?: Protocols
   readonly ALPNCallback?: (hello: Hello) => string | undefined
-}
-interface BuiltinModule {
-  readonly loaded: boolean
-  readonly loading: boolean
-  compileForInternalLoader(): Tls
 }
 
 const CIPHER = 'TLS_AES_256_GCM_SHA384'
@@ -138,17 +133,5 @@ function replaceTls(tls: Tls): void {
 
 export function installTls(): void {
   replace(getBinding('tls_wrap'), { wrap: () => throwUnsupported('a real TLS handshake') })
-  // Many programs never need `node:tls`, so it is changed only when Node's loader of built-in modules compiles it.
-  // The loader itself is hidden, but each of its modules leads to it.
-  const helpers = requireBuiltin<{ loadBuiltinModule(id: string): object }>('internal/modules/helpers')
-  const module: BuiltinModule = Reflect.get(helpers.loadBuiltinModule('async_hooks').constructor, 'map').get('tls')
-  const compile = module.compileForInternalLoader.bind(module)
-  replace(module, {
-    compileForInternalLoader() {
-      const isFirstCall = !module.loaded && !module.loading
-      const tls = compile()
-      if (isFirstCall) replaceTls(tls)
-      return tls
-    },
-  })
+  whenLoaded('tls', replaceTls)
 }

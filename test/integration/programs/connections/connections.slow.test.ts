@@ -107,8 +107,6 @@ describe('a dead peer', () => {
 describe('a watch', () => {
   test('ends after timeoutSeconds, or after 30 to 60 minutes, while idle time is skipped', () => {
     const { cluster, run } = startClient('watches')
-    // The timers of the other program would keep the cluster busy.
-    cluster.kubectl('delete pod server --wait=false')
     expect(run('595s')).toEqual([])
     expect(cluster.system.idle.skippedMs).toBeGreaterThan(base.system.idle.skippedMs)
     expect(run('5s')).toEqual(['probing end'])
