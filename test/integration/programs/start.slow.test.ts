@@ -7,8 +7,10 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
 import { type Cluster, createCluster } from '#machines/index'
+import { checkManifests } from '#machines/testing'
 import { PROGRAM_START_TOPIC } from '#node/workload/node-process/observation'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { service, web } from '../manifest-check/fixtures.ts'
 
 const scripts = {
   start: 'node src/server.js',
@@ -23,6 +25,7 @@ const scripts = {
   'start:nest': 'prisma migrate && cross-env MODE=cross nest start',
   'start:piped': 'nest start | cat',
   serve: 'nest start',
+  slow: 'node slow.js',
 }
 const FILES = {
   'package.json': JSON.stringify({ name: 'shop', version: '1.2.3', main: 'out/server.js', scripts }),
@@ -38,6 +41,10 @@ const FILES = {
   'dist/admin/server.js': "console.log('admin')",
   'tool.js': "console.log('tool', process.argv.slice(2).join())",
   'test/fail.js': 'process.exit(4)',
+  'expires.js': 'process.exit(Date.now() > Number(process.argv[2]) ? 1 : 0)',
+  'slow.js': `
+    const server = require('node:http').createServer((_, response) => setTimeout(() => response.end(), 4_000)).listen(80)
+    process.on('SIGTERM', () => setTimeout(() => server.close(), 2_000))`,
   'bin/www': "#!/usr/bin/env node\nconsole.log('www')",
   'a.js': "console.log('a')",
   'b.js': "console.log('b')",
@@ -118,8 +125,8 @@ describe('commands', () => {
     ['npm -s run start:prod', 'server', 'program-entry,program-shell'],
     ['npm -s run start:piped', 'server', 'program-entry,program-shell'],
     ['npm -s run start:nest', 'server cross /app/src', 'program-entry,program-shell,unknown-program'],
-    ['npm -s run serve', '', 'program-shell,unknown-program'],
-    ['npm start --workspace=api', '', 'unknown-program'],
+    ['npm -s run serve', '', 'program-log,program-shell,unknown-program'],
+    ['npm start --workspace=api', '', 'program-log,unknown-program'],
   ])('%s logs %j', (command, log, assumptions) => {
     const cluster = startPod({ command: command.split(' ') })
     expect([cluster.logs('app').trim(), listAssumptions(cluster)]).toEqual([log, assumptions])
@@ -139,6 +146,17 @@ describe('commands', () => {
     const guessed = startPod({ readinessProbe: { exec: { command: ['node', 'missing.js'] } } })
     expect(listAssumptions(guessed)).toBe('unknown-program')
   })
+})
+
+test('a probe that runs a file is not skipped as idle time', () => {
+  const [startedAt] = base.get('nodes').map(({ metadata }) => Date.parse(String(metadata.creationTimestamp)))
+  const command = ['node', 'expires.js', String(Number(startedAt) + 3_000_000)]
+  const cluster = startPod({
+    command: ['sleep', 'infinity'],
+    livenessProbe: { exec: { command }, periodSeconds: 300, failureThreshold: 1 },
+  })
+  cluster.run('1h')
+  expect(cluster.pod('app').object?.status?.phase).toBe('Failed')
 })
 
 describe('stopping', () => {
@@ -170,6 +188,21 @@ test.each([
   [{ command: ['sh', '-c', 'node a.js'] }, 'program-shell', 'sh is ash'],
 ])('%j is reported as %s', (container, feature, detail) => {
   expect(startPod(container).assumptions).toMatchObject([{ feature, detail: expect.stringContaining(detail) }])
+})
+
+test('the check only warns of the requests that npm cuts off, and names the shell', async () => {
+  const images = [{ image: 'slow', program: await loadProgram(join(folder, 'slow.js')) }]
+  const app = web({}, {}, { image: 'slow', command: ['npm', 'run', 'slow'], lifecycle: undefined })
+  const cluster = { nodes: 1, zones: 1, images }
+  const { findings } = checkManifests([app, service()], {
+    cluster,
+    experiments: ['rollout'],
+    verify: false,
+    timeout: '30s',
+  })
+  expect(findings).toMatchObject([
+    { cause: 'dropped-requests', severity: 'warning', assumption: expect.stringContaining('passes signals to dash') },
+  ])
 })
 
 test('a Dockerfile that is named must exist', async () => {

@@ -72,6 +72,7 @@ interface PodChange {
   readonly atMs: number
   readonly text: string
   readonly isStart?: boolean
+  readonly isDeletion?: boolean
 }
 /** Formats the first few changes as evidence. */
 export const formatChanges = (changes: readonly PodChange[], limit = 4): string[] =>
@@ -281,8 +282,14 @@ export class Monitor {
   ): FailedRequests {
     const directFailure = directFailures.findLast(({ startMs }) => startMs - ENDPOINT_LAG_MS <= outage.startMs)
     const backends = this.histories.filter(({ workload }) => request.backends.includes(workload.id))
-    const last = backends
-      .flatMap(({ workload, log }) => log.map((change) => ({ workload, change })))
+    const changes = backends.flatMap(({ workload, log }) => log.map((change) => ({ workload, change })))
+    // An outage starts when its first request is sent, which may be long before a deletion cuts that request off.
+    const deadlineMs = outage.startMs + Number(request.options.timeout)
+    const deletion = changes.find(
+      ({ change }) => change.isDeletion && change.atMs > outage.startMs && change.atMs <= deadlineMs,
+    )
+    if (outage.error === 'reset' && deletion !== undefined) return { ...outage, ...deletion }
+    const last = changes
       .filter(({ change }) => change.atMs <= outage.startMs + ENDPOINT_LAG_MS)
       .sort((a, b) => a.change.atMs - b.change.atMs)
       .at(-1)
@@ -316,7 +323,12 @@ export class Monitor {
     if (serves === wasServing) return
     const isLeaving = isDeleted || isTerminating(pod)
     const verb = serves ? 'became ready' : isLeaving ? 'was deleted' : 'became unready'
-    const change = { atMs: cluster.now, text: `Pod ${name} on ${pod.spec.nodeName} ${verb}`, isStart: serves }
+    const change = {
+      atMs: cluster.now,
+      text: `Pod ${name} on ${pod.spec.nodeName} ${verb}`,
+      isStart: serves,
+      isDeletion: isLeaving,
+    }
     history.log.push(change)
     this.sample([history], { kind: getLossKind(pod, isLeaving), pod })
     if (this.sendsDirectRequests && (serves || isLeaving)) this.sendDirectRequests(history.workload, pod, change)

@@ -68,12 +68,11 @@ export function serveRedis() {
   return listen(
     createServer((socket) => {
       socket.on('data', (data) => {
-        for (const [, word] of String(data).matchAll(/\*\d+\r\n\$\d+\r\n(\w+)/g)) {
-          const name = word.toUpperCase()
-          if (name === 'INCR' && increments++ === 0) socket.end()
-          else if (name === 'QUIT') socket.end('+OK\r\n')
-          else socket.write(`${replies[name] ?? '+OK'}\r\n`)
-        }
+        const names = [...String(data).matchAll(/\*\d+\r\n\$\d+\r\n(\w+)/g)].map(([, word]) => word.toUpperCase())
+        const isLost = names.includes('INCR') && increments++ === 0
+        // Redis answers a pipeline in one write. TCP may or may not join separate writes.
+        if (!isLost) socket.write(names.map((name) => `${replies[name] ?? '+OK'}\r\n`).join(''))
+        if (isLost || names.includes('QUIT')) socket.end()
       })
     }),
   )
