@@ -51,6 +51,8 @@ const runTicks: () => void = Reflect.get(process, '_tickCallback')
 const { processImmediate, processTimers } = getTimerCallbacks(runTicks)
 
 let wakeAtMs: number | undefined
+/** The time on the loop's clock, in whole milliseconds, from which a new timer counts. */
+let timerStartMs = LOOP_START_MS
 let turnCount = 0
 let batchMs = 0
 let isTurning = false
@@ -58,9 +60,8 @@ let hasAddon = false
 let hasLibuvDrained = false
 
 export function installEventLoop(): void {
-  // Rounding up keeps a timer from firing early.
   replace(timers, {
-    getLibuvNow: () => Math.ceil(getUptimeMs()) + LOOP_START_MS,
+    getLibuvNow: () => timerStartMs,
     scheduleTimer() {},
     toggleTimerRef() {},
   })
@@ -148,7 +149,10 @@ function passTime(busyMs: number): void {
   const input = waitForInput()
   wakeAtMs = input.type === 'timer' ? undefined : atMs
   queues.io.push(() => dispatchInput(input))
-  const runTimers = () => processTimers(Math.floor(getUptimeMs()) + LOOP_START_MS)
+  const loopMs = getUptimeMs() + LOOP_START_MS
+  // Rounding up keeps a timer from firing early. But a wake may be a microsecond late, and intervals must not drift.
+  timerStartMs = input.type === 'timer' ? Math.floor(loopMs) : Math.ceil(loopMs)
+  const runTimers = () => processTimers(Math.floor(loopMs))
   let isDone = false
   while (!isDone) isDone = runCallback(runTimers)
 }

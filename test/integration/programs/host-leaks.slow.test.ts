@@ -100,6 +100,12 @@ test('a timer that starts between two milliseconds does not fire early', async (
   expect(program.run().log).toEqual(['60011'])
 })
 
+test('an interval does not drift if its wake is a microsecond late', async () => {
+  const program = new DrivenProgram(await loadSource('setInterval(() => {}, 10)')).start()
+  program.nowMs = 10.001
+  expect(program.send({ type: 'timer' })).toEqual([{ type: 'wake', atMs: 20 }])
+})
+
 test('what would reach another thread or process is not simulated, even if the program catches the error', async () => {
   const calls = {
     'Atomics.wait': 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1)',
