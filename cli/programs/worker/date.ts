@@ -2,6 +2,7 @@
  * `Date` and `Temporal` with the node's clock and the pod's time zone. V8 knows only the host's zone, so the local
  * methods use those for UTC on a shifted time, which is called a local time here.
  */
+import { types } from 'node:util'
 import { now } from './clock.ts'
 import { type Method, replace } from './internals.ts'
 import { DateTimeFormat, DEFAULT_LOCALE, getTimeZone, locale, patchLocaleMethods } from './locale.ts'
@@ -71,7 +72,7 @@ function toTime(args: unknown[]): unknown {
   if (args.length === 0) return now()
   if (args.length > 1) return fromLocal(Reflect.apply(UTC, undefined, args))
   const [value] = args
-  const isText = typeof value === 'string' || value instanceof String || Array.isArray(value)
+  const isText = typeof value === 'string' || types.isStringObject(value) || Array.isArray(value)
   return isText ? parse(value) : value
 }
 

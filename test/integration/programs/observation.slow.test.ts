@@ -207,7 +207,7 @@ describe('a verdict', () => {
     expect((await judgeModel(() => {})).inconclusive).toMatchObject([{ property: 'program for api' }])
   })
   test('is not reached with a program whose code is not loaded', () => {
-    const images = [{ image: 'a', program: { name: 'b.js', hash: 'b' } }]
+    const images = [{ image: 'a', program: { name: 'b.js', hash: 'b', nodeVersion: process.version } }]
     expect(() => createCluster({ images })).toThrow('the program b.js (hash b) is not loaded')
   })
 })

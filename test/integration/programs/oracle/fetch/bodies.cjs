@@ -14,7 +14,13 @@ server.listen(0, async () => {
   form.append('file', new Blob(['content'], { type: 'text/csv' }), 'a.csv')
   const file = (await (await post(form)).formData()).get('file')
   console.log(file.name, file.type, await file.text())
-  const streamed = await post(new Blob(['a', 'b']).stream())
-  for await (const text of streamed.body.pipeThrough(new TextDecoderStream())) console.log(streamed.headers.get('x-framing'), text)
+  // Chunks that arrive together may be joined, so the second waits for the echo of the first.
+  const upload = new (require('node:stream').PassThrough)()
+  upload.write('a')
+  const streamed = await post(ReadableStream.from(upload))
+  for await (const text of streamed.body.pipeThrough(new TextDecoderStream())) {
+    console.log(streamed.headers.get('x-framing'), text)
+    if (text === 'a') upload.end('b')
+  }
   server.close()
 })
