@@ -39,7 +39,7 @@ export interface ComparisonOptions {
   /** Another real shell that runs the script, so that BusyBox supplies only the tools. */
   readonly shell?: 'bash' | 'dash'
   /** With `debian`, this machine's GNU tools replace BusyBox's. */
-  readonly image?: 'busybox-with-bash' | 'debian'
+  readonly image?: 'debian'
   /** Commands that run before each script. */
   readonly setup?: string
   /** An assumption that the scripts may raise. */
@@ -91,10 +91,18 @@ async function runInBusyBox(script: string, { directory, variables }: ScriptEnvi
 export function runInSimulatedShell(
   script: string,
   environment: ScriptEnvironment,
-  { respond, programs, shell, image = 'busybox-with-bash' }: ComparisonOptions = {},
+  { respond, programs, shell, image }: ComparisonOptions = {},
 ) {
   const files = { ...emptyFileSystem, files: emptyFileSystem.files.set(environment.directory, DIRECTORY_ENTRY) }
-  const container = { hostname: hostname(), image, files, hasOtherPrograms: programs !== undefined, now: 0 }
+  // The image `busybox` has no other shell.
+  const defaultImage = /\b[bd]ash\b/.test(shell ?? script) ? 'busybox-with-shells' : 'busybox'
+  const container = {
+    hostname: hostname(),
+    image: image ?? defaultImage,
+    files,
+    hasOtherPrograms: programs !== undefined,
+    now: 0,
+  }
   const [idle] = startShell({ ...container, ...environment, argv: ['sleep', 'infinity'] })
   const [started, first] = startExecProcess(idle, 0, { ...environment, argv: [shell ?? 'sh', '-c', script] })
   const outputs = [first]
