@@ -19,7 +19,7 @@ export default {
     'cli/programs/worker/main.ts!',
     // Run by hand or as child processes.
     'test/integration/programs/{libraries,oracle/libraries}/*.mjs',
-    'test/integration/programs/print-run.ts',
+    'test/integration/programs/{containment-host,print-run}.ts',
     'test/reference/releases/record.ts',
     'cli/jobs/{thread.ts,thread-from-source.js}!',
     'cli/operator/{relay-thread.ts,relay-from-source.js}!',

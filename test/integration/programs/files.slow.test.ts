@@ -6,6 +6,8 @@ import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
 import { type Cluster, createCluster } from '#machines/index'
+import { emptyFileSystem } from '#node/workload/files'
+import { openProgramFiles } from '#node/workload/node-process/files'
 import { DrivenProgram, loadSource } from '#test/support/program-instance'
 
 /** A text that starts with `-> ` is the target of a link. */
@@ -107,12 +109,16 @@ test('loading modules does not ask the simulation about each file', async () => 
   expect(paths).toEqual(['/', '/app'])
 })
 
-/** Runs a pod with the volume `/data` to its end, and returns its log. */
-function runPod(cluster: Cluster, script: string, fields: object = {}): string[] {
+function startPod(cluster: Cluster, script: string, fields?: object): void {
   const volumeMounts = [{ name: 'data', mountPath: '/data' }]
   const containers = [{ name: 'main', image: 'app', command: ['sh', '-c', script], volumeMounts, ...fields }]
   const spec = { restartPolicy: 'OnFailure', containers, volumes: [{ name: 'data', emptyDir: {} }] }
   cluster.apply(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'app' }, spec }))
+}
+
+/** Runs a pod with the volume `/data` to its end, and returns its log. */
+function runPod(cluster: Cluster, script: string, fields?: object): string[] {
+  startPod(cluster, script, fields)
   cluster.runUntil(() => cluster.pod('app').object?.status?.phase === 'Succeeded')
   return cluster.logs('app').trimEnd().split('\n')
 }
@@ -164,4 +170,43 @@ test('a volume hides files of the package, and a read-only root refuses writes',
     securityContext: { readOnlyRootFilesystem: true },
   })
   expect(log).toEqual(['0 EROFS EROFS EROFS EBUSY ok'])
+})
+
+test('a script does not take binary data for an empty file', async () => {
+  const base = await createClusterWith("fs.writeFileSync('/data/f', Buffer.of(0, 255))")
+  for (const script of [
+    'node main.cjs; tar cf - /data/f',
+    'node main.cjs; . /data/f',
+    'tail -F /data/f & node main.cjs; wait',
+  ]) {
+    const cluster = base.fork()
+    startPod(cluster, script)
+    cluster.run('15s')
+    expect(cluster.assumptions.map(({ detail }) => detail)).toContain('reading the binary file /data/f')
+  }
+})
+
+test('a program can change, move and remove the files of its package, wherever that is', async () => {
+  const source = `${ATTEMPT}
+    fs.appendFileSync('views/a', '2')
+    fs.unlinkSync('views/b')
+    fs.renameSync('views', 'moved')
+    console.log(__dirname, fs.readdirSync('/srv').join(), fs.existsSync('views'), fs.readdirSync('moved').join())
+    console.log(fs.readFileSync('moved/a', 'utf8'), fs.readFileSync('moved/c', 'utf8'), fs.readFileSync(0, 'utf8'))
+    const writeAt = (position) => attempt(() => fs.writeSync(fs.openSync('large', 'w'), 'x', position))
+    console.log(writeAt(2 ** 28 - 1), writeAt(2 ** 28))`
+  const program = await loadSource({ 'main.cjs': source, 'views/a': '1', 'views/b': '', 'views/c': '3' })
+  const { log } = new DrivenProgram(program).start({ cwd: '/srv/api', packageFolder: '/srv/api', stdin: 'input' })
+  expect(log).toEqual(['/srv/api api false a,c', '12 3 input', '1 ERR_NOT_SIMULATED'])
+})
+
+test('the hash by which a rebuild is checked covers the bytes of every write', () => {
+  const hashWrites = (...values: number[]): number => {
+    const { files, getWritesHash } = openProgramFiles(emptyFileSystem)
+    files.change('/a', { type: 'create', kind: 'file', mode: 0o644 }, 0)
+    for (const value of values) files.change('/a', { type: 'write', position: 0, bytes: Uint8Array.of(0, value) }, 0)
+    return getWritesHash()
+  }
+  expect(hashWrites(1, 3)).toBe(hashWrites(1, 3))
+  expect(hashWrites(1, 3)).not.toBe(hashWrites(2, 3))
 })

@@ -1,5 +1,6 @@
 /** Bounds on the real time and memory that one container's scripts can take from the simulator. */
 import type { SimulationGapId } from '#api/assumptions/features'
+import type { FileEntry } from '../files.ts'
 
 /** The outcome of the script cannot be determined, so the whole script continues as an unknown program. */
 export class UnsupportedScriptError extends Error {
@@ -43,6 +44,11 @@ export const SHELL_LIMITS = {
 export function checkShellLimit(limit: keyof typeof SHELL_LIMITS, amount: number): void {
   if (amount > SHELL_LIMITS[limit])
     throw new UnsupportedScriptError(`more than ${SHELL_LIMITS[limit]} ${limit}`, 'shell-limit')
+}
+
+/** @throws {UnsupportedScriptError} When a program has written binary data, which a script would take for no text. */
+export function rejectBinaryFile(file: FileEntry | undefined, path: string): void {
+  if (file?.blocks !== undefined) throw new UnsupportedScriptError(`reading the binary file ${path}`, 'shell-limit')
 }
 
 /** Processing this much text counts as one interpreter step. */

@@ -1,4 +1,5 @@
 /** Serves a document root as nginx, Apache's httpd and BusyBox's httpd do in their default configurations. */
+import { encodeUtf8 } from '#base/encoding/base64'
 import {
   type ContainerFileSystem,
   findMountForPath,
@@ -78,7 +79,7 @@ export function serveStaticFile(server: FileServer, files: ContainerFileSystem, 
   }
   if (server.dropsPrivileges && (getFileMode(file) & OTHERS_MAY_READ) === 0) return createErrorResponse(server, 403)
   if (kind === 'nginx' && !isRead) return createErrorResponse(server, 405)
-  const isStored = file.size <= file.content.length
+  const isStored = file.size <= encodeUtf8(file.content).length
   const extension = filePath.slice(filePath.lastIndexOf('.') + 1)
   return { status: 200, body: isStored ? file.content : undefined, headers: createHeaders(server, extension) }
 }

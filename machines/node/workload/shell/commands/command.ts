@@ -4,6 +4,7 @@ import { getFileEntry, resolveAbsolutePath } from '../../files.ts'
 import type { RequestResult } from '../../network/types.ts'
 import { isBusyBoxImage, writeShellError } from '../dialect.ts'
 import { InputPendingError } from '../errors.ts'
+import { rejectBinaryFile } from '../limits.ts'
 import { hasWriter, peekPipe, takeFromPipe } from '../pipes.ts'
 import type { Mutable, ProcessBlockReason, ShellProcess, ShellRunContext } from '../process.ts'
 import {
@@ -65,6 +66,7 @@ export const resolveCommandPath = ({ process }: ShellCommandInvocation, path: st
   resolveAbsolutePath(path, process.directory)
 export const readFileContent = (invocation: ShellCommandInvocation, path: string): string | undefined => {
   const file = getFileEntry(invocation.run.files, resolveCommandPath(invocation, path))
+  rejectBinaryFile(file, path)
   return file?.kind === 'file' ? file.content : undefined
 }
 

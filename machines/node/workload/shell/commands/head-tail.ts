@@ -2,7 +2,7 @@
 import { SortedMap } from '#runtime/sorted-map'
 import { type FileRemovals, getFileEntry } from '../../files.ts'
 import { isBusyBoxImage } from '../dialect.ts'
-import { checkShellLimit } from '../limits.ts'
+import { checkShellLimit, rejectBinaryFile } from '../limits.ts'
 import type { FollowedFile, Mutable, ShellProcess, ShellRunContext } from '../process.ts'
 import { isUnknownFile } from '../unknown-files.ts'
 import { failShellCommand, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
@@ -155,7 +155,9 @@ export function printFollowedFiles(run: ShellRunContext, process: Mutable<ShellP
   let output = ''
   for (const { name, path, length, removalCount } of blocked.files) {
     const current = observeFile(run, name, path)
-    const content = getFileEntry(run.files, path)?.content ?? ''
+    const file = getFileEntry(run.files, path)
+    rejectBinaryFile(file, path)
+    const content = file?.content ?? ''
     const wasRemoved = current.removalCount !== removalCount
     const openContent = wasRemoved ? (run.files.removals?.get(path)?.lastContent ?? '') : content
     // A file that has become shorter is read from its start.

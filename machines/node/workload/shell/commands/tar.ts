@@ -11,7 +11,7 @@ import {
   listDirectory,
   resolveAbsolutePath,
 } from '../../files.ts'
-import { checkShellLimit, consumeShellStepBudgetForText } from '../limits.ts'
+import { checkShellLimit, consumeShellStepBudgetForText, rejectBinaryFile } from '../limits.ts'
 import { type ShellRunContext, setContainerFile, writeToShellOutputSink } from '../process.ts'
 import { assumeFileExists } from '../unknown-files.ts'
 import { failShellCommand, handleMissingFile, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
@@ -117,6 +117,7 @@ function archivePath(run: ShellRunContext, path: string, name: string): readonly
   const file = getFileEntry(run.files, path)
   consumeShellStepBudgetForText(run, BLOCK_SIZE + name.length + (file?.content.length ?? 0))
   if (file === undefined) return []
+  rejectBinaryFile(file, path)
   if (file.kind === 'file') return [encodeEntry(name, '0', file.content, getFileMode(file))]
   const children = listDirectory(run.files, path).flatMap((child) =>
     archivePath(run, `${path}/${child}`, `${name}/${child}`),
