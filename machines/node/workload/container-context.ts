@@ -43,6 +43,7 @@ import { findNodeProcessId, syncNodeProcesses } from './node-process/container-s
 import { noteCrash, type ProgramActors } from './node-process/observation.ts'
 import type { ActiveFaults, ProcessReport } from './node-process/types.ts'
 import {
+  addImageFiles,
   buildContainerEnv,
   type ContainerProgram,
   createContainerFileSystem,
@@ -51,7 +52,6 @@ import {
   resolveContainerProgram,
   toMountedVolume,
 } from './program.ts'
-import { parseSignalName } from './shell/commands/system.ts'
 import {
   detectShellIdleLoop,
   fastForwardShellIdleLoop,
@@ -70,7 +70,6 @@ import {
   startShell,
 } from './shell/shell.ts'
 import { resolveUser, toProcessSettings } from './shell/user.ts'
-import { addShellScripts, getProgramImage } from './start/image.ts'
 import { isUsageZero, measureContainerUsage } from './usage.ts'
 import { mayRootDiffer } from './web/stock-servers.ts'
 
@@ -148,10 +147,9 @@ function wakeProbesIfRootChanged(context: ContainerContext, { files }: ShellStat
 
 export function createContainerContext(containerInput: ContainerInput, clock: HostClock): ContainerContext {
   const { behaviours: _, volumes: __, ...input } = containerInput
-  let files = createContainerFileSystem(containerInput)
-  const program = resolveContainerProgram(containerInput, files)
-  if (program.behaviour.program && program.packageFolder)
-    files = addShellScripts(files, getProgramImage(program.behaviour.program), program.packageFolder)
+  const initialFiles = createContainerFileSystem(containerInput)
+  const program = resolveContainerProgram(containerInput, initialFiles)
+  const files = addImageFiles(initialFiles, program)
   return {
     program,
     faults: {},
@@ -194,9 +192,6 @@ export function getProcessEnvironment({
     unknownProgram: inferUnsimulatedProgramBehaviour(program.behaviour),
   }
 }
-
-export const getStopSignal = ({ program }: ContainerContext): SignalName =>
-  parseSignalName(program.imageConfig?.stopSignal ?? 'TERM') ?? 'TERM'
 
 function getMainProcessInput({ config }: ContainerContext) {
   const { stdin = false, tty = false, annotations, metadata } = config

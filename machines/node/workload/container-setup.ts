@@ -26,7 +26,6 @@ import {
   type ContainerContext,
   createExitStatus,
   createInspectResponse,
-  getStopSignal,
   isMainProcessRunning,
   type PendingContainerCaller,
   type ResponseDue,
@@ -48,7 +47,7 @@ import type { RequestFinished } from './network/types.ts'
 import { listNodeProcesses } from './node-process/container-side.ts'
 import { type ProgramActorStepped, storeActorStep } from './node-process/observation.ts'
 import type { ProcessReport } from './node-process/types.ts'
-import { createStartErrorStatus, getProgramExit } from './program.ts'
+import { createStartErrorStatus, getProgramExit, getStopSignal } from './program.ts'
 import { spawnProgramActors } from './program-actors.ts'
 import {
   answerHeldRequests,
@@ -167,7 +166,9 @@ export const containerSetup = setup({
     'repeat usage report': effect(reportContainerUsage),
     'store grace period': update('container.stop', (_, { graceMs }) => ({ graceMs })),
     'send SIGTERM': updateWithEffects((context, _, clock) =>
-      context.program.profile.onTerm === undefined ? signalContainer(context, getStopSignal(context), clock) : [{}, []],
+      context.program.profile.onTerm === undefined
+        ? signalContainer(context, getStopSignal(context.program), clock)
+        : [{}, []],
     ),
     'close listener if the profile says so': update(({ program: { profile } }) =>
       closesListenerOnTerm(profile) ? { isListenerClosed: true } : {},

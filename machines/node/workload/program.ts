@@ -24,13 +24,14 @@ import {
   UNKNOWN_CONTENT_KEY,
 } from './files.ts'
 import { findBuiltInImageBehaviour, findMissingPasswordVariable, startsBuiltInServer } from './images.ts'
+import { parseSignalName } from './shell/commands/system.ts'
 import { isExecutionDenied } from './shell/permissions.ts'
 import type { ContainerSimulationGap, UnsimulatedProgramBehaviour } from './shell/process.ts'
 import { isSimulatedCommand } from './shell/shell.ts'
 import { classifyUnsimulatedProgram, isBaseImageTool } from './shell/unknown.ts'
 import { resolveUser, toProcessSettings } from './shell/user.ts'
 import { DEFAULT_PATH } from './shell/variables.ts'
-import { getProgramImage, locatePackage, resolveImageCommand } from './start/image.ts'
+import { addShellScripts, getProgramImage, locatePackage, resolveImageCommand } from './start/image.ts'
 import {
   findStartupError,
   findStockServer,
@@ -134,6 +135,17 @@ function resolveNodeStart(program: ProgramReference, config: ContainerConfig, fi
     ...(image.dockerfileNote && { assumption: { feature, detail: image.dockerfileNote } as const }),
   }
 }
+
+export function addImageFiles(
+  files: ContainerFileSystem,
+  { behaviour, packageFolder }: ContainerProgram,
+): ContainerFileSystem {
+  if (behaviour.program === undefined || packageFolder === undefined) return files
+  return addShellScripts(files, getProgramImage(behaviour.program), packageFolder)
+}
+
+export const getStopSignal = ({ imageConfig }: ContainerProgram) =>
+  parseSignalName(imageConfig?.stopSignal ?? 'TERM') ?? 'TERM'
 
 /** Decides what stands for the main process of a container that is not a cluster component. The first rule that applies wins. */
 function chooseRunner(

@@ -14,9 +14,10 @@ import {
   withContainerFile,
 } from '../files.ts'
 import type { NetworkRequest, RequestResult } from '../network/types.ts'
-import type { PackageScript } from '../start/package-scripts.ts'
+import type { PackageScriptsFrame } from '../start/package-scripts.ts'
 import { BrokenPipeError } from './errors.ts'
 import { CHARACTERS_PER_SHELL_INTERPRETER_STEP, checkShellLimit, consumeShellStepBudgetForText } from './limits.ts'
+import type { SignalForwarding, SignalName } from './signal-types.ts'
 import type {
   ExpandableShellCommand,
   ShellCommand,
@@ -26,19 +27,6 @@ import type {
   ShellScript,
   ShellWhileLoop,
 } from './syntax.ts'
-
-export type SignalName = keyof typeof SIGNAL_NUMBERS
-export const SIGNAL_NUMBERS = {
-  HUP: 1,
-  INT: 2,
-  QUIT: 3,
-  KILL: 9,
-  USR1: 10,
-  USR2: 12,
-  TERM: 15,
-  CONT: 18,
-  STOP: 19,
-} as const
 
 /** The destination of an output stream: the container log, a file, a pipe, the result of an exec, or `/dev/null`. */
 export type ShellOutputSink =
@@ -112,25 +100,6 @@ export interface FollowedFile {
   readonly path: string
   readonly length: number | undefined
   readonly removalCount: number
-}
-
-/** How an init program or npm passes signals on: to its child, or to the child's whole process group. */
-export interface SignalForwarding {
-  readonly to: 'child' | 'group'
-  /** By default, every signal that can be caught is passed on. */
-  readonly only?: readonly SignalName[]
-  /** If set, the process then exits with this code, and does not wait for its child. */
-  readonly exitCode?: number
-}
-
-/** A package manager that runs scripts of `package.json`, one after the other. */
-export interface PackageScriptsFrame {
-  readonly is: 'package-scripts'
-  readonly tool: string
-  readonly shell: ShellDialect
-  /** The name of the script that has started last. */
-  readonly running: string
-  readonly remaining: readonly PackageScript[]
 }
 
 /** What a blocked process is waiting for. */
@@ -513,13 +482,6 @@ export function forkProcess(
   if (ERR && parent.options.includes('errtrace')) child.traps = { ...child.traps, ERR }
   run.processes.push(child)
   return child
-}
-
-/** Runs a program in a child process, and returns the reason for which the parent then waits. */
-export function startChildCommand(run: ShellRunContext, parent: Mutable<ShellProcess>, argv: readonly string[]) {
-  const child = forkProcess(run, parent, { title: argv.join(' '), isShell: false, options: [] })
-  pushShellStackFrames(child, createLiteralCommandStackFrame(argv))
-  return { on: 'child', pid: child.pid } as const
 }
 
 export function writeToShellOutputSink(run: ShellRunContext, sink: ShellOutputSink, text: string): void {

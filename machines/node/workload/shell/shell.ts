@@ -24,18 +24,19 @@ import {
   type ShellRunOutput,
   type ShellStackFrame,
   type ShellState,
-  type SignalName,
   setContainerFile,
   type UnsimulatedProgramBehaviour,
   writeToShellOutputSink,
 } from './process.ts'
 import { exitProcess } from './process-exit.ts'
 import { runProcessesUntilBlocked, stepWithinLimits } from './scheduler.ts'
+import type { SignalName } from './signal-types.ts'
 import { deliverSignal } from './signals.ts'
 import { findSimulatedProgram, resumeNetworkCommand } from './simple-command.ts'
 import { unwindStack } from './unwind.ts'
 
-export type { ShellRunOutput, ShellState, SignalName } from './process.ts'
+export type { ShellRunOutput, ShellState } from './process.ts'
+export type { SignalName }
 
 export interface MainProcessOptions {
   readonly argv: readonly string[]

@@ -8,10 +8,9 @@ import {
   recordShellSimulationGap,
   type ShellProcess,
   type ShellRunContext,
-  SIGNAL_NUMBERS,
-  type SignalName,
 } from './process.ts'
 import { exitProcess } from './process-exit.ts'
+import { SIGNAL_NUMBERS, type SignalName } from './signal-types.ts'
 import { isRunningUnsimulatedProgram } from './unknown.ts'
 
 /** Returns false if the process is missing, or if Linux discards the signal. A `senderPid` of 0 means the container runtime. */

@@ -14,6 +14,16 @@ export interface PackageScript {
   readonly text: string
 }
 
+/** A package manager that runs scripts of `package.json`, one after the other. */
+export interface PackageScriptsFrame {
+  readonly is: 'package-scripts'
+  readonly tool: string
+  readonly shell: 'ash' | 'dash'
+  /** The name of the script that has started last. */
+  readonly running: string
+  readonly remaining: readonly PackageScript[]
+}
+
 type Scripts = Readonly<Record<string, string>>
 
 const SIMULATED_OPTION = /^(?:-[sq]|--(?:silent|quiet|if-present|ignore-scripts|no-update-notifier|loglevel=\w+))$/

@@ -5,6 +5,7 @@
 
 import { ACTOR_GAPS, type SimulationGap } from '#runtime/contract'
 import { API_SERVER_GAPS } from './api-server-features.ts'
+import { PROGRAM_GAPS } from './program-features.ts'
 import { STORAGE_GAPS } from './storage-features.ts'
 
 export const UNREPEATABLE_PROGRAM_ADVICE =
@@ -229,30 +230,7 @@ export const SIMULATION_GAPS = {
     assumed: 'The annotation `deprecated.deployment.rollback.to` rolls nothing back.',
     override: 'Use `kubectl rollout undo`.',
   },
-  'program-entry': {
-    category: 'assumed',
-    assumed:
-      "A file that the package lacks, or a start script that is missing or unknown, stands for the program's own file.",
-    override:
-      'If it is another program, build it first, or give it its own entry in `images`, with a `command` pattern.',
-  },
-  'program-shell': {
-    category: 'assumed',
-    assumed:
-      "Whether SIGTERM reaches a program under `npm start` or `sh -c` depends on the image's shell: Debian's dash keeps it from the program, and Alpine's ash does not.",
-    override: 'Start the program with `node` itself, or with `exec node …` in a script of npm or the shell.',
-  },
-  dockerfile: {
-    category: 'assumed',
-    assumed:
-      "The program's Dockerfile is used for ENTRYPOINT, CMD, ENV, WORKDIR and STOPSIGNAL, with the defaults of its ARGs.",
-    override: 'Name another file, or `false`, in `loadProgram(file, { dockerfile })`.',
-  },
-  'unused-dockerfile': {
-    category: 'assumed',
-    assumed: 'The Dockerfile beside `package.json` is not used, so the image starts the loaded entry with `node`.',
-    override: 'Name the file, or `false`, in `loadProgram(file, { dockerfile })`.',
-  },
+  ...PROGRAM_GAPS,
   'network-client': {
     category: 'unmodelled',
     assumed: 'Only common uses of curl, wget, nc, nslookup and getent reach the network; others are assumed to work.',
@@ -356,12 +334,6 @@ export const SIMULATION_GAPS = {
     assumed: 'An unknown program or script file works, and so does a script that depends on its output.',
     override: DESCRIBE_CONTAINER,
   },
-  'unsupported-call': {
-    category: 'unmodelled',
-    assumed: 'A Node.js program did something that is not simulated, so a test of it is inconclusive.',
-    override:
-      'If your own code does this, keep the test from reaching it. If a library does, replace that with `loadProgram(file, { alias })`. If a server has no content to give, run a stand-in program as that server.',
-  },
   'unrepeatable-program': {
     category: 'unmodelled',
     assumed:
@@ -378,12 +350,6 @@ export const SIMULATION_GAPS = {
     category: 'assumed',
     assumed: 'A gRPC probe of a Node.js program succeeds whenever the program listens on its port.',
     override: 'Use an HTTP probe, or the fault `fail-probe`.',
-  },
-  'program-runtime': {
-    category: 'assumed',
-    assumed:
-      'A Node.js program has fixed resource usage, has peers that read at once, and loses no write to a power failure. Its native addons, and its keys and signatures, which do not follow the seed, do not change the run.',
-    override: 'If its behaviour depends on that, test it on a real cluster.',
   },
   'program-warning': {
     category: 'assumed',
@@ -410,11 +376,6 @@ export const SIMULATION_GAPS = {
     category: 'assumed',
     assumed: 'Scripts and probes find the files of images and unknown programs; `kubectl exec` does not.',
     override: `Mount the file from a ConfigMap. ${DESCRIBE_CONTAINER}`,
-  },
-  'program-file': {
-    category: 'unmodelled',
-    assumed: 'Your own program finds no files of its image outside its package.',
-    override: 'If the image has the file, mount it from a ConfigMap.',
   },
   'image-directory': {
     category: 'assumed',

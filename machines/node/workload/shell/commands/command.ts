@@ -8,6 +8,8 @@ import { rejectBinaryFile } from '../limits.ts'
 import { hasWriter, peekPipe, takeFromPipe } from '../pipes.ts'
 import type { Mutable, ProcessBlockReason, ShellProcess, ShellRunContext } from '../process.ts'
 import {
+  createLiteralCommandStackFrame,
+  forkProcess,
   isShellExitStatusTested,
   pushShellStackFrames,
   recordShellSimulationGap,
@@ -126,4 +128,11 @@ export const splitLines = (text: string): string[] => {
   const lines = text.split('\n')
   if (lines.at(-1) === '') lines.pop()
   return lines
+}
+
+/** Runs a program in a child process, and returns the reason for which the parent then waits. */
+export function startChildCommand(run: ShellRunContext, parent: Mutable<ShellProcess>, argv: readonly string[]) {
+  const child = forkProcess(run, parent, { title: argv.join(' '), isShell: false, options: [] })
+  pushShellStackFrames(child, createLiteralCommandStackFrame(argv))
+  return { on: 'child', pid: child.pid } as const
 }

@@ -6,9 +6,15 @@ import { parseRunScript } from '../../start/package-scripts.ts'
 import { resolveScript } from '../../start/resolve-script.ts'
 import { isBusyBoxImage } from '../dialect.ts'
 import { UnsupportedScriptError } from '../limits.ts'
-import { needsChild, type ProcessBlockReason, recordShellSimulationGap, startChildCommand } from '../process.ts'
+import { needsChild, type ProcessBlockReason, recordShellSimulationGap } from '../process.ts'
 import { endsStartScript, INIT_PROGRAM, isBaseImageTool, precedesMainCommand } from '../unknown.ts'
-import { readStdin, resolveCommandPath, type ShellCommandInvocation, type ShellCommandOutcome } from './command.ts'
+import {
+  readStdin,
+  resolveCommandPath,
+  type ShellCommandInvocation,
+  type ShellCommandOutcome,
+  startChildCommand,
+} from './command.ts'
 import { runPackageScripts } from './npm.ts'
 
 interface NodeInvocation extends ShellCommandInvocation {

@@ -1,22 +1,25 @@
 /** `npm run`, after `@npmcli/run-script`. Yarn and pnpm are assumed to differ only where this file says so. */
+
 import { joinShellWords } from '#base/encoding/shell-words'
 import type { ImageWithEntry } from '../../start/image.ts'
-import { isStartScript, listScriptsToRun, type RunScriptCommand } from '../../start/package-scripts.ts'
+import {
+  isStartScript,
+  listScriptsToRun,
+  type PackageScriptsFrame,
+  type RunScriptCommand,
+} from '../../start/package-scripts.ts'
 import { isBusyBoxImage } from '../dialect.ts'
 import {
   type Mutable,
-  type PackageScriptsFrame,
   pushShellStackFrames,
   recordShellSimulationGap,
   type ShellProcess,
   type ShellRunContext,
-  SIGNAL_NUMBERS,
-  type SignalForwarding,
-  startChildCommand,
   writeToShellOutputSink,
 } from '../process.ts'
+import { SIGNAL_NUMBERS, type SignalForwarding } from '../signal-types.ts'
 import { DEFAULT_PATH } from '../variables.ts'
-import { type ShellCommandInvocation, type ShellCommandOutcome } from './command.ts'
+import { type ShellCommandInvocation, type ShellCommandOutcome, startChildCommand } from './command.ts'
 
 const FORWARDED_SIGNALS = ['INT', 'TERM'] as const
 const NPM_FORWARDING: SignalForwarding = { to: 'child', only: FORWARDED_SIGNALS }

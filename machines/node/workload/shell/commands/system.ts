@@ -2,7 +2,8 @@
 
 import { findServerProgram } from '../../images.ts'
 import { checkShellLimit, UnsupportedScriptError } from '../limits.ts'
-import { findShellProcess, recordShellSimulationGap, SIGNAL_NUMBERS, type SignalName } from '../process.ts'
+import { findShellProcess, recordShellSimulationGap } from '../process.ts'
+import { SIGNAL_NUMBERS, type SignalName } from '../signal-types.ts'
 import { deliverSignal } from '../signals.ts'
 import { stubUnsimulatedProgram } from '../unknown.ts'
 import { assumeFileExists } from '../unknown-files.ts'
