@@ -23,8 +23,11 @@ const logger = createScriptedProgram('logger.js', () => {
     if (input.name === 'send') return [{ type: 'socket.data', socket: -1, bytes: 'a' }]
     const keepAlive = { idleMs: 5_000, intervalMs: 1_000, count: 10 }
     if (input.name === 'probe') return [{ type: 'socket.keepAlive', socket: -1, keepAlive }]
-    if (input.name === 'write') files.set('/a', { kind: 'file', content: 'own' })
-    return [{ ...output, text: files.get('/a')?.content ?? '' }]
+    if (input.name === 'write') {
+      files.change('/a', { type: 'create', kind: 'file', mode: 0o644 }, 0)
+      files.change('/a', { type: 'write', position: 0, bytes: Buffer.from('own') }, 0)
+    }
+    return [{ ...output, text: new TextDecoder().decode(files.read('/a', 0, Infinity)) }]
   }
 })
 
