@@ -70,7 +70,7 @@ import {
   startShell,
 } from './shell/shell.ts'
 import { resolveUser, toProcessSettings } from './shell/user.ts'
-import { isUsageZero, measureContainerUsage } from './usage.ts'
+import { isUsageZero, measureContainerUsage, withVolumeSource } from './usage.ts'
 import { mayRootDiffer } from './web/stock-servers.ts'
 
 export interface PendingContainerCaller {
@@ -421,13 +421,7 @@ export function refreshContainerMounts(
   { mounts, expanded }: VolumeMountsRefreshed,
   clock: HostClock,
 ): ActionResult<ContainerContext> {
-  if (expanded !== undefined) {
-    const { config } = context
-    const resized = config.mounts.map((mount) =>
-      mount.source?.id === expanded.id ? { ...mount, source: expanded } : mount,
-    )
-    return [{ config: { ...config, mounts: resized } }, []]
-  }
+  if (expanded !== undefined) return [{ config: withVolumeSource(context.config, expanded) }, []]
   const shell = getCurrentShellState(context, clock)
   const renewed = new Map(mounts.map(toMountedVolume).map((mount) => [mount.path, mount] as const))
   const updatedMounts = shell.files.mounts.map((mount) => renewed.get(mount.path) ?? mount)

@@ -1,7 +1,7 @@
 /** A container's CPU, memory and disk usage. Only declared usage and files that scripts write count, never an assumption. */
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { parseQuantityValue } from '#api/meta/quantity'
-import type { ContainerConfig } from '#protocol/cri'
+import type { ContainerConfig, VolumeSource } from '#protocol/cri'
 import { METRICS_SERVER_ADDRESS } from '#protocol/metrics'
 import type { ContainerUsage } from '#protocol/node-pressure'
 import type { ContainerInput, ImageBehaviour } from '#protocol/workload'
@@ -64,4 +64,10 @@ export function reportRequestCpu(
   return origin
     ? [recordSimulatorAssumption({ feature: 'request-cpu', object: origin.object, field: origin.field })]
     : []
+}
+
+/** Replaces the source of each mount of a volume, whose capacity has changed. */
+export function withVolumeSource(config: ContainerConfig, source: VolumeSource): ContainerConfig {
+  const mounts = config.mounts.map((mount) => (mount.source?.id === source.id ? { ...mount, source } : mount))
+  return { ...config, mounts }
 }

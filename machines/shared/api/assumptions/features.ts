@@ -35,37 +35,6 @@ export const SIMULATION_GAPS = {
     assumed: 'The nodes of the dump ran another release, but the simulated one applies to all its objects.',
     override: 'Set `kubernetesVersion` (`--kube-version`) as in your cluster.',
   },
-  'admission-webhook': {
-    category: 'assumed',
-    assumed: 'A webhook that a simulated pod serves allows every request unchanged while it has a ready endpoint.',
-    override: 'Supply its logic as a function in the `webhooks.admission` option.',
-  },
-  'conversion-webhook': {
-    category: 'assumed',
-    assumed: 'A conversion webhook that a simulated pod serves changes only `apiVersion`.',
-    override: 'Supply its logic as a function in the `webhooks.conversion` option.',
-  },
-  'converted-field-ownership': {
-    category: 'unmodelled',
-    assumed:
-      'Server-side apply compares field paths without converting them: it misses conflicts and removals of fields that another version names differently.',
-    override: 'Write each object in one API version.',
-  },
-  'converted-field-selector': {
-    category: 'unmodelled',
-    assumed: 'Field selectors are evaluated on stored objects, before the conversion webhook is called.',
-    override: 'Select in the storage version, or by labels.',
-  },
-  'webhook-url': {
-    category: 'unmodelled',
-    assumed: 'A webhook URL is called only while the cluster is served: the object was accepted unchanged.',
-    override: 'Use `orrery serve`, or supply a function in the `webhooks` option.',
-  },
-  'api-service': {
-    category: 'unmodelled',
-    assumed: 'An APIService is Available while it has a ready endpoint, but its API is neither discovered nor served.',
-    override: 'For metrics.k8s.io use the `metricsServer` option; test other APIs on a real cluster.',
-  },
   placeholder: {
     category: 'assumed',
     assumed:
