@@ -44,7 +44,7 @@ export const confineToCheckout = ({ config, scenario, programs, ...context }: Jo
   ...context,
   config: typeof config === 'string' ? toCheckoutPath(config) : config,
   scenario: scenario && { ...scenario, file: scenario.file && toCheckoutPath(scenario.file) },
-  ...(programs && { programs: programs.map(({ name, hash }) => ({ name: toCheckoutPath(name), hash })) }),
+  ...(programs && { programs: programs.map(({ name, ...program }) => ({ ...program, name: toCheckoutPath(name) })) }),
 })
 
 /** Returns a digest of the config file and of the scenario file. Each includes what it imports from the project. */

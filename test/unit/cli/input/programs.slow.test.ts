@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { beforeAll, describe, expect, test } from 'vitest'
+import { assert, beforeAll, describe, expect, test } from 'vitest'
 import { checkCommand } from '#cli/commands/check'
 import { replayCommand } from '#cli/commands/replay'
 import { runCommand } from '#cli/commands/run'
@@ -172,6 +172,7 @@ test('a worker loads its own copy of a program, which must have the same code an
   const name = write('job.js', "console.log('job')")
   const { source, image } = await loadProgram(name)
   write('settings.txt', 'changed')
+  assert(image)
   const hash = hashPackage(source, image)
   const job = { name, hash, nodeVersion: process.version }
   await loadProgramsOfJob([job])

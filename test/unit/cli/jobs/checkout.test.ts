@@ -21,7 +21,7 @@ test.each([outside, 'missing.ts', 'node_modules/yaml/bin.mjs', 'data:text/javasc
   (file) => {
     expect(() => confineToCheckout(toContext(file))).toThrow('is not in the checkout')
     expect(() => confineToCheckout({ ...toContext('cli/main.ts'), config: file })).toThrow('is not in the checkout')
-    const programs = [{ name: file, hash: '' }]
+    const programs = [{ name: file, hash: '', nodeVersion: 'v24.0.0' }]
     expect(() => confineToCheckout({ ...toContext('cli/main.ts'), programs })).toThrow('is not in the checkout')
   },
 )
@@ -37,4 +37,9 @@ test('the digest changes with an imported module', () => {
   }
   expect(digestWith('1\n')).toEqual(digestWith('1\r\n'))
   expect(digestWith('1')).not.toEqual(digestWith('2'))
+})
+
+test('a program keeps its hash and its version of Node.js', () => {
+  const program = { name: 'cli/orrery.js', hash: 'a', nodeVersion: 'v24.0.0' }
+  expect(confineToCheckout({ programs: [program] } as never).programs).toEqual([program])
 })

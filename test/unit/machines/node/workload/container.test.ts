@@ -562,7 +562,9 @@ describe('faults', () => {
 })
 
 test("a container logs the output of the user's program, and exits with its code and crash", () => {
-  const running = startContainer({}, [{ image: 'app', program: { name: 'server.js', hash: 'a' } }])
+  const running = startContainer({}, [
+    { image: 'app', program: { name: 'server.js', hash: 'a', nodeVersion: 'v24.0.0' } },
+  ])
   const from = running.effectsOfType('spawn')[0]?.address ?? ''
   const crash = { message: 'Error: boom', place: 'server.js:1:1' }
   const output = [{ stream: 'stderr', text: 'boom\n' }]
@@ -572,7 +574,9 @@ test("a container logs the output of the user's program, and exits with its code
 
 test("a container keeps the latest step of a program's actor, with the configuration from its first", () => {
   const step = { type: 'actor', sessionId: 'x:0', id: 'x:0', machineId: 'order' }
-  const { context } = startContainer({}, [{ image: 'app', program: { name: 'server.js', hash: 'a' } }])
+  const { context } = startContainer({}, [
+    { image: 'app', program: { name: 'server.js', hash: 'a', nodeVersion: 'v24.0.0' } },
+  ])
     .on({ type: 'embedded.step', change: { ...step, value: 'a', config: { id: 'order' } } })
     .on({ type: 'embedded.step', change: { ...step, value: 'b' } })
   expect(findActorStep(context.programActors, 'order')?.change).toMatchObject({ value: 'b', config: { id: 'order' } })
