@@ -63,11 +63,15 @@ test('an earlier snapshot continues from its own inputs, however many there are'
   expect(getLog(actor.on(TIMER))).toEqual(['12002 timer'])
 })
 
-test('a rebuild with other effects is an error that names the program', () => {
-  const code = '((count) => () => ({ handle: () => [{ type: "output", text: String(count++) }] }))(0)'
-  const actor = start({ name: 'leaky.js', hash: 'leaky', code, sourceMap: '' })
+test('a rebuild with other effects ends the process, and names the program', () => {
+  let count = 0
+  const actor = start(
+    createScriptedProgram('leaky.js', () => () => [{ type: 'output', stream: 'stdout', text: String(count++) }]),
+  )
   actor.on(TIMER)
-  expect(() => actor.on(TIMER)).toThrow(/leaky\.js is not deterministic.*input 1 \(start\)/)
+  const rebuilt = actor.on(TIMER)
+  expect(getLog(rebuilt).join()).toMatch(/leaky\.js is not deterministic.*input 1 \(start\).*"0".*"2"/)
+  expect(rebuilt.context.exitCode).toBe(137)
 })
 
 test('a response of the API server is dropped if its socket has been closed', () => {
