@@ -59,6 +59,14 @@ describe('TypeScript', () => {
     expect(exit).toEqual({ type: 'exit', code: 1, crash: { message: 'RangeError: boom', place: 'fail.ts:3:9' } })
   })
 
+  test('keeps the default export of a file that is imported on demand', async () => {
+    const { log } = await run({
+      'main.ts': "import('./a').then((a) => console.log(a.default))",
+      'a.ts': 'export default 7',
+    })
+    expect(log).toEqual(['7'])
+  })
+
   test('reports a syntax error with its line', async () => {
     await expect(loadSource({ 'main.ts': '\nconst = 1' })).rejects.toThrow(/main\.ts:2:7: Expected identifier/)
     expect((await run({ 'main.ts': "import './a'", 'a.ts': '\nconst = 1' })).exit?.crash?.place).toBe('a.ts:2:7')
@@ -148,6 +156,11 @@ describe('the hash', () => {
     const after = await loadSource({ ...files, [path]: '2' })
     expect(after.hash === before.hash).toBe(change === 'nothing')
     expect(getCodeHash(after.hash) === getCodeHash(before.hash)).toBe(change !== 'code')
+  })
+
+  test('covers the folder of tests if the entry is in it', async () => {
+    const load = (text: string) => loadSource({ 'test/main.js': '', 'test/a.js': text })
+    expect((await load('1')).hash).not.toBe((await load('2')).hash)
   })
 
   test('depends on alias', async () => {

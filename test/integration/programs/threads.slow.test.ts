@@ -96,6 +96,11 @@ describe('a leak', () => {
     expect(inconclusive).toMatchObject([{ message: expect.stringMatching(LEAK) }])
   })
 
+  test('is found if it shows only in a later input', async () => {
+    const program = await loadSource(`await new Promise((resolve) => setTimeout(resolve, 100))\n${PRINT_KEY}`)
+    expect(search(program, true).inconclusive[0]?.message).toContain('its input 2 (timer)')
+  })
+
   test('is looked for once in a search', async () => {
     const program = await loadSource('console.log(Math.random())')
     const instances = trackInstances(program)

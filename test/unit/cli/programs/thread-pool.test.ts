@@ -32,9 +32,17 @@ test('clusters that take turns stop evicting each other', () => {
 test('when memory is low, the other clusters lose their threads before a large running one does', () => {
   const { memory, ended, start } = createPool()
   start(1, 2)
-  memory.isLow = true
   start(2, 16)
+  memory.isLow = true
+  start(2)
   expect(ended.splice(0)).toEqual(['1.0', '1.1'])
   start(2)
   expect(ended).toEqual(['2.0'])
+})
+
+test('a small running cluster keeps its threads even when memory is low', () => {
+  const { memory, ended, start } = createPool()
+  memory.isLow = true
+  start(1, 16)
+  expect(ended).toEqual([])
 })
