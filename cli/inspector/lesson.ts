@@ -42,7 +42,7 @@ export async function createLesson(title: string, { recording, scenarioFile, con
 function findUnsupportedReason(options: ClusterOptions, stepCount: number): string | undefined {
   const [code] = Object.entries(options).find(([, value]) => containsCode(value)) ?? []
   if (code !== undefined) return `its option "${code}" contains code`
-  if (listImagePrograms(options).length > 0) return 'it runs a Node.js program, and the page evaluates no code'
+  if (listImagePrograms(options).length > 0) return 'it runs a Node.js program, which a browser cannot'
   if (usesExternalEtcd(options)) return 'it uses an external etcd'
   return stepCount > MAX_TRACE_STEPS ? `it has ${stepCount} steps, and a trace holds ${MAX_TRACE_STEPS}` : undefined
 }
