@@ -41,7 +41,6 @@ const FILES = {
   'dist/admin/server.js': "console.log('admin')",
   'tool.js': "console.log('tool', process.argv.slice(2).join())",
   'test/fail.js': 'process.exit(4)',
-  'expires.js': 'process.exit(Date.now() > Number(process.argv[2]) ? 1 : 0)',
   'slow.js': `
     const server = require('node:http').createServer((_, response) => setTimeout(() => response.end(), 4_000)).listen(80)
     process.on('SIGTERM', () => setTimeout(() => server.close(), 2_000))`,
@@ -146,17 +145,6 @@ describe('commands', () => {
     const guessed = startPod({ readinessProbe: { exec: { command: ['node', 'missing.js'] } } })
     expect(listAssumptions(guessed)).toBe('unknown-program')
   })
-})
-
-test('a probe that runs a file is not skipped as idle time', () => {
-  const [startedAt] = base.get('nodes').map(({ metadata }) => Date.parse(String(metadata.creationTimestamp)))
-  const command = ['node', 'expires.js', String(Number(startedAt) + 3_000_000)]
-  const cluster = startPod({
-    command: ['sleep', 'infinity'],
-    livenessProbe: { exec: { command }, periodSeconds: 300, failureThreshold: 1 },
-  })
-  cluster.run('1h')
-  expect(cluster.pod('app').object?.status?.phase).toBe('Failed')
 })
 
 describe('stopping', () => {

@@ -109,8 +109,6 @@ function startNode(invocation: NodeInvocation, words: readonly string[]): ShellC
     recordShellSimulationGap(run, 'program-entry', `${parsed.script} is ${image.entry}`)
   }
   for (const option of parsed.unsupportedOptions) recordShellSimulationGap(run, 'unsupported-call', `node ${option}`)
-  // A program may depend on the time, so a probe that runs one must not be skipped as idle time.
-  run.hasReadClock = true
   const isEntry = script === undefined || script === `${packageFolder}/${image.entry}`
   return runInOwnProcess(invocation, () => {
     const command = {

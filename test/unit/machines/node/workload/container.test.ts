@@ -5,6 +5,7 @@ import type { ContainerConfig, CriResponse, ExecResult, ProbeResponse } from '#p
 import type { ContainerInput, ImageBehaviour } from '#protocol/workload'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { createTestPacket, getPacketOutcome } from '#test/support/packets'
+import { createScriptedProgram } from '#test/support/scripted-program'
 
 const at = 1_000_000
 const runtime = 'containerd/node-1'
@@ -562,9 +563,7 @@ describe('faults', () => {
 })
 
 test("a container logs the output of the user's program, and exits with its code and crash", () => {
-  const running = startContainer({}, [
-    { image: 'app', program: { name: 'server.js', hash: 'a', nodeVersion: 'v24.0.0' } },
-  ])
+  const running = startContainer({}, [{ image: 'app', program: createScriptedProgram('server.js', () => () => []) }])
   const from = running.effectsOfType('spawn')[0]?.address ?? ''
   const crash = { message: 'Error: boom', place: 'server.js:1:1' }
   const output = [{ stream: 'stderr', text: 'boom\n' }]
@@ -575,7 +574,7 @@ test("a container logs the output of the user's program, and exits with its code
 test("a container keeps the latest step of a program's actor, with the configuration from its first", () => {
   const step = { type: 'actor', sessionId: 'x:0', id: 'x:0', machineId: 'order' }
   const { context } = startContainer({}, [
-    { image: 'app', program: { name: 'server.js', hash: 'a', nodeVersion: 'v24.0.0' } },
+    { image: 'app', program: createScriptedProgram('server.js', () => () => []) },
   ])
     .on({ type: 'embedded.step', change: { ...step, value: 'a', config: { id: 'order' } } })
     .on({ type: 'embedded.step', change: { ...step, value: 'b' } })
