@@ -48,7 +48,7 @@ function trackInstances(program: Program): ProgramInstance[] {
   return instances
 }
 
-test.for(['for (;;);', 'for (;;) await null', "import fs from 'node:fs'; while (!fs.existsSync('/tmp/a'));"])(
+test.for(['for (;;);', 'for (;;) await null', "import fs from 'node:fs'; while (!fs.existsSync('/ready'));"])(
   '%s ends the test with the name of the program',
   async (text) => {
     const program = await loadSource(text)
