@@ -84,9 +84,10 @@ function installLoopMetrics(): void {
   const binding = getBinding('performance')
   // The performance entries that come from C++, for garbage collections and HTTP/2, have real times.
   wrap(binding, 'setupObservers', (setupObservers) => setupObservers(() => {}))
+  // Later releases of Node 24 have one function in place of two.
+  if ('updateGarbageCollectionTracking' in binding) replace(binding, { updateGarbageCollectionTracking() {} })
+  else replace(binding, { installGarbageCollectionTracking() {}, removeGarbageCollectionTracking() {} })
   replace(binding, {
-    installGarbageCollectionTracking() {},
-    removeGarbageCollectionTracking() {},
     loopIdleTime: getUptimeMs,
     uvMetricsInfo: () => [0, 0, 0],
     createELDHistogram: createDelayHistogram,
