@@ -6,6 +6,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { setFlagsFromString } from 'node:v8'
 import { expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
 import { createCluster } from '#machines/index'
@@ -86,7 +87,7 @@ test.for([
     context: builtIns,
     machine: ['app', 'root', 1, `${cluster.pod('app').object?.status?.podIP}/24`],
     header: 'Thu, 01 Jan 2026 00:01:00 GMT',
-    garbage: [[], {}, expect.any(String)],
+    entries: [],
     delay: [5, 20],
   })
   expect(log.join()).not.toContain(process.cwd())
@@ -104,6 +105,25 @@ test('an interval does not drift if its wake is a microsecond late', async () =>
   const program = new DrivenProgram(await loadSource('setInterval(() => {}, 10)')).start()
   program.nowMs = 10.001
   expect(program.send({ type: 'timer' })).toEqual([{ type: 'wake', atMs: 20 }])
+})
+
+test('a garbage collection changes nothing', async ({ onTestFinished }) => {
+  setFlagsFromString('--expose-gc')
+  onTestFinished(() => setFlagsFromString('--no-expose-gc'))
+  const program = await loadSource(`const registry = new FinalizationRegistry(console.log)
+    const reference = (() => {
+      registry.register({}, 'collected')
+      AbortSignal.timeout(10)
+      return new WeakRef({})
+    })()
+    let combined
+    setImmediate(() => (combined = AbortSignal.any([AbortSignal.timeout(15)])))
+    new PerformanceObserver(console.log).observe({ type: 'gc' })
+    for (const delayMs of [1, 2, 3]) setTimeout(() => process.argv[2] && gc(), delayMs)
+    setTimeout(() => console.log(reference.deref(), combined.aborted, typeof registry), 20)`)
+  const [collected, untouched] = [['collect'], []].map((args) => new DrivenProgram(program).start({ args }).run())
+  expect(collected?.log).toEqual(['{} true object'])
+  expect(collected?.effects).toEqual(untouched?.effects)
 })
 
 test('what would reach another thread or process is not simulated, even if the program catches the error', async () => {
