@@ -31,6 +31,9 @@ export function refuse(what: string): never {
 const ACTION = /(?:\s*\{\{-\s|\{\{)((?:"(?:\\.|[^"\\])*"|`[^`]*`|[^"`])*?)(?:\s-\}\}\s*|\}\})/
 const TOKEN = /"(?:\\.|[^"\\])*"|`[^`]*`|:=|[|(,]|\)[.\w]*|[^\s|(),:]+|\S/g
 
+/** As in Go, another name fails even in a branch that is not taken. */
+const FUNCTIONS = ['and', 'base64decode', 'eq', 'index', 'len', 'ne', 'not', 'or', 'printf', 'println']
+
 /** Text, or the tokens of an action. */
 type Part = string | string[]
 
@@ -91,7 +94,7 @@ function parseOperand(token: string, rest: string[]): Operand {
   if (token.startsWith('`')) return { is: 'literal', value: token.slice(1, -1) }
   const isJson = /^(?:true|false|0|-?[1-9]\d{0,14}|"(?:\\[nrt"\\]|[^"\\\p{Cc}])*")$/u.test(token)
   if (isJson) return { is: 'literal', value: JSON.parse(token) }
-  if (/^[a-z]\w*$/.test(token)) return { is: 'function', name: token }
+  if (FUNCTIONS.includes(token)) return { is: 'function', name: token }
   if (token === '.') return { is: 'variable', name: '', fields: [] }
   if (!/^(?:\$\w*)?(?:\.[a-z_]\w*)*$/i.test(token)) refuse(token)
   const [name = '', ...fields] = token.split('.')

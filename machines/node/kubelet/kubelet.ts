@@ -39,11 +39,12 @@ import { recordNodeEvent, recordNodeStatusEvent, recordNodeWarning } from './nod
 import {
   buildInitialNode,
   buildNodeConditions,
+  buildNodeResources,
   buildNodeStatus,
   INITIAL_NODE_NOT_READY_MESSAGE,
   listNodeProblems,
 } from './node/node-object.ts'
-import { hasStatusDrifted } from './node/status-drift.ts'
+import { findAdvertisedResources, hasStatusDrifted } from './node/status-drift.ts'
 import { nodeLeaseActor } from './node-lease.ts'
 import { nodeStatusActor } from './node-status.ts'
 import {
@@ -183,6 +184,7 @@ export const kubeletMachine = setup({
         recorder: parts.recorder,
         ids: generateMachineIds(seed, input),
         conditions: node.status?.conditions ?? [],
+        advertised: findAdvertisedResources(node.status, buildNodeResources(input)),
         hadVolumesInUse: node.status?.volumesInUse !== undefined,
         problems,
         pressure: pods.pressure,
@@ -190,10 +192,11 @@ export const kubeletMachine = setup({
       }),
     ]),
     'store runtime errors': update('runtime.readiness', (_, { problems }) => ({ problems })),
-    'request node status update': effect('cache.changed', ({ parts }, { cache }) =>
+    'request node status update': effect('cache.changed', ({ parts, input }, { cache }) =>
       send(nodeStatusActor.at(parts.node), {
         type: 'node.statusOverwritten',
         conditions: getCachedNodeConditions(cache, parts.node),
+        advertised: findAdvertisedResources((cache.objects.get(parts.node) as Node).status, buildNodeResources(input)),
       } satisfies NodeStatusOverwritten),
     ),
     'forward runtime readiness': effect('runtime.readiness', ({ parts }, event) =>

@@ -12,7 +12,13 @@ import type { EventRecorderAddress } from '#protocol/cache'
 import { declareCauses } from '#protocol/causes'
 import type { CriErrorResponse, CriResponse, Image } from '#protocol/cri'
 import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
-import type { KubeletInput, NodeImagesChangedEvent, NodeStatusOverwritten, RuntimeReadiness } from '#protocol/kubelet'
+import type {
+  AdvertisedResources,
+  KubeletInput,
+  NodeImagesChangedEvent,
+  NodeStatusOverwritten,
+  RuntimeReadiness,
+} from '#protocol/kubelet'
 import type { NodePressureChanged, NodePressureCondition, NodeShutdownRequest } from '#protocol/node-pressure'
 import type { core } from '#protocol/objects'
 import type { VolumeInUseChanged } from '#protocol/storage'
@@ -46,6 +52,7 @@ export interface NodeStatusInput {
   readonly ids: NodeSystemIds
   /** The Node's conditions at registration. */
   readonly conditions: readonly core.NodeCondition[]
+  readonly advertised?: AdvertisedResources
   readonly problems: readonly string[]
   /** Whether the Node had `volumesInUse` at registration. */
   readonly hadVolumesInUse?: boolean
@@ -164,7 +171,8 @@ export const nodeStatusMachine = setup({
     'store runtime errors': update('runtime.readiness', (_, { problems }) => ({ problems, dirty: true })),
     'store pressure': update('node.pressureChanged', (_, { pressure }) => ({ pressure, dirty: true })),
     'mark node shutting down': update(() => ({ isShuttingDown: true, dirty: true })),
-    'store overwritten conditions': update('node.statusOverwritten', (_, { conditions }) => ({
+    'store overwritten conditions': update('node.statusOverwritten', (_, { conditions, advertised }) => ({
+      advertised,
       conditions,
       dirty: true,
     })),
@@ -199,8 +207,10 @@ export const nodeStatusMachine = setup({
     })),
     'patch the status': updateWithEffects((context, _, delivery) => {
       const { kubelet, user, ids, images, attempts } = context
+      const own = buildNodeStatus(kubelet, ids, computeCurrentConditions(context, delivery.at), getFeatures(delivery))
       const status = {
-        ...buildNodeStatus(kubelet, ids, computeCurrentConditions(context, delivery.at), getFeatures(delivery)),
+        ...own,
+        allocatable: { ...own.allocatable, ...context.advertised },
         images: toNodeStatusImages(images),
         ...(context.volumesInUse && { volumesInUse: [...new Set(context.volumesInUse.values())].sort() }),
       }

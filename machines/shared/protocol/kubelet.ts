@@ -151,11 +151,15 @@ export interface RuntimeReadiness {
   readonly problems: readonly string[]
 }
 
+/** The allocatable amounts of the resources that other clients have put in a Node's capacity. Null removes one. */
+export type AdvertisedResources = Readonly<Record<string, string | null>>
+
 /** Another client has overwritten the Node's status, as the node lifecycle controller does after missed heartbeats. */
 export interface NodeStatusOverwritten {
   readonly type: 'node.statusOverwritten'
   /** The node's conditions as stored in the API. */
   readonly conditions: readonly core.NodeCondition[]
+  readonly advertised: AdvertisedResources
 }
 
 /** A call to the image puller, which pulls images in request order. */

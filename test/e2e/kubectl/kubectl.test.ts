@@ -157,7 +157,7 @@ describe('Deployment lifecycle', () => {
     expect(await kubectl.getOutput('describe deployment web')).toMatch(
       /Normal +ScalingReplicaSet .* Scaled up replica set/,
     )
-    expect(await kubectl.getOutput('describe pods -l app=web')).toMatch(/Normal +Started .* Started container nginx/)
+    expect(await kubectl.getOutput('describe pods -l app=web')).toMatch(/Normal +Started .* Container started/)
     expect(await kubectl.getOutput('get events')).toMatch(/Successfully assigned default\/web-/)
     expect(await kubectl.getOutput('events')).toContain('ScalingReplicaSet')
   })

@@ -54,6 +54,13 @@ test.each<[string, string, string, string?]>([
     'PID   USER     COMMAND\n    1 root     nginx\n',
     'process-environment: ps has three columns, and omits what shells and programs have started',
   ],
+  [
+    'nginx',
+    'printenv | grep -c VERSION; true',
+    '0\n',
+    'process-environment: env omits the variables that the image sets',
+  ],
+  ['nginx', 'env -i A=1', 'A=1\n'],
   ['nginx', 'kill -s HUP 1', '', 'program-signal: SIGHUP'],
   [
     'nginx',

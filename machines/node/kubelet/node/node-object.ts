@@ -36,6 +36,11 @@ export function computeNodeAllocatable(input: Pick<KubeletInput, 'capacity' | 'a
   }
 }
 
+export const buildNodeResources = (input: KubeletInput): core.NodeStatus => ({
+  allocatable: computeNodeAllocatable(input),
+  capacity: getNodeCapacity(input),
+})
+
 interface ConditionFields {
   readonly type: string
   readonly status: 'True' | 'False'
@@ -126,8 +131,7 @@ export function buildNodeStatus(
   const version = getGitVersion(features.release)
   return {
     ...(!input.externalCloudProvider && { addresses: listNodeAddresses(input) }),
-    allocatable: computeNodeAllocatable(input),
-    capacity: getNodeCapacity(input),
+    ...buildNodeResources(input),
     conditions,
     daemonEndpoints: { kubeletEndpoint: { Port: 10_250 } },
     nodeInfo: {

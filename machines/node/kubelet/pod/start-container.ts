@@ -282,12 +282,20 @@ export function requestCreateContainer(context: Context): Effect[] {
     }),
   ]
 }
-export const recordContainerCreated = (context: Context): Effect =>
-  recordContainerEvent(context, 'Normal', 'Created', `Created container: ${getStartingContainerName(context)}`)
+export function recordContainerCreated(context: Context, features: Features): Effect {
+  const message = isEnabled(features, 'OmitContainerNameInEvents')
+    ? 'Container created'
+    : `Created container: ${getStartingContainerName(context)}`
+  return recordContainerEvent(context, 'Normal', 'Created', message)
+}
 export const requestStartContainer = (context: Context): Effect =>
   callContainerRuntime(context, { type: 'cri.request', call: 'StartContainer', containerId: context.containerId })
-export const recordContainerStarted = (context: Context): Effect =>
-  recordContainerEvent(context, 'Normal', 'Started', `Started container ${getStartingContainerName(context)}`)
+export function recordContainerStarted(context: Context, features: Features): Effect {
+  const message = isEnabled(features, 'OmitContainerNameInEvents')
+    ? 'Container started'
+    : `Started container ${getStartingContainerName(context)}`
+  return recordContainerEvent(context, 'Normal', 'Started', message)
+}
 
 /** Sends the exec or HTTP request of a lifecycle hook. */
 export function runLifecycleHook(

@@ -251,7 +251,7 @@ export const SIMULATION_GAPS = {
   'process-environment': {
     category: 'assumed',
     assumed:
-      "A command's result depends on the image's users and file permissions or on the node's processor, which are unknown.",
+      "A command's result depends on the image's users, variables, tools and file permissions or on the node's processor, which are unknown.",
     override: 'Set `runAsUser` and `runAsGroup` in the pod, or `user` in a profile. Write to a volume or to /tmp.',
   },
   'tool-variant': {

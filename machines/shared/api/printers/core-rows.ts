@@ -1,7 +1,7 @@
 /** Table rows for Namespaces, ConfigMaps, Secrets, ServiceAccounts and Leases. */
 import type { ConfigMap, Lease, Namespace, Secret, ServiceAccount } from '#protocol/objects'
 import { formatAge } from './age.ts'
-import type { TableCell } from './table.ts'
+import type { TableCell, TableColumnDefinition } from './table.ts'
 
 const countKeys = (map: object | undefined): number => (map === undefined ? 0 : Object.keys(map).length)
 
@@ -21,9 +21,13 @@ export const printSecret = ({ metadata, type, data }: Secret, now: number): read
   countKeys(data),
   formatAge(metadata.creationTimestamp, now),
 ]
-export const printServiceAccount = ({ metadata, secrets }: ServiceAccount, now: number): readonly TableCell[] => [
+export const printServiceAccount = (
+  { metadata, secrets }: ServiceAccount,
+  now: number,
+  columns: readonly TableColumnDefinition[],
+): readonly TableCell[] => [
   metadata.name,
-  secrets?.length ?? 0,
+  ...(columns.some(({ name }) => name === 'Secrets') ? [secrets?.length ?? 0] : []),
   formatAge(metadata.creationTimestamp, now),
 ]
 export const printLease = ({ metadata, spec }: Lease, now: number): readonly TableCell[] => [

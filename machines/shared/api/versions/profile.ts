@@ -23,7 +23,7 @@ export const getApiProfile = memoizeByIdentity(
       features,
       selectRelease(definitions, features.release),
       listBuiltInResources(features.release).map((resource) =>
-        applyDeprecation(applyResizeGate(resource, features), features),
+        applyColumnChanges(applyDeprecation(applyResizeGate(resource, features), features), features),
       ),
     ),
 )
@@ -54,3 +54,9 @@ const applyDeprecation = (resource: GeneratedResource, features: Features): Gene
   resource.plural === 'endpoints' && isEnabled(features, 'DeprecatedEndpoints')
     ? { ...resource, deprecationWarning: 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice' }
     : resource
+
+/** Columns are recorded from real servers, of which the newest is older than this change. */
+function applyColumnChanges(resource: GeneratedResource, features: Features): GeneratedResource {
+  if (resource.plural !== 'serviceaccounts' || !isEnabled(features, 'OmitServiceAccountSecretsColumn')) return resource
+  return { ...resource, columns: (resource.columns ?? []).filter(({ name }) => name !== 'Secrets') }
+}

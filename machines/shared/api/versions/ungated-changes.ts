@@ -81,4 +81,8 @@ export const UNGATED_CHANGES = {
   OptionalListKeys: '1.34',
   /** The kubelet mounts `gitRepo` volumes only with the gate GitRepoVolumeDriver. */
   GateGitRepoVolumes: '1.33',
+  /** The messages of the Events Created and Started no longer name the container (kubernetes#134043). */
+  OmitContainerNameInEvents: '1.35',
+  /** The table of ServiceAccounts no longer counts their Secrets (kubernetes#117160). */
+  OmitServiceAccountSecretsColumn: '1.35',
 } as const satisfies Record<string, KubernetesVersion>

@@ -22,7 +22,7 @@ test('lists commands, Events and faults in chronological order', () => {
   const expected = [
     'user: kubectl apply Pod/web',
     'default-scheduler: Pod default/web: Scheduled: Successfully assigned default/web to node-1',
-    'kubelet node-1: Pod default/web: Started: Started container web',
+    'kubelet node-1: Pod default/web: Started: Container started',
     'user: kubectl get deployments -n kube-system',
     'fault: crash kube-scheduler/cp-1',
     'fault: power off node-1',

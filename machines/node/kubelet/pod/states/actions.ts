@@ -253,15 +253,15 @@ export const podWorkerActions = {
     ),
   ),
   'create container': effect(requestCreateContainer),
-  'store container ID': updateWithEffects('cri.response', (context, { reply }) => [
+  'store container ID': updateWithEffects('cri.response', (context, { reply }, delivery) => [
     { containerId: (reply as { containerId: string }).containerId },
-    recordContainerCreated(context),
+    recordContainerCreated(context, getFeatures(delivery)),
   ]),
   'record CreateContainerError': updateWithEffects((context, event) =>
     handleContainerStartFailure(context, 'CreateContainerError', toCriError(event, context.parts.runtime).error),
   ),
   'start container': effect(requestStartContainer),
-  'record Started': effect(recordContainerStarted),
+  'record Started': effect((context, _, delivery) => recordContainerStarted(context, getFeatures(delivery))),
   'record RunContainerError': updateWithEffects((context, event) =>
     handleContainerStartFailure(context, 'RunContainerError', toCriError(event, context.parts.runtime).error),
   ),

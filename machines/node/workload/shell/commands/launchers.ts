@@ -41,6 +41,7 @@ import {
   writeStdout,
 } from './command.ts'
 import { booleanOption, defineTool, listOption, type Tools } from './tool.ts'
+import { recordAssumedOutput } from './tool-io.ts'
 
 const shell = defineTool({ options: {}, optionPosition: 'nowhere', run: runShell })
 const commandRunner = defineTool({
@@ -71,7 +72,8 @@ export const LAUNCHER_TOOLS: Tools = {
       const { process, options, operands } = invocation
       const hasDash = operands[0] === '-'
       const args = operands.slice(hasDash ? 1 : 0)
-      const variables = new Map(options.empty || hasDash ? [] : Object.entries(process.variables))
+      const startsEmpty = options.empty || hasDash
+      const variables = new Map(startsEmpty ? [] : Object.entries(process.variables))
       for (const name of options.unset ?? []) variables.delete(name)
       while (args[0]?.includes('=')) {
         const word = args.shift() as string
@@ -79,6 +81,8 @@ export const LAUNCHER_TOOLS: Tools = {
       }
       if (args.length > 0)
         return launch(invocation, createLiteralCommandStackFrame(args), { variables: Object.fromEntries(variables) })
+      if (invocation.run.hasOtherPrograms && !startsEmpty)
+        recordAssumedOutput(invocation, 'env omits the variables that the image sets')
       for (const [name, value] of variables) writeStdout(invocation, `${name}=${value}\n`)
       return 0
     },

@@ -88,6 +88,7 @@ test.each([
   '{{.kind 1}}',
   '{{.data.a-b}}',
   '{{html .kind}}',
+  '{{if .absent}}{{b64dec .kind}}{{end}}',
   '{{eq .kind 1}}',
   '{{index .data 0}}',
   '{{printf "%x" 1}}',

@@ -154,7 +154,7 @@ test('requests a status update when a Node condition becomes Unknown', () => {
     cacheChangedEvent('nodes', [{ key: 'node-1', current: { ...NODE, status: { conditions } } as never }]),
   )
   expect(markedUnknown.effectsOfType('send')).toMatchObject([
-    { to: 'node-status/node-1', event: { type: 'node.statusOverwritten', conditions } },
+    { to: 'node-status/node-1', event: { type: 'node.statusOverwritten', conditions, advertised: {} } },
   ])
   expect(markedUnknown.context.node.status?.conditions).toEqual(conditions)
 })

@@ -106,7 +106,9 @@ test('corrects Unknown conditions at the next sync and records NodeReady', () =>
     ...condition,
     status: 'Unknown',
   }))
-  const markedUnknown = startReporting().on(apiSuccess({})).on({ type: 'node.statusOverwritten', conditions })
+  const markedUnknown = startReporting()
+    .on(apiSuccess({}))
+    .on({ type: 'node.statusOverwritten', conditions, advertised: {} })
   expect(markedUnknown.state).toBe('stale')
   const patching = markedUnknown.after('next status sync', { at: START_TIME_MS + 10_000 })
   expect(patching.state).toBe('reporting')

@@ -10,6 +10,6 @@ test('prints Namespaces, ConfigMaps, Secrets, ServiceAccounts and Leases', () =>
   expect(printNamespace(withMetadata({ status: { phase: 'Active' } }), NOW)).toEqual(['x', 'Active', '60s'])
   expect(printConfigMap(withMetadata({ data: { a: '1' }, binaryData: { b: '' } }), NOW)).toEqual(['x', 2, '60s'])
   expect(printSecret(withMetadata({ type: 'Opaque' }), NOW)).toEqual(['x', 'Opaque', 0, '60s'])
-  expect(printServiceAccount(withMetadata({}), NOW)).toEqual(['x', 0, '60s'])
+  expect(printServiceAccount(withMetadata({}), NOW, [])).toEqual(['x', '60s'])
   expect(printLease(withMetadata({ spec: { holderIdentity: 'n1' } }), NOW)).toEqual(['x', 'n1', '60s'])
 })
