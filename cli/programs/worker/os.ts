@@ -10,7 +10,8 @@ const NO_SCOPE_ID = -1
 export function installOs(): void {
   const { uid } = start
   // These are the users of the image `node`.
-  const user = uid === 0 ? { username: 'root', homedir: '/root' } : { username: 'node', homedir: '/home/node' }
+  const username = uid === 0 ? 'root' : 'node'
+  const user = { username, homedir: uid === 0 ? '/root' : `/home/${username}` }
   replace(getBinding('os'), {
     getHostname: () => start.hostname,
     getOSInformation: () => ['Linux', '#1 SMP', '6.1.0', process.arch === 'arm64' ? 'aarch64' : 'x86_64'],
