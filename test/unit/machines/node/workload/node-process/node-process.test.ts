@@ -21,6 +21,8 @@ const logger = createScriptedProgram('logger.js', () => {
     if (input.name === 'sleep') return [{ type: 'wake', atMs: Number.MAX_SAFE_INTEGER }]
     if (input.name === 'query') return [{ type: 'dns.query', id: 1, name: 'web', record: 'A' }]
     if (input.name === 'send') return [{ type: 'socket.data', socket: -1, bytes: 'a' }]
+    if (input.name === 'connect') return [{ type: 'socket.connect', socket: 1, ip: '10.244.0.9', port: 80, host: 'b' }]
+    if (input.name === 'request') return [{ type: 'socket.data', socket: 1, bytes: 'a' }]
     const keepAlive = { idleMs: 5_000, intervalMs: 1_000, count: 10 }
     if (input.name === 'probe') return [{ type: 'socket.keepAlive', socket: -1, keepAlive }]
     if (input.name === 'write') {
@@ -168,6 +170,17 @@ test('a host without the peer resets only the connections that have sent somethi
   const refusal = { type: 'send.refused', to: peer.process }
   expect(getLog(connect().on(refusal))).toEqual([])
   expect(getLog(connect().on(signal('send')).on(refusal))).toEqual(['4 socket.failed'])
+})
+
+test.each([
+  [signal('exit'), 'socket.data'],
+  [{ type: 'process.kill' }, 'socket.end'],
+])('after %j, a request that has just been lost is sent again as %s', (end, type) => {
+  const connecting = start().on(signal('connect'))
+  const from = connecting.effectsOfType('spawn')[0]?.address ?? ''
+  const open = connecting.on({ type: 'request.finished', result: { peer } }, { from })
+  const resent = open.on(signal('request')).on(end).on({ type: 'retransmission.due', socket: 1, attempts: 0 })
+  expect(findSentEvent<Packet>(resent, 'packet').payload).toMatchObject({ sequence: 0, message: { type } })
 })
 
 test('an exit is reported with its crash, and resets the open requests', () => {
