@@ -1,8 +1,10 @@
 import { compareKeys } from '../collections/compare.ts'
+import { isLargeInteger } from './int64.ts'
 
 /** Formats a value as Go's `%v` does, for API error messages: `map[a:b c:[1 2]]`. */
 export function formatGoValue(value: unknown): string {
   if (value === null || value === undefined) return '<nil>'
+  if (isLargeInteger(value)) return String(BigInt(value))
   if (Array.isArray(value)) return `[${value.map(formatGoValue).join(' ')}]`
   if (typeof value !== 'object') return String(value)
   const entries = Object.entries(value).sort(compareKeys)

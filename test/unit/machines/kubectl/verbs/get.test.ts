@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { toJsonInteger } from '#base/encoding/int64'
 import { createCluster } from '#cluster/create'
 import { formatObject } from '#machines/kubectl/formats'
 
@@ -102,4 +103,9 @@ test.each([
 
 test('a URL is refused, and not taken for a missing file', () => {
   expect(() => kubectl.attempt('get -f https://example.com/a.yaml')).toThrow('download the file')
+})
+
+test('a Go template prints only the digits of a large integer', () => {
+  const size = toJsonInteger(2n ** 53n + 1n)
+  expect(formatObject('go-template={{.size}} {{.}}', { size })).toBe('9007199254740993 map[size:9007199254740993]')
 })

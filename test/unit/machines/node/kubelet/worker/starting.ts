@@ -33,10 +33,10 @@ export default (): void => {
       const image = advancePastImageStatus(first)
       expect(image.state).toBe('syncing.startingContainer.creating')
       expect(getEventMessages(image)).toEqual(['Container image "nginx:1" already present on machine'])
-      expect(getEventMessages(advancePastCreateContainer(first))).toEqual(['Container created'])
+      expect(getEventMessages(advancePastCreateContainer(first))).toEqual(['Created container: c'])
       const last = advancePastStartContainer(first)
       expect(last.state).toBe('idle')
-      expect(getEventMessages(last)).toEqual(['Container started'])
+      expect(getEventMessages(last)).toEqual(['Started container c'])
     })
 
     test('reports Running and Ready after a relist shows the container', () => {
