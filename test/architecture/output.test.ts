@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { listFiles, readText } from './files.ts'
 
 /** The streams and files of a program's runtime are simulated. */
-const EXEMPT = /^cli\/(dev|inspector\/web|programs\/runtime)\//
+const EXEMPT = /^cli\/(dev|inspector\/web|programs\/worker)\//
 const SOURCES = listFiles('cli').filter((file) => /\.[jt]s$/.test(file) && !EXEMPT.test(file))
 
 const findUsers = (pattern: RegExp): string[] =>
@@ -49,6 +49,8 @@ test('only the modules for filtered and private files write output files', () =>
     // It writes only virtual times, to standard error.
     'cli/output/look-ahead-progress.ts',
     'cli/output/private-file.ts',
+    // The bundle of the package's own code, in a source checkout.
+    'cli/programs/worker-file.ts',
     // The database has mode 0600.
     'cli/serve/data-directory/record-store.ts',
   ])
@@ -70,6 +72,8 @@ test('a module that changes the file system checks the links in its paths, unles
     'cli/input/run-tool.ts',
     'cli/operator/process-group.ts',
     'cli/operator/relay-thread.ts',
+    // The bundle of the package's own code, in a source checkout.
+    'cli/programs/worker-file.ts',
     // It opens a folder for reading, in order to lock it.
     'cli/serve/data-directory/lock.ts',
     // It removes a folder from `mkdtemp`.

@@ -8,6 +8,7 @@ import { loadProgram } from '#cli/programs/load-program'
 import { type Cluster, createCluster } from '#machines/index'
 import { emptyFileSystem } from '#node/workload/files'
 import { openProgramFiles } from '#node/workload/node-process/files'
+import { skipOnWindows } from '#test/support/prerequisites'
 import { DrivenProgram, loadSource } from '#test/support/program-instance'
 
 /** A text that starts with `-> ` is the target of a link. */
@@ -17,6 +18,7 @@ function writeTree(files: Record<string, string>): string {
   for (const [name, text] of Object.entries(files)) {
     const path = join(folder, name)
     mkdirSync(dirname(path), { recursive: true })
+    if (text.startsWith('-> ')) skipOnWindows('unprivileged symbolic links')
     if (text.startsWith('-> ')) symlinkSync(join(folder, text.slice(3)), path)
     else writeFileSync(path, text)
   }

@@ -1,7 +1,7 @@
 /** Compares the stand-in for Redis with the real server. */
 import { spawnSync } from 'node:child_process'
-import { resolve } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
 import { Redis } from 'ioredis'
 import { expect, onTestFinished, test } from 'vitest'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
@@ -96,7 +96,7 @@ test('each command has the reply and the effect that it has in Redis', async (co
 })
 
 test('the comparison covers every command', async () => {
-  const implemented = await import(resolve(STAND_IN_FOLDER, 'redis-commands.mjs'))
+  const implemented = await import(pathToFileURL(`${STAND_IN_FOLDER}/redis-commands.mjs`).href)
   const compared = new Set(COMMANDS.map((line) => line.split(' ')[0]))
   expect(Object.keys(implemented.COMMANDS).filter((name) => !compared.has(name))).toEqual([])
 })

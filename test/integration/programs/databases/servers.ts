@@ -2,11 +2,13 @@
 import { type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { onTestFinished, vi } from 'vitest'
+import { skipOnWindows } from '#test/support/prerequisites'
 
 export const STAND_IN_FOLDER = 'docs/examples/programs/databases'
 
 /** Returns a function that lists what the server has reported as not simulated since the last call. */
 export async function startServer(command: string, args: readonly string[], options: SpawnOptions = {}) {
+  skipOnWindows('the signal that stops a database')
   const child = spawn(command, args, options)
   const closed = once(child, 'close')
   onTestFinished(async () => {
