@@ -125,7 +125,7 @@ function resendSegment(
 export function retransmitSegments(step: ProcessStep, id: SocketId, socket: StreamSocket, attempt: number): void {
   setSocket(step, id, { ...socket, isRetransmitting: true })
   for (const [sequence, { message, dueMs }] of listUnacknowledged(socket))
-    if (dueMs < getMonotonicTime(step.delivery)) resendSegment(step, socket, message, sequence, attempt)
+    if (dueMs <= getMonotonicTime(step.delivery)) resendSegment(step, socket, message, sequence, attempt)
 }
 
 function receiveAcknowledgement(step: ProcessStep, id: SocketId, socket: StreamSocket, count: number): void {

@@ -15,7 +15,7 @@ const nodes = { ingress: '', server: '', client: '' }
 beforeAll(async () => {
   const images = []
   for (const image of ['server', 'client', 'grpc'])
-    images.push({ image, program: await loadProgram(new URL(`${image}.mjs`, import.meta.url)) })
+    images.push({ image, program: await loadProgram(new URL(`connections/${image}.mjs`, import.meta.url)) })
   base = createCluster({ nodes: 3, images, ingress: true })
   base.waitForReady()
   const ingress = String(base.kubectl('get pods -n ingress-nginx -o jsonpath={.items[0].spec.nodeName}')).trim()
