@@ -5,12 +5,15 @@ import { build } from 'esbuild'
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
 export async function buildRuntime() {
-  const { outputFiles, metafile } = await build({
+  const { outputFiles } = await build({
     absWorkingDir: ROOT,
     entryPoints: ['cli/programs/worker/main.ts'],
     bundle: true,
     write: false,
-    metafile: true,
+    // The bundle has no licence notices of its own, so it must contain no library.
+    packages: 'external',
+    minifyWhitespace: true,
+    minifySyntax: true,
     format: 'cjs',
     platform: 'node',
     target: 'node20.19',
@@ -19,5 +22,5 @@ export async function buildRuntime() {
     legalComments: 'none',
     logLevel: 'error',
   })
-  return { code: outputFiles[0].text, files: Object.keys(metafile.inputs) }
+  return { code: outputFiles[0].text }
 }

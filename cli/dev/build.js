@@ -10,7 +10,7 @@ import { buildIfOutdated } from './build-stamp.js'
 import { createNodeBuildConfig } from './bundle.js'
 import { cachedChunks } from './cached-chunks.js'
 import { installAll, installForCli, ROOT, readJson } from './install.js'
-import { collectNotices, licenseNotices, NOTICES_FILE, renderNotices } from './licenses/notices.js'
+import { licenseNotices, NOTICES_FILE, renderNotices } from './licenses/notices.js'
 import { peerLoaders } from './peer-loaders.js'
 
 const DIST = join(ROOT, 'dist')
@@ -67,10 +67,9 @@ async function writeInspectorAssets() {
 
 async function writeProgramRuntime() {
   const { buildRuntime } = await import('./build-runtime.js')
-  const { code, files } = await buildRuntime()
+  const { code } = await buildRuntime()
   mkdirSync(join(DIST, 'programs'), { recursive: true })
   writeFileSync(join(DIST, 'programs/worker.cjs'), code)
-  writeFileSync(join(DIST, 'programs', NOTICES_FILE), renderNotices(collectNotices(files)))
 }
 
 async function buildTypes() {

@@ -155,7 +155,6 @@ function findMissingNotices(file: string, notices: readonly string[]): string[] 
 test.each([
   ['dist', ['## re2js ', 'Buf Technologies', 'Copyright 2008 Google Inc.']],
   ['dist/inspector', [...REPORT_NOTICES, '## codemirror ', '## re2js ']],
-  ['dist/programs', ['Node.js contributors']],
 ])('%s has the licence notices of its bundle', (path, notices) => {
   expect(findMissingNotices(join(installed, path, 'third-party-licenses.md'), notices)).toEqual([])
 })
