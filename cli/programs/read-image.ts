@@ -1,5 +1,5 @@
 /** Collects what a container needs to know of a package in order to start its program. */
-import { readFileSync, statSync } from 'node:fs'
+import { readFileSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join, posix, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import * as v from 'valibot'
@@ -41,7 +41,7 @@ function readPackage({ root, entry }: ProgramSource): ProgramImage {
   const shellScripts: Record<string, string> = {}
   for (const path of listFiles(root, entry)) {
     const extension = posix.extname(path)
-    const text = extension === '' || extension === '.sh' ? readScript(join(root, path)) : undefined
+    const text = extension === '' || extension === '.sh' ? readScript(root, path) : undefined
     if (text === undefined) continue
     if (/^#!.*\bnode\b/.test(text)) modules.push(path)
     else if (extension === '.sh' || /^#!.*sh\b/.test(text)) shellScripts[path] = text
@@ -55,8 +55,12 @@ function readPackage({ root, entry }: ProgramSource): ProgramImage {
 
 export const toRelativePath = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/')
 
-function readScript(file: string): string | undefined {
+function readScript(root: string, path: string): string | undefined {
   return readIfAllowed(() => {
+    const file = realpathSync(join(root, path))
+    // A link must not reveal a hidden file, or one outside the package, whose relative path also starts with a dot.
+    const target = toRelativePath(root, file)
+    if (target !== path && /(?:^|\/)\./.test(target)) return undefined
     const stats = statSync(file)
     return stats.isFile() && stats.size <= MAX_SCRIPT_BYTES ? readFileSync(file, 'utf8') : undefined
   })

@@ -88,7 +88,9 @@ export class ProgramThread implements ProgramInstance {
     Atomics.notify(this.turn, 0)
     do {
       if (getRealTimeMs() > deadlineMs)
-        this.fail(`has not become idle within ${this.timeoutMs / 1000} s of real time. Look for an endless loop`)
+        this.fail(
+          `has not become idle within ${this.timeoutMs / 1000} s of real time. Look for an endless loop, or a native addon that waits for real I/O`,
+        )
       const isSilent = Atomics.wait(this.turn, 0, TURN.program, LIVENESS_INTERVAL_MS) === 'timed-out'
       if (isSilent && !this.isAlive()) this.fail('has lost its thread, which may have run out of memory')
     } while (Atomics.load(this.turn, 0) === TURN.program)

@@ -1,10 +1,12 @@
 /** Finds the line of the program that an error or a call comes from. */
-import { getBinding, requireBuiltin } from './internals.ts'
+import { getBinding, requireBuiltin, wrap } from './internals.ts'
 
 type FormatStack = (realm: object, error: Error, frames: NodeJS.CallSite[]) => unknown
 
 /** A call can be far below the user's own code, under frames of libraries and of Node. */
 const FRAME_LIMIT = 100
+/** The most that `util.getCallSites` accepts. */
+const MAX_CALL_SITES = 200
 const FRAME = /^ {4}at (?:async )?(?:.*? \()?(?:file:\/\/)?(\/.+:\d+:\d+)\)?$/gm
 /** The line with which Node starts the stack of a syntax error, which has no frame in the file. */
 const SYNTAX_ERROR_HEADING = /^(?:file:\/\/)?(\/.+:\d+)\n/g
@@ -36,5 +38,13 @@ export function installStackTraces(): void {
   setPrepareStackTraceCallback((realm, error, frames) => {
     const visibleFrames = frames.filter((frame) => frame.getFileName() !== runtimeFile)
     return prepareStackTraceCallback(realm, error, visibleFrames)
+  })
+  // `util.getCallSites` reads the stack in C++.
+  const util = getBinding('util')
+  if (!('getCallSites' in util)) return
+  wrap(util, 'getCallSites', (getCallSites, [count]) => {
+    const sites = getCallSites(MAX_CALL_SITES) as { scriptName: string }[]
+    const [_publicFunction, ...callers] = sites.filter(({ scriptName }) => scriptName !== runtimeFile)
+    return callers.slice(0, count as number)
   })
 }

@@ -93,7 +93,9 @@ function createOutput(stream: 'stdout' | 'stderr', fd: number): Writable {
       Reflect.get(this, '_undestroy').call(this)
     },
   })
-  return Object.assign(output, { fd, _isStdio: true, ref: () => output, unref: () => output })
+  // Programs call `setBlocking` so as not to lose output when they exit.
+  const _handle = { setBlocking: () => 0 }
+  return Object.assign(output, { fd, _handle, _isStdio: true, ref: () => output, unref: () => output })
 }
 
 function changeDirectory(directory: string): void {

@@ -129,6 +129,15 @@ describe('a watch', () => {
 })
 
 describe('an Ingress', () => {
+  test('relays a binary response unchanged, and reports a binary request', () => {
+    const { cluster, run } = startClient('binary')
+    const listCalls = () => cluster.assumptions.filter(({ feature }) => feature === 'unsupported-call')
+    expect(run('1s')).toEqual(['unzipped', 'unzipped', 'unzipped'])
+    expect(listCalls()).toEqual([])
+    run('10s')
+    expect(listCalls()).toMatchObject([{ detail: expect.stringContaining('not UTF-8') }])
+  })
+
   test('relays a WebSocket until it is idle for 60 s, or the controller ends', () => {
     const { cluster, run } = startClient('webSockets')
     expect(run('55s')).toEqual(['busy 61', 'busy ff00', 'quiet ff00'])

@@ -1,4 +1,6 @@
 /** What the oracle cannot compare with Node: isolation from the host, and what is not simulated. */
+import { symlinkSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
 import { createCluster } from '#machines/index'
@@ -28,6 +30,22 @@ test.for([
   const program = new DrivenProgram(await loadSource('setInterval(() => {}, 1000)')).start({ pid })
   program.send({ type: 'signal', name: 'SIGTERM' })
   expect(program.exit?.code).toBe(code)
+})
+
+test('listeners that Linux would tell apart by their address are reported, and get no EADDRINUSE', async () => {
+  const program = await run(`import { createServer } from 'node:net'
+    process.on('uncaughtException', ({ code }) => console.log(code))
+    for (const [i, host] of ['127.0.0.1', '0.0.0.0', '::', '::1'].entries())
+      setTimeout(() => createServer().listen(80, host), i + 1)
+    setTimeout(() => createServer().listen({ port: 81, host: '::', ipv6Only: true }), 9)`)
+  expect(program.log).toEqual(['EADDRINUSE', 'EADDRINUSE', 'ERR_NOT_SIMULATED', 'ERR_NOT_SIMULATED'])
+})
+
+test('common uses of the handles of stdout and of a TLS context work', async () => {
+  const { exit } = await run(`import { createSecureContext } from 'node:tls'
+    process.stdout._handle.setBlocking(true)
+    createSecureContext().context.addCACert('')`)
+  expect(exit).toEqual({ type: 'exit', code: 0 })
 })
 
 test('time follows the clocks of the input, and chance follows the seed', async () => {
@@ -72,6 +90,28 @@ test("require reads the container's JSON files once", async () => {
 })
 
 describe('isolation', () => {
+  test('a failed import, a broken addon, call sites and a linked script show nothing of the host', async () => {
+    const program = await loadSource({
+      'app/main.cjs': `try { require('../private') } catch { console.log(require('fs').existsSync('/app-linked-1')) }
+        try { require('./broken.node') } catch ({ message }) { console.log(message.includes(process.env.ROOT)) }
+        const names = require('util').getCallSites?.(50).map(({ scriptName }) => scriptName) ?? [__filename]
+        console.log(names[0], names.filter((name) => !name.startsWith('node:')).length)`,
+      'app/package.json': '{}',
+      'app/broken.node': '',
+      'app/start.sh': '',
+      'app/.env': '',
+      'private/key': '',
+    })
+    const { root } = program.source
+    const { log } = new DrivenProgram(program).start({ env: { ROOT: root } }).run()
+    expect(log).toEqual(['false', 'false', '/app/main.cjs 1'])
+
+    const links = { 'outside.sh': '../private/key', 'hidden.sh': '.env', 'inside.sh': 'start.sh' }
+    for (const [name, target] of Object.entries(links)) symlinkSync(target, join(root, name))
+    const { image } = await loadProgram(join(root, 'main.cjs'))
+    expect(image?.shellScripts).toEqual({ 'inside.sh': '', 'start.sh': '' })
+  })
+
   test('instances of the supported libraries have equal effects', async () => {
     const program = await loadLibrary('frameworks')
     const first = new DrivenProgram(program).start()

@@ -6,7 +6,8 @@
  * differently. The user's other packages, as in a workspace, are placed in `/app-linked-1` and so on. Every other
  * way to a package is a link. So modules resolve as on the host, and no path names a host's folder.
  */
-import { basename, dirname, join, parse, posix, sep } from 'node:path'
+import { basename, dirname, join, posix, sep } from 'node:path'
+import { listSourceCandidates } from '../../messages.ts'
 import { packageFolder, source, start } from '../kernel.ts'
 import { listOnHost, resolveOnHost, statOnHost } from './host-disk.ts'
 
@@ -190,10 +191,10 @@ export function findOutsideImport(specifier: string, importer: string): string |
   const hostPath = join(hostImporter, '..', specifier)
   const staysInside = findContainerPath(hostPath) === posix.join(importer, '..', specifier)
   if (staysInside) return undefined
-  // The extension may be left out, or be that of the build output. What the host lacks may be on a volume.
-  const stems = [basename(hostPath), parse(hostPath).name]
-  const isOnHost = listOnHost(dirname(hostPath)).some((name) => stems.includes(parse(name).name))
-  return isOnHost ? exposeHostFile(hostPath) : undefined
+  // Only a module opens its folder to the program. What the host lacks may be on a volume.
+  const candidates = [...listSourceCandidates(hostPath), join(hostPath, 'package.json')]
+  const isModule = candidates.some((path) => statOnHost(resolveOnHost(path) ?? path)?.kind === 'file')
+  return isModule ? exposeHostFile(hostPath) : undefined
 }
 
 /** Returns the container's path of a file that the user has named, and adds its package to the image if necessary. */

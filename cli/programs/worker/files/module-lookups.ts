@@ -147,6 +147,12 @@ export function installModuleLookups(): void {
   Module._initPaths()
   wrap(process, 'dlopen', (dlopen, [module, path, ...flags]) => {
     const { hostPath } = requireEntry(locate(String(path))).entry
-    return dlopen(module, hostPath ?? throwUnsupported('an addon that is no part of the package'), ...flags)
+    if (hostPath === undefined) throwUnsupported('an addon that is no part of the package')
+    try {
+      return dlopen(module, hostPath, ...flags)
+    } catch (error) {
+      if (!(error instanceof Error) || !error.message.includes(hostPath)) throw error
+      throw Object.assign(new Error(error.message.replaceAll(hostPath, String(path))), { code: 'ERR_DLOPEN_FAILED' })
+    }
   })
 }

@@ -1,9 +1,10 @@
 /** Turns the bytes of a socket into HTTP messages and back, for every peer that is not a program. */
+import { isUtf8 } from 'node:buffer'
 import { clearImmediate, setImmediate } from 'node:timers'
 import type { HttpMessage } from '#protocol/packet'
 import type { Bytes, SocketId, SocketMessage } from '#protocol/program'
 import { requireBuiltin } from '../internals.ts'
-import { emit, queueIo } from '../kernel.ts'
+import { emit, queueIo, reportUnsupported } from '../kernel.ts'
 import { createParser, type MessageHead, type Parser } from './http-parser.ts'
 import { type Hello, type Receiver, Transport } from './transport.ts'
 
@@ -11,6 +12,7 @@ type Request = Extract<SocketMessage, { type: 'http.request' }>
 type Response = Extract<SocketMessage, { type: 'http.response' }>
 
 const SWITCHING_PROTOCOLS = 101
+const REPLACEMENT_CHARACTER = '\ufffd'
 
 const toBytes = (text = ''): Bytes => Buffer.from(text).toString('latin1')
 const formatChunk = (bytes: Bytes): Bytes => `${bytes.length.toString(16)}\r\n${bytes}\r\n`
@@ -102,14 +104,22 @@ export class HttpServerTransport extends HttpTransport {
       this.#streamResponse(head)
       return super.end()
     }
-    const body = String(this.takeBody())
+    const body = this.takeBody()
     const isInterim = status < 200 && status !== SWITCHING_PROTOCOLS
     if (isInterim) return
     const request = this.requests.shift()
     if (status === SWITCHING_PROTOCOLS && request?.acceptsPartial) {
       this.content = 'other protocol'
       this.#sendHead(head)
-    } else if (request !== undefined) emit({ type: 'http.response', socket: this.socket, status, headers, body })
+    } else if (request?.acceptsPartial && !isUtf8(body)) {
+      // A whole message holds text, so a body such as a compressed one must travel as a stream.
+      this.content = 'response body'
+      this.#sendHead(head)
+      super.write(body)
+      super.end()
+    } else if (request !== undefined) {
+      emit({ type: 'http.response', socket: this.socket, status, headers, body: String(body) })
+    }
   }
 
   override end(): void {
@@ -120,6 +130,9 @@ export class HttpServerTransport extends HttpTransport {
 
   override receive(message: SocketMessage): void {
     if (message.type !== 'http.request') return super.receive(message)
+    // The client cannot report the loss, because it does not know whether its server reads the body.
+    const hasLostBytes = message.acceptsPartial && message.body?.includes(REPLACEMENT_CHARACTER)
+    if (hasLostBytes) reportUnsupported('receiving a body that is not UTF-8 through an Ingress')
     const body = toBytes(message.body)
     const headers = formatHeaders({ host: 'localhost', ...message.headers })
     const length = body === '' ? '' : `content-length: ${body.length}\r\n`

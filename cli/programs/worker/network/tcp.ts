@@ -19,13 +19,18 @@ interface ConnectRequest {
 const EPHEMERAL_PORTS = { first: 32_768, count: 28_232 }
 /** Linux's `tcp_keepalive_time`, `tcp_keepalive_intvl` and `tcp_keepalive_probes`. */
 const DEFAULT_KEEP_ALIVE: KeepAlive = { idleMs: 7_200_000, intervalMs: 75_000, count: 9 }
+const UV_TCP_IPV6ONLY = 1
+const LISTEN_ADVICE = 'Listen once, on 0.0.0.0.'
 
-const listeners = new Map<number, (opening: Opening) => void>()
+const listeners = new Map<number, { readonly address: string; readonly accept: (opening: Opening) => void }>()
 const connections = new Map<SocketId, TcpHandle>()
 let lastSocketId = 0
 
 const isLoopback = (ip: string): boolean => ip.startsWith('127.') || ip === '::1'
 const isUnspecified = (ip: string): boolean => ip === '0.0.0.0' || ip === '::'
+/** Whether a listener on `bound` also takes the port on `ip`. */
+const covers = (bound: string, ip: string): boolean =>
+  bound === ip || bound === '::' || (bound === '0.0.0.0' && !ip.includes(':'))
 
 function toAddressInfo(address: string, port: number): AddressInfo {
   return { address, family: address.includes(':') ? 'IPv6' : 'IPv4', port }
@@ -117,13 +122,19 @@ export class TcpHandle extends StreamHandle {
     return 0
   }
 
-  bind6(ip: string, port: number | undefined): number {
+  bind6(ip: string, port: number | undefined, flags = 0): number {
+    // The cluster has only IPv4, so no client should reach such a server.
+    if (flags & UV_TCP_IPV6ONLY) throwUnsupported('listening with ipv6Only', LISTEN_ADVICE)
     return this.bind(ip, port)
   }
 
   listen(): number {
     const { address, port } = this.#local
-    if (listeners.has(port)) return getErrno('EADDRINUSE')
+    const other = listeners.get(port)?.address
+    if (other !== undefined) {
+      if (covers(other, address) || covers(address, other)) return getErrno('EADDRINUSE')
+      throwUnsupported(`listening on one port of both ${other} and ${address}`, LISTEN_ADVICE)
+    }
     const checks = new ConnectionChecks(this.socket)
     this.#onClose = () => checks.stop()
     const accept = (opening: Opening): void => {
@@ -134,7 +145,7 @@ export class TcpHandle extends StreamHandle {
       client.establish(opening, address === '::' ? '::ffff:' : '')
       this.onconnection(0, client)
     }
-    listeners.set(port, bindContext(accept))
+    listeners.set(port, { address, accept: bindContext(accept) })
     this.#isListening = true
     this.updateReference()
     emit({ type: 'listen', port, isLoopbackOnly: isLoopback(address) })
@@ -238,7 +249,7 @@ export class TcpHandle extends StreamHandle {
 }
 
 function acceptConnection(opening: Opening): void {
-  const accept = listeners.get(opening.localPort)
+  const accept = listeners.get(opening.localPort)?.accept
   if (accept !== undefined) return accept(opening)
   // The listener was closed while the connection waited in its backlog.
   emit({ type: 'socket.reset', socket: opening.socket })

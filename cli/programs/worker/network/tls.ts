@@ -117,10 +117,16 @@ function accept(this: TlsServer, socket: Socket): void {
 function replaceTls(tls: Tls): void {
   const { on } = tls.Server.prototype
   // The simulated cluster's certificates are not real ones, so OpenSSL must not parse them.
-  replace(tls, { connect, createSecureContext: () => ({}), checkServerIdentity: () => undefined })
+  replace(tls, {
+    connect,
+    createSecureContext: () => ({ context: { addCACert() {} } }),
+    checkServerIdentity: () => undefined,
+  })
   replace(tls.Server.prototype, {
     setSecureContext: () => undefined,
     addContext: () => undefined,
+    setTicketKeys: () => undefined,
+    getTicketKeys: () => throwUnsupported('tls.Server.getTicketKeys'),
     // The constructor adds a private listener that starts the real handshake. Its name is the only way to tell it.
     on(this: Server, event: string, listener: () => void) {
       return Reflect.apply(on, this, [event, listener?.name === 'tlsConnectionListener' ? accept : listener])

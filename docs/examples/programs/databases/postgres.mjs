@@ -17,15 +17,25 @@ const { PGDATA = '/var/lib/postgresql/data', PGPORT = 5432, SERIAL_TRANSACTIONS 
 const { POSTGRES_USER = 'postgres', POSTGRES_DB = POSTGRES_USER, POSTGRES_PASSWORD } = process.env
 const INIT_FOLDER = '/docker-entrypoint-initdb.d'
 const MAX_CONNECTIONS = 100
+const MAX_WAIT_SECONDS = 5
 
 /** Statements that need other sessions, other databases, a clock that runs during a query, or a dialogue. */
 const UNSUPPORTED_SQL = [
   /\bpg_(sleep\w*|backend_pid|terminate_backend|cancel_backend|stat_activity)\b/i,
   /\b(idle_in_transaction_session|idle_session|transaction)_timeout\b(?!\s*=\s*0)/i,
   /\b(create|drop|alter)\s+(database|system|subscription)\b/i,
+  /\balter\s+(role|user)\b|\bsession[\s_]+authorization\b/i,
   /\b(discard|deallocate)\s+all\b/i,
   /\bfrom\s+stdin\b/i,
 ]
+
+/** Errors that a real server might not give, by their code and the routine that raises them. */
+const DOUBTFUL_ERRORS = {
+  '0A000 parse_extension_control_file': 'An extension that postgres.mjs does not import',
+  '55000 currval_oid': "currval after another connection's query",
+  '55000 lastval': "lastval after another connection's query",
+  '26000 exec_bind_message': "Reusing the unnamed statement after another connection's query",
+}
 
 /** Lists the state of the session that cannot be put aside for another connection. */
 const SESSION_STATE = `
@@ -65,6 +75,8 @@ async function openDatabase() {
 
 const flags = process.argv.slice(2).filter((argument) => argument !== 'postgres')
 if (flags.length > 0) report(`The stand-in for PostgreSQL ignores its arguments: ${flags.join(' ')}`, 'ORRERY_WARNING')
+if (!POSTGRES_PASSWORD && process.env.POSTGRES_HOST_AUTH_METHOD !== 'trust')
+  report('Without POSTGRES_PASSWORD, the stand-in accepts any password. PostgreSQL may not start.', 'ORRERY_WARNING')
 
 const database = await openDatabase().catch((error) => {
   report(`Opening PostgreSQL's data in ${PGDATA} after "${error.message}"`)
@@ -95,6 +107,8 @@ async function switchSession(connection) {
   owner = connection
   await database.exec('RESET ROLE; RESET ALL')
   for (const setting of connection.settings) await database.query('SELECT set_config($1, $2, false)', setting)
+  // Like any simple query, this also drops the unnamed statement.
+  await database.exec('DISCARD SEQUENCES')
 }
 
 async function endSession() {
@@ -102,6 +116,8 @@ async function endSession() {
   await database.execProtocolRaw(protocol.serialize.sync())
   await database.exec('ROLLBACK')
   await database.exec('CLOSE ALL; UNLISTEN *; DISCARD TEMP; SELECT pg_advisory_unlock_all()')
+  const prepared = await database.query('SELECT quote_ident(name) AS name FROM pg_prepared_statements WHERE from_sql')
+  for (const { name } of prepared.rows) await database.exec(`DEALLOCATE ${name}`)
   owner = undefined
   isInQuery = false
 }
@@ -123,13 +139,21 @@ async function runWaiting() {
     const isTaken = isInQuery || database.isInTransaction()
     const index = waiting.findIndex(({ connection }) => !isTaken || connection === owner)
     if (index < 0) break
-    await waiting.splice(index, 1)[0].run()
+    const [{ run, timer }] = waiting.splice(index, 1)
+    clearTimeout(timer)
+    await run()
   }
   isRunning = false
+  for (const query of waiting) query.timer ??= setTimeout(reportLongWait, MAX_WAIT_SECONDS * 1000)
   if (waiting.length === 0 || !database.isInTransaction()) return
   if (SERIAL_TRANSACTIONS === '1')
     report('PostgreSQL ran transactions one at a time, which hides lost updates and deadlocks.', 'ORRERY_WARNING')
   else report("A query during another connection's transaction (SERIAL_TRANSACTIONS=1 lets PostgreSQL delay it)")
+}
+
+/** The owner may have died, or may itself wait for that query. Neither would stop a real server. */
+function reportLongWait() {
+  report(`A query to PostgreSQL that waits ${MAX_WAIT_SECONDS} s for another connection's transaction or open cursor`)
 }
 
 function reject({ socket }, code, text) {
@@ -155,9 +179,7 @@ function handleStartup(connection, message) {
 }
 
 function findUnsupported(sql) {
-  const isSequenceShared = connections.size > 1 && !database.isInTransaction()
-  const patterns = isSequenceShared ? [...UNSUPPORTED_SQL, /\b(currval|lastval)\b/i] : UNSUPPORTED_SQL
-  return patterns.map((pattern) => pattern.exec(sql)?.[0]).find(Boolean)
+  return UNSUPPORTED_SQL.map((pattern) => pattern.exec(sql)?.[0]).find(Boolean)
 }
 
 /** What precedes the name of a prepared statement in Parse, Bind, Describe and Close. Each connection has its own names. */
@@ -181,8 +203,9 @@ async function execute(connection, type, body) {
   const chunks = []
   await database.execProtocolRawStream(message, { onRawData: (data) => chunks.push(Buffer.from(data)) })
   const response = Buffer.concat(chunks)
-  if (/\bcreate\s+extension\b/i.test(body) && response.includes('\0C0A000\0'))
-    report('An extension of PostgreSQL that postgres.mjs does not import')
+  const [, code, routine] = /\0VERROR\0C(\w{5})\0.*?\0R(\w+)\0/s.exec(response.toString('latin1')) ?? []
+  const doubt = DOUBTFUL_ERRORS[`${code} ${routine}`]
+  if (doubt !== undefined) report(`${doubt} in PostgreSQL`)
   connection.socket.write(response)
 }
 

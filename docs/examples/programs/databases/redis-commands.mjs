@@ -2,6 +2,7 @@
  * The data and the commands of the stand-in for Redis. A test compares each command and option with a real server.
  * Keys and values are bytes, held as `latin1` text. A reply is a string, an integer, null, an array or `{ ok: status }`.
  */
+import { createHash } from 'node:crypto'
 
 export class ReplyError extends Error {}
 export class NotSimulatedError extends Error {}
@@ -116,6 +117,22 @@ function listKeys(pattern) {
   return [...entries.keys()].filter((key) => new RegExp(`^${source}$`, 's').test(key) && find(key))
 }
 
+const getScanPosition = (key) => createHash('sha1').update(key).digest().readUIntBE(0, 6)
+
+/** As in Redis, a page is chosen before the pattern applies, and a cursor stays valid while keys come and go. */
+function scan(cursor, ...words) {
+  const { MATCH = '*', COUNT = '10' } = parseOptions(words, [], ['MATCH', 'COUNT'])
+  const start = parseInteger(cursor)
+  const count = parseInteger(COUNT)
+  if (count < 1) throw new ReplyError('ERR syntax error')
+  const remaining = listKeys('*')
+    .map(getScanPosition)
+    .filter((position) => position >= start)
+  const end = remaining.sort((a, b) => a - b)[count]
+  const isInPage = (position) => position >= start && position < (end ?? Infinity)
+  return [String(end ?? 0), listKeys(MATCH).filter((key) => isInPage(getScanPosition(key)))]
+}
+
 function flush() {
   for (const key of entries.keys()) remove(key)
   return OK
@@ -170,7 +187,7 @@ export const COMMANDS = {
   flushdb: flush,
   dbsize: () => listKeys('*').length,
   keys: listKeys,
-  scan: variadic((_cursor, ...words) => ['0', listKeys(parseOptions(words, [], ['MATCH', 'COUNT']).MATCH ?? '*')]),
+  scan: variadic(scan),
   type: (key) => ({ ok: find(key)?.type ?? 'none' }),
   exists: variadic((key, ...keys) => [key, ...keys].filter((each) => find(each)).length),
   del: variadic((key, ...keys) => [key, ...keys].filter(remove).length),

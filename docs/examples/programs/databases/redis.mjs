@@ -199,7 +199,8 @@ function authenticate(session, args) {
 function answer(session, words) {
   const name = words[0].toUpperCase()
   const { transaction } = session
-  // This answer makes a client fall back to RESP2.
+  if (!['AUTH', 'CLIENT', 'SELECT'].includes(name)) session.isStuckAtHello = name === 'HELLO'
+  // This answer makes most clients fall back to RESP2. The others give up, which is reported when they close.
   if (name === 'HELLO') return { err: "ERR unknown command 'HELLO'" }
   if (name === 'QUIT') return OK
   if (name === 'AUTH') return authenticate(session, words.slice(1))
@@ -260,13 +261,18 @@ createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 300_000 },
   const session = { isAuthenticated: requirepass === '' }
   let text = ''
   socket.on('error', () => socket.destroy())
+  socket.on('close', () => {
+    if (session.isStuckAtHello)
+      reportNotSimulated('The Redis command HELLO, without which a client gave up (use RESP2)')
+  })
   socket.setEncoding('latin1').on('data', (data) => {
     text += data
     for (let command = parseCommand(text); command !== undefined; command = parseCommand(text)) {
       const { words, length } = command
       text = text.slice(length)
       previous = previous.then(async () => {
-        if (lua === undefined && /^eval/i.test(words[0])) await loadLua()
+        if (lua === undefined && /^eval/i.test(words[0]))
+          await loadLua().catch(({ code }) => reportNotSimulated(`A script of Redis without wasmoon-lua5.1 (${code})`))
         const reply = answer(session, words)
         saveChanges()
         socket.write(encodeReply(reply), 'latin1')

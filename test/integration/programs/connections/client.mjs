@@ -51,6 +51,11 @@ const cases = {
       if (name === 'busy') setInterval(() => socket.send('a'), 40_000)
     }
   },
+  async binary() {
+    const url = `http://${INGRESS}/gzip`
+    for (let i = 0; i < 3; i++) console.log(await (await fetch(url)).text())
+    setTimeout(() => fetch(url, { method: 'POST', body: Buffer.of(0xff) }), 10_000)
+  },
   events() {
     const read = async (name) => {
       const { body } = await fetch(`http://${INGRESS}/${name}`)

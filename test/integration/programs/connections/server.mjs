@@ -1,5 +1,6 @@
 import http from 'node:http'
 import net from 'node:net'
+import { gzipSync } from 'node:zlib'
 import { WebSocketServer } from 'ws'
 
 net
@@ -14,6 +15,7 @@ net
 
 const server = http.createServer(({ url }, response) => {
   if (url === '/poll') return
+  if (url === '/gzip') return response.setHeader('content-encoding', 'gzip').end(gzipSync('unzipped'))
   response.writeHead(200, { 'content-type': 'text/event-stream' }).write('data: é\n\n')
   response.on('close', () => console.log(`${url} closed`))
   if (url === '/finite') setTimeout(() => response.end('data: last\n\n'), 10_000)

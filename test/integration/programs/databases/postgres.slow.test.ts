@@ -1,5 +1,6 @@
 /** Compares the stand-in for PostgreSQL with the real server. A probe agrees with it, or is reported as not simulated. */
 import { execFileSync, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -28,21 +29,26 @@ const AGREEING = [
   ['select pg_advisory_lock(2)', 'begin', ADD, 'DROP', 'B select pg_try_advisory_lock(2)', `B ${READ}`],
   ['select count(*) from t', 'select 7/2', 'select 0.1::numeric + 0.2::numeric', 'update t set n = 3000000000'],
   ['insert into t values (1, 5) on conflict do nothing returning id', 'select id from t where id not in (2, null)'],
+  ['prepare q as select 1', 'DROP', 'B prepare q as select 2', 'B execute q'],
+  ['create sequence s', "select nextval('s')", 'select lastval()'],
   ['create index concurrently on t (n)', 'select current_user, current_database()'],
 ]
 
 /** Lost updates, write skew, deadlocks, `SKIP LOCKED` and lock timeouts all begin as the first of these. */
 const REPORTED: [RegExp, ...string[]][] = [
-  [/another connection's transaction/, '/* trace */ begin', ADD, `B ${READ}`],
+  [/another connection's transaction/, 'start transaction', 'savepoint a', 'rollback to a', ADD, `B ${READ}`],
   [/advisory lock/, 'select pg_try_advisory_lock(1)', 'B select pg_try_advisory_lock(1)'],
   [/temporary table/, 'create temp table mine (x int)', 'B select * from mine'],
   [/LISTEN/, 'listen c', "B notify c, 'hi'"],
   [/cursor/, 'declare c cursor with hold for select 1', 'B fetch c'],
   [/pg_sleep/, "set statement_timeout = '100ms'", 'select pg_sleep(1)'],
   [/pg_backend_pid/, 'select pg_backend_pid()'],
-  [/lastval/, 'select lastval()'],
+  [/lastval/, 'create sequence s', "select nextval('s')", "B select nextval('s')", 'begin', 'select lastval()'],
+  [/currval/, "select nextval('s')", "B select nextval('s')", "select currval('s')"],
+  [/alter role/, 'alter role shop set search_path = other'],
+  [/session authorization/, 'set session authorization postgres'],
   [/create database/, 'create database other'],
-  [/extension/, 'create extension postgis'],
+  [/extension/, 'NAMED create extension postgis'],
   [/PREPARE/, 'prepare p as select 1', 'B execute p'],
 ]
 
@@ -133,6 +139,23 @@ test('whatever needs a second session is reported', async () => {
     await close()
     await results
   }
+
+  const { connection } = await connect(port)
+  const other = await connect(port)
+  connection.parse({ name: '', text: READ, types: [] }, false)
+  connection.sync()
+  await once(connection, 'readyForQuery')
+  await other.query(READ)
+  connection.bind({}, false)
+  connection.sync()
+  await expect.poll(takeReports, { timeout: 30_000 }).toEqual([expect.stringMatching(/unnamed statement/)])
+
+  // A streaming client, such as pg-cursor, sends no Sync until it has read all rows.
+  connection.parse({ name: '', text: READ, types: [] }, false)
+  connection.flush()
+  await once(connection, 'parseComplete')
+  other.query(READ).catch(() => {})
+  await expect.poll(takeReports, { timeout: 30_000 }).toEqual([expect.stringMatching(/waits 5 s/)])
 })
 
 test('with SERIAL_TRANSACTIONS, a query waits for the end of a transaction', async () => {

@@ -1,5 +1,6 @@
 /** Compares the stand-in for Redis with the real server. */
 import { spawnSync } from 'node:child_process'
+import { createConnection } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { Redis } from 'ioredis'
@@ -26,6 +27,7 @@ const READ_STATE =
   'type k, ttl k, get k, hgetall k, lrange k 0 -1, scard k, zrange k 0 -1 withscores, lrange d 0 -1, dbsize'
 const COMMANDS = String.raw`
   ping; echo a; flushall; flushdb; dbsize; keys *; keys ?; keys .; scan 0 match k* count 100; type k; exists k k d; del k d
+  scan 0 count 0; scan x
   unlink k; expire k 9000; expire k 9000 nx; expire k 9000 XX; expire k 9 nx xx; expire k 0; expire k x; pexpire k 9000000
   ttl k; pttl d; get k; get; set k v; set k v nx; set k v XX; set k v nx xx; set k v get; set k v nx get; set k v keepttl
   set k v ex 9000; set k v px 9000000 nx; set k v ex 0; set k v ex; set k v ex 1 px 1; setnx k v; setex k 9000 v
@@ -75,7 +77,7 @@ async function connect(command: string, ...args: string[]) {
     if (name === 'ttl' && Number(reply) > 0) return `${Math.ceil(Number(reply) / 1000)} ks`
     return JSON.stringify(reply, (_, value) => (value instanceof Error ? value.message.split(' ')[0] : value))
   }
-  return { run: (script: string) => Promise.all(script.split(', ').map(send)), takeReports }
+  return { run: (script: string) => Promise.all(script.split(', ').map(send)), takeReports, client, port }
 }
 
 const connectToStandIn = () => connect(process.execPath, `${STAND_IN_FOLDER}/redis.mjs`)
@@ -92,6 +94,14 @@ test('each command has the reply and the effect that it has in Redis', async (co
   for (const server of [real, standIn]) await server.run('set k v px 1')
   await setTimeout(20)
   expect(await standIn.run(READ_STATE)).toEqual(await real.run(READ_STATE))
+  const keys = Array.from({ length: 100 }, (_, i) => `k${i}`).sort()
+  for (const { client } of [real, standIn]) {
+    await client.flushall()
+    await client.mset(keys.flatMap((key) => [key, 1]))
+    const pages: string[][] = await client.scanStream().toArray()
+    expect(pages.length).toBeGreaterThan(2)
+    expect([...new Set(pages.flat())].sort()).toEqual(keys)
+  }
   expect(standIn.takeReports()).toEqual([])
 })
 
@@ -102,7 +112,9 @@ test('the comparison covers every command', async () => {
 })
 
 test('any other command or option is reported', async () => {
-  const { run, takeReports } = await connectToStandIn()
+  const { run, takeReports, port } = await connectToStandIn()
+  createConnection(port).end('HELLO 3\r\nCLIENT SETNAME a\r\n').resume()
+  await expect.poll(takeReports, { timeout: 30_000 }).toEqual([expect.stringContaining('HELLO')])
   for (const command of REFUSED) {
     expect(await run(command), command).toEqual(['"ERR"'])
     await expect.poll(takeReports, { message: command, timeout: 30_000 }).toHaveLength(1)
