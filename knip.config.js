@@ -18,7 +18,7 @@ export default {
     // Bundled for the threads of programs.
     'cli/programs/worker/main.ts!',
     // Run by hand or as child processes.
-    'test/integration/programs/{libraries,oracle/libraries}/*.mjs',
+    'test/integration/programs/{connections,libraries,oracle/libraries}/*.mjs',
     'test/integration/programs/{containment-host,print-run}.ts',
     'test/reference/releases/record.ts',
     'cli/jobs/{thread.ts,thread-from-source.js}!',
@@ -37,5 +37,18 @@ export default {
   ignoreDependencies: ['typedoc', 'vitepress', 'vue', '@xstate/graph-oldest', 'rxjs-oldest'],
   // Only the built code imports #chunks/* and #peers/*.
   ignoreIssues: { 'package.json': ['subpaths'] },
-  ignoreBinaries: ['etcd', 'go', 'helm', 'kubectl', 'mvn', 'openssl', 'redis-server', 'unshare'],
+  ignoreBinaries: [
+    'busybox',
+    'dash',
+    'etcd',
+    'go',
+    'helm',
+    'initdb',
+    'postgres',
+    'kubectl',
+    'mvn',
+    'openssl',
+    'redis-server',
+    'unshare',
+  ],
 }
