@@ -15,7 +15,12 @@ import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApplyFlow, KubectlInput, ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import { type CallLostEvent, call, createActionHelpers, type Effects, initialContext } from '#runtime/contract'
-import { computeApplyPatch, getBuiltInResourceInfo, withLastAppliedAnnotation } from './apply-patch.ts'
+import {
+  computeApplyPatch,
+  getBuiltInResourceInfo,
+  LAST_APPLIED_ANNOTATION,
+  withLastAppliedAnnotation,
+} from './apply-patch.ts'
 import { formatObject } from './formats.ts'
 import {
   appendFailure,
@@ -60,7 +65,10 @@ export const kubectlApplyMachine = setup({
   },
   actions: {
     'get live object': effect((context) => call(context.apiserver, buildGetRequest(context.user, getTarget(context)))),
-    'store live object': update('api.response', (_, { object }) => ({ live: object })),
+    'store live object': update('api.response', (context, { object }) => ({
+      live: object,
+      ...appendOutput(context, { stderr: formatMissingAnnotationWarning(context, object) }),
+    })),
     'create object': effect((context) => {
       const object = withLastAppliedAnnotation(requireCurrentManifest(context))
       return sendWrite(context, buildCreateRequest(context.user, getTarget(context), object))
@@ -174,6 +182,16 @@ function requireCurrentManifest({ objects, done }: KubectlApplyContext): Manifes
 function requireLiveObject({ live: object }: KubectlApplyContext): ApiObject {
   if (object === undefined) throw new Error('Invariant violated: kubectl apply has not fetched the live object')
   return object
+}
+
+/** Without the annotation, the patch cannot remove the fields that the manifest has dropped. */
+function formatMissingAnnotationWarning(context: KubectlApplyContext, live: ApiObject | undefined): string {
+  const { flags } = context.command
+  // Only a command line has flags and prints warnings.
+  if (flags === undefined || flags.dryRun === 'client') return ''
+  if (live === undefined || live.metadata.annotations?.[LAST_APPLIED_ANNOTATION] !== undefined) return ''
+  const [plural] = requireCurrentManifest(context).resource.split('.')
+  return `Warning: resource ${plural}/${live.metadata.name} is missing the ${LAST_APPLIED_ANNOTATION} annotation which is required by kubectl apply. kubectl apply should only be used on resources created declaratively by either kubectl create --save-config or kubectl apply. The missing annotation will be patched automatically.\n`
 }
 
 /** A custom resource is sent in its manifest's version, because only the API server can convert it. */

@@ -26,7 +26,8 @@ export function reportPortConflict(sockets: NodeSockets, owner: Address, { ip, c
   const port = claim.ports.find((each) => isPortTaken(sockets, owner, ip, Number(each)))
   if (port === undefined) return []
   const detail = `listening on port ${port}, which another process already uses (EADDRINUSE)`
-  return [recordSimulatorAssumption({ feature: 'unsupported-call', ...claim.origin, detail })]
+  const feature = claim.isShell ? 'tool-variant' : 'unsupported-call'
+  return [recordSimulatorAssumption({ feature, ...claim.origin, detail })]
 }
 
 export function closeSockets(sockets: NodeSockets, owner: Address): NodeSockets {

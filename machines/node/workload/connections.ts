@@ -1,7 +1,6 @@
 /** The ports of a container, and how its program answers a connection to one of them. */
 
-import type { SocketBound } from '#protocol/packet'
-import { type Effect, type Effects, getMonotonicTime, type HostClock, send } from '#runtime/contract'
+import { type Effect, getMonotonicTime, type HostClock } from '#runtime/contract'
 import { listPortGaps, listResponseGaps, recordContainerSimulationGap } from './assumptions.ts'
 import { getContainerHealth, getServedHttpStatus } from './behaviour.ts'
 import {
@@ -12,7 +11,7 @@ import {
   getCurrentShellState,
 } from './container-context.ts'
 import { appendToAccessLog, appendToLog } from './log.ts'
-import { getNetfilterAddress } from './network/container-requests.ts'
+import { listKnownPorts } from './network/container-ports.ts'
 import { FAULT_BODY } from './responses.ts'
 import { connectToShellPort } from './shell/shell.ts'
 import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
@@ -26,10 +25,6 @@ export type ConnectionOutcome = (WebResponse & { readonly isHealthy: boolean }) 
 export const isServedByProfile = ({ runs, profile }: ContainerContext['program']): boolean =>
   runs !== 'script' || profile.serves !== undefined
 
-const listKnownPorts = ({ config, program }: ContainerContext): number[] => [
-  ...config.ports.map(({ containerPort }) => containerPort),
-  ...(program.behaviour.serves ?? []).map(({ port }) => port),
-]
 /** A program that is assumed to listen on every port leaves out those that only another container declares. */
 const isSiblingPort = (context: ContainerContext, port: number): boolean =>
   context.network?.ports.includes(port) === true && !listKnownPorts(context).includes(port)
@@ -38,23 +33,6 @@ export const ownsPort = (context: ContainerContext, port: number): boolean =>
   context.program.runs === 'behaviour' &&
   getServedHttpStatus(context.program.behaviour, port, '/') !== undefined &&
   !isSiblingPort(context, port)
-
-export function bindContainerPorts(context: ContainerContext): Effects {
-  if (context.network === undefined) return []
-  const { ip, nodeIP } = context.network
-  const known = listKnownPorts(context)
-  const ports = ip === nodeIP ? [...known, ...(context.config.origin?.undeclaredServicePorts ?? [])] : known
-  // On the host network, a program with known ports must not answer for the whole node.
-  const anyPort = ip !== nodeIP || known.length === 0 || context.program.runs === 'script'
-  const { exclusivePort } = context.program
-  return send(getNetfilterAddress(context), {
-    type: 'socket.bound',
-    ip,
-    ports,
-    anyPort,
-    exclusivePort,
-  } satisfies SocketBound)
-}
 
 export function recordBindFailure(context: ContainerContext, { at }: HostClock): ContainerUpdate {
   const { webServer } = context.program

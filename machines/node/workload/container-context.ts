@@ -37,6 +37,7 @@ import { listStartupGaps, listVolumeWriteGaps, recordContainerSimulationGap } fr
 import { markContentUnknown, withVolumeFile } from './files.ts'
 import { type AccessLog, getContainerLog, markIncompleteLog, rotateLog } from './log.ts'
 import { pushLogLines } from './log-follow.ts'
+import { syncShellPorts } from './network/container-ports.ts'
 import { syncNetworkClients } from './network/container-requests.ts'
 import type { FailedConnection } from './network/types.ts'
 import { findNodeProcessId, syncNodeProcesses } from './node-process/container-side.ts'
@@ -301,6 +302,7 @@ export function applyShellResult(
   const execs = { ...context.execs }
   const effects: Effect[] = [
     ...reportVolumeChanges(context, result),
+    ...syncShellPorts(context, shell),
     ...syncNetworkClients(context, context.shell, shell),
     ...syncNodeProcesses(context, shell),
     ...pushLogLines(context, output),

@@ -19,7 +19,7 @@ import {
   send,
 } from '#runtime/contract'
 import { closesListenerOnTerm } from './behaviour.ts'
-import { bindContainerPorts, recordBindFailure } from './connections.ts'
+import { recordBindFailure } from './connections.ts'
 import {
   applyProcessReport,
   applyVolumeChange,
@@ -41,6 +41,7 @@ import { createCriError, execInContainer, handleExecTimeout, handleTerminalInput
 import { causesOomKill, isOverMemoryLimit, storeFault, updatePause } from './faults.ts'
 import { getContainerLog, markIncompleteLog } from './log.ts'
 import { type LogDue, pushWholeLog } from './log-follow.ts'
+import { bindContainerPorts } from './network/container-ports.ts'
 import { stopKubectlCommands } from './network/container-requests.ts'
 import { readResolverConfig } from './network/resolver.ts'
 import type { RequestFinished } from './network/types.ts'

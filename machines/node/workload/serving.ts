@@ -237,11 +237,19 @@ export function findAwaitedClient(context: ContainerContext | undefined): string
   return context && wait && getClientAddress(context, wait.id)
 }
 
-function toWebRequest({ payload, sourceIp, port }: Packet): LoggedRequest | undefined {
+function toWebRequest(packet: Packet): LoggedRequest | undefined {
+  const { payload, port } = packet
   if (payload.kind !== 'http') return undefined
   const { method = 'GET', host, path, query = '', headers, isProbe = false } = payload
   const authority = port === 80 ? host : `${host}:${port}`
-  return { method, target: path + query, authority, headers, isProbe, clientIp: sourceIp }
+  return {
+    method,
+    target: path + query,
+    authority,
+    headers,
+    isProbe,
+    clientIp: packet.isLoopback ? '127.0.0.1' : packet.sourceIp,
+  }
 }
 
 /** A request time up to this is covered by the network latency, which saves a timer. */

@@ -162,8 +162,14 @@ export interface SocketBound {
   readonly hostPorts?: readonly PortMapping[]
   /** If another process is known to listen on this port, the sender is not attached and gets `socket.refused`. */
   readonly exclusivePort?: number | undefined
-  /** The ports on which a user's program listens, and the container that runs it. */
-  readonly claim?: { readonly ports: readonly string[]; readonly origin: { object: string; field: string } } | undefined
+  /** The ports on which a user's program or a shell's tool listens, and the container that runs it. */
+  readonly claim?:
+    | {
+        readonly ports: readonly string[]
+        readonly origin: { object: string; field: string }
+        readonly isShell?: boolean
+      }
+    | undefined
 }
 
 /** The `exclusivePort` of a `socket.bound` is taken (`EADDRINUSE`). */

@@ -38,7 +38,6 @@ const listExitCodes = (cluster: Cluster) =>
   cluster.pod('a').object?.status?.containerStatuses?.map(({ state }) => state?.terminated?.exitCode)
 
 test.each<[string, PodOptions, string, string]>([
-  ['the stock page', {}, '/', '<h1>Welcome to nginx!</h1>'],
   ['a missing file', { image: 'nginx:1.27.3' }, '/healthz', 'nginx/1.27.3</center>\r\n</body>\r\n</html>\r\n404'],
   ['the usual command', { container: "command: [nginx, -g, 'daemon off;']" }, '/x', '404'],
   ['a ConfigMap', { container: mount(ROOT), volume: SITE }, '/?a', 'blue200'],
@@ -52,7 +51,7 @@ test.each<[string, PodOptions, string, string]>([
   ['an emptyDir', { container: mount(ROOT) }, '/', '403'],
   ['a new volume', { container: mount(ROOT), volume: CLAIM }, '/', '403'],
   ['Apache', { image: 'httpd' }, '/', 'It works!'],
-  ['unprivileged nginx', { image: 'nginxinc/nginx-unprivileged' }, ':8080', 'Welcome'],
+  ['unprivileged nginx', { image: 'nginxinc/nginx-unprivileged' }, ':8080/x', '404'],
 ])('the response is known for %s', (_, options, suffix, output) => {
   const cluster = deploy(options)
   expect(cluster.exec('a', `curl -sw %{http_code} 'localhost${suffix}'`).stdout).toContain(output)
@@ -107,6 +106,25 @@ test.each(['nodes,pods', 'nodes,pods,pvc,pv'])('a volume in a dump of %s may hav
   expect([original.pod('a').ready, restored.pod('a').ready]).toEqual([false, true])
 })
 
+test.each([
+  ['curl -s localhost', '<h1>Welcome to nginx!</h1>', /^the rest/],
+  ['wget -qO /tmp/a localhost', '', /^the rest/],
+  ['curl -sI localhost', '200 OK', /^headers/],
+  ['wget -SO /dev/null localhost', '', /^headers/],
+  ['curl -s localhost > /dev/null; curl -Io /dev/null localhost', '', /^$/],
+])('`%s` reports what it misses of the stock page', (command, output, gaps) => {
+  const cluster = deploy({})
+  expect(cluster.exec('a', command).stdout).toContain(output)
+  expect(listGaps(cluster).join()).toMatch(gaps)
+})
+
+test("a page from the downward API has the kubelet's annotations", () => {
+  const volume = 'downwardAPI: {items: [{path: index.html, fieldRef: {fieldPath: metadata.annotations}}]}'
+  expect(deploy({ container: mount(ROOT), volume }).exec('a', 'curl -s localhost').stdout).toMatch(
+    /^kubernetes.io\/config.seen="[-\dT:]{19}\.\d{9}Z"\nkubernetes.io\/config.source="api"\norrery/m,
+  )
+})
+
 test('a response to HEAD has no body', () => {
   expect(deploy({}).request('http://localhost', { from: 'pod/a', method: 'HEAD' })).toMatchObject({
     status: 200,
@@ -117,7 +135,7 @@ test('a response to HEAD has no body', () => {
 test('requests are logged, except for probes', () => {
   const cluster = deploy({ container: `${probe('/')}, ${mount(ROOT)}`, volume: SITE })
   cluster.exec('a', 'curl -A me localhost/?a=1; nc -z localhost 80')
-  expect(cluster.logs('a')).toMatch(/^[\d.]+ - - \[.*] "GET \/\?a=1 HTTP\/1.1" 200 4 "-" "me" "-"\n$/)
+  expect(cluster.logs('a')).toMatch(/^127\.0\.0\.1 - - \[.*] "GET \/\?a=1 HTTP\/1.1" 200 4 "-" "me" "-"\n$/)
 })
 
 describe('the start of a server', () => {
@@ -141,6 +159,22 @@ describe('the start of a server', () => {
     { container: `${READ_ONLY}, ${mount('/usr/local/apache2/logs')}`, image: 'httpd' },
   ])('succeeds with %j', (options) => {
     expect(deploy(options).pod('a').ready).toBe(true)
+  })
+  test.each([
+    ['httpd -f', [undefined, 1]],
+    ['nc -l -p 80', [undefined, 1]],
+    ['httpd -f -p 81', [undefined, undefined]],
+    ['timeout 1 nc -l -p 80; sleep 999', [undefined, undefined]],
+    ['httpd; sleep 1', [0, undefined]],
+  ])('after `%s` leads to the exit codes %j', (script, codes) => {
+    const container = `command: [sh, -c, '${script}']`
+    expect(listExitCodes(deploy({ image: 'busybox', container, others: '{name: second, image: nginx}' }))).toEqual(
+      codes,
+    )
+  })
+  test("of BusyBox on nginx's port is reported", () => {
+    const { assumptions } = deploy({ others: '{name: second, image: busybox, command: [httpd, -f]}' })
+    expect(assumptions.find(({ feature }) => feature === 'tool-variant')?.detail).toContain('EADDRINUSE')
   })
   test('fails on a taken port', () => {
     const cluster = deploy({ others: '{name: second, image: nginx}' })

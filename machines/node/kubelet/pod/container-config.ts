@@ -13,6 +13,7 @@ import {
   type DownwardApiContext,
   ExpansionLimitError,
   expandEnvReferences,
+  getKubeletPodAnnotations,
   makeEnvironmentVariables,
   resolvePodFieldRef,
   resolveResourceFieldRef,
@@ -223,7 +224,7 @@ export function projectVolumeFiles(
 
 /** Formats a downward API file. Labels and annotations are written as `key="value"` lines, sorted by key. */
 function formatDownwardApiFile(pod: Pod, path: string, downward: DownwardApiContext): string {
-  const entries = path === 'metadata.labels' ? pod.metadata.labels : pod.metadata.annotations
+  const entries = path === 'metadata.labels' ? pod.metadata.labels : getKubeletPodAnnotations(pod)
   if (path !== 'metadata.labels' && path !== 'metadata.annotations') return resolvePodFieldRef(pod, path, downward)
   const keys = Object.keys(entries ?? {}).sort()
   return keys.map((key) => `${key}=${JSON.stringify(getOwnProperty(entries, key))}`).join('\n')

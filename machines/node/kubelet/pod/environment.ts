@@ -104,11 +104,26 @@ function resolveKeyRef(
   return { error: `couldn't find key ${key} in ${kindName} ${pod.metadata.namespace}/${name}` }
 }
 
+/** The kubelet adds two annotations to its own copy of a pod (config/config.go). It sees a pod once that is bound. */
+export function getKubeletPodAnnotations({ metadata, status }: Pod): Readonly<Record<string, string>> {
+  const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled')
+  const seenAt = scheduled?.lastTransitionTime ?? metadata.creationTimestamp ?? ''
+  return {
+    'kubernetes.io/config.seen': seenAt.replace('Z', '.000000000Z'),
+    'kubernetes.io/config.source': 'api',
+    // A static pod has its own values.
+    ...metadata.annotations,
+  }
+}
+
 /** Returns the value of a downward API `fieldRef`, or an empty string if it is unset. */
 export function resolvePodFieldRef(pod: Pod, path: string, { podIPs, hostIP }: DownwardApiContext): string {
   const { metadata, spec } = pod
   const subscript = /^metadata\.(labels|annotations)\['(.+)'\]$/.exec(path)
-  if (subscript !== null) return getOwnProperty(metadata[subscript[1] as 'labels'], subscript[2] as string) ?? ''
+  if (subscript !== null) {
+    const entries = subscript[1] === 'labels' ? metadata.labels : getKubeletPodAnnotations(pod)
+    return getOwnProperty(entries, subscript[2] as string) ?? ''
+  }
   const fields: Readonly<Record<string, string | undefined>> = {
     'metadata.name': metadata.name,
     'metadata.namespace': metadata.namespace,

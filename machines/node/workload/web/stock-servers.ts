@@ -40,6 +40,8 @@ const NGINX: WebImage = {
   writes: { cache: '/var/cache/nginx/client_temp', pid: '/var/run/nginx.pid' },
 }
 
+export const isAbridgedPage = (body: string): boolean => Object.values(NGINX.pages).includes(body)
+
 const WEB_IMAGES: ReadonlyMap<string, WebImage> = new Map(
   Object.entries<WebImage>({
     'docker.io/library/nginx': NGINX,

@@ -39,6 +39,21 @@ describe('kubectl apply', () => {
     expect(getKubectlResult(patching.on(apiSuccess()).effects)?.lines).toEqual(['configmap/a serverside-applied'])
   })
 
+  test('warns only if the live object was never applied', () => {
+    const manifest = configMap('a', { x: '1' })
+    const input = createKubectlInput({
+      command: 'apply',
+      objects: [manifest],
+      flags: { forceConflicts: false, dryRun: 'none' },
+    })
+    const applyTo = (live: ManifestObject['object']) =>
+      startMachine(kubectlApplyMachine, input, 'kubectl/workstation/1').on(apiSuccess(live)).context.output.stderr
+    expect(applyTo(manifest.object)).toContain(
+      `Warning: resource configmaps/a is missing the ${LAST_APPLIED_ANNOTATION}`,
+    )
+    expect(applyTo(withLastAppliedAnnotation(configMap('a', {})))).toBe('')
+  })
+
   test('does not patch an unchanged object', () => {
     const manifest = configMap('a', { x: '1' })
     const done = startApply(manifest).on(apiSuccess(withLastAppliedAnnotation(manifest)))

@@ -17,6 +17,7 @@ import {
   listAttempts,
   readRequestFile,
   refuseRedirect,
+  reportOmittedHeaders,
   requireUrl,
   saveBody,
   toRequest,
@@ -187,6 +188,7 @@ function printResponse(invocation: CurlInvocation, result: RequestResult, url: P
   if (options.remoteName && url.path.endsWith('/')) refuse(invocation, '-O without a file name')
   const name = options.output ?? (options.remoteName ? getFileName(url) : '-')
   const head = `${formatHeaderLines(result).join('\r\n')}\r\n\r\n`
+  if ((options.include || options.head) && name !== '/dev/null') reportOmittedHeaders(invocation, result)
   if (options.include && !options.head && name !== '/dev/null') {
     if (name !== '-') refuse(invocation, '-i into a file')
     writeStdout(invocation, head)

@@ -103,6 +103,8 @@ function runGrep(invocation: GrepInvocation, syntax: ShellPatternSyntax): number
   const after = parseCount(invocation, options.after ?? options.context ?? '0')
   if (before + after > 0 && (options.onlyMatching || options.maxCount || names.length > 1))
     refuse(invocation, 'with context and -o, -m or several files')
+  const hasContextOption = (options.before ?? options.after ?? options.context) !== undefined
+  if (hasContextOption && before + after === 0) assumeBusyBox(invocation, 'prints no separators for a context of 0')
   let hasMatch = false
   const visit = (file: FileEntry, operand: string) => {
     const name = operand === '-' ? '(standard input)' : operand

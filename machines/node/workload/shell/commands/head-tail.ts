@@ -5,7 +5,7 @@ import { isBusyBoxImage } from '../dialect.ts'
 import { checkShellLimit, rejectBinaryFile } from '../limits.ts'
 import type { FollowedFile, Mutable, ShellProcess, ShellRunContext } from '../process.ts'
 import { isUnknownFile } from '../unknown-files.ts'
-import { failShellCommand, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
+import { assumeBusyBox, failShellCommand, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
 import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
 import {
   describeOpenFailure,
@@ -88,6 +88,10 @@ const tail = defineTool({
   normalizeArguments: (words) => words.map((word, i) => (i === 0 && /^[-+]\d/.test(word) ? `-n${word}` : word)),
   run(invocation) {
     const { options, operands, run } = invocation
+    // GNU's tail accepts the obsolete form only with at most one file and no other option.
+    const [, first = '', ...rest] = invocation.argv
+    if (/^[-+]\d/.test(first) && rest.length > Math.min(operands.length, 1))
+      assumeBusyBox(invocation, `${first} with several files or another option`)
     if (operands.includes('/dev/zero')) return { on: 'memory', until: run.now + OOM_DELAY_MS }
     const amount = options.bytes ?? options.lines ?? '10'
     if (hasGnuSuffix(invocation, amount)) return failShellCommand(invocation, `invalid number '${amount}'`)

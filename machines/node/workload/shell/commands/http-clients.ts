@@ -2,13 +2,14 @@
 import { type ParsedUrl, parseUrl } from '#base/net/url'
 import { type PacketPayload, toHttpHeaders } from '#protocol/packet'
 import type { RequestResult } from '../../network/types.ts'
+import { isAbridgedPage } from '../../web/stock-servers.ts'
 import { UnsupportedScriptError } from '../limits.ts'
 import { type ProcessBlockReason, recordShellSimulationGap, writeToShellOutputSink } from '../process.ts'
 import { ANONYMOUS_USER, awaitAccessReview, parseHttpAccess, readTokenUser, recordDenial } from './api-access.ts'
 import { readFileContent, type ShellCommandInvocation } from './command.ts'
 import { printResponseBody, reportUnknownBody } from './network.ts'
 import { refuse, type ToolInvocation } from './tool.ts'
-import { openOutput } from './tool-io.ts'
+import { isOutputRead, openOutput } from './tool-io.ts'
 
 /** The request that a command line describes. */
 export interface HttpCall {
@@ -46,6 +47,12 @@ export const formatHeaderLines = ({ status, headers = {} }: RequestResult): read
   formatStatusLine(status),
   ...Object.entries(headers).flatMap(([name, values]) => [values].flat().map((value) => `${name}: ${value}`)),
 ]
+
+/** A real web server sends `Date` with `Server`. An imitated one omits that header and several others. */
+export function reportOmittedHeaders({ run, argv }: ShellCommandInvocation, { headers = {} }: RequestResult): void {
+  if ('server' in headers && !('date' in headers))
+    recordShellSimulationGap(run, 'unknown-response', `headers such as Content-Length, which ${argv[0]} would show`)
+}
 
 export function requireUrl(invocation: ToolInvocation): ParsedUrl {
   const [text = ''] = invocation.operands
@@ -130,8 +137,16 @@ export function listAttempts(
 
 /** Writes the response to a file or to `-`, and returns the reason if that fails. */
 export function saveBody(invocation: ShellCommandInvocation, result: RequestResult, name: string): string | undefined {
-  if (name === '-' || name === '/dev/stdout') printResponseBody(invocation, result)
-  if (['-', '/dev/stdout', '/dev/null'].includes(name)) return undefined
+  const isPrinted = name === '-' || name === '/dev/stdout'
+  const isRead = isPrinted ? isOutputRead(invocation.process) : name !== '/dev/null'
+  if (isRead && isAbridgedPage(result.body ?? ''))
+    recordShellSimulationGap(
+      invocation.run,
+      'unknown-response',
+      `the rest of nginx's page, which ${invocation.argv[0]} reads`,
+    )
+  if (isPrinted) printResponseBody(invocation, result)
+  if (isPrinted || name === '/dev/null') return undefined
   // The rest of the script would unpack or run a file whose content is unknown.
   if (result.hops.at(-1)?.hop === 'external') throw new UnsupportedScriptError(`download of ${name}`, 'unknown-program')
   const sink = openOutput(invocation, name)

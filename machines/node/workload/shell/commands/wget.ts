@@ -10,6 +10,7 @@ import {
   listAttempts,
   readRequestFile,
   refuseRedirect,
+  reportOmittedHeaders,
   requireUrl,
   saveBody,
   toRequest,
@@ -70,6 +71,7 @@ function runWget(invocation: ToolInvocation<typeof WGET_OPTIONS>): ShellCommandO
   if (ip === '') return failShellCommand(invocation, `bad address '${authority}'`)
   report(`Connecting to ${authority} (${ip}:${url.port})`)
   if (options.showResponse && status !== undefined) {
+    reportOmittedHeaders(invocation, result)
     const lines = failure === undefined ? [...formatHeaderLines(result), ''] : [formatStatusLine(status)]
     writeStderr(invocation, lines.map((line) => `  ${line}\n`).join(''))
   }
