@@ -15,7 +15,7 @@ export interface JobContext {
   readonly scenario?: { readonly file: string; readonly name: string } | undefined
   /** The operator to run. A queue worker accepts only the command that is on its own command line. */
   readonly operatorCommand?: string | undefined
-  /** The programs of `--program`, which the worker bundles from its own disk. */
+  /** The programs of `--program`, which the worker loads from its own disk. */
   readonly programs?: readonly ProgramReference[] | undefined
   readonly setup: unknown
 }

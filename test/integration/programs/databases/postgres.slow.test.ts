@@ -36,7 +36,14 @@ const AGREEING = [
 
 /** Lost updates, write skew, deadlocks, `SKIP LOCKED` and lock timeouts all begin as the first of these. */
 const REPORTED: [RegExp, ...string[]][] = [
-  [/another connection's transaction/, 'start transaction', 'savepoint a', 'rollback to a', ADD, `B ${READ}`],
+  [
+    /^A query during another connection's transaction/,
+    'start transaction',
+    'savepoint a',
+    'rollback to a',
+    ADD,
+    `B ${READ}`,
+  ],
   [/advisory lock/, 'select pg_try_advisory_lock(1)', 'B select pg_try_advisory_lock(1)'],
   [/temporary table/, 'create temp table mine (x int)', 'B select * from mine'],
   [/LISTEN/, 'listen c', "B notify c, 'hi'"],
@@ -166,5 +173,5 @@ test('with SERIAL_TRANSACTIONS, a query waits for the end of a transaction', asy
   await run([ADD, ADD, 'rollback'])
   expect(await read).toMatchObject([{ rows: [{ n: 0 }] }])
   await close()
-  expect(takeReports()).toEqual([])
+  expect(takeReports()).toEqual([expect.stringMatching(/ORRERY_WARNING.*hides lost updates/)])
 })

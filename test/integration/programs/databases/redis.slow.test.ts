@@ -1,6 +1,8 @@
 /** Compares the stand-in for Redis with the real server. */
 import { spawnSync } from 'node:child_process'
+import { readFileSync, rmSync } from 'node:fs'
 import { createConnection } from 'node:net'
+import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { Redis } from 'ioredis'
@@ -64,7 +66,8 @@ const REFUSED = [
 
 async function connect(command: string, ...args: string[]) {
   const port = await findFreePort()
-  const flags = ['--port', String(port), '--dir', directory, '--save', '', '--requirepass', 'secret']
+  const flags = ['--port', String(port), '--dir', directory, '--requirepass', 'secret']
+  if (!args.includes('--save')) flags.push('--save', '')
   const takeReports = await startServer(command, [...args, ...flags])
   const client = new Redis({ port, password: 'secret', protocol: 2 })
   onTestFinished(() => client.disconnect())
@@ -128,4 +131,18 @@ test('with --appendonly, another process finds every write', async () => {
   const reader = await start()
   expect(await reader.run(READ_STATE)).toEqual(await writer.run(READ_STATE))
   expect(await reader.run('dbsize')).toEqual(['2'])
+})
+
+test('a client without the password is refused', async () => {
+  const { port } = await connectToStandIn()
+  const reply = await createConnection(port).end('GET k\r\n').toArray()
+  expect(String(reply)).toMatch(/^-NOAUTH/)
+})
+
+test('a snapshot is saved when a save point is reached', async () => {
+  const { run } = await connect(process.execPath, `${STAND_IN_FOLDER}/redis.mjs`, '--save', '1 2')
+  const file = join(directory, 'dump.jsonl')
+  onTestFinished(() => rmSync(file, { force: true }))
+  await run('set first 1, set second 2')
+  await expect.poll(() => readFileSync(file, 'utf8'), { timeout: 15_000 }).toMatch(/first.*second/s)
 })

@@ -6,7 +6,7 @@ import { skipOnWindows } from '#test/support/prerequisites'
 
 export const STAND_IN_FOLDER = 'docs/examples/programs/databases'
 
-/** Returns a function that lists what the server has reported as not simulated since the last call. */
+/** Returns a function that lists what the server has reported as not simulated, or warned of, since the last call. */
 export async function startServer(command: string, args: readonly string[], options: SpawnOptions = {}) {
   skipOnWindows('the signal that stops a database')
   const child = spawn(command, args, options)
@@ -20,7 +20,7 @@ export async function startServer(command: string, args: readonly string[], opti
   await vi.waitUntil(() => /ready to accept/i.test(output) || child.exitCode !== null, { timeout: 100_000 })
   if (child.exitCode !== null) throw new Error(output.slice(-2000))
   return (): string[] => {
-    const reports = output.match(/(?<=\[ORRERY_NOT_SIMULATED\] Warning: ).*/g) ?? []
+    const reports = output.match(/(?<=\[ORRERY_NOT_SIMULATED\] Warning: ).*|\[ORRERY_WARNING\].*/g) ?? []
     output = ''
     return reports
   }
