@@ -48,6 +48,13 @@ test('common uses of the handles of stdout and of a TLS context work', async () 
   expect(exit).toEqual({ type: 'exit', code: 0 })
 })
 
+test("a file's web stream works, or is reported on Node 20", async () => {
+  const { log } = await run(`import { open } from 'node:fs/promises'
+    const stream = (await open('/app/package.json')).readableWebStream()
+    console.log(await stream.getReader().read().then(({ value }) => value.byteLength, ({ code }) => code))`)
+  expect(log).toContain(process.version.startsWith('v20.') ? 'ERR_NOT_SIMULATED' : '2')
+})
+
 test('time follows the clocks of the input, and chance follows the seed', async () => {
   const program = await loadSource(`setTimeout(() => {
     console.log(new Date(), performance.now(), process.hrtime(), new Intl.DateTimeFormat().format())

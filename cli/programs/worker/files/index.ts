@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import { parseEnv } from 'node:util'
 import { evaluateBuiltinAgain, getBinding, replace, replaceIfPresent } from '../internals.ts'
-import { assume } from '../kernel.ts'
+import { assume, throwUnsupported } from '../kernel.ts'
 import { checkCopyPaths, copyDirectory, overwriteFile } from './copy.ts'
 import {
   close,
@@ -65,7 +65,14 @@ function openFileHandle(path: PathArgument, flags: number, mode: number) {
   const fd = open(path, flags, mode)
   const closeFile = createSystemCall('close', close)
   const { kUsePromises } = getBinding<{ kUsePromises: symbol }>('fs')
-  return { fd, getAsyncId: () => 0, close: () => closeFile(fd, kUsePromises), closeSync: () => closeFile(fd) }
+  return {
+    fd,
+    getAsyncId: () => 0,
+    close: () => closeFile(fd, kUsePromises),
+    closeSync: () => closeFile(fd),
+    // Node 20 reads such a stream in C++.
+    readStart: () => throwUnsupported('FileHandle.readableWebStream on this version of Node.js'),
+  }
 }
 
 const CALLS: Calls = {
