@@ -1,10 +1,11 @@
 /** Collects what a container needs to know of a package in order to start its program. */
 import { readFileSync, realpathSync, statSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { dirname, join, posix, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import * as v from 'valibot'
 import type { ProgramSource } from '#protocol/program'
-import type { PackageManifest, ProgramImage } from '#protocol/program-image'
+import type { ProgramImage } from '#protocol/program-image'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../errors.ts'
 import { isFile } from '../input/confine.ts'
@@ -23,7 +24,9 @@ const manifestSchema = v.object({
   main: v.fallback(v.optional(v.string()), undefined),
   // Comments are often kept as arrays among the scripts.
   scripts: v.optional(v.record(v.string(), v.fallback(v.string(), ''))),
+  dependencies: v.fallback(v.record(v.string(), v.unknown()), {}),
 })
+const dependencySchema = v.object({ bin: v.fallback(v.union([v.string(), v.record(v.string(), v.string())]), {}) })
 
 /** @throws {InvalidInputError} When `package.json`, or a Dockerfile that the user has named, cannot be read. */
 export async function readImage(source: ProgramSource, dockerfile?: string | URL | false): Promise<ProgramImage> {
@@ -50,7 +53,19 @@ function readPackage({ root, entry }: ProgramSource): ProgramImage {
   const { tsconfig } = findProject(join(root, entry))
   const outDir = tsconfig?.config.compilerOptions?.outDir
   if (tsconfig && outDir) buildFolders.push(toRelativePath(root, resolve(dirname(tsconfig.path), outDir)))
-  return { modules, shellScripts, buildFolders, manifest: readManifest(join(root, 'package.json')) }
+  const { dependencies, ...manifest } = readManifest(join(root, 'package.json'), manifestSchema)
+  const commands = Object.keys(dependencies).flatMap((name) => listCommands(root, name))
+  return { modules, shellScripts, buildFolders, manifest, dependencyCommands: Object.fromEntries(commands) }
+}
+
+function listCommands(root: string, dependency: string): [name: string, file: string][] {
+  // A package's `exports` may hide its manifest from `require.resolve`.
+  const folders = createRequire(join(root, 'package.json')).resolve.paths(dependency) ?? []
+  const file = folders.map((folder) => join(folder, dependency, 'package.json')).find((each) => isFile(each))
+  if (file === undefined) return []
+  const { bin } = readManifest(file, dependencySchema)
+  const commands = typeof bin === 'string' ? { [posix.basename(dependency)]: bin } : bin
+  return Object.entries(commands).map(([name, path]) => [name, posix.join('node_modules', dependency, path)])
 }
 
 export const toRelativePath = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/')
@@ -66,10 +81,10 @@ function readScript(root: string, path: string): string | undefined {
   })
 }
 
-function readManifest(file: string): PackageManifest {
-  if (!isFile(file)) return {}
+function readManifest<Manifest>(file: string, schema: v.GenericSchema<unknown, Manifest>): Manifest {
+  if (!isFile(file)) return v.parse(schema, {})
   try {
-    return v.parse(manifestSchema, JSON.parse(readFileSync(file, 'utf8').trim()))
+    return v.parse(schema, JSON.parse(readFileSync(file, 'utf8').trim()))
   } catch (error) {
     throw new InvalidInputError(`Cannot read ${toRelativePath('.', file)}: ${getErrorMessage(error)}`)
   }

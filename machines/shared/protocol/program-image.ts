@@ -4,6 +4,8 @@
 export interface ProgramImage {
   /** The files that `node` can run, without those in `node_modules`. */
   readonly modules: readonly string[]
+  /** The files of the commands that installed production dependencies declare in `bin`, by command. */
+  readonly dependencyCommands: Readonly<Record<string, string>>
   /** The text of each shell script by its path, which is absolute for a copy that the Dockerfile makes. */
   readonly shellScripts: Readonly<Record<string, string>>
   /** `dist`, `build` and TypeScript's `outDir`. */
@@ -16,7 +18,7 @@ export interface ProgramImage {
 }
 
 /** The fields of `package.json` that decide how the program starts. */
-export interface PackageManifest {
+interface PackageManifest {
   readonly name?: string | undefined
   readonly version?: string | undefined
   readonly main?: string | undefined

@@ -1,6 +1,6 @@
 /** `cluster.traffic` and `cluster.request`. */
 
-import { type ParsedUrl, parseUrl } from '#base/net/url'
+import { formatHostWithPort, type ParsedUrl, parseUrl } from '#base/net/url'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { describeFault } from '#faults/kinds'
 import { listScheduledFaults, nameChosenPods } from '#faults/schedule'
@@ -174,7 +174,9 @@ function createPayload(url: ParsedUrl, { host, method, headers, body }: RequestO
     !(isPlainData(headers) && Object.values(headers).every((each) => typeof each === 'string'))
   )
     throw new UsageError("headers must be an object of strings, such as { 'content-type': 'application/json' }")
-  const fields = headers && toHttpHeaders(Object.entries(headers))
+  let fields = headers && toHttpHeaders(Object.entries(headers))
+  const hostWithPort = formatHostWithPort(url)
+  if (host === undefined && hostWithPort !== undefined) fields = { host: hostWithPort, ...fields }
   return {
     kind: 'http',
     host: host ?? fields?.['host']?.replace(/:\d+$/, '') ?? url.host,

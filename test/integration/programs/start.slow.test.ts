@@ -24,11 +24,24 @@ const scripts = {
   'prestart:nest': 'npm run build',
   'start:nest': 'prisma migrate && cross-env MODE=cross nest start',
   'start:piped': 'nest start | cat',
+  'start:hosted': 'host-cli start dist/server.js',
+  'start:other': 'host-cli start /app/a.js',
+  'start:wrapped': 'host-cli -- node .',
   serve: 'nest start',
   slow: 'node slow.js',
 }
+const dependencies = { '@shop/host-cli': '1', '@nestjs/cli': '1', absent: '1' }
 const FILES = {
-  'package.json': JSON.stringify({ name: 'shop', version: '1.2.3', main: 'out/server.js', scripts }),
+  'package.json': JSON.stringify({ name: 'shop', version: '1.2.3', main: 'out/server.js', scripts, dependencies }),
+  'node_modules/@shop/host-cli/package.json': '{ "bin": "./cli.js", "exports": {} }',
+  'node_modules/@shop/host-cli/cli.js': 'require(process.argv.pop())',
+  'node_modules/@nestjs/cli/package.json': '{ "bin": { "nest": "nest.js" } }',
+  'bare/package.json': '{}',
+  'bare/server.js': `
+    const fs = require('node:fs')
+    fs.mkdirSync('/store/a', { recursive: true })
+    for (const path of ['/store/1', '/store/a/2', '/store/b/3', '/etc/shop']) fs.existsSync(path)
+    require('node:http').createServer((request, response) => response.end(request.headers.host)).listen(8080)`,
   'tsconfig.json': '{ "compilerOptions": { "outDir": "out" } }',
   'src/server.js': `
     setTimeout(() => {}, 120_000)
@@ -74,6 +87,7 @@ beforeAll(async () => {
   const entry = join(folder, 'src/server.js')
   const programs = {
     plain: await loadProgram(entry, { dockerfile: false }),
+    bare: await loadProgram(join(folder, 'bare/server.js')),
     built: await loadProgram(entry),
     other: await loadProgram(join(folder, 'a.js')),
     'with-dash': await loadProgram(entry, { dockerfile: join(folder, 'debian.dockerfile') }),
@@ -124,6 +138,11 @@ describe('commands', () => {
     ['npm -s run start:prod', 'server', 'program-entry,program-shell'],
     ['npm -s run start:piped', 'server', 'program-entry,program-shell'],
     ['npm -s run start:nest', 'server cross /app/src', 'program-entry,program-shell,unknown-program'],
+    ['npm -s run start:hosted', 'server start', 'program-shell'],
+    ['npm -s run start:other', 'a', 'program-shell'],
+    ['npm -s run start:wrapped', 'server', 'program-entry,program-shell'],
+    ['/usr/bin/server --port 1', 'server --port 1', 'program-entry'],
+    ['server-server -x', 'server -x', 'program-entry'],
     ['npm -s run serve', '', 'program-log,program-shell,unknown-program'],
     ['npm start --workspace=api', '', 'program-log,unknown-program'],
   ])('%s logs %j', (command, log, assumptions) => {
@@ -144,6 +163,30 @@ describe('commands', () => {
     expect(cluster.exec('app', ['timeout', '1', 'node', '.']).stdout).toBe('server\nSIGTERM\n')
     const guessed = startPod({ readinessProbe: { exec: { command: ['node', 'missing.js'] } } })
     expect(listAssumptions(guessed)).toBe('unknown-program')
+  })
+})
+
+describe('a package with only server.js', () => {
+  let cluster: Cluster
+  beforeAll(() => {
+    cluster = startPod({ image: 'bare', command: ['npm', 'start'] })
+  })
+
+  test('npm start runs that file without a guess', () => {
+    expect(listAssumptions(cluster)).toBe('program-file,program-shell')
+  })
+
+  test('the files that it misses in its own directories are one assumption', () => {
+    const missing = cluster.assumptions.filter(({ feature }) => feature === 'program-file')
+    expect(missing.map(({ detail }) => detail).sort()).toEqual(['/etc/shop', '/store/*'])
+  })
+
+  test('the Host header has the port of the URL', () => {
+    const address = `${cluster.pod('app').object?.status?.podIP}:8080`
+    expect(cluster.request(address).body).toBe(address)
+    expect(cluster.request(address, { host: 'shop' }).body).toBe('shop')
+    expect(cluster.request(address, { headers: { Host: 'shop:1' } }).body).toBe('shop:1')
+    expect(cluster.exec('app', ['curl', '-s', address]).stdout).toBe(address)
   })
 })
 

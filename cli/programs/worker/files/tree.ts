@@ -108,8 +108,20 @@ function reportMissing(path: string): void {
 export function exists(location: Location): location is Existing {
   if (location.entry !== undefined) return true
   reportWithheld(location)
-  reportMissing(location.path)
+  if (!removedPaths.has(location.path)) reportMissing(summarizePath(location))
   return false
+}
+
+/** A database looks for thousands of files in directories that it has made. They count as one assumption. */
+function summarizePath(location: Location): string {
+  let { path } = location
+  for (let { parent } = location; parent !== undefined; parent = parent.parent) {
+    if (parent.entry === undefined) continue
+    const isMadeByProgram = parent.entry.kind === 'directory' && parent.entry.modifiedMs !== undefined
+    if (!isMadeByProgram || parent.entry.mount !== undefined) break
+    path = posix.join(parent.path, '*')
+  }
+  return path
 }
 
 export const requireEntry = (location: Location): Existing =>

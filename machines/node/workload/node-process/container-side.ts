@@ -6,6 +6,7 @@ import { getNetfilterAddress } from '../network/container-requests.ts'
 import type { ContainerProgram } from '../program.ts'
 import type { NodeProcessWait, ShellState } from '../shell/process.ts'
 import { resolveUser } from '../shell/user.ts'
+import { getProgramImage } from '../start/image.ts'
 import { reportRequestCpu } from '../usage.ts'
 import { PROGRAM_START_TOPIC } from './observation.ts'
 import { type ActiveFaults, nodeProcessActor } from './types.ts'
@@ -44,8 +45,10 @@ function spawnNodeProcess(container: Container, shell: ShellState, wait: NodePro
     requestUsage: reportRequestCpu(container, container.program.behaviour),
     start: { type: 'start', ...wait.command, uid: resolveUser(shell.settings).uid, hostname, ip },
   })
-  // Another file of the package, such as a migration, does not test the entry.
-  if (wait.command.script !== undefined) return [start]
+  // Another file of the package, such as a migration, does not test the entry, unless it is given that to load.
+  const { script, args, packageFolder } = wait.command
+  const entry = `${packageFolder}/${getProgramImage(program).entry}`
+  if (script !== undefined && !args.includes(entry)) return [start]
   return [start, { do: 'note', topic: PROGRAM_START_TOPIC, key: program.hash, value: program }]
 }
 

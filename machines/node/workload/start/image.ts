@@ -11,7 +11,13 @@ export interface ImageWithEntry extends ProgramImage {
   readonly entry: string
 }
 
-const UNKNOWN_IMAGE: ProgramImage = { modules: [], shellScripts: {}, buildFolders: [], manifest: {} }
+const UNKNOWN_IMAGE: ProgramImage = {
+  modules: [],
+  shellScripts: {},
+  dependencyCommands: {},
+  buildFolders: [],
+  manifest: {},
+}
 
 export function getProgramImage(reference: ProgramReference): ImageWithEntry {
   const { image = UNKNOWN_IMAGE, source } = requireProgram(reference)

@@ -19,3 +19,8 @@ export function parseUrl(url: string): ParsedUrl | undefined {
   if (host === undefined || port < 1 || port > 65_535) return undefined
   return { scheme, host: host.toLowerCase(), port, path, ...(query && { query }) }
 }
+
+/** Returns the `Host` header for a URL with a port other than its scheme's. For any other, the host says it all. */
+export function formatHostWithPort({ scheme, host, port }: ParsedUrl): string | undefined {
+  return port === DEFAULT_PORTS[scheme] ? undefined : `${host}:${port}`
+}

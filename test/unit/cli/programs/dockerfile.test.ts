@@ -59,6 +59,7 @@ test.each([
     entry: 'src/main.ts',
     modules: ['src/main.ts', 'worker.js'],
     buildFolders: ['dist'],
+    dependencyCommands: {},
     manifest: { scripts },
     shellScripts: { 'run.sh': '#!/bin/sh\nexec npm run prod', 'other.sh': '# node dist/main\nnode worker.js' },
     config: readConfig(`FROM node\n${text}`),

@@ -1,5 +1,5 @@
 /** What `curl` and `wget` share. TLS is assumed to succeed. Only the user's own program reads a request's body. */
-import { type ParsedUrl, parseUrl } from '#base/net/url'
+import { formatHostWithPort, type ParsedUrl, parseUrl } from '#base/net/url'
 import { type PacketPayload, toHttpHeaders } from '#protocol/packet'
 import type { RequestResult } from '../../network/types.ts'
 import { isAbridgedPage } from '../../web/stock-servers.ts'
@@ -69,8 +69,8 @@ export function refuseRedirect(invocation: ShellCommandInvocation, { status = 0 
 
 export function toRequest(call: HttpCall) {
   const { host, port, path, query } = call.url
-  const defaults = Object.entries(call.defaultHeaders).flatMap(([name, value]) =>
-    value === undefined ? [] : [[name, value] as const],
+  const defaults = Object.entries({ host: formatHostWithPort(call.url), ...call.defaultHeaders }).flatMap(
+    ([name, value]) => (value === undefined ? [] : [[name, value] as const]),
   )
   const given = call.headers.map((line) => [line.split(':', 1)[0] ?? '', line.replace(/^[^:]*:?\s*/, '')] as const)
   const headers = toHttpHeaders([...defaults, ...given])

@@ -1,4 +1,5 @@
 /** `node`, and the commands that lead to it, in an image that has the user's own program. */
+import { getOwnProperty } from '#base/collections/own-property'
 import { getFileEntry } from '../../files.ts'
 import { getProgramImage, type ImageWithEntry, isInFolder, locatePackage } from '../../start/image.ts'
 import { NODE_COMMAND, type NodeArguments, parseNodeArguments } from '../../start/node-arguments.ts'
@@ -22,6 +23,10 @@ interface NodeInvocation extends ShellCommandInvocation {
   readonly packageFolder: string
 }
 
+/** These only compile, watch or supervise a file that also runs by itself. Most of them would start a child process. */
+const LAUNCHER =
+  /^(?:node|nodemon|node-dev|ts-node(?:-\w+)?|tsnd|tsx|babel-node|vite-node|nest|pm2(?:-\w+)?|forever|supervisor)$/
+
 /** Returns undefined if the command is not simulated. */
 export function startNodeProgram(shellInvocation: ShellCommandInvocation): ShellCommandOutcome {
   const { run, process, argv } = shellInvocation
@@ -36,9 +41,38 @@ export function startNodeProgram(shellInvocation: ShellCommandInvocation): Shell
   if (command !== undefined)
     return runInOwnProcess(invocation, () => runPackageScripts(invocation, command, image, packageFolder))
   if (isExecutableModule(invocation, name)) return startNode(invocation, argv)
-  if (isBaseImageTool(name) || !endsStartScript(run, process)) return undefined
+  if (isBaseImageTool(name)) return undefined
+  if (endsStartScript(run, process)) return startDependencyCommand(invocation) ?? assumeEntry(invocation, [])
+  const isMainCommand = !process.isExec && !precedesMainCommand(run, process)
+  if (isMainCommand && isNamedAfterEntry(name, image.entry)) return assumeEntry(invocation, words)
+  return undefined
+}
+
+function assumeEntry(invocation: NodeInvocation, args: readonly string[]): ShellCommandOutcome {
+  const { run, argv, image, packageFolder } = invocation
   recordShellSimulationGap(run, 'program-entry', `${argv.join(' ')} runs ${image.entry}`)
-  return startNode(invocation, [`${packageFolder}/${image.entry}`])
+  return startNode(invocation, [`${packageFolder}/${image.entry}`, ...args])
+}
+
+/** A stand-in replaces the server of its name, as `postgres.mjs` does `postgres`, and `redis.mjs` `redis-server`. */
+function isNamedAfterEntry(command: string, entry: string): boolean {
+  const name = entry.replace(/^.*\/|\.\w+$/g, '')
+  return [name, `${name}-server`].includes(command.replace(/^.*\//, ''))
+}
+
+/** In `fastify start app.js`, the server is in the dependency, and the entry by itself would exit at once. */
+function startDependencyCommand(invocation: NodeInvocation): ShellCommandOutcome {
+  const { argv, image, packageFolder } = invocation
+  const [path = '', ...words] = argv
+  const name = path.replace(/^.*\//, '')
+  const file = getOwnProperty(image.dependencyCommands, name)
+  if (file === undefined || [name, ...words].some((word) => LAUNCHER.test(word))) return undefined
+  const args = words.map((word) => {
+    if (!/\.[cm]?[jt]s$/.test(word)) return word
+    const script = resolveScript(image, packageFolder, resolveCommandPath(invocation, word))
+    return script?.file === image.entry ? `${packageFolder}/${image.entry}` : word
+  })
+  return startNode(invocation, [`${packageFolder}/${file}`, ...args])
 }
 
 /** A module of the package that is used as a command, such as `./bin/www`, names `node` in its `#!` line. */

@@ -31,11 +31,12 @@ const SIGNAL_TIMEOUT_MS = 500
 export function runPackageScripts(
   { run, process, argv }: ShellCommandInvocation,
   command: RunScriptCommand,
-  { manifest, entry }: ImageWithEntry,
+  { manifest, modules, entry }: ImageWithEntry,
   packageFolder: string,
 ): ShellCommandOutcome {
   const { tool, name, options } = command
   const scripts = { ...manifest.scripts }
+  if (modules.includes('server.js')) scripts['start'] ??= 'node server.js'
   if (!Object.hasOwn(scripts, name)) {
     if (options.includes('--if-present')) return 0
     if (!isStartScript(name) || process.isExec) {
