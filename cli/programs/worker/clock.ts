@@ -1,7 +1,7 @@
 /** Node's own clocks. Those of JavaScript are in date.ts. */
 import { setTimeout } from 'node:timers'
 import { type InspectOptions, inspect } from 'node:util'
-import { replace, replacePrimordials, requireBuiltin, whenLoaded, wrap } from './internals.ts'
+import { replace, replaceIfPresent, replacePrimordials, requireBuiltin, whenLoaded, wrap } from './internals.ts'
 import { getUptimeMs, getWallClockMs, startMonotonicMs, throwUnsupported } from './kernel.ts'
 
 /** Time stands still during one input, so a loop that waits for the clock would never end. */
@@ -50,7 +50,12 @@ export function installClock(): void {
   })
   replacePrimordials(MODULES_WITH_CLOCK, { DateNow: now })
   // Node caches the header `Date` with a timer, which would wake the program once more for each request.
-  whenLoaded('internal/http', (http: object) => replace(http, { utcDate: () => new Date(now()).toUTCString() }))
+  whenLoaded('internal/http', (http: object) => {
+    const utcDate = () => new Date(now()).toUTCString()
+    replace(http, { utcDate })
+    // Later releases of Node 24 cache the whole line too.
+    replaceIfPresent(http, { utcDateHeader: () => `Date: ${utcDate()}\r\n` })
+  })
   wrap(AbortSignal, 'timeout', (timeout, [delayMs]) => {
     const signal = timeout(delayMs)
     // Node cancels the timer of a signal that is collected, so the garbage collector would decide when to wake.
