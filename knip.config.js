@@ -11,7 +11,7 @@ export default {
     'cli/{main.ts,orrery.js,start.js}!',
     'cli/dev/{build.js,version.js,pack-docs.ts,site/build.ts}!',
     'cli/dev/generate/{api-data/index,api-report,decision,fidelity,references,time-zones}.ts!',
-    'docs/examples/**/*.{ts,js,mjs}',
+    'docs/examples/**/*.{ts,js,mjs,cjs}',
     // Bundled for the browser.
     'cli/inspector/web/{editor.ts,main.tsx,worker.ts}!',
     'cli/dev/site/{config,theme,typedoc.config,typedoc-plugin}.js!',

@@ -23,6 +23,8 @@ export function runMain(): void {
   for (const path of Object.keys(loader._cache)) delete loader._cache[path]
   delete process.mainModule
   if (hasCompiler || Object.keys(source.alias).length > 0) installModuleHooks()
+  // A program never sees a garbage collection, so asking for one has no effect.
+  if (start.exposesGc) Object.assign(globalThis, { gc() {} })
 
   loader._preloadModules(listPreloads('require'))
   const script = start.script ?? posix.join(packageFolder, source.entry)

@@ -153,6 +153,8 @@ export type ProgramInput =
       readonly type: 'start'
       /** The absolute path of the script in the container. By default, the loaded entry runs. */
       readonly script?: string
+      /** Set by `--expose-gc`. */
+      readonly exposesGc?: boolean
       /** The modules of `--require` and `--import`, from the command and `NODE_OPTIONS`. They load in this order. */
       readonly preloads?: readonly { readonly kind: 'require' | 'import'; readonly specifier: string }[]
       /** Where the package is in the container. Default `/app`. */

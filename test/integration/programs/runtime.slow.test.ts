@@ -141,6 +141,14 @@ test('pino logs to standard output', async () => {
   expect(exit?.code).toBe(0)
 })
 
+test("pino's transports log through the example's replacement for their thread", async () => {
+  const alias = { 'thread-stream': './docs/examples/programs/thread-stream.cjs' }
+  const program = await loadProgram(new URL('libraries/pino-transport.mjs', import.meta.url), { alias })
+  const { log, exit } = new DrivenProgram(program).start().run()
+  expect(log.map((line) => JSON.parse(line))).toMatchObject([{ msg: 'started' }])
+  expect(exit?.code).toBe(0)
+})
+
 test("XState's actors are reported, beside the program's own inspector", async () => {
   const program = new DrivenProgram(await loadLibrary('xstate')).start().run()
   const findLast = (id: string) => program.listEffects('actor').findLast(({ machineId }) => machineId === id)

@@ -59,6 +59,7 @@ const FILES = {
     process.on('SIGTERM', () => setTimeout(() => server.close(), 2_000))`,
   'bin/www': "#!/usr/bin/env node\nconsole.log('www')",
   'a.js': "console.log('a')",
+  'gc.js': 'console.log(typeof gc)',
   'b.js': "console.log('b')",
   'c.mjs': "console.log('c')",
   'docker/entrypoint.sh': '#!/bin/sh\nset -e\nnode tool.js migrate\nexec "$@"\n',
@@ -124,6 +125,8 @@ const listAssumptions = ({ assumptions }: Cluster) =>
 describe('commands', () => {
   test.each([
     ['node --max_old_space_size=64 -r ts-node/register dist/server -x', 'server -x', ''],
+    ['node --expose_gc gc.js', 'function', ''],
+    ['node gc.js', 'undefined', ''],
     ['node .', 'server', ''],
     ['node dist/admin/server.js', 'admin', ''],
     ['./bin/www', 'www', ''],

@@ -70,7 +70,7 @@ export interface NodeProcessWait {
   readonly id: number
   readonly command: Pick<
     Extract<ProgramInput, { type: 'start' }>,
-    'script' | 'preloads' | 'packageFolder' | 'args' | 'env' | 'cwd' | 'pid' | 'stdin'
+    'script' | 'preloads' | 'exposesGc' | 'packageFolder' | 'args' | 'env' | 'cwd' | 'pid' | 'stdin'
   >
   /** The signals that have been sent to the program so far. */
   readonly signals: readonly SignalName[]

@@ -5,6 +5,7 @@ export interface NodeArguments {
   readonly args: readonly string[]
   /** In the order in which Node.js loads them. */
   readonly preloads: readonly { readonly kind: 'require' | 'import'; readonly specifier: string }[]
+  readonly exposesGc: boolean
   /** The options that would change what the program does, but are not simulated. */
   readonly unsupportedOptions: readonly string[]
 }
@@ -55,12 +56,14 @@ export function parseNodeArguments(words: readonly string[], nodeOptions = ''): 
   const required = []
   const imported = []
   const unsupportedOptions = []
+  let exposesGc = false
   for (const { name, value = '' } of options) {
     const isDefault = name === '--unhandled-rejections' && value === 'throw'
     if (isDefault || HARMLESS_OPTION.test(name) || TYPESCRIPT_LOADER.test(value)) continue
     if (name === '-r' || name === '--require') required.push({ kind: 'require', specifier: value } as const)
     else if (name === '--import') imported.push({ kind: 'import', specifier: value } as const)
+    else if (name === '--expose-gc') exposesGc = true
     else unsupportedOptions.push(name)
   }
-  return { script, args, preloads: [...required, ...imported], unsupportedOptions }
+  return { script, args, preloads: [...required, ...imported], exposesGc, unsupportedOptions }
 }

@@ -322,7 +322,7 @@ export const SIMULATION_GAPS = {
   },
   'program-warning': {
     category: 'assumed',
-    assumed: 'A stand-in program is close enough to the real server, although it has warned of a difference.',
+    assumed: 'A program or a stand-in is close enough to the real one, despite the difference in its warning.',
     override: 'If the result depends on that difference, test with the real server.',
   },
   tls: {

@@ -147,6 +147,7 @@ function startNode(invocation: NodeInvocation, words: readonly string[]): ShellC
   return runInOwnProcess(invocation, () => {
     const command = {
       ...(!isEntry && { script }),
+      ...(parsed.exposesGc && { exposesGc: true }),
       preloads: findPreloads(invocation, parsed),
       packageFolder,
       args: parsed.args,

@@ -1,0 +1,3 @@
+import pino from 'pino'
+
+pino({ transport: { target: 'pino/file' } }).info('started')
