@@ -166,6 +166,8 @@ describe('commands', () => {
     expect(cluster.exec('app', ['timeout', '1', 'node', '.']).stdout).toBe('server\nSIGTERM\n')
     const guessed = startPod({ readinessProbe: { exec: { command: ['node', 'missing.js'] } } })
     expect(listAssumptions(guessed)).toBe('unknown-program')
+    const named = startPod({ readinessProbe: { exec: { command: ['server', '--version'] } } })
+    expect(listAssumptions(named)).toBe('unknown-program')
   })
 })
 
