@@ -132,7 +132,7 @@ export function rejectFlagsForModels(
   if (test === undefined) return
   rejectClusterOptionsForModel(overrides)
   const reason = `does not apply to the model in ${test.file}`
-  rejectFlags(command, ['settles', 'linearizable'], reason)
+  rejectFlags(command, ['settles', 'etcdLinearizable'], reason)
   const { operator, budget, faults, systematic, config } = command.opts()
   if (operator !== undefined) return
   if (typeof config === 'string' && tests.every(({ model }) => model))

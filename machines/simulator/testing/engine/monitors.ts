@@ -71,12 +71,12 @@ function monitorApiWarnings({ cluster, options, diagnostics }: RunContext): Moni
 
 function monitorEtcdHistory(run: RunContext): Monitor | undefined {
   const { cluster, options, diagnostics } = run
-  if (!options.linearizable) return undefined
+  if (!options.etcdLinearizable) return undefined
   const history = createClusterHistoryRecorder(cluster)
   run.onFinish(cluster.system.observers.trace.subscribe(history.sink))
   return {
     finish() {
-      diagnostics.countCheck('linearizable')
+      diagnostics.countCheck('etcdLinearizable')
       for (const [outcome, diagnostic] of judgeEtcdHistory(cluster, history)) diagnostics.report(outcome, diagnostic)
     },
   }

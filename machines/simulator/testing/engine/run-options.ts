@@ -17,7 +17,7 @@ export interface CommonRunOptions extends WaitOptions {
    */
   readonly lookAhead?: Duration | undefined
   /** Also checks that every etcd key is linearizable and every watch is complete and ordered. Default false. */
-  readonly linearizable?: boolean | undefined
+  readonly etcdLinearizable?: boolean | undefined
   /** Requires ready workloads and nodes, finished deletions and current endpoints at the end. Default false. */
   readonly settles?: boolean | undefined
 }
@@ -44,7 +44,7 @@ export const runOptionsSchema = v.object({
   ...waitEntries,
   lookAhead: v.optional(durationSchema),
   settles: v.optional(booleanSchema),
-  linearizable: v.optional(booleanSchema),
+  etcdLinearizable: v.optional(booleanSchema),
 })
 
 /**

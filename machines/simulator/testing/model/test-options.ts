@@ -201,7 +201,7 @@ const modelTestSchema = closedObject({
   count: v.optional(wholeNumber(1)),
   length: v.optional(wholeNumber(1)),
   payloads: v.optional(mapOf(arbitrarySchema)),
-  ...v.omit(v.object(checkScenarioEntries), ['settles', 'linearizable']).entries,
+  ...v.omit(v.object(checkScenarioEntries), ['settles', 'etcdLinearizable']).entries,
   ...v.pick(v.object(exploreFaultsEntries), SYSTEMATIC_OPTIONS).entries,
   systematic: v.optional(booleanSchema),
   test: v.optional(callbackSchema),

@@ -210,7 +210,7 @@ const SCENARIOS: readonly Case[] = [
         expect(Math.max(...listFaults(invocation).map(({ startedAtMs = 0 }) => startedAtMs))).toBeLessThanOrEqual(
           8_000 + 40_000,
         ),
-      '--linearizable': ({ json }) => expect(json[0].coverage.checks).toContain('linearizable'),
+      '--etcd-linearizable': ({ json }) => expect(json[0].coverage.checks).toContain('etcdLinearizable'),
       ...createReporterAssertions('test'),
       '--report=out.html': writesReport,
     },

@@ -38,7 +38,7 @@ test('a sometimes condition is not evaluated again once it was true', () => {
   expect(status).toBe('passed')
 })
 
-test('the linearizable option passes a restart of etcd, unless it has lost acknowledged writes', () => {
+test('the etcdLinearizable option passes a restart of etcd, unless it has lost acknowledged writes', () => {
   const runRestart = (losesDisk: boolean) =>
     runBody(
       ({ apply, faults, run }) => {
@@ -48,9 +48,9 @@ test('the linearizable option passes a restart of etcd, unless it has lost ackno
         faults.powerOn('cp-1')
         run('10s')
       },
-      { linearizable: true, invariants: false },
+      { etcdLinearizable: true, invariants: false },
     )
-  expect(runRestart(false)).toMatchObject({ status: 'passed', coverage: { checks: ['linearizable'] } })
+  expect(runRestart(false)).toMatchObject({ status: 'passed', coverage: { checks: ['etcdLinearizable'] } })
   expect(runRestart(true).failures).toContainEqual(
     expect.objectContaining({
       kind: 'invariant',
@@ -63,7 +63,7 @@ test('the linearizable option passes a restart of etcd, unless it has lost ackno
 const callEtcd = ({ system }: Cluster, event: EtcdRequest, to = 'etcd/cp-1') =>
   system.operate({ op: 'call', from: 'test/workstation', to, event })
 
-test('the linearizable option allows for the writes that are under way when the run begins', () => {
+test('the etcdLinearizable option allows for the writes that are under way when the run begins', () => {
   const cluster = createCluster({ nodes: 0, controlPlanes: 3 })
   const readTwice = ({ cluster: fork }: TestRun): void => {
     for (const delayMs of [0, 100]) {
@@ -76,13 +76,13 @@ test('the linearizable option allows for the writes that are under way when the 
   for (const to of listEtcdMembers(cluster.options)) {
     callEtcd(cluster, { type: 'etcd.Put', key: 'a', value: to }, to)
     for (let i = 0; i < 12; i++) {
-      expect(runTest(cluster.fork(), readTwice, { linearizable: true, lookAhead: 0 }).result.failures).toEqual([])
+      expect(runTest(cluster.fork(), readTwice, { etcdLinearizable: true, lookAhead: 0 }).result.failures).toEqual([])
       cluster.run(0.5)
     }
   }
 })
 
-test('the linearizable option allows for the expiry of a lease that was granted before the run', () => {
+test('the etcdLinearizable option allows for the expiry of a lease that was granted before the run', () => {
   const cluster = deployed.fork()
   callEtcd(cluster, { type: 'etcd.LeaseGrant', id: 7, ttlSeconds: 2 })
   cluster.run(100)
@@ -93,14 +93,14 @@ test('the linearizable option allows for the expiry of a lease that was granted 
     callEtcd(cluster, { type: 'etcd.Range', key: 'a' })
     cluster.run(100)
   }
-  const { result } = runTest(cluster, readLater, { linearizable: true })
+  const { result } = runTest(cluster, readLater, { etcdLinearizable: true })
   expect(result.failures).toEqual([])
 })
 
 test('an external etcd leaves linearizability undecided, and also a query while it is unreachable', () => {
   const cluster = createCluster({ nodes: 0, etcd: ['http://127.0.0.1:2379'], images: [{ image: 'nginx' }] })
   const { result } = runTest(cluster, (run) => run.conditions.always('x', (c) => !c.exists('cm', 'a')), {
-    linearizable: true,
+    etcdLinearizable: true,
   })
   expect(judge([result])).toMatchObject({
     status: 'inconclusive',
