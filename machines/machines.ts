@@ -140,6 +140,7 @@ import { statusManagerMachine } from './node/kubelet/status-manager.ts'
 import { podVolumeMachine } from './node/kubelet/volume-manager/pod-volume.ts'
 import { remoteFilesystemMachine } from './node/kubelet/volume-manager/remote-filesystem.ts'
 import { containerMachine } from './node/workload/container.ts'
+import { cpuSchedulerMachine } from './node/workload/cpu/cpu-scheduler.ts'
 import { networkClientMachine } from './node/workload/network/client.ts'
 import { senderFinderMachine } from './node/workload/network/sender-finder.ts'
 import { trafficMachine } from './node/workload/network/traffic.ts'
@@ -311,6 +312,7 @@ export {
   containerMachine,
   controllerAccountsMachine,
   corednsMachine,
+  cpuSchedulerMachine,
   cronJobMachine,
   csiAttachmentMachine,
   csiClaimMachine,
@@ -578,6 +580,7 @@ export type MachinesById = {
   readonly container: typeof containerMachine
   readonly 'node-process': typeof nodeProcessMachine
   readonly 'network-client': typeof networkClientMachine
+  readonly 'cpu-scheduler': typeof cpuSchedulerMachine
   readonly 'sender-finder': typeof senderFinderMachine
   readonly traffic: typeof trafficMachine
   readonly flanneld: typeof flanneldMachine

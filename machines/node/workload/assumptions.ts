@@ -6,7 +6,7 @@ import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerConfig } from '#protocol/cri'
 import type { ContainerUsage } from '#protocol/node-pressure'
-import type { ContainerInput, ImageBehaviour } from '#protocol/workload'
+import type { ContainerFaults, ContainerInput } from '#protocol/workload'
 import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
 import { UNKNOWN_CONTENT_KEY, type VolumeFileChange } from './files.ts'
 import type { ContainerProgram } from './program.ts'
@@ -51,17 +51,23 @@ export function listStartupGaps(container: Container): readonly ContainerSimulat
   for (const mount of container.config.mounts)
     if (hasUnreadableFile(settings, mount))
       gaps.push({ feature: 'file-ownership', detail: `a mode in the volume ${mount.volume} forbids reading` })
-  gaps.push(...listThrottlingGaps(container.config, behaviour))
   return [...gaps, ...(origin?.undeclaredServicePorts ?? []).flatMap((port) => listPortGaps(container, port))]
 }
 
-function listThrottlingGaps(
-  { resources }: ContainerConfig,
-  { cpuMillis = 0 }: ImageBehaviour,
+/** Reports the CPU usage outside of requests that would be throttled, or that would take time from requests. */
+export function listThrottlingGaps(
+  { config: { resources }, program }: Container,
+  faults: ContainerFaults,
 ): readonly ContainerSimulationGap[] {
+  const { cpuMillis = 0, requestCpuMs = 0 } = program.behaviour
   const limitMillis = parseMilliValue(resources.limits?.['cpu'])
-  if (limitMillis === 0 || cpuMillis <= limitMillis) return []
-  return [{ feature: 'cpu-throttling', detail: `${cpuMillis}m is needed` }]
+  const exceedsLimit = limitMillis > 0 && cpuMillis > limitMillis
+  // A container does not know how much of the pod's limit the others use.
+  const mayExceedPodLimit = cpuMillis > 0 && resources.podCpuLimit !== undefined
+  if (exceedsLimit || mayExceedPodLimit) return [{ feature: 'cpu-throttling', detail: `${cpuMillis}m is needed` }]
+  const steadyMillis = cpuMillis + (faults.cpuMillis ?? 0)
+  if (requestCpuMs === 0 || steadyMillis === 0) return []
+  return [{ feature: 'cpu-throttling', detail: `${steadyMillis}m is needed besides the requests` }]
 }
 
 /** Reports writes to persistent storage that a real volume may have refused. Anyone may write to an emptyDir. */

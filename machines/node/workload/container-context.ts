@@ -33,6 +33,7 @@ import {
   send,
   setTimer,
 } from '#runtime/contract'
+import type { SortedMap } from '#runtime/sorted-map'
 import { listStartupGaps, listVolumeWriteGaps, recordContainerSimulationGap } from './assumptions.ts'
 import { markContentUnknown, withVolumeFile } from './files.ts'
 import { type AccessLog, getContainerLog, markIncompleteLog, rotateLog } from './log.ts'
@@ -84,6 +85,11 @@ export interface ResponseDue {
   readonly packet: Packet
   readonly outcome: PacketOutcome
 }
+/** A response that waits for CPU: the effects that answer a call, or the reply to a packet. */
+export type QueuedResponse =
+  | { readonly effects: readonly Effect[] }
+  /** `dueAt` is the monotonic time at which `requestMs` has passed. */
+  | { readonly due: ResponseDue; readonly dueAt: number; readonly delayReason: string }
 /** A request that a paused program has not answered yet. */
 export type HeldRequest =
   | { readonly request: Packet | ResponseDue }
@@ -108,6 +114,10 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   /** The probes and proxied requests that are on the data path, by the address of their network client. */
   readonly probes: Readonly<Record<Address, PendingContainerCaller & { readonly isProxy?: true }>>
   readonly heldRequests?: readonly HeldRequest[] | undefined
+  /** The responses that wait for the CPU scheduler, by the ID of their work. */
+  readonly cpuQueue?: { readonly nextId: number; readonly responses: SortedMap<QueuedResponse> }
+  /** Why the container is overloaded, if it is. */
+  readonly overload?: string | undefined
   /** The pending `container.wait` calls, by caller. */
   readonly exitWaiters: Readonly<Record<Address, CallId<ContainerInspectResponse>>>
   /** How often the document root of `program.webServer` has changed, if ever. */

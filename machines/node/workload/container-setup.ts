@@ -37,6 +37,8 @@ import {
   startMainProcess,
   updateContainerUsage,
 } from './container-context.ts'
+import { configureCpuQueue, removeCpuQueue } from './cpu/container-side.ts'
+import type { CpuDone, CpuOverloadChanged } from './cpu/types.ts'
 import { createCriError, execInContainer, handleExecTimeout, handleTerminalInput } from './exec.ts'
 import { causesOomKill, isOverMemoryLimit, storeFault, updatePause } from './faults.ts'
 import { getContainerLog, markIncompleteLog } from './log.ts'
@@ -59,6 +61,7 @@ import {
   PROBE_CONNECTION_REFUSED,
   recordConnection,
   sendDueResponse,
+  sendQueuedResponse,
 } from './serving.ts'
 import { MEMORY_ALLOCATION_MS } from './usage.ts'
 import { BIND_RETRY_MS, getBindAttempts } from './web/stock-servers.ts'
@@ -69,6 +72,8 @@ type ExecExpired = { readonly type: 'exec.expired'; readonly pid: number; readon
 type ContainerEvent =
   | ProtocolEvent<ContainerProtocol>
   | LogDue
+  | CpuDone
+  | CpuOverloadChanged
   | UnitProcessEvent
   | PeerLostEvent
   | RequestFinished
@@ -215,6 +220,10 @@ export const containerSetup = setup({
     'serve packet': updateWithEffects('packet', handleContainerPacket),
     'pass packet on': effect('packet', (_, packet) => offerPacketToNextListener(packet)),
     'send delayed response': updateWithEffects('response.due', sendDueResponse),
+    'configure CPU queue': effect(configureCpuQueue),
+    'remove CPU queue': effect(removeCpuQueue),
+    'send queued response': updateWithEffects('cpu.done', sendQueuedResponse),
+    'store overload': update('cpu.overloadChanged', (_, { reason }) => ({ overload: reason })),
     'answer held requests': updateWithEffects((context, _, delivery) => answerHeldRequests(context, delivery)),
     'record connection': update('request.finished', recordConnection),
     'handle request result': updateWithEffects('request.finished', handleRequestResult),

@@ -41,7 +41,7 @@ export const containerMachine = containerSetup.createMachine({
   context: initialContext((input: ContainerInput, clock) => createContainerContext(input, clock)),
   initial: 'created',
   on: {
-    'limits.changed': { actions: 'update resource limits' },
+    'limits.changed': { actions: ['update resource limits', 'configure CPU queue'] },
     'container.crash': { guard: 'main process is running', actions: 'record crash' },
     'container.fault': [
       { guard: 'fault exceeds memory limit', actions: ['store fault', 'record OOM kill'] },
@@ -52,6 +52,7 @@ export const containerMachine = containerSetup.createMachine({
           'report changed usage',
           'pass faults to Node.js processes',
           'pause or continue processes',
+          'configure CPU queue',
           'answer held requests',
         ],
       },
@@ -70,6 +71,8 @@ export const containerMachine = containerSetup.createMachine({
     'probe.request': { actions: 'refuse probe connection' },
     'http.request': { actions: 'refuse HTTP connection' },
     packet: [{ guard: 'main process is running', actions: 'serve packet' }, { actions: 'pass packet on' }],
+    'cpu.done': { actions: 'send queued response' },
+    'cpu.overloadChanged': { actions: 'store overload' },
     'response.due': { actions: 'send delayed response' },
     'request.finished': { guard: 'main process is running', actions: ['record connection', 'handle request result'] },
     'process.report': { guard: 'main process is running', actions: 'apply process report' },
@@ -97,6 +100,7 @@ export const containerMachine = containerSetup.createMachine({
             actions: [
               'bind ports',
               'start main process',
+              'configure CPU queue',
               'start program actors',
               'report container started',
               'report changed usage',
@@ -234,6 +238,7 @@ export const containerMachine = containerSetup.createMachine({
       description: 'The shim keeps the exit status until the runtime deletes the container.',
       entry: [
         'cancel program timers',
+        'remove CPU queue',
         'kill Node.js processes',
         'stop kubectl commands',
         'stop component',

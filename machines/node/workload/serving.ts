@@ -8,6 +8,7 @@ import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
 import type { HttpRequest, HttpResponse } from '#protocol/network'
 import {
   addPacketHop,
+  costsCpu,
   type FailureCause,
   offerPacketToNextListener,
   type Packet,
@@ -33,12 +34,21 @@ import { type ConnectionOutcome, handleConnection, isServedByProfile, ownsPort }
 import {
   applyShellResult,
   type ContainerContext,
+  type ContainerUpdate,
   getContainerAgeMs,
   getCurrentShellState,
   type HeldRequest,
   type PendingContainerCaller,
   type ResponseDue,
 } from './container-context.ts'
+import {
+  describeNextCpuWait,
+  getRequestCpuMs,
+  mustWaitForCpu,
+  queueResponse,
+  respondAfterWork,
+} from './cpu/container-side.ts'
+import type { CpuDone } from './cpu/types.ts'
 import { findConsequence, findForegroundWait } from './network/blocking.ts'
 import { formatDestination } from './network/client-context.ts'
 import { getClientAddress, listNetworkWaits, spawnNetworkClient } from './network/container-requests.ts'
@@ -47,7 +57,7 @@ import type { RequestFinished, RequestResult } from './network/types.ts'
 import { listNodeProcesses } from './node-process/container-side.ts'
 import { createFaultResponse, explainByFault, FAULT_BODY } from './responses.ts'
 import { completeNetworkRequest } from './shell/shell.ts'
-import { reportRequestCpu } from './usage.ts'
+import { assumeNoRequestCpu } from './usage.ts'
 import type { LoggedRequest } from './web/access-log.ts'
 
 const REFUSED = 'connection refused'
@@ -77,6 +87,11 @@ export function handleContainerProbe(
   }
   const reply = toProbeResponse(probe.kind, response)
   if (reply === undefined) return [{ ...change, ...holdIfPaused(context, { request: probe, caller }) }, effects]
+  // The kernel accepts or refuses a connection without the program. Any other probe depends on the load, so it cannot sleep.
+  if (getRequestCpuMs(context) > 0 && probe.kind !== 'tcp' && response !== 'refused') {
+    const [queued, replies] = respondAfterWork(context, 0, [respond(caller.from, caller.call, reply)])
+    return [{ ...change, ...queued }, [...effects, ...replies]]
+  }
   return [change, [...effects, respond(caller.from, caller.call, withSteadyTime(context, reply, clock))]]
 }
 
@@ -268,48 +283,93 @@ export function handleContainerPacket(
   const [change, response, effects] = handleConnection(context, port, toWebRequest(received), delivery)
   const isUnanswered = response === 'no-response' && payload.kind === 'http'
   const held = isUnanswered ? holdIfPaused(context, { request: received }) : {}
-  const isServed = typeof response === 'object' && payload.kind === 'http' && !payload.isProbe
-  const usage = isServed ? reportRequestCpu(context, context.program.behaviour) : []
-  return [{ ...change, ...held }, [...effects, ...usage, ...respondToPacket(context, received, response)]]
+  const isCpuAssumed =
+    typeof response === 'object' && costsCpu(received) && context.program.behaviour.requestCpuMs === undefined
+  const notes = isCpuAssumed ? assumeNoRequestCpu(context.config.origin) : []
+  const [queued, replies] = respondToPacket(context, received, response, delivery)
+  return [{ ...change, ...held, ...queued }, [...effects, ...notes, ...replies]]
 }
 
-function respondToPacket(context: ContainerContext, received: Packet, response: ConnectionOutcome): readonly Effect[] {
+const describeServer = ({ network, config }: ContainerContext): string =>
+  `${network?.pod ?? ''} (${config.metadata.name})`
+const getRequestMs = ({ program, faults }: ContainerContext): number =>
+  program.behaviour.requestMs + (faults.requestMs ?? 0)
+const acceptPacket = (packet: Packet, cause: FailureCause): Effect =>
+  replyToPacket(packet, { kind: 'pending', ...cause, accepted: true })
+
+function refusePacket(context: ContainerContext, packet: Packet): Effect {
+  const otherListeners = [...listNodeProcesses(context), ...packet.otherListeners]
+  if (!ownsPort(context, packet.port)) return offerPacketToNextListener({ ...packet, otherListeners })
+  const reason = `${describeServer(context)} is not listening on port ${packet.port}`
+  return replyToPacket(packet, { kind: 'refused', hop: 'container', reason })
+}
+
+function respondToPacket(
+  context: ContainerContext,
+  received: Packet,
+  response: ConnectionOutcome,
+  clock: HostClock,
+): ContainerUpdate {
+  if (response === 'refused') return [{}, [refusePacket(context, received)]]
   const server = context.network?.pod ?? ''
-  const name = `${server} (${context.config.metadata.name})`
-  if (response === 'refused') {
-    const otherListeners = [...listNodeProcesses(context), ...received.otherListeners]
-    if (!ownsPort(context, received.port)) return [offerPacketToNextListener({ ...received, otherListeners })]
-    return [
-      replyToPacket(received, {
-        kind: 'refused',
-        hop: 'container',
-        reason: `${name} is not listening on port ${received.port}`,
-      }),
-    ]
-  }
+  const name = describeServer(context)
   const packet = addPacketHop(received, 'container', name)
   const body = response === 'no-response' ? undefined : response.body
   if (packet.payload.kind === 'connect')
-    return [replyToPacket(packet, { kind: 'response', status: undefined, body, server })]
-  const accept = (cause: FailureCause) => replyToPacket(packet, { kind: 'pending', ...cause, accepted: true })
-  if (response === 'no-response')
-    return [accept(explainByFault(context, `${name} accepted the connection but does not respond`, 'isPaused'))]
-  const { requestCpuMs = 0 } = context.program.behaviour
+    return [{}, [replyToPacket(packet, { kind: 'response', status: undefined, body, server })]]
+  if (response === 'no-response') {
+    const cause = explainByFault(context, `${name} accepted the connection but does not respond`, 'isPaused')
+    return [{}, [acceptPacket(packet, cause)]]
+  }
+  const cpuMs = costsCpu(packet) ? getRequestCpuMs(context) : 0
   const outcome: PacketOutcome = createFaultResponse(context, server) ?? {
     kind: 'response',
     status: response.status,
     body,
     ...(response.headers && { headers: response.headers }),
     server,
-    ...(requestCpuMs > 0 && { isStateful: true }),
+    ...(cpuMs > 0 && { isStateful: true }),
   }
-  const requestMs = context.program.behaviour.requestMs + (context.faults.requestMs ?? 0)
-  if (requestMs <= NEGLIGIBLE_REQUEST_MS) return [replyToPacket(packet, outcome)]
+  const requestMs = getRequestMs(context)
   const due: ResponseDue = { type: 'response.due', packet, outcome }
+  if (mustWaitForCpu(context, cpuMs)) {
+    const delayReason = describeNextCpuWait(context, name)
+    const [queued, effects] = queueResponse(context, cpuMs, {
+      due,
+      dueAt: getMonotonicTime(clock) + requestMs,
+      delayReason,
+    })
+    return [queued, [acceptPacket(packet, { hop: 'container', reason: delayReason }), ...effects]]
+  }
+  if (requestMs <= NEGLIGIBLE_REQUEST_MS) return [{}, [replyToPacket(packet, outcome)]]
+  return [{}, delayResponse(context, due, requestMs)]
+}
+
+function delayResponse(context: ContainerContext, due: ResponseDue, delayMs: number): readonly Effect[] {
+  const { packet } = due
+  const reason = `${describeServer(context)} takes ${formatDuration(getRequestMs(context))} to respond`
   return [
-    accept(explainByFault(context, `${name} takes ${formatDuration(requestMs)} to respond`, 'requestMs')),
-    setTimer(`${packet.client} ${packet.id}`, requestMs, due),
+    acceptPacket(packet, explainByFault(context, reason, 'requestMs')),
+    setTimer(`${packet.client} ${packet.id}`, delayMs, due),
   ]
+}
+
+/** Answers a request whose work is done, or lets it wait for the rest of `requestMs`. */
+export function sendQueuedResponse(
+  context: ContainerContext,
+  { id }: CpuDone,
+  clock: HostClock,
+): ActionResult<ContainerContext> {
+  const queued = context.cpuQueue?.responses.get(String(id))
+  if (context.cpuQueue === undefined || queued === undefined) return [{}, []]
+  const cpuQueue = { ...context.cpuQueue, responses: context.cpuQueue.responses.delete(String(id)) }
+  if ('effects' in queued) return [{ cpuQueue }, queued.effects]
+  const { due, dueAt, delayReason } = queued
+  const remainingMs = dueAt - getMonotonicTime(clock)
+  if (remainingMs > 0) return [{ cpuQueue }, delayResponse(context, due, remainingMs)]
+  const outcome = { ...due.outcome, delayReason }
+  const [held, effects] = sendDueResponse(context, { ...due, outcome })
+  return [{ ...held, cpuQueue }, effects]
 }
 
 export function sendDueResponse(context: ContainerContext, due: ResponseDue): ActionResult<ContainerContext> {
@@ -357,8 +417,10 @@ export function handleContainerHttpRequest(
   if (response === 'no-response') return [{ ...change, ...holdIfPaused(context, { request, caller }) }, effects]
   const { httpStatus } = context.faults
   const failure = httpStatus === undefined ? {} : { status: httpStatus, body: FAULT_BODY }
-  const reply = response === 'refused' ? NO_CONNECTION : { ...response, ...failure }
-  return [change, [...effects, ...respondToProxy(context, caller, reply)]]
+  if (response === 'refused') return [change, [...effects, ...respondToProxy(context, caller, NO_CONNECTION)]]
+  const reply = respondToProxy(context, caller, { ...response, ...failure })
+  const [queued, replies] = respondAfterWork(context, getRequestCpuMs(context), reply)
+  return [{ ...change, ...queued }, [...effects, ...replies]]
 }
 
 /** The probe response when the container is not running or not listening. */

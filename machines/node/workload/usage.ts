@@ -2,10 +2,9 @@
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { parseQuantityValue } from '#api/meta/quantity'
 import type { ContainerConfig, VolumeSource } from '#protocol/cri'
-import { METRICS_SERVER_ADDRESS } from '#protocol/metrics'
 import type { ContainerUsage } from '#protocol/node-pressure'
-import type { ContainerInput, ImageBehaviour } from '#protocol/workload'
-import { type Effect, send } from '#runtime/contract'
+import type { ImageBehaviour } from '#protocol/workload'
+import type { Effect } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { ContainerFileSystem, FileEntry } from './files.ts'
 
@@ -54,13 +53,10 @@ export function measureContainerUsage(
 export const isUsageZero = ({ memoryBytes, diskBytes, volumeBytes }: ContainerUsage): boolean =>
   memoryBytes + diskBytes === 0 && Object.values(volumeBytes).every((bytes) => bytes === 0)
 
-/** Reports the CPU time of one request to metrics-server or, if the profile gives none, that none is assumed. */
-export function reportRequestCpu(
-  { id, config: { origin } }: Pick<ContainerInput, 'id' | 'config'>,
-  { requestCpuMs: cpuMs }: ImageBehaviour,
+/** Reports that a request is assumed to use no CPU, because the profile does not say. */
+export function assumeNoRequestCpu(
+  origin: { readonly object: string; readonly field: string } | undefined,
 ): readonly Effect[] {
-  if (cpuMs !== undefined)
-    return cpuMs > 0 ? [send(METRICS_SERVER_ADDRESS, { type: 'container.cpuUsed', id, cpuMs })] : []
   return origin
     ? [recordSimulatorAssumption({ feature: 'request-cpu', object: origin.object, field: origin.field })]
     : []

@@ -26,7 +26,7 @@ export interface MetricsServerInput {
   readonly images: readonly ImageBehaviour[]
 }
 
-/** A container has spent CPU time on a request. This replaces the counter that cAdvisor reads from its cgroup. */
+/** A container has spent CPU time on requests. This replaces the counter that cAdvisor reads from its cgroup. */
 export interface ContainerCpuUsed {
   readonly type: 'container.cpuUsed'
   readonly id: string

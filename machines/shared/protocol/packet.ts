@@ -53,6 +53,8 @@ export type PacketPayload =
       readonly kind: 'http'
       readonly host: string
       readonly isProbe?: true
+      /** A request of the manifest check. Like a probe, it costs no CPU time. */
+      readonly isMeasurement?: true
       readonly peer?: SocketPeer
     } & HttpRequestMessage)
   /** A message on an open connection between two programs. It goes directly to the process `to`. */
@@ -133,6 +135,8 @@ export type PacketOutcome =
       readonly server: string
       /** The request has changed the server's state or its CPU usage, so a repetition cannot be skipped. */
       readonly isStateful?: true
+      /** Describes the wait for CPU, if that decided when the response was sent. */
+      readonly delayReason?: string
       /** Why a proxy, or a container with a fault, responded with an error status. */
       readonly cause?: FailureCause
     }
@@ -210,6 +214,10 @@ export const createPacket = (
   trackedBy: [],
   otherListeners: [],
 })
+
+/** Whether the packet is a request that costs its server `requestCpuMs`. */
+export const costsCpu = ({ payload }: Packet): boolean =>
+  payload.kind === 'http' && !payload.isProbe && !payload.isMeasurement
 
 export const addPacketHop = (packet: Packet, hop: NetworkHopKind, detail: string): Packet => ({
   ...packet,

@@ -172,7 +172,10 @@ export const imageBehaviourSchema = closedObject({
   cpuMillis: v.exactOptional(amountOf('millicores')),
   /** How long one HTTP request takes, except for the kubelet's probes. Default 1. */
   requestMs: v.exactOptional(millisecondsSchema),
-  /** The CPU time of one HTTP request, except for the kubelet's probes. Metrics count it, and it delays nothing. */
+  /**
+   * The CPU time of one HTTP request. Above 0, requests queue for the container's CPU limit and its share of the node.
+   * HTTP probes cost nothing, but wait in the same queue. Default: none.
+   */
   requestCpuMs: v.exactOptional(millisecondsSchema),
   /** Objects that the program creates when it starts, unless they exist. The default namespace is the pod's. */
   creates: v.exactOptional(listOf(createdObjectSchema)),

@@ -4,6 +4,7 @@ import { formatHostWithPort, type ParsedUrl, parseUrl } from '#base/net/url'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { describeFault } from '#faults/kinds'
 import { listScheduledFaults, nameChosenPods } from '#faults/schedule'
+import { type LatencyHistogram, summarizeLatency, type TrafficLatency } from '#node/workload/network/latency'
 import type { TrafficOutage } from '#node/workload/network/outages'
 import {
   type TrafficContext,
@@ -54,6 +55,14 @@ export interface TrafficOptions extends RequestOptions {
 const REQUEST_OPTIONS = ['from', 'namespace', 'host', 'method', 'headers', 'body', 'timeout']
 const TRAFFIC_OPTIONS = [...REQUEST_OPTIONS, 'perSecond', 'requests', 'keepAlive']
 
+const IS_MEASUREMENT = Symbol('isMeasurement')
+
+/** Marks the requests of the manifest check, which cost their server no CPU time. */
+export const asMeasurement = <Options extends RequestOptions>(options: Options): Options => ({
+  ...options,
+  [IS_MEASUREMENT]: true,
+})
+
 /** Whether any request had finished when the counters of some traffic were last read. */
 export type CounterRead = 'read' | 'too early'
 const counterReads = new WeakMap<ActorSystem, Map<Address, CounterRead>>()
@@ -61,6 +70,9 @@ const counterReads = new WeakMap<ActorSystem, Map<Address, CounterRead>>()
 /** Returns undefined if nobody has read the counters of this traffic in this system. */
 export const getCounterRead = (system: ActorSystem, address: Address): CounterRead | undefined =>
   counterReads.get(system)?.get(address)
+
+/** A condition reads the latency far more often than a request finishes. */
+const latencySummaries = new WeakMap<LatencyHistogram, TrafficLatency>()
 
 /** The live counters of the requests started by `cluster.traffic`. They follow a later fork while that is under test. */
 export class Traffic {
@@ -95,6 +107,22 @@ export class Traffic {
   get servers(): Readonly<Record<string, number>> {
     this.#getSystem().idle.noteTimeRead()
     return this.context.servers
+  }
+  /**
+   * How long the finished requests took, in milliseconds and with DNS. Failed requests count too, so one that timed out
+   * counts with its timeout. All values are 0 until a request has finished. No time is skipped while a condition reads it.
+   *
+   * @example
+   * always('requests are fast', () => requests.latencyMs.p99 < 250)
+   */
+  get latencyMs(): TrafficLatency {
+    const system = this.#getSystem()
+    system.idle.noteTimeRead()
+    const { context } = this
+    const summary = latencySummaries.get(context.latency) ?? summarizeLatency(context.latency)
+    latencySummaries.set(context.latency, summary)
+    reportOtherRead(system, `${this.address} latency`, () => describeLatency(context, summary))
+    return summary
   }
   /** The result of the request that finished last. */
   get last(): RequestResult | undefined {
@@ -144,6 +172,11 @@ function describeCounters({ input: { request }, sent, failed, outages }: Traffic
   return `the traffic to ${request.host}:${request.port}: ${failed} of ${sent} requests failed${cause}${history}`
 }
 
+function describeLatency({ input: { request }, latency }: TrafficContext, { p50, p99, max }: TrafficLatency): string {
+  const cause = latency.maxReason === undefined ? '' : `; the slowest request: ${latency.maxReason}`
+  return `the latency of ${request.host}:${request.port}: p50 ${p50}ms, p99 ${p99}ms, max ${max}ms${cause}`
+}
+
 /** Describes the result of `cluster.request` in one line. The query and the body are left out, as they may be secret. */
 export function describeRequest(url: string, { failure, status, server, ip }: RequestResult): string {
   const { host, port, path } = parseUrl(url) as ParsedUrl
@@ -159,7 +192,8 @@ function rejectUnknownOptions(options: object, names: readonly string[]): void {
     throw new UsageError(`unknown request option "${unknown}"; choose from ${names.join(', ')}`)
 }
 
-function createPayload(url: ParsedUrl, { host, method, headers, body }: RequestOptions): PacketPayload {
+function createPayload(url: ParsedUrl, options: RequestOptions): PacketPayload {
+  const { host, method, headers, body } = options
   const { scheme, path, query } = url
   if (scheme === 'tcp') {
     if ((method ?? headers ?? body) === undefined) return { kind: 'connect' }
@@ -185,6 +219,7 @@ function createPayload(url: ParsedUrl, { host, method, headers, body }: RequestO
     ...(method && { method: method.toUpperCase() }),
     ...(fields && { headers: fields }),
     ...(body !== undefined && { body }),
+    ...(IS_MEASUREMENT in options && { isMeasurement: true }),
   }
 }
 

@@ -142,10 +142,15 @@ function findExternalCall(record: TraceRecord): Action | undefined {
 
 function findContainerAction(
   record: TraceRecord,
-  { config, failedConnection, shell, crash }: ContainerContext,
+  { config, failedConnection, shell, crash, overload }: ContainerContext,
   key: string,
 ): Action | undefined {
   const container = config.metadata.name
+  if (record.event.type === 'cpu.overloadChanged') {
+    const isFailure = overload !== undefined
+    const label = isFailure ? 'overloaded' : 'no longer overloaded'
+    return { type: 'overload', key, container, label, detail: overload, isFailure }
+  }
   const exit = findSentEvent<ContainerExited>(record, 'container.exited')
   if (exit !== undefined) {
     const label = exit.reason === 'OOMKilled' ? 'OOMKilled' : `exit ${exit.exitCode}`
@@ -172,7 +177,15 @@ function findProbeAction(record: TraceRecord, { pod, container, kind }: ProbeWor
   const probe = { type: 'probe', probe: kind, key: getPodKey(pod), container: container.name } as const
   if (result === 'success' && kind !== 'liveness') return { ...probe, label: `${kind} probe passed` }
   if (result !== 'failure' || message === undefined) return undefined
-  return { ...probe, label: `${kind} probe failed`, detail: message.replace(/^[^:]*: /, ''), isFailure: true }
+  const { httpGet, grpc } = container[`${kind}Probe`] ?? {}
+  const isRequestTimeout = (httpGet ?? grpc) !== undefined && record.event.type.startsWith('xstate.after')
+  return {
+    ...probe,
+    ...(isRequestTimeout && { isRequestTimeout }),
+    label: `${kind} probe failed`,
+    detail: message.replace(/^[^:]*: /, ''),
+    isFailure: true,
+  }
 }
 
 function findPullAction({ event }: TraceRecord, pod: Pod): Action | undefined {

@@ -17,7 +17,7 @@ import { toProgramMachineId } from './labels.ts'
 import { listPodLanes } from './object-lanes.ts'
 import { applyRunFilter, isInRange, type RunFilter } from './run-filter.ts'
 import { isOverviewFilter, type SequenceDiagramFilter, selectSequence } from './sequence.ts'
-import { REQUESTS_TITLE, selectTimeline, type TimelineFilter } from './timeline-diagram.ts'
+import { selectTimeline, type TimelineFilter, TRAFFIC_TITLES } from './timeline-diagram.ts'
 import type { ClusterTrace } from './trace.ts'
 
 export interface DrawSequenceOptions<Slide = boolean | undefined> extends SequenceDiagramFilter, PageOptions<Slide> {
@@ -101,7 +101,7 @@ export function drawTimeline<Slide extends boolean | undefined = undefined>(
       `the run has no pod in namespace "${namespace}"; choose from ${namespaces.join(', ')}`,
     )
   const diagram = selectTimeline(trace, options)
-  if ((object ?? actors) !== undefined && diagram.sections.every(({ title }) => title === REQUESTS_TITLE))
+  if ((object ?? actors) !== undefined && diagram.sections.every(({ title }) => TRAFFIC_TITLES.includes(title)))
     throw new DiagramOptionsError('the filter matches no node or pod, so a timeline is empty; draw a sequence diagram')
   if (diagram.sections.length === 0) {
     const [first, last] = [0, trace.steps.length - 1].map((step) => formatVirtualTime(trace.getTimeMs(step)))

@@ -127,6 +127,8 @@ function listStops(trace: ClusterTrace, change: Change): (Place | undefined)[] {
       return [pod, locateRuntime(trace, host), kubelet]
     case 'probe':
       return [kubelet, pod]
+    case 'overload':
+      return [pod]
     case 'interception':
       return [locateInterceptedClient(trace, change) ?? actor]
     case 'call':

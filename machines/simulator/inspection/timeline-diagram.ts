@@ -1,5 +1,6 @@
 /** Selects what the timeline diagram of a run shows: a model's states, nodes, workloads, requests, commands and faults. */
 import { groupBy } from '#base/collections/group-by'
+import { addLatency, EMPTY_HISTOGRAM, summarizeLatency } from '#node/workload/network/latency'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type {
   TimelineDiagram,
@@ -15,14 +16,18 @@ import { listNotes } from './notes.ts'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
 import { getPartitionKey } from './outages.ts'
 import { applyRunFilter, type RunFilter } from './run-filter.ts'
-import type { ClusterTrace, TimelineMarker } from './trace.ts'
+import type { ActorContextPatch, ClusterTrace, TimelineMarker } from './trace.ts'
 
 export interface TimelineFilter extends RunFilter {
   /** Shows the pods of one namespace. Default: all but the pods of the cluster's own components. */
   readonly namespace?: string | undefined
 }
 
-export const REQUESTS_TITLE = 'Requests per second'
+const REQUESTS_TITLE = 'Requests per second'
+const LATENCY_TITLE = 'Latency in ms'
+export const TRAFFIC_TITLES = [REQUESTS_TITLE, LATENCY_TITLE]
+/** Faster responses show only the jitter of the network. */
+const MIN_PLOTTED_LATENCY_MS = 10
 /** Beyond these numbers, things are counted in a plot instead of getting a lane or section each. */
 const MAX_NODE_LANES = 10
 const MAX_POD_LANES = 40
@@ -51,7 +56,8 @@ export function selectTimeline(
       .filter(({ segments }) => segments.length > 0)
   const [nodes, pods] = [clip(allNodes), clip(allPods)]
   const model = clip([createModelLane(trace)])
-  const requests = startMs <= endMs ? plotRequests(trace, startMs, endMs, isInteractive) : []
+  const results = listRequestResults(trace)
+  const requests = startMs <= endMs ? plotRequests(trace, results, startMs, endMs, isInteractive) : []
   const marks = listMarks(trace).filter(({ atMs }) => atMs >= startMs && atMs <= endMs)
   const changesMs = [
     ...[...model, ...nodes, ...pods].flatMap(({ segments }) =>
@@ -66,6 +72,7 @@ export function selectTimeline(
       ? summarizeLanes('Nodes', 'nodes', nodes)
       : { title: 'Nodes', plots: [], lanes: nodes },
     { title: REQUESTS_TITLE, plots: requests, lanes: [] },
+    { title: LATENCY_TITLE, plots: plotLatencies(results, startMs, endMs), lanes: [] },
     ...createWorkloadSections(pods),
   ]
   return {
@@ -229,6 +236,16 @@ interface CountedRequest {
   readonly step: number
   readonly atMs: number
   readonly counter: (typeof COUNTERS)[number]
+  readonly durationMs: number
+}
+
+/** A trace has the first result of a traffic generator whole, and of each later one the fields that differ. */
+function findChangedDurationMs(patches: readonly ActorContextPatch[]): number | undefined {
+  for (const [[name, field], value] of patches) {
+    if (name === 'last' && field === undefined) return (value as TrafficContext['last'])?.durationMs
+    if (name === 'last' && field === 'durationMs') return value as number
+  }
+  return undefined
 }
 
 function listRequestResults(trace: ClusterTrace): CountedRequest[] {
@@ -239,17 +256,25 @@ function listRequestResults(trace: ClusterTrace): CountedRequest[] {
     // A single request, such as a test of connectivity, has no rate.
     if (limit === 1) return []
     const target = measurement?.label ?? request?.host ?? ''
+    let durationMs = 0
     const results = steps.flatMap((step) => {
       const { patches = [] } = trace.getDetails(step)
       const counter = COUNTERS.find((name) => patches.some(([path]) => path[0] === name))
-      return counter === undefined ? [] : { target, step, atMs: trace.getTimeMs(step), counter }
+      durationMs = findChangedDurationMs(patches) ?? durationMs
+      return counter === undefined ? [] : { target, step, atMs: trace.getTimeMs(step), counter, durationMs }
     })
     return results.slice(measurement?.warmUpRequests)
   })
 }
 
 /** Plots the failed and successful requests of `cluster.traffic` to each host, at the time of their result. */
-function plotRequests(trace: ClusterTrace, startMs: number, endMs: number, isInteractive: boolean): TimelinePlot[] {
+function plotRequests(
+  trace: ClusterTrace,
+  all: readonly CountedRequest[],
+  startMs: number,
+  endMs: number,
+  isInteractive: boolean,
+): TimelinePlot[] {
   const periods = listUnskippedPeriods(trace, startMs, endMs)
   const unskippedMs = periods.reduce((sum, [fromMs, toMs]) => sum + toMs - fromMs, 0)
   const intervalMs = 1_000 * Math.ceil((unskippedMs + 1) / 1_000 / MAX_REQUEST_SAMPLES)
@@ -259,7 +284,7 @@ function plotRequests(trace: ClusterTrace, startMs: number, endMs: number, isInt
     const first = Math.ceil((fromMs - startMs) / intervalMs)
     return Array.from({ length: toIndex(toMs) + Number(toMs === endMs) - first }, (_, i) => first + i)
   })
-  return groupBy(listRequestResults(trace), ({ target }) => target).flatMap((results) => {
+  return groupBy(all, ({ target }) => target).flatMap((results) => {
     const rates = new Map(indexes.map((index) => [index, COUNTERS.map(() => 0)]))
     const totals = COUNTERS.map(() => 0)
     for (const { atMs, counter } of results) {
@@ -283,6 +308,32 @@ function plotRequests(trace: ClusterTrace, startMs: number, endMs: number, isInt
       ...(isInteractive && { links }),
       samples: [...rates].sort(([a], [b]) => a - b).map(([i, values]) => [startMs + i * intervalMs, values] as const),
     }
+  })
+}
+
+/** Plots the median duration of the requests that end in each interval, and above it the 99th percentile. */
+function plotLatencies(all: readonly CountedRequest[], startMs: number, endMs: number): TimelinePlot[] {
+  const shown = all.filter(({ atMs }) => atMs >= startMs && atMs <= endMs)
+  const busySeconds = new Set(shown.map(({ atMs }) => Math.floor(atMs / 1_000))).size
+  const intervalMs = 1_000 * Math.ceil(busySeconds / MAX_REQUEST_SAMPLES)
+  const toIndex = ({ atMs }: CountedRequest): number => Math.floor((atMs - startMs) / intervalMs)
+  const isSlowResponse = ({ counter, durationMs }: CountedRequest) =>
+    counter === 'succeeded' && durationMs >= MIN_PLOTTED_LATENCY_MS
+  return groupBy(shown, ({ target }) => target).flatMap((results) => {
+    if (!results.some(isSlowResponse)) return []
+    const samples = new Map<number, readonly number[]>()
+    for (const interval of groupBy(
+      results.toSorted((a, b) => a.atMs - b.atMs),
+      toIndex,
+    )) {
+      const histogram = interval.reduce((sum, { durationMs }) => addLatency(sum, durationMs), EMPTY_HISTOGRAM)
+      const { p50, p99 } = summarizeLatency(histogram)
+      const atMs = startMs + toIndex(interval[0]) * intervalMs
+      samples.set(atMs, [p50, p99 - p50])
+      // The next interval replaces this sample if it has requests.
+      samples.set(Math.min(endMs, atMs + intervalMs), [0, 0])
+    }
+    return { label: `p50 and p99: ${results[0].target}`, tones: ['median', 'tail'] as const, samples: [...samples] }
   })
 }
 

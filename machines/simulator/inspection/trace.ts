@@ -125,7 +125,17 @@ export interface TracedSkip {
 /** A step that matters to a user although it changes no API object. */
 export interface TracedAction {
   readonly step: number
-  readonly type: 'start' | 'kill' | 'exit' | 'probe' | 'pull' | 'rejection' | 'call' | 'interception' | 'kubectl'
+  readonly type:
+    | 'start'
+    | 'kill'
+    | 'exit'
+    | 'overload'
+    | 'probe'
+    | 'pull'
+    | 'rejection'
+    | 'call'
+    | 'interception'
+    | 'kubectl'
   /** The key of the object that it is about, as in {@link ObjectRevision}. Empty for a call of an external system. */
   readonly key: string
   readonly container?: string
@@ -139,6 +149,8 @@ export interface TracedAction {
   readonly verb?: string
   /** The kind of probe whose result this is. */
   readonly probe?: 'startup' | 'readiness' | 'liveness'
+  /** Whether a probe that waits in the container's queue of requests has timed out. */
+  readonly isRequestTimeout?: boolean
   /** The program that a call goes to. */
   readonly callee?: string
   /** What a fault did to the request, or to its response. */

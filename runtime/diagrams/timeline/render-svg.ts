@@ -30,6 +30,8 @@ const TONES: Readonly<Record<TimelineTone, { readonly fill: string; readonly leg
   failed: { fill: '#f4796b', legend: 'failing' },
   ending: { fill: '#c5a8e8', legend: 'terminating or cordoned' },
   completed: { fill: '#a5d8d8', legend: 'completed' },
+  median: { fill: '#d98e4a', legend: 'p50' },
+  tail: { fill: '#f0cfae', legend: 'p99' },
 }
 const SEGMENT_INK = '#10161f'
 const FAULT_COLOR = '#e5484d'

@@ -1,7 +1,19 @@
 /** A timeline diagram as plain data. Times are virtual, in milliseconds. */
 
-/** What a colour says about a state. `superseded` is healthy, but of an earlier revision. */
-export type TimelineTone = 'healthy' | 'superseded' | 'starting' | 'waiting' | 'failed' | 'ending' | 'completed'
+/**
+ * What a colour says about a state. `superseded` is healthy, but of an earlier revision. `median` and `tail` are the
+ * percentiles of a latency.
+ */
+export type TimelineTone =
+  | 'healthy'
+  | 'superseded'
+  | 'starting'
+  | 'waiting'
+  | 'failed'
+  | 'ending'
+  | 'completed'
+  | 'median'
+  | 'tail'
 
 export interface TimelineSegment {
   readonly startMs: number

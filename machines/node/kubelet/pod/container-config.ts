@@ -140,7 +140,14 @@ function toCriUser({ spec }: Pod, container: core.Container): Partial<ContainerC
 export function toCriResources({ spec }: Pod, { resources }: core.Container): ContainerResources {
   const own = { limits: resources?.limits ?? {}, requests: resources?.requests ?? {} }
   const podMemoryLimit = spec.resources?.limits?.['memory']
-  return podMemoryLimit === undefined ? own : { ...own, podMemoryLimit }
+  const podCpuLimit = spec.resources?.limits?.['cpu']
+  const podCpuRequest = spec.resources?.requests?.['cpu']
+  return {
+    ...own,
+    ...(podMemoryLimit !== undefined && { podMemoryLimit }),
+    ...(podCpuLimit !== undefined && { podCpuLimit }),
+    ...(podCpuRequest !== undefined && { podCpuRequest }),
+  }
 }
 
 const SECCOMP_PROFILE_ROOT = '/var/lib/kubelet/seccomp'

@@ -229,6 +229,7 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
     source: current.source,
     result,
     ...(response?.isStateful && { isStateful: true }),
+    ...(response?.delayReason && { delayReason: response.delayReason }),
     ...(reply && describeEndpoint(reply.packet, from)),
   })
   if (current.request.keepAlive === true && response !== undefined)

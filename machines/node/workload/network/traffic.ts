@@ -19,6 +19,7 @@ import {
   spawn,
   stop,
 } from '#runtime/contract'
+import { addLatency, EMPTY_HISTOGRAM, type LatencyHistogram } from './latency.ts'
 import { addFailureToOutages, type TrafficOutage } from './outages.ts'
 import type { SenderFinderProtocol, SenderWorkload } from './sender-finder.ts'
 import type {
@@ -89,6 +90,7 @@ export interface TrafficContext {
   readonly failed: number
   readonly outages: readonly TrafficOutage[]
   readonly servers: Readonly<Record<string, number>>
+  readonly latency: LatencyHistogram
   readonly last: RequestResult | undefined
   readonly idleClients: readonly NetworkClientAddress[]
   readonly sourceIndex: number
@@ -170,10 +172,11 @@ function releaseClient(
 
 function countResult(
   context: TrafficContext,
-  { id, result, isStateful }: RequestFinished,
+  { id, result, isStateful, delayReason }: RequestFinished,
 ): ActionResult<TrafficContext> {
   const { input, servers } = context
   const { failure, server = '' } = result
+  const latency = addLatency(context.latency, result.durationMs, failure?.reason ?? delayReason)
   if (failure !== undefined) {
     const outages = addFailureToOutages(
       context.outages,
@@ -182,12 +185,13 @@ function countResult(
       input.intervalMs,
     )
     const source = failure.hop === 'client' ? { sourceIndex: id % input.sources.length } : { failovers: 0 }
-    return [{ last: result, failed: context.failed + 1, outages, ...source }, []]
+    return [{ last: result, latency, failed: context.failed + 1, outages, ...source }, []]
   }
   const { host } = input.request
   return [
     {
       last: result,
+      latency,
       ...(isStateful && { isStateful }),
       failovers: 0,
       succeeded: context.succeeded + 1,
@@ -281,6 +285,7 @@ export const trafficMachine = setup({
       failed: 0,
       outages: [],
       servers: {},
+      latency: EMPTY_HISTOGRAM,
       last: undefined,
       idleClients: [],
       sourceIndex: 0,

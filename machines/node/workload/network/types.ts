@@ -117,6 +117,8 @@ export interface RequestFinished {
   readonly result: RequestResult
   /** See `isStateful` in `PacketOutcome`. */
   readonly isStateful?: true
+  /** See `delayReason` in `PacketOutcome`. */
+  readonly delayReason?: string
   /** Where a program's new connection ends, after NAT. */
   readonly endpoint?: { readonly host: string; readonly ip: string; readonly port: number }
 }

@@ -7,7 +7,6 @@ import type { ContainerProgram } from '../program.ts'
 import type { NodeProcessWait, ShellState } from '../shell/process.ts'
 import { resolveUser } from '../shell/user.ts'
 import { getProgramImage } from '../start/image.ts'
-import { reportRequestCpu } from '../usage.ts'
 import { PROGRAM_START_TOPIC } from './observation.ts'
 import { type ActiveFaults, nodeProcessActor } from './types.ts'
 
@@ -42,7 +41,8 @@ function spawnNodeProcess(container: Container, shell: ShellState, wait: NodePro
     files,
     faults,
     faultOrigins,
-    requestUsage: reportRequestCpu(container, container.program.behaviour),
+    containerId: container.id,
+    requestCpuMs: container.program.behaviour.requestCpuMs,
     start: { type: 'start', ...wait.command, uid: resolveUser(shell.settings).uid, hostname, ip },
   })
   // Another file of the package, such as a migration, does not test the entry, unless it is given that to load.

@@ -2,6 +2,7 @@
 import { formatDuration } from '#base/time/duration'
 import {
   addPacketHop,
+  costsCpu,
   offerPacketToNextListener,
   type Packet,
   type PacketOutcome,
@@ -9,12 +10,14 @@ import {
 } from '#protocol/packet'
 import type { SocketId, SocketMessage, SocketMode } from '#protocol/program'
 import { type Address, monitor } from '#runtime/contract'
+import { describeCpuWait } from '../cpu/overload.ts'
 import { createFaultResponse, explainByFault } from '../responses.ts'
+import { countQueuedWork, queueRequestWork } from './cpu.ts'
 import { getOwnEnd, getSocket, listSockets, removeSocket, setSocket } from './socket-table.ts'
 import { NEW_STREAM, openStream, sendAfter } from './streams.ts'
 import type { IncomingHttpSocket, NodeProcessContext, ProcessStep } from './types.ts'
 
-/** While a paused program has this many inputs waiting, its listen backlog counts as full. */
+/** While a paused or overloaded program has this many inputs waiting, its listen backlog counts as full. */
 const MAX_PENDING_INPUTS = 1_536
 
 /** Returns a port from Linux's `ip_local_port_range`. */
@@ -24,6 +27,14 @@ const describeServer = ({ pod, containerName }: NodeProcessContext): string => `
 const isProbe = ({ payload }: Packet): boolean => payload.kind === 'http' && payload.isProbe === true
 const getAddedLatencyMs = ({ context }: ProcessStep, packet: Packet): number =>
   isProbe(packet) ? 0 : (context.faults.requestMs ?? 0)
+
+/** Returns undefined if the program has no work, or if a pause is what holds it up. */
+function describeQueuedWork(step: ProcessStep): string | undefined {
+  const { requestCpuMs, faults } = step.context
+  if (!requestCpuMs || faults.isPaused) return undefined
+  const queued = countQueuedWork(step)
+  return queued === 0 ? undefined : describeCpuWait(describeServer(step.context), requestCpuMs, queued, 1)
+}
 
 function isListening({ listeners }: NodeProcessContext, { port, isLoopback, protocol }: Packet): boolean {
   const listener = listeners[port]
@@ -53,16 +64,18 @@ export function receivePacket(step: ProcessStep, received: Packet): SocketId | u
   const name = describeServer(context)
   const packet = addPacketHop(received, 'container', name)
   if (step.inputs.length >= MAX_PENDING_INPUTS) {
-    const cause = explainByFault(context, `the listen backlog of ${name} is full`, 'isPaused')
+    const overload = describeQueuedWork(step)
+    const reason = overload ? `${overload}, and its listen backlog is full` : `the listen backlog of ${name} is full`
+    const cause = explainByFault(context, reason, 'isPaused')
     return void effects.push(replyToPacket(packet, { kind: 'dropped', ...cause }))
   }
   if (packet.payload.kind !== 'http') return void acceptConnection(step, packet)
   const failure = isProbe(packet) || context.faults.isPaused ? undefined : createFaultResponse(context, context.pod)
   if (failure !== undefined) return void reply(step, packet, failure)
   const { host, path, query = '', method = 'GET', headers, body, peer } = packet.payload
-  if (!isProbe(packet)) step.effects.push(...context.requestUsage)
   const socket = established ?? accept(step, packet, 'http')
-  setSocket(step, socket, { kind: 'incoming', packet, isAnswered: false })
+  if (costsCpu(packet)) queueRequestWork(step, socket)
+  setSocket(step, socket, { kind: 'incoming', packet, isAnswered: false, delayReason: describeQueuedWork(step) })
   step.inputs.push({
     type: 'http.request',
     socket,
@@ -104,9 +117,19 @@ function trackClient({ effects, delivery }: ProcessStep, packet: Packet): Packet
 export function acknowledgeRequest(step: ProcessStep, id: SocketId): void {
   const socket = getSocket(step, id)
   if (socket?.kind !== 'incoming' || socket.isAnswered) return
-  const reason = `${describeServer(step.context)} accepted the connection but does not respond`
+  const reason = socket.delayReason ?? `${describeServer(step.context)} accepted the connection but does not respond`
   const cause = explainByFault(step.context, reason, 'isPaused')
   step.effects.push(replyToPacket(trackClient(step, socket.packet), { kind: 'pending', accepted: true, ...cause }))
+}
+
+/** Tells the client what its request waits for, if the program has got the request and has not answered at once. */
+export function acknowledgeAfterWork(step: ProcessStep, id: SocketId): void {
+  const socket = getSocket(step, id)
+  if (socket?.kind !== 'incoming' || socket.isAnswered) return
+  // Whatever the handler awaits has to pass the queue too.
+  const delayReason = countQueuedWork(step) > 1 ? describeQueuedWork(step) : undefined
+  setSocket(step, id, { ...socket, delayReason })
+  acknowledgeRequest(step, id)
 }
 
 function reply(step: ProcessStep, packet: Packet, outcome: PacketOutcome): void {
@@ -122,14 +145,22 @@ function reply(step: ProcessStep, packet: Packet, outcome: PacketOutcome): void 
 /** Handles the program's response, or its end of the connection. */
 export function writeToClient(
   step: ProcessStep,
-  { packet, isAnswered }: IncomingHttpSocket,
+  { packet, isAnswered, delayReason }: IncomingHttpSocket,
   message: SocketMessage,
 ): void {
   const { socket } = message
   if (message.type === 'socket.data') return
   if (message.type === 'http.response') {
     const { status, headers, body = '' } = message
-    const outcome = { kind: 'response', status, headers, body, server: step.context.pod, isStateful: true } as const
+    const outcome = {
+      kind: 'response',
+      status,
+      headers,
+      body,
+      server: step.context.pod,
+      isStateful: true,
+      ...(delayReason && getAddedLatencyMs(step, packet) === 0 && { delayReason }),
+    } as const
     const client = packet.payload.kind === 'http' ? packet.payload.peer : undefined
     if (message.isPartial && client !== undefined) {
       reply(step, packet, { ...outcome, peer: { ...getOwnEnd(step, socket), port: packet.port } })

@@ -20,7 +20,7 @@ import { handlePeerLoss, handleRefusedSegment, handleRetransmissionTimeout } fro
 import { closeClientConnection } from './incoming.ts'
 import { probeIdleSocket } from './keep-alive.ts'
 import { receiveFromServer, receiveResult } from './outgoing.ts'
-import { releaseResources, runStep, SIGKILL_EXIT_CODE, servePacket } from './run.ts'
+import { finishWork, releaseResources, runStep, SIGKILL_EXIT_CODE, servePacket } from './run.ts'
 import type { NodeProcessContext, NodeProcessInput, NodeProcessProtocol, SendDue, SocketTimerDue } from './types.ts'
 
 type Events =
@@ -81,6 +81,9 @@ export const nodeProcessMachine = setup({
     'serve packet': updateWithEffects('packet', (context, packet, delivery) =>
       runStep(context, delivery, (step) => servePacket(step, packet)),
     ),
+    'finish work of request': updateWithEffects('cpu.done', (context, { id }, delivery) =>
+      runStep(context, delivery, (step) => finishWork(step, id)),
+    ),
     'handle network result': updateWithEffects('request.finished', (context, finished, delivery) =>
       runStep(context, delivery, (step) => receiveResult(step, finished)),
     ),
@@ -127,6 +130,7 @@ export const nodeProcessMachine = setup({
       initial: 'running',
       always: { guard: 'program has exited', target: 'exited' },
       on: {
+        'cpu.done': { actions: 'finish work of request' },
         'timer.due': { actions: 'run timers' },
         'keepAlive.due': { actions: 'probe peer or give up' },
         'api.received': { actions: 'handle API response' },
@@ -139,7 +143,7 @@ export const nodeProcessMachine = setup({
       },
       states: {
         running: {
-          description: 'The program handles each input at once, until its event loop has nothing more to do.',
+          description: 'The program handles each input at once, unless the CPU time of a request comes before it.',
           entry: 'handle pending inputs',
           always: { guard: 'container is paused', target: 'paused' },
         },

@@ -2,7 +2,7 @@
 
 import { nodeNetworkActor } from '#protocol/cni'
 import type { Packet } from '#protocol/packet'
-import type { ProgramEffect, ProgramInput, SocketMessage } from '#protocol/program'
+import type { ProgramEffect, ProgramInput, SocketId, SocketMessage } from '#protocol/program'
 import { isSegment } from '#protocol/segment'
 import {
   type ActionResult,
@@ -15,7 +15,8 @@ import {
   setTimer,
 } from '#runtime/contract'
 import { withContainerFile } from '../files.ts'
-import { acknowledgeRequest, receivePacket, writeToClient } from './incoming.ts'
+import { removeOldestWork } from './cpu.ts'
+import { acknowledgeAfterWork, acknowledgeRequest, receivePacket, writeToClient } from './incoming.ts'
 import { InputLog } from './input-log.ts'
 import { setKeepAlive } from './keep-alive.ts'
 import type { ProgramActorStepped } from './observation.ts'
@@ -52,6 +53,7 @@ export function runStep(
 function runInputs(step: ProcessStep): void {
   const { context, delivery, inputs } = step
   while (inputs.length > 0 && !context.faults.isPaused && context.exitCode === undefined) {
+    if (inputs[0]?.type === 'work') return
     const result = InputLog.append(context.inputLog, context.program, {
       input: inputs.shift() as ProgramInput,
       monotonicMs: getMonotonicTime(delivery),
@@ -171,6 +173,13 @@ export function releaseResources(step: ProcessStep): void {
   step.context.inputLog?.release()
   step.context.inputLog = undefined
   step.effects.push(cancelTimer('program'))
+}
+
+/** Gives the program the request whose work is done, and the inputs that have waited behind it. */
+export function finishWork(step: ProcessStep, socket: SocketId): void {
+  removeOldestWork(step)
+  runInputs(step)
+  if (step.context.exitCode === undefined) acknowledgeAfterWork(step, socket)
 }
 
 /** For this long after a request, an ordinary timer keeps the next probe or request from being skipped as idle time. */

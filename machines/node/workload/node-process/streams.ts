@@ -8,6 +8,7 @@ import { answerForClosedSocket, answerSegment, createSegment, type Segment, UNOR
 import { type Address, cancelTimer, getMonotonicTime, housekeeping, monitor, send, setTimer } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { FAULT_BODY } from '../responses.ts'
+import { queueRequestWork } from './cpu.ts'
 import { receiveAnswerOfHost, restartKeepAlive } from './keep-alive.ts'
 import { getOwnEnd, getSocket, hasUnacknowledgedData, removeSocket, setSocket, stopKeepAlive } from './socket-table.ts'
 import type { ProcessStep, QueuedSegment, SendDue, SocketTimerDue, StreamSocket } from './types.ts'
@@ -189,7 +190,7 @@ function deliverSegments(step: ProcessStep, id: SocketId, socket: StreamSocket):
   for (const message of messages) {
     const isRequest = id < 0 && message.type === 'socket.data' && HTTP_REQUEST_LINE.test(message.bytes)
     if (isRequest && httpStatus !== undefined) return respondWithFault(step, id, httpStatus)
-    if (isRequest) step.effects.push(...step.context.requestUsage)
+    if (isRequest) queueRequestWork(step, id)
     step.inputs.push(message)
     if (message.type === 'socket.reset') return removeSocket(step, id)
   }

@@ -13,6 +13,7 @@ import type {
 import type { ContainerFaults } from '#protocol/workload'
 import { type Address, defineActor, type Effect, type EventDeliveryMetadata, type Recipient } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
+import type { CpuDone } from '../cpu/types.ts'
 import type { ContainerFileSystem } from '../files.ts'
 import type { RequestFinished, RequestSource } from '../network/types.ts'
 import type { Mutable, NodeProcessOutput } from '../shell/process.ts'
@@ -34,8 +35,8 @@ export interface NodeProcessInput extends ActiveFaults {
   readonly origin: InClusterRequestInput['origin'] | undefined
   readonly source: RequestSource
   readonly files: ContainerFileSystem
-  /** The effects that account for the CPU time of one HTTP request. */
-  readonly requestUsage: readonly Effect[]
+  readonly containerId: string
+  readonly requestCpuMs: number | undefined
   readonly start: Omit<Extract<ProgramInput, { type: 'start' }>, 'seed'>
 }
 
@@ -88,6 +89,8 @@ export interface IncomingHttpSocket {
   /** The latest request. */
   readonly packet: Packet
   readonly isAnswered: boolean
+  /** Set while the request waits for CPU. */
+  readonly delayReason?: string | undefined
 }
 /** A connection to a server that takes whole requests. */
 export interface OutgoingHttpSocket {
@@ -115,14 +118,17 @@ export interface OutgoingHttpSocket {
 }
 export type Socket = StreamSocket | IncomingHttpSocket | OutgoingHttpSocket
 
+/** `work` is the CPU time of a request, for which all later inputs wait. */
+export type PendingInput = ProgramInput | { readonly type: 'work' }
+
 export interface NodeProcessContext extends Omit<NodeProcessInput, 'start'> {
   readonly container: Recipient<ProcessReport | ProgramActorStepped>
   readonly pid: number
   readonly resolver: ResolverConfig
   /** Undefined before the first input and after the exit. */
   readonly inputLog: InputLog | undefined
-  /** The inputs that the program has yet to handle. They outlast a step only during a pause. */
-  readonly pendingInputs: readonly ProgramInput[]
+  /** The inputs that the program has yet to handle. They outlast a step only during a pause, or behind work. */
+  readonly pendingInputs: readonly PendingInput[]
   /** The number of file writes so far. */
   readonly writeCount: number
   readonly listeners: Readonly<Record<number, { readonly isLoopbackOnly: boolean }>>
@@ -144,7 +150,7 @@ export interface NodeProcessContext extends Omit<NodeProcessInput, 'start'> {
 export interface ProcessStep {
   readonly context: Mutable<NodeProcessContext>
   readonly delivery: EventDeliveryMetadata
-  readonly inputs: ProgramInput[]
+  readonly inputs: PendingInput[]
   readonly effects: Effect[]
   readonly report: { [Key in 'output' | 'writes' | 'kills' | 'assumptions']: ProcessReport[Key][number][] }
 }
@@ -181,6 +187,7 @@ export interface NodeProcessProtocol {
     | { readonly type: 'process.kill' }
     | ({ readonly type: 'process.faults' } & ActiveFaults)
     | FilesChanged
+    | CpuDone
     | Packet
     | PacketReply
     | ConnectionClosed

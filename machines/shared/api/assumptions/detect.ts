@@ -82,7 +82,6 @@ function podRules(kind: string): readonly Rule[] {
     ...CLOUD_DISK_SOURCES.map((source) => rule('attached-volume', `${spec}.volumes.*.${source}`)),
     rule('remote-volume', `${spec}.volumes.*.csi`),
     rule('device-allocation', `${spec}.resourceClaims.*`),
-    rule('cpu-throttling', `${spec}.resources.limits.cpu`),
     rule('capabilities', spec, changesRootCapabilities),
     rule('component-config', `${spec}.containers.*`, configuresComponent),
     ...containers.map((path) => rule('bind-address', path, namesLoopbackAddress)),

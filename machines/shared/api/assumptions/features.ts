@@ -153,8 +153,8 @@ export const SIMULATION_GAPS = {
   },
   'cpu-throttling': {
     category: 'assumed',
-    assumed: 'A container that needs more CPU than its limit, or that of its pod, is not slowed down.',
-    override: 'Give the slower times in a profile, or use the fault `slow-http`.',
+    assumed: 'CPU usage outside of requests slows nothing down, even beyond the limit of the container or its pod.',
+    override: 'Give the usage as `requestCpuMs` in a profile, or give the slower times there.',
   },
   'bind-address': {
     category: 'assumed',

@@ -96,6 +96,9 @@ export interface ContainerResources {
   readonly limits?: Readonly<Record<string, string>>
   /** The pod-level memory limit, which all containers of the pod share. */
   readonly podMemoryLimit?: string
+  /** The pod-level CPU limit and request. */
+  readonly podCpuLimit?: string
+  readonly podCpuRequest?: string
 }
 
 /** Creates a container. Reply: `{ containerId }`, 64 hexadecimal digits without `containerd://`. */

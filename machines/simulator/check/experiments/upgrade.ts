@@ -6,6 +6,7 @@
  */
 
 import { listUnusedManifests, planHooks, planInstall, planPrune } from '#cluster/install'
+import { asMeasurement } from '#cluster/traffic'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { isForcedByApplication, isKnownToBePruned, listUnrenderedApplications } from '#manifests/applications'
 import { isHook } from '#manifests/hooks'
@@ -54,7 +55,7 @@ function prepareBase(target: DeployedApplication): DeployedApplication {
       return { ...request, options: { ...request.options, timeout } }
     // A new NetworkPolicy admits fewer clients, so the requests come from one that both versions admit.
     const mayUseSender = base.running.some(({ id }) => id === next.sender)
-    const isAdmitted = mayUseSender && !base.cluster.fork().request(request.url, next.options).failure
+    const isAdmitted = mayUseSender && !base.cluster.fork().request(request.url, asMeasurement(next.options)).failure
     if (isAdmitted) return { ...request, sender: next.sender, options: { ...next.options, timeout } }
     untestedPorts.push({ ...request, reason: `no client is admitted to port ${request.port} by both versions` })
     return []

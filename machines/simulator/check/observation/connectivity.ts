@@ -1,6 +1,7 @@
 /** Tests connectivity before any disruption: every Service port, NodePorts on every node, and DNS. */
 import type { Cluster } from '#cluster/cluster'
 import type { RequestOptions } from '#cluster/traffic'
+import { asMeasurement } from '#cluster/traffic'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { RequestResult } from '#node/workload/network/types'
 import type { core, Pod, Service } from '#protocol/objects'
@@ -34,7 +35,7 @@ const isDenied = ({ failure }: RequestResult): boolean => failure?.policies !== 
 
 /** Sends a request. Returns a list with its failure, or an empty list if it succeeds. */
 export function tryRequest(cluster: Cluster, url: string, options: RequestOptions): FailedRequest[] {
-  const { failure } = cluster.request(url, options)
+  const { failure } = cluster.request(url, asMeasurement(options))
   return failure === undefined ? [] : [{ url, failure }]
 }
 
@@ -152,7 +153,7 @@ export class Connectivity {
     const [failed] = Array.from({ length: count }, () => tryRequest(cluster, url, source)).flat()
     if (failed !== undefined) return this.recordUnreachable(service, port, backends, failed)
     if (backends.length === 0) return this.skip(getId(service), 'its pods are not part of the input')
-    const response = cluster.request(`http://${address}`, { ...source, timeout: '5m' })
+    const response = cluster.request(`http://${address}`, asMeasurement({ ...source, timeout: '5m' }))
     const [scheme, durationMs] = response.failure === undefined ? ['http', response.durationMs] : ['tcp', 0]
     this.requests.push({
       service: getId(service),
@@ -185,7 +186,7 @@ export class Connectivity {
     // NetworkPolicies always allow traffic from a pod's own node, so these clients could lose access when the pod
     // moves.
     if (backends.includes(client.id) || getPodSpec(client).hostNetwork) return false
-    const result = this.cluster.request(url, getClientOptions(client))
+    const result = this.cluster.request(url, asMeasurement(getClientOptions(client)))
     return !isDenied(result) && result.failure?.hop !== 'dns'
   }
 

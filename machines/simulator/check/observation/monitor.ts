@@ -1,6 +1,6 @@
 /** Sends requests during an experiment, and records what happens to each workload's pods. */
 import type { Cluster } from '#cluster/cluster'
-import { startTraffic, type Traffic, type TrafficOptions } from '#cluster/traffic'
+import { asMeasurement, startTraffic, type Traffic, type TrafficOptions } from '#cluster/traffic'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { TrafficOutage } from '#node/workload/network/outages'
@@ -190,7 +190,7 @@ export class Monitor {
     if (this.isSenderDisturbed(request) || isInformational(request)) return false
     const cluster = this.cluster.fork()
     for (let i = 0; i < RECOVERY_CHECK_REQUESTS; i++) {
-      const { failure } = cluster.request(request.url, request.options)
+      const { failure } = cluster.request(request.url, asMeasurement(request.options))
       if (failure !== undefined && failure.hop !== 'client') return true
     }
     return false
@@ -265,7 +265,7 @@ export class Monitor {
     options: TrafficOptions,
     warmUpRequests = 0,
   ): Traffic {
-    return startTraffic(this.cluster, url, options, {
+    return startTraffic(this.cluster, url, asMeasurement(options), {
       label: `${service.slice(service.indexOf('/') + 1)}:${port}`,
       warmUpRequests,
     })

@@ -154,8 +154,13 @@ class ChangeListBuilder {
     taints,
     revision,
     step,
+    isRequestTimeout,
   }: UnlinkedChange): number | undefined {
-    if (topic === 'probe') return this.findProbeFault(step) ?? this.lastChanges.get(`start ${key} ${container}`)
+    if (topic === 'overload') return this.lastChanges.get(`start ${key} ${container}`)
+    if (topic === 'probe') {
+      const overload = isRequestTimeout ? this.findOverload(`${key} ${container}`) : undefined
+      return this.findProbeFault(step) ?? overload ?? this.lastChanges.get(`start ${key} ${container}`)
+    }
     // A busy pod worker learns of a deletion first, and acts on it after its next relist.
     if (topic === 'kill') return this.findDeletion(key) ?? this.findFailedProbe(`${key} ${container}`)
     if (revision === undefined) return undefined
@@ -186,6 +191,14 @@ class ChangeListBuilder {
     const origin = this.changes[this.origins[step] ?? -1]
     return origin?.faultId !== undefined && origin.step === steps[steps[step]?.cause ?? -1]?.cause
       ? origin.id
+      : undefined
+  }
+
+  /** Finds the start of an overload that neither an empty queue nor a restart has ended. */
+  private findOverload(container: string): number | undefined {
+    const overload = this.changes[this.lastChanges.get(`overload ${container}`) ?? -1]
+    return overload?.isFailure && overload.id > (this.lastChanges.get(`start ${container}`) ?? -1)
+      ? overload.id
       : undefined
   }
 
@@ -238,6 +251,7 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
     start: `kubelet started container ${container} of ${objectName}`,
     kill: `kubelet began to stop container ${container} of ${objectName}`,
     exit: `container ${container} of ${objectName} ended with ${label}`,
+    overload: `container ${container} of ${objectName} was ${label}`,
     probe: `the ${label} for container ${container} of ${objectName}`,
     pull: `kubelet ${isFailure ? 'could not pull' : 'pulled'} an image for ${objectName}`,
     kubectl: `container ${container} of ${objectName} ran ${label}`,
@@ -260,6 +274,7 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
     ...(verb !== undefined && { verb }),
     ...(callee !== undefined && { callee }),
     ...(action.probe && { probe: action.probe }),
+    ...(action.isRequestTimeout && { isRequestTimeout: true }),
     ...(action.faultId && { faultId: action.faultId }),
     isBackground: BACKGROUND_RESOURCES.has(key.split('/')[0] ?? ''),
   }

@@ -4,7 +4,7 @@ import type { ObjectRevision, TracedAction } from '../trace.ts'
 import type { WriteDescription, WriteFacts } from './describe-write.ts'
 
 /** One thing that happened: who changed which object, how, and because of what. */
-export interface Change extends WriteFacts, Pick<TracedAction, 'probe'> {
+export interface Change extends WriteFacts, Pick<TracedAction, 'probe' | 'isRequestTimeout'> {
   /** The index in the list of changes, which is ordered by step. */
   readonly id: number
   /** `action` is a decision that changes no API object, such as the start of a container or a call of an external system. */

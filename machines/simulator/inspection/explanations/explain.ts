@@ -8,6 +8,7 @@ import { type ClusterTrace, findLastAtMost } from '../trace.ts'
 import { diagnoseWithHistory } from './blockers.ts'
 import { findCauseBeforeDelay } from './delays.ts'
 import { resolveObjectKey } from './object-reference.ts'
+import { listOverloads } from './pods.ts'
 import { type Diagnosis, isWatchEvent, TraceSnapshot } from './trace-snapshot.ts'
 
 const MAX_LINES = 12
@@ -73,6 +74,8 @@ function askAbout({ key, topic, objectName, label, phase, condition, isFailure }
 function describeHistory(snapshot: TraceSnapshot, key: string): Diagnosis {
   const name = formatObjectKey(snapshot.trace, key)
   const object = snapshot.read(key)
+  const overloads = object === undefined ? [] : listOverloads(snapshot, object)
+  if (overloads.length > 0) return { question: `Why is ${name} slow?`, changes: overloads, notes: [] }
   const result = object === undefined ? findEnd(snapshot, key) : findResult(snapshot, key)
   if (result !== undefined)
     return {
@@ -157,7 +160,7 @@ function diagnoseActor(snapshot: TraceSnapshot, actor: number): Diagnosis {
 
 /** Ranks a change by importance. A long explanation drops the lowest ranks first, and rank 0 is never shown. */
 function rankLink({ kind, topic, isFailure, component, cause }: Change, all: readonly Change[]): number {
-  if (kind === 'command' || kind === 'fault') return 4
+  if (kind === 'command' || kind === 'fault' || topic === 'overload') return 4
   const isFromUser = cause < 0 || all[cause]?.kind === 'command'
   if (topic === 'metadata' && isFromUser) return 2
   if (topic === 'status' || topic === 'metadata' || topic === 'routine') return isFailure ? 2 : 0

@@ -1,9 +1,11 @@
 /** The changes that have left a pod unscheduled, unready or terminating. */
+
+import { matchesLabelSelector } from '#api/selectors/selector'
 import { findEvent } from '#cluster-core/diagnosis/blocker'
 import { findUnreadyContainer, STARTING_REASONS } from '#cluster-core/diagnosis/pods'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import { getContainerStatuses } from '#cluster-core/queries/workloads'
-import type { ApiObject, ObjectTypeByResource, Pod } from '#protocol/objects'
+import type { ApiObject, ObjectTypeByResource, Pod, Service } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
 import { listNodeBlockers, listNodeExclusions } from './nodes.ts'
 import { listTemplateChanges } from './templates.ts'
@@ -146,11 +148,39 @@ function awaitKubelet(snapshot: TraceSnapshot, pod: Pod): Partial<History> {
   return { awaited: [{ program: 'kubelet', host: pod.spec.nodeName, writes }] }
 }
 
+/** Whether the object is the pod, a Service that selects it, or one of its controllers. */
+function isServedBy(snapshot: TraceSnapshot, object: ApiObject, pod: Pod): boolean {
+  if (object.metadata.namespace !== pod.metadata.namespace) return false
+  const matchLabels = snapshot.getKey(object).startsWith('services/') && (object as Service).spec.selector
+  if (matchLabels) return matchesLabelSelector({ matchLabels }, pod.metadata.labels)
+  const controller = snapshot.findController(pod)
+  const owners = [pod, controller, controller && snapshot.findController(controller)]
+  return owners.some((owner) => owner?.metadata.uid === object.metadata.uid)
+}
+
+const MAX_OVERLOADS = 3
+
+/** Lists the first of the overloads that still last in the pods of an object. */
+export function listOverloads(snapshot: TraceSnapshot, object: ApiObject): Change[] {
+  const lasting = new Map<string, Change>()
+  for (const change of snapshot.changes) {
+    const { topic, key, container, isFailure } = change
+    if (topic === 'overload' && isFailure) lasting.set(`${key} ${container}`, change)
+    else if (topic === 'overload' || topic === 'exit' || topic === 'start') lasting.delete(`${key} ${container}`)
+  }
+  const own = [...lasting.values()].filter(({ key }) => {
+    const pod = snapshot.read(key) as Pod | undefined
+    return pod !== undefined && isServedBy(snapshot, object, pod)
+  })
+  return own.slice(0, MAX_OVERLOADS)
+}
+
 export function traceContainer(snapshot: TraceSnapshot, pod: Pod): History {
   const status = findUnreadyContainer(pod)
   const latest = snapshot.findChange(pod, (change) => {
     const isOtherContainer = change.container !== undefined && change.container !== status?.name
-    const isOutcome = change.topic === 'exit' || (change.kind === 'action' && change.isFailure === true)
+    const isOutcome =
+      change.topic === 'exit' || (change.kind === 'action' && change.isFailure === true && change.topic !== 'overload')
     return !isOtherContainer && isOutcome
   })
   const start = snapshot.findChange(pod, ({ topic }) => topic === 'start' || topic === 'spec' || topic === 'create')

@@ -463,6 +463,26 @@ test('the log includes configured lines only once they are due', () => {
   expect(log(500)).toMatchObject({ lines: [{}, { at: at + 500 }] })
 })
 
+test('with a CPU cost, an HTTP probe waits behind a proxied request, and a TCP probe does not', () => {
+  const idle = startContainer({}, [{ image: 'app', requestCpuMs: 20 }])
+  const countResponses = (actor: typeof idle) => actor.effectsOfType('respond').length
+  const busy = idle.on({ type: 'http.request', port: 80, path: '/' }, fromKubelet)
+  const probed = busy.on(probe, fromKubelet)
+  expect(
+    [idle.on(probe, fromKubelet), busy, probed, busy.on({ ...probe, kind: 'tcp' }, fromKubelet)].map(countResponses),
+  ).toEqual([1, 0, 0, 1])
+  expect(probed.on({ type: 'cpu.done', id: 1 }).effectsOfType('respond')).toMatchObject([
+    { event: { statusCode: 200 } },
+  ])
+  expect(busy.on({ type: 'cpu.overloadChanged', reason: 'a' }).context.overload).toBe('a')
+  expect(
+    busy
+      .on(stop(0))
+      .effectsOfType('send')
+      .map(({ event }) => event.type),
+  ).toContain('cpu.remove')
+})
+
 test('limits can be changed and the container deleted while it runs or stops', () => {
   const resources = { limits: { cpu: '2' } }
   expect(startContainer().on({ type: 'limits.changed', resources }).context.config.resources).toEqual(resources)

@@ -33,7 +33,7 @@ const logger = createScriptedProgram('logger.js', () => {
   }
 })
 
-const start = (program: Program = logger) =>
+const start = (program: Program = logger, requestCpuMs = 0) =>
   startMachine(nodeProcessMachine, {
     program: toProgramReference(program),
     pod: 'default/a',
@@ -42,7 +42,7 @@ const start = (program: Program = logger) =>
     files: emptyFileSystem,
     faults: {},
     faultOrigins: {},
-    requestUsage: [],
+    requestCpuMs,
     start: { type: 'start', pid: 1 },
   })
 type Process = ReturnType<typeof start>
@@ -79,6 +79,21 @@ test('a rebuild with other effects ends the process, and names the program', () 
 test('a response of the API server is dropped if its socket has been closed', () => {
   const messages = [{ type: 'http.response', socket: 1, status: 200 }]
   expect(getLog(start().on({ type: 'api.received', messages }))).toEqual([])
+})
+
+test('a request waits for its CPU time, and later inputs wait behind it', () => {
+  const busy = start(logger, 20).on(request)
+  expect(findSentEvent(busy, 'cpu.enqueue')).toMatchObject({ id: -1, cpuMs: 20 })
+  expect([getLog(busy), getLog(busy.on(TIMER))]).toEqual([['2 socket.accepted'], []])
+  const done = busy.on(TIMER).on({ type: 'cpu.done', id: -1 })
+  expect(getLog(done)).toEqual(['3 http.request', '4 timer'])
+  expect(getPacketOutcome(done)).toMatchObject({ reason: expect.stringContaining('does not respond') })
+})
+
+test('a request from another program costs CPU time, and other data does not', () => {
+  const connected = start(logger, 20).on(createTestPacket('10.244.0.2', 80, { kind: 'connect', peer }))
+  const findWork = (bytes: string) => findSentEvent(connected.on(createSegment(0, bytes)), 'cpu.enqueue')
+  expect([findWork('GET / HTTP/1.1\r\n'), findWork('PING')]).toMatchObject([{ cpuMs: 20 }, undefined])
 })
 
 test('inputs wait during a pause', () => {

@@ -83,7 +83,7 @@ test.each<[feature: SimulationGapId, reported: string, unreported: string, templ
     'example.com',
     pod('', "image: nginx, readinessProbe: {exec: {command: [curl, 'https://%']}}"),
   ],
-  ['cpu-throttling', 'cpu: 1', 'memory: 1Gi', pod('resources: {limits: {%}}')],
+  ['cpu-throttling', 'cpu: 1', 'memory: 1Gi', pod('resources: {limits: {%}}', 'image: busy')],
   ['bind-address', '127.0.0.1', '0.0.0.0', pod('', 'image: redis, args: [--bind, %]')],
   ['bind-address', 'HOST', 'DB_HOST', pod('', 'image: app, env: [{name: %, value: localhost}]')],
   [

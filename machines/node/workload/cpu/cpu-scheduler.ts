@@ -1,0 +1,168 @@
+/**
+ * The kernel's CPU scheduler on one node. The first container whose profile has a `requestCpuMs` starts it, and it knows
+ * only such containers.
+ */
+import { setup } from 'xstate'
+import { METRICS_SERVER_ADDRESS } from '#protocol/metrics'
+import { containerActor } from '#protocol/workload'
+import {
+  type ActionResult,
+  type Address,
+  createActionHelpers,
+  type Effect,
+  type EventDeliveryMetadata,
+  getAddressHost,
+  getMonotonicTime,
+  initialContext,
+  monitor,
+  type PeerLostEvent,
+  type ProtocolEvent,
+  send,
+} from '#runtime/contract'
+import { SortedMap } from '#runtime/sorted-map'
+import { detectOverload } from './overload.ts'
+import {
+  addJob,
+  CPU_PERIOD_MS,
+  countJobs,
+  createRunQueue,
+  isRunnable,
+  type NodeCpu,
+  planInterval,
+  runQueues,
+} from './run-queues.ts'
+import type { CpuConfigure, CpuDone, CpuOverloadChanged, CpuSchedulerProtocol } from './types.ts'
+
+export interface CpuSchedulerContext extends NodeCpu {
+  /** The monotonic time up to which the queues have run. */
+  readonly updatedAt: number
+  /** The counters of each queue when metrics-server was last told about it, by container ID. */
+  readonly reported: SortedMap<{ readonly usedMs: number; readonly clockMs: number }>
+  /** The IDs of the containers that have been told of an overload. */
+  readonly overloaded: SortedMap<true>
+}
+type Context = CpuSchedulerContext
+type Events = ProtocolEvent<CpuSchedulerProtocol> | PeerLostEvent
+const { update, updateWithEffects, when, delay } = createActionHelpers<Context, Events, CpuSchedulerProtocol>()
+
+function runUntilNow(context: Context, _: unknown, delivery: EventDeliveryMetadata): ActionResult<Context> {
+  const updatedAt = getMonotonicTime(delivery)
+  // Virtual time has a resolution of a microsecond, and the difference of two large times has a rounding error.
+  const elapsedMs = Math.round((updatedAt - context.updatedAt) * 1_000) / 1_000
+  const [{ queues, periods }, finished] = runQueues(context, elapsedMs)
+  return [
+    { queues, periods, updatedAt },
+    finished.map(({ owner, id }) => send<CpuDone>(owner, { type: 'cpu.done', id })),
+  ]
+}
+
+function configureQueue(
+  { queues }: Context,
+  { containerId, settings }: CpuConfigure,
+  { from }: EventDeliveryMetadata,
+): ActionResult<Context> {
+  if (!queues.some((queue) => queue.containerId === containerId))
+    return [{ queues: [...queues, createRunQueue(containerId, settings)] }, monitor(from)]
+  return [
+    { queues: queues.map((queue) => (queue.containerId === containerId ? { ...queue, ...settings } : queue)) },
+    [],
+  ]
+}
+
+const removeQueue = ({ queues, reported, overloaded }: Context, containerId: string): Partial<Context> => ({
+  queues: queues.filter((queue) => queue.containerId !== containerId),
+  reported: reported.delete(containerId),
+  overloaded: overloaded.delete(containerId),
+})
+
+/** Reports the usage of a busy container once per period, and the rest when its work ends. */
+function reportUsage(context: Context): ActionResult<Context> {
+  let { reported } = context
+  const effects: Effect[] = []
+  for (const queue of context.queues) {
+    const { containerId: id, usedMs, clockMs } = queue
+    const last = reported.get(id) ?? { usedMs: 0, clockMs: 0 }
+    const isDue = !isRunnable(queue) || clockMs - last.clockMs >= CPU_PERIOD_MS
+    if (!isDue || usedMs === last.usedMs) continue
+    reported = reported.set(id, { usedMs, clockMs })
+    effects.push(send(METRICS_SERVER_ADDRESS, { type: 'container.cpuUsed', id, cpuMs: usedMs - last.usedMs }))
+  }
+  return [{ reported }, effects]
+}
+
+const getContainerAddress = (self: Address, containerId: string): Address =>
+  containerActor.at(getAddressHost(self), containerId)
+
+function reportOverloads(context: Context, _: unknown, { self }: EventDeliveryMetadata): ActionResult<Context> {
+  let { overloaded } = context
+  const effects: Effect[] = []
+  for (const queue of context.queues) {
+    const { containerId } = queue
+    const wasOverloaded = overloaded.has(containerId)
+    const reason = wasOverloaded ? undefined : detectOverload(context, queue)
+    if (reason !== undefined) overloaded = overloaded.set(containerId, true)
+    else if (wasOverloaded && countJobs(queue) === 0) overloaded = overloaded.delete(containerId)
+    else continue
+    effects.push(
+      send<CpuOverloadChanged>(getContainerAddress(self, containerId), { type: 'cpu.overloadChanged', reason }),
+    )
+  }
+  return [{ overloaded }, effects]
+}
+
+export const cpuSchedulerMachine = setup({
+  types: { context: {} as Context, events: {} as Events, input: {} as CpuSchedulerProtocol['input'] },
+  delays: {
+    // A long job is interrupted once per period, so that usage and overloads are reported in time.
+    'time until next change': delay((context) =>
+      Math.min(CPU_PERIOD_MS, Math.ceil(planInterval(context).durationMs * 1_000) / 1_000),
+    ),
+  },
+  guards: { 'a container has work': when(({ queues }) => queues.some(isRunnable)) },
+  actions: {
+    'run queues until now': updateWithEffects(runUntilNow),
+    'configure queue': updateWithEffects('cpu.configure', configureQueue),
+    'add job': update('cpu.enqueue', ({ queues }, { containerId, id, cpuMs }, { from }) => ({
+      queues: queues.map((queue) => (queue.containerId === containerId ? addJob(queue, from, id, cpuMs) : queue)),
+    })),
+    'remove queue': update('cpu.remove', (context, { containerId }) => removeQueue(context, containerId)),
+    'remove queue of lost container': update('peer.lost', (context, { address }, { self }) => {
+      const lost = context.queues.find(({ containerId }) => getContainerAddress(self, containerId) === address)
+      return lost === undefined ? {} : removeQueue(context, lost.containerId)
+    }),
+    'report usage': updateWithEffects(reportUsage),
+    'report overloads': updateWithEffects(reportOverloads),
+  },
+}).createMachine({
+  id: 'cpu-scheduler',
+  description: "Divides a node's cores among the requests of its containers, by their CPU requests and limits.",
+  context: initialContext(
+    ({ cores }: CpuSchedulerProtocol['input'], clock): Context => ({
+      cores,
+      queues: [],
+      periods: {},
+      updatedAt: getMonotonicTime(clock),
+      reported: SortedMap.of(),
+      overloaded: SortedMap.of(),
+    }),
+  ),
+  initial: 'idle',
+  on: {
+    'cpu.configure': { target: '.scheduling', actions: ['run queues until now', 'configure queue'] },
+    'cpu.enqueue': { target: '.scheduling', actions: ['run queues until now', 'add job'] },
+    'cpu.remove': { target: '.scheduling', actions: ['run queues until now', 'remove queue'] },
+    'peer.lost': { target: '.scheduling', actions: ['run queues until now', 'remove queue of lost container'] },
+  },
+  states: {
+    idle: { tags: 'at rest', description: 'Every queue is empty or paused.' },
+    scheduling: {
+      description: 'Each free thread takes the next job of its container.',
+      entry: ['run queues until now', 'report usage', 'report overloads'],
+      always: [{ guard: 'a container has work', target: 'busy' }, { target: 'idle' }],
+    },
+    busy: {
+      description: 'Each container keeps its speed until a job ends, or a quota runs out or is renewed.',
+      after: { 'time until next change': 'scheduling' },
+    },
+  },
+})

@@ -1,0 +1,194 @@
+/**
+ * How the containers of a node work off their queues. Modelled on Linux's CFS bandwidth control
+ * (Documentation/scheduler/sched-bwc.rst) and on the kubelet's `MilliCPUToShares` and `MilliCPUToQuota`. There are no
+ * time slices: between two events, each container runs at a constant speed.
+ */
+import type { Address } from '#runtime/contract'
+import { SortedMap } from '#runtime/sorted-map'
+import type { CpuSettings } from './types.ts'
+
+export const CPU_PERIOD_MS = 100
+const MIN_QUOTA_MS = 1
+const MIN_SHARES = 2
+/** A remainder below this is a rounding error. */
+const EPSILON_MS = 1e-6
+
+export interface CpuJob {
+  readonly owner: Address
+  readonly id: number
+  readonly remainingMs: number
+  /** When the job would end on a core of its own, on the scale of `RunQueue.clockMs`. */
+  readonly idealEndMs: number
+}
+
+export interface RunQueue extends CpuSettings {
+  readonly containerId: string
+  /** One job for each busy thread. */
+  readonly running: readonly CpuJob[]
+  /** The other jobs, by consecutive numbers from `startedCount` on. */
+  readonly waiting: SortedMap<CpuJob>
+  readonly startedCount: number
+  /** A clock that runs only while the container has work and is not paused. */
+  readonly clockMs: number
+  /** The CPU time that the container has used in all. */
+  readonly usedMs: number
+}
+
+export interface QuotaPeriod {
+  readonly usedMs: number
+  readonly remainingMs: number
+}
+
+export interface NodeCpu {
+  readonly cores: number
+  readonly queues: readonly RunQueue[]
+  /** The current periods, by container ID or pod UID. One begins with the first work after the previous one. */
+  readonly periods: Readonly<Record<string, QuotaPeriod>>
+}
+
+const NEW_PERIOD: QuotaPeriod = { usedMs: 0, remainingMs: CPU_PERIOD_MS }
+
+export const createRunQueue = (containerId: string, settings: CpuSettings): RunQueue => ({
+  ...settings,
+  containerId,
+  running: [],
+  waiting: SortedMap.of(),
+  startedCount: 0,
+  clockMs: 0,
+  usedMs: 0,
+})
+
+export function addJob(queue: RunQueue, owner: Address, id: number, cpuMs: number): RunQueue {
+  const job = { owner, id, remainingMs: cpuMs, idealEndMs: queue.clockMs + cpuMs }
+  return { ...queue, waiting: queue.waiting.set(String(queue.startedCount + queue.waiting.size), job) }
+}
+
+export const countJobs = ({ running, waiting }: RunQueue): number => running.length + waiting.size
+export const isRunnable = (queue: RunQueue): boolean => countJobs(queue) > 0 && !queue.isPaused
+
+/** Returns how many cores the container can keep busy on a node without other work. */
+export function getMaxCores(settings: CpuSettings, nodeCores: number): number {
+  const limits = [settings.limitMillis, settings.podLimitMillis].filter((millis) => millis > 0)
+  return Math.min(settings.isSingleThreaded ? 1 : nodeCores, ...limits.map((millis) => millis / 1_000))
+}
+
+/** Returns the longest time for which an unfinished job has been without a core. */
+export function getLongestDelayMs({ running, waiting, startedCount, clockMs }: RunQueue): number {
+  const oldest = running.concat(waiting.get(String(startedCount)) ?? [])
+  return Math.max(0, ...oldest.map((job) => clockMs + job.remainingMs - job.idealEndMs))
+}
+
+/** Lists what is left of the container's quota and of its pod's in their current periods. */
+function listQuotas({ periods }: NodeCpu, queue: RunQueue) {
+  const limits = [
+    { key: queue.containerId, millis: queue.limitMillis },
+    { key: queue.podUid, millis: queue.podLimitMillis },
+  ]
+  return limits
+    .filter(({ millis }) => millis > 0)
+    .map(({ key, millis }) => {
+      const period = periods[key] ?? NEW_PERIOD
+      const quotaMs = Math.max(MIN_QUOTA_MS, (millis * CPU_PERIOD_MS) / 1_000)
+      return { key, period, unusedMs: quotaMs - period.usedMs }
+    })
+}
+
+const isThrottled = (cpu: NodeCpu, queue: RunQueue): boolean =>
+  listQuotas(cpu, queue).some(({ unusedMs }) => unusedMs < EPSILON_MS)
+
+const getShares = ({ requestMillis }: RunQueue): number =>
+  Math.max(MIN_SHARES, Math.floor((requestMillis * 1_024) / 1_000))
+
+/** Divides cores in proportion to CPU requests. What one container cannot use goes to the others. */
+export function divideCores(
+  cores: number,
+  queues: readonly RunQueue[],
+  getDemand: (queue: RunQueue) => number,
+): ReadonlyMap<RunQueue, number> {
+  const granted = new Map<RunQueue, number>()
+  let freeCores = cores
+  let shares = queues.reduce((sum, queue) => sum + getShares(queue), 0)
+  for (const queue of queues.toSorted((a, b) => getDemand(a) / getShares(a) - getDemand(b) / getShares(b))) {
+    const share = Math.min(getDemand(queue), (freeCores * getShares(queue)) / shares)
+    granted.set(queue, share)
+    freeCores -= share
+    shares -= getShares(queue)
+  }
+  return granted
+}
+
+/** A time in which no job ends, and no quota runs out or is renewed. Speeds are in cores. */
+export interface CpuInterval {
+  readonly durationMs: number
+  readonly speeds: ReadonlyMap<RunQueue, number>
+  readonly speedsByQuota: ReadonlyMap<string, number>
+}
+
+export function planInterval(cpu: NodeCpu): CpuInterval {
+  const runnable = cpu.queues.filter(isRunnable)
+  const unthrottled = runnable.filter((queue) => !isThrottled(cpu, queue))
+  const speeds = divideCores(cpu.cores, unthrottled, ({ running }) => running.length)
+  const speedsByQuota = new Map<string, number>()
+  const endsMs = runnable.flatMap((queue) => listQuotas(cpu, queue).map(({ period }) => period.remainingMs))
+  for (const [queue, speed] of speeds) {
+    for (const { remainingMs } of queue.running) endsMs.push((remainingMs * queue.running.length) / speed)
+    for (const { key, unusedMs } of listQuotas(cpu, queue)) {
+      // Each further container of a pod brings the end of the pod's quota forward.
+      const totalSpeed = speed + (speedsByQuota.get(key) ?? 0)
+      speedsByQuota.set(key, totalSpeed)
+      endsMs.push(unusedMs / totalSpeed)
+    }
+  }
+  return { durationMs: Math.min(...endsMs), speeds, speedsByQuota }
+}
+
+function runInterval(cpu: NodeCpu, { speeds, speedsByQuota }: CpuInterval, durationMs: number): NodeCpu {
+  const periods: Record<string, QuotaPeriod> = {}
+  for (const key of new Set([...Object.keys(cpu.periods), ...speedsByQuota.keys()])) {
+    const period = cpu.periods[key] ?? NEW_PERIOD
+    const remainingMs = period.remainingMs - durationMs
+    const usedMs = period.usedMs + (speedsByQuota.get(key) ?? 0) * durationMs
+    if (remainingMs >= EPSILON_MS) periods[key] = { usedMs, remainingMs }
+  }
+  const queues = cpu.queues.map((queue) => {
+    if (!isRunnable(queue)) return queue
+    const usedMs = (speeds.get(queue) ?? 0) * durationMs
+    const progressMs = usedMs / queue.running.length
+    const running = queue.running.map((job) => ({ ...job, remainingMs: job.remainingMs - progressMs }))
+    return { ...queue, running, clockMs: queue.clockMs + durationMs, usedMs: queue.usedMs + usedMs }
+  })
+  return { ...cpu, queues, periods }
+}
+
+/** Moves the jobs that have ended to `finished`, and gives each free thread the next job. */
+function dispatchJobs(queue: RunQueue, nodeCores: number, finished: CpuJob[]): RunQueue {
+  if (!isRunnable(queue)) return queue
+  const threads = Math.ceil(getMaxCores(queue, nodeCores))
+  const running: CpuJob[] = []
+  const place = (job: CpuJob) => (job.remainingMs < EPSILON_MS ? finished : running).push(job)
+  for (const job of queue.running) place(job)
+  let { waiting, startedCount } = queue
+  for (; running.length < threads && waiting.size > 0; startedCount++) {
+    place(waiting.get(String(startedCount)) as CpuJob)
+    waiting = waiting.delete(String(startedCount))
+  }
+  return { ...queue, running, waiting, startedCount }
+}
+
+/** Lets time pass, and returns the jobs that have ended in it. */
+export function runQueues(start: NodeCpu, elapsedMs: number): readonly [NodeCpu, readonly CpuJob[]] {
+  const finished: CpuJob[] = []
+  const dispatch = (node: NodeCpu): NodeCpu => ({
+    ...node,
+    queues: node.queues.map((queue) => dispatchJobs(queue, node.cores, finished)),
+  })
+  let cpu = dispatch(start)
+  let remainingMs = elapsedMs
+  while (remainingMs > 0) {
+    const interval = planInterval(cpu)
+    const durationMs = Math.min(remainingMs, interval.durationMs)
+    cpu = dispatch(runInterval(cpu, interval, durationMs))
+    remainingMs -= durationMs
+  }
+  return [cpu, finished]
+}

@@ -1,0 +1,47 @@
+/** The messages of the `cpu-scheduler` machine. */
+import { defineActor } from '#runtime/contract'
+
+/** The CPU settings of a container's cgroup. A limit of 0 means no limit. */
+export interface CpuSettings {
+  readonly podUid: string
+  readonly requestMillis: number
+  readonly limitMillis: number
+  /** The pod-level limit, which the containers of the pod share. */
+  readonly podLimitMillis: number
+  readonly isSingleThreaded: boolean
+  readonly isPaused: boolean
+}
+
+/** Creates the queue of a container, or changes its settings. */
+export interface CpuConfigure {
+  readonly type: 'cpu.configure'
+  readonly containerId: string
+  readonly settings: CpuSettings
+}
+
+/** Queues work. The sender gets `cpu.done` with the same `id`, unless the container exits first. */
+export interface CpuEnqueue {
+  readonly type: 'cpu.enqueue'
+  readonly containerId: string
+  readonly id: number
+  /** With 0, the sender only waits for its turn. */
+  readonly cpuMs: number
+}
+
+export interface CpuDone {
+  readonly type: 'cpu.done'
+  readonly id: number
+}
+
+/** Tells a container that it has become overloaded or, without a `reason`, that its queue is empty again. */
+export interface CpuOverloadChanged {
+  readonly type: 'cpu.overloadChanged'
+  readonly reason: string | undefined
+}
+
+export interface CpuSchedulerProtocol {
+  readonly machine: 'cpu-scheduler'
+  readonly input: { readonly cores: number }
+  readonly events: CpuConfigure | CpuEnqueue | { readonly type: 'cpu.remove'; readonly containerId: string }
+}
+export const cpuSchedulerActor = defineActor<CpuSchedulerProtocol>('cpu-scheduler')

@@ -1,0 +1,194 @@
+import { describe, expect, test } from 'vitest'
+import { loadProgram } from '#cli/library/node'
+import { asMeasurement } from '#cluster/traffic'
+import { type Cluster, createCluster } from '#machines/index'
+import { replayRecording } from '#runtime/record'
+import { executeScenario, scenario } from '#testing/scenario/scenario'
+
+const images = [{ image: 'program', program: await loadProgram('test/integration/programs/fixtures/ok-server.mjs') }]
+const booted = createCluster({ nodes: 1, metricsServer: true, capacity: { cpu: '2' }, images })
+
+/** By default, the pod can serve two requests per second. */
+const createManifests = ({
+  name = 'api',
+  image = 'profile',
+  behaviour = 'requestCpu: 50ms',
+  resources = 'limits: {cpu: 100m}',
+  probe = '',
+  spec = '',
+}) => `
+apiVersion: v1
+kind: Pod
+metadata: {name: ${name}, labels: {app: ${name}}, annotations: {orrery.dev/behaviour: '${behaviour}'}}
+spec: {containers: [{name: app, image: ${image}, resources: {${resources}}, ${probe}}], ${spec}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: ${name}}, spec: {selector: {app: ${name}}, ports: [{port: 80}]}}`
+
+function deploy(options: Parameters<typeof createManifests>[0], cluster = booted.fork()): Cluster {
+  cluster.apply(createManifests(options))
+  cluster.waitForReady()
+  cluster.run('3s')
+  return cluster
+}
+
+const liveness = (action = 'httpGet') => `livenessProbe: {${action}: {port: 80}, periodSeconds: 2, failureThreshold: 2}`
+const timeRequest = (cluster: Cluster) => cluster.request('http://api', { timeout: '1m' }).durationMs
+const countRestarts = (cluster: Cluster) => cluster.pod('api').object?.status?.containerStatuses?.[0]?.restartCount
+const explain = (cluster: Cluster, target = 'pod/api') =>
+  cluster
+    .why(target)
+    .lines.map(({ text }) => text)
+    .join('\n')
+/** Sends ten seconds of work at once. */
+const sendBurst = (cluster: Cluster) => cluster.traffic('http://api', { perSecond: 1_000, requests: 20 })
+
+describe.each(['profile', 'nginx', 'program'])('the image %s', (image) => {
+  test('serves half of its capacity, and reports the CPU that it used', () => {
+    const cluster = deploy({ image, probe: liveness() })
+    const requests = cluster.traffic('http://api', { perSecond: 1 })
+    cluster.run('35s')
+    expect([requests.failed, countRestarts(cluster)]).toEqual([0, 0])
+    expect(requests.latencyMs.p50).toBeCloseTo(410, -1)
+    expect(cluster.kubectl('top pod api')).toContain(' 51m ')
+    expect(explain(cluster)).not.toContain('overloaded')
+  })
+
+  test('still works for clients that have given up, and answers TCP probes meanwhile', () => {
+    const cluster = deploy({ image, probe: liveness('tcpSocket') })
+    const requests = sendBurst(cluster)
+    cluster.run('3s')
+    expect([requests.succeeded, requests.failed, requests.latencyMs.max]).toEqual([2, 18, 1_000])
+    expect(requests.outages[0]?.reason).toMatch(/^default\/api \(app\) is overloaded: \d requests need CPU, 50ms each$/)
+    expect(explain(cluster, 'service/api')).toContain('was overloaded: 19 requests need CPU, and its limit is 100m')
+    expect(timeRequest(cluster)).toBeCloseTo(7_410, -1)
+    cluster.run('3s')
+    expect([countRestarts(cluster), explain(cluster)]).toEqual([0, expect.not.stringContaining('overloaded')])
+  })
+
+  test('is restarted by an HTTP probe because of the overload, and then has an empty queue', () => {
+    const cluster = deploy({ image, probe: liveness(), spec: 'terminationGracePeriodSeconds: 1' })
+    const requests = cluster.traffic('http://api', { perSecond: 1_000, requests: 60, timeout: '1m' })
+    cluster.run('15s')
+    expect([countRestarts(cluster), requests.succeeded + requests.failed, requests.outages[0]?.error]).toEqual([
+      1,
+      60,
+      'reset',
+    ])
+    expect(explain(cluster)).toMatch(/was overloaded.*\n.*liveness probe failed/)
+    expect(timeRequest(cluster)).toBeCloseTo(410, -1)
+  })
+
+  test('does no work for the manifest check', () => {
+    expect(deploy({ image }).request('http://api', asMeasurement({})).durationMs).toBeLessThan(10)
+  })
+
+  test('does no work while it is paused', () => {
+    const cluster = deploy({ image })
+    const requests = cluster.traffic('http://api', { requests: 1, timeout: '1m' })
+    cluster.run(50)
+    cluster.faults.inject({ kind: 'pause', pods: 'pod/api', for: '2s' })
+    cluster.run('5s')
+    expect(requests.latencyMs.max).toBeCloseTo(2_360, -1)
+  })
+
+  test('has the same results in a fork, after a rewind and in a replay', () => {
+    const cluster = deploy({ image, probe: liveness() })
+    const requests = cluster.traffic('http://api', { perSecond: 4 })
+    cluster.run('3s')
+    const fork = cluster.fork()
+    cluster.run('9s')
+    const rewound = cluster.rewind('-9s')
+    for (const each of [fork, rewound]) each.run('9s')
+    const replayed = cluster.history.rewindToStart()
+    replayRecording(replayed.system, cluster.history.recording)
+    const read = (each: Cluster) => [requests.in(each).toJSON(), requests.in(each).latencyMs, each.pod('api').object]
+    expect(requests.failed).toBeGreaterThan(0)
+    for (const each of [fork, rewound, replayed]) expect(read(each)).toEqual(read(cluster))
+  })
+})
+
+test.each([
+  [{ behaviour: 'requestCpu: 50ms; requestTime: 200ms' }, 410],
+  [{ behaviour: 'requestCpu: 50ms; requestTime: 600ms' }, 600],
+  [{ resources: 'limits: {cpu: 500m}' }, 50],
+  [{ resources: '', spec: 'resources: {limits: {cpu: 250m}}' }, 125],
+])('with %j, a request takes %d ms', (options, durationMs) => {
+  const cluster = deploy({ image: 'nginx', ...options })
+  expect(timeRequest(cluster)).toBeCloseTo(durationMs, -1)
+  expect(cluster.assumptions).toEqual([])
+})
+
+test('a resize changes the limit', () => {
+  const cluster = deploy({})
+  cluster.kubectl(
+    `patch pod api --subresource=resize -p '{"spec":{"containers":[{"name":"app","resources":{"limits":{"cpu":"1"}}}]}}'`,
+  )
+  cluster.run('5s')
+  expect(timeRequest(cluster)).toBeCloseTo(50, -1)
+})
+
+test.each([
+  ['profile', '1501m', '501m'],
+  ['program', '1001m', '1001m'],
+])('on a busy node, a %s with three times the request of another gets %s', (image, ...usage) => {
+  const behaviour = 'requestCpu: 2s'
+  const cluster = deploy({ image, behaviour, resources: 'requests: {cpu: 750m}' })
+  deploy({ name: 'other', behaviour, resources: 'requests: {cpu: 250m}' }, cluster)
+  for (const url of ['http://api', 'http://other']) cluster.traffic(url, { perSecond: 2 })
+  cluster.run('35s')
+  expect(cluster.kubectl('top pods').match(/\d+m/g)).toEqual(usage)
+})
+
+test('a probe that fails for another reason is not blamed on an overload', () => {
+  const cluster = deploy({ image: 'nginx', probe: "livenessProbe: {exec: {command: [sleep, '9']}, periodSeconds: 3}" })
+  sendBurst(cluster)
+  cluster.runUntil(() => countRestarts(cluster) === 1)
+  expect(explain(cluster)).toContain('liveness probe failed')
+  expect(explain(cluster)).not.toContain('overloaded')
+})
+
+test('a program that closes its server on SIGTERM first answers its queue', () => {
+  const cluster = deploy({ image: 'program' })
+  const requests = cluster.traffic('http://api', { perSecond: 1_000, requests: 6, timeout: '1m' })
+  const later = cluster.traffic(`http://${cluster.pod('api').object?.status?.podIP}`, {
+    perSecond: 2,
+    requests: 6,
+    timeout: '1m',
+  })
+  cluster.run(100)
+  cluster.kubectl.delete('pod/api')
+  cluster.run('10s')
+  expect([requests.succeeded, later.succeeded, later.failed, cluster.pod('api').object]).toEqual([6, 1, 5, undefined])
+})
+
+test('skipping idle time before and after an overload changes nothing', () => {
+  const [plain, skipping] = [false, true].map((skipIdle) => {
+    const latency = { baseMs: 0.1, jitterMs: 0 }
+    const cluster = deploy(
+      { probe: liveness() },
+      createCluster({ nodes: 1, skipIdle, latencies: { lan: latency, loopback: latency } }),
+    )
+    cluster.run('3m')
+    const requests = sendBurst(cluster)
+    cluster.run('3m')
+    return {
+      steps: cluster.system.counts.steps,
+      result: [countRestarts(cluster), requests.failed, requests.latencyMs, timeRequest(cluster)],
+    }
+  })
+  expect(skipping?.result).toEqual(plain?.result)
+  expect(skipping?.result[0]).toBe(1)
+  expect(skipping?.steps).toBeLessThan(0.8 * (plain?.steps ?? 0))
+})
+
+test.each(['profile', 'program'])('a failed condition on the latency of a %s names the overload', (image) => {
+  const { failure } = executeScenario(
+    scenario('latency', { nodes: 1, images }, ({ cluster, traffic, always, run }) => {
+      deploy({ image }, cluster)
+      const requests = traffic('http://api', { timeout: '1m' })
+      always('requests are fast', () => requests.latencyMs.p99 < 1_000)
+      run('5s')
+    }),
+  )
+  expect(JSON.stringify(failure)).toContain('the slowest request: default/api (app) is overloaded')
+})

@@ -1,0 +1,121 @@
+import { expect, test } from 'vitest'
+import { cpuSchedulerMachine } from '#node/workload/cpu/cpu-scheduler'
+import { detectOverload } from '#node/workload/cpu/overload'
+import { addJob, createRunQueue, type NodeCpu, runQueues } from '#node/workload/cpu/run-queues'
+import type { CpuSettings } from '#node/workload/cpu/types'
+import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
+
+const settings: CpuSettings = {
+  podUid: 'pod',
+  requestMillis: 0,
+  limitMillis: 0,
+  podLimitMillis: 0,
+  isSingleThreaded: false,
+  isPaused: false,
+}
+type Container = Partial<CpuSettings> & { readonly jobsMs: readonly number[] }
+
+function createNode(cores: number, containers: readonly Container[]): NodeCpu {
+  let id = 0
+  const queues = containers.map(({ jobsMs, ...own }, i) =>
+    jobsMs.reduce(
+      (queue, cpuMs) => addJob(queue, 'owner', id++, cpuMs),
+      createRunQueue(`c${i}`, { ...settings, ...own }),
+    ),
+  )
+  return { cores, queues, periods: {} }
+}
+
+test.each<[string, number, Container[], number[]]>([
+  ['a request within the quota is not slowed', 4, [{ limitMillis: 100, jobsMs: [10] }], [10]],
+  ['a request beyond the quota waits for the next period', 4, [{ limitMillis: 100, jobsMs: [11, 39] }], [101, 410]],
+  ['the smallest quota is 1 ms', 4, [{ limitMillis: 1, jobsMs: [2] }], [101]],
+  ['a request uses at most one core', 2, [{ jobsMs: [50, 50, 50] }], [50, 50, 100]],
+  ['a program uses at most one core', 4, [{ isSingleThreaded: true, jobsMs: [50, 50] }], [50, 100]],
+  ['two threads use up a quota together', 4, [{ limitMillis: 1_500, jobsMs: [80, 80] }], [105, 105]],
+  ['a probe waits for a free thread', 2, [{ jobsMs: [30, 50, 0] }], [30, 50, 30]],
+  [
+    'CPU requests divide a node',
+    1,
+    [
+      { requestMillis: 750, jobsMs: [30] },
+      { requestMillis: 250, jobsMs: [30] },
+    ],
+    [40, 60],
+  ],
+  ['no CPU request is the minimum weight', 1, [{ requestMillis: 125, jobsMs: [640] }, { jobsMs: [1] }], [641, 65]],
+  [
+    'an unused share goes to the others',
+    2,
+    [{ jobsMs: [20, 20] }, { requestMillis: 1_900, jobsMs: [90] }],
+    [40, 40, 90],
+  ],
+  [
+    'containers share the limit of their pod',
+    4,
+    [
+      { podLimitMillis: 200, jobsMs: [15] },
+      { podLimitMillis: 200, jobsMs: [15] },
+    ],
+    [105, 105],
+  ],
+  [
+    'pods do not share their limits',
+    4,
+    [
+      { podLimitMillis: 200, jobsMs: [15] },
+      { podUid: 'b', podLimitMillis: 200, jobsMs: [15] },
+    ],
+    [15, 15],
+  ],
+  ['a paused container uses nothing', 1, [{ jobsMs: [10] }, { isPaused: true, jobsMs: [10] }], [10]],
+])('%s', (_, cores, containers, endsMs) => {
+  const hasEnded = (id: number, atMs: number) =>
+    runQueues(createNode(cores, containers), atMs)[1].some((job) => job.id === id)
+  expect(endsMs.map((endMs, id) => [hasEnded(id, endMs - 0.01), hasEnded(id, endMs)])).toEqual(
+    endsMs.map(() => [false, true]),
+  )
+})
+
+test.each<[Container[], string | undefined]>([
+  [[{ jobsMs: [5_000] }], undefined],
+  [[{ limitMillis: 100, jobsMs: [900] }], '1 request needs CPU, and its limit is 100m'],
+  [[{ podLimitMillis: 100, jobsMs: [900] }], '1 request needs CPU, and the limit of its pod is 100m'],
+  [[{ isSingleThreaded: true, jobsMs: [900, 1] }], '2 requests need CPU, and its program uses only one core'],
+  [[{ jobsMs: [900, 900, 1] }], '3 requests need CPU, and it uses all cores of its node'],
+  [
+    [{ jobsMs: [900] }, { requestMillis: 1_000, jobsMs: [900, 900] }],
+    '1 request needs CPU, and its share of the busy node is 4m',
+  ],
+])('the overload of %j is: %s', (containers, reason) => {
+  const detect = (atMs: number) => {
+    const [cpu] = runQueues(createNode(2, containers), atMs)
+    return cpu.queues.map((queue) => detectOverload(cpu, queue))[0]
+  }
+  expect([detect(499), detect(600)]).toEqual([undefined, reason])
+})
+
+const container = { from: 'container/node-1/a', at: 0 }
+const startWork = () =>
+  startMachine(cpuSchedulerMachine, { cores: 1 }, 'cpu-scheduler/node-1', { at: 0 })
+    .on({ type: 'cpu.configure', containerId: 'a', settings }, container)
+    .on({ type: 'cpu.enqueue', containerId: 'a', id: 7, cpuMs: 20 }, container)
+
+test('reports finished work to its owner and to metrics-server', () => {
+  const done = startWork().after('time until next change', { at: 20 })
+  expect([startWork().state, done.state]).toEqual(['busy', 'idle'])
+  expect(done.effectsOfType('send').map(({ event }) => event)).toEqual([
+    { type: 'cpu.done', id: 7 },
+    { type: 'container.cpuUsed', id: 'a', cpuMs: 20 },
+  ])
+})
+
+test.each([
+  { type: 'cpu.remove', containerId: 'a' },
+  { type: 'peer.lost', address: container.from, reason: 'ended' },
+])('$type drops the work of a container', (event) => {
+  const { state, context } = startWork().on(event, container)
+  expect([state, context.queues]).toEqual(['idle', []])
+})
+
+expectFullCoverage(cpuSchedulerMachine)
