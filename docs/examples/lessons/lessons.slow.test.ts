@@ -10,8 +10,8 @@ const lessons = [...page.matchAll(/^npx orrery draw (\S+) (.*) --out (\S+)$/gm)]
   ([, file = '', flags = '', picture = '']) => ({ file, flags, picture }),
 )
 
-test('the page has ten lessons', () => {
-  expect(lessons).toHaveLength(10)
+test('each lesson has a command', () => {
+  expect(lessons).toHaveLength(page.split('\n## ').length - 1)
 })
 
 test.each(lessons)('$file passes, and its picture is current', async ({ file, flags, picture }) => {

@@ -115,7 +115,7 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   readonly probes: Readonly<Record<Address, PendingContainerCaller & { readonly isProxy?: true }>>
   readonly heldRequests?: readonly HeldRequest[] | undefined
   /** The responses that wait for the CPU scheduler, by the ID of their work. */
-  readonly cpuQueue?: { readonly nextId: number; readonly responses: SortedMap<QueuedResponse> }
+  readonly cpuQueue?: { readonly nextId: number; readonly responses: SortedMap<QueuedResponse> } | undefined
   /** Why the container is overloaded, if it is. */
   readonly overload?: string | undefined
   /** The pending `container.wait` calls, by caller. */

@@ -221,7 +221,7 @@ export const containerSetup = setup({
     'pass packet on': effect('packet', (_, packet) => offerPacketToNextListener(packet)),
     'send delayed response': updateWithEffects('response.due', sendDueResponse),
     'configure CPU queue': effect(configureCpuQueue),
-    'remove CPU queue': effect(removeCpuQueue),
+    'remove CPU queue': updateWithEffects(removeCpuQueue),
     'send queued response': updateWithEffects('cpu.done', sendQueuedResponse),
     'store overload': update('cpu.overloadChanged', (_, { reason }) => ({ overload: reason })),
     'answer held requests': updateWithEffects((context, _, delivery) => answerHeldRequests(context, delivery)),

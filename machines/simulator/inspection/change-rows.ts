@@ -160,6 +160,7 @@ function formatLabels(group: Group): string {
 function getEnds(event: SequenceEvent, lane: string): Pick<SequenceMessage, 'from' | 'to'> {
   if (event.isSideEffect) return { from: API_SERVER, to: API_SERVER }
   if (event.topic === 'rejection') return { from: API_SERVER, to: lane }
+  if (event.topic === 'overload') return { from: CONTAINER_LANE, to: CONTAINER_LANE }
   if (event.topic === 'exit') return { from: CONTAINER_LANE, to: lane }
   if (CONTAINER_TOPICS.has(event.topic)) return { from: lane, to: CONTAINER_LANE }
   return { from: lane, to: event.topic === 'request' || isApiRequest(event) ? API_SERVER : lane }

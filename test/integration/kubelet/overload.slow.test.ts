@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { checkManifests } from '#check/check-manifests'
 import { loadProgram } from '#cli/library/node'
 import { asMeasurement } from '#cluster/traffic'
 import { type Cluster, createCluster } from '#machines/index'
@@ -74,6 +75,7 @@ describe.each(['profile', 'nginx', 'program'])('the image %s', (image) => {
       60,
       'reset',
     ])
+    expect(requests.outages[0]?.reason).toMatch(/is overloaded: .*; it exited before it responded/)
     expect(explain(cluster)).toMatch(/was overloaded.*\n.*liveness probe failed/)
     expect(timeRequest(cluster)).toBeCloseTo(410, -1)
   })
@@ -86,7 +88,7 @@ describe.each(['profile', 'nginx', 'program'])('the image %s', (image) => {
     const cluster = deploy({ image })
     const requests = cluster.traffic('http://api', { requests: 1, timeout: '1m' })
     cluster.run(50)
-    cluster.faults.inject({ kind: 'pause', pods: 'pod/api', for: '2s' })
+    cluster.faults.inject({ kind: 'pause', pods: 'pod/api', duration: '2s' })
     cluster.run('5s')
     expect(requests.latencyMs.max).toBeCloseTo(2_360, -1)
   })
@@ -118,6 +120,28 @@ test.each([
   expect(cluster.assumptions).toEqual([])
 })
 
+test.each([
+  ['requestCpu: 5ms; cpu: 20m', '', ['20m is needed besides the requests']],
+  ['requestCpu: 5ms', 'cpu: 200m', ['it competes with requests on node-1']],
+  ['requestCpu: 5ms', 'cpu: 199m', []],
+  ['', 'cpu: 200m', []],
+])('the profile "%s" beside the profile "%s" assumes %j', (behaviour, other, details) => {
+  const cluster = deploy({ image: 'nginx', behaviour })
+  deploy({ name: 'other', image: 'nginx', behaviour: other, resources: '' }, cluster)
+  expect(cluster.assumptions.map(({ detail }) => detail)).toEqual(details)
+})
+
+test('the requests of the manifest check overload nothing', () => {
+  const labels = '{app: api}'
+  const container = `{name: app, image: nginx, resources: {limits: {cpu: 100m}}, readinessProbe: {httpGet: {port: 80}}, lifecycle: {preStop: {sleep: {seconds: 5}}}}`
+  const manifests = `
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: api}, spec: {selector: {matchLabels: ${labels}},
+  template: {metadata: {labels: ${labels}, annotations: {orrery.dev/behaviour: 'requestCpu: 1s'}}, spec: {containers: [${container}]}}}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: api}, spec: {selector: ${labels}, ports: [{port: 80}]}}`
+  expect(checkManifests(manifests, { experiments: ['rollout'], verify: false }).findings).toEqual([])
+})
+
 test('a resize changes the limit', () => {
   const cluster = deploy({})
   cluster.kubectl(
@@ -128,19 +152,29 @@ test('a resize changes the limit', () => {
 })
 
 test.each([
-  ['profile', '1501m', '501m'],
-  ['program', '1001m', '1001m'],
-])('on a busy node, a %s with three times the request of another gets %s', (image, ...usage) => {
+  ['profile', '1.5', '0.5'],
+  ['program', '1.0', '1.0'],
+])('on a busy node, a %s with three times the request of another gets %s cores', (image, ...usage) => {
   const behaviour = 'requestCpu: 2s'
   const cluster = deploy({ image, behaviour, resources: 'requests: {cpu: 750m}' })
   deploy({ name: 'other', behaviour, resources: 'requests: {cpu: 250m}' }, cluster)
   for (const url of ['http://api', 'http://other']) cluster.traffic(url, { perSecond: 2 })
   cluster.run('35s')
-  expect(cluster.kubectl('top pods').match(/\d+m/g)).toEqual(usage)
+  expect(
+    cluster
+      .kubectl('top pods')
+      .match(/\d+(?=m)/g)
+      ?.map((millis) => (Number(millis) / 1_000).toFixed(1)),
+  ).toEqual(usage)
 })
 
 test('a probe that fails for another reason is not blamed on an overload', () => {
-  const cluster = deploy({ image: 'nginx', probe: "livenessProbe: {exec: {command: [sleep, '9']}, periodSeconds: 3}" })
+  const cluster = booted.fork()
+  cluster.apply(
+    createManifests({ image: 'nginx', probe: "livenessProbe: {exec: {command: [sleep, '9']}, periodSeconds: 3}" }),
+  )
+  cluster.runUntil(() => cluster.pod('api').ready)
+  cluster.run('2s')
   sendBurst(cluster)
   cluster.runUntil(() => countRestarts(cluster) === 1)
   expect(explain(cluster)).toContain('liveness probe failed')
@@ -182,7 +216,7 @@ test('skipping idle time before and after an overload changes nothing', () => {
 })
 
 test.each(['profile', 'program'])('a failed condition on the latency of a %s names the overload', (image) => {
-  const { failure } = executeScenario(
+  const { failures } = executeScenario(
     scenario('latency', { nodes: 1, images }, ({ cluster, traffic, always, run }) => {
       deploy({ image }, cluster)
       const requests = traffic('http://api', { timeout: '1m' })
@@ -190,5 +224,5 @@ test.each(['profile', 'program'])('a failed condition on the latency of a %s nam
       run('5s')
     }),
   )
-  expect(JSON.stringify(failure)).toContain('the slowest request: default/api (app) is overloaded')
+  expect(JSON.stringify(failures)).toContain('the slowest request: default/api (app) is overloaded')
 })

@@ -1,9 +1,11 @@
 /** How a container whose requests cost CPU time uses the scheduler of its node. */
 import { parseMilliValue } from '#api/meta/quantity'
+import { replyToPacket } from '#protocol/packet'
 import { type Effect, getAddressHost, send, spawnProcess } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { listThrottlingGaps, recordContainerSimulationGap } from '../assumptions.ts'
 import type { ContainerContext, ContainerUpdate, QueuedResponse } from '../container-context.ts'
+import { noteBusyNeighbour, noteCpuQueue } from './neighbours.ts'
 import { describeCpuWait } from './overload.ts'
 import { getMaxCores } from './run-queues.ts'
 import { type CpuSettings, cpuSchedulerActor } from './types.ts'
@@ -23,22 +25,40 @@ const toCpuSettings = ({ podUid, config: { resources }, program, faults }: Conta
   isPaused: faults.isPaused === true,
 })
 
+/** The part of a node from which on a container's steady usage matters to the others. */
+const BUSY_FRACTION = 0.1
+
+function noteIfBusy(context: ContainerContext): readonly Effect[] {
+  const { program, faults, config, runtime } = context
+  const cores = ((program.behaviour.cpuMillis ?? 0) + (faults.cpuMillis ?? 0)) / 1_000
+  if (config.origin === undefined || cores < BUSY_FRACTION * getNodeCores(context)) return []
+  return [noteBusyNeighbour(getAddressHost(runtime), config.origin)]
+}
+
 /** Creates the container's queue, or updates it after a resize or a fault. */
 export function configureCpuQueue(context: ContainerContext): readonly Effect[] {
-  if (context.startedAt === 0) return []
+  if (context.startedAt === 0 || context.exit !== undefined) return []
   const notes = recordContainerSimulationGap(context.config, listThrottlingGaps(context, context.faults))
-  if (getRequestCpuMs(context) === 0 || context.exit !== undefined) return notes
+  if (getRequestCpuMs(context) === 0) return [...notes, ...noteIfBusy(context)]
   const scheduler = getScheduler(context)
   return [
     { ...spawnProcess(scheduler, 'cpu-scheduler', { cores: getNodeCores(context) }), unlessRunning: true },
     send(scheduler, { type: 'cpu.configure', containerId: context.id, settings: toCpuSettings(context) }),
+    noteCpuQueue(getAddressHost(scheduler)),
     ...notes,
   ]
 }
 
-export function removeCpuQueue(context: ContainerContext): readonly Effect[] {
-  if (getRequestCpuMs(context) === 0 || context.startedAt === 0) return []
-  return [send(getScheduler(context), { type: 'cpu.remove', containerId: context.id })]
+/** Drops the work of a container that has exited, and resets the connections that have waited for it. */
+export function removeCpuQueue(context: ContainerContext): ContainerUpdate {
+  if (getRequestCpuMs(context) === 0 || context.startedAt === 0) return [{}, []]
+  const effects: Effect[] = [send(getScheduler(context), { type: 'cpu.remove', containerId: context.id })]
+  for (const queued of context.cpuQueue?.responses.values() ?? []) {
+    if ('effects' in queued) continue
+    const reason = `${queued.delayReason}; it exited before it responded`
+    effects.push(replyToPacket(queued.due.packet, { kind: 'reset', hop: 'container', reason }))
+  }
+  return [{ cpuQueue: undefined }, effects]
 }
 
 /** A request that costs nothing, such as a probe, still waits for those before it. */

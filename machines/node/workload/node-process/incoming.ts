@@ -170,7 +170,8 @@ export function writeToClient(
     if (packet.keepAlive) return setSocket(step, socket, { kind: 'incoming', packet, isAnswered: true })
   } else if (!isAnswered) {
     const event = step.context.exitCode === undefined ? 'closed the connection' : 'exited'
-    const reason = `${describeServer(step.context)} ${event} before it responded`
+    const subject = delayReason === undefined ? describeServer(step.context) : `${delayReason}; it`
+    const reason = `${subject} ${event} before it responded`
     step.effects.push(replyToPacket(packet, { kind: 'reset', hop: 'container', reason }))
   }
   removeSocket(step, socket)

@@ -11,6 +11,7 @@ import { findGateSpec, isEnabledByDefault, resolveFeatures } from '#api/versions
 import { getApiProfile } from '#api/versions/profile'
 import { DEFAULT_KUBERNETES_VERSION, isAtLeast } from '#api/versions/releases'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { listBusyNeighbours } from '#node/workload/cpu/neighbours'
 import type { ActorSystem } from '#runtime/actor-system'
 import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
@@ -36,9 +37,11 @@ export class UnmodelledFeatureError extends UsageError {
 /** Lists the recorded assumptions in the order of the feature registry, then by object and field. */
 export const listSimulatorAssumptions = ({ notes }: Pick<ActorSystem, 'notes'>): readonly SimulatorAssumption[] =>
   Object.entries(SIMULATION_GAPS)
-    .flatMap(([id, feature]) =>
-      (notes.get(id)?.values() ?? []).map((use) => ({ ...(use as SimulationGapOccurrence), ...feature })),
-    )
+    .flatMap(([id, feature]) => {
+      const uses = (notes.get(id)?.values() ?? []) as readonly SimulationGapOccurrence[]
+      const neighbours = id === 'cpu-throttling' ? listBusyNeighbours(notes) : []
+      return [...uses, ...neighbours].map((use) => ({ ...use, ...feature }))
+    })
     .filter(({ feature, object }) => feature !== 'request-cpu' || notes.get(CPU_AUTOSCALER_TOPIC)?.has(object))
 
 /** Lists the assumptions that follow from the cluster's options: the release, feature gates, a dump and static pods. */

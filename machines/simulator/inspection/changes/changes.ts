@@ -245,7 +245,7 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
   const { step, type, key, container, ownerUid, label, detail, verb, callee, isFailure = false } = action
   const location = locate(trace, step, type === 'rejection' ? findDecisionStep(trace, step) : step)
   const objectName = key === '' ? '' : formatObjectKey(trace, key)
-  const component = type === 'start' || type === 'exit' ? 'kubelet' : location.component
+  const component = ['start', 'exit', 'overload'].includes(type) ? 'kubelet' : location.component
   const sentences: Record<TracedAction['type'], string> = {
     interception: label,
     start: `kubelet started container ${container} of ${objectName}`,
