@@ -10,7 +10,7 @@ const failed = (id: number, hop = 'route', source = sources[0]) => ({
   type: 'request.finished',
   id,
   source,
-  result: { failure: { hop } },
+  result: { durationMs: 1, failure: { hop } },
 })
 
 test('starts another client only while all are busy', () => {
