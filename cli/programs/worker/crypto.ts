@@ -2,14 +2,15 @@
  * Cryptography without the thread pool: each job runs in its synchronous form, and completes in the next poll phase.
  * Random bytes and secret keys follow the seed. OpenSSL's own generator cannot be seeded, so using it is an assumption.
  */
-import { getBinding, type Method, replace, requireBuiltin, wrap } from './internals.ts'
+import { getBinding, type Method, replace, replaceIfPresent, requireBuiltin, wrap } from './internals.ts'
 import { assumeRepeatable, queueIo } from './kernel.ts'
 import { fillRandomly } from './random.ts'
 
 type JobResult = [error: unknown, value?: unknown]
 type JobClass = new (mode: unknown, ...args: unknown[]) => { run(): JobResult }
 
-interface CryptoBinding extends Record<'ECDH' | 'DiffieHellman' | 'DiffieHellmanGroup', { prototype: object }> {
+interface CryptoBinding
+  extends Record<'ECDH' | 'DiffieHellman' | 'DiffieHellmanGroup', new (...args: unknown[]) => object> {
   readonly kCryptoJobSync: number
   readonly kCryptoJobAsync: number
   readonly kSignJobModeSign: number
@@ -30,11 +31,26 @@ const assumeUnseeded = (action: string): void =>
 export function installCrypto(): void {
   for (const [name, Job] of Object.entries(binding))
     if (name.endsWith('Job')) replace(binding, { [name]: createJobClass(name, Job) })
+  // Later releases of Node 24 and 26 make no job for a synchronous call.
+  replaceIfPresent(binding, { randomFillSync: fillBuffer })
   for (const { prototype } of [binding.ECDH, binding.DiffieHellman, binding.DiffieHellmanGroup])
     wrap(prototype, 'generateKeys', (generateKeys, args) => {
       assumeUnseeded('generates a key')
       return generateKeys(...args)
     })
+  replace(binding, {
+    DiffieHellman: new Proxy(binding.DiffieHellman, {
+      construct(DiffieHellman, [primeOrBitCount, ...args]) {
+        if (typeof primeOrBitCount === 'number') assumeUnseeded('generates a prime')
+        return new DiffieHellman(primeOrBitCount, ...args)
+      },
+    }),
+  })
+  wrap(binding.KeyObjectHandle.prototype, 'export', (exportKey, args) => {
+    const [_format, _type, cipher] = args
+    if (typeof cipher === 'string') assumeUnseeded('encrypts a key')
+    return exportKey(...args)
+  })
   wrap(binding, 'publicEncrypt', (encrypt, args) => {
     assumeUnseeded('encrypts')
     return encrypt(...args)
@@ -113,11 +129,13 @@ function createJobClass(name: string, Job: JobClass): object {
   }
 }
 
-/** Node 26 has a third mode, in which C++ returns a promise, and builds the result that Web Crypto specifies. */
+/** Newer releases have a third mode, in which C++ returns a promise, and builds the result that Web Crypto specifies. */
 async function runWebCryptoJob(name: string, Job: JobClass, args: unknown[]): Promise<unknown> {
   const isKeyPair = name.endsWith('KeyPairGenJob')
   // The last arguments describe the `CryptoKey`s, where the synchronous form expects encodings.
   const jobArgs = isKeyPair ? args.slice(0, -4) : args
+  // The synchronous form knows Web Crypto's `Ed25519` only as `ed25519`.
+  if (name === 'NamedKeyPairGenJob') jobArgs[0] = String(jobArgs[0]).toLowerCase()
   const [cause, value] = catchError(() => prepareJob(name, Job, jobArgs)())
   await new Promise<void>(queueIo)
   if (cause !== undefined)

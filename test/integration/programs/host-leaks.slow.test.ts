@@ -135,6 +135,7 @@ test('what would reach another thread or process is not simulated, even if the p
     'module.register': "require('module').register('data:text/javascript,')",
     'worker_threads.Worker': "new (class extends require('worker_threads').Worker {})('', { eval: true })",
     'worker_threads.BroadcastChannel': "new BroadcastChannel('a')",
+    'a socket on a file descriptor': "new (require('net').Socket)({ fd: 1 })",
     'os.setPriority': "require('os').setPriority(1)",
     'process.kill with the signal 0': 'process.kill(99, 0)',
   }
@@ -152,6 +153,8 @@ const KEYS = {
 
 test.for([
   ["crypto.sign('sha256', data, RSA), crypto.createSign('sha256').sign(RSA), crypto.randomBytes(8)", []],
+  ["crypto.createDiffieHellman(crypto.getDiffieHellman('modp1').getPrime()), exportKey({})", []],
+  ["crypto.createDiffieHellman(512), exportKey({ cipher: 'aes-128-cbc', passphrase: 'a' })", ['generates', 'encrypts']],
   ["crypto.sign('sha256', data, EC), crypto.generateKeyPairSync('ed25519')", ['signs', 'generates']],
   ["crypto.createSign('sha256').sign(EC), crypto.createECDH('prime256v1').generateKeys()", ['signs', 'generates']],
   [
@@ -162,6 +165,7 @@ test.for([
   const program = await loadSource(`import crypto from 'node:crypto'
     const { EC, RSA } = process.env, data = Buffer.from('a')
     const pss = { key: RSA, padding: crypto.constants.RSA_PKCS1_PSS_PADDING }
+    const exportKey = (options) => crypto.createPrivateKey(EC).export({ type: 'pkcs8', format: 'pem', ...options })
     ${statement}`)
   const driven = new DrivenProgram(program).start({ env: KEYS })
   expect(driven.exit?.code).toBe(0)

@@ -20,6 +20,7 @@ const cases = {
   discard: () => void http.get(url, (response) => response.resume().on('end', () => console.log('ended'))),
   read: () => void http.get(url, (response) => response.on('data', () => {})),
   stream: () => void http.get(url, (response) => response.on('data', (bytes) => console.log(String(bytes))).on('end', () => console.log('ended'))),
+  upload: () => http.request(url, { method: 'PUT', headers: { Expect: '100-Continue' } }).on('continue', function () { this.end('a') }),
   ask: () => net.connect(80, '10.0.0.2').on('data', () => {}).write('PING'),
   tell: () => net.connect(80, '10.0.0.2').write('PING'),
   awaitGreeting: () => net.connect(80, '10.0.0.2').on('data', () => {}),
@@ -85,6 +86,10 @@ test('a client sends a whole request, and reads a whole response', () => {
   const client = run('fetchText', CONNECTED, { ...WITHOUT_BODY, body: 'ö' })
   expect(client.listEffects('http.request')).toMatchObject([{ method: 'PUT', path: '/a?b', body: 'ü' }])
   expect([client.log, client.exit?.code]).toEqual([['"ö"'], 0])
+})
+
+test('a client that expects 100 Continue is asked for its body', () => {
+  expect(run('upload', CONNECTED).listEffects('http.request')).toMatchObject([{ method: 'PUT', body: 'a' }])
 })
 
 test('a partial response continues until the connection ends', () => {

@@ -46,7 +46,11 @@ abstract class HttpTransport extends Transport {
     this.parser = createParser(type, {
       onHead: (head) => {
         this.head = head
-        return type === 'REQUEST' || !hasNoBody(head.status, this.requests[0])
+        if (type === 'RESPONSE') return !hasNoBody(head.status, this.requests[0])
+        // The peer sees only whole requests. Like nginx and Go's servers, it asks for the body in order to read it.
+        if (String(head.headers?.['expect']).toLowerCase() === '100-continue')
+          queueIo(() => receiver.onData('HTTP/1.1 100 Continue\r\n\r\n'))
+        return true
       },
       onBody: (bytes) => void this.#body.push(bytes),
       onComplete: () => {

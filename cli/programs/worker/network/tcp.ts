@@ -1,7 +1,7 @@
 /** Replaces the class `TCP` of the binding `tcp_wrap`, through which `node:net` makes all its system calls. */
 import type { AddressInfo } from 'node:net'
 import type { KeepAlive, ProgramInput, SocketEndpoints, SocketId, SocketMessage } from '#protocol/program'
-import { getBinding, getErrno, replace } from '../internals.ts'
+import { getBinding, getErrno, replace, requireBuiltin } from '../internals.ts'
 import { bindContext, emit, onInput, queueClose, referencedHandles, start, throwUnsupported } from '../kernel.ts'
 import { ConnectionChecks } from './connection-checks.ts'
 import { HttpClientTransport, HttpServerTransport } from './http-transport.ts'
@@ -31,6 +31,10 @@ const isUnspecified = (ip: string): boolean => ip === '0.0.0.0' || ip === '::'
 /** Whether a listener on `bound` also takes the port on `ip`. */
 const covers = (bound: string, ip: string): boolean =>
   bound === ip || bound === '::' || (bound === '0.0.0.0' && !ip.includes(':'))
+
+function refuseDescriptor(): never {
+  throwUnsupported('a socket on a file descriptor')
+}
 
 function toAddressInfo(address: string, port: number): AddressInfo {
   return { address, family: address.includes(':') ? 'IPv6' : 'IPv4', port }
@@ -83,7 +87,7 @@ export class TcpHandle extends StreamHandle {
   }
 
   open(): never {
-    throwUnsupported('a socket on a file descriptor')
+    refuseDescriptor()
   }
 
   /** Has no effect, because the simulated network never delays small writes. */
@@ -260,6 +264,8 @@ export function installTcp(): void {
   const loadedModules: string[] = Reflect.get(process, 'moduleLoadList')
   if (loadedModules.includes('NativeModule net')) throw new Error('node:net was loaded before its handle was replaced.')
   replace(getBinding('tcp_wrap'), { TCP: TcpHandle })
+  // Node would choose the kind of handle by the host's descriptor with the same number.
+  replace(requireBuiltin('internal/util'), { guessHandleType: refuseDescriptor })
   onInput('socket.accepted', acceptConnection)
   onInput('socket.connected', (opening) => connections.get(opening.socket)?.establish(opening))
   onInput('socket.failed', ({ socket, code }) => connections.get(socket)?.fail(code))
