@@ -46,6 +46,8 @@ const builtins = requireBuiltin<{ loadBuiltinModule(id: string): BuiltinModule }
   'internal/modules/helpers',
 ).loadBuiltinModule('path').constructor.map
 
+export const isLoaded = (id: string): boolean => builtins.get(id)?.loaded ?? false
+
 /** Patches one of Node's modules, such as `os`, before anything uses it. A program that never loads it pays nothing. */
 export function whenLoaded<Exports = object>(id: string, patch: (exports: Exports) => void): void {
   const builtin = builtins.get(id)

@@ -4,6 +4,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import {
   evaluateBuiltinAgain,
   getBinding,
+  isLoaded,
   replace,
   replaceIfPresent,
   requireBuiltin,
@@ -129,6 +130,9 @@ function redirectOutsideImports(Module: object): void {
       return resolve(path === undefined ? specifier : pathToFileURL(path).href, context)
     }),
   )
+  // Later releases of Node 26 start a thread with the loader, which so has copied the resolver already.
+  const loaderId = 'internal/modules/esm/loader'
+  if (isLoaded(loaderId)) Object.assign(requireBuiltin<object>(loaderId), evaluateBuiltinAgain(loaderId))
 }
 
 export function installModuleLookups(): void {

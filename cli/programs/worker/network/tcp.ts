@@ -1,7 +1,7 @@
 /** Replaces the class `TCP` of the binding `tcp_wrap`, through which `node:net` makes all its system calls. */
 import type { AddressInfo } from 'node:net'
 import type { KeepAlive, ProgramInput, SocketEndpoints, SocketId, SocketMessage } from '#protocol/program'
-import { getBinding, getErrno, replace, requireBuiltin } from '../internals.ts'
+import { getBinding, getErrno, isLoaded, replace, requireBuiltin } from '../internals.ts'
 import { bindContext, emit, onInput, queueClose, referencedHandles, start, throwUnsupported } from '../kernel.ts'
 import { ConnectionChecks } from './connection-checks.ts'
 import { HttpClientTransport, HttpServerTransport } from './http-transport.ts'
@@ -261,8 +261,7 @@ function acceptConnection(opening: Opening): void {
 }
 
 export function installTcp(): void {
-  const loadedModules: string[] = Reflect.get(process, 'moduleLoadList')
-  if (loadedModules.includes('NativeModule net')) throw new Error('node:net was loaded before its handle was replaced.')
+  if (isLoaded('net')) throw new Error('node:net was loaded before its handle was replaced.')
   replace(getBinding('tcp_wrap'), { TCP: TcpHandle })
   // Node would choose the kind of handle by the host's descriptor with the same number.
   replace(requireBuiltin('internal/util'), { guessHandleType: refuseDescriptor })
