@@ -49,7 +49,7 @@ abstract class HttpTransport extends Transport {
         if (type === 'RESPONSE') return !hasNoBody(head.status, this.requests[0])
         // The peer sees only whole requests. Like nginx and Go's servers, it asks for the body in order to read it.
         if (String(head.headers?.['expect']).toLowerCase() === '100-continue')
-          queueIo(() => receiver.onData('HTTP/1.1 100 Continue\r\n\r\n'))
+          queueIo(() => receiver.onLocalData('HTTP/1.1 100 Continue\r\n\r\n'))
         return true
       },
       onBody: (bytes) => void this.#body.push(bytes),

@@ -189,6 +189,10 @@ export class TcpHandle extends StreamHandle {
   #createTransport({ socket, mode, type, remotePort }: Opening): Transport {
     const receiver: Receiver = {
       onData: (bytes) => this.pushData(Buffer.from(bytes, 'latin1')),
+      onLocalData: (bytes) => {
+        receiver.onData(bytes)
+        this.readNext()
+      },
       onUnknownBody: (path) => {
         if (!guardUnknownBody(this.socket, this.#host, path)) receiver.onUnanswerable()
       },

@@ -5,6 +5,8 @@ import { emit } from '../kernel.ts'
 /** The socket, as its transport sees it. */
 export interface Receiver {
   onData(bytes: Bytes): void
+  /** The transport answers by itself, so no message of the peer prompts the socket to read. */
+  onLocalData(bytes: Bytes): void
   /** The next data is the response for `path`, whose empty body stands for one that the server cannot give. */
   onUnknownBody(path: string): void
   /** The peer will never answer, so the program must not be waiting for that. */
