@@ -2,7 +2,7 @@
 import { dirname } from 'node:path'
 import { emptyFileSystem } from '#node/workload/files'
 import { openProgramFiles } from '#node/workload/node-process/files'
-import type { ProgramInput } from '#protocol/program'
+import type { ProgramEffect, ProgramInput } from '#protocol/program'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../errors.ts'
 import { isTestedVersion, TESTED_VERSIONS } from './node-versions.ts'
@@ -10,7 +10,11 @@ import { ProgramThread } from './thread.ts'
 
 const SCRIPT_PATH = '/self-test.cjs'
 /** Some parts of Node.js are replaced only when their module first loads. */
-const SCRIPT = "for (const name of ['crypto', 'dns', 'fs', 'http', 'http2', 'os', 'tls', 'v8', 'zlib']) require(name)"
+const LOAD_MODULES = "for (const name of ['dns', 'fs', 'http', 'http2', 'os', 'tls', 'v8', 'zlib']) require(name)"
+/** Even a minor release can add a path to the host's randomness or clock, as 24 did with `randomFillSync`. */
+const PRINT_SAMPLES = `const { randomBytes, randomInt, randomUUID, webcrypto } = require('crypto')
+const random = [randomBytes(8).toString('hex'), randomInt(2 ** 40), randomUUID(), webcrypto.getRandomValues(new Uint32Array(2))]
+console.log([...random, Math.random(), Date.now(), performance.now(), process.hrtime.bigint()].join())`
 
 const START: ProgramInput = {
   type: 'start',
@@ -38,20 +42,30 @@ export function requireWorkingNode(workerFile: string, version = process.version
 }
 
 function findProblem(workerFile: string): string | undefined {
+  try {
+    const effects = runScript(workerFile, `${PRINT_SAMPLES}\n${LOAD_MODULES}`)
+    // A binding that is refused affects only the programs that use it, and their tests say so.
+    const end = effects.find(({ type }) => type === 'unsupported' || type === 'exit')
+    if (end === undefined) return 'A program with nothing to do did not exit.'
+    if (end.type === 'exit' && end.crash !== undefined) return end.crash.message
+    const isRepeatable = getFirstLine(effects) === getFirstLine(runScript(workerFile, PRINT_SAMPLES))
+    return isRepeatable ? undefined : "A program sees the host's randomness or clock."
+  } catch (error) {
+    return getErrorMessage(error)
+  }
+}
+
+const getFirstLine = (effects: readonly ProgramEffect[]): string | undefined =>
+  effects.find((effect) => effect.type === 'output')?.text.split('\n')[0]
+
+function runScript(workerFile: string, script: string): readonly ProgramEffect[] {
   const source = { root: dirname(workerFile), entry: '', alias: {} }
   const { files } = openProgramFiles(emptyFileSystem)
   files.change(SCRIPT_PATH, { type: 'create', kind: 'file', mode: 0o644 }, 0)
-  files.change(SCRIPT_PATH, { type: 'write', position: 0, bytes: Buffer.from(SCRIPT) }, 0)
+  files.change(SCRIPT_PATH, { type: 'write', position: 0, bytes: Buffer.from(script) }, 0)
   const thread = new ProgramThread({ name: SCRIPT_PATH, source, workerFile })
   try {
-    for (const effect of thread.handle(START, { clusterId: 0, monotonicMs: 0, wallClockMs: 0, files })) {
-      // A binding that is refused affects only the programs that use it, and their tests say so.
-      if (effect.type === 'unsupported') return undefined
-      if (effect.type === 'exit') return effect.crash?.message
-    }
-    return 'A program with nothing to do did not exit.'
-  } catch (error) {
-    return getErrorMessage(error)
+    return thread.handle(START, { clusterId: 0, monotonicMs: 0, wallClockMs: 0, files })
   } finally {
     thread.dispose()
   }

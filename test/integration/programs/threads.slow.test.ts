@@ -1,4 +1,5 @@
 /** Threads that hang, die or are evicted, and instances that do not repeat their effects. */
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { requireWorkingNode } from '#cli/programs/self-test'
@@ -64,6 +65,12 @@ test('a thread that dies ends the test with the name of the program', async () =
   registerProgram(program, () => new ProgramThread({ ...program, workerFile }))
   expect(() => deploy(program)).toThrow(/^the program \S+main\.mjs has lost its thread/)
   expect(() => requireWorkingNode(workerFile)).toThrow(/cannot run on Node\.js .* They work on Node\.js 20/)
+})
+
+test('a version of Node.js whose randomness escapes the seed is refused', async () => {
+  const code = readFileSync(await provideWorkerFile(), 'utf8').replace(/(?<!function )installCrypto\(\)/, 'undefined')
+  const { source } = await loadSource({ 'worker.cjs': code })
+  expect(() => requireWorkingNode(join(source.root, 'worker.cjs'))).toThrow("sees the host's randomness")
 })
 
 test('only an untested version of Node.js gets a warning', async () => {

@@ -61,6 +61,8 @@ function createMessage(type, body) {
 async function openDatabase() {
   const options = { dataDir: PGDATA, extensions: { citext, pg_trgm, pgcrypto, uuid_ossp } }
   if (existsSync(`${PGDATA}/PG_VERSION`)) return PGlite.create({ ...options, database: POSTGRES_DB })
+  if (!PGDATA.startsWith('/bitnami/') && existsSync('/bitnami'))
+    report("Keeping PostgreSQL's data in /bitnami without PGDATA")
   mkdirSync(PGDATA, { recursive: true })
   // Loading an empty database and renaming it takes a fraction of the time of initdb.
   const created = await PGlite.create({ ...options, loadDataDir: await readEmptyDatabase() })

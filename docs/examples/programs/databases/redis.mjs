@@ -26,6 +26,8 @@ function readConfiguration() {
 }
 
 const { port, dir, appendonly, save, requirepass } = readConfiguration()
+if (!dir.startsWith('/bitnami/') && existsSync('/bitnami'))
+  reportNotSimulated("Keeping Redis's data in /bitnami without --dir")
 
 // Persistence. The file has a line of JSON for each version of a key.
 
