@@ -6,7 +6,7 @@ import type { ProbeRequest, ProbeResponse } from '#protocol/cri/commands'
 import { evictionManagerActor } from '#protocol/kubelet'
 import type { HttpRequest, HttpResponse } from '#protocol/network'
 import { type ContainerUsage, type ContainerUsageChanged, NO_MEMORY_OR_DISK_USAGE } from '#protocol/node-pressure'
-import type { Packet, PacketOutcome } from '#protocol/packet'
+import type { Packet } from '#protocol/packet'
 import type { ProgramCrash } from '#protocol/program'
 import type {
   ContainerExitStatus,
@@ -54,6 +54,7 @@ import {
   resolveContainerProgram,
   toMountedVolume,
 } from './program.ts'
+import type { QueuedResponse, ResponseDue } from './responses.ts'
 import {
   detectShellIdleLoop,
   fastForwardShellIdleLoop,
@@ -79,17 +80,6 @@ export interface PendingContainerCaller {
   readonly from: Address
   readonly call: CallId<CriResponse | CriErrorResponse | ProbeResponse | HttpResponse>
 }
-/** The request time of a packet has passed. */
-export interface ResponseDue {
-  readonly type: 'response.due'
-  readonly packet: Packet
-  readonly outcome: PacketOutcome
-}
-/** A response that waits for CPU: the effects that answer a call, or the reply to a packet. */
-export type QueuedResponse =
-  | { readonly effects: readonly Effect[] }
-  /** `dueAt` is the monotonic time at which `requestMs` has passed. */
-  | { readonly due: ResponseDue; readonly dueAt: number; readonly delayReason: string }
 /** A request that a paused program has not answered yet. */
 export type HeldRequest =
   | { readonly request: Packet | ResponseDue }

@@ -28,7 +28,6 @@ import {
   createInspectResponse,
   isMainProcessRunning,
   type PendingContainerCaller,
-  type ResponseDue,
   refreshContainerMounts,
   reportContainerUsage,
   respondToWaiters,
@@ -52,6 +51,7 @@ import { type ProgramActorStepped, storeActorStep } from './node-process/observa
 import type { ProcessReport } from './node-process/types.ts'
 import { createStartErrorStatus, getProgramExit, getStopSignal } from './program.ts'
 import { spawnProgramActors } from './program-actors.ts'
+import type { ResponseDue } from './responses.ts'
 import {
   answerHeldRequests,
   handleContainerHttpRequest,

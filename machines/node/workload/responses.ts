@@ -1,7 +1,20 @@
-/** How injected faults show in the responses of a container, whatever runs in it. */
-import type { FailureCause, PacketOutcome } from '#protocol/packet'
+/** The delayed responses of a container, and how injected faults show in its responses, whatever runs in it. */
+import type { FailureCause, Packet, PacketOutcome } from '#protocol/packet'
 import type { ContainerFaults } from '#protocol/workload'
+import type { Effect } from '#runtime/contract'
 import type { ActiveFaults } from './node-process/types.ts'
+
+/** The request time of a packet has passed. */
+export interface ResponseDue {
+  readonly type: 'response.due'
+  readonly packet: Packet
+  readonly outcome: PacketOutcome
+}
+/** A response that waits for CPU: the effects that answer a call, or the reply to a packet. */
+export type QueuedResponse =
+  | { readonly effects: readonly Effect[] }
+  /** `dueAt` is the monotonic time at which `requestMs` has passed. */
+  | { readonly due: ResponseDue; readonly dueAt: number; readonly delayReason: string }
 
 export const FAULT_BODY = 'injected fault'
 

@@ -39,7 +39,6 @@ import {
   getCurrentShellState,
   type HeldRequest,
   type PendingContainerCaller,
-  type ResponseDue,
 } from './container-context.ts'
 import {
   describeNextCpuWait,
@@ -55,7 +54,7 @@ import { getClientAddress, listNetworkWaits, spawnNetworkClient } from './networ
 import { createClusterResolverConfig, isLoopback } from './network/resolver.ts'
 import type { RequestFinished, RequestResult } from './network/types.ts'
 import { listNodeProcesses } from './node-process/container-side.ts'
-import { createFaultResponse, explainByFault, FAULT_BODY } from './responses.ts'
+import { createFaultResponse, explainByFault, FAULT_BODY, type ResponseDue } from './responses.ts'
 import { completeNetworkRequest } from './shell/shell.ts'
 import { assumeNoRequestCpu } from './usage.ts'
 import type { LoggedRequest } from './web/access-log.ts'
