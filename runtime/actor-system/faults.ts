@@ -2,9 +2,11 @@
  * Fault injection: process crashes and pauses, power loss, network partitions and delays, connection resets and disk
  * loss.
  */
+
 import type { EventObject } from 'xstate'
 import { type Address, deriveRandom, getAddressHost, type PeerLostEvent } from '../contract.ts'
 import { applyPowerLoss, EMPTY_DISK } from '../disk.ts'
+import { SortedMap } from '../sorted-map.ts'
 import type { OpenChannel } from './channel-table.ts'
 import { createChannelLostEvent } from './channels.ts'
 import { DIAL_TIMEOUT_MS, handleConnectTimeout } from './connection-timeouts.ts'
@@ -178,6 +180,29 @@ export function setNetworkDelay(state: ActorSystemState, from: string, to: strin
 export function eraseDisk(state: ActorSystemState, process: Address): void {
   const disk = state.disks.get(process)
   if (disk !== undefined) state.disks.set(process, { ...EMPTY_DISK, writeCount: disk.writeCount })
+}
+
+export function saveDisk({ disks }: ActorSystemState, process: Address, backup: Address): void {
+  const { written } = disks.get(process) ?? EMPTY_DISK
+  disks.set(backup, { ...EMPTY_DISK, written, synced: written })
+}
+
+/** @throws {Error} When no disk was saved as `backup`. */
+export function restoreDisks(
+  state: ActorSystemState,
+  processes: readonly Address[],
+  backup: Address,
+  files: Readonly<Record<string, unknown>>,
+): void {
+  const saved = state.disks.get(backup)
+  if (saved === undefined) throw new Error(`there is no backup "${backup}"`)
+  const written = SortedMap.of(Object.entries(files)).set('backup', saved.written)
+  for (const process of processes) {
+    terminateActor(state, process, 'ended')
+    // A sync that is still under way refers to the count of writes.
+    const { writeCount } = state.disks.get(process) ?? EMPTY_DISK
+    state.disks.set(process, { written, synced: written, unsynced: [], writeCount })
+  }
 }
 
 /** Resets all connections between two hosts. Messages in flight are lost and both ends are notified immediately. */

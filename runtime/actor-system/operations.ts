@@ -17,7 +17,9 @@ import {
   releaseBufferedStreamEvents,
   removeHost,
   resetConnections,
+  restoreDisks,
   resumeProcess,
+  saveDisk,
   setNetworkDelay,
 } from './faults.ts'
 import { skipTo } from './idle.ts'
@@ -74,6 +76,15 @@ export type ExternalOperation =
   /** Fills or frees the disks of a host. A sync on a full disk crashes the process. */
   | { readonly op: 'fillDisk' | 'freeDisk'; readonly host: string }
   | { readonly op: 'loseDisk'; readonly process: Address }
+  /** Keeps a copy of a process's disk under the address `backup`, at which no process runs. */
+  | { readonly op: 'saveDisk'; readonly process: Address; readonly backup: Address }
+  /** Ends the processes. Each then has a disk with only `files`, and the saved contents under the key `backup`. */
+  | {
+      readonly op: 'restoreDisks'
+      readonly processes: readonly Address[]
+      readonly backup: Address
+      readonly files: Readonly<Record<string, unknown>>
+    }
   /** A command for the system's `FaultScheduler`. */
   | { readonly op: 'fault'; readonly event: EventObject }
   /** Skips idle time up to the virtual time `toMs`. `IdleTime.skip` decides when that is safe. */
@@ -219,6 +230,10 @@ function applyFault(state: ActorSystemState, operation: FaultOperation): void {
       return updateHost(state, operation.host, { diskFull: operation.op === 'fillDisk' })
     case 'loseDisk':
       return eraseDisk(state, operation.process)
+    case 'saveDisk':
+      return saveDisk(state, operation.process, operation.backup)
+    case 'restoreDisks':
+      return restoreDisks(state, operation.processes, operation.backup, operation.files)
   }
 }
 

@@ -15,6 +15,7 @@ export function getInstalledEtcdVersion(): string | undefined {
 export interface RealEtcd {
   readonly store: EtcdHttpClient
   readonly url: string
+  readonly dataDir: string
   /** Suspends the process with SIGSTOP until `resume`. */
   pause(): void
   resume(): void
@@ -26,7 +27,7 @@ export interface RealEtcd {
 }
 
 /** Starts etcd on free ports with a temporary data directory. Rejects if it is not ready within 30 s. */
-export async function startEtcd(): Promise<RealEtcd> {
+export async function startEtcd(extraFlags: readonly string[] = []): Promise<RealEtcd> {
   // Prefer tmpfs, because these tests do not depend on durability.
   const dataDir = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'orrery-etcd-'))
   const [clientUrl, peerUrl] = [`http://127.0.0.1:${await findFreePort()}`, `http://127.0.0.1:${await findFreePort()}`]
@@ -41,6 +42,7 @@ export async function startEtcd(): Promise<RealEtcd> {
       '--initial-cluster',
       `default=${peerUrl}`,
     ],
+    ...extraFlags,
   ]
   const spawnEtcd = (): ChildProcess => spawn('etcd', flags, { stdio: 'ignore' })
   let child = spawnEtcd()
@@ -53,6 +55,7 @@ export async function startEtcd(): Promise<RealEtcd> {
   const real: RealEtcd = {
     store,
     url: clientUrl,
+    dataDir,
     stop,
     pause: () => void child.kill('SIGSTOP'),
     resume: () => void child.kill('SIGCONT'),

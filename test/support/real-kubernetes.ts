@@ -88,11 +88,15 @@ export function isolateScript(releases: readonly string[], programs?: string[]):
  */
 export async function startRealApiServer(
   release: string,
-  options: { readonly flags?: readonly string[]; readonly featureGates?: Readonly<Record<string, boolean>> } = {},
+  options: {
+    readonly flags?: readonly string[]
+    readonly etcdFlags?: readonly string[]
+    readonly featureGates?: Readonly<Record<string, boolean>>
+  } = {},
 ): Promise<RealApiServer> {
   if (!isIsolated()) throw new Error('real servers run only in a loopback-only namespace: call isolateScript first')
   const folder = mkdtempSync(join(tmpdir(), 'orrery-kubernetes-'))
-  const etcd = await startEtcd()
+  const etcd = await startEtcd(options.etcdFlags)
   const port = await findFreePort()
   const { config, kubeconfig, token, credentialFlags } = writeCredentials(folder, port)
   // etcd 3.4 does not support streaming lists.

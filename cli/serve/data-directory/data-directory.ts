@@ -1,4 +1,5 @@
 /** `serve --data-dir`: keeps a cluster and its credentials on disk. A restart is a reboot of every host. */
+
 import { randomBytes, X509Certificate } from 'node:crypto'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster, waitForApiServer } from '#cluster/create'
@@ -7,6 +8,7 @@ import { readContext } from '#cluster-core/queries/actor-context'
 import { getNodesFromClusterDump } from '#cluster-core/topology/dump'
 import { listEtcdMembers, listWorkerHosts, usesExternalEtcd } from '#cluster-core/topology/topology'
 import { EMPTY_ETCD_REPLICATED_STATE } from '#control-plane/etcd/apply'
+import { isNewerStore } from '#control-plane/etcd/mvcc/store'
 import type { HostState } from '#runtime/actor-system/state'
 import { type Address, deriveRandom } from '#runtime/contract'
 import type { Disk } from '#runtime/disk'
@@ -162,7 +164,7 @@ export class DataDirectory {
     const followEtcd = (): void => {
       for (const member of members) {
         const replica = readContext(system, member)?.replica
-        if (replica !== undefined && replica.store.revision > this.etcd.store.revision) this.etcd = replica
+        if (replica !== undefined && isNewerStore(replica.store, this.etcd.store)) this.etcd = replica
       }
     }
     const commit = (changes: RecordChanges = new Map()): void => {

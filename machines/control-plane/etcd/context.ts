@@ -22,7 +22,13 @@ import {
   type EtcdReplicatedState,
 } from './apply.ts'
 import { EMPTY_LESSOR, type Lessor } from './lease/lessor.ts'
-import { EMPTY_BACKEND_SIZE, type EtcdBackendSize, measureEtcdBackendSize } from './maintenance/size.ts'
+import { buildRestoredSnapshot, RESTORE_DISK_KEY, type RestoreSettings } from './maintenance/restore.ts'
+import {
+  BACKEND_SIZE_DISK_KEY,
+  EMPTY_BACKEND_SIZE,
+  type EtcdBackendSize,
+  measureEtcdBackendSize,
+} from './maintenance/size.ts'
 import { type ClusterMembership, getVoterIds } from './membership/members.ts'
 import { EMPTY_WATCHER_GROUP, type WatcherGroup } from './mvcc/watch.ts'
 import {
@@ -314,18 +320,49 @@ function bootstrapState(input: EtcdMemberInput, self: Address) {
   }
 }
 
-function restoreFromDisk(disk: SortedMap<unknown>, self: Address, input: EtcdMemberInput) {
-  const { term, vote, commit } = (disk.get('hard-state') ?? { term: 1, vote: '', commit: 0 }) as HardState
-  const snapshot = (disk.get('snapshot') ?? NO_SNAPSHOT) as RaftSnapshot
+/** Reads a member's disk, or a backup of it, and applies the committed entries. */
+export function readEtcdDisk(disk: SortedMap<unknown>) {
+  const snapshot = readSnapshot(disk)
+  const hardState = (disk.get('hard-state') ?? { term: Math.max(1, snapshot.term), vote: '', commit: 0 }) as HardState
   const log = readLog(disk, snapshot)
+  const [applied, replica] = replayLog(log, snapshot, Math.min(hardState.commit, log.last.index))
+  return { hardState, snapshot, log, applied, replica }
+}
+
+const readBackup = (disk: SortedMap<unknown>) => disk.get('backup') as SortedMap<unknown> | undefined
+
+/** A restored member starts from its backup, until it has taken a snapshot of its own. */
+function readSnapshot(disk: SortedMap<unknown>): RaftSnapshot {
+  if (disk.has('snapshot')) return disk.get('snapshot') as RaftSnapshot
+  const backup = readBackup(disk)
+  if (backup === undefined) return NO_SNAPSHOT
+  return buildRestoredSnapshot(readEtcdDisk(backup).replica, disk.get(RESTORE_DISK_KEY) as RestoreSettings)
+}
+
+/** A backup is a copy of the database file, including its free pages. */
+function readBackendSize(disk: SortedMap<unknown>): EtcdBackendSize {
+  if (disk.has(BACKEND_SIZE_DISK_KEY)) return disk.get(BACKEND_SIZE_DISK_KEY) as EtcdBackendSize
+  const backup = readBackup(disk)
+  if (backup === undefined) return EMPTY_BACKEND_SIZE
+  return measureEtcdBackendSize(readBackendSize(backup), readEtcdDisk(backup).replica.store)
+}
+
+/** Measures a store that has replaced the member's own, unless the member has no quota. */
+export const measureTrackedSize = (
+  input: EtcdMemberInput,
+  size: EtcdBackendSize,
+  { store }: EtcdReplicatedState,
+): EtcdBackendSize => (input.quotaBackendBytes === undefined ? size : measureEtcdBackendSize(size, store))
+
+function restoreFromDisk(disk: SortedMap<unknown>, self: Address, input: EtcdMemberInput) {
+  const { hardState, snapshot, log, applied, replica } = readEtcdDisk(disk)
+  const { term, vote } = hardState
   const segments = readSegments(disk)
-  const lastDiskKey = Math.min(commit, log.last.index)
-  const [index, replica] = replayLog(log, snapshot, lastDiskKey)
   return {
     id: (disk.get('id') ?? self) as MemberId,
     term,
     vote,
-    commit: Math.max(lastDiskKey, snapshot.index),
+    commit: applied,
     log,
     stable: log.last.index,
     onDisk: {
@@ -335,13 +372,10 @@ function restoreFromDisk(disk: SortedMap<unknown>, self: Address, input: EtcdMem
       last: getSegmentNumber(segments.at(-1)),
       snapshot: snapshot.index,
     },
-    applied: index,
+    applied,
     replica,
     snapshot,
-    size:
-      input.quotaBackendBytes === undefined
-        ? EMPTY_BACKEND_SIZE
-        : measureEtcdBackendSize(EMPTY_BACKEND_SIZE, replica.store),
+    size: measureTrackedSize(input, readBackendSize(disk), replica),
   }
 }
 

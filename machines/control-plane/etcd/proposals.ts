@@ -14,6 +14,7 @@ import {
   type RequestDelivery,
   respond,
   setTimer,
+  writeDisk,
 } from '#runtime/contract'
 import { toSortableKey } from '#runtime/sorted-map'
 import {
@@ -29,6 +30,7 @@ import { computeExpiryCheckDelayMs, type Lessor, removeLeaseExpiry, renewLease }
 import { computeEtcdBackendQuotaCost } from './maintenance/alarms.ts'
 import { checkGrpcMessageSize, checkRaftRequestSize } from './maintenance/limits.ts'
 import {
+  BACKEND_SIZE_DISK_KEY,
   type EtcdBackendSize,
   fitsBackendQuota,
   growEtcdBackendSize,
@@ -213,7 +215,7 @@ export function applyCommittedEntries(
       continue
     }
     const outcome = applyRaftProposal(replica, data)
-    size = updateBackendSize(context, size, outcome)
+    size = updateBackendSize(context, size, data, outcome, effects)
     replica = outcome.replica
     collectWatchEvents(eventsByWatcher, context.watchers, outcome)
     if (isRaftLeader(context)) lessor = updateLessor(lessor, data.request, outcome, at)
@@ -230,17 +232,19 @@ export function applyCommittedEntries(
   return [{ ...change, ...config, ...commitUpdate }, [...effects, ...timers]]
 }
 
-/** The size is tracked only if a quota is configured. */
+/** The size is tracked only if a quota is configured. Only a compaction makes the member measure the whole store. */
 function updateBackendSize(
   { input }: EtcdMemberContext,
   size: EtcdBackendSize,
+  { request }: RaftProposal,
   { changes, replica }: RaftEntryApplyResult,
+  effects: Effect[],
 ): EtcdBackendSize {
   if (input.quotaBackendBytes === undefined) return size
-  const { store } = replica
-  return changes.length === 0 && store.compactRevision > 0
-    ? measureEtcdBackendSize(size, store)
-    : growEtcdBackendSize(size, changes)
+  if (request.type !== 'etcd.Compact') return growEtcdBackendSize(size, changes)
+  const compacted = measureEtcdBackendSize(size, replica.store)
+  effects.push(writeDisk(BACKEND_SIZE_DISK_KEY, compacted))
+  return compacted
 }
 
 const isLocalProposal = ({ self, incarnation }: EtcdMemberContext, data: RaftProposal): boolean =>

@@ -62,6 +62,7 @@ import type { SpawnOptions } from '#runtime/xstate/spawn-options'
 import { rejectUnmodelled, runUntil, WaitTimeoutError, waitForReady } from './checked-waits.ts'
 import { ClusterClock } from './clock.ts'
 import { awaitPrecondition } from './command-retry.ts'
+import { EtcdMaintenance } from './etcd.ts'
 import { RunHistory } from './history.ts'
 import { hasChangedSince, needsEveryTick } from './idle-time.ts'
 import { type ApplyOptions, planInstall } from './install.ts'
@@ -97,6 +98,8 @@ export class Cluster {
   readonly kubectl: Kubectl
   /** Injects process, host, network and disk faults. */
   readonly faults: FaultInjector
+  /** Inspects, compacts, backs up and restores etcd. Its methods throw a `UsageError` if etcd is external. */
+  readonly etcd: EtcdMaintenance = new EtcdMaintenance(this)
   /** @internal */
   readonly reader: ObjectReader
   /** @internal */

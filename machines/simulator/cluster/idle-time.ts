@@ -2,6 +2,7 @@
 
 import { deepEqual } from '#base/collections/equality'
 import type { ClusterOptions } from '#cluster-core/options/options'
+import { doesEtcdCountHeartbeats } from '#cluster-core/queries/etcd-status'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import type { MvccKeyChange, MvccStore } from '#control-plane/etcd/mvcc/store'
 import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
@@ -44,6 +45,7 @@ export const needsEveryTick = (system: ActorSystem, options: ClusterOptions): bo
   usesExternalEtcd(options) ||
   options.controllers.some(({ descriptor }) => descriptor.caches.some(({ resource }) => resource === LEASES)) ||
   isUserWatchingLeases(system) ||
+  doesEtcdCountHeartbeats(system, options) ||
   listScheduledFaults(system).some(awaitsRareTick)
 
 /** The machines through which the built-in components watch. */

@@ -6,6 +6,7 @@ import { describeEvent, formatName } from '#cluster-core/diagnosis/blocker'
 import { diagnose } from '#cluster-core/diagnosis/diagnose'
 import { createLiveReader } from '#cluster-core/diagnosis/live-reader'
 import { diagnoseWorkload } from '#cluster-core/diagnosis/workloads'
+import { describeEtcdProblems } from '#cluster-core/queries/etcd-status'
 import { addLabel, type ReadLog } from '#cluster-core/queries/read-log'
 import { getObjectCondition, hasTrueCondition } from '#cluster-core/queries/views'
 import {
@@ -139,9 +140,11 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   cluster.clock.advance(isDecided, { every: POLL_MS, wakeAtMs })
 
   const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(cluster, each)]))
+  const problems = [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers]
+  if (problems.length > 0) problems.push(...describeEtcdProblems(cluster.system, cluster.options))
   return {
     workloads: observations.map(({ workload }) => toStatus(workload, reasons.get(workload))),
-    problems: [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers],
+    problems,
     isStale: staleness !== undefined,
     unchecked: findUncheckedWorkloads(cluster, listWorkloads(cluster)),
   }
@@ -171,7 +174,7 @@ export function describeBlockers(cluster: ObservedCluster, objects: readonly Api
     const messages = diagnose(reader, object).map(({ message }) => message)
     if (messages.length > 0 && diagnoses.push(messages) === MAX_DIAGNOSED_OBJECTS) break
   }
-  return [...new Set(diagnoses.flat())]
+  return [...new Set(diagnoses.flat()), ...describeEtcdProblems(cluster.system, cluster.options)]
 }
 
 /** Describes a wait that has timed out. */

@@ -1,4 +1,5 @@
 /** The queries of a `Cluster`. Unlike those of its `reader`, they tell the running test what they have read. */
+
 import type { Observable } from 'rxjs'
 import type { ResourceInfo } from '#api/schema/schema'
 import type { ClusterOptions } from '#cluster-core/options/options'
@@ -6,6 +7,7 @@ import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { ReadLog, reportQuery } from '#cluster-core/queries/read-log'
 import { listWatchEvents, type WatchEvent } from '#cluster-core/queries/watch'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
+import { EMPTY_MVCC_STORE, isNewerStore } from '#control-plane/etcd/mvcc/store'
 import { type FaultNameListener } from '#faults/injector'
 import type { ApiObject, Event } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
@@ -22,7 +24,6 @@ interface QuerySource {
   readonly options: ClusterOptions
   readonly reader: ObjectReader
   readonly clock: ClusterClock
-  readonly revision: number
 }
 
 /** Learns which names a test uses, so that a misspelled one cannot pass. */
@@ -98,13 +99,13 @@ export class TrackedQueries<Cluster extends QuerySource> {
     if (usesExternalEtcd(cluster.options)) throw new UsageError('watch$ needs the simulated etcd')
     return new SynchronousObservable(cluster.clock.reportError, (subscriber) => {
       if (resourceInfo.name === LEASES) subscriber.add(cluster.clock.requireEveryTick())
-      let { revision } = cluster
+      let seen = cluster.reader.store ?? EMPTY_MVCC_STORE
       for (const object of this.list(resource, namespace)) subscriber.next({ type: 'ADDED', object })
       return cluster.clock.addObserver(() => {
         const { store } = cluster.reader
-        if (store === undefined || store.revision <= revision) return
-        const events = listWatchEvents(store, revision, resourceInfo, namespace)
-        revision = store.revision
+        if (store === undefined || !isNewerStore(store, seen)) return
+        const events = listWatchEvents(seen, store, resourceInfo, namespace)
+        seen = store
         for (const event of events) withSynchronousErrors(() => subscriber.next(event))
       })
     })

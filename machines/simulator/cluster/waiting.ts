@@ -1,7 +1,9 @@
 /** The options and defaults that every wait shares, and the check that a status is current. See docs/reference/verdicts.md. */
+
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import type { ClusterOptions } from '#cluster-core/options/options'
+import { isBehindCaches } from '#cluster-core/queries/etcd-status'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { isReady } from '#cluster-core/queries/views'
 import { acceptsWrites } from '#cluster-core/queries/write-probe'
@@ -175,6 +177,8 @@ export class StatusFreshness {
 
   private checkLeases(nowMs: number, simulatedMs: number): void {
     const { reader } = this
+    // A restore of etcd can set the revision back.
+    if (reader.revision < (this.samples.at(-1)?.revision ?? 0)) this.samples = []
     this.samples.push({ atMs: simulatedMs, revision: reader.revision })
     const findSample = (ageMs: number) => this.samples.findLast(({ atMs }) => atMs <= simulatedMs - ageMs)
     const recentRevision = Math.max(this.lastChange.revision, findSample(MAX_WRITE_GAP_MS)?.revision ?? 0)
@@ -211,6 +215,8 @@ export class StatusFreshness {
   findProblem(needsControllers: boolean): string | undefined {
     const { isStale, silentNode, isControllerManagerSilent } = this
     if (isStale) return 'the control plane cannot write, so the status is stale'
+    if (this.hasControllerManager && isBehindCaches(this.reader.store))
+      return 'caches are ahead of the restored etcd, so the status is stale'
     if (silentNode) return `Node ${silentNode} sends no heartbeats but is still Ready, so the status is stale`
     if (needsControllers && isControllerManagerSilent) return 'no controller manager is leading, so the status is stale'
     return undefined

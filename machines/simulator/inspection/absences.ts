@@ -52,6 +52,11 @@ export class AbsenceTracker {
     }
   }
 
+  /** Notes that etcd has begun or ceased to refuse writes. */
+  setEtcdAlarm(isActiveNow: boolean, step: number): void {
+    this.set('etcd alarm', step, isActiveNow ? Infinity : 0)
+  }
+
   /** Notes that a process has ended or started in a step. */
   setRunning(process: Address, isRunning: boolean, step: number): void {
     this.set(`pause ${process}`, step, 0)
@@ -91,7 +96,11 @@ export class AbsenceTracker {
     const sender = this.senders.get(toTermKey(term))
     if (sender === undefined) return -1
     const { process, apiserver, encounters, timeoutMs, survivesRestart } = sender
-    const direct = [...this.listOutages(process), ...this.listLinkFaults(process, apiserver)]
+    const direct = [
+      ...this.listOutages(process),
+      ...this.listLinkFaults(process, apiserver),
+      ...this.list('etcd alarm'),
+    ]
     const met = [...encounters].flatMap(([disruption, step]) => (step > renewalStep ? disruption : []))
     const disruptions = sortByStep(
       [...direct, ...met].filter(({ endStep, delayMs }) => endStep > renewalStep && delayMs >= timeoutMs),

@@ -4,6 +4,7 @@ import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
 import { findLatestEtcdStore } from '#cluster-core/queries/objects'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
+import { getStoreGeneration, isNewerStore, listStoreChanges, type MvccStore } from '#control-plane/etcd/mvcc/store'
 import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { ETCD_REGISTRY_PREFIX, getStoragePrefix } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
@@ -28,7 +29,9 @@ export class ObjectRecorder {
   private readonly resourcesByKey = new Map<string, ResourceInfo | undefined>()
   private readonly podKeysByUid = new Map<string | undefined, string>()
   private readonly latestRevisions = new Map<string, number>()
-  private revision = 0
+  private store: MvccStore | undefined
+  /** The step at which etcd was last restored from a snapshot. */
+  restoreStep = -1
 
   constructor(cluster: ClusterWithProfile) {
     this.cluster = cluster
@@ -60,20 +63,27 @@ export class ObjectRecorder {
   /** Returns the writes since the previous call. The first call returns every existing object. */
   takeWrites(): ObjectWrite[] {
     const store = findLatestEtcdStore(this.cluster.system, this.members)
-    if (store === undefined || store.revision <= this.revision) return []
+    if (store === undefined || !isNewerStore(store, this.store)) return []
     const writes: (ObjectWrite | undefined)[] = []
-    if (this.revision === 0) {
+    if (this.store === undefined) {
       store.keys.forEach((history, key) => {
         const latest = getLatestKeyVersion(history)
         if (isLiveKeyVersion(latest)) writes.push(this.toWrite(key, latest.value, latest.modRevision))
       })
     } else {
-      for (const { revision, changes } of store.changes.entries(this.revision + 1))
-        for (const { kv } of changes)
-          writes.push(this.toWrite(kv.key, isLiveKeyVersion(kv) ? kv.value : undefined, revision))
+      const isRestored = getStoreGeneration(store) !== getStoreGeneration(this.store)
+      for (const { kv } of listStoreChanges(this.store, store)) {
+        const write = this.toWrite(kv.key, isLiveKeyVersion(kv) ? kv.value : undefined, kv.modRevision)
+        writes.push(write && isRestored ? this.attributeToRestore(write) : write)
+      }
     }
-    this.revision = store.revision
+    this.store = store
     return writes.filter((write) => write !== undefined)
+  }
+
+  private attributeToRestore(write: ObjectWrite): ObjectWrite {
+    if (write.object !== undefined) this.stepsByRevision.set(write.revision, this.restoreStep)
+    return { ...write, cause: this.restoreStep, isRestored: true }
   }
 
   private toWrite(etcdKey: string, value: unknown, revision: number): ObjectWrite | undefined {

@@ -1,16 +1,19 @@
 /** Which hosts, links and processes a fault takes out of service. */
+import { RESTORE_DISK_KEY, type RestoreSettings } from '#control-plane/etcd/maintenance/restore'
 import type { ExternalOperation } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'
 
 /** The start or end of an outage. */
 export interface Outage {
-  readonly kind: 'power' | 'partition' | 'stop' | 'pause' | 'crash'
-  /** One host, or both ends of a link. */
+  readonly kind: 'power' | 'partition' | 'stop' | 'pause' | 'crash' | 'alarm' | 'restore'
+  /** One host, or both ends of a link. An alarm or a restore concerns all of etcd, and has none. */
   readonly hosts: readonly string[]
   /** The address of a stopped, paused or crashed process. */
   readonly process?: string
   /** Whether this ends the outage. Always true for a crash, after which the process restarts. */
   readonly isOver: boolean
+  /** For a restore that caches do not notice, the revision up to which they ignore writes. */
+  readonly cachedRevision?: number
 }
 
 /** The start and the end of an outage have the same key. */
@@ -38,6 +41,15 @@ export function toOutage(operation: ExternalOperation): Outage | undefined {
     case 'pause':
     case 'resume':
       return toProcessOutage('pause', operation.process, operation.op === 'resume')
+    case 'restoreDisks': {
+      const { invalidatesCaches, previousRevision } = operation.files[RESTORE_DISK_KEY] as RestoreSettings
+      return {
+        kind: 'restore',
+        hosts: [],
+        isOver: true,
+        ...(!invalidatesCaches && { cachedRevision: previousRevision }),
+      }
+    }
     case 'send': {
       const { type } = operation.event
       const [, host, program] = operation.to.split('/')
@@ -52,6 +64,10 @@ export function toOutage(operation: ExternalOperation): Outage | undefined {
 /** For example `node-2 lost power`. */
 export function formatOutage({ kind, hosts: [host, peer], process, isOver }: Outage): string {
   switch (kind) {
+    case 'alarm':
+      return isOver ? "etcd's alarm NOSPACE was cleared" : 'etcd reached its quota and raised the alarm NOSPACE'
+    case 'restore':
+      return 'etcd was restored from a snapshot'
     case 'power':
       return isOver ? `${host} was powered on` : `${host} lost power`
     case 'partition':

@@ -30,6 +30,7 @@ import {
 } from './actions.ts'
 import { listActivities } from './activities.ts'
 import { CauseTracker } from './causes.ts'
+import { EtcdMarkerFinder } from './etcd-markers.ts'
 import { formatEventType, formatFaultOperation, formatMessageLabel, formatSkip, isBackgroundMessage } from './labels.ts'
 import { type ClusterWithProfile, ObjectRecorder } from './object-recorder.ts'
 import { toOutage } from './outages.ts'
@@ -117,6 +118,7 @@ export class TraceRecorder {
   /** The step of each delivery by its number, and of each fault by the ID of its operation. */
   private readonly stepsByDelivery = new Map<number, number>()
   private readonly backgroundSteps: boolean[] = []
+  private readonly etcdMarkers = new EtcdMarkerFinder()
   private pending = createChunkLists()
   private readonly assumptions = new Set<string>()
   private topology: unknown
@@ -259,6 +261,7 @@ export class TraceRecorder {
       if (this.hasPayloads) this.recordActivities(record, snapshots, step)
       this.recordRequest(record, step)
       if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
+      for (const marker of this.etcdMarkers.list(record, after?.context)) this.addMarker({ ...marker, step })
       for (const marker of listCommandMarkers(record)) this.addMarker({ ...marker, step })
     }
     if (record.crash !== undefined)
@@ -348,6 +351,7 @@ export class TraceRecorder {
     this.catchUp(operation)
     const step = this.addStep({ label: text })
     this.causes?.absences.addFault(operation, step)
+    if (operation.op === 'restoreDisks' && this.objects) this.objects.restoreStep = step
     if (operation.op === 'fault') this.lastAnnouncement = step
     const { faultId } = (operation.op === 'fault' && getAnnouncement(operation.event)) || {}
     const outage = toOutage(operation)
@@ -375,7 +379,7 @@ export class TraceRecorder {
     for (const { resource, object, redacted, ...revision } of writes) {
       this.addResource(resource)
       this.pending.revisions.push({ ...revision, step, ...(redacted && { json: this.redactor.stringify(redacted) }) })
-      if (resource.name !== 'events' || object === undefined || step === 0) continue
+      if (resource.name !== 'events' || object === undefined || step === 0 || revision.isRestored) continue
       const { type, involvedObject, reason, message } = object as Event
       const text = `${involvedObject?.kind} ${involvedObject?.name}: ${reason}: ${message}`
       this.addMarker({ step, kind: type === 'Warning' ? 'warning' : 'event', text, cause: revision.cause })
@@ -447,6 +451,7 @@ export class TraceRecorder {
   }
 
   private addMarker(marker: TimelineMarker): void {
+    if (marker.outage?.kind === 'alarm') this.causes?.absences.setEtcdAlarm(!marker.outage.isOver, marker.step)
     this.pending.markers.push({ ...marker, text: this.redactor.redactText(marker.text) })
   }
 }

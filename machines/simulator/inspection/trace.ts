@@ -76,6 +76,8 @@ export interface ObjectRevision {
   /** `resource/namespace/name`; the namespace of a cluster-scoped object is empty. */
   readonly key: string
   readonly revision: number
+  /** Whether a restore of etcd has produced this version or removal. */
+  readonly isRestored?: true
   /** The step at which etcd applied the write. */
   readonly step: number
   /** The step at which etcd received the write; -1 if that was before the trace. */

@@ -6,6 +6,7 @@ import type { TracedActor } from './trace.ts'
 
 /** Returns whether an operation ends an actor, if that is running. */
 export function endsActor(operation: ExternalOperation, { process, host }: TracedActor): boolean {
+  if (operation.op === 'restoreDisks') return operation.processes.includes(process)
   if (operation.op === 'crash' || operation.op === 'stop') return operation.process === process
   return (operation.op === 'powerOff' || operation.op === 'removeHost') && operation.host === host
 }

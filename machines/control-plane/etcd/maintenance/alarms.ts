@@ -2,8 +2,10 @@
  * Replicated alarms (etcd's `v3alarm` package and the appliers used while an alarm is active). A member that exceeds
  * its quota raises NOSPACE, which blocks growth until an administrator disarms it.
  */
+
 import type { EtcdErrorResponse, TxnOperation } from '#protocol/etcd'
 import type { AlarmRequest, EtcdAlarm } from '#protocol/etcd-admin'
+import { estimateEtcdValueBytes } from '#protocol/etcd-value-size'
 import type { RaftWriteRequest } from '#protocol/raft'
 import * as errors from '../errors.ts'
 
@@ -49,11 +51,11 @@ const STORE_REQUEST_TYPES: ReadonlySet<string> = new Set([
 const KEY_OVERHEAD = 256
 const LEASE_OVERHEAD = 64
 
-/** Returns the maximum number of bytes a request adds (`backendQuota.Cost`). Non-string values count as zero. */
+/** Returns the maximum number of bytes a request adds (`backendQuota.Cost`). */
 export function computeEtcdBackendQuotaCost(request: RaftWriteRequest | TxnOperation): number {
   switch (request.type) {
     case 'etcd.Put':
-      return KEY_OVERHEAD + request.key.length + getEtcdValueSize(request.value)
+      return KEY_OVERHEAD + request.key.length + estimateEtcdValueBytes(request.value)
     case 'etcd.Txn':
       return Math.max(sumCosts(request.success), sumCosts(request.failure))
     case 'etcd.LeaseGrant':
@@ -64,5 +66,3 @@ export function computeEtcdBackendQuotaCost(request: RaftWriteRequest | TxnOpera
 }
 const sumCosts = (operations: readonly TxnOperation[]): number =>
   operations.reduce((sum, operation) => sum + computeEtcdBackendQuotaCost(operation), 0)
-
-export const getEtcdValueSize = (value: unknown): number => (typeof value === 'string' ? value.length : 0)

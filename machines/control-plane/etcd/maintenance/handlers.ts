@@ -16,13 +16,14 @@ import {
   pushToStream,
   type RequestDelivery,
   respond,
+  writeDisk,
 } from '#runtime/contract'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import * as errors from '../errors.ts'
 import { toNumericMemberId } from '../membership/identity.ts'
 import { forEachKeyVersion, type KeyHistory } from '../mvcc/versions.ts'
 import { hashStoreAtRevision } from './hash.ts'
-import { defragmentBackend, measureEtcdBackendSize } from './size.ts'
+import { BACKEND_SIZE_DISK_KEY, defragmentBackend, measureEtcdBackendSize } from './size.ts'
 
 const VERSION = '3.5.33'
 
@@ -83,14 +84,14 @@ export function handleHashKvRequest(
 }
 
 /** Shrinks the database file to the size in use. Unlike in real etcd, clients are not blocked. */
-export const handleDefragmentRequest = (
+export function handleDefragmentRequest(
   context: EtcdMemberContext,
   _: unknown,
   delivery: EventDeliveryMetadata,
-): readonly [EtcdContextUpdate, readonly Effect[]] => [
-  { size: defragmentBackend(measureEtcdBackendSize(context.size, context.replica.store)) },
-  [respondWith(context, delivery, {})],
-]
+): readonly [EtcdContextUpdate, readonly Effect[]] {
+  const size = defragmentBackend(measureEtcdBackendSize(context.size, context.replica.store))
+  return [{ size }, [writeDisk(BACKEND_SIZE_DISK_KEY, size), respondWith(context, delivery, {})]]
+}
 
 const KEYS_PER_CHUNK = 1_000
 /** Streams the store in chunks. The last chunk carries the digest used to verify a restore. */

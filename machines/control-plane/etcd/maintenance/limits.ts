@@ -4,8 +4,7 @@
  */
 import type { EtcdErrorResponse, TxnOperation } from '#protocol/etcd'
 import * as errors from '../errors.ts'
-import { getEtcdValueSize } from './alarms.ts'
-import { computeBytesFieldSize } from './protobuf-size.ts'
+import { computeBytesFieldSize, getEtcdValueSize } from './protobuf-size.ts'
 
 const MAX_REQUEST_BYTES = 1_572_864
 /** Upstream's `grpcOverheadBytes`. */

@@ -1,6 +1,8 @@
 /** Computes the protobuf-encoded sizes that etcd's limits depend on. */
 import type { EtcdWatchEvent, EtcdWatchResponse, KeyValue } from '#protocol/etcd'
-import { getEtcdValueSize } from './alarms.ts'
+
+/** Only strings count, because the API server enforces the limits for its objects. */
+export const getEtcdValueSize = (value: unknown): number => (typeof value === 'string' ? value.length : 0)
 
 /** Returns the size of the tag, length prefix and data, or 0 for an empty field. */
 export const computeBytesFieldSize = (length: number): number => (length === 0 ? 0 : delimitedFieldSize(length))

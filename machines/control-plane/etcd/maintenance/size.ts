@@ -1,8 +1,8 @@
-/** Estimates the database size. Only strings count, so objects stored by the API server have size zero. */
+/** Estimates the database size. */
 import type { KeyValue } from '#protocol/etcd'
+import { estimateEtcdValueBytes } from '#protocol/etcd-value-size'
 import type { MvccKeyChange, MvccStore } from '../mvcc/store.ts'
 import { forEachKeyVersion } from '../mvcc/versions.ts'
-import { getEtcdValueSize } from './alarms.ts'
 
 /** The bytes in use and the size of the database file, which only defragmentation shrinks. */
 export interface EtcdBackendSize {
@@ -13,9 +13,15 @@ export interface EtcdBackendSize {
 const EMPTY_DATABASE_BYTES = 20_480
 export const EMPTY_BACKEND_SIZE: EtcdBackendSize = { inUse: EMPTY_DATABASE_BYTES, file: EMPTY_DATABASE_BYTES }
 
+/** The disk key of the size after the last compaction or defragmentation. A restart does not shrink the file. */
+export const BACKEND_SIZE_DISK_KEY = 'backend-size'
+
 /** The storage overhead of one key revision, in bytes. */
 const RECORD_OVERHEAD = 64
-const recordSize = ({ key, value }: KeyValue): number => RECORD_OVERHEAD + key.length + getEtcdValueSize(value)
+/** The file also has free and partly filled pages. Fitted to a recording of a real etcd. */
+const PAGE_OVERHEAD_FACTOR = 1.2
+const recordSize = ({ key, value }: KeyValue): number =>
+  Math.ceil((RECORD_OVERHEAD + key.length + estimateEtcdValueBytes(value)) * PAGE_OVERHEAD_FACTOR)
 
 export function growEtcdBackendSize(
   { inUse, file }: EtcdBackendSize,

@@ -29,6 +29,17 @@ export interface MvccStore {
   readonly compactRevision: number
   readonly keys: SortedMap<KeyHistory>
   readonly changes: RevisionLog<MvccRevisionChanges>
+  /** The last restore from a snapshot. Only observers read it: etcd's clients cannot tell. */
+  readonly restore: StoreRestore | undefined
+}
+
+export interface StoreRestore {
+  /** Grows with each restore. Only the revisions of one generation can be compared. */
+  readonly generation: number
+  /** The highest revision before the restore, which caches may have seen. */
+  readonly previousRevision: number
+  /** Whether the revision was bumped so far that every watch fails, and its client lists again. */
+  readonly invalidatesCaches: boolean
 }
 
 export const EMPTY_MVCC_STORE: MvccStore = {
@@ -36,6 +47,33 @@ export const EMPTY_MVCC_STORE: MvccStore = {
   compactRevision: -1,
   keys: SortedMap.of<KeyHistory>(),
   changes: RevisionLog.of<MvccRevisionChanges>(),
+  restore: undefined,
+}
+
+/** Returns 0 for a store that was never restored. */
+export const getStoreGeneration = (store: MvccStore | undefined): number => store?.restore?.generation ?? 0
+
+/** A restored store is newer than the one that it has replaced, even if its revision is lower. */
+export function isNewerStore(store: MvccStore, other: MvccStore | undefined): boolean {
+  const generations = getStoreGeneration(store) - getStoreGeneration(other)
+  return generations === 0 ? store.revision > (other?.revision ?? 0) : generations > 0
+}
+
+/** Lists the changes that lead from one store to a later one. Across a restore, these are their differences. */
+export function listStoreChanges(before: MvccStore, after: MvccStore): MvccKeyChange[] {
+  if (getStoreGeneration(before) === getStoreGeneration(after))
+    return after.changes.entries(before.revision + 1).flatMap(({ changes }) => changes)
+  return [...new Set([...before.keys.keys(), ...after.keys.keys()])].flatMap((key) => {
+    const prev = getCurrentVersion(before, key)
+    const kv = getCurrentVersion(after, key)
+    if (prev?.value === kv?.value && prev?.modRevision === kv?.modRevision) return []
+    return { prev, kv: kv ?? { key, value: undefined, createRevision: 0, modRevision: after.revision, version: 0 } }
+  })
+}
+
+function getCurrentVersion({ keys, revision }: MvccStore, key: string): KeyValue | undefined {
+  const history = keys.get(key)
+  return history && getKeyAtRevision(history, revision)
 }
 
 /** The key range [from, to). An undefined `to` means no upper bound. */
@@ -81,5 +119,11 @@ export function compactMvccStore(store: MvccStore, revision: number): Required<M
   })
   let { keys } = store
   for (const key of touched) keys = keys.update(key, (history) => history && compactKeyHistory(history, revision))
-  return { revision: store.revision, compactRevision: revision, keys, changes: store.changes.since(revision) }
+  return {
+    revision: store.revision,
+    compactRevision: revision,
+    keys,
+    changes: store.changes.since(revision),
+    restore: store.restore,
+  }
 }

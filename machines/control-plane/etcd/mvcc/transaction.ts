@@ -37,6 +37,7 @@ export function commitTransaction({ base, keys, changes }: WriteTransaction): Mv
     keys,
     // The array is retained, so it is copied to drop its spare capacity.
     changes: base.changes.with({ revision, changes: changes.slice() }),
+    restore: base.restore,
   } satisfies Required<MvccStore>
 }
 

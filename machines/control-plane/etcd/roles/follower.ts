@@ -3,7 +3,7 @@
 import type { MsgApp, MsgHeartbeat, MsgSnap } from '#protocol/raft'
 import type { EventDeliveryMetadata } from '#runtime/contract'
 import type { EtcdReplicatedState } from '../apply.ts'
-import { deriveRaftConfig, type EtcdContextUpdate, type EtcdMemberContext } from '../context.ts'
+import { deriveRaftConfig, type EtcdContextUpdate, type EtcdMemberContext, measureTrackedSize } from '../context.ts'
 import {
   appendLogEntries,
   createRaftLog,
@@ -121,6 +121,7 @@ export function installSnapshot(
     writing: context.writing && { ...context.writing, last: snapshot.index },
     applied: snapshot.index,
     replica: snapshot.state as EtcdReplicatedState,
+    size: measureTrackedSize(context.input, context.size, snapshot.state as EtcdReplicatedState),
     ...deriveRaftConfig(snapshot.state as EtcdReplicatedState, context.id),
     snapshot,
     ...acknowledge(context, from, snapshot.index),

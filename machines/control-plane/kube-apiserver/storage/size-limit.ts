@@ -1,8 +1,9 @@
-/** etcd's request size limit for API objects. The simulated etcd stores them by reference and cannot measure them. */
+/** etcd's request size limit for API objects. The simulated etcd stores them by reference and only estimates sizes. */
 
 import type { ResourceInfo, Schema } from '#api/schema/schema'
 import { getOwnProperty } from '#base/collections/own-property'
 import { getBase64DecodedLength } from '#base/encoding/base64'
+import { estimateEtcdValueBytes } from '#protocol/etcd-value-size'
 import type { ApiObject } from '#protocol/objects'
 import {
   type PersistObjectOutcome,
@@ -33,7 +34,8 @@ export function enforceEtcdObjectSizeLimit(
   write: PersistObjectOutcome,
   key: () => string,
 ): PersistObjectOutcome | WriteRejection {
-  if (request.options?.dryRun === true || countChars(write.value) * MAX_BYTES_PER_CHAR < MAX_REQUEST_BYTES) return write
+  if (request.options?.dryRun === true || estimateEtcdValueBytes(write.value) * MAX_BYTES_PER_CHAR < MAX_REQUEST_BYTES)
+    return write
   const size = encodedSize(resourceInfo, write.value) + 2 * key().length + TXN_OVERHEAD_BYTES
   if (size <= MAX_REQUEST_BYTES) return write
   const { managedFields, ...metadata } = write.value.metadata
@@ -46,16 +48,6 @@ export function enforceEtcdObjectSizeLimit(
   if (size <= MAX_SEND_BYTES) return rejectWrite(newInternalError('etcdserver: request is too large'))
   const problem = `trying to send message larger than max (${size} vs. ${MAX_SEND_BYTES})`
   return rejectWrite(newInternalError(`rpc error: code = ResourceExhausted desc = ${problem}`))
-}
-
-/** A rough size that is cheap enough for every write. */
-function countChars(value: unknown): number {
-  if (typeof value === 'string') return value.length + 1
-  let count = 5
-  if (Array.isArray(value)) for (const item of value) count += countChars(item)
-  else if (typeof value === 'object')
-    for (const key in value) count += key.length + 1 + countChars(value[key as keyof object])
-  return count
 }
 
 const utf8Length = (text: string): number => new TextEncoder().encode(text).length

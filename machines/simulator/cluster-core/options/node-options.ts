@@ -58,7 +58,7 @@ export const labelsSchema = mapOf(labelValueSchema, labelKeySchema)
 
 const notQuantity = expecting('a quantity such as 8, 500m or 32Gi')
 /** YAML reads `cpu: 8` as a number. */
-const quantitySchema = v.pipe(
+export const quantitySchema = v.pipe(
   v.union([v.string(), v.number()], notQuantity),
   v.transform((amount) => String(amount)),
   v.check((amount) => parseQuantity(amount) !== undefined && !amount.startsWith('-'), notQuantity),

@@ -5,6 +5,7 @@
 
 import * as v from 'valibot'
 import type { AnyStateMachine } from 'xstate'
+import { parseQuantityValue } from '#api/meta/quantity'
 import { DEFAULT_KUBERNETES_VERSION } from '#api/versions/releases'
 import { parseCidr } from '#base/net/ipv4'
 import {
@@ -38,7 +39,7 @@ import { DEFAULT_SEED } from '#runtime/random'
 import type { ExternalSystem } from '../external-systems/types.ts'
 import type { Manifest } from '../queries/resource-types.ts'
 import { apiObjectSchema, customResourceSchema } from './api-options.ts'
-import { capacitySchema, labelsSchema, type NodePool, nodePoolSchema } from './node-options.ts'
+import { capacitySchema, labelsSchema, type NodePool, nodePoolSchema, quantitySchema } from './node-options.ts'
 import { featureGatesSchema, kubernetesVersionSchema } from './version-options.ts'
 
 const LAST_RFC_3339_TIME_MS = 253_402_300_799_000
@@ -93,6 +94,10 @@ const rateLimitOr = <const T extends string = never>(...words: T[]) =>
 
 const etcdUrlSchema = stringOf('a client URL such as http://127.0.0.1:2379', (url) =>
   /^http:\/\/[^/?#@\s]+\/?$/.test(url),
+)
+const etcdQuotaSchema = v.pipe(
+  quantitySchema,
+  v.check((quota) => parseQuantityValue(quota) >= 2 ** 20, expecting('at least 1Mi, so that the cluster can start')),
 )
 const etcdSchema = v.union(
   [oneOf<number>([1, 3, 5]), v.pipe(listOf(etcdUrlSchema), v.minLength(1, expecting('at least one client URL')))],
@@ -188,6 +193,11 @@ export const clusterOptionsSchema = closedObject({
    * forward its etcd requests and responses.
    */
   etcd: v.optional(etcdSchema, 1),
+  /**
+   * The size of its database at which a simulated etcd member raises the alarm NOSPACE, after which etcd refuses writes
+   * (`--quota-backend-bytes`). A quantity of at least `'1Mi'`. Default `'2Gi'`.
+   */
+  etcdQuota: v.optional(etcdQuotaSchema, '2Gi'),
   /**
    * Determines every random choice: the same seed and operations give the same run. All seeds share one boot, and so
    * start with the same leaders, unless `ready` is false. Default 42.

@@ -2,7 +2,7 @@
 
 import type { ResourceInfo } from '#api/schema/schema'
 import type { EtcdMemberContext, EtcdMemberProtocol } from '#control-plane/etcd/context'
-import type { MvccStore } from '#control-plane/etcd/mvcc/store'
+import { isNewerStore, type MvccStore } from '#control-plane/etcd/mvcc/store'
 import { forEachKeyVersion, getKeyAtRevision, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { getLogTerm } from '#control-plane/etcd/raft/log'
 import type { ServedApi } from '#control-plane/kube-apiserver/served-resources'
@@ -17,7 +17,7 @@ import type { ActorAddress } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { readContext, readFinalContext } from './actor-context.ts'
 
-/** Returns the store with the highest revision among the running etcd members, if any. */
+/** Returns the newest store among the running etcd members, if any. */
 export function findLatestEtcdStore(
   system: ActorSystem,
   members: readonly ActorAddress<EtcdMemberProtocol>[],
@@ -25,8 +25,7 @@ export function findLatestEtcdStore(
   let newest: MvccStore | undefined
   for (const member of members) {
     const context = readContext(system, member)
-    if (context !== undefined && context.replica.store.revision > (newest?.revision ?? 0))
-      newest = context.replica.store
+    if (context !== undefined && isNewerStore(context.replica.store, newest)) newest = context.replica.store
   }
   return newest
 }
@@ -39,14 +38,14 @@ export function findCommittedEtcdStore(
   let newest = findLatestEtcdStore(system, members)
   for (const member of members) {
     const store = readFinalContext(system, member)?.replica.store
-    if (store === undefined || store.revision <= (newest?.revision ?? 0)) continue
+    if (store === undefined || !isNewerStore(store, newest)) continue
     if (!hasCaughtUp(readContext(system, member))) newest = store
   }
   return newest
 }
 
 /** A member that has caught up and has fewer revisions than before has lost its data. */
-const hasCaughtUp = (member: EtcdMemberContext | undefined): boolean =>
+export const hasCaughtUp = (member: EtcdMemberContext | undefined): boolean =>
   member !== undefined && member.lead !== '' && getLogTerm(member.log, member.applied) === member.term
 
 /**

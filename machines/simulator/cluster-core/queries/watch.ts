@@ -1,6 +1,6 @@
 /** Watches that read etcd's history directly, so that subscribing does not change the run. */
 import type { ResourceInfo } from '#api/schema/schema'
-import type { MvccStore } from '#control-plane/etcd/mvcc/store'
+import { listStoreChanges, type MvccStore } from '#control-plane/etcd/mvcc/store'
 import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
@@ -12,22 +12,22 @@ export interface WatchEvent<T = ApiObject> {
   readonly object: T
 }
 
-/** Lists the changes to a resource after a revision. */
+/** Lists the changes to a resource between two stores. */
 export function listWatchEvents(
-  store: MvccStore,
-  afterRevision: number,
+  before: MvccStore,
+  after: MvccStore,
   resource: ResourceInfo,
   namespace?: string,
 ): WatchEvent[] {
   const prefix = toEtcdKey(resource, resource.namespaced && namespace !== undefined ? `${namespace}/` : '')
   const events: WatchEvent[] = []
-  store.changes.range(afterRevision + 1, ({ revision, changes }) => {
-    for (const { kv, prev } of changes) {
-      if (!kv.key.startsWith(prefix)) continue
-      const type = isLiveKeyVersion(kv) ? (prev === undefined ? 'ADDED' : 'MODIFIED') : 'DELETED'
-      events.push({ type, object: withResourceVersion((type === 'DELETED' ? prev : kv)?.value as ApiObject, revision) })
-    }
-    return true
-  })
+  for (const { kv, prev } of listStoreChanges(before, after)) {
+    if (!kv.key.startsWith(prefix)) continue
+    const type = isLiveKeyVersion(kv) ? (prev === undefined ? 'ADDED' : 'MODIFIED') : 'DELETED'
+    events.push({
+      type,
+      object: withResourceVersion((type === 'DELETED' ? prev : kv)?.value as ApiObject, kv.modRevision),
+    })
+  }
   return events
 }

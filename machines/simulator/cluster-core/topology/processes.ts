@@ -2,6 +2,7 @@
 
 import { createIngressControllerImage } from '#addons/ingress/manifests'
 import { createMetricsApiResources } from '#addons/metrics-server/kinds'
+import { parseQuantityValue } from '#api/meta/quantity'
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import { resolveFeatures } from '#api/versions/features'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
@@ -32,6 +33,7 @@ export const createProcessInputFactories = (options: ClusterOptions): ProcessInp
   etcd: (host, members) => ({
     name: host,
     members,
+    quotaBackendBytes: parseQuantityValue(options.etcdQuota),
   }),
   apiserver: (host, members) => createApiserverInput(host, members, options),
   scheduler: (host) => {

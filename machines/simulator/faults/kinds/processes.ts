@@ -41,7 +41,7 @@ const checkUnit = ({ process }: ProcessFault, cluster: ClusterHosts): void =>
   requireName('process', process, listAllUnitProcesses(cluster))
 
 const getUnitAddress = (process: Address) => unitActor.at(getAddressHost(process), getRole(process))
-const sendToUnit =
+export const sendToUnit =
   (process: Address, type: 'unit.stop' | 'unit.start') =>
   ({ system }: ClusterHosts): void =>
     system.send(getUnitAddress(process), { type })

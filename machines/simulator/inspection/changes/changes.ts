@@ -109,6 +109,8 @@ class ChangeListBuilder {
       -1
     const reason = change.reason ?? this.trace.steps[this.timers[decisionStep] ?? -1]?.reason
     this.changes.push({ ...change, id, cause, ...(reason !== undefined && { reason }) })
+    // What follows a restore is caused by the restore, not by the last of the objects that it has changed.
+    if (revision?.isRestored) return
     if (revision !== undefined) this.writes.set(revision.cause, id)
     else if (topic !== 'rejection') {
       this.origins[step] = id
@@ -300,7 +302,37 @@ function toInterception(trace: ClusterTrace, change: UnlinkedChange, interceptio
   return { ...change, ...location, ...details, ...(revisions && { watchedRevisions: revisions }) }
 }
 
+function toRestoredWrite(
+  trace: ClusterTrace,
+  revision: ObjectRevision,
+  previous: ObjectRevision | undefined,
+): UnlinkedChange {
+  const { key, step, cause } = revision
+  const objectName = formatObjectKey(trace, key)
+  const { topic, label } = describeRestoredWrite(previous?.json !== undefined, revision.json !== undefined)
+  const object = parseRevision(revision)
+  return {
+    ...locate(trace, step, cause),
+    component: 'etcd',
+    kind: 'write',
+    topic,
+    key,
+    revision,
+    objectName,
+    label,
+    sentence: `the restore ${label} ${objectName}`,
+    ownerUid: object && getControllerOf(object)?.uid,
+    isBackground: BACKGROUND_RESOURCES.has(key.split('/')[0] ?? ''),
+  }
+}
+
+function describeRestoredWrite(existedBefore: boolean, exists: boolean): Pick<Change, 'topic' | 'label'> {
+  if (!exists) return { topic: 'delete', label: 'removed' }
+  return existedBefore ? { topic: 'spec', label: 'reverted' } : { topic: 'create', label: 'brought back' }
+}
+
 function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: ObjectRevision | undefined): UnlinkedChange {
+  if (revision.isRestored) return toRestoredWrite(trace, revision, previous)
   const { key } = revision
   const location = locate(trace, revision.step, findDecisionStep(trace, revision.cause))
   const objectName = formatObjectKey(trace, key)

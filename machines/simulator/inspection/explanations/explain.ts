@@ -1,4 +1,5 @@
 /** Answers why something happened to an object, or why it is not happening. */
+
 import { describeUndeclaredPorts, diagnosePod } from '#cluster-core/diagnosis/workloads'
 import type { Pod, Service } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/options/duration'
@@ -7,6 +8,7 @@ import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
 import { type ClusterTrace, findLastAtMost } from '../trace.ts'
 import { diagnoseWithHistory } from './blockers.ts'
 import { findCauseBeforeDelay } from './delays.ts'
+import { addEtcdCauses, blameEtcdAlarm, blameStaleCaches, findRestoredVersion } from './etcd.ts'
 import { resolveObjectKey } from './object-reference.ts'
 import { listOverloads } from './pods.ts'
 import { type Diagnosis, isWatchEvent, TraceSnapshot } from './trace-snapshot.ts'
@@ -27,7 +29,8 @@ export function explainObject(trace: ClusterTrace, reference: string, step = Inf
   if (actor >= 0) return render(snapshot, '', diagnoseActor(snapshot, actor))
   const key = resolveObjectKey(trace, reference)
   const object = snapshot.read(key)
-  return render(snapshot, key, (object && diagnoseWithHistory(snapshot, object)) ?? describeHistory(snapshot, key))
+  const diagnosis = (object && diagnoseWithHistory(snapshot, object)) ?? describeHistory(snapshot, key)
+  return render(snapshot, key, addEtcdCauses(snapshot, key, diagnosis))
 }
 
 /**
@@ -46,9 +49,19 @@ export function explainBlockers(trace: ClusterTrace, keys: readonly string[]): E
   for (const key of keys) {
     const object = snapshot.read(key)
     const diagnosis = object === undefined ? describeHistory(snapshot, key) : diagnoseWithHistory(snapshot, object)
-    if (diagnosis !== undefined && !diagnosis.isIntended) return render(snapshot, key, diagnosis)
+    if (diagnosis !== undefined && !diagnosis.isIntended)
+      return render(snapshot, key, addEtcdCauses(snapshot, key, diagnosis))
   }
   return undefined
+}
+
+/** Explains an alarm of etcd at the end of the trace, or else what a restore has done to one of the objects. */
+export function explainEtcdProblem(trace: ClusterTrace, keys: readonly string[]): Explanation | undefined {
+  const snapshot = new TraceSnapshot(trace, Infinity)
+  const alarm = blameEtcdAlarm(snapshot)
+  if (alarm !== undefined) return render(snapshot, '', { question: 'Why does the cluster refuse writes?', ...alarm })
+  const affected = keys.find((key) => findRestoredVersion(snapshot, key) ?? blameStaleCaches(snapshot, [key]))
+  return affected === undefined ? undefined : explainObject(trace, affected)
 }
 
 /** Like `explainBlockers`, but if all have recovered, explains the latest time that one of them lost readiness. */

@@ -3,7 +3,7 @@ import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { listChanges } from '../changes/changes.ts'
 import type { Explanation } from '../changes/types.ts'
 import type { ClusterTrace, FailedCheck } from '../trace.ts'
-import { explainBlockers, explainChange, explainObject, explainProblem } from './explain.ts'
+import { explainBlockers, explainChange, explainEtcdProblem, explainObject, explainProblem } from './explain.ts'
 import { findKeyOfObjectId } from './object-reference.ts'
 
 /** Returns whether a trace could explain the failure. The other kinds are about the test or about a component. */
@@ -18,11 +18,14 @@ export function explainFailedCheck(trace: ClusterTrace, check: FailedCheck): Exp
   const { kind, object, reads } = check
   if (reads !== undefined) {
     const keys = reads.objects.flatMap((id) => findKeyOfObjectId(trace, id) ?? [])
-    return (reads.write?.madeFalse ? undefined : explainBlockers(trace, keys)) ?? explainWrite(trace, reads, kind)
+    if (reads.write?.madeFalse) return explainWrite(trace, reads, kind) ?? explainEtcdProblem(trace, keys)
+    return explainBlockers(trace, keys) ?? explainEtcdProblem(trace, keys) ?? explainWrite(trace, reads, kind)
   }
   const key = kind === 'command' ? findCommandTarget(trace) : findKeyOfObjectId(trace, object ?? '')
-  if (key === undefined) return undefined
-  return explainProblem(trace, [key]) ?? (kind === 'command' ? undefined : explainObject(trace, key))
+  if (key === undefined) return explainEtcdProblem(trace, [])
+  return (
+    explainProblem(trace, [key]) ?? (kind === 'command' ? explainEtcdProblem(trace, [key]) : explainObject(trace, key))
+  )
 }
 
 function explainWrite(

@@ -286,8 +286,9 @@ export class TraceSnapshot implements DiagnosisReader {
     const programs = [program, 'kube-apiserver']
     const active = this.findOutages(programs, host).filter(isLocal)
     const recent = this.listOutageChanges(programs, host).map(({ change }) => change)
+    const alarms = this.changes.filter(({ outage }) => outage?.kind === 'alarm')
     // After an outage has ended, the leader may still have to restart and to wait for its Lease.
-    const changes = [active, this.findQuorumLoss(host, isUnanswered), recent.filter(isLocal)]
+    const changes = [active, alarms, this.findQuorumLoss(host, isUnanswered), recent.filter(isLocal)]
       .map((candidates) => candidates.filter(isUnanswered))
       .find(({ length }) => length > 0)
     return changes && { changes, notes: [] }

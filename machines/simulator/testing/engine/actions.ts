@@ -41,6 +41,7 @@ function classifyOperation(operation: ExternalOperation, system: ActorSystem): A
   switch (operation.op) {
     case 'bindExternal':
     case 'skip':
+    case 'saveDisk':
     case 'closeChannel':
       return undefined
     case 'stop':
@@ -50,6 +51,7 @@ function classifyOperation(operation: ExternalOperation, system: ActorSystem): A
     case 'send':
       return /^(?:traffic|kubectl)\./.test(operation.event.type) ? undefined : 'other'
     case 'call':
+      if (operation.event.type.startsWith('etcd.')) return 'other'
       return isReadRequest(operation.event as ApiRequest) ? undefined : 'command'
     case 'spawn': {
       if (!operation.address.startsWith('kubectl/')) return operation.machine === 'traffic' ? undefined : 'other'

@@ -1,6 +1,6 @@
 /** The checks that every run makes besides its conditions. To add a rule for all tests, add a monitor to the list. */
 import { listEtcdMembers } from '#cluster-core/topology/topology'
-import { createClusterHistoryRecorder, judgeEtcdHistory } from '../etcd/consistency.ts'
+import { judgeEtcdHistory, recordEtcdHistories } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
 import { RunEndedError } from './errors.ts'
 import type { CoverageCheck } from './names.ts'
@@ -72,12 +72,13 @@ function monitorApiWarnings({ cluster, options, diagnostics }: RunContext): Moni
 function monitorEtcdHistory(run: RunContext): Monitor | undefined {
   const { cluster, options, diagnostics } = run
   if (!options.etcdLinearizable) return undefined
-  const history = createClusterHistoryRecorder(cluster)
-  run.onFinish(cluster.system.observers.trace.subscribe(history.sink))
+  const { histories, stop } = recordEtcdHistories(cluster)
+  run.onFinish(stop)
   return {
     finish() {
       diagnostics.countCheck('etcdLinearizable')
-      for (const [outcome, diagnostic] of judgeEtcdHistory(cluster, history)) diagnostics.report(outcome, diagnostic)
+      for (const history of histories)
+        for (const [outcome, diagnostic] of judgeEtcdHistory(cluster, history)) diagnostics.report(outcome, diagnostic)
     },
   }
 }

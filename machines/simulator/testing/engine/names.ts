@@ -1,4 +1,5 @@
 /** Detects misspelled names in a test. A condition about an object that never existed often passes by accident. */
+
 import { formatObjectId } from '#api/assumptions/assumption'
 import { parseImageName } from '#api/meta/image-name'
 import type { ResourceInfo } from '#api/schema/schema'
@@ -7,6 +8,7 @@ import type { Cluster } from '#cluster/cluster'
 import type { QueryListener } from '#cluster/tracked-queries'
 import { findRemovedObject } from '#cluster-core/queries/objects'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
+import { getStoreGeneration } from '#control-plane/etcd/mvcc/store'
 import { forEachKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { describeFault, type Fault, getFaultBehaviour, getTrigger } from '#faults/kinds'
@@ -76,7 +78,9 @@ export class NameTracker implements QueryListener<Cluster> {
     let { store } = cluster.reader
     const stopObserving = cluster.addObserver(() => {
       const current = cluster.reader.store
-      if (store !== undefined && current?.compactRevision !== store.compactRevision) this.earlierStores.push(store)
+      const hasLostHistory =
+        current?.compactRevision !== store?.compactRevision || getStoreGeneration(current) !== getStoreGeneration(store)
+      if (store !== undefined && hasLostHistory) this.earlierStores.push(store)
       store = current
     })
     cluster.queries.listener = this

@@ -3,10 +3,12 @@
 import type { Cluster } from '#cluster/cluster'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
+import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import { type EtcdPerKeyOperation, splitEtcdHistoryByKey } from '#control-plane/etcd/history/key-operations'
 import { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import { createKeyRegisterModel } from '#control-plane/etcd/history/register'
 import { findEtcdWatchViolations } from '#control-plane/etcd/history/watch-violations'
+import { getStoreGeneration, type MvccStore } from '#control-plane/etcd/mvcc/store'
 import { getLatestKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { getLogEntries } from '#control-plane/etcd/raft/log'
 import type { EtcdRequest, KeyRange, KeyValue } from '#protocol/etcd'
@@ -21,9 +23,24 @@ export interface EtcdHistoryResult {
   readonly unchecked: readonly string[]
 }
 
+/** Records the requests to a cluster's etcd. A restore discards writes on purpose, so it begins a new history. */
+export function recordEtcdHistories(cluster: Cluster) {
+  let current = createHistoryRecorder(cluster, cluster.reader.store)
+  const histories = [current]
+  const stop = cluster.system.observers.trace.subscribe((record, snapshots) => {
+    if (record.machine !== 'etcd') return
+    const store = (snapshots.after?.context as EtcdMemberContext | undefined)?.replica.store
+    if (getStoreGeneration(store) > getStoreGeneration(current.initialStore)) {
+      current = createHistoryRecorder(cluster, store)
+      histories.push(current)
+    }
+    current.sink(record, snapshots)
+  })
+  return { histories, stop }
+}
+
 /** Starts an etcd history from the keys and the in-flight writes of a cluster that is already running. */
-export function createClusterHistoryRecorder(cluster: Cluster): EtcdHistoryRecorder {
-  const { store } = cluster.reader
+function createHistoryRecorder(cluster: Cluster, store: MvccStore | undefined): EtcdHistoryRecorder {
   const leasedKeys = (store?.keys.values() ?? []).map(getLatestKeyVersion).filter(({ lease }) => lease)
   const expirations = leasedKeys.map(({ key }): EtcdRequest => ({ type: 'etcd.DeleteRange', key }))
   const writes = new Set(listPendingProposals(cluster).map(({ request }) => request as EtcdRequest))

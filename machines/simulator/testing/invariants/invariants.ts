@@ -16,6 +16,7 @@ import {
 import { findLatestEtcdStore } from '#cluster-core/queries/objects'
 import { type EtcdMemberContext, isRaftLeader } from '#control-plane/etcd/context'
 import { checkLeaderAppendOnly, findRaftViolations } from '#control-plane/etcd/invariants'
+import { getStoreGeneration, type MvccStore, type StoreRestore } from '#control-plane/etcd/mvcc/store'
 import { getLogTerm } from '#control-plane/etcd/raft/log'
 import { evictionInvariants } from '#control-plane/kube-apiserver/invariants'
 import {
@@ -57,7 +58,8 @@ export class InvariantMonitor {
   private readonly system: ActorSystem
   private readonly profile: ApiProfile
   private readonly members: readonly string[]
-  private readonly history: EtcdCommitHistory
+  private history: EtcdCommitHistory
+  private restore: StoreRestore | undefined
   private readonly objects: ObjectInvariants
   private readonly invariantsByMachine = new Map<string, Invariant<never>[]>()
   private readonly leaderships = new Map<string, LeadershipTimes>()
@@ -77,7 +79,9 @@ export class InvariantMonitor {
     this.system = system
     this.profile = profile
     this.members = members
-    this.history = new EtcdCommitHistory(profile, findLatestEtcdStore(system, members)?.revision ?? 0)
+    const store = findLatestEtcdStore(system, members)
+    this.history = new EtcdCommitHistory(profile, store?.revision ?? 0)
+    this.restore = store?.restore
     this.objects = new ObjectInvariants(system, members)
     system.observers.operations.subscribe((operation) => {
       if (operation.op === 'resume') this.recordResume(operation.process)
@@ -135,8 +139,18 @@ export class InvariantMonitor {
     if (detail !== undefined) this.violation ??= { description, actor: self, detail, at }
   }
 
+  /** A restore discards writes on purpose, so the history begins again with the first member that starts from it. */
+  private followRestore(store: MvccStore): void {
+    if (getStoreGeneration(store) <= (this.restore?.generation ?? 0)) return
+    this.restore = store.restore
+    this.history = new EtcdCommitHistory(this.profile, store.revision)
+    this.electionRevisions.clear()
+    this.objects.recordRestore()
+  }
+
   private checkEtcdMember(step: ActorTransitionToCheck<EtcdMemberContext>): void {
     const { before, after } = step
+    this.followRestore(after.replica.store)
     if (before?.replica.store !== after.replica.store)
       this.recordViolation(
         DURABILITY_INVARIANT,
@@ -186,6 +200,8 @@ export class InvariantMonitor {
       const { code, object } = effect.event as ApiResponse
       const revision = Number(object?.metadata?.resourceVersion)
       if (code >= 300 || object === undefined || !(revision > this.history.startRevision)) continue
+      // The response may have been under way during a restore, or come from a cache that has missed it.
+      if (revision <= (this.restore?.previousRevision ?? 0)) continue
       const { name } = object.metadata
       if (isDryRun(step.after) || this.history.hasWrite(revision, name)) continue
       this.recordViolation(
@@ -205,6 +221,8 @@ export class InvariantMonitor {
         findRelistViolation(step),
       )
     if (event.type !== 'watch.events' || before === undefined) return
+    // Watches do miss events after such a restore, in a real cluster too.
+    if (this.restore?.invalidatesCaches === false) return
     const { changes, resourceVersion } = event as WatchEvents
     const from = Math.max(Number(before.cache.resourceVersion), this.history.startRevision)
     const committed = this.history.listChanges(after.resource, this.getSelection(step), from, Number(resourceVersion))

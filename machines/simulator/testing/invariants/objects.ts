@@ -78,6 +78,11 @@ export class ObjectInvariants {
     return this.checkServiceIp(before) ?? this.checkGarbageCollection(before)
   }
 
+  /** Like a forced deletion, a restore of etcd can remove a pod whose containers still run. */
+  recordRestore(): void {
+    for (const uid of this.statefulPodUids) this.forceDeletedUids.add(uid)
+  }
+
   private recordCheckedOwners({ after, effects }: ActorTransitionToCheck<GcAttemptContext>): void {
     if (effects.some((effect) => effect.do === 'call' && (effect.event as ApiRequest).verb === 'delete'))
       this.checkedOwners.set(after.item.uid, after.latest?.metadata.ownerReferences?.map(({ uid }) => uid) ?? [])

@@ -286,7 +286,7 @@ export default () => {
     })
 
     test('raises NOSPACE when over quota and blocks writes until it is disarmed', () => {
-      const text = 'x'.repeat(40_000)
+      const text = 'x'.repeat(30_000)
       const alarm = (action: string, memberId = toNumericMemberId(MEMBER_1)): EventObject =>
         event('etcd.Alarm', { action, memberId, alarm: 'nospace' })
       const full = startSingleLeader({ quotaBackendBytes: 65_536 }).on(putRequest('a', text), client).on(synced)

@@ -1,0 +1,81 @@
+/** Reads the state of etcd's members, without sending them a request. */
+
+import { parseQuantityValue } from '#api/meta/quantity'
+import { type EtcdMemberContext, isRaftLeader } from '#control-plane/etcd/context'
+import type { MvccStore } from '#control-plane/etcd/mvcc/store'
+import type { ActorSystem } from '#runtime/actor-system'
+import type { ClusterOptions } from '../options/options.ts'
+import { listEtcdMembers } from '../topology/topology.ts'
+import { readContext, readFinalContext } from './actor-context.ts'
+import { findLatestEtcdStore } from './objects.ts'
+
+/** One row of `etcdctl endpoint status`. A member that is down has the values that it last had. */
+export interface EtcdMemberStatus {
+  /** The member's address, such as `etcd/cp-1`. */
+  readonly member: string
+  /** A candidate in an election counts as a follower. */
+  readonly role: 'leader' | 'follower' | 'down'
+  readonly revision: number
+  /** The estimated size of the database file, which the quota limits and only defragmentation shrinks. */
+  readonly sizeBytes: number
+  /** The part of the file that holds revisions which have not been compacted. */
+  readonly sizeInUseBytes: number
+  /** The active alarms, such as `NOSPACE`. An alarm of one member applies to all. */
+  readonly alarms: readonly string[]
+}
+
+/** Snapshots are kept as the disks of addresses with this prefix, so that forks and replays have them. */
+export const ETCD_SNAPSHOT_PREFIX = 'etcd/snapshot-'
+
+export const FULL_ETCD_MESSAGE =
+  'etcd has the alarm NOSPACE and refuses writes: compact it, defragment it and disarm the alarm'
+export const STALE_CACHES_MESSAGE =
+  'etcd was restored without a sufficient revision bump, so caches have missed the restore and the writes after it'
+
+/** Far more than the heartbeats of the largest cluster write between two compactions. */
+const AMPLE_SPACE_BYTES = 2 ** 30
+
+export function readEtcdStatus(system: ActorSystem, options: ClusterOptions): EtcdMemberStatus[] {
+  return listEtcdMembers(options).map((member) => {
+    const running = readContext(system, member)
+    const context = running ?? readFinalContext(system, member)
+    return {
+      member,
+      role: getRole(running),
+      revision: context?.replica.store.revision ?? 0,
+      sizeBytes: context?.size.file ?? 0,
+      sizeInUseBytes: context?.size.inUse ?? 0,
+      alarms: [...new Set(context?.replica.alarms.map(({ alarm }) => alarm.toUpperCase()))],
+    }
+  })
+}
+
+function getRole(context: EtcdMemberContext | undefined): EtcdMemberStatus['role'] {
+  if (context === undefined) return 'down'
+  return isRaftLeader(context) ? 'leader' : 'follower'
+}
+
+/** Describes what keeps etcd from accepting writes, or watches from delivering them. */
+export function describeEtcdProblems(system: ActorSystem, options: ClusterOptions): string[] {
+  const isFull = readEtcdStatus(system, options).some(
+    ({ role, alarms }) => role !== 'down' && alarms.includes('NOSPACE'),
+  )
+  if (isFull) return [FULL_ETCD_MESSAGE]
+  const store = findLatestEtcdStore(system, listEtcdMembers(options))
+  return isBehindCaches(store) ? [STALE_CACHES_MESSAGE] : []
+}
+
+/** Whether a restore has set the revision back, and it has not caught up. Until then, watches report nothing. */
+export const isBehindCaches = (store: MvccStore | undefined): boolean =>
+  store?.restore !== undefined && store.revision < store.restore.previousRevision
+
+/**
+ * Whether the number of heartbeats matters. They fill a database that is near its quota. After a snapshot, they decide
+ * how far a restore sets the revision back, and when it catches up.
+ */
+export function doesEtcdCountHeartbeats(system: ActorSystem, options: ClusterOptions): boolean {
+  const ampleBelowBytes = parseQuantityValue(options.etcdQuota) - AMPLE_SPACE_BYTES
+  if (readEtcdStatus(system, options).some(({ sizeBytes }) => sizeBytes > ampleBelowBytes)) return true
+  for (const address of system.internals.disks.keys()) if (address.startsWith(ETCD_SNAPSHOT_PREFIX)) return true
+  return false
+}

@@ -1,0 +1,218 @@
+import { type Cluster, createCluster, formatExplanation } from 'kube-orrery'
+import { describe, expect, test } from 'vitest'
+import { listEtcdMembers } from '#cluster-core/topology/topology'
+import { replayRecording } from '#runtime/record'
+import { checkEtcdHistory, recordEtcdHistories } from '#testing/etcd/consistency'
+import { InvariantMonitor } from '#testing/invariants/invariants'
+
+const BUMP = 1_000_000_000
+const configMap = (name: string, text = '') => [
+  { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { text } },
+]
+const why = (cluster: Cluster, target: string) => formatExplanation(cluster.why(target))
+const listSizes = (cluster: Cluster) => cluster.etcd.status().map(({ sizeBytes }) => sizeBytes)
+const listAlarms = (cluster: Cluster) => cluster.etcd.status().flatMap(({ alarms }) => alarms)
+const readState = (cluster: Cluster) => [
+  cluster.now,
+  cluster.system.counts.steps,
+  cluster.etcd.status(),
+  cluster.get('pods'),
+]
+
+function deploy(cluster: Cluster, name = 'web'): void {
+  cluster.kubectl(`create deployment ${name} --image=nginx`)
+  cluster.runUntil(() => cluster.deployment(name).rolledOut)
+}
+
+function fill(cluster: Cluster): void {
+  expect(() => {
+    for (let i = 0; i < 50; i++)
+      cluster.kubectl.apply(configMap('large', String(i).padEnd(400_000)), { serverSide: true })
+  }).toThrow('database space exceeded')
+  cluster.run('1s')
+}
+
+function repair({ etcd }: Cluster): void {
+  etcd.compact()
+  etcd.defragment()
+  etcd.disarm()
+}
+
+function monitorInvariants({ system, profile, options }: Cluster): InvariantMonitor {
+  const monitor = new InvariantMonitor(system, profile, listEtcdMembers(options))
+  system.observers.trace.subscribe(monitor.sink)
+  return monitor
+}
+
+describe.each([1, 3])('with %i members', (controlPlanes) => {
+  const options = { nodes: 1, controlPlanes, etcdQuota: '4Mi' }
+
+  test('only defragmentation shrinks the file, and neither a restart nor a restore clears the alarm', () => {
+    const cluster = createCluster(options)
+    const restart = (): void => {
+      cluster.faults.crash('etcd/cp-1')
+      cluster.run('15s')
+    }
+    fill(cluster)
+    const full = listSizes(cluster)
+    cluster.etcd.compact()
+    cluster.etcd.compact()
+    restart()
+    expect(listSizes(cluster)).toEqual(full)
+    cluster.etcd.restore(cluster.etcd.snapshot(), { bumpRevision: BUMP })
+    expect(listSizes(cluster)).toEqual(full)
+    cluster.etcd.defragment()
+    restart()
+    expect(Math.max(...listSizes(cluster))).toBeLessThan(1_500_000)
+    expect(listAlarms(cluster)).toHaveLength(controlPlanes)
+    cluster.etcd.disarm()
+    expect(listAlarms(cluster)).toEqual([])
+    deploy(cluster)
+  })
+
+  test.each([0, BUMP])('queries and checks follow a restore with a bump of %i', (bumpRevision) => {
+    const cluster = createCluster(options)
+    const monitor = monitorInvariants(cluster)
+    const { histories } = recordEtcdHistories(cluster)
+    deploy(cluster)
+    cluster.apply([...configMap('changed', 'old'), ...configMap('deleted')])
+    const saved = cluster.get('configmaps', 'default')
+    const snapshot = cluster.etcd.snapshot()
+    cluster.apply([...configMap('changed', 'new'), ...configMap('lost')])
+    cluster.kubectl.delete('configmap/deleted')
+    deploy(cluster, 'lost')
+    const events: string[] = []
+    cluster
+      .watch$('configmaps', 'default')
+      .subscribe(({ type, object }) => events.push(`${type} ${object.metadata.name}`))
+    events.length = 0
+    cluster.etcd.restore(snapshot, { bumpRevision })
+    expect(cluster.revision - snapshot.revision - bumpRevision).toBeOneOf([0, 1, 2, 3])
+    expect(cluster.etcd.status().filter(({ role }) => role === 'leader')).toHaveLength(1)
+    expect(cluster.get('configmaps', 'default')).toEqual(saved)
+    expect(events.sort()).toEqual(['ADDED deleted', 'DELETED lost', 'MODIFIED changed'])
+    cluster.run('50s')
+    cluster.kubectl('create deployment lost --image=nginx')
+    cluster.run('10s')
+    expect(monitor.violation).toBeUndefined()
+    const consistent = { violations: [], unchecked: [] }
+    expect(histories.map((history) => checkEtcdHistory(history))).toEqual([consistent, consistent])
+  })
+
+  test('a fork and a replay from JSON agree with the run', () => {
+    const cluster = createCluster(options)
+    const snapshot = cluster.etcd.snapshot()
+    const fork = cluster.fork()
+    for (const each of [cluster, fork]) {
+      fill(each)
+      repair(each)
+      each.etcd.restore(snapshot)
+      each.run('2s')
+      each.etcd.restore(each.etcd.snapshot(), { bumpRevision: BUMP })
+      each.run('3s')
+      deploy(each)
+    }
+    const replay = createCluster(options)
+    replayRecording(replay.system, JSON.parse(JSON.stringify(cluster.recording)))
+    expect(readState(fork)).toEqual(readState(cluster))
+    expect(readState(replay)).toEqual(readState(cluster))
+  })
+})
+
+test('a member without power is restored too, and its old data is not read', () => {
+  const cluster = createCluster({ nodes: 0, controlPlanes: 3 })
+  const monitor = monitorInvariants(cluster)
+  const snapshot = cluster.etcd.snapshot()
+  for (let i = 0; i < 20; i++) cluster.apply(configMap('lost', String(i)))
+  cluster.faults.powerOff('cp-3')
+  cluster.etcd.restore(snapshot)
+  expect(cluster.exists('configmap', 'lost')).toBe(false)
+  expect(() => cluster.etcd.defragment()).toThrow('etcd/cp-3 is not running')
+  cluster.faults.powerOn('cp-3')
+  cluster.runUntil(() =>
+    cluster.etcd.status().every(({ role, revision }) => role !== 'down' && revision === cluster.revision),
+  )
+  expect(cluster.exists('configmap', 'lost')).toBe(false)
+  expect(monitor.violation).toBeUndefined()
+})
+
+test('a write that is lost after a restore is still reported', () => {
+  const cluster = createCluster({ nodes: 0 })
+  const monitor = monitorInvariants(cluster)
+  cluster.etcd.restore(cluster.etcd.snapshot())
+  cluster.apply(configMap('a'))
+  cluster.faults.loseDisk('etcd/cp-1')
+  cluster.faults.crash('etcd/cp-1')
+  cluster.run('5s')
+  expect(monitor.violation?.description).toBe('no acknowledged write is lost')
+})
+
+describe('skipping idle time does not change', () => {
+  test('when heartbeats fill the database', () => {
+    const [skipped, plain] = [true, false].map((skipIdle) => {
+      const cluster = createCluster({ nodes: 8, etcdQuota: '1Mi', skipIdle })
+      cluster.run('10m')
+      expect(listAlarms(cluster)).toEqual(['NOSPACE'])
+      return readState(cluster)
+    })
+    expect(skipped).toEqual(plain)
+  })
+
+  test('how long caches stay ahead of a restored etcd', () => {
+    const [skipped, plain] = [true, false].map((skipIdle) => {
+      const cluster = createCluster({ nodes: 1, skipIdle })
+      const snapshot = cluster.etcd.snapshot()
+      cluster.run('6m')
+      cluster.etcd.restore(snapshot)
+      cluster.run('7m')
+      deploy(cluster)
+      return readState(cluster)
+    })
+    expect(skipped).toEqual(plain)
+  })
+})
+
+describe('why', () => {
+  test('names the alarm while it holds up a rollout', () => {
+    const cluster = createCluster({ nodes: 1, etcdQuota: '4Mi' })
+    cluster.kubectl('create deployment web --image=nginx')
+    fill(cluster)
+    expect(() => cluster.waitForReady({ within: '30s' })).toThrow('alarm NOSPACE')
+    expect(why(cluster, 'deployment/web')).toMatchInlineSnapshot()
+    repair(cluster)
+    cluster.waitForReady()
+    expect(why(cluster, 'deployment/web')).not.toContain('refuses writes')
+  })
+
+  test('names the restore for what it has undone or hidden, and for nothing else', () => {
+    const cluster = createCluster({ nodes: 1 })
+    deploy(cluster)
+    cluster.apply(configMap('kept'))
+    const snapshot = cluster.etcd.snapshot()
+    cluster.apply(configMap('lost'))
+    cluster.run('1m')
+    const bumped = cluster.fork()
+    bumped.etcd.restore(snapshot, { bumpRevision: BUMP })
+    expect(why(bumped, 'configmap/lost')).toMatchInlineSnapshot(`
+      "Why was ConfigMap default/lost deleted?
+       1m12.012s  etcd was restored from a snapshot
+       1m12.013s  the restore removed the ConfigMap"
+    `)
+    cluster.etcd.restore(snapshot)
+    cluster.kubectl.scale('deployment/web', 2)
+    expect(() => cluster.waitForReady({ within: '20s' })).toThrow('etcd was restored')
+    expect(why(cluster, 'deployment/web')).toMatchInlineSnapshot()
+    expect(why(cluster, 'configmap/kept')).not.toContain('restore')
+  })
+})
+
+test('bad input and a lost quorum are refused', () => {
+  expect(() => createCluster({ etcdQuota: 'much' })).toThrow('a quantity')
+  expect(() => createCluster({ etcdQuota: '4m' })).toThrow('at least 1Mi')
+  expect(() => createCluster({ etcd: ['http://127.0.0.1:1'] }).etcd.status()).toThrow('needs the simulated etcd')
+  const cluster = createCluster({ nodes: 0, controlPlanes: 3 })
+  expect(() => cluster.etcd.restore(cluster.fork().etcd.snapshot())).toThrow('on this cluster')
+  expect(() => cluster.etcd.restore(cluster.etcd.snapshot(), { bumpRevision: -1 })).toThrow('bumpRevision')
+  for (const host of ['cp-2', 'cp-3']) cluster.faults.powerOff(host)
+  expect(() => cluster.etcd.compact()).toThrow('etcd.compact: etcd/cp-1')
+})
