@@ -140,6 +140,7 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
   'scenarios.md': [() => runScenarioCases(editExample('node-loss.test.ts', "within: '6m'", "within: '1m'"))],
   'your-own-controller.md': [() => runExample('search-database.ts')],
   'networking.md': [() => runExample('outage.ts'), () => runExample('hops.ts'), () => runExample('policy.ts')],
+  'etcd.md': [() => runExample('quota.ts'), () => runExample('restore.ts')],
   'webhooks.md': [() => runExample('inject.ts')],
   'network.md': [() => runCli(rulesCommand(), 'node-1', 'docs/examples/shop', '--proxy-mode=ipvs')],
 }

@@ -1,9 +1,10 @@
-import { type Cluster, createCluster, formatExplanation } from 'kube-orrery'
+import { type Cluster, createCluster, formatExplanation, scenario } from 'kube-orrery'
 import { describe, expect, test } from 'vitest'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
 import { replayRecording } from '#runtime/record'
 import { checkEtcdHistory, recordEtcdHistories } from '#testing/etcd/consistency'
 import { InvariantMonitor } from '#testing/invariants/invariants'
+import { runScenario } from '#testing/scenario/scenario'
 
 const BUMP = 1_000_000_000
 const configMap = (name: string, text = '') => [
@@ -21,7 +22,7 @@ const readState = (cluster: Cluster) => [
 
 function deploy(cluster: Cluster, name = 'web'): void {
   cluster.kubectl(`create deployment ${name} --image=nginx`)
-  cluster.runUntil(() => cluster.deployment(name).rolledOut)
+  cluster.runUntil(() => cluster.deployment(name).rolledOut, { within: '1m' })
 }
 
 function fill(cluster: Cluster): void {
@@ -178,7 +179,21 @@ describe('why', () => {
     cluster.kubectl('create deployment web --image=nginx')
     fill(cluster)
     expect(() => cluster.waitForReady({ within: '30s' })).toThrow('alarm NOSPACE')
-    expect(why(cluster, 'deployment/web')).toMatchInlineSnapshot()
+    expect(why(cluster, 'deployment/web')).toMatchInlineSnapshot(`
+      "Why is Deployment default/web not ready (0/1 available)?
+          7.002s  kubectl create deployment web --image=nginx
+          7.004s  kubectl created the Deployment
+          7.005s  deployment-controller created ReplicaSet default/web-7887448d46
+          7.008s  replicaset-controller created Pod default/web-7887448d46-2tmdx
+          7.010s  kube-scheduler bound Pod default/web-7887448d46-2tmdx to node-1
+          7.033s  kubectl apply -f - --server-side
+          7.036s  etcd reached its quota and raised the alarm NOSPACE
+         11.516s  kubelet pulled an image for Pod default/web-7887448d46-2tmdx: docker.io/library/nginx:latest
+         11.636s  kubelet started container nginx of Pod default/web-7887448d46-2tmdx
+         32.010s  kubelet could not patch Pod default/web-7887448d46-2tmdx: etcdserver: mvcc: database space exceeded
+         38.036s  container nginx of Pod default/web-7887448d46-2tmdx has not started yet
+         38.036s  etcd has the alarm NOSPACE and refuses writes: compact it, defragment it and disarm the alarm"
+    `)
     repair(cluster)
     cluster.waitForReady()
     expect(why(cluster, 'deployment/web')).not.toContain('refuses writes')
@@ -201,9 +216,50 @@ describe('why', () => {
     cluster.etcd.restore(snapshot)
     cluster.kubectl.scale('deployment/web', 2)
     expect(() => cluster.waitForReady({ within: '20s' })).toThrow('etcd was restored')
-    expect(why(cluster, 'deployment/web')).toMatchInlineSnapshot()
+    expect(why(cluster, 'deployment/web')).toMatchInlineSnapshot(`
+      "Why is Deployment default/web not ready (1/2 available)?
+       1m12.012s  etcd was restored from a snapshot
+       1m12.610s  kubectl scale deployment/web --replicas=2
+       1m12.612s  kubectl scaled the Deployment to 2
+       1m32.613s  etcd was restored without a sufficient revision bump, so caches have missed the restore and the writes after it"
+    `)
     expect(why(cluster, 'configmap/kept')).not.toContain('restore')
   })
+})
+
+describe('the explanation of a failure', () => {
+  const options = { nodes: 1, etcdQuota: '4Mi' }
+  const explain = (definition: Parameters<typeof runScenario>[0]) =>
+    runScenario(definition).failures[0]?.explanation?.lines.map(({ text }) => text)
+
+  test('names the alarm for a refused command', () => {
+    const refused = scenario('refused', options, ({ cluster }) => {
+      fill(cluster)
+      deploy(cluster)
+    })
+    expect(explain(refused)).toContain('etcd reached its quota and raised the alarm NOSPACE')
+  })
+
+  test.each([0, BUMP])('names the restore that has made a condition false (bump of %i)', (bumpRevision) => {
+    const undone = scenario('undone', options, ({ cluster, always }) => {
+      cluster.apply(configMap('a', 'old'))
+      const snapshot = cluster.etcd.snapshot()
+      cluster.apply(configMap('a', 'new'))
+      always('it stays new', () => cluster.object('configmaps', 'a')?.data?.['text'] === 'new')
+      cluster.etcd.restore(snapshot, { bumpRevision })
+    })
+    expect(explain(undone)).toContain('etcd was restored from a snapshot')
+  })
+})
+
+test('a workload does not count as ready while caches are ahead of etcd', () => {
+  const cluster = createCluster({ nodes: 1 })
+  deploy(cluster)
+  const snapshot = cluster.etcd.snapshot()
+  cluster.kubectl.delete('deployment/web')
+  cluster.run('2m')
+  cluster.etcd.restore(snapshot)
+  expect(() => cluster.waitForReady({ within: '1m' })).toThrow('caches are ahead of the restored etcd')
 })
 
 test('bad input and a lost quorum are refused', () => {

@@ -64,7 +64,6 @@ test.each([1, 3])(
     expect.soft(quota.seen).toEqual(recorded.quota.seen)
     expect.soft(restoreWithBump).toEqual(recorded.restoreWithBump)
     expect.soft(restore).toEqual(recorded.restore)
-    console.log(quota.sizes)
     for (const name of Object.keys(quota.sizes) as (keyof typeof quota.sizes)[])
       expect.soft(Math.abs(quota.sizes[name] / recorded.quota.sizes[name] - 1), name).toBeLessThan(0.2)
   },

@@ -229,7 +229,10 @@ export function handleNodeChanges(
     if (previous !== undefined && isNew) next = removeNode(next, previous, key)
     if (current === undefined) continue
     const address = nodeHealthActor.under(self, key)
-    if (isNew) effects.push(stop(address), spawn(address, 'node-health', buildNodeHealthInput(next, self, current)))
+    // The node's actor ignores versions that are older than its own, but a restore of etcd makes one of them current.
+    const isReverted = Number(current.metadata.resourceVersion) < Number(previous?.metadata.resourceVersion)
+    if (isNew || isReverted)
+      effects.push(stop(address), spawn(address, 'node-health', buildNodeHealthInput(next, self, current)))
     else if (isRelevantNodeChange(previous, current, at))
       effects.push(send(address, { type: 'node.changed', node: current }))
     next = {
