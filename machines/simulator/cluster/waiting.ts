@@ -215,7 +215,7 @@ export class StatusFreshness {
   findProblem(needsControllers: boolean): string | undefined {
     const { isStale, silentNode, isControllerManagerSilent } = this
     if (isStale) return 'the control plane cannot write, so the status is stale'
-    if (this.hasControllerManager && isBehindCaches(this.reader.store))
+    if (this.hasControllerManager && isBehindCaches(this.system, this.reader.store))
       return 'caches are ahead of the restored etcd, so the status is stale'
     if (silentNode) return `Node ${silentNode} sends no heartbeats but is still Ready, so the status is stale`
     if (needsControllers && isControllerManagerSilent) return 'no controller manager is leading, so the status is stale'

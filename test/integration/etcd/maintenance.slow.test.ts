@@ -257,9 +257,12 @@ test('a workload does not count as ready while caches are ahead of etcd', () => 
   deploy(cluster)
   const snapshot = cluster.etcd.snapshot()
   cluster.kubectl.delete('deployment/web')
-  cluster.run('2m')
+  cluster.run('8m')
   cluster.etcd.restore(snapshot)
   expect(() => cluster.waitForReady({ within: '1m' })).toThrow('caches are ahead of the restored etcd')
+  for (const host of ['cp-1', 'node-1']) cluster.faults.powerOff(host)
+  for (const host of ['cp-1', 'node-1']) cluster.faults.powerOn(host)
+  cluster.waitForReady({ within: '2m' })
 })
 
 test('bad input and a lost quorum are refused', () => {

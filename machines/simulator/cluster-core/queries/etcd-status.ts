@@ -4,6 +4,7 @@ import { parseQuantityValue } from '#api/meta/quantity'
 import { type EtcdMemberContext, isRaftLeader } from '#control-plane/etcd/context'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import type { ActorSystem } from '#runtime/actor-system'
+import type { Address } from '#runtime/contract'
 import type { ClusterOptions } from '../options/options.ts'
 import { listEtcdMembers } from '../topology/topology.ts'
 import { readContext, readFinalContext } from './actor-context.ts'
@@ -62,12 +63,20 @@ export function describeEtcdProblems(system: ActorSystem, options: ClusterOption
   )
   if (isFull) return [FULL_ETCD_MESSAGE]
   const store = findLatestEtcdStore(system, listEtcdMembers(options))
-  return isBehindCaches(store) ? [STALE_CACHES_MESSAGE] : []
+  return isBehindCaches(system, store) ? [STALE_CACHES_MESSAGE] : []
 }
 
-/** Whether a restore has set the revision back, and it has not caught up. Until then, watches report nothing. */
-export const isBehindCaches = (store: MvccStore | undefined): boolean =>
-  store?.restore !== undefined && store.revision < store.restore.previousRevision
+/** Whether a restore has set the revision back behind that of a running cache, which then learns of no write. */
+export function isBehindCaches(system: ActorSystem, store: MvccStore | undefined): boolean {
+  if (store?.restore === undefined || store.revision >= store.restore.previousRevision) return false
+  return system.addresses.some((address) => readCacheRevision(system, address) > store.revision)
+}
+
+function readCacheRevision(system: ActorSystem, address: Address): number {
+  const machine = system.machineId(address)
+  if (machine === 'reflector') return Number(readContext<'reflector'>(system, address)?.cache.resourceVersion)
+  return machine === 'kube-apiserver' ? (readContext<'kube-apiserver'>(system, address)?.cache.revision ?? 0) : 0
+}
 
 /**
  * Whether the number of heartbeats matters. They fill a database that is near its quota. After a snapshot, they decide

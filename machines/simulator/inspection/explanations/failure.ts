@@ -18,7 +18,7 @@ export function explainFailedCheck(trace: ClusterTrace, check: FailedCheck): Exp
   const { kind, object, reads } = check
   if (reads !== undefined) {
     const keys = reads.objects.flatMap((id) => findKeyOfObjectId(trace, id) ?? [])
-    if (reads.write?.madeFalse) return explainWrite(trace, reads, kind) ?? explainEtcdProblem(trace, keys)
+    if (reads.write?.madeFalse) return explainWrite(trace, reads, kind)
     return explainBlockers(trace, keys) ?? explainEtcdProblem(trace, keys) ?? explainWrite(trace, reads, kind)
   }
   const key = kind === 'command' ? findCommandTarget(trace) : findKeyOfObjectId(trace, object ?? '')
@@ -36,8 +36,9 @@ function explainWrite(
   if (write === undefined) return undefined
   const key = findKeyOfObjectId(trace, write.object)
   const change = listChanges(trace).findLast((each) => {
-    const { revision = -1 } = each.revision ?? {}
-    return each.key === key && revision > write.afterRevision && revision <= write.revision
+    const { revision = -1, isRestored = false } = each.revision ?? {}
+    // A restore of etcd brings an object back with its old revision.
+    return each.key === key && (isRestored || revision > write.afterRevision) && revision <= write.revision
   })
   if (change === undefined) return undefined
   const reader = kind === 'assertion' ? 'test' : 'condition'
