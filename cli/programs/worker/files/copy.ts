@@ -30,7 +30,11 @@ export function overwriteFile(source: string, destination: string, mode: number,
   if (preserveTimestamps) setAttributes(locate(destination), { modifiedMs: statSync(source).mtimeMs })
 }
 
-export function copyDirectory(source: string, destination: string, ...flags: [boolean, boolean, boolean, boolean, boolean]): void {
+export function copyDirectory(
+  source: string,
+  destination: string,
+  ...flags: [boolean, boolean, boolean, boolean, boolean]
+): void {
   const [force, dereference, errorOnExist, verbatimSymlinks, preserveTimestamps] = flags
   const options = { force, dereference, errorOnExist, verbatimSymlinks, preserveTimestamps }
   // With a filter, Node walks the directory in JavaScript.

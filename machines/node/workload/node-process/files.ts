@@ -15,7 +15,14 @@ import {
 } from '../files.ts'
 import type { FileWrite } from '../shell/process.ts'
 import { isUnknownFile } from '../shell/unknown-files.ts'
-import { createFile, getContentSize, isContentKnown, readContent, truncateContent, writeContent } from './file-content.ts'
+import {
+  createFile,
+  getContentSize,
+  isContentKnown,
+  readContent,
+  truncateContent,
+  writeContent,
+} from './file-content.ts'
 
 const findEntry = (fileSystem: ContainerFileSystem, path: string): FileEntry | undefined =>
   getFileEntry(fileSystem, path) ?? (STANDARD_DIRECTORIES.has(path) ? DIRECTORY_ENTRY : undefined)
