@@ -44,6 +44,9 @@ export interface SocketPeer {
   readonly isProxy?: true
 }
 
+/** The name of a program's call in a protocol other than HTTP/1. */
+export const OTHER_PROTOCOL_CALL = 'write'
+
 /** What the client sends. `connect` only opens a connection, as `nc -z` does. */
 export type PacketPayload =
   /** A program gives its socket as `peer`. */
@@ -64,7 +67,7 @@ export type PacketPayload =
       readonly sequence: number
       /** A `SocketMessage`, `tcp.ack` or `tcp.probe`, with the ID of the receiver's socket. */
       readonly message: { readonly type: string; readonly socket: number }
-      /** Set on a client's first data after a response. `call` is the HTTP method and path, or `write`. */
+      /** Set on the data with which a client starts a call. `call` is the HTTP method and path, or `write`. */
       readonly request?: { readonly host: string; readonly call: string } | undefined
       /** The container fault that has delayed or written the message. */
       readonly faultId?: number | undefined

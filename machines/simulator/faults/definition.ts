@@ -5,7 +5,9 @@ import type { EventObject } from 'xstate'
 import { parseMilliValue, parseQuantity, parseQuantityValue } from '#api/meta/quantity'
 import { closedObject } from '#base/schema'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
+import type { CallFault } from '#node/workload/node-process/types'
 import type { ApiRequest, ApiVerb } from '#protocol/api'
+import type { ExternalRequest } from '#protocol/external-system'
 import type { Pod } from '#protocol/objects'
 import type { EventQueueItem, ExternalOperation } from '#runtime/actor-system'
 import type { Address, Effect } from '#runtime/contract'
@@ -77,6 +79,8 @@ export interface Exchange<Request> {
   forward(request: Request): void
   /** Withholds the current message for `ms`, and at most until the fault is ended. */
   withhold(ms?: number): void
+  /** Reports that the current message is lost without notice. */
+  reportLoss(): void
   /** Calls `onResponse` for each response. */
   followResponses(): void
   /** Ends the fault. */
@@ -94,6 +98,8 @@ export interface Interceptor<F, Request = ApiRequest> {
   failsAnyway?(fault: F, request: Request, scope: FaultScope): boolean
   onRequest(fault: F, exchange: Exchange<Request>): boolean
   onResponse?(fault: F, exchange: Exchange<Request>, response: EventObject): boolean
+  /** Takes the place of both handlers for a program's outgoing request. Without it, the fault spares those. */
+  onProgramCall?(fault: F, request: ExternalRequest): CallFault
   /** Calls `onRequest` for the streams that are open at the start, and applies in addition to other faults. */
   readonly includesOpenStreams?: true
 }
@@ -252,7 +258,7 @@ export const REQUEST_FILTER_FIELDS = {
   subresource: describedField(v.string(), 'match a subresource, such as status; "" is the resource itself'),
   name: describedField(nameSchema, 'match an object name'),
 }
-/** With `system`, a filter selects the calls to an external system instead of API requests. */
+/** With `system`, a filter selects the calls to an external system, or those of programs to `host:port`, instead of API requests. */
 export const CALL_FILTER_FIELDS = { system: v.optional(nameSchema), call: v.optional(nameSchema) }
 export const requestFilterSchema = closedObject({ ...REQUEST_FILTER_FIELDS, ...CALL_FILTER_FIELDS })
 /** Selects API requests or external calls. A request must match every field that is set. */

@@ -1,7 +1,9 @@
 /** Tells a trace which messages a fault has acted on. The runtime reports only those that reach an actor. */
+
 import type { EventObject } from 'xstate'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { Address, Effect } from '#runtime/contract'
+import type { ServedRequest } from './targets.ts'
 
 export interface Interception {
   readonly faultId: number
@@ -29,3 +31,16 @@ export function observeInterceptions(system: ActorSystem, listener: Interception
 export function reportInterception(system: ActorSystem, interception: Interception): void {
   for (const listener of listeners.get(system) ?? []) listener(interception)
 }
+
+type ArrivalListener = (client: Address, request: ServedRequest) => void
+
+const arrivalListeners = new WeakMap<ActorSystem, ArrivalListener>()
+
+/** Sets the listener for each request that a trigger could count. Returns a function that removes it. */
+export function observeArrivals(system: ActorSystem, listener: ArrivalListener): () => void {
+  arrivalListeners.set(system, listener)
+  system.internals.interceptsMessages = true
+  return () => void arrivalListeners.delete(system)
+}
+
+export const findArrivalListener = (system: ActorSystem): ArrivalListener | undefined => arrivalListeners.get(system)

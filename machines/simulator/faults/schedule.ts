@@ -1,4 +1,5 @@
 /** The schedule of faults. It is part of the actor system's state, so it forks, rewinds and replays with the system. */
+
 import type { EventObject } from 'xstate'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { objectKey } from '#protocol/objects'
@@ -9,6 +10,7 @@ import { toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import type { FaultAnnouncement } from './announcement.ts'
 import type { FaultContext, FaultEffect, FaultOwner } from './definition.ts'
+import { findArrivalListener } from './interceptions.ts'
 import { describeFault, type Fault, type FaultKind, getFaultBehaviour, getTrigger } from './kinds.ts'
 import { hasPodEnded } from './pod-selector.ts'
 import { FAULT_CLIENT } from './senders.ts'
@@ -68,7 +70,7 @@ export interface ScheduledFault extends FaultState {
 }
 
 export type FaultCommand =
-  | { readonly type: 'inject'; readonly fault: Fault; readonly owner: FaultOwner }
+  | { readonly type: 'inject'; readonly fault: Fault; readonly owner: FaultOwner; readonly matched?: number }
   | { readonly type: 'start' | 'end' | 'release'; readonly id: number }
   /** Frees the targets of `fault` from the script's faults of the given kinds. */
   | { readonly type: 'repair'; readonly fault: Fault; readonly kinds: readonly FaultKind[] }
@@ -152,11 +154,11 @@ export class FaultSchedule {
   }
 
   /** Adds a pending fault and returns its ID. */
-  add(fault: Fault, owner: FaultOwner): number {
+  add(fault: Fault, owner: FaultOwner, matched = 0): number {
     const id = this.all.length + 1
     const startsAtMs = getStartMs(fault, this.cluster.system.now)
     const times = { startsAtMs, startedAtMs: undefined, endsAtMs: getEndMs(fault, startsAtMs) }
-    const progress = { injected: 0, rank: 0, matched: 0, effects: [], followed: [], withheld: [] }
+    const progress = { injected: 0, rank: 0, matched, effects: [], followed: [], withheld: [] }
     this.save([...this.all, { id, fault, owner, status: 'pending', ...times, ...progress }])
     return id
   }
@@ -337,6 +339,6 @@ export class FaultSchedule {
   private save(faults: readonly ScheduledFault[]): void {
     const { internals } = this.cluster.system
     internals.faultSchedule = faults
-    internals.interceptsMessages = faults.some(needsMessages)
+    internals.interceptsMessages = faults.some(needsMessages) || findArrivalListener(this.cluster.system) !== undefined
   }
 }

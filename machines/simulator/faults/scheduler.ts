@@ -1,11 +1,12 @@
 /** Starts and ends faults on time, and passes requests and responses to the faults that intercept them. */
+
 import type { EventObject } from 'xstate'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { getHostIp } from '#cluster-core/topology/addresses'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import type { ApiRequest } from '#protocol/api'
 import { nodeNetworkActor } from '#protocol/cni'
-import { isExternalRequest } from '#protocol/external-system'
+import { type ExternalRequest, isExternalRequest } from '#protocol/external-system'
 import { API_SERVER_PORT } from '#protocol/in-cluster-request'
 import type { Packet } from '#protocol/packet'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
@@ -13,8 +14,9 @@ import type { FaultScheduler } from '#runtime/actor-system/fault-scheduler'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { deliverNow, performAs } from '#runtime/fault-operations'
 import type { Exchange, Interceptor } from './definition.ts'
-import { type Interception, reportInterception } from './interceptions.ts'
+import { findArrivalListener, type Interception, reportInterception } from './interceptions.ts'
 import { type Fault, getFaultBehaviour, getTrigger } from './kinds.ts'
+import { createCallFaultMessage, getCaller, resetServerEnd } from './program-calls.ts'
 import {
   type FaultCommand,
   FaultSchedule,
@@ -56,7 +58,7 @@ export function createFaultScheduler(options: ClusterOptions): FaultScheduler<Ac
     intercept(system, item) {
       noteShownEffects({ system, options }, item)
       const outgoing = findOutgoingRequest({ system, options }, item.from, item.event)
-      if (outgoing && !fireTriggers(new FaultSchedule({ system, options }), item.from, outgoing, true)) return false
+      if (outgoing && !interceptProgramCall(new FaultSchedule({ system, options }), item, outgoing)) return false
       if (isOnLastHop(item)) return interceptPacket(new FaultSchedule({ system, options }), item)
       if (item.number === 0) return true
       const schedule = new FaultSchedule({ system, options })
@@ -75,7 +77,7 @@ function execute(schedule: FaultSchedule, command: FaultCommand): void {
   const { now } = schedule.cluster.system
   switch (command.type) {
     case 'inject': {
-      const { id, startsAtMs } = schedule.get(schedule.add(command.fault, command.owner))
+      const { id, startsAtMs } = schedule.get(schedule.add(command.fault, command.owner, command.matched))
       if (startsAtMs === undefined) return
       return startsAtMs > now ? schedule.setTimer('start', id, startsAtMs) : start(schedule, id)
     }
@@ -135,6 +137,34 @@ function interceptRequest(schedule: FaultSchedule, item: EventQueueItem): boolea
   return true
 }
 
+/** Applies the oldest fault that matches a program's outgoing request. Returns whether its packet travels on. */
+function interceptProgramCall(schedule: FaultSchedule, item: EventQueueItem, request: ExternalRequest): boolean {
+  if (!fireTriggers(schedule, item.from, request, true)) return false
+  const { system } = schedule.cluster
+  const caller = getCaller(item.event as Packet)
+  const open = { number: 0, client: caller.process, server: item.to, request }
+  for (const { id, fault } of schedule.active) {
+    const callFault = getInterceptor(fault)?.onProgramCall?.(fault, request)
+    if (callFault === undefined) continue
+    const isDelivered = applyIfMatching(schedule, id, open, () => {
+      deliverNow(system, createCallFaultMessage(caller, callFault))
+      if (callFault.action === 'reject') {
+        const rejected = { ...item, event: request }
+        reportInterception(system, { faultId: id, outcome: 'rejected', client: open.client, request, item: rejected })
+        resetServerEnd(system, item)
+        return false
+      }
+      if (callFault.action === 'hold') {
+        const releaseItem = { ...item, ...createCallFaultMessage(caller, { action: 'release' }) }
+        createExchange(schedule, id, open, releaseItem).withhold(callFault.delayMs)
+      } else createExchange(schedule, id, open, item).reportLoss()
+      return true
+    })
+    if (isDelivered !== undefined) return isDelivered
+  }
+  return true
+}
+
 /** When a packet leaves the tables of the last node, its destination is a pod instead of a Service. A segment has one hop. */
 function isOnLastHop({ event, from, to }: EventQueueItem): boolean {
   if (event.type !== 'packet') return false
@@ -158,6 +188,7 @@ function interceptPacket(schedule: FaultSchedule, item: EventQueueItem, afterRan
  */
 function fireTriggers(schedule: FaultSchedule, from: Address, request: ServedRequest, isAtServer: boolean): boolean {
   const { cluster } = schedule
+  findArrivalListener(cluster.system)?.(from, request)
   const isSentBy = (controller: string | undefined): boolean =>
     controller === undefined ? isAtServer : findSender(cluster, from, request)?.controller === controller
   // The senders are determined first, because a fault may end them.
@@ -178,6 +209,13 @@ function fireTriggers(schedule: FaultSchedule, from: Address, request: ServedReq
 
 /** Returns whether the request is delivered, or undefined if the fault does not apply to it. */
 function offer(schedule: FaultSchedule, id: number, open: OpenExchange, item?: EventQueueItem): boolean | undefined {
+  const { fault } = schedule.get(id)
+  const apply = () => getInterceptor(fault)?.onRequest(fault, createExchange(schedule, id, open, item))
+  return applyIfMatching(schedule, id, open, apply)
+}
+
+/** Counts a request towards the `skip` and `times` of a fault. Returns the result of `apply` if the fault applies. */
+function applyIfMatching<T>(schedule: FaultSchedule, id: number, open: OpenExchange, apply: () => T): T | undefined {
   const { fault, matched, injected, followed, effects, firstRequest } = schedule.get(id)
   const interceptor = getInterceptor(fault)
   if (!interceptor?.types.some((type) => type === open.request.type)) return undefined
@@ -191,7 +229,7 @@ function offer(schedule: FaultSchedule, id: number, open: OpenExchange, item?: E
   schedule.update(id, { matched: matched + 1, injected: counts ? injected + 1 : injected })
   if (isSkipped) return undefined
   if (firstRequest === undefined) schedule.update(id, { firstRequest: open.request })
-  const isDelivered = interceptor.onRequest(fault, createExchange(schedule, id, open, item))
+  const isDelivered = apply()
   if (injected + 1 === times) schedule.deactivate(id)
   return isDelivered
 }
@@ -257,6 +295,7 @@ function createExchange(
       schedule.update(id, { withheld: [...schedule.get(id).withheld, { item, request, untilMs }] })
       if (Number.isFinite(untilMs)) schedule.setTimer('release', id, untilMs)
     },
+    reportLoss: () => report('dropped'),
     followResponses: () => schedule.update(id, { followed: [...schedule.get(id).followed, open] }),
     end: () => schedule.deactivate(id),
     abandon() {

@@ -126,15 +126,17 @@ export function checkRequestFilter(filter: RequestFilter, cluster: ClusterHosts)
 }
 
 /** Whether `system` names the destination of a program's outgoing requests instead of an external system. */
-const isHostAndPort = (system: string): boolean => /:\d+$/.test(system)
+export const isHostAndPort = (system: string): boolean => /:\d+$/.test(system)
 
-function checkCallFilter(filter: RequestFilter, { options: { externalSystems } }: ClusterHosts): void {
+function checkCallFilter(filter: RequestFilter, { options: { externalSystems, images } }: ClusterHosts): void {
   const { system, call } = filter
   if (system === undefined) throw new UsageError('call needs system, the name of an external system')
   const apiField = Object.keys(REQUEST_FILTER_FIELDS).find((field) => Reflect.get(filter, field) !== undefined)
   if (apiField !== undefined) throw new UsageError(`${apiField} selects API requests; it cannot be used with system`)
   if (isHostAndPort(system)) return
   const names = externalSystems.map(({ name }) => name)
+  if (names.length === 0 && images.some(({ program }) => program !== undefined))
+    throw new UsageError(`system "${system}" has no port; select the calls of programs as in "${system}:80"`)
   requireName('external system', system, names)
   const calls = Object.keys(externalSystems[names.indexOf(system)]?.calls ?? {})
   if (call !== undefined) requireName(`${system} call`, call, calls)

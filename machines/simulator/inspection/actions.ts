@@ -4,6 +4,7 @@ import type { EventObject } from 'xstate'
 import { formatCrashCause } from '#cluster-core/queries/programs'
 import type { HpaSyncContext } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/sync'
 import type { Interception } from '#faults/interceptions'
+import { describeRequests } from '#faults/targets'
 import type { ContainerContext } from '#node/workload/container-context'
 import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'
 import { PROGRAM_CRASH_TOPIC, type ProgramCrashNote } from '#node/workload/node-process/observation'
@@ -250,7 +251,7 @@ export function describeInterception(
     faultId,
     interception: { client, message, outcome, ...(revisions && { revisions }) },
   })
-  if (isExternalRequest(request)) return toAction('', `call ${formatCall(request)}`)
+  if (isExternalRequest(request)) return toAction('', describeRequests({ system: request.system, call: request.call }))
   if (request.type !== 'api.request') return toAction('', `call ${(request as CloudRequest).call}`)
   const object = changes?.[0]?.object ?? (event as Partial<ApiResponse>).object
   return toAction(getRequestKey(request as ApiRequest, object), getVerb(request as ApiRequest))

@@ -1,6 +1,8 @@
 /** The requests between pods that a Node.js program sends or serves, without the hops in between. */
+
 import { groupBy } from '#base/collections/group-by'
 import type { ContainerContext } from '#node/workload/container-context'
+import type { CallFault, CallFaultEvent } from '#node/workload/node-process/types'
 import type { Packet, PacketReply } from '#protocol/packet'
 import type { SocketMessage } from '#protocol/program'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
@@ -11,6 +13,14 @@ import type { ClusterTrace, TracedRequest } from './trace.ts'
 const HTTP_START_LINE = /^(?:(?<request>[A-Z]+ [^\s?]+)\S* HTTP\/1\.[01]\r\n|HTTP\/1\.[01] (?<status>\d{3}))/
 /** With more rows than this, a diagram shows only the first of those that are alike. */
 const MAX_UNFOLDED_ROWS = 60
+
+const CALL_FAULT_LABELS: Readonly<Record<CallFault['action'], string>> = {
+  reject: 'a fault fails the call',
+  reset: 'a reset replaces the next response',
+  silence: 'the next response is silently lost',
+  hold: 'the next response is delayed',
+  release: 'the delayed response arrives',
+}
 
 type Request = Omit<TracedRequest, 'step'>
 
@@ -38,8 +48,16 @@ export class RequestTracker {
 
   find(record: TraceRecord): Request | undefined {
     const { type } = record.event
+    if (type === 'call.fault') return this.findCallFault(record)
     if (type === 'packet') return this.findRequest(record, record.event as Packet)
     return type === 'packet.reply' ? this.findResponse(record, record.event as PacketReply) : undefined
+  }
+
+  private findCallFault({ to, event }: TraceRecord): Request | undefined {
+    const lane = this.findContainer(to)?.lane
+    if (lane === undefined) return undefined
+    const { action } = (event as CallFaultEvent).fault
+    return { from: lane, to: lane, label: `${lane}: ${CALL_FAULT_LABELS[action]}`, isFailure: true }
   }
 
   private findContainer(address: string) {

@@ -43,6 +43,7 @@ function awaitsAnswer({ context }: ProcessStep, id: SocketId, socket: Socket): b
 }
 
 function findMonitoredActor(socket: Socket): Address | undefined {
+  if (socket.kind === 'silent') return undefined
   if (socket.kind === 'stream') return socket.peer?.process
   return socket.kind === 'incoming' ? socket.packet.client : socket.monitored
 }
@@ -60,7 +61,7 @@ export function handlePeerLoss(step: ProcessStep, { address, reason, cause }: Pe
 function handlePeerExit(step: ProcessStep, id: SocketId, socket: Socket, hasCrashed: boolean): void {
   if (socket.kind === 'incoming') return closeClientConnection(step, socket.packet.client, socket.packet.connection)
   // The client of the request reports the exit of such a server.
-  if (socket.kind === 'outgoing') return
+  if (socket.kind !== 'stream') return
   // A program has sent its own FIN. If that was lost, its peer must not learn of the exit in another way.
   const hasSentEnd = socket.hasPeerEnded || !(hasCrashed || socket.peer?.isProxy)
   if (!hasSentEnd) failSocket(step, id, 'ECONNRESET')

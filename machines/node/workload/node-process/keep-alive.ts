@@ -20,6 +20,7 @@ const MAX_SKIPPED_PERIOD_MS = 10_000
 
 /** Returns who answers probes. For a peer that is not a program, that is its node. */
 export function findPeer(socket: Socket): SocketPeer | undefined {
+  if (socket.kind === 'silent') return undefined
   if (socket.kind !== 'incoming') return socket.peer
   const { client, sourceIp, port } = socket.packet
   return { process: nodeNetworkActor.at(getAddressHost(client)), socket: 1, ip: sourceIp, port }
@@ -61,10 +62,11 @@ export function probeIdleSocket(step: ProcessStep, id: SocketId, attempts: numbe
   const socket = getSocket(step, id) as Socket
   const keepAlive = step.context.keepAlives.get(String(id)) as KeepAlive
   const peer = findPeer(socket)
+  const isAssumedAlive = peer === undefined && socket.kind !== 'silent'
   // While data is outstanding, only its retransmissions decide, so probes do not shorten their 15 minutes.
-  if (peer === undefined || hasUnacknowledgedData(socket)) return
+  if (isAssumedAlive || hasUnacknowledgedData(socket)) return
   if (attempts >= keepAlive.count) return failSocket(step, id, 'ETIMEDOUT')
   step.context.keepAlives = step.context.keepAlives.set(String(id), { ...keepAlive, isProbing: true })
-  sendProbe(step, id, peer)
+  if (peer !== undefined) sendProbe(step, id, peer)
   step.effects.push(createTimer(id, keepAlive.intervalMs, attempts + 1))
 }

@@ -2,6 +2,7 @@
  * One process of the user's own Node.js program. Its container starts it when the simulated shell reaches the command
  * `node`, and offers it the packets that nothing else in the container takes.
  */
+
 import { setup } from 'xstate'
 import {
   createActionHelpers,
@@ -16,6 +17,7 @@ import {
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { readResolverConfig } from '../network/resolver.ts'
+import { applyCallFault } from './call-faults.ts'
 import { handlePeerLoss, handleRefusedSegment, handleRetransmissionTimeout } from './dead-peers.ts'
 import { closeClientConnection } from './incoming.ts'
 import { probeIdleSocket } from './keep-alive.ts'
@@ -51,6 +53,7 @@ function createContext(
     listeners: {},
     sockets: SortedMap.of(),
     keepAlives: SortedMap.of(),
+    responseFaults: {},
     acceptedCount: 0,
     dnsQueries: {},
     activeUntilMs: 0,
@@ -107,6 +110,9 @@ export const nodeProcessMachine = setup({
     'reset connections to peer': updateWithEffects('send.refused', (context, { to }, delivery) =>
       runStep(context, delivery, (step) => handleRefusedSegment(step, to)),
     ),
+    'apply fault to call': updateWithEffects('call.fault', (context, event, delivery) =>
+      runStep(context, delivery, (step) => applyCallFault(step, event)),
+    ),
     'send delayed packet': effect('send.due', (_, { to, message }) => send(to, message)),
     'close sockets': updateWithEffects((context, _, delivery) => runStep(context, delivery, releaseResources)),
     'record SIGKILL': update(() => ({ exitCode: SIGKILL_EXIT_CODE, isKilled: true })),
@@ -134,6 +140,7 @@ export const nodeProcessMachine = setup({
         'timer.due': { actions: 'run timers' },
         'keepAlive.due': { actions: 'probe peer or give up' },
         'api.received': { actions: 'handle API response' },
+        'call.fault': { actions: 'apply fault to call' },
         'process.signal': { actions: 'deliver signal' },
         'process.kill': { target: 'exited', actions: 'record SIGKILL' },
         'process.faults': { actions: 'store faults' },

@@ -15,6 +15,7 @@ import {
   setTimer,
 } from '#runtime/contract'
 import { withContainerFile } from '../files.ts'
+import { clearResponseFault, filterInput, writeToSilentSocket } from './call-faults.ts'
 import { removeOldestWork } from './cpu.ts'
 import { acknowledgeAfterWork, acknowledgeRequest, receivePacket, writeToClient } from './incoming.ts'
 import { InputLog } from './input-log.ts'
@@ -54,8 +55,10 @@ function runInputs(step: ProcessStep): void {
   const { context, delivery, inputs } = step
   while (inputs.length > 0 && !context.faults.isPaused && context.exitCode === undefined) {
     if (inputs[0]?.type === 'work') return
+    const input = filterInput(step, inputs.shift() as ProgramInput)
+    if (input === undefined) continue
     const result = InputLog.append(context.inputLog, context.program, {
-      input: inputs.shift() as ProgramInput,
+      input,
       monotonicMs: getMonotonicTime(delivery),
       wallClockMs: delivery.at,
       files: context.files,
@@ -155,10 +158,12 @@ function sendOnSocket(step: ProcessStep, message: SocketMessage): void {
   const socket = getSocket(step, message.socket)
   if (socket?.kind === 'incoming') writeToClient(step, socket, message)
   else if (socket?.kind === 'outgoing') writeToServer(step, socket, message)
+  else if (socket?.kind === 'silent') writeToSilentSocket(step, message.socket, socket)
   else writeToStream(step, message)
 }
 
 function closeSocket(step: ProcessStep, id: number): void {
+  clearResponseFault(step, id)
   const socket = getSocket(step, id)
   if (socket?.kind === 'incoming') writeToClient(step, socket, { type: 'socket.reset', socket: id })
   if (socket?.kind === 'stream') closeStream(step, id)

@@ -33,6 +33,7 @@ export const getOwnEnd = ({ context, delivery }: ProcessStep, socket: SocketId) 
 
 export function hasUnacknowledgedData(socket: Socket): boolean {
   if (socket.kind === 'stream') return socket.acknowledgedCount < socket.sentCount
+  if (socket.kind === 'silent') return socket.hasWritten
   return socket.kind === 'outgoing' && socket.isAwaitingResponse && !socket.isAcknowledged
 }
 
@@ -55,7 +56,9 @@ export function removeSocket(step: ProcessStep, id: SocketId): void {
   if (socket.kind !== 'incoming') step.effects.push(cancelTimer(`retransmission ${id}`))
   if (socket.kind === 'outgoing' && socket.apiRequest) step.effects.push(stop(getApiRequestAddress(step, id, socket)))
   const isConnecting = socket.kind === 'stream' && socket.peer === undefined
-  if (id > 0 && !isConnecting) step.effects.push(send(getClientAddress(step, 'socket', id), { type: 'client.close' }))
+  const hasClient = id > 0 && socket.kind !== 'silent'
+  if (hasClient && !isConnecting)
+    step.effects.push(send(getClientAddress(step, 'socket', id), { type: 'client.close' }))
 }
 
 export function failSocket(step: ProcessStep, id: SocketId, code: string): void {

@@ -2,7 +2,13 @@
  * Connections between two programs. Once the data path has opened one, its segments go directly from process to
  * process, where partitions and the faults of the pod network still apply to them.
  */
-import { getRetransmissionTimeoutMs, type Packet, type PacketReply, type SocketPeer } from '#protocol/packet'
+import {
+  getRetransmissionTimeoutMs,
+  OTHER_PROTOCOL_CALL,
+  type Packet,
+  type PacketReply,
+  type SocketPeer,
+} from '#protocol/packet'
 import type { SocketId, SocketMessage } from '#protocol/program'
 import { answerForClosedSocket, answerSegment, createSegment, type Segment, UNORDERED } from '#protocol/segment'
 import { type Address, cancelTimer, getMonotonicTime, housekeeping, monitor, send, setTimer } from '#runtime/contract'
@@ -36,7 +42,7 @@ export function sendAfter(step: ProcessStep, delayMs: number, to: Address, messa
 function describeRequest(step: ProcessStep, message: SocketMessage) {
   const { destination, isRequesting } = (getSocket(step, message.socket) ?? {}) as Partial<StreamSocket>
   if (message.type !== 'socket.data' || destination === undefined || isRequesting) return undefined
-  const call = HTTP_REQUEST_LINE.test(message.bytes) ? message.bytes.split(/[ ?]/, 2).join(' ') : 'write'
+  const call = HTTP_REQUEST_LINE.test(message.bytes) ? message.bytes.split(/[ ?]/, 2).join(' ') : OTHER_PROTOCOL_CALL
   return { host: `${destination.host || destination.ip}:${destination.port}`, call }
 }
 
@@ -56,10 +62,11 @@ export function writeToStream(step: ProcessStep, message: SocketMessage, faultId
   if (socket?.kind !== 'stream' || socket.peer === undefined || socket.isClosed) return
   const { faults, faultOrigins } = step.context
   const delayMs = id < 0 ? (faults.requestMs ?? 0) : 0
+  const request = describeRequest(step, message)
   const segment = createSegment(getOwnEnd(step, id), socket.peer, {
     message,
     sequence: socket.sentCount,
-    request: describeRequest(step, message),
+    request,
     faultId: faultId ?? (delayMs > 0 ? faultOrigins.requestMs?.faultId : undefined),
   })
   sendAfter(step, delayMs, socket.peer.process, segment)
@@ -70,7 +77,7 @@ export function writeToStream(step: ProcessStep, message: SocketMessage, faultId
     ...(message.type !== 'socket.data' && { hasEnded: true }),
     unacknowledged: socket.unacknowledged.set(String(socket.sentCount), { message, dueMs }),
     sentCount: socket.sentCount + 1,
-    isRequesting: true,
+    ...(request && { isRequesting: request.call !== OTHER_PROTOCOL_CALL }),
   })
 }
 
@@ -150,6 +157,7 @@ export function receiveSegment(step: ProcessStep, segment: Segment): void {
   const id = message.socket
   const socket = getSocket(step, id)
   if (socket === undefined) return void step.effects.push(...answerForClosedSocket(segment))
+  if (socket.kind === 'silent') return
   restartKeepAlive(step, id)
   if (socket.kind === 'stream') receiveOnStream(step, id, socket, segment)
   else if (sequence === UNORDERED) receiveAnswerOfHost(step, id, socket)
@@ -198,9 +206,13 @@ function deliverSegments(step: ProcessStep, id: SocketId, socket: StreamSocket):
 
 /** Responds in place of the program, which sees only that the client has gone. */
 function respondWithFault(step: ProcessStep, socket: SocketId, status: number): void {
-  const head = `HTTP/1.1 ${status} Injected Fault\r\nconnection: close\r\ncontent-length: ${FAULT_BODY.length}`
   const faultId = step.context.faultOrigins.httpStatus?.faultId
-  writeToStream(step, { type: 'socket.data', socket, bytes: `${head}\r\n\r\n${FAULT_BODY}` }, faultId)
+  writeToStream(step, { type: 'socket.data', socket, bytes: formatFaultResponse(status) }, faultId)
   closeStream(step, socket)
   step.inputs.push({ type: 'socket.end', socket })
+}
+
+export function formatFaultResponse(status: number): string {
+  const head = `HTTP/1.1 ${status} Injected Fault\r\nconnection: close\r\ncontent-length: ${FAULT_BODY.length}`
+  return `${head}\r\n\r\n${FAULT_BODY}`
 }

@@ -70,7 +70,7 @@ export interface StreamSocket {
   readonly hasEnded?: true
   /** The destination of a connection that the program has opened. */
   readonly destination?: Destination
-  /** Whether the program has written since it last received something. */
+  /** Whether the program has begun an HTTP request since it last received something. */
   readonly isRequesting?: boolean
 }
 export interface QueuedSegment {
@@ -116,7 +116,31 @@ export interface OutgoingHttpSocket {
   /** Whether the program has sent FIN. */
   readonly hasEnded?: true
 }
-export type Socket = StreamSocket | IncomingHttpSocket | OutgoingHttpSocket
+/** A connection that a fault has left without a peer. The program does not know of it. */
+export interface SilentSocket {
+  readonly kind: 'silent'
+  readonly hasWritten: boolean
+}
+export type Socket = StreamSocket | IncomingHttpSocket | OutgoingHttpSocket | SilentSocket
+
+/** What a fault does to a call of the program. */
+export type CallFault =
+  /** The call has not reached its server. Without a status, the connection is reset. */
+  | { readonly action: 'reject'; readonly status: number | undefined }
+  /** The connection is reset, or goes silent, when the response arrives. */
+  | { readonly action: 'reset' | 'silence' }
+  /** What arrives on the connection waits for `release`, which follows after `delayMs` or when the fault ends. */
+  | { readonly action: 'hold'; readonly delayMs: number }
+  | { readonly action: 'release' }
+export interface CallFaultEvent {
+  readonly type: 'call.fault'
+  readonly socket: SocketId
+  readonly fault: CallFault
+}
+export interface ResponseFault {
+  readonly action: 'reset' | 'silence' | 'hold'
+  readonly held: readonly ProgramInput[]
+}
 
 /** `work` is the CPU time of a request, for which all later inputs wait. */
 export type PendingInput = ProgramInput | { readonly type: 'work' }
@@ -136,6 +160,8 @@ export interface NodeProcessContext extends Omit<NodeProcessInput, 'start'> {
   readonly sockets: SortedMap<Socket>
   /** The sockets that send keep-alive probes, by ID. */
   readonly keepAlives: SortedMap<KeepAlive & { readonly isProbing: boolean }>
+  /** The faults that wait for a response, by the ID of its socket. */
+  readonly responseFaults: Readonly<Record<SocketId, ResponseFault>>
   readonly acceptedCount: number
   /** The name of each DNS query in progress, by ID. */
   readonly dnsQueries: Readonly<Record<number, string>>
@@ -187,6 +213,7 @@ export interface NodeProcessProtocol {
     | { readonly type: 'process.kill' }
     | ({ readonly type: 'process.faults' } & ActiveFaults)
     | FilesChanged
+    | CallFaultEvent
     | CpuDone
     | Packet
     | PacketReply

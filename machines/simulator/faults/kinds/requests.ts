@@ -9,7 +9,9 @@ import { rejectRequest } from '#control-plane/kube-apiserver/handlers/dispatch'
 import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { type ExternalFailure, isExternalRequest } from '#protocol/external-system'
+import { OTHER_PROTOCOL_CALL } from '#protocol/packet'
 import { reset, respond, type StreamEndedEvent } from '#runtime/contract'
+import { deliverNow } from '#runtime/fault-operations'
 import { formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema } from '#runtime/options/parse'
 import {
@@ -24,7 +26,8 @@ import {
   WATCH_FILTER_FIELDS,
   wholeNumberSchema,
 } from '../definition.ts'
-import { checkRequestFilter, describeRequests, matchesRequest, type ServedRequest } from '../targets.ts'
+import { createCallFaultMessage, findApiCaller } from '../program-calls.ts'
+import { checkRequestFilter, describeRequests, isHostAndPort, matchesRequest, type ServedRequest } from '../targets.ts'
 
 export const COUNT_FIELDS = {
   skip: describedField(wholeNumberSchema(0), 'let this many matching requests pass first (default: 0)'),
@@ -33,6 +36,7 @@ export const COUNT_FIELDS = {
 const PER_REQUEST = { ...REQUEST_FILTER_FIELDS, ...CALL_FILTER_FIELDS, ...COUNT_FIELDS }
 const codeSchema = describedField(wholeNumberSchema(400, 599), 'the HTTP status of the error')
 const DELAYED = { ...PER_REQUEST, delay: v.pipe(durationSchema, v.description('the delay, in virtual time')) }
+const LOST = { ...PER_REQUEST, silent: v.optional(v.boolean()) }
 
 export const FILTERED = { positional: [], check: checkRequestFilter, isAnnounced: true } as const
 export const ANY_REQUEST = { types: ['api.request', 'external.request'], matches: matchesRequest } as const
@@ -80,6 +84,15 @@ function reject(
 function resetConnection({ client, number, perform }: Exchange<ServedRequest>): false {
   perform([reset(client, number)])
   return false
+}
+
+/** A program's own socket discards the response, so that its keep-alive probes go unanswered too. */
+function silenceConnection({ cluster: { system }, client, request, reportLoss }: Exchange<ServedRequest>): boolean {
+  reportLoss()
+  const caller = findApiCaller(system, client, request)
+  if (caller === undefined) return false
+  deliverNow(system, createCallFaultMessage(caller, { action: 'silence' }))
+  return true
 }
 
 export function withhold(exchange: Exchange<ServedRequest>, delay?: number | string): false {
@@ -139,14 +152,21 @@ export const REQUEST_FAULTS = {
     {
       ...FILTERED,
       summary: 'Responds with the HTTP status `code`, by default 500, without executing the request.',
-      describe: (fault) =>
-        `fail ${describeRequests(fault)} with ${fault.code ?? 500}${fault.identical ? ' (identical retries only)' : ''}`,
+      describe(fault) {
+        const failure =
+          fault.call === OTHER_PROTOCOL_CALL && isHostAndPort(fault.system ?? '') ? 'a reset' : (fault.code ?? 500)
+        return `fail ${describeRequests(fault)} with ${failure}${fault.identical ? ' (identical retries only)' : ''}`
+      },
       interceptor: {
         types: ANY_REQUEST.types,
         matches: (fault, request: ServedRequest, { firstRequest = request }) =>
           matchesRequest(fault, request) &&
           (!fault.identical || JSON.stringify(request) === JSON.stringify(firstRequest)),
         onRequest: ({ code = 500 }, exchange) => reject(exchange, 'fail-request', code),
+        onProgramCall: ({ code = 500 }, { call }) => ({
+          action: 'reject',
+          status: call === OTHER_PROTOCOL_CALL ? undefined : code,
+        }),
       },
       pickRandom: (random) => ({ ...pickRequests(random), code: random.pick('code', [429, 500, 503]) }),
     },
@@ -169,18 +189,21 @@ export const REQUEST_FAULTS = {
       ...ANY_REQUEST,
       onRequest: ({ delay }, exchange) => (isWatch(exchange) ? withhold(exchange, delay) : followResponses(exchange)),
       onResponse: ({ delay }, exchange) => withhold(exchange, delay),
+      onProgramCall: ({ delay }) => ({ action: 'hold', delayMs: toMilliseconds(delay) }),
     },
     pickRandom: pickDelay,
   }),
 
-  'lose-response': defineFault(PER_REQUEST, {
+  'lose-response': defineFault(LOST, {
     ...FILTERED,
-    summary: 'Executes the request, and then resets the connection.',
-    describe: (fault) => `lose the response to ${describeRequests(fault)}`,
+    summary: 'Executes the request, and then resets the connection. With `silent`, the client hears nothing more.',
+    describe: (fault) => `${fault.silent ? 'silently ' : ''}lose the response to ${describeRequests(fault)}`,
     interceptor: {
       ...ANY_REQUEST,
-      onRequest: (_, exchange) => (isWatch(exchange) ? resetConnection(exchange) : followResponses(exchange)),
-      onResponse: (_, exchange) => resetConnection(exchange),
+      onRequest: (fault, exchange) =>
+        isWatch(exchange) && !fault.silent ? resetConnection(exchange) : followResponses(exchange),
+      onResponse: ({ silent }, exchange) => (silent ? silenceConnection(exchange) : resetConnection(exchange)),
+      onProgramCall: ({ silent }) => ({ action: silent ? 'silence' : 'reset' }),
     },
     pickRandom: pickRequests,
   }),

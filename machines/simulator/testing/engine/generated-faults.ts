@@ -15,6 +15,8 @@ export interface TestedPeriod {
 }
 
 export class GeneratedFaults {
+  /** Whether `stop` has been called. */
+  isStopped = false
   private readonly cluster: Cluster
   private readonly handles: FaultHandle[] = []
   private readonly periods: TestedPeriod[] = []
@@ -25,6 +27,10 @@ export class GeneratedFaults {
 
   constructor(cluster: Cluster) {
     this.cluster = cluster
+  }
+
+  get isSuspended(): boolean {
+    return this.suspended !== undefined
   }
 
   get fired(): readonly FaultHandle[] {
@@ -46,8 +52,9 @@ export class GeneratedFaults {
     return this.handles.filter(({ injected, pods }) => injected > 0 || pods !== undefined).map(nameChosenPods)
   }
 
-  inject(faults: readonly Fault[]): void {
-    for (const fault of faults) this.handles.push(this.cluster.faults.inject(fault, { owner: 'generated' }))
+  /** @param matched The number of earlier requests that a trigger counts too. */
+  inject(faults: readonly Fault[], matched = 0): void {
+    for (const fault of faults) this.handles.push(this.cluster.faults.schedule(fault, 'generated', matched))
   }
 
   /** Injects the faults that `generator` returns, and stores the generator for later calls of `extend`. */
@@ -93,6 +100,7 @@ export class GeneratedFaults {
 
   /** Cancels all scheduled faults that have not started, and stops generating new ones. */
   stop(): void {
+    this.isStopped = true
     this.suspend()
     this.suspended = undefined
     this.generator = undefined

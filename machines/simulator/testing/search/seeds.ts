@@ -1,4 +1,5 @@
 /** The strategy that runs a scenario with consecutive seeds, each with its own random faults. */
+
 import * as v from 'valibot'
 import { closedObject, listOf, oneOf, wholeNumber } from '#base/schema'
 import type { Cluster } from '#cluster/cluster'
@@ -9,6 +10,7 @@ import {
   listApplicableFaultKinds,
   type RandomFaultKind,
 } from '#faults/random'
+import { CALL_FAULT_KINDS } from '#faults/random-calls'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema, parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
@@ -18,6 +20,7 @@ import { type CommonRunOptions, runOptionsSchema } from '../engine/run-options.t
 import { requireTargetedActor, warnOfSparedActors } from '../engine/spawned-actors.ts'
 import { type Coverage, createDiagnostic } from '../engine/verdict.ts'
 import { executeScenario, type RunScenarioOptions, type Scenario } from '../scenario/scenario.ts'
+import { createCallFaultHooks } from './call-faults.ts'
 import { runSearch, type SearchStrategy, type SearchVerdict } from './search.ts'
 
 /** The options correspond to the flags of `orrery test`. */
@@ -31,7 +34,8 @@ export interface CheckScenarioOptions extends CommonRunOptions {
   /**
    * The kinds of random fault. `all` means every survivable fault of the cluster's components, and `pods` every
    * non-deleting fault of the user's pods. A list may contain both, and must not be empty. Default: the scenario's
-   * fault profile, otherwise `crash`, `power`, `partition`, `pause`, `reset` and `delay`.
+   * fault profile, otherwise `crash`, `power`, `partition`, `pause`, `reset` and `delay`, and at the calls of programs
+   * `fail-request`, `lose-response` and `delay-response`.
    */
   readonly faults?: 'all' | 'none' | 'pods' | readonly (RandomFaultKind | 'all')[] | undefined
   /** The mean interval between faults. Default `'30s'`. */
@@ -93,6 +97,13 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
   // A single run without faults uses the same seed as `runScenario` and `orrery run`.
   const firstSeed = chosenSeed ?? (isSingleRun && !hasFaults ? DEFAULT_SEED : 1)
   const untilMs = parseOptions(positiveMillisecondsSchema, until ?? profile.untilMs ?? '5m', 'until')
+  const everyMs = toMilliseconds(every ?? profile.everyMs ?? '30s')
+  const namedKinds: readonly string[] = [faults ?? profile.kinds ?? 'all'].flat()
+  const callProfile = {
+    kinds: namedKinds.includes('all') ? CALL_FAULT_KINDS : namedKinds,
+    everyMs,
+    durationMs: untilMs,
+  }
   const generateFaults = (cluster: Cluster, seed: number): readonly Fault[] =>
     hasFaults
       ? generateRandomFaults(
@@ -101,7 +112,7 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
             kinds: [selection]
               .flat()
               .flatMap<RandomFaultKind>((kind) => (kind === 'all' ? listApplicableFaultKinds(cluster) : [kind])),
-            everyMs: toMilliseconds(every ?? profile.everyMs ?? '30s'),
+            everyMs,
             untilMs: cluster.now + untilMs,
           },
           seed,
@@ -117,6 +128,7 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
     run({ seed, faults: given }) {
       const finished = run({
         ...runOptions,
+        ...(given === undefined && createCallFaultHooks({ ...callProfile, seed })),
         seed,
         faults: given ?? ((cluster) => generateFaults(cluster, seed)),
         // One fork is enough to find a mistake in the script.

@@ -239,6 +239,7 @@ const UNREPEATABLE_SCRIPT_NOTE =
 const FAULT_PREREQUISITES: Readonly<Record<SystematicFaultKind, string>> = {
   crash: 'needs a write',
   'lose-response': 'needs a write',
+  'delay-response': 'needs a call of a program',
   conflict: 'needs a write that carries a resourceVersion',
   'stale-cache': 'needs an informer that receives a change after a write',
   'missed-event': 'needs an informer that receives a change after a write',

@@ -40,8 +40,8 @@ export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds'
    */
   readonly controllers?: readonly string[] | undefined
   /**
-   * The kinds of fault to inject. Default: all, except that `fail-request` and `downtime` need one of your own
-   * controllers under test, and `concurrent-write` needs `compareFinalState`.
+   * The kinds of fault to inject. Default: all, except that `downtime` needs one of your own controllers under test,
+   * `delay-response` a program, and `fail-request` either, and that `concurrent-write` needs `compareFinalState`.
    */
   readonly faults?: readonly SystematicFaultKind[] | undefined
   /** The maximum number of faults in one run: 1, or 2 to try pairs after the single faults. Default 2. */
@@ -123,15 +123,21 @@ export function createSystematicStrategy(
 export function createWriteFaultStrategy<R extends SystemRun>(
   createSystemUnderTest: (seed: number) => SystemUnderTest<R>,
   input: ExploreFaultsOptions,
-  test: Pick<Scenario['options'], 'seed' | 'controllers'> & { hasOperator?: boolean; isModel?: boolean } = {},
+  test: Pick<Scenario['options'], 'seed' | 'controllers'> & {
+    readonly images?: readonly { readonly program?: { readonly name: string } | undefined }[] | undefined
+  } & { hasOperator?: boolean; isModel?: boolean } = {},
 ): SearchStrategy<FaultCoverage, WriteFindings, R> {
   const parsed = parseOptions(optionsSchema, input)
   const own = test.hasOperator
     ? [OPERATOR_CONTROLLER]
     : (test.controllers ?? []).map(({ descriptor }) => descriptor.name)
   const testsOwnController = (parsed.controllers ?? own).some((name) => own.includes(name))
+  const programs = (test.images ?? []).flatMap(({ program }) => program?.name ?? [])
+  const testsProgram = (parsed.controllers ?? programs).some((name) => programs.includes(name))
   const defaultFaults = SYSTEMATIC_FAULT_KINDS.filter((kind) => {
-    if (kind === 'fail-request' || kind === 'downtime') return testsOwnController
+    if (kind === 'delay-response') return testsProgram
+    if (kind === 'fail-request') return testsOwnController || testsProgram
+    if (kind === 'downtime') return testsOwnController
     return kind !== 'concurrent-write' || parsed.compareFinalState
   })
   // A model declares each state that it expects, so a failed one may be intended.

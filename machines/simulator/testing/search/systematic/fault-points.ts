@@ -1,8 +1,11 @@
 /** Lists the faults that can be injected at each write of a run. */
+
 import { groupBy } from '#base/collections/group-by'
 import type { RequestFilter } from '#faults/definition'
 import { type Fault, getTrigger, type RequestTrigger } from '#faults/kinds'
 import { findStoredVersion, hasVersionPrecondition } from '#faults/kinds/races'
+import { CALL_DELAY_MS, CALL_FAILURE_CODE } from '#faults/program-calls'
+import { CALL_FAULT_KINDS } from '#faults/random-calls'
 import { describeRequests, getRole, matchesRequest, type ServedRequest } from '#faults/targets'
 import type { ApiRequest } from '#protocol/api'
 import { isExternalRequest } from '#protocol/external-system'
@@ -61,7 +64,11 @@ export const getSystematicKind = ({ kind }: Fault): string => SYSTEMATIC_KIND_BY
 
 const FAULT_BUILDERS_BY_KIND: Readonly<Record<SystematicFaultKind, (point: FaultPoint) => readonly Fault[]>> = {
   crash: listCrashes,
-  'lose-response': ({ start }) => [{ kind: 'lose-response', ...toSingleRequestFaultFields(start) }],
+  'lose-response': listLostResponses,
+  'delay-response': ({ write, start }) =>
+    write.target === undefined
+      ? []
+      : [{ kind: 'delay-response', delay: CALL_DELAY_MS, ...toSingleRequestFaultFields(start) }],
   conflict: ({ write, start }) =>
     isApiWrite(write) && hasVersionPrecondition(write.request) && hasSucceeded(write)
       ? [{ kind: 'conflict', ...toSingleRequestFaultFields(start) }]
@@ -90,11 +97,17 @@ export function listFaults(observer: WriteObserver, options: FaultPointOptions):
   }
   const points = observer.writes.map((write) => toPoint(write, observer.writes))
   const readPoints = listFirstReads(observer).map((read) => toPoint(read, observer.reads))
+  const listPoints = (kind: SystematicFaultKind): readonly FaultPoint[] => {
+    if (kind === 'crash') return points
+    if (!CALL_FAULT_KINDS.includes(kind)) return points.filter(({ write }) => !isOutgoingRequest(write))
+    const reads = readPoints.filter(({ write }) => kind === 'fail-request' || write.target !== undefined)
+    return [...points, ...reads].sort((a, b) => a.write.atMs - b.write.atMs)
+  }
   return kinds
     .flatMap((kind) => [
-      ...(kind === 'fail-request' ? [...points, ...readPoints].sort((a, b) => a.write.atMs - b.write.atMs) : points)
-        .filter(({ write }) => kind === 'crash' || !isOutgoingRequest(write))
-        .flatMap((point) => FAULT_BUILDERS_BY_KIND[kind](point).map((fault) => ({ fault, atMs: point.write.atMs }))),
+      ...listPoints(kind).flatMap((point) =>
+        FAULT_BUILDERS_BY_KIND[kind](point).map((fault) => ({ fault, atMs: point.write.atMs })),
+      ),
       ...(kind === 'hold-request' ? listScriptHoldFaults(observer) : []),
       ...(kind === 'downtime' ? listDowntimes(observer) : []),
     ])
@@ -117,8 +130,17 @@ function listCrashes({ write: { operator, process, target }, start }: FaultPoint
   return [{ ...start, before: true }, start].map((each) => ({ kind: 'crash', ...target, start: each }))
 }
 
-function listRequestFailures({ write: { request }, start }: FaultPoint): readonly Fault[] {
+/** Only a program chooses its own timeouts, so only its connections also go silent. */
+function listLostResponses({ write, start }: FaultPoint): readonly Fault[] {
+  const fault = { kind: 'lose-response', ...toSingleRequestFaultFields(start) } as const
+  return write.target === undefined ? [fault] : [fault, { ...fault, silent: true }]
+}
+
+function listRequestFailures({ write: { request, target }, start }: FaultPoint): readonly Fault[] {
   if (!isExternalRequest(request) && request.resource === LEASES) return []
+  // A controller retries forever, whereas a correct program may give up after a few attempts.
+  if (target !== undefined)
+    return [{ kind: 'fail-request', code: CALL_FAILURE_CODE, ...toSingleRequestFaultFields(start) }]
   const { count, withinMs } = FAILED_RETRIES
   return [{ kind: 'fail-request', ...start.request, identical: true, times: 1 + count, duration: withinMs, start }]
 }

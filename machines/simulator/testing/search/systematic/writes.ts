@@ -32,6 +32,7 @@ export const SYSTEMATIC_FAULT_KINDS = [
   'fail-request',
   'downtime',
   'lose-response',
+  'delay-response',
   'conflict',
   'stale-cache',
   'missed-event',
@@ -264,7 +265,15 @@ const REVIEW_GROUPS = /\.(authentication|authorization)\.k8s\.io$/
 const RBAC_GROUP = '.rbac.authorization.k8s.io'
 
 /** Whether a request is unrelated to reconciling: an Event, heartbeat, leader election, token, review or dry run. */
-function isBookkeeping({ resource, subresource, namespace, user, userAgent, options, body }: ApiRequest): boolean {
+export function isBookkeeping({
+  resource,
+  subresource,
+  namespace,
+  user,
+  userAgent,
+  options,
+  body,
+}: ApiRequest): boolean {
   if (user.name === LOCK_RELEASE_USER.name) return true
   const isUsersProcess = userAgent !== undefined || user.extra?.['authentication.kubernetes.io/pod-name'] !== undefined
   if (isUsersProcess && hasLeaderRecord(body as Partial<ApiObject> | undefined)) return true

@@ -96,6 +96,18 @@ test('a request from another program costs CPU time, and other data does not', (
   expect([findWork('GET / HTTP/1.1\r\n'), findWork('PING')]).toMatchObject([{ cpuMs: 20 }, undefined])
 })
 
+test('held data reaches the program in order, even if it is released during a pause', () => {
+  const fault = (action: string) => ({ type: 'call.fault', socket: -1, fault: { action } })
+  const setFaults = (faults: object) => ({ type: 'process.faults', faults, faultOrigins: {} })
+  const held = connect().on(fault('hold')).on(createSegment(0, 'a'))
+  expect(getLog(held)).toEqual([])
+  const paused = held
+    .on(fault('hold'))
+    .on(setFaults({ isPaused: true }))
+    .on(createSegment(1, 'b'))
+  expect(getLog(paused.on(fault('release')).on(setFaults({})))).toEqual(['3 a', '4 b'])
+})
+
 test('inputs wait during a pause', () => {
   const paused = start()
     .on({ type: 'process.faults', faults: { isPaused: true }, faultOrigins: {} })

@@ -1,0 +1,75 @@
+/**
+ * Chooses random faults for the calls of programs. A fault at a random time would rarely meet one of a scenario's few
+ * calls, so the choice is made at each call. See "Calls of programs" in docs/reference/faults.md.
+ */
+import { deriveRandom } from '#runtime/contract'
+import type { FaultKind } from './kinds.ts'
+import { CALL_DELAY_MS, CALL_FAILURE_CODE } from './program-calls.ts'
+
+const CALL_FAULTS = [
+  { kind: 'lose-response' },
+  { kind: 'fail-request', code: CALL_FAILURE_CODE },
+  { kind: 'lose-response', silent: true },
+  { kind: 'delay-response', delay: CALL_DELAY_MS },
+] as const
+type CallFaultFields = (typeof CALL_FAULTS)[number]
+
+export const CALL_FAULT_KINDS: readonly FaultKind[] = [...new Set(CALL_FAULTS.map(({ kind }) => kind))]
+
+export interface ProgramCall {
+  /** Equal for calls that probably come from the same place in the code. */
+  readonly site: string
+  readonly atMs: number
+  readonly isRead: boolean
+  /** Whether the call seems only to prepare for the real work, as a handshake or a leader election does. */
+  readonly isAuxiliary: boolean
+}
+
+/** This many calls from each site count as new. */
+const NEW_CALLS = 2
+/** The seeds aim at this many new calls in turn, and then start again. */
+const AIMED_POSITIONS = 12
+/** The nth call from a site, unless it is new, gets a fault with this probability divided by n. */
+const REPEATED_CALL_WEIGHT = 0.3
+const AUXILIARY_PROBABILITY = 0.02
+
+/** Chooses the faults of one run. Consecutive seeds try each fault at the first new call, then at the second, and so on. */
+export class CallFaultChooser {
+  private readonly faults: readonly CallFaultFields[]
+  private readonly seed: number
+  private readonly gapMs: number
+  private readonly callsBySite = new Map<string, number>()
+  private faultCount = 0
+  private newCallsSinceFault = 0
+  private quietUntilMs = 0
+
+  /** @param gapMs The time without further faults after each, in which a correct program's retry succeeds. */
+  constructor(kinds: readonly string[], seed: number, gapMs: number) {
+    this.faults = CALL_FAULTS.filter(({ kind }) => kinds.includes(kind))
+    this.seed = seed
+    this.gapMs = gapMs
+  }
+
+  /** @param onlyIfNew Spares repeated calls, so that the faults come to an end. */
+  choose(call: ProgramCall, onlyIfNew: boolean): CallFaultFields | undefined {
+    const count = (this.callsBySite.get(call.site) ?? 0) + 1
+    this.callsBySite.set(call.site, count)
+    // The first seed of a search is 1.
+    const turn = Math.abs(this.seed - 1)
+    const fault = this.faults[(turn + this.faultCount) % this.faults.length]
+    if (fault === undefined || call.atMs < this.quietUntilMs) return undefined
+    if (count <= NEW_CALLS && !call.isAuxiliary) {
+      // Repeating a read is harmless, so the turn of a reset is kept for a write.
+      if (call.isRead && fault === CALL_FAULTS[0]) return undefined
+      const position = Math.floor(turn / this.faults.length) % AIMED_POSITIONS
+      if (this.newCallsSinceFault++ < position) return undefined
+    } else {
+      const weight = call.isAuxiliary ? AUXILIARY_PROBABILITY : REPEATED_CALL_WEIGHT
+      if (onlyIfNew || deriveRandom(this.seed, call.site, count) / 2 ** 32 >= weight / count) return undefined
+    }
+    this.faultCount++
+    this.newCallsSinceFault = 0
+    this.quietUntilMs = call.atMs + this.gapMs
+    return fault
+  }
+}

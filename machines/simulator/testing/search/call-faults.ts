@@ -1,0 +1,128 @@
+/** Injects the faults of a random search at the calls of programs, while each call is on its way. */
+import type { EventObject } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
+import type { RequestFilter } from '#faults/definition'
+import { observeArrivals } from '#faults/interceptions'
+import { CALL_FAULT_KINDS, CallFaultChooser, type ProgramCall } from '#faults/random-calls'
+import { findOutgoingRequest, findSender } from '#faults/senders'
+import type { ServedRequest } from '#faults/targets'
+import type { ApiRequest } from '#protocol/api'
+import { isExternalRequest } from '#protocol/external-system'
+import { OTHER_PROTOCOL_CALL } from '#protocol/packet'
+import type { Segment } from '#protocol/segment'
+import type { TraceRecord } from '#runtime/trace'
+import type { TestRun } from '../engine/run.ts'
+import type { RunScenarioOptions } from '../scenario/scenario.ts'
+import { isBookkeeping, MUTATING_VERBS } from './systematic/writes.ts'
+
+interface CallFaultProfile {
+  readonly kinds: readonly string[]
+  readonly seed: number
+  readonly everyMs: number
+  /** For how long after the first call the repeated calls get faults too. */
+  readonly durationMs: number
+}
+
+const CALLING_MACHINES: ReadonlySet<string> = new Set(['node-process', 'network-client', 'in-cluster-request'])
+
+/** Returns the hooks for one run. They do nothing in a cluster without a program. */
+export function createCallFaultHooks(profile: CallFaultProfile): Pick<RunScenarioOptions, 'before' | 'beforeScript'> {
+  let arrivals: ReadonlyMap<string, number> | undefined
+  return {
+    before(run) {
+      const hasProgram = run.cluster.options.images.some(({ program }) => program !== undefined)
+      if (hasProgram && CALL_FAULT_KINDS.some((kind) => profile.kinds.includes(kind))) arrivals = countArrivals(run)
+    },
+    beforeScript(run) {
+      if (arrivals !== undefined) injectAtCalls(run, profile, arrivals)
+    },
+  }
+}
+
+/** Counts calls as triggers do, so that a fault meets the same call when shrinking injects it at the start of a run. */
+function countArrivals(run: TestRun): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>()
+  const stop = observeArrivals(run.cluster.system, (client, request) => {
+    const trigger = findTrigger(run.cluster, client, request)
+    if (trigger === undefined) return
+    const key = JSON.stringify(trigger)
+    counts.set(key, (counts.get(key) ?? 0) + 1)
+  })
+  run.onFinish(stop)
+  return counts
+}
+
+function injectAtCalls(run: TestRun, profile: CallFaultProfile, arrivals: ReadonlyMap<string, number>): void {
+  const { cluster, generatedFaults } = run
+  const { observers } = cluster.system
+  const chooser = new CallFaultChooser(profile.kinds, profile.seed, profile.everyMs)
+  let untilMs: number | undefined
+  const stop = observers.trace.subscribe((record) => {
+    if (generatedFaults.isStopped || !CALLING_MACHINES.has(record.machine)) return
+    for (const { request, event } of listCalls(cluster, record)) {
+      const trigger = findTrigger(cluster, record.to, request)
+      if (trigger === undefined) continue
+      untilMs ??= record.at + profile.durationMs
+      const call = classifyCall(request, event)
+      const site = `${trigger.controller} ${call.site}`
+      const onlyIfNew = generatedFaults.isSuspended || record.at > untilMs
+      const fields = chooser.choose({ ...call, site, atMs: record.at }, onlyIfNew)
+      if (fields === undefined) continue
+      // An operation must not interrupt a step.
+      const unsubscribe = observers.afterStep.subscribe(() => {
+        unsubscribe()
+        const matched = arrivals.get(JSON.stringify(trigger)) ?? 0
+        const start = { ...trigger, nth: matched + 1 }
+        generatedFaults.inject([{ ...fields, ...trigger.request, times: 1, start }], matched)
+      })
+    }
+  })
+  run.onFinish(stop)
+}
+
+/** Lists the calls that a step sends, each with the message that carries it. A watch is not a call. */
+function listCalls(cluster: Cluster, { to: client, effects }: TraceRecord) {
+  const calls: { request: ServedRequest; event: EventObject }[] = []
+  for (const effect of effects) {
+    if (effect.do !== 'send' && effect.do !== 'call') continue
+    const { event } = effect
+    const request = event.type === 'api.request' ? (event as ApiRequest) : findOutgoingRequest(cluster, client, event)
+    if (request !== undefined) calls.push({ request, event })
+  }
+  return calls
+}
+
+/** Returns undefined unless the client belongs to a program. */
+function findTrigger(cluster: Cluster, client: string, request: ServedRequest) {
+  if (!CALLING_MACHINES.has(cluster.system.machineId(client) ?? '')) return undefined
+  const sender = findSender(cluster, client, request)
+  return sender?.target && { controller: sender.controller, request: toFilter(request) }
+}
+
+function toFilter(request: ServedRequest): RequestFilter {
+  if (isExternalRequest(request)) return { system: request.system, call: request.call }
+  const { verb, resource, subresource = '', user } = request
+  return { verb, resource, subresource, user: user.name }
+}
+
+const READ_PATTERN = /^(?:GET|HEAD|OPTIONS|SELECT)\b/
+const ID_SEGMENT_PATTERN = /\/[^/]*\d[^/]*/g
+/** Finds a command of Redis, a statement of PostgreSQL, or the user in its startup message. */
+const COMMAND_PATTERN = /^\*\d+\r\n\$\d+\r\n(\w+)|^(?:Q.{4}|P.{4}[^\0]*\0)\s*(\w+)|^\0.{7}(user)/s
+const AUXILIARY_COMMANDS = new Set(['AUTH', 'BEGIN', 'CLIENT', 'CREATE', 'HELLO', 'INFO', 'PING', 'USER'])
+
+/** Guesses what a call does. A wrong guess only changes how soon the search tries it. */
+function classifyCall(request: ServedRequest, event: EventObject): Omit<ProgramCall, 'atMs'> {
+  if (!isExternalRequest(request)) {
+    const site = JSON.stringify(toFilter(request))
+    return { site, isRead: !MUTATING_VERBS.has(request.verb), isAuxiliary: isBookkeeping(request) }
+  }
+  let operation = request.call.replace(ID_SEGMENT_PATTERN, '/*')
+  if (request.call === OTHER_PROTOCOL_CALL) {
+    const bytes = String(Reflect.get((event as Segment).payload.message, 'bytes'))
+    operation =
+      COMMAND_PATTERN.exec(bytes)?.slice(1).join('').toUpperCase() ?? `size ${Math.round(Math.log2(bytes.length))}`
+  }
+  const site = `${request.system} ${operation}`
+  return { site, isRead: READ_PATTERN.test(operation), isAuxiliary: AUXILIARY_COMMANDS.has(operation) }
+}

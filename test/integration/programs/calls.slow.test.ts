@@ -1,0 +1,127 @@
+/** Faults at the calls of programs, in scripts and in both searches. */
+import { beforeAll, describe, expect, test } from 'vitest'
+import { loadProgram } from '#cli/programs/load-program'
+import { describeFault } from '#faults/kinds'
+import { type Cluster, createCluster } from '#machines/index'
+import { scenario } from '#testing/scenario/scenario'
+import { checkScenario } from '#testing/search/seeds'
+import { exploreFaults } from '#testing/search/systematic/explore-faults'
+
+const load = async (image: string) => ({
+  image,
+  program: await loadProgram(new URL(`calls/${image}.mjs`, import.meta.url)),
+})
+const images = [await load('ledger'), await load('caller')]
+const LEDGER = 'http://ledger/charges'
+const API = 'https://kubernetes.default.svc/api/v1/namespaces/default/services/ledger'
+
+function deploy(cluster: Cluster): void {
+  for (const name of ['ledger', 'caller', 'profile']) {
+    cluster.kubectl(`run ${name} --image=${name} --port=80`)
+    const ports = [80, 7000, 7001].map((port) => `{name: p${port}, port: ${port}}`)
+    cluster.apply(
+      `{apiVersion: v1, kind: Service, metadata: {name: ${name}}, spec: {selector: {run: ${name}}, ports: [${ports}]}}`,
+    )
+  }
+  cluster.kubectl('create clusterrolebinding viewer --clusterrole=view --serviceaccount=default:default')
+  cluster.waitForReady()
+  cluster.run('2s')
+}
+
+const call = (cluster: Cluster, to: string, path = '/once') =>
+  cluster.request(`http://caller${path}`, { headers: { to }, timeout: '1m' }).body
+const countCharges = (cluster: Cluster) => Number(cluster.request(LEDGER).body)
+
+describe('a script', () => {
+  let cluster: Cluster
+  beforeAll(() => {
+    const profile = { image: 'profile', serves: [{ port: 80 }] }
+    cluster = createCluster({ nodes: 1, images: [...images, profile], ingress: true })
+    cluster.apply(
+      '{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: ledger}, spec: {defaultBackend: {service: {name: ledger, port: {number: 80}}}}}',
+    )
+    deploy(cluster)
+  })
+  const ingress = 'ingress-nginx-controller.ingress-nginx'
+
+  test.for([
+    [LEDGER, { system: 'ledger:80', call: 'POST /charges' }, 500, 1],
+    [`http://${ingress}/`, { system: `${ingress}:80` }, 500, 1],
+    ['http://profile/', { system: 'profile:80' }, 500, 0],
+    [API, { verb: 'get', resource: 'services' }, 500, 0],
+    ['tcp', { system: 'ledger:7000' }, 'ECONNRESET', 1],
+    ['http2', { system: 'ledger:7001', call: 'write' }, 'ECONNRESET', 1],
+  ] as const)('fails, loses and delays a call to %s on a kept-alive connection', ([to, filter, failure, charges]) => {
+    const rows = [
+      [{ kind: 'fail-request' }, `${failure} after 0s`, 0],
+      [{ kind: 'lose-response' }, 'ECONNRESET after 0s', charges],
+      // Only the keep-alive probes end the wait.
+      [{ kind: 'lose-response', silent: true }, 'ETIMEDOUT after 11s', charges],
+      [{ kind: 'delay-response', delay: '3s' }, '200 after 3s', charges],
+      [{ kind: 'delay-response', delay: '3s', duration: '1s' }, '200 after 1s', charges],
+    ] as const
+    for (const [fields, outcome, added] of rows) {
+      expect(call(cluster, to)).toBe('200 after 0s')
+      const before = countCharges(cluster)
+      const fault = cluster.faults.inject({ ...fields, ...filter, times: 1 })
+      expect([call(cluster, to), fault.injected]).toEqual([outcome, 1])
+      cluster.run('1s')
+      expect(countCharges(cluster) - before).toBe(added)
+    }
+    if (to === 'tcp') expect(cluster.logs('ledger').match(/ECONNRESET/g)).toHaveLength(3)
+  })
+
+  test('passes a fault on to a fork', () => {
+    cluster.faults.inject({ kind: 'lose-response', system: 'ledger:80', skip: 1, times: 1 })
+    expect(call(cluster, LEDGER)).toBe('200 after 0s')
+    for (const each of [cluster.fork(), cluster]) expect(call(each, LEDGER)).toBe('ECONNRESET after 0s')
+  })
+
+  test('must name the port', () => {
+    expect(() => cluster.faults.inject({ kind: 'lose-response', system: 'ledger' })).toThrow('as in "ledger:80"')
+  })
+})
+
+const order = (path: string, to = LEDGER, earlierCalls = 0) =>
+  scenario('an order is charged once', { nodes: 1, images }, ({ cluster, assert }) => {
+    deploy(cluster)
+    for (let i = 0; i < earlierCalls; i++) call(cluster, to, '/repaired')
+    assert(/^200 after \ds/.test(call(cluster, to, path) ?? ''), 'not answered in time')
+    if (to === LEDGER) assert(countCharges(cluster) === earlierCalls + 1, 'not charged once')
+  })
+
+describe('the default random search', () => {
+  test.for([
+    ['/new-key', LEDGER, 1, /^lose the response to POST \/charges to ledger:80 once at occurrence 1/],
+    ['/ignored-error', LEDGER, 2, /^fail POST \/charges to ledger:80 with 503/],
+    ['/no-timeout', LEDGER, 3, /^silently lose the response to POST/],
+    ['/no-timeout', API, 3, /^silently lose the response to get services/],
+  ] as const)('finds %s in a single call to %s with seed %i', ([path, to, seed, description]) => {
+    const { failures } = checkScenario(order(path, to), { seed, seeds: 1 })
+    expect(failures[0]?.faults.map(describeFault)).toEqual([expect.stringMatching(description)])
+  })
+
+  test('counts the occurrence from the start of the run', () => {
+    const { failures } = checkScenario(order('/new-key', LEDGER, 1), { seed: 5, seeds: 1 })
+    expect(failures[0]?.faults).toMatchObject([{ kind: 'lose-response', start: { nth: 2 } }])
+  })
+
+  test('passes repaired code', () => {
+    expect(checkScenario(order('/repaired'), { seeds: 4 }).status).toBe('passed')
+  })
+
+  test('spares calls if other kinds are named', () => {
+    expect(checkScenario(order('/new-key'), { seeds: 1, faults: ['skew'] }).failures).toEqual([])
+  })
+})
+
+test('the default systematic search tries each fault at a call', () => {
+  const atMostOnce = scenario('no double charge', { nodes: 1, images }, ({ cluster, assert }) => {
+    deploy(cluster)
+    call(cluster, LEDGER, '/new-key')
+    assert(countCharges(cluster) <= 1, 'charged twice')
+  })
+  const { failures, coverage } = exploreFaults(atMostOnce, { depth: 1 })
+  expect(failures).toMatchObject([{ exposedBy: ['lose-response', 'delay-response'], runs: 3 }])
+  expect(coverage.singlesByKind['fail-request']).toEqual({ run: 1, total: 1 })
+})
