@@ -157,7 +157,7 @@ test.each([
 ])('on a busy node, a %s with three times the request of another gets %s cores', (image, ...usage) => {
   const behaviour = 'requestCpu: 2s'
   const cluster = deploy({ image, behaviour, resources: 'requests: {cpu: 750m}' })
-  deploy({ name: 'other', behaviour, resources: 'requests: {cpu: 250m}' }, cluster)
+  deploy({ name: 'other', behaviour, resources: '', spec: 'resources: {requests: {cpu: 250m}}' }, cluster)
   for (const url of ['http://api', 'http://other']) cluster.traffic(url, { perSecond: 2 })
   cluster.run('35s')
   expect(
