@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { gunzipSync, gzipSync } from 'node:zlib'
+import { filterConflict } from '#inspection/conflict-diagram'
 import type { TimelineMarker } from '#inspection/trace'
 import { escapeXml } from '#runtime/diagrams/text'
 import { filterText, toSanitizedJson } from '../output/filter.ts'
@@ -71,6 +72,7 @@ async function renderPage(
 export const filterMarker = ({ text, verdict, ...marker }: TimelineMarker): TimelineMarker => ({
   ...marker,
   text: filterText(text),
+  ...(marker.conflict && { conflict: filterConflict(marker.conflict, filterText) }),
   ...(verdict && { verdict: { ...verdict, name: filterText(verdict.name) } }),
 })
 

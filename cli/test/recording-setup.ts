@@ -118,6 +118,7 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
     readonly kind: Diagnostic['kind']
     readonly object?: string
     readonly reads?: Diagnostic['reads']
+    readonly conflict?: Diagnostic['conflict']
   }
   /** The model whose path was recorded, so that the inspector can show it without the model's code. */
   readonly model?: { readonly summary: ModelSummary; readonly steps: readonly RecordedModelStep[] }
@@ -126,12 +127,16 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
 /** What the run of a model adds to the recording of its cluster, if it has one. */
 export type RecordedModelRun = Pick<RunRecording, 'failure'> & Required<Pick<RunRecording, 'model'>>
 
-export const toRecordedFailure = (name: string, { kind, property, object, message, details, reads }: Diagnostic) => ({
+export const toRecordedFailure = (
+  name: string,
+  { kind, property, object, message, details, reads, conflict }: Diagnostic,
+) => ({
   name,
   messages: [message, ...(kind === 'assertion' ? [`Failed ${property}`] : []), ...details],
   kind,
   ...(object !== null && { object }),
   ...(reads && { reads }),
+  ...(conflict && { conflict }),
 })
 
 export const isScenarioReference = (setting: RecordedClusterSetup): setting is ScenarioReference =>

@@ -88,12 +88,17 @@ function isComplete(recording: Partial<RunRecording>): recording is RunRecording
     (failure === undefined ||
       (Array.isArray(failure?.messages) &&
         [failure.name, failure.object ?? '', ...failure.messages].every((field) => typeof field === 'string') &&
+        v.is(v.optional(conflictSchema), failure.conflict) &&
         (failure.reads === undefined || isConditionReads(failure.reads))))
   )
 }
 
 const isConditionReads = (reads: Partial<ConditionReads> | null): boolean =>
   Array.isArray(reads?.objects) && [...reads.objects, reads.write?.object ?? ''].every((id) => typeof id === 'string')
+
+const conflictSchema = v.array(
+  v.object({ label: v.string(), server: v.nullable(v.string()), startMs: v.number(), endMs: v.nullable(v.number()) }),
+)
 
 const recordedModelSchema = v.object({
   summary: v.object({ statechart: v.object({ transitions: v.array(v.unknown()) }), overlay: v.object({}) }),

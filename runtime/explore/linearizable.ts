@@ -14,8 +14,8 @@ export interface LinearizabilityHistoryOperation {
    */
   readonly ended: number | undefined
   /**
-   * Marks operations without a response as interchangeable when they have the same object and kind, to prune the
-   * search.
+   * Marks operations on one object that the model cannot tell apart, and that have the same rank. Of those that could
+   * come next, the search tries only the one that ends first.
    */
   readonly kind?: string | undefined
   /** Whether the operation never changes the state. Such an operation is linearized as early as possible. */
@@ -37,7 +37,7 @@ export interface SequentialModel<S, O extends LinearizabilityHistoryOperation> {
 /** An object for whose history no valid sequential order was found. */
 export interface LinearizabilityViolation<O extends LinearizabilityHistoryOperation> {
   readonly object: string
-  /** The longest valid partial linearization. */
+  /** The valid partial linearization that gets furthest in the history. */
   readonly longest: readonly O[]
   /** The first completed operation, by rank and then response time, that is missing from `longest`. */
   readonly stuck: O
@@ -65,7 +65,7 @@ export function findLinearizabilityViolations<S, O extends LinearizabilityHistor
   return [...objects.values()].flatMap((history) => new Search(history, model).findViolation(limit) ?? [])
 }
 
-/** An invocation or response in the doubly linked list of operations that are not yet linearized. */
+/** An invocation or response in the doubly linked list of completed operations that are not yet linearized. */
 interface Entry<O> {
   readonly operation: O
   readonly number: number
@@ -75,131 +75,160 @@ interface Entry<O> {
   before: Entry<O> | undefined
   after: Entry<O> | undefined
 }
-/** A linearized operation, with the data needed to backtrack. */
-interface LinearizedOperation<S, O> {
-  readonly entry: Entry<O>
-  readonly previousState: S
-  /** The possible next states. `taken` is the index of the one being tried. */
-  readonly states: readonly S[]
-  readonly taken: number
-  /** Whether the operation left the state unchanged, so that no other position needs to be tried. */
-  readonly isForced: boolean
+
+/** Operations of one kind that have no response. They are linearized in the order of their invocations. */
+interface UnansweredQueue<O> {
+  readonly items: { readonly operation: O; readonly bit: bigint }[]
+  taken: number
 }
+
+/** A partial linearization, as a list that begins with its last operation. */
+interface Order<O> {
+  readonly operation: O
+  readonly previous: Order<O> | undefined
+}
+
+/** A node of the search. The linearized operations with and without a response are sets of bits. */
+interface Position<S, O> {
+  readonly state: S
+  readonly completed: bigint
+  readonly unanswered: bigint
+  readonly order: Order<O> | undefined
+}
+
+/** This many comparisons in the cache take about as long as one step of the model. */
+const COMPARISONS_PER_STEP = 32
 
 /** The backtracking search for one object's linearization. */
 class Search<S, O extends LinearizabilityHistoryOperation> {
   private readonly history: readonly O[]
   private readonly model: SequentialModel<S, O>
   private readonly head: Entry<O>
-  private readonly done: Uint32Array
-  private readonly visited = new Set<string>()
-  private readonly order: LinearizedOperation<S, O>[] = []
+  private readonly queues: readonly UnansweredQueue<O>[]
+  /** By completed operations and state, the sets of unanswered operations with which the search has been there. */
+  private readonly visited = new Map<string, bigint[]>()
   private readonly ranks: RankCounter
-  private longest: readonly O[] = []
-  private state: S
+  private furthest: { readonly progress: readonly number[]; readonly order: Order<O> | undefined } | undefined
+  private steps = 0
   /** The number of completed operations that are not yet linearized. */
   private remaining: number
 
   constructor(history: readonly O[], model: SequentialModel<S, O>) {
+    const completed = history.filter(({ ended }) => ended !== undefined)
     this.history = history
     this.model = model
-    this.head = buildEntryList(history)
-    this.done = new Uint32Array(Math.ceil(history.length / 32))
-    this.state = model.getPriorState?.((history[0] as O).object) ?? model.initial
-    this.ranks = new RankCounter(history.flatMap(({ ended, rank }) => (ended === undefined ? [] : (rank ?? []))))
-    this.remaining = history.filter(({ ended }) => ended !== undefined).length
+    this.head = buildEntryList(completed)
+    this.queues = buildQueues(history.filter(({ ended }) => ended === undefined))
+    this.ranks = new RankCounter(completed.flatMap(({ rank }) => rank ?? []))
+    this.remaining = completed.length
   }
 
   /** Runs the search and returns undefined if it finds a linearization. */
   findViolation(limit: number): LinearizabilityViolation<O> | undefined {
-    let next: Entry<O> | undefined = this.head.after
-    let tried = 0
-    for (let steps = 0; this.remaining > 0; steps++) {
-      if (this.tryAdvance(next, tried)) [next, tried] = [this.head.after, 0]
-      else {
-        if (this.order.length > this.longest.length) this.longest = this.order.map(({ entry }) => entry.operation)
-        const last = steps < limit ? this.backtrack() : undefined
-        if (last === undefined) return this.toViolation(steps >= limit)
-        ;[next, tried] = [last.entry, last.taken + 1]
-      }
+    const state = this.model.getPriorState?.((this.history[0] as O).object) ?? this.model.initial
+    // Recursion would overflow the call stack on a long history.
+    const stack = [this.expand({ state, completed: 0n, unanswered: 0n, order: undefined })]
+    while (this.remaining > 0) {
+      const next = stack.at(-1)?.next()
+      if (next === undefined) return this.toViolation(false)
+      if (next.done) {
+        if (this.steps > limit) return this.toViolation(true)
+        stack.pop()
+      } else if (this.visit(next.value)) stack.push(this.expand(next.value))
     }
     return undefined
   }
 
-  /** Linearizes the first eligible operation, starting at `from`, that leads to an unvisited state. */
-  private tryAdvance(from: Entry<O> | undefined, tried: number): boolean {
-    let first = tried
-    for (let entry = from; entry !== undefined && !entry.isEnd; entry = entry.after) {
-      const states = this.isBlocked(entry) ? [] : this.model.step(this.state, entry.operation)
-      const isForced = entry.operation.isReadOnly === true && this.isStateUnchanged(states)
-      const taken = this.findUnvisited(states, first, entry.number)
-      first = 0
-      if (taken !== undefined) {
-        this.linearize({ entry, previousState: this.state, states, taken, isForced })
-        return true
-      }
-      if (isForced) return false
+  /** Yields the positions after one more operation. That operation counts as linearized until the generator resumes. */
+  private *expand(position: Position<S, O>): Generator<Position<S, O>, void> {
+    const { candidates, deadline } = this.listCandidates()
+    this.recordProgress(position, deadline)
+    const entries = [...candidates.values()]
+    for (const entry of entries.filter(({ operation }) => operation.isReadOnly)) {
+      const states = this.step(position, entry.operation)
+      yield* this.linearize(position, entry, states)
+      // A read that fits now gains nothing from a later position.
+      if (this.isStateUnchanged(position, states)) return
     }
-    return false
-  }
-
-  private isStateUnchanged([after, ...others]: readonly S[]): boolean {
-    return after !== undefined && others.length === 0 && this.model.stateKey(after) === this.model.stateKey(this.state)
-  }
-  private isBlocked(entry: Entry<O>): boolean {
-    const { rank } = entry.operation
-    return (rank !== undefined && rank > this.ranks.lowest) || hasEarlierEquivalent(entry)
-  }
-
-  /** Undoes operations up to and including the last one that had alternatives. */
-  private backtrack(): LinearizedOperation<S, O> | undefined {
-    for (let last = this.order.pop(); last !== undefined; last = this.order.pop()) {
-      toggleBit(this.done, last.entry.number)
-      relinkEntry(last.entry)
-      this.adjustRemaining(last.entry, 1)
-      this.state = last.previousState
-      if (!last.isForced) return last
+    for (const entry of entries.filter(({ operation }) => !operation.isReadOnly))
+      yield* this.linearize(position, entry, this.step(position, entry.operation))
+    // Unanswered operations come last, so that the search uses only those that a response needs.
+    for (const queue of this.queues) {
+      const item = queue.items[queue.taken]
+      if (item === undefined || item.operation.began > deadline || candidates.has(item.operation.kind)) continue
+      const order = { operation: item.operation, previous: position.order }
+      queue.taken++
+      for (const state of this.step(position, item.operation))
+        yield { state, completed: position.completed, unanswered: position.unanswered | item.bit, order }
+      queue.taken--
     }
-    return undefined
   }
 
-  private linearize(linearized: LinearizedOperation<S, O>): void {
-    const { entry, states, taken } = linearized
-    this.order.push(linearized)
-    this.state = states[taken] as S
-    toggleBit(this.done, entry.number)
+  /** Finds the earliest remaining response, and by kind the most urgent completed operation that began before it. */
+  private listCandidates(): { candidates: ReadonlyMap<unknown, Entry<O>>; deadline: number } {
+    const candidates = new Map<unknown, Entry<O>>()
+    let entry = this.head.after as Entry<O>
+    for (; !entry.isEnd; entry = entry.after as Entry<O>) {
+      const { kind = entry, ended } = entry.operation
+      if ((ended as number) < (candidates.get(kind)?.operation.ended ?? Infinity)) candidates.set(kind, entry)
+    }
+    return { candidates, deadline: entry.at }
+  }
+
+  private step({ state }: Position<S, O>, operation: O): readonly S[] {
+    if (operation.rank !== undefined && operation.rank > this.ranks.lowest) return []
+    this.steps++
+    return this.model.step(state, operation)
+  }
+
+  private isStateUnchanged({ state }: Position<S, O>, [after, ...others]: readonly S[]): boolean {
+    return after !== undefined && others.length === 0 && this.model.stateKey(after) === this.model.stateKey(state)
+  }
+
+  private *linearize(position: Position<S, O>, entry: Entry<O>, states: readonly S[]): Generator<Position<S, O>, void> {
+    if (states.length === 0) return
+    const completed = position.completed | (1n << BigInt(entry.number))
+    const order = { operation: entry.operation, previous: position.order }
     unlinkEntry(entry)
     this.adjustRemaining(entry, -1)
+    for (const state of states) yield { state, completed, unanswered: position.unanswered, order }
+    relinkEntry(entry)
+    this.adjustRemaining(entry, 1)
   }
 
-  private adjustRemaining({ match, operation }: Entry<O>, delta: 1 | -1): void {
-    if (match === undefined) return
+  private adjustRemaining({ operation }: Entry<O>, delta: 1 | -1): void {
     this.remaining += delta
     if (operation.rank !== undefined) this.ranks.count(operation.rank, delta)
   }
 
-  /** Finds the first state from index `from` that is unvisited for this operation set, and marks it visited. */
-  private findUnvisited(states: readonly S[], from: number, number: number): number | undefined {
-    if (from >= states.length) return undefined
-    toggleBit(this.done, number)
-    const text = this.done.join(' ')
-    toggleBit(this.done, number)
-    for (let i = from; i < states.length; i++) {
-      const key = `${text}|${this.model.stateKey(states[i] as S)}`
-      if (this.visited.has(key)) continue
-      this.visited.add(key)
-      return i
-    }
-    return undefined
+  /**
+   * Marks a position as visited, and returns whether it is worth expanding. An unanswered operation need never happen,
+   * so a position offers nothing new if it differs from a visited one only by having used up more of them.
+   */
+  private visit({ state, completed, unanswered }: Position<S, O>): boolean {
+    const key = `${completed.toString(32)}|${this.model.stateKey(state)}`
+    const sets = this.visited.get(key) ?? []
+    this.steps += sets.length / COMPARISONS_PER_STEP
+    if (sets.some((set) => isSubset(set, unanswered))) return false
+    this.visited.set(key, [...sets.filter((set) => !isSubset(unanswered, set)), unanswered])
+    return true
+  }
+
+  private recordProgress({ order }: Position<S, O>, deadline: number): void {
+    const progress = [this.ranks.lowest, deadline, -this.remaining]
+    if (this.furthest === undefined || isAhead(progress, this.furthest.progress)) this.furthest = { progress, order }
   }
 
   private toViolation(gaveUp: boolean): LinearizabilityViolation<O> {
-    const linearized = new Set(this.longest)
+    const longest: O[] = []
+    for (let order = this.furthest?.order; order !== undefined; order = order.previous) longest.push(order.operation)
+    longest.reverse()
+    const linearized = new Set(longest)
     const remaining = this.history.filter((operation) => operation.ended !== undefined && !linearized.has(operation))
     const stuck = remaining.toSorted(
       (a, b) => (a.rank ?? 0) - (b.rank ?? 0) || (a.ended as number) - (b.ended as number),
     )[0] as O
-    return { object: stuck.object, longest: this.longest, stuck, gaveUp }
+    return { object: stuck.object, longest, stuck, gaveUp }
   }
 }
 
@@ -226,19 +255,29 @@ class RankCounter {
   }
 }
 
-/** Interchangeable operations are linearized in invocation order. Returns whether an earlier one is still pending. */
-function hasEarlierEquivalent<O extends LinearizabilityHistoryOperation>({ operation, before }: Entry<O>): boolean {
-  if (operation.ended !== undefined || operation.kind === undefined) return false
-  for (let entry = before; entry !== undefined && entry.number >= 0; entry = entry.before)
-    if (entry.operation.ended === undefined && entry.operation.kind === operation.kind) return true
-  return false
+const isSubset = (part: bigint, whole: bigint): boolean => (part & whole) === part
+
+/** Compares two lists of the same length by their first difference. */
+function isAhead(a: readonly number[], b: readonly number[]): boolean {
+  const index = a.findIndex((value, i) => value !== b[i])
+  return index >= 0 && (a[index] as number) > (b[index] as number)
+}
+
+function buildQueues<O extends LinearizabilityHistoryOperation>(unanswered: readonly O[]): UnansweredQueue<O>[] {
+  const queues = new Map<string | number, UnansweredQueue<O>>()
+  for (const [index, operation] of unanswered.toSorted((a, b) => a.began - b.began).entries()) {
+    const { kind = index } = operation
+    const queue = queues.get(kind) ?? { items: [], taken: 0 }
+    queue.items.push({ operation, bit: 1n << BigInt(index) })
+    queues.set(kind, queue)
+  }
+  return [...queues.values()]
 }
 
 function buildEntryList<O extends LinearizabilityHistoryOperation>(history: readonly O[]): Entry<O> {
   const entries = history.flatMap((operation, number) => {
     const begin: Entry<O> = createEntry(operation, number, operation.began, false)
-    if (operation.ended === undefined) return [begin]
-    begin.match = createEntry(operation, number, operation.ended, true)
+    begin.match = createEntry(operation, number, operation.ended as number, true)
     return [begin, begin.match]
   })
   entries.sort((a, b) => a.at - b.at || Number(a.isEnd) - Number(b.isEnd))
@@ -272,8 +311,4 @@ function relinkEntry<O>(entry: Entry<O>): void {
     if (node?.before !== undefined) node.before.after = node
     if (node?.after !== undefined) node.after.before = node
   }
-}
-
-const toggleBit = (done: Uint32Array, number: number): void => {
-  done[number >> 5] = ((done[number >> 5] as number) ^ (1 << (number & 31))) >>> 0
 }

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { selectTimeline } from '#inspection/timeline-diagram'
+import { selectConflict, selectTimeline } from '#inspection/timeline-diagram'
 import { createTimelineScale, renderTimelineSvg } from '#runtime/diagrams/timeline/render-svg'
 import type { TimelineDiagram } from '#runtime/diagrams/timeline/types'
 import type { PanelProps } from './state.ts'
@@ -69,12 +69,16 @@ export function TimelineView({ diagram, nowMs, object, onClick }: TimelineViewPr
 /** The timeline of the trace. Clicking a segment selects its object, and the step at which that state began. */
 export function TraceTimeline({ trace, step, selection, select }: PanelProps) {
   const diagram = useMemo(() => selectTimeline(trace, {}, { isInteractive: true }), [trace, trace.steps.length])
+  const conflict = useMemo(() => selectConflict(trace), [trace, trace.steps.length])
   const handleClick = ({ atMs, object, link, step: clickedStep }: TimelineClick) => {
     if (link !== undefined) return select({ step: link, object: undefined, why: link })
     const target = clickedStep ?? String(atMs === undefined ? step : trace.findStepAt(atMs))
     select({ step: target, object })
   }
   return (
-    <TimelineView diagram={diagram} nowMs={trace.getTimeMs(step)} object={selection.object} onClick={handleClick} />
+    <>
+      {conflict && <TimelineView diagram={conflict} onClick={handleClick} />}
+      <TimelineView diagram={diagram} nowMs={trace.getTimeMs(step)} object={selection.object} onClick={handleClick} />
+    </>
   )
 }

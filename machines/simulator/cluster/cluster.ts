@@ -78,6 +78,7 @@ import {
   sendRequest,
   startTraffic,
   type Traffic,
+  type TrafficOperation,
   type TrafficOptions,
 } from './traffic.ts'
 import { type LimitOptions, resolveLimit, type WaitOptions } from './waiting.ts'
@@ -239,7 +240,7 @@ export class Cluster {
    * cluster.run('1m')
    * console.log(traffic.sent, traffic.failed, traffic.outages)
    */
-  traffic(url: string, options: TrafficOptions = {}): Traffic {
+  traffic<const O extends TrafficOperation>(url: string, options: TrafficOptions<O> = {}): Traffic<O['event']> {
     return awaitPrecondition(this, () => startTraffic(this, url, options))
   }
 

@@ -1,9 +1,11 @@
 /** `cluster.traffic` and `cluster.request`. */
 
+import type { AnyEventObject, EventObject } from 'xstate'
 import { formatHostWithPort, type ParsedUrl, parseUrl } from '#base/net/url'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { describeFault } from '#faults/kinds'
 import { listScheduledFaults, nameChosenPods } from '#faults/schedule'
+import type { HistoryEntry, PlannedOperation } from '#node/workload/network/history'
 import { type LatencyHistogram, summarizeLatency, type TrafficLatency } from '#node/workload/network/latency'
 import type { TrafficOutage } from '#node/workload/network/outages'
 import {
@@ -19,7 +21,7 @@ import { type ActorSystem } from '#runtime/actor-system'
 import { type ActorAddress, type Address, deriveRandom, describeActor } from '#runtime/contract'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
-import { isPlainData } from '#runtime/plain-data'
+import { isJsonData, isPlainData } from '#runtime/plain-data'
 import { findScriptListener, reportOtherRead, type TrafficCounter } from '#runtime/reads'
 import type { ClusterClock } from './clock.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
@@ -44,7 +46,19 @@ export interface RequestOptions {
   /** The limit for each request, DNS included: milliseconds, or text such as `'90s'`. Default `'1s'`. */
   readonly timeout?: Duration
 }
-export interface TrafficOptions extends RequestOptions {
+/** One sort of request, as plain data. Its fields default to those of the traffic, and its headers are added to them. */
+export interface TrafficOperation extends Pick<RequestOptions, 'method' | 'headers' | 'body'> {
+  /** What the request means to the model of `linearizable`, such as `{ type: 'put', value: 1 }`. It must be JSON data. */
+  readonly event: AnyEventObject
+  /** Replaces the path and query of the URL, such as `/items?limit=1`. */
+  readonly path?: string
+}
+export interface TrafficOptions<Operation extends TrafficOperation = TrafficOperation> extends RequestOptions {
+  /**
+   * The seed draws each request from this list, and also the gaps, so that requests overlap and `perSecond` is their
+   * mean rate. Such traffic keeps a `history`, is never skipped as idle time, and stops when a scenario's script ends.
+   */
+  readonly operations?: readonly Operation[]
   /** Requests per second of virtual time, at most 10,000. Default 10. */
   readonly perSecond?: number
   /** Stops after this many requests. Default: unlimited. */
@@ -53,7 +67,8 @@ export interface TrafficOptions extends RequestOptions {
   readonly keepAlive?: boolean
 }
 const REQUEST_OPTIONS = ['from', 'namespace', 'host', 'method', 'headers', 'body', 'timeout']
-const TRAFFIC_OPTIONS = [...REQUEST_OPTIONS, 'perSecond', 'requests', 'keepAlive']
+const TRAFFIC_OPTIONS = [...REQUEST_OPTIONS, 'perSecond', 'requests', 'keepAlive', 'operations']
+const OPERATION_FIELDS = ['event', 'path', 'method', 'headers', 'body']
 
 const IS_MEASUREMENT = Symbol('isMeasurement')
 
@@ -75,7 +90,7 @@ export const getCounterRead = (system: ActorSystem, address: Address): CounterRe
 const latencySummaries = new WeakMap<LatencyHistogram, TrafficLatency>()
 
 /** The live counters of the requests started by `cluster.traffic`. They follow a later fork while that is under test. */
-export class Traffic {
+export class Traffic<Event extends EventObject = EventObject> {
   /** The address of the actor that sends the requests. */
   readonly address: ActorAddress<TrafficProtocol>
   readonly #getSystem: () => ActorSystem
@@ -128,12 +143,22 @@ export class Traffic {
   get last(): RequestResult | undefined {
     return this.context.last
   }
+  /**
+   * Every request so far, in the order of sending.
+   *
+   * @throws {UsageError} When the traffic has no `operations`.
+   */
+  get history(): readonly HistoryEntry<Event>[] {
+    const { history } = this.context
+    if (history === undefined) throw new UsageError('this traffic keeps no history; give it the option operations')
+    return history.values() as HistoryEntry<Event>[]
+  }
   /** Stops sending. Requests in flight are still counted as time advances. */
   stop(): void {
     this.#getSystem().send(this.address, { type: 'traffic.stop' })
   }
   /** Returns the counters of this traffic in a fork, where it continues independently. */
-  in(fork: Pick<TrafficCluster, 'system'>): Traffic {
+  in(fork: Pick<TrafficCluster, 'system'>): Traffic<Event> {
     return new Traffic(fork, this.address)
   }
   toJSON(): Pick<Traffic, 'sent' | 'succeeded' | 'failed' | 'outages' | 'servers'> {
@@ -223,13 +248,38 @@ function createPayload(url: ParsedUrl, options: RequestOptions): PacketPayload {
   }
 }
 
+function planOperations(url: ParsedUrl, options: TrafficOptions): PlannedOperation[] {
+  const { operations } = options
+  const example = "{ event: { type: 'add' }, method: 'POST', path: '/add' }"
+  if (!Array.isArray(operations) || operations.length === 0)
+    throw new UsageError(`operations must be a list with at least one item, such as ${example}`)
+  if (url.scheme === 'tcp') throw new UsageError('operations are HTTP requests; use an http:// URL')
+  return operations.map((operation: TrafficOperation, i) => {
+    if (typeof operation?.event?.type !== 'string' || !isJsonData(operation.event))
+      throw new UsageError(`operations[${i}] needs an event of JSON data with a type, as in ${example}`)
+    rejectUnknownOptions(operation, OPERATION_FIELDS)
+    const { event, path = url.path + (url.query ?? ''), ...fields } = operation
+    const isAbsolute = typeof path === 'string' && path.startsWith('/')
+    const target = isAbsolute ? parseUrl(`${url.scheme}://${url.host}:${url.port}${path}`) : undefined
+    if (target === undefined) throw new UsageError(`operations[${i}].path must be a path such as "/add", not "${path}"`)
+    const request = { ...options, ...fields }
+    if (isPlainData(fields.headers)) request.headers = { ...options.headers, ...fields.headers }
+    return { event: JSON.parse(JSON.stringify(event)), payload: createPayload(target, request) }
+  })
+}
+
+export const listTrafficWithOperations = (system: ActorSystem): Address[] =>
+  system.addresses.filter(
+    (address) => system.machineId(address) === 'traffic' && readContext<'traffic'>(system, address)?.input.operations,
+  )
+
 /** @param measurement Set by a manifest check, whose traffic from a workload ends with its first pod. */
-export function startTraffic(
+export function startTraffic<Operation extends TrafficOperation>(
   cluster: TrafficCluster,
   url: string,
-  options: TrafficOptions,
+  options: TrafficOptions<Operation>,
   measurement?: TrafficMeasurement,
-): Traffic {
+): Traffic<Operation['event']> {
   rejectUnknownOptions(options, TRAFFIC_OPTIONS)
   const { from, namespace = 'default', timeout = '1s', perSecond = 10, requests, keepAlive = false } = options
   const target = typeof url === 'string' ? parseUrl(url) : undefined
@@ -255,6 +305,13 @@ export function startTraffic(
     ...source,
     ...(measurement ? { measurement } : workload && { workload }),
     request: { host: destination.host, port: destination.port, payload, resolver, timeoutMs, keepAlive },
+    ...(options.operations !== undefined && {
+      operations: {
+        choices: planOperations(target, options),
+        // The draws do not depend on the time, so they stay the same while a search removes faults.
+        seed: deriveRandom(system.seed, 'operations', listTrafficWithOperations(system).length),
+      },
+    }),
     intervalMs: 1_000 / perSecond,
     limit: requests ?? 0,
     startMs: system.now,

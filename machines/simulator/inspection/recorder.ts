@@ -30,6 +30,7 @@ import {
 } from './actions.ts'
 import { listActivities } from './activities.ts'
 import { CauseTracker } from './causes.ts'
+import { filterConflict } from './conflict-diagram.ts'
 import { EtcdMarkerFinder } from './etcd-markers.ts'
 import { formatEventType, formatFaultOperation, formatMessageLabel, formatSkip, isBackgroundMessage } from './labels.ts'
 import { type ClusterWithProfile, ObjectRecorder } from './object-recorder.ts'
@@ -179,9 +180,21 @@ export class TraceRecorder {
   }
 
   /** Puts a marker on the timeline at the current virtual time. */
-  mark(kind: TimelineMarker['kind'], text: string, verdict?: TimelineMarker['verdict']): void {
+  mark(
+    kind: TimelineMarker['kind'],
+    text: string,
+    verdict?: TimelineMarker['verdict'],
+    operations?: TimelineMarker['conflict'],
+  ): void {
     this.catchUp()
-    this.addMarker({ kind, text, step: this.addStep({ label: kind }), ...(verdict && { verdict }) })
+    const conflict = operations && filterConflict(operations, (label) => this.redactor.redactText(label))
+    this.addMarker({
+      kind,
+      text,
+      step: this.addStep({ label: kind }),
+      ...(verdict && { verdict }),
+      ...(conflict && { conflict }),
+    })
   }
 
   /** Records that a step of a model begins now. The caller redacts it, because its action has yet to store any Secret. */

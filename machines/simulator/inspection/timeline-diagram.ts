@@ -12,6 +12,7 @@ import type {
   TimelineTone,
 } from '#runtime/diagrams/timeline/types'
 import { listChanges } from './changes/changes.ts'
+import { plotConflict } from './conflict-diagram.ts'
 import { listNotes } from './notes.ts'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
 import { getPartitionKey } from './outages.ts'
@@ -66,7 +67,10 @@ export function selectTimeline(
     ...requests.flatMap(listOutageBoundsMs),
     ...marks.map(({ atMs }) => atMs),
   ]
+  // The inspector shows a conflict in a diagram of its own.
+  const conflict = isInteractive ? undefined : selectConflict(trace)
   const sections = [
+    ...(conflict?.sections ?? []).map((section) => ({ ...section, lanes: clip(section.lanes) })),
     { title: 'Model', plots: [], lanes: model },
     nodes.length > MAX_NODE_LANES
       ? summarizeLanes('Nodes', 'nodes', nodes)
@@ -82,6 +86,12 @@ export function selectTimeline(
     marks,
     sections: sections.filter(({ plots, lanes }) => plots.length + lanes.length > 0),
   }
+}
+
+/** Returns the operations of a failure of `linearizable`, on a time axis of their own. */
+export function selectConflict(trace: ClusterTrace): TimelineDiagram | undefined {
+  const conflict = trace.markers.findLast((marker) => marker.conflict)?.conflict
+  return conflict && plotConflict(conflict, (atMs) => trace.findStepAt(atMs))
 }
 
 /** Each state of a model is awaited from the start of its event until its conditions are true. */

@@ -10,6 +10,7 @@ import type { NoteTarget } from '#runtime/actor-system'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { DiagnosticKind, VerdictStatus } from '#runtime/verdict'
+import type { ConflictingOperation } from './conflict-diagram.ts'
 import type { Outage } from './outages.ts'
 
 /** One incarnation of an actor. Actors and steps are identified by their index in the trace; -1 means none. */
@@ -109,6 +110,8 @@ export interface TimelineMarker {
     readonly name: string
     readonly check?: FailedCheck | undefined
   }
+  /** Set on a failure of `linearizable`. */
+  readonly conflict?: readonly ConflictingOperation[]
   /** Set on the notes of `cluster.note`, but not on those that a recorder adds. */
   readonly target?: NoteTarget
   /** What a fault takes out of service or restores. */

@@ -30,6 +30,9 @@ const TONES: Readonly<Record<TimelineTone, { readonly fill: string; readonly leg
   failed: { fill: '#f4796b', legend: 'failing' },
   ending: { fill: '#c5a8e8', legend: 'terminating or cordoned' },
   completed: { fill: '#a5d8d8', legend: 'completed' },
+  answered: { fill: '#8fc1e3', legend: 'answered' },
+  unanswered: { fill: '#d9d4c7', legend: 'unanswered: may happen later, or never' },
+  impossible: { fill: '#ff8fa3', legend: 'no order explains this response' },
   median: { fill: '#d98e4a', legend: 'p50' },
   tail: { fill: '#f0cfae', legend: 'p99' },
 }

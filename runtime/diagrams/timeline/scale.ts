@@ -10,24 +10,24 @@ export interface TimeSpan {
   readonly isShortened: boolean
 }
 
-const MIN_QUIET_MS = 8_000
-/** A quiet period is as wide as this share of all the busy ones, and as `MIN_SHORTENED_MS` at least. */
+const DEFAULT_QUIET_MS = 8_000
+/** A quiet period is as wide as this share of all the busy ones, and as `MIN_SHORTENED_SHARE` of `quietMs` at least. */
 const SHORTENED_SHARE = 0.2
-const MIN_SHORTENED_MS = 2_000
+const MIN_SHORTENED_SHARE = 0.25
 /** More quiet periods than this share the width of that many, so that they do not crowd out the busy ones. */
 const MAX_FULL_WIDTH_PERIODS = 5
 
 export class TimeScale {
   readonly spans: readonly TimeSpan[]
 
-  constructor({ startMs, endMs, changesMs }: TimelineDiagram, left: number, right: number) {
+  constructor({ startMs, endMs, changesMs, quietMs = DEFAULT_QUIET_MS }: TimelineDiagram, left: number, right: number) {
     const times = [startMs, ...changesMs.filter((atMs) => atMs > startMs && atMs < endMs), Math.max(endMs, startMs + 1)]
     const gaps = times.slice(1).map((atMs, i) => ({ startMs: times[i] ?? atMs, endMs: atMs }))
-    const busyMs = sum(gaps.map(getDurationMs).filter((durationMs) => durationMs < MIN_QUIET_MS))
-    const shortenedMs = Math.max(MIN_SHORTENED_MS, busyMs * SHORTENED_SHARE)
+    const busyMs = sum(gaps.map(getDurationMs).filter((durationMs) => durationMs < quietMs))
+    const shortenedMs = Math.max(quietMs * MIN_SHORTENED_SHARE, busyMs * SHORTENED_SHARE)
     const periods: { startMs: number; endMs: number; isShortened: boolean }[] = []
     for (const gap of gaps) {
-      const isShortened = getDurationMs(gap) >= Math.max(MIN_QUIET_MS, 2 * shortenedMs)
+      const isShortened = getDurationMs(gap) >= Math.max(quietMs, 2 * shortenedMs)
       const previous = periods.at(-1)
       if (previous === undefined || previous.isShortened || isShortened) periods.push({ ...gap, isShortened })
       else previous.endMs = gap.endMs

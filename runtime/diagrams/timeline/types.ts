@@ -12,6 +12,9 @@ export type TimelineTone =
   | 'failed'
   | 'ending'
   | 'completed'
+  | 'answered'
+  | 'unanswered'
+  | 'impossible'
   | 'median'
   | 'tail'
 
@@ -64,6 +67,8 @@ export interface TimelineDiagram {
   readonly endMs: number
   /** The times at which something changed, in ascending order. A long period without one is drawn shorter. */
   readonly changesMs: readonly number[]
+  /** The shortest period without a change that counts as long. Default 8,000. */
+  readonly quietMs?: number
   readonly marks: readonly TimelineMark[]
   readonly sections: readonly TimelineSection[]
 }

@@ -1,4 +1,4 @@
-/** The load generator behind `cluster.traffic`. Its rate is constant, however slow the responses are. */
+/** The load generator behind `cluster.traffic`. Its rate does not depend on how slow the responses are. */
 import { setup } from 'xstate'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import {
@@ -19,6 +19,15 @@ import {
   spawn,
   stop,
 } from '#runtime/contract'
+import { SortedMap } from '#runtime/sorted-map'
+import {
+  completeEntry,
+  drawGapMs,
+  drawOperation,
+  type HistoryEntry,
+  type OperationPlan,
+  toHistoryKey,
+} from './history.ts'
 import { addLatency, EMPTY_HISTOGRAM, type LatencyHistogram } from './latency.ts'
 import { addFailureToOutages, type TrafficOutage } from './outages.ts'
 import type { SenderFinderProtocol, SenderWorkload } from './sender-finder.ts'
@@ -51,6 +60,8 @@ export interface TrafficInput {
   readonly sender?: Pick<SenderPod, 'pod' | 'sandbox'>
   /** The traffic moves to this workload's next pod. Without it, the traffic ends with `sender`. */
   readonly workload?: SenderWorkload | undefined
+  /** Each request is one of these, and `intervalMs` is the mean of random gaps. */
+  readonly operations?: OperationPlan
   readonly intervalMs: number
   /** The number of requests to send; 0 means unlimited. */
   readonly limit: number
@@ -99,6 +110,8 @@ export interface TrafficContext {
   readonly isLookingAhead: boolean
   /** Whether a request has changed its server, as it does a program or a profile with `requestCpuMs`. */
   readonly isStateful?: true
+  /** Every request so far, if the input has `operations`. */
+  readonly history?: SortedMap<HistoryEntry>
 }
 type Events = ProtocolEvent<TrafficProtocol> | PeerLostEvent
 const { effect, update, updateWithEffects, when, delay } = createActionHelpers<
@@ -114,15 +127,34 @@ const createRequest = ({ sources, request }: TrafficInput, sourceIndex: number, 
   request,
 })
 
+/** Returns the time on the scale of `cluster.now`, to the microsecond. */
+const getVirtualTimeMs = ({ input, startedAt }: TrafficContext, clock: HostClock): number =>
+  Math.round((input.startMs + getMonotonicTime(clock) - startedAt) * 1_000) / 1_000
+
+function getGapMs({ input: { operations, intervalMs }, sent }: TrafficContext): number {
+  return operations === undefined ? intervalMs : drawGapMs(operations, sent, intervalMs)
+}
+
 function sendRequest(
-  { input, sent, unsent, idleClients, sourceIndex }: TrafficContext,
+  context: TrafficContext,
   _: unknown,
-  { self }: EventDeliveryMetadata,
+  delivery: EventDeliveryMetadata,
 ): ActionResult<TrafficContext> {
-  const event = createRequest(input, sourceIndex, input.firstId + sent + unsent)
+  const { input, sent, unsent, idleClients, sourceIndex } = context
+  const { self } = delivery
+  let event = createRequest(input, sourceIndex, input.firstId + sent + unsent)
+  let { history } = context
+  if (input.operations !== undefined) {
+    const operation = drawOperation(input.operations, sent)
+    event = { ...event, request: { ...event.request, payload: operation.payload } }
+    history = history?.set(toHistoryKey(event.id), {
+      event: operation.event,
+      startMs: getVirtualTimeMs(context, delivery),
+    })
+  }
   const client = idleClients.at(-1)
   return [
-    { sent: sent + 1, idleClients: idleClients.slice(0, -1) },
+    { sent: sent + 1, idleClients: idleClients.slice(0, -1), ...(history && { history }) },
     client === undefined ? spawn(requestClientActor.under(self, sent), 'network-client', event) : send(client, event),
   ]
 }
@@ -170,6 +202,16 @@ function releaseClient(
   return isOfPreviousSender ? [{}, closeClient(from)] : [{ idleClients: [...idleClients, from] }, []]
 }
 
+function recordResult(
+  context: TrafficContext,
+  { id, result }: RequestFinished,
+  clock: HostClock,
+): Partial<TrafficContext> {
+  if (context.history === undefined) return {}
+  const endMs = getVirtualTimeMs(context, clock)
+  return { history: context.history.update(toHistoryKey(id), (entry) => entry && completeEntry(entry, result, endMs)) }
+}
+
 function countResult(
   context: TrafficContext,
   { id, result, isStateful, delayReason }: RequestFinished,
@@ -181,7 +223,7 @@ function countResult(
     const outages = addFailureToOutages(
       context.outages,
       failure,
-      input.startMs + (id - input.firstId) * input.intervalMs,
+      context.history?.get(toHistoryKey(id))?.startMs ?? input.startMs + (id - input.firstId) * input.intervalMs,
       input.intervalMs,
     )
     const source = failure.hop === 'client' ? { sourceIndex: id % input.sources.length } : { failovers: 0 }
@@ -228,10 +270,7 @@ const getIdleTimeMs = (context: TrafficContext): number =>
 export const trafficMachine = setup({
   types: { context: {} as TrafficContext, events: {} as Events, input: {} as TrafficInput },
   delays: {
-    'request interval': periodic(
-      delay(({ input }) => input.intervalMs),
-      { idleForMs: getIdleTimeMs, roundMs: getRoundMs },
-    ),
+    'request interval': periodic(delay(getGapMs), { idleForMs: getIdleTimeMs, roundMs: getRoundMs }),
   },
   guards: {
     'all requests sent': when(({ input, sent }) => sent === input.limit),
@@ -241,10 +280,14 @@ export const trafficMachine = setup({
       'peer.lost',
       ({ input }, { reason }) => input.workload !== undefined && reason !== 'unreachable',
     ),
+    // An operation is never repeated, because the silent node may have passed it on.
     'source node is down and others remain': when(
       'request.finished',
-      ({ input: { sources }, failovers }, { result }) =>
-        result.failure?.hop === 'client' && sources.length > 1 && failovers < sources.length,
+      ({ input: { sources, operations }, failovers }, { result }) =>
+        operations === undefined &&
+        result.failure?.hop === 'client' &&
+        sources.length > 1 &&
+        failovers < sources.length,
     ),
   },
   actions: {
@@ -253,9 +296,7 @@ export const trafficMachine = setup({
     'stop finding a sender': effect(({ input }, _, { self }) =>
       input.workload === undefined ? [] : stop(senderFinderActor.under(self, 'finder')),
     ),
-    'record loss of sender': update(({ input, startedAt }, _, clock) => ({
-      senderLostAtMs: input.startMs + getMonotonicTime(clock) - startedAt,
-    })),
+    'record loss of sender': update((context, _, clock) => ({ senderLostAtMs: getVirtualTimeMs(context, clock) })),
     'count unsent requests': update((context, _, clock) => ({
       unsent: context.unsent + countMissedRequests(context, clock),
     })),
@@ -269,6 +310,7 @@ export const trafficMachine = setup({
     'send request': updateWithEffects(sendRequest),
     'repeat request from next node': updateWithEffects('request.finished', failOver),
     'count result': updateWithEffects('request.finished', countResult),
+    'add result to history': update('request.finished', recordResult),
     'close clients': effect(({ idleClients }) => idleClients.map(closeClient)),
   },
 }).createMachine({
@@ -291,6 +333,7 @@ export const trafficMachine = setup({
       sourceIndex: 0,
       failovers: 0,
       isLookingAhead: false,
+      ...(input.operations && { history: SortedMap.of<HistoryEntry>() }),
     }),
   ),
   initial: 'sending',
@@ -299,7 +342,7 @@ export const trafficMachine = setup({
     'traffic.lookAhead': { actions: 'begin look-ahead' },
     'request.finished': [
       { guard: 'source node is down and others remain', actions: 'repeat request from next node' },
-      { actions: ['count result', 'release client'] },
+      { actions: ['count result', 'add result to history', 'release client'] },
     ],
   },
   states: {

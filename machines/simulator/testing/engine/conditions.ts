@@ -39,6 +39,7 @@ export class Conditions {
   private settledAtMs: number | undefined
   private firstActionMs: number | undefined
   private lastAction: Action | undefined
+  private hasCheckAtEnd = false
   private isFinished = false
   private isAbandoned = false
 
@@ -105,6 +106,27 @@ export class Conditions {
       this.run.guard(verify)()
     }
     return { end }
+  }
+
+  /**
+   * Calls `check` when the run ends, unless it has failed. It judges all that happens from the time `sinceMs`.
+   *
+   * @internal
+   */
+  checkAtEnd(name: string, sinceMs: number, check: () => void): void {
+    const { diagnostics, generatedFaults } = this.run
+    if (this.isFinished) throw new UsageError(`${name}: called after the scenario ended. Remove timers and callbacks.`)
+    if (!this.hasCheckAtEnd) generatedFaults.extend()
+    this.hasCheckAtEnd = true
+    generatedFaults.addTestedPeriod(sinceMs, Infinity)
+    diagnostics.countCheck(name)
+    this.run.onFinish(() => {
+      try {
+        if (!diagnostics.hasFailure) check()
+      } catch (error) {
+        this.run.end(error)
+      }
+    })
   }
 
   sometimes(name: string, predicate: ClusterPredicate): void {
@@ -197,7 +219,7 @@ export class Conditions {
   /** Warns if no condition, wait or assertion follows the last action of the test script. */
   reportUncheckedAction(): void {
     const { lastAction: action } = this
-    if (action === undefined || this.invariants.size > 0 || this.run.options.settles) return
+    if (action === undefined || this.hasCheckAtEnd || this.invariants.size > 0 || this.run.options.settles) return
     const isAfterLastCheck = action.checks > 0 && action.checks === this.countChecks()
     if (!isAfterLastCheck || !mayHaveEffect(action, this.run.cluster)) return
     const message =

@@ -29,6 +29,11 @@ export class Diagnostics {
     this.cluster = cluster
   }
 
+  /** @internal */
+  get hasFailure(): boolean {
+    return this.lists.failed.length > 0
+  }
+
   /** Adds a diagnostic without ending the run. */
   report(outcome: Outcome, diagnostic: DiagnosticInput): void {
     this.lists[outcome].push(this.addTimeAndSeed(outcome === 'failed' ? this.addCrashes(diagnostic) : diagnostic))

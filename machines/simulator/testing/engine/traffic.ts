@@ -1,7 +1,7 @@
 /** Checks that test traffic was really sent and examined. Otherwise "no request failed" would prove nothing. */
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
-import { type CounterRead, getCounterRead } from '#cluster/traffic'
+import { type CounterRead, getCounterRead, listTrafficWithOperations } from '#cluster/traffic'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ActorSystem } from '#runtime/actor-system'
@@ -15,10 +15,17 @@ const MAX_TRAFFIC_PAUSE_MS = 60_000
 export const listTrafficGenerators = (system: ActorSystem): readonly Address[] =>
   system.addresses.filter((address) => system.machineId(address) === 'traffic')
 
+export function stopOperations({ system }: Cluster): void {
+  for (const address of listTrafficWithOperations(system)) system.send(address, { type: 'traffic.stop' })
+}
+
 /** Keeps test traffic running after the script only if an `always` condition is still there to check it. */
 export function prepareTrafficForLookAhead({ system }: Cluster, hasActiveAlways: boolean): void {
-  for (const address of listTrafficGenerators(system))
-    system.send(address, { type: hasActiveAlways ? 'traffic.lookAhead' : 'traffic.stop' })
+  const withOperations = listTrafficWithOperations(system)
+  for (const address of listTrafficGenerators(system)) {
+    const goesOn = hasActiveAlways && !withOperations.includes(address)
+    system.send(address, { type: goesOn ? 'traffic.lookAhead' : 'traffic.stop' })
+  }
 }
 
 /**

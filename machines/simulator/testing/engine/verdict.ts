@@ -4,6 +4,7 @@ import { mergeSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Explanation } from '#inspection/changes/types'
+import type { ConflictingOperation } from '#inspection/conflict-diagram'
 import { formatExplanation } from '#inspection/explanations/format'
 import { formatVirtualTime } from '#runtime/options/duration'
 import {
@@ -57,6 +58,8 @@ export interface Harm extends Pick<DiagnosticFields, 'property' | 'object' | 'me
 export interface Diagnostic extends DiagnosticFields {
   /** For a failed condition, the objects that it read and the write that changed them. */
   readonly reads?: ConditionReads
+  /** For a failure of `linearizable`, the few operations that show it, in the order of sending. */
+  readonly conflict?: readonly ConflictingOperation[]
   /** In a systematic search, all problems that the fault has caused, with the likely root cause first. */
   readonly harms?: readonly Harm[]
   /** How the object reached its state. Set only for the first failure of a test, if that concerns an object. */

@@ -2,7 +2,7 @@
 import type { EventObject } from 'xstate'
 import { DataDescription, isOpaque, type Reference } from '#runtime/explore/data-description'
 import { fingerprintText } from '#runtime/fingerprint'
-import { hasPlainPrototype } from '#runtime/plain-data'
+import { isJsonData } from '#runtime/plain-data'
 import { isMachine } from '#runtime/xstate/actor-kind'
 
 /**
@@ -66,13 +66,4 @@ export function createEventKeys(): (event: EventObject) => string {
     if (!known.includes(fingerprint)) known.push(fingerprint)
     return `${text} #${known.indexOf(fingerprint) + 1}`
   }
-}
-
-export function isJsonData(value: unknown): boolean {
-  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0)
-  if (typeof value !== 'object' || value === null) return value === null || ['string', 'boolean'].includes(typeof value)
-  const fieldCount = Reflect.ownKeys(value).length
-  if (Array.isArray(value)) return fieldCount === value.length + 1 && [...value].every(isJsonData)
-  const values = Object.values(value)
-  return hasPlainPrototype(value) && values.length === fieldCount && values.every(isJsonData)
 }

@@ -2,7 +2,8 @@
 import type { EventObject } from 'xstate'
 import { deriveRandom } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
-import { formatValue, isJsonData } from './identity.ts'
+import { isJsonData } from '#runtime/plain-data'
+import { formatValue } from './identity.ts'
 
 interface GeneratedValue<T> {
   readonly value: T

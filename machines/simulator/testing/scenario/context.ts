@@ -1,6 +1,7 @@
 /** What the body of a scenario receives: the methods of its cluster, and the conditions. */
-import type { AnyStateMachine } from 'xstate'
+import type { AnyStateMachine, EventFromLogic, EventObject } from 'xstate'
 import { Cluster } from '#cluster/cluster'
+import type { Traffic } from '#cluster/traffic'
 import type { WaitOptions } from '#cluster/waiting'
 import type { ResourceTypes } from '#cluster-core/queries/resource-types'
 import type { ApiObject } from '#protocol/objects'
@@ -9,6 +10,7 @@ import type { Assert } from '../engine/assertions.ts'
 import type { RetriedCondition } from '../engine/goal.ts'
 import type { AlwaysHandle, ClusterPredicate } from '../engine/properties.ts'
 import type { TestRun } from '../engine/run.ts'
+import { createLinearizable, type ResponseChecks } from '../history/linearizable.ts'
 import { createConformsTo } from '../lifecycle/conforms-to.ts'
 import type { LifecycleOptions } from '../lifecycle/observe.ts'
 
@@ -69,6 +71,22 @@ export interface ScenarioContext extends Pick<Cluster, ClusterMethodName | 'kube
     machine: AnyStateMachine,
     options?: LifecycleOptions<T>,
   ): void
+  /**
+   * Requires that some order of the traffic's operations respects their times, and satisfies `checks` when `machine`
+   * gets their events one by one. The whole history is judged when the run ends. The test is inconclusive if the checker
+   * gives up, or if no function gets a response in any run. See docs/guides/histories.md.
+   *
+   * @param machine The sequential model. Its initial state is that of the service when the traffic starts.
+   * @throws {UsageError} When the traffic has no `operations`, a function matches none of them, or the machine lacks
+   *   one of their events or has `after` or `invoke`.
+   * @example
+   * linearizable(requests, counter, { read: (response, after) => Number(response.body) === after.context.n })
+   */
+  linearizable<Machine extends AnyStateMachine, Event extends EventObject & EventFromLogic<Machine>>(
+    requests: Traffic<Event>,
+    machine: Machine,
+    checks: NoInfer<ResponseChecks<Machine, Event>>,
+  ): void
 }
 
 const RETRIED_METHODS: readonly string[] = ['apply', 'load', 'exec', 'logs'] satisfies ClusterMethodName[]
@@ -111,5 +129,6 @@ export function createScenarioContext(run: TestRun): ScenarioContext {
     eventually: (name, condition, options) => run.conditions.eventually(name, condition, options),
     sometimes: (name, condition) => run.conditions.sometimes(name, condition),
     conformsTo: createConformsTo(run),
+    linearizable: createLinearizable(run),
   }
 }

@@ -17,6 +17,7 @@ import { explainVerdict } from '../engine/explain.ts'
 import type { AlwaysHandle } from '../engine/properties.ts'
 import { type FinishedRun, runTest, type TestRun } from '../engine/run.ts'
 import type { RunOptions } from '../engine/run-options.ts'
+import { stopOperations } from '../engine/traffic.ts'
 import { judge, type Verdict } from '../engine/verdict.ts'
 import { createScenarioContext, type ScenarioContext } from './context.ts'
 
@@ -153,6 +154,7 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
     )
   if (run.assertions.count > 0) run.diagnostics.countCheck('assertions')
   if (run.hasEnded) return
+  stopOperations(cluster)
   const { checksEarlyAssertion = typeof faults !== 'function' && faults.length === 0 } = options
   if (checksEarlyAssertion) warnOfEarlyAssertion(run, reads.lastAction, reads.listForFinalAssertion())
   reads.stop()

@@ -34,6 +34,12 @@ test('a request fails at the client only when every node is down', () => {
   expect([moved.context.failed, findSentEvent(moved, 'request.start')]).toMatchObject([0, { source: sources[1] }])
   expect(moved.on(failed(0, 'client', sources[1])).on(failed(0, 'client')).context.failed).toBe(1)
 })
+test('an operation is not repeated from another node, because it may have arrived', () => {
+  const operations = { seed: 1, choices: [{ event: { type: 'add' } }] }
+  const finished = failed(0, 'client')
+  const { context } = start(0, { operations }).on({ ...finished, result: { ...finished.result, hops: [] } })
+  expect(context.history?.values()).toMatchObject([{ event: { type: 'add' }, failure: { hop: 'client' } }])
+})
 test('the limit, a stop and the end of the source pod wait for requests in flight', () => {
   for (const actor of [
     start(1),

@@ -1,0 +1,53 @@
+/** Draws the operations of a history that is not linearizable, as bars under the pods that served them. */
+import type { TimelineDiagram, TimelineSection, TimelineTone } from '#runtime/diagrams/timeline/types'
+
+/** A request that a failure of `linearizable` shows. Times are virtual, in milliseconds. */
+export interface ConflictingOperation {
+  /** The event and its response, such as `read → 200 "6"`. */
+  readonly label: string
+  /** The pod, as `namespace/name`, or null if that is unknown. */
+  readonly server: string | null
+  readonly startMs: number
+  /** Null for an unanswered request, which may take effect at any later time. */
+  readonly endMs: number | null
+  /** Whether this is the response that no order explains. */
+  readonly isImpossible: boolean
+}
+
+/** The share of the time span that is added on each side. */
+const MARGIN = 0.04
+
+function getTone({ isImpossible, endMs }: ConflictingOperation): TimelineTone {
+  if (isImpossible) return 'impossible'
+  return endMs === null ? 'unanswered' : 'answered'
+}
+
+export function plotConflict(
+  conflict: readonly ConflictingOperation[],
+  findStepAt: (atMs: number) => number,
+): TimelineDiagram {
+  const changesMs = conflict.flatMap(({ startMs, endMs }) => [startMs, endMs ?? startMs]).sort((a, b) => a - b)
+  const firstMs = changesMs[0] ?? 0
+  const lastMs = changesMs.at(-1) ?? 0
+  const marginMs = Math.min(1, (lastMs - firstMs) * MARGIN)
+  const endMs = lastMs + marginMs
+  const toLane = (operation: ConflictingOperation) => {
+    const { label, startMs } = operation
+    const bar = { startMs, endMs: operation.endMs ?? endMs, step: findStepAt(startMs), label, tone: getTone(operation) }
+    return { label, segments: [bar] }
+  }
+  const sections = [...new Set(conflict.map(({ server }) => server))].map(
+    (server): TimelineSection => ({
+      title: `Operations at ${server ?? 'an unknown pod'}`,
+      plots: [],
+      lanes: conflict.filter((operation) => operation.server === server).map(toLane),
+    }),
+  )
+  // Requests take milliseconds, so the much longer gaps between them are shortened.
+  const quietMs = 2 * Math.max(1, ...conflict.map((each) => (each.endMs ?? each.startMs) - each.startMs))
+  return { startMs: firstMs - marginMs, endMs, changesMs, quietMs, marks: [], sections }
+}
+
+/** Applies a filter, such as the redaction of Secret values, to the text that comes from requests and responses. */
+export const filterConflict = (conflict: readonly ConflictingOperation[], filter: (text: string) => string) =>
+  conflict.map((operation): ConflictingOperation => ({ ...operation, label: filter(operation.label) }))

@@ -1,0 +1,139 @@
+/** The scenario check `linearizable`. See docs/guides/histories.md. */
+import type { AnyStateMachine, EventObject, SnapshotFrom } from 'xstate'
+import { Traffic } from '#cluster/traffic'
+import { readContext } from '#cluster-core/queries/actor-context'
+import type { HistoryEntry } from '#node/workload/network/history'
+import { isAssertionError } from '#runtime/assertion'
+import { findLinearizabilityViolations } from '#runtime/explore/linearizable'
+import { UsageError } from '#runtime/options/usage-error'
+import { isPlainData } from '#runtime/plain-data'
+import { isMachine } from '#runtime/xstate/actor-kind'
+import { isPassedAssertion } from '../engine/assertions.ts'
+import { RunEndedError } from '../engine/errors.ts'
+import type { TestRun } from '../engine/run.ts'
+import type { DiagnosticInput } from '../engine/verdict.ts'
+import { describeConflict } from './conflict.ts'
+import {
+  type EntryCheck,
+  listOperations,
+  MachineModel,
+  type RequestOperation,
+  TooManyStatesError,
+  validateModel,
+} from './machine-model.ts'
+
+/** A response that a function of `linearizable` judges. Its status is below 500. */
+export interface OperationResponse {
+  readonly status: number
+  /** The names are in lower case. A repeated header has a list of values. */
+  readonly headers: Readonly<Record<string, string | readonly string[]>>
+  /** UTF-8 text. If the server's content is not simulated, reading it makes the test inconclusive. */
+  readonly body: string
+}
+
+/**
+ * By event type, whether a response is right if its event takes the model from `before` to `after`. A function returns
+ * a boolean or makes assertions. It is called for many orders that did not happen, so it must have no side effects.
+ */
+export type ResponseChecks<Machine extends AnyStateMachine, Event extends EventObject> = {
+  readonly [Type in Event['type']]?: (
+    response: OperationResponse,
+    after: SnapshotFrom<Machine>,
+    before: SnapshotFrom<Machine>,
+    event: Event & { readonly type: Type },
+  ) => boolean | void
+}
+
+/** Creates the `linearizable` function of a run. */
+export function createLinearizable(run: TestRun) {
+  let calls = 0
+  return (requests: unknown, machine: unknown, functions: unknown): void => {
+    const { cluster, diagnostics } = run
+    if (!(requests instanceof Traffic && isMachine(machine) && isPlainData(functions)))
+      throw new UsageError(
+        'linearizable takes traffic, a machine and functions: linearizable(requests, counter, { read: (response, after) => … })',
+      )
+    const input = readContext(cluster.system, requests.address)?.input
+    if (input?.operations === undefined)
+      throw new UsageError("linearizable: start the traffic in the scenario's cluster, with the option operations")
+    const types = [...new Set(input.operations.choices.map(({ event }) => event.type))]
+    validateModel(machine, types)
+    const property = `linearizable: requests to ${input.request.host}`
+    const checks = new Map<string, EntryCheck>()
+    for (const [type, check] of Object.entries(functions)) {
+      if (!types.includes(type))
+        throw new UsageError(`linearizable: no operation has the event "${type}"; choose from ${types.join(', ')}`)
+      checks.set(type, createEntryCheck(run, property, type, check))
+    }
+    const id = `${property} #${++calls}`
+    run.conditions.checkAtEnd('linearizable', input.startMs, () => {
+      const { history } = requests.in(cluster)
+      const operations = listOperations(history, machine, checks)
+      const isChecked = operations.some(({ check }) => check !== undefined)
+      diagnostics.require(id, isChecked ? undefined : describeUnchecked(property, history))
+      const problem = judgeOperations(property, operations, machine)
+      if (problem !== undefined) diagnostics.report(...problem)
+    })
+  }
+}
+
+function describeUnchecked(property: string, history: readonly HistoryEntry[]): DiagnosticInput {
+  const failure = history.findLast((entry) => entry.failure)?.failure
+  const advice = failure ? `The last failure: ${failure.reason}` : 'Give an event a function, and let time pass.'
+  return { kind: 'coverage', property, message: `${property}: no function got a response to check. ${advice}` }
+}
+
+/** Returns undefined if the operations are linearizable. */
+export function judgeOperations(
+  property: string,
+  operations: readonly RequestOperation[],
+  machine: AnyStateMachine,
+  maxSteps?: number,
+): ['failed' | 'inconclusive', DiagnosticInput] | undefined {
+  const model = new MachineModel(machine)
+  try {
+    const [violation] = findLinearizabilityViolations(operations, model, maxSteps)
+    if (violation === undefined) return undefined
+    if (!violation.gaveUp) {
+      const conflict = describeConflict(operations, model, violation)
+      return ['failed', { ...conflict, kind: 'invariant', property, message: `${property}: ${conflict.message}` }]
+    }
+  } catch (error) {
+    if (!(error instanceof TooManyStatesError)) throw error
+  }
+  const unanswered = operations.filter(({ ended }) => ended === undefined).length
+  const message = `${property}: the checker gave up, because ${operations.length} operations, ${unanswered} of them unanswered, have too many orders. Send fewer requests, or fewer different events.`
+  return ['inconclusive', { kind: 'coverage', property, message }]
+}
+
+function createEntryCheck(run: TestRun, property: string, type: string, check: unknown): EntryCheck {
+  if (typeof check !== 'function')
+    throw new UsageError(`linearizable: ${type} must be a function such as (response, after, before) => boolean`)
+  const responses = new Map<HistoryEntry, OperationResponse>()
+  return (entry, after, before) => {
+    const { assertionCount } = run
+    if (!responses.has(entry)) responses.set(entry, toResponse(property, entry))
+    try {
+      const result: unknown = check(responses.get(entry), after, before, entry.event)
+      if (typeof result === 'boolean') return result
+      if (isPassedAssertion(result, run.assertionCount - assertionCount)) return true
+    } catch (error) {
+      if (isAssertionError(error)) return false
+      throw error
+    }
+    throw new UsageError(`linearizable: the function ${type} must return a boolean, or use the scenario's assert`)
+  }
+}
+
+function toResponse(property: string, { response, server }: HistoryEntry): OperationResponse {
+  const { status, headers = {}, body } = response as NonNullable<HistoryEntry['response']>
+  return {
+    status,
+    headers,
+    get body() {
+      if (body !== undefined) return body
+      const message = `${property}: the body that ${server} sends is not simulated. Give its image a program.`
+      throw new RunEndedError('inconclusive', { kind: 'coverage', property, message })
+    },
+  }
+}
