@@ -1,9 +1,9 @@
 /** What the oracle cannot compare with Node: isolation from the host, and what is not simulated. */
-import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
 import { createCluster } from '#machines/index'
+import { createSymbolicLink } from '#test/support/prerequisites'
 import { DrivenProgram, loadSource } from '#test/support/program-instance'
 
 const run = async (...args: Parameters<typeof loadSource>) => new DrivenProgram(await loadSource(...args)).start().run()
@@ -114,7 +114,7 @@ describe('isolation', () => {
     expect(log).toEqual(['false', 'false', '/app/main.cjs 1'])
 
     const links = { 'outside.sh': '../private/key', 'hidden.sh': '.env', 'inside.sh': 'start.sh' }
-    for (const [name, target] of Object.entries(links)) symlinkSync(target, join(root, name))
+    for (const [name, target] of Object.entries(links)) createSymbolicLink(target, join(root, name))
     const { image } = await loadProgram(join(root, 'main.cjs'))
     expect(image?.shellScripts).toEqual({ 'inside.sh': '', 'start.sh': '' })
   })
