@@ -10,7 +10,7 @@ import { formatProgressBar, ProgressLine, printErrorLine } from '../output/termi
 import type { LoadedScenario } from '../test/load.ts'
 import { type JobHandlers, JobHost, type JobSetup } from './host.ts'
 import { resolveThreadCount } from './options.ts'
-import type { JobContext, JobExecutor } from './types.ts'
+import type { FoundFailure, JobContext, JobExecutor, ReportProgress } from './types.ts'
 
 export interface RunnerFlags extends ConfigFlag, ProgramFlag {
   /** 0 runs jobs on the main thread, where nothing can time out or be interrupted. */
@@ -27,6 +27,7 @@ export class JobRunner {
   private readonly executor: JobExecutor
   private readonly flags: RunnerFlags
   private readonly running = new Map<number, AbortController>()
+  private onFailure: ((failure: FoundFailure) => void) | undefined
 
   constructor(executor: JobExecutor, flags: RunnerFlags) {
     this.executor = executor
@@ -38,12 +39,18 @@ export class JobRunner {
     return this.flags.queue === undefined ? this.executor.concurrency : 1
   }
 
-  /** Creates a batch of jobs that share one context. Calls on batches must not overlap. */
+  /**
+   * Creates a batch of jobs that share one context. Batches must be used one after another.
+   *
+   * @param onFailure Called with a failure that a job reports while it is still running.
+   */
   open<Kind extends JobContext['kind']>(
     kind: Kind,
     setup: JobSetup<Kind>,
     scenario?: Pick<LoadedScenario, 'file' | 'name' | 'operatorCommand'>,
+    onFailure?: (failure: FoundFailure) => void,
   ): JobBatch<JobHandlers<Kind>> {
+    this.onFailure = onFailure
     const { file, values = {} } = this.flags.loadedConfig ?? {}
     const config = file !== undefined && containsCode(values) ? file : values
     const context = {
@@ -79,8 +86,12 @@ export class JobRunner {
     const { jobTimeout: timeoutMs = DEFAULT_TIMEOUTS_MS[sort] } = this.flags
     const progress = new ProgressLine()
     // An operator's runs are slow, so their progress must also show in a CI log.
-    const showProgress =
-      sort === 'operator' && !process.stderr.isTTY ? printErrorLine : (text: string) => progress.show(text)
+    const logsProgress = sort === 'operator' && !process.stderr.isTTY
+    const showProgress: ReportProgress = (update) => {
+      if (typeof update !== 'string') this.onFailure?.(update)
+      else if (logsProgress) printErrorLine(update)
+      else progress.show(update)
+    }
     const results: Result[] = []
     const errors = new Map<number, unknown>()
     const position = { next: 0, finished: 0, last: inputs.length - 1 }

@@ -7,7 +7,7 @@ import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../errors.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 import type { ThreadTask } from './thread.ts'
-import type { Job, JobContext, JobExecutor, JobOutcome, ReportProgress } from './types.ts'
+import type { FoundFailure, Job, JobContext, JobExecutor, JobOutcome, ReportProgress } from './types.ts'
 
 const THREAD_ENTRY_POINT = import.meta.url.endsWith('.ts')
   ? 'cli/jobs/thread-from-source.js'
@@ -61,9 +61,9 @@ export class ThreadPool implements JobExecutor {
     signal.addEventListener('abort', stop)
     let timer: NodeJS.Timeout | undefined
     // The timeout starts with the job's first progress message, so it excludes the wait for a free thread.
-    port1.on('message', (text: string) => {
+    port1.on('message', (progress: string | FoundFailure) => {
       timer = timer?.refresh() ?? setTimeout(stop, Math.min(job.timeoutMs, MAX_TIMER_MS))
-      if (text !== '') onProgress?.(text)
+      if (progress !== '') onProgress?.(progress)
     })
     try {
       const task = { contextId: context.id, contextBytes, job, progressPort }

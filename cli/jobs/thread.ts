@@ -5,7 +5,7 @@ import type { MessagePort } from 'node:worker_threads'
 import { exportFilterState } from '../output/filter.ts'
 import { showLookAheadProgress } from '../output/look-ahead-progress.ts'
 import { JobHost } from './host.ts'
-import type { Job, JobContext, JobOutcome } from './types.ts'
+import type { Job, JobContext, JobOutcome, ReportProgress } from './types.ts'
 
 export interface ThreadTask {
   readonly contextId: string
@@ -28,7 +28,7 @@ process.on('uncaughtException', (error) => {
 })
 
 export default async function runTask(task: ThreadTask): Promise<JobOutcome> {
-  const reportProgress = (text: string) => task.progressPort.postMessage(text, [])
+  const reportProgress: ReportProgress = (progress) => task.progressPort.postMessage(progress, [])
   reportProgress('')
   isRunning = true
   if (context?.id !== task.contextId) context = deserialize(task.contextBytes) as JobContext

@@ -35,8 +35,15 @@ export type JobOutcome = ({ readonly value: unknown } | { readonly error: ErrorD
   readonly filterState?: OutputFilterState
 }
 
-/** Called by a job before each of its runs. */
-export type ReportProgress = (text: string) => void
+/** A failure that has not been shrunk yet. */
+export interface FoundFailure {
+  readonly message: string
+  /** The replay token. A model without a cluster has none. */
+  readonly token: string | undefined
+}
+
+/** Called by a job before each of its runs, and with a failure if the job goes on after finding it. */
+export type ReportProgress = (progress: string | FoundFailure) => void
 
 export interface JobExecutor {
   /** How many jobs to submit at once. */

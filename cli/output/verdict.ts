@@ -60,11 +60,12 @@ const indent = (text: string): string => text.trimEnd().replace(/^(?=.)/gm, '  '
 
 /** Formats a failure: its message, time and explanation, and the minimal set of faults that reproduces it. */
 export function formatFailure(name: string, failure: Diagnostic & Partial<Counterexample>): string[] {
-  const { seed, atMs, kind, explanation, faults = [], exposedBy = [] } = failure
+  const { seed, atMs, kind, explanation, programActivity = [], faults = [], exposedBy = [] } = failure
   return [
     `${colorize('red', 'FAIL')}  ${name} (seed ${seed}, at ${formatVirtualTime(atMs)})`,
     ...toRecordedFailure(name, failure).messages.map(indent),
     ...(explanation === undefined ? [] : formatExplanation(explanation).split('\n').map(indent)),
+    ...programActivity.map(indent),
     ...(kind === 'internal' ? [indent(INTERNAL_ERROR_ADVICE)] : []),
     ...formatHowFailureWasFound(failure),
     ...faults.map(formatFault),
@@ -154,9 +155,15 @@ export function formatVerdictLines<F extends Diagnostic>(
 /** Saves the recording, and returns the lines with the commands that replay and inspect it. */
 export function formatReplayCommands(recording: RunRecording, config?: Config): [replay: string, inspect: string] {
   const replayArguments = saveRecording(recording, config)
-  const replay = [replayArguments, ...formatOperatorFlag(recording.test)].join(' ')
-  return [`  Replay:  orrery replay ${replay}`, `  Inspect: orrery inspect ${replayArguments}`]
+  return [`  Replay:  ${toReplayCommand(replayArguments, recording)}`, `  Inspect: orrery inspect ${replayArguments}`]
 }
+
+/** Saves the recording, and returns the command that replays it. */
+export const saveReplayCommand = (recording: RunRecording, config: Config | undefined): string =>
+  toReplayCommand(saveRecording(recording, config), recording)
+
+const toReplayCommand = (replayArguments: string, { test }: RunRecording): string =>
+  ['orrery replay', replayArguments, ...formatOperatorFlag(test)].join(' ')
 
 /**
  * Saves the recording and returns the arguments for `orrery replay` and `orrery inspect`. If the file cannot be

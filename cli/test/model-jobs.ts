@@ -9,6 +9,7 @@ import type { PathOutcome } from '#testing/model/run-path'
 import { planModelTest } from '#testing/model/test-plan'
 import { InvalidInputError } from '../errors.ts'
 import type { ReportProgress } from '../jobs/types.ts'
+import { filterText } from '../output/filter.ts'
 import type { LoadedScenario } from './load.ts'
 import { applyModelOverrides, type ModelOverrides } from './model-overrides.ts'
 import { describeModelRun } from './model-run.ts'
@@ -44,7 +45,15 @@ export function createModelJobs(overrides: ModelOverrides, { model, name, file }
           return model.teardown?.(system)
         }
         const plan = planModelTest({ ...applyModelOverrides(model, overrides), teardown })
-        const { verdict, failed, failedRuns, runner } = await new ModelRunner(plan).judgeModel()
+        let hasAnnounced = false
+        const runner: ModelRunner = new ModelRunner(plan, (outcome) => {
+          if (hasAnnounced) return
+          hasAnnounced = true
+          // The main thread learns this thread's secret values only when the job ends.
+          const message = filterText(outcome.result.failures[0]?.message ?? '')
+          onProgress({ message, token: createToken(outcome, describeModelRun(runner, outcome)) })
+        })
+        const { verdict, failed, failedRuns } = await runner.judgeModel()
         const failures = verdict.failures.map((failure, i) =>
           describeFailure(runner, failedRuns[i] as PathOutcome, failure),
         )

@@ -6,7 +6,7 @@ import { runTaskAsync } from '#testing/engine/task'
 import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
 import { formatModelCoverage } from '#testing/model/coverage'
 import type { ModelTestCoverage } from '#testing/model/run-model'
-import { driveSearch, getHarmKey, type SearchJobResult, type SearchPacer } from '#testing/search/search'
+import { driveSearch, getHarmKey, type SearchPacer } from '#testing/search/search'
 import { warnOfUnusedAcceptedFindings } from '#testing/search/systematic/accepted'
 import { type FaultCoverage, formatFaultCoverage } from '#testing/search/systematic/coverage'
 import { describeError, EXIT_CODES } from '../errors.ts'
@@ -27,6 +27,7 @@ import {
   getExitCode,
 } from '../output/verdict.ts'
 import { formatModelTestCoverage, type SearchSetup, withOmissions, withTestOptions } from './declared-tests.ts'
+import { announceFailure } from './first-failure.ts'
 import type { LoadedScenario } from './load.ts'
 import { readRecording } from './recording.ts'
 import type { RecordedModelRun, RunRecording, ScenarioSetup } from './recording-setup.ts'
@@ -41,7 +42,7 @@ export type ScenarioCheckFlags = RunnerFlags &
 /** One element of the JSON output. */
 interface ScenarioOutcome extends Verdict {
   readonly scenario: string
-  /** False after Ctrl-C, or an error in the middle of an operator's search. Failures are then not shrunk and have no token. */
+  /** False after Ctrl-C, or an error in the middle of an operator's search. Failures are then not shrunk. */
   readonly complete: boolean
   readonly failures: readonly (Verdict['failures'][number] &
     Partial<ReturnType<SearchJobs['conclude']>['failures'][number]>)[]
@@ -110,9 +111,10 @@ async function judgeModel(
   runner: JobRunner,
   model: LoadedScenario,
   { kind, options }: SearchSetup,
-  { report }: ScenarioCheckFlags,
+  { report, loadedConfig }: ScenarioCheckFlags,
 ): Promise<ScenarioOutcome> {
-  const batch = runner.open('model', { ...options, ...(kind === 'systematic' && { systematic: true }) }, model)
+  const overrides = { ...options, ...(kind === 'systematic' && { systematic: true }) }
+  const batch = runner.open('model', overrides, model, (failure) => announceFailure(model.name, failure, loadedConfig))
   const verdict = await batch.run('judge', report !== undefined, model.name)
   return {
     scenario: model.name,
@@ -125,17 +127,21 @@ async function searchScenario(
   { runner, timer }: { readonly runner: JobRunner; readonly timer: SearchTimer },
   scenario: LoadedScenario,
   setup: ScenarioSetup,
-  { report }: ScenarioCheckFlags,
+  { report, loadedConfig }: ScenarioCheckFlags,
   earlier: readonly ScenarioOutcome[],
 ): Promise<ScenarioOutcome> {
   const { name } = scenario
   const batch = runner.open('search', setup, scenario)
   let results: readonly RecordedJobResult[] = []
-  const finished: SearchJobResult[] = []
+  const finished: RecordedJobResult[] = []
   const pacer: SearchPacer = {
     notePlan: (jobs) => timer.notePlan(jobs),
     noteResult(result: ReturnType<SearchJobs['run']>) {
       timer.noteResult(result, result.durationMs)
+      const { token } = result
+      const [failure] = result.result.failures
+      const isFirstFailure = token !== undefined && finished.every((each) => each.token === undefined)
+      if (failure && isFirstFailure) announceFailure(name, { message: failure.message, token }, loadedConfig)
       finished.push(result)
     },
     isOver: () => timer.isOver(),
@@ -164,12 +170,12 @@ async function searchScenario(
   return { scenario: name, complete: true, ...verdict, token, script }
 }
 
-/** Returns the verdict of a search that ended early. Each failure lists the faults of the first run that showed it. */
-function judgeIncompleteSearch(results: readonly SearchJobResult[], message: string): Verdict {
-  const runs = results.map(({ result }) => ({
+/** Returns the verdict of a search that ended early. Each failure has the faults and token of the first run that showed it. */
+function judgeIncompleteSearch(results: readonly RecordedJobResult[], message: string): Verdict {
+  const runs = results.map(({ result, token }) => ({
     ...result,
     requirements: [],
-    failures: result.failures.map((failure) => ({ ...failure, faults: result.faults })),
+    failures: result.failures.map((failure) => ({ ...failure, faults: result.faults, token })),
   }))
   const verdict = judge(runs, { inconclusive: [createDiagnostic({ kind: 'coverage', property: 'runs', message })] })
   const groups = groupBy(verdict.failures, (failure) => getHarmKey({ failures: [failure] }))

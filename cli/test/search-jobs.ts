@@ -3,6 +3,7 @@ import type { FinishedRun } from '#testing/engine/run'
 import { withoutConsoleOutput } from '#testing/engine/silence'
 import {
   concludeSearch,
+  getHarmKey,
   planSearchJobs,
   runSearchJob,
   type SearchJob,
@@ -18,12 +19,15 @@ import { encodeReplayToken } from './token.ts'
 export interface RecordedJobResult extends SearchJobResult<unknown, RunRecording> {
   /** The scenario's calls, if the search is one run. */
   readonly script?: readonly ScriptStep[]
+  /** Replays a failed run as it was found. Only a worker's first run with each harm has one, because tokens are large. */
+  readonly token?: string | undefined
 }
 
 export function createSearchJobs(setup: ScenarioSetup, scenario: LoadedScenario) {
   const runner = new ScenarioRunner(scenario, setup)
   // Another thread may conclude the search, so a run is kept as its recording, which is JSON data.
   const keep = (run: FinishedRun): RunRecording => runner.recordSearchRun(run)
+  const recordedHarms = new Set<string>()
   return {
     plan: (results: readonly RecordedJobResult[]) =>
       runner.withStrategy((strategy) => planSearchJobs(strategy, results)),
@@ -33,11 +37,17 @@ export function createSearchJobs(setup: ScenarioSetup, scenario: LoadedScenario)
         onProgress?.(`${scenario.name}: ${progress}`)
         return performance.now() - startMs < (job.hints?.timeLeftMs ?? Infinity)
       }
+      let token: string | undefined
+      const onFailure = (run: FinishedRun): void => {
+        const harm = getHarmKey(run.result)
+        if (!recordedHarms.has(harm)) token = encodeReplayToken(runner.recordSearchRun(run, run.result.failures[0]))
+        recordedHarms.add(harm)
+      }
       const jobResult = runner.withStrategy((strategy) => {
-        const run = () => runSearchJob(strategy, job, keep, mayRunReference)
+        const run = () => runSearchJob(strategy, job, { keep, onFailure, mayRunReference })
         return strategy.isSingleRun ? runner.withScript(run) : run()
       })
-      return { ...jobResult, durationMs: performance.now() - startMs }
+      return { ...jobResult, token, durationMs: performance.now() - startMs }
     },
     /** Computes the verdict, and adds to each failure a token that replays its minimized run. */
     conclude(results: readonly RecordedJobResult[], onProgress: ReportProgress) {

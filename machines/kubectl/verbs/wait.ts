@@ -7,7 +7,7 @@ import { CommandError, type Session, type Steps, toNotSimulated } from '../sessi
 import type { Verbs } from '../verb.ts'
 import { evaluateKubectlWait } from '../wait-condition.ts'
 
-const DEFAULT_TIMEOUT_MS = 30_000
+export const DEFAULT_WAIT_TIMEOUT_MS = 30_000
 
 export const waitVerbs: Verbs = {
   wait: {
@@ -53,7 +53,7 @@ export const toWaitFlow = (target: Target, until: KubectlWaitCondition): WaitFlo
 })
 
 function* runWait(session: Session): Steps {
-  const { timeout = DEFAULT_TIMEOUT_MS } = session.flags
+  const { timeout = DEFAULT_WAIT_TIMEOUT_MS } = session.flags
   const until = parseCondition(session.flags.for ?? '')
   const mayBeMissing = until.for === 'create' || until.for === 'delete'
   const found = yield* selectObjects(session, { ignoresNotFound: mayBeMissing })

@@ -7,6 +7,7 @@ import { isUnmodelledBehaviour, UnmodelledFeatureError } from '#cluster-core/que
 import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
+import { Deadline } from './default-limits.ts'
 import { awaitReadiness, describeUnmetCondition, type ObservedCluster } from './readiness.ts'
 import type { TrackedQueries } from './tracked-queries.ts'
 import { resolveWait, type WaitOptions } from './waiting.ts'
@@ -64,7 +65,8 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
   condition: (cluster: C) => boolean | undefined,
   options?: Pick<WaitOptions, 'within'>,
 ): void {
-  const { within, withinMs, stableForMs } = resolveWait('runUntil', options)
+  const wait = resolveWait('runUntil', options)
+  const { within, stableForMs } = wait
   if (stableForMs) throw new UsageError('runUntil has no stability window; use eventually or waitForReady')
   cluster.clock.checkedWaits++
   const name = String(condition).slice(0, 200)
@@ -74,7 +76,7 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
     () => ownLog.record(evaluate),
     ownLog,
   ]
-  const met = cluster.clock.advance(() => tracked() === true, { withinMs })
+  const met = new Deadline(cluster, wait).advance(() => tracked() === true)
   rejectUnmodelled(cluster)
   if (!met) throw new WaitTimeoutError(`not within ${within}: ${name}`, cluster, describeUnmetCondition(cluster, log))
 }
@@ -82,7 +84,11 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
 export function waitForReady(cluster: WaitTarget, options?: WaitOptions): void {
   const { within, stableForMs } = resolveWait('waitForReady', options)
   cluster.clock.checkedWaits++
-  const { workloads, problems, isStale = false } = awaitReadiness(cluster, { within, stableFor: stableForMs })
+  const {
+    workloads,
+    problems,
+    isStale = false,
+  } = awaitReadiness(cluster, { within: options?.within, stableFor: stableForMs })
   rejectUnmodelled(cluster)
   const unready = workloads.find(({ ready }) => !ready)?.object
   if (problems.length > 0)

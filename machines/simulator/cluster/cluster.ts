@@ -71,11 +71,11 @@ import { KubectlRunner } from './kubectl-runner.ts'
 import { type RemoveNodeOptions, removeWorker, resizeNodePool } from './node-removal.ts'
 import { type ContainerOptions, type ExecResult, execInPod, type LogOptions, readPodLog } from './pod-commands.ts'
 import { readLocatedManifests, readManifestsToApply } from './read-manifests.ts'
+import { sendRequest } from './request.ts'
 import { TrackedQueries } from './tracked-queries.ts'
 import {
   describeRequest,
   type RequestOptions,
-  sendRequest,
   startTraffic,
   type Traffic,
   type TrafficOperation,
@@ -246,6 +246,7 @@ export class Cluster {
 
   /**
    * Sends one request and advances virtual time until it ends. A failed request is returned with its hop and reason.
+   * Without `timeout` and `within`, it waits out the faults of a search: see docs/reference/faults.md#time-limits.
    *
    * @throws {UsageError} When the URL or an option is invalid, or the source is not running.
    * @throws {WaitTimeoutError} When it has not ended by `within`, because its sender has stopped running.
@@ -255,7 +256,7 @@ export class Cluster {
   request(url: string, { within, ...options }: RequestOptions & LimitOptions = {}): RequestResult {
     const limit = resolveLimit('request', { within })
     const startMs = this.clock.now
-    const result = awaitPrecondition(this, () => sendRequest(this, url, options, limit.withinMs), limit.withinMs)
+    const result = awaitPrecondition(this, () => sendRequest(this, url, options, limit), limit.withinMs)
     if (result !== undefined) {
       const description = describeRequest(url, result)
       const failedIp = result.failure && result.ip

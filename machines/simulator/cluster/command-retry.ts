@@ -7,13 +7,12 @@ import { describeFault, type Fault } from '#faults/kinds'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { PodsNotRunningError } from '#faults/targets'
 import { ADMIN_USER } from '#protocol/kubectl'
-import { isEvaluatingCondition, pauseScriptReads } from '#runtime/reads'
+import { pauseScriptReads } from '#runtime/reads'
+import { Deadline, isObserving, listFiredGeneratedFaults, RECOVERY_MS } from './default-limits.ts'
 import { KubectlError } from './kubectl-result.ts'
 import { DEFAULT_WITHIN_MS, IN_FLIGHT_MS, type ObservedControlPlane, type ResolvedLimit } from './waiting.ts'
 
-const RETRY_INTERVAL_MS = 5_000
-/** How long an outage may outlast its fault: the kubelet's longest restart back-off. */
-const RECOVERY_MS = 300_000
+export const RETRY_INTERVAL_MS = 5_000
 
 /** Runs a command once. It fails by throwing a `KubectlError`. */
 type Attempt<T> = (withinMs: number, isRepeat: boolean) => T
@@ -59,8 +58,10 @@ export class CommandRetrier {
     }
   }
 
-  private repeat<T>(attempt: Attempt<T>, { within, withinMs }: ResolvedLimit, getRemainingMs: () => number): T {
+  private repeat<T>(attempt: Attempt<T>, limit: ResolvedLimit, getRemainingMs: () => number): T {
     const { cluster } = this
+    const { within, withinMs } = limit
+    const deadline = new Deadline(cluster, limit)
     for (let isRepeat = false; ; isRepeat = true) {
       const isOwnFailure = watchScriptFaults(cluster)
       try {
@@ -69,7 +70,7 @@ export class CommandRetrier {
         if (!(error instanceof KubectlError) || !isOutage(error)) throw error
         const isRandom = hasRecentRandomFault(cluster) && !isOwnFailure()
         if (!isRandom && !this.retriesEveryOutage) throw error
-        if (getRemainingMs() <= 0 && !cluster.clock.awaitLateWork()) {
+        if (getRemainingMs() <= 0 && !deadline.isPostponed && !cluster.clock.awaitLateWork()) {
           error.message += `\n  The command was retried for ${within}. Set the option "within" to wait longer.`
           throw error
         }
@@ -93,17 +94,17 @@ export class DisruptedCallError extends Error {
  */
 export function awaitPrecondition<T>(cluster: ObservedControlPlane, call: () => T, withinMs?: number): T {
   const { clock } = cluster
-  const isObserving = clock.isStepping || isEvaluatingCondition()
-  const deadlineMs = clock.now + (withinMs ?? (isObserving ? 0 : DEFAULT_WITHIN_MS))
+  const defaultMs = isObserving(cluster) ? 0 : DEFAULT_WITHIN_MS
+  const deadline = new Deadline(cluster, { withinMs: withinMs ?? defaultMs, isDefault: withinMs === undefined })
   for (;;) {
     const resumeReads = pauseScriptReads()
     try {
       return call()
     } catch (error) {
-      const last = listFiredRandomFaults(cluster).at(-1)
+      const last = listFiredGeneratedFaults(cluster.system).at(-1)
       if (!isUnmetPrecondition(error) || last === undefined) throw error
       const message = `${error.message}. Random faults had fired, the last being: ${describeFault(last.fault)}`
-      const mayRecover = clock.now < deadlineMs && hasRecentRandomFault(cluster)
+      const mayRecover = clock.now < deadline.atMs && hasRecentRandomFault(cluster)
       if (!mayRecover) throw new DisruptedCallError(message, { cause: error })
     } finally {
       resumeReads()
@@ -121,11 +122,10 @@ const isUnmetPrecondition = (error: unknown): error is Error =>
 const isOutage = (error: KubectlError): boolean =>
   isUnavailable(error) && !error.status?.details?.causes?.some(({ reason }) => reason === 'DisruptionBudget')
 
-const listFiredRandomFaults = ({ system }: ObservedControlPlane): readonly FaultState[] =>
-  listScheduledFaults(system).filter(({ owner, injected }) => owner === 'generated' && injected > 0)
-
 const hasRecentRandomFault = (cluster: ObservedControlPlane): boolean =>
-  listFiredRandomFaults(cluster).some(({ endsAtMs = Infinity }) => cluster.system.now < endsAtMs + RECOVERY_MS)
+  listFiredGeneratedFaults(cluster.system).some(
+    ({ endsAtMs = Infinity }) => cluster.system.now < endsAtMs + RECOVERY_MS,
+  )
 
 /** Returns a function that tells whether one of the script's own faults explains the failure of a command begun now. */
 function watchScriptFaults({ system, clock, options }: ObservedControlPlane): () => boolean {

@@ -11,6 +11,7 @@ import { readKubeconfig } from '#machines/kubectl/kubeconfig'
 import { findApiRequest, isAwaitingProcess } from '#machines/kubectl/kubectl'
 import { appendFailure, appendOutput, NO_OUTPUT, toApiFailure, toConnectionFailure } from '#machines/kubectl/output'
 import { listBodySecrets, listSentSecrets } from '#machines/kubectl/secret-data'
+import { DEFAULT_WAIT_TIMEOUT_MS } from '#machines/kubectl/verbs/wait'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import {
   ADMIN_USER,
@@ -33,10 +34,11 @@ import { rejectUnmodelled, type WaitTarget } from './checked-waits.ts'
 import { type AdminRequest, planRequestRepeat, type RepeatPlan } from './command-effects.ts'
 import { awaitPrecondition, CommandRetrier } from './command-retry.ts'
 import { explainCommandTimeout } from './command-timeout.ts'
+import { Deadline, listFiredGeneratedFaults } from './default-limits.ts'
 import { isRoutineChange } from './idle-time.ts'
 import { KubectlError, type KubectlResult, toFailedResult, toResult } from './kubectl-result.ts'
 import { awaitQuiet, trackLastChange } from './quiet.ts'
-import { DEFAULT_WITHIN_MS, IN_FLIGHT_MS, type LimitOptions, resolveLimit } from './waiting.ts'
+import { DEFAULT_WITHIN_MS, IN_FLIGHT_MS, type LimitOptions, type ResolvedLimit, resolveLimit } from './waiting.ts'
 
 const SHELL_ADDRESS: Address = 'shell/workstation'
 const CLIENT_ADDRESS: Address = 'client/workstation'
@@ -94,16 +96,19 @@ export class KubectlRunner {
    * @throws {CommandLineError} When the result depends on something that is not simulated.
    */
   run(command: KubectlCommand, options: LimitOptions = {}): KubectlResult {
-    if (command.command !== 'line') return this.runWithRetries(command, options)
+    if (command.command !== 'line') return this.runWithRetries(command, resolveLimit('kubectl', options))
     const { name, verb, flags } = parseCommandLine(command.argv)
     const within = options.within ?? getDefaultLimitMs(command)
     const requests = new Set<AdminRequest>()
-    const run = (): KubectlResult => this.runWithRetries(command, { ...options, within }, requests)
+    const limit = { ...resolveLimit('kubectl', { ...options, within }), isDefault: options.within === undefined }
+    const run = (): KubectlResult => this.runWithRetries(command, limit, requests)
     const ownLimitMs = options.within === undefined ? undefined : resolveLimit(name, options).withinMs
     const startMs = this.cluster.clock.now
     let result: KubectlResult
     try {
-      result = verb.needsContainer ? awaitPrecondition(this.cluster, run, ownLimitMs) : run()
+      if (verb.needsContainer) result = awaitPrecondition(this.cluster, run, ownLimitMs)
+      else if (name === 'wait' && flags.timeout === undefined) result = this.repeatWait(command, limit, requests)
+      else result = run()
     } catch (error) {
       // The script may go on, and assert on the exit code.
       if (error instanceof KubectlError) this.reportRead({ startMs, description: error.message }, requests)
@@ -125,6 +130,23 @@ export class KubectlRunner {
     return result
   }
 
+  /** Runs a `kubectl wait` again if a generated fault may have used up its default timeout. */
+  private repeatWait(command: KubectlCommandLine, limit: ResolvedLimit, sent: Set<AdminRequest>): KubectlResult {
+    const { cluster } = this
+    const timeout = new Deadline(cluster, { withinMs: DEFAULT_WAIT_TIMEOUT_MS, isDefault: true })
+    const deadline = new Deadline(cluster, limit)
+    let { withinMs } = limit
+    for (;;) {
+      try {
+        return this.runWithRetries(command, { ...limit, withinMs }, sent)
+      } catch (error) {
+        withinMs = deadline.atMs - cluster.clock.now
+        const hasTimedOut = error instanceof KubectlError && error.reason === 'WaitTimeout'
+        if (!hasTimedOut || !timeout.isPostponed || withinMs <= 0) throw error
+      }
+    }
+  }
+
   private reportRead(call: Omit<CallRead, 'targets'>, requests: Iterable<AdminRequest>): void {
     const targets = [...requests].filter(({ verb, name }) => verb === 'list' || name !== undefined)
     findScriptListener(this.cluster.system)?.onCall({ ...call, targets })
@@ -141,7 +163,7 @@ export class KubectlRunner {
   }
 
   /** A command line that is interrupted goes on with the request that failed, so nothing before it is repeated. */
-  private runWithRetries(command: KubectlCommand, options: LimitOptions, sent?: Set<AdminRequest>): KubectlResult {
+  private runWithRetries(command: KubectlCommand, limit: ResolvedLimit, sent?: Set<AdminRequest>): KubectlResult {
     const { system, clock, reader } = this.cluster
     let commandId = 0
     let pending: { readonly request: ApiRequest | undefined; readonly plan: RepeatPlan | undefined } | undefined
@@ -158,10 +180,10 @@ export class KubectlRunner {
     const attempt = (withinMs: number): KubectlResult => {
       if (findProgress() === undefined) commandId = this.start(command, true)
       else this.resume(commandId, pending?.plan, withinMs)
-      const deadlineMs = clock.now + withinMs
+      const deadline = new Deadline(this.cluster, { ...limit, withinMs })
       const endsWhenQuiet = () => !hasEnded() && findProgress()?.follows === 'untilQuiet'
-      clock.advance(() => endsWhenQuiet() || this.results.has(commandId), { withinMs, every: 'step' })
-      if (endsWhenQuiet()) this.followUntilQuiet(commandId, Math.max(0, deadlineMs - clock.now))
+      deadline.advance(() => endsWhenQuiet() || this.results.has(commandId), { every: 'step' })
+      if (endsWhenQuiet()) this.followUntilQuiet(commandId, Math.max(0, deadline.atMs - clock.now))
       const result = this.getResult(commandId) ?? this.interrupt(commandId, withinMs)
       this.recordWarnings(command, result)
       const unknown = result.failures?.find(({ reason }) => reason === 'NotSimulated')
@@ -170,7 +192,7 @@ export class KubectlRunner {
       return result
     }
     try {
-      return this.retrier.run(attempt, resolveLimit('kubectl', options))
+      return this.retrier.run(attempt, limit)
     } finally {
       if (findProgress() !== undefined) system.operate({ op: 'stop', process: toAddress(commandId) })
     }
@@ -188,7 +210,12 @@ export class KubectlRunner {
       return `${changeCount} ${this.inspect(commandId).output.stdout.length}`
     })
     // A command that has ended needs no quiet period.
-    const findLastActivityMs = () => (this.results.has(commandId) ? clock.now - QUIET_MS : findLastChangeMs())
+    const findLastActivityMs = (): number => {
+      if (this.results.has(commandId)) return clock.now - QUIET_MS
+      // Silence during a generated fault does not mean that the output is complete.
+      const faultEndsMs = listFiredGeneratedFaults(this.cluster.system).flatMap(({ endsAtMs }) => endsAtMs ?? [])
+      return Math.max(findLastChangeMs(), ...faultEndsMs)
+    }
     const isQuiet = awaitQuiet(clock, { quietMs: QUIET_MS, withinMs, every: 'step', findLastActivityMs })
     if (isQuiet && !this.results.has(commandId))
       this.results.set(commandId, this.stopFollowing(commandId, `nothing has changed for ${formatDuration(QUIET_MS)}`))

@@ -21,6 +21,7 @@ import {
   type Workload,
 } from '#cluster-core/queries/workloads'
 import { type ApiObject, type Event, type Pod, toNamespacedKey } from '#protocol/objects'
+import { Deadline } from './default-limits.ts'
 import {
   isFullWindow,
   MAX_WINDOW_MS,
@@ -77,9 +78,11 @@ const MAX_DIAGNOSED_OBJECTS = 3
 /** Advances virtual time until every workload is stably ready or has missed the limit. */
 export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery = {}): ClusterReadiness {
   const { only, selects = () => true, findBlockers = () => [], within, stableFor } = query
-  const { withinMs, stableForMs: windowMs } = resolveWait('', { within, stableFor })
+  const wait = resolveWait('', { within, stableFor })
+  const windowMs = wait.stableForMs
   const startMs = cluster.now
-  const deadlineMs = startMs + withinMs
+  const deadline = new Deadline(cluster, wait)
+  let deadlineMs = deadline.atMs
   // Controllers get one window to create workloads that do not exist yet.
   const earliestMs = startMs + (windowMs ?? MIN_WINDOW_MS)
   const freshness = new StatusFreshness(cluster)
@@ -120,6 +123,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   const isDecided = (): boolean => {
     const { now } = cluster
     checkedAtMs = now
+    deadlineMs = deadline.atMs
     freshness.update(now)
     observeWorkloads(now)
     if (mayStillChange(now)) return false

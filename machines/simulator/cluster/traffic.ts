@@ -23,7 +23,6 @@ import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { isJsonData, isPlainData } from '#runtime/plain-data'
 import { findScriptListener, reportOtherRead, type TrafficCounter } from '#runtime/reads'
-import type { ClusterClock } from './clock.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
 
 export interface RequestOptions {
@@ -66,6 +65,7 @@ export interface TrafficOptions<Operation extends TrafficOperation = TrafficOper
   /** Reuses each connection until it fails, so requests stay with one endpoint. Default false. */
   readonly keepAlive?: boolean
 }
+export const DEFAULT_TIMEOUT_MS = 1_000
 const REQUEST_OPTIONS = ['from', 'namespace', 'host', 'method', 'headers', 'body', 'timeout']
 const TRAFFIC_OPTIONS = [...REQUEST_OPTIONS, 'perSecond', 'requests', 'keepAlive', 'operations']
 const OPERATION_FIELDS = ['event', 'path', 'method', 'headers', 'body']
@@ -186,12 +186,22 @@ export class Traffic<Event extends EventObject = EventObject> {
   }
 }
 
-function describeCounters({ input: { request }, sent, failed, outages }: TrafficContext, system: ActorSystem): string {
+/** A deleted pod goes on serving for its grace period, which is 30 s by default. */
+const MAX_OUTAGE_DELAY_MS = 35_000
+
+function describeCounters(
+  { input: { request }, sent, failed, outages, servers }: TrafficContext,
+  system: ActorSystem,
+): string {
   const outage = outages.at(-1)
   // A failed request cannot tell that its server was killed or deleted, so the fault is stated, but not as the cause.
-  const fault = listScheduledFaults(system).findLast(
-    ({ pods, startedAtMs = Infinity }) => pods && outage && !outage.faultId && startedAtMs <= outage.endMs,
-  )
+  const fault = listScheduledFaults(system).findLast(({ pods = [], startedAtMs = Infinity, endsAtMs = Infinity }) => {
+    if (outage === undefined || outage.faultId !== undefined) return false
+    // Without a response so far, any pod may be the server.
+    const hasHitServer = pods.some((pod) => Object.keys(servers).length === 0 || pod in servers)
+    const isAtOutage = startedAtMs <= outage.endMs && outage.startMs <= endsAtMs + MAX_OUTAGE_DELAY_MS
+    return hasHitServer && isAtOutage
+  })
   const history = fault === undefined ? '' : `; an earlier fault: ${describeFault(nameChosenPods(fault))}`
   const cause = outage === undefined ? '' : `; the last outage began with: ${outage.reason}`
   return `the traffic to ${request.host}:${request.port}: ${failed} of ${sent} requests failed${cause}${history}`
@@ -281,7 +291,14 @@ export function startTraffic<Operation extends TrafficOperation>(
   measurement?: TrafficMeasurement,
 ): Traffic<Operation['event']> {
   rejectUnknownOptions(options, TRAFFIC_OPTIONS)
-  const { from, namespace = 'default', timeout = '1s', perSecond = 10, requests, keepAlive = false } = options
+  const {
+    from,
+    namespace = 'default',
+    timeout = DEFAULT_TIMEOUT_MS,
+    perSecond = 10,
+    requests,
+    keepAlive = false,
+  } = options
   const target = typeof url === 'string' ? parseUrl(url) : undefined
   const timeoutMs = toMilliseconds(timeout)
   if (target === undefined)
@@ -324,17 +341,8 @@ export function startTraffic<Operation extends TrafficOperation>(
   return new Traffic(cluster, address)
 }
 
-/** Returns undefined if the request has not ended in time. */
-export function sendRequest(
-  cluster: TrafficCluster & { readonly clock: ClusterClock },
-  url: string,
-  options: RequestOptions,
-  withinMs: number,
-): RequestResult | undefined {
+/** Starts the traffic of one request. */
+export function startRequest(cluster: TrafficCluster, url: string, options: RequestOptions): Traffic {
   rejectUnknownOptions(options, REQUEST_OPTIONS)
-  const traffic = startTraffic(cluster, url, { ...options, requests: 1 })
-  cluster.clock.advance(() => traffic.last !== undefined, { withinMs, every: 'step' })
-  const result = traffic.last
-  cluster.system.send(traffic.address, { type: 'traffic.delete' })
-  return result
+  return startTraffic(cluster, url, { ...options, requests: 1 })
 }

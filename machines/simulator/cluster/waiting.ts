@@ -54,6 +54,8 @@ export interface ResolvedWait {
   /** With its unit, for messages. */
   readonly within: Duration
   readonly withinMs: number
+  /** Whether nobody has set the limit, so that generated faults extend it. */
+  readonly isDefault?: boolean
   /** Undefined for the default window. */
   readonly stableForMs: number | undefined
 }
@@ -69,11 +71,12 @@ export function resolveWait(source: string, options: WaitOptions = {}, defaults:
   return {
     within: addUnit(within),
     withinMs: toMilliseconds(within),
+    isDefault: (parsed.within ?? defaults.within) === undefined,
     stableForMs: stableFor === undefined ? undefined : toMilliseconds(stableFor),
   }
 }
 
-export type ResolvedLimit = Pick<ResolvedWait, 'within' | 'withinMs'>
+export type ResolvedLimit = Pick<ResolvedWait, 'within' | 'withinMs' | 'isDefault'>
 const limitSchema = closedObject({ within: waitEntries.within })
 
 /** Like `resolveWait`, for a command, which has no stability window. */

@@ -6,8 +6,8 @@ import type { CallFault, CallFaultEvent } from '#node/workload/node-process/type
 import type { Packet, PacketReply } from '#protocol/packet'
 import type { SocketMessage } from '#protocol/program'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
-import type { TraceRecord } from '#runtime/trace'
-import type { ClusterTrace, TracedRequest } from './trace.ts'
+import type { ActorStepSnapshots, TraceRecord } from '#runtime/trace'
+import type { ClusterTrace, TracedLogLine, TracedRequest } from './trace.ts'
 
 /** The start of an HTTP request without its query, which may hold a credential, or the start of a response. */
 const HTTP_START_LINE = /^(?:(?<request>[A-Z]+ [^\s?]+)\S* HTTP\/1\.[01]\r\n|HTTP\/1\.[01] (?<status>\d{3}))/
@@ -24,7 +24,10 @@ const CALL_FAULT_LABELS: Readonly<Record<CallFault['action'], string>> = {
 
 type Request = Omit<TracedRequest, 'step'>
 
-const toLane = (pod: string): string => `pod/${pod.split('/').at(-1)}`
+/** Stands for the sender of `cluster.request` and `cluster.traffic`. */
+const TEST_CLIENT = { lane: 'client', hasProgram: false }
+
+export const toLane = (pod: string): string => `pod/${pod.split('/').at(-1)}`
 const describeStatus = (status: number) => ({ label: `HTTP ${status}`, ...(status >= 500 && { isFailure: true }) })
 
 /** Recognizes the steps in which a request or a response arrives. */
@@ -46,7 +49,24 @@ export class RequestTracker {
     this.containers.set(address, { lane: toLane(network.pod), hasProgram: program.behaviour.program !== undefined })
   }
 
-  find(record: TraceRecord): Request | undefined {
+  /** Returns what a container with a program has added to its log in a step. */
+  listOutput({ to }: TraceRecord, { before, after }: ActorStepSnapshots): Omit<TracedLogLine, 'step'>[] {
+    const container = this.containers.get(to)
+    if (!container?.hasProgram || after === undefined) return []
+    const { log } = after.context as ContainerContext
+    // Rotation removes the oldest lines, so the lengths cannot be compared.
+    const lastSeen = (before?.context as ContainerContext | undefined)?.log.at(-1)
+    const added = log.slice(log.findLastIndex((line) => line === lastSeen) + 1)
+    return added.length === 0 ? [] : [{ lane: container.lane, text: added.map(({ text }) => text).join('') }]
+  }
+
+  /** @param includesTest Whether the requests of the test count too. A diagram has no lane for their sender. */
+  find(record: TraceRecord, includesTest: boolean): Request | undefined {
+    const request = this.findMessage(record)
+    return includesTest || ![request?.from, request?.to].includes(TEST_CLIENT.lane) ? request : undefined
+  }
+
+  private findMessage(record: TraceRecord): Request | undefined {
     const { type } = record.event
     if (type === 'call.fault') return this.findCallFault(record)
     if (type === 'packet') return this.findRequest(record, record.event as Packet)
@@ -65,8 +85,8 @@ export class RequestTracker {
   }
 
   private findRequest({ to, effects }: TraceRecord, { client, payload }: Packet): Request | undefined {
-    const [sender, receiver] = [this.findContainer(client), this.findContainer(to)]
-    if (sender === undefined || receiver === undefined || !(sender.hasProgram || receiver.hasProgram)) return undefined
+    const [sender, receiver] = [this.findContainer(client) ?? TEST_CLIENT, this.findContainer(to)]
+    if (receiver === undefined || !(sender.hasProgram || receiver.hasProgram)) return undefined
     const ends = { from: sender.lane, to: receiver.lane }
     if (payload.kind === 'segment') {
       const key = `${to} ${payload.message.socket} ${payload.sequence} ${payload.message.type}`
@@ -92,11 +112,11 @@ export class RequestTracker {
   }
 
   private findResponse({ from, to }: TraceRecord, { packet, outcome }: PacketReply): Request | undefined {
-    const [server, client] = [this.findContainer(from), this.findContainer(to)]
+    const [server, client] = [this.findContainer(from), this.findContainer(to) ?? TEST_CLIENT]
     const { payload } = packet
     const isRequest =
       payload.kind === 'connect' ? payload.peer !== undefined : payload.kind === 'http' && !payload.isProbe
-    if (client === undefined || !isRequest || !(client.hasProgram || server?.hasProgram)) return undefined
+    if (!isRequest || !(client.hasProgram || server?.hasProgram)) return undefined
     if (outcome.kind === 'pending' || outcome.kind === 'dns') return undefined
     const ends = { from: (server ?? client).lane, to: client.lane }
     // A note can be wider than its lane, so it names its pod.

@@ -91,6 +91,7 @@ const createChunkLists = (): ChunkLists => ({
   actions: [],
   activities: [],
   requests: [],
+  logLines: [],
   modelSteps: [],
   topologies: [],
   statecharts: [],
@@ -272,7 +273,7 @@ export class TraceRecorder {
       const faultId = action?.type === 'probe' && action.isFailure && this.causes?.findProbeFault(to)
       if (action !== undefined) this.addAction({ ...action, step, ...(faultId && { faultId }) })
       if (this.hasPayloads) this.recordActivities(record, snapshots, step)
-      this.recordRequest(record, step)
+      this.recordProgramActivity(record, snapshots, step)
       if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
       for (const marker of this.etcdMarkers.list(record, after?.context)) this.addMarker({ ...marker, step })
       for (const marker of listCommandMarkers(record)) this.addMarker({ ...marker, step })
@@ -281,9 +282,12 @@ export class TraceRecorder {
       this.addMarker({ step, kind: 'warning', text: `${to} crashed: ${record.crash.split('\n')[0]}` })
   }
 
-  private recordRequest(record: TraceRecord, step: number): void {
-    const request = this.requests.find(record)
+  private recordProgramActivity(record: TraceRecord, snapshots: ActorStepSnapshots, step: number): void {
+    const request = this.requests.find(record, !this.hasPayloads)
     if (request !== undefined) this.pending.requests.push({ ...JSON.parse(this.redactor.stringify(request)), step })
+    for (const { lane, text } of this.hasPayloads ? [] : this.requests.listOutput(record, snapshots))
+      for (const line of this.redactor.redactText(text).match(/.+/g) ?? [])
+        this.pending.logLines.push({ step, lane, text: line })
   }
 
   private recordInterception(interception: Interception): void {

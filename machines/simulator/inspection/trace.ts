@@ -172,6 +172,13 @@ export interface TracedActivity extends Pick<TracedAction, 'step' | 'key' | 'lab
 /** A request or response between two pods, of which one runs a Node.js program. `from` and `to` are lanes. */
 export type TracedRequest = Pick<SequenceMessage, 'step' | 'from' | 'to' | 'label' | 'sublabel' | 'isFailure'>
 
+/** A line that a Node.js program has logged. */
+export interface TracedLogLine {
+  readonly step: number
+  readonly lane: string
+  readonly text: string
+}
+
 export interface TracedInterception {
   readonly message: 'request' | 'response' | 'watch event'
   readonly outcome: Interception['outcome']
@@ -244,6 +251,8 @@ export interface TraceChunk {
   readonly actions: readonly TracedAction[]
   readonly activities: readonly TracedActivity[]
   readonly requests: readonly TracedRequest[]
+  /** Empty in a trace with payloads, in which the contexts of the containers hold the logs. */
+  readonly logLines: readonly TracedLogLine[]
   readonly modelSteps: readonly TracedModelStep[]
   readonly topologies: readonly TopologySnapshot[]
   readonly statecharts: readonly Statechart[]
@@ -283,6 +292,7 @@ export class ClusterTrace {
   readonly actions: TracedAction[] = []
   readonly activities: TracedActivity[] = []
   readonly requests: TracedRequest[] = []
+  readonly logLines: TracedLogLine[] = []
   readonly modelSteps: TracedModelStep[] = []
   readonly topologies: TopologySnapshot[] = []
   readonly statecharts = new Map<string, Statechart>()
@@ -318,6 +328,7 @@ export class ClusterTrace {
     for (const action of chunk.actions) this.actions.push(action)
     for (const activity of chunk.activities) this.activities.push(activity)
     for (const request of chunk.requests) this.requests.push(request)
+    for (const line of chunk.logLines) this.logLines.push(line)
     for (const modelStep of chunk.modelSteps) this.modelSteps.push(modelStep)
     for (const topology of chunk.topologies) this.topologies.push(topology)
     for (const statechart of chunk.statecharts) this.statecharts.set(statechart.id, statechart)

@@ -35,6 +35,10 @@ const FILES = {
   'greets.mjs': `export default { name: 'greets', options: { nodes: 1 }, body({ cluster, waitForReady, assert }) {
     waitForReady()
     assert.equal(JSON.parse(cluster.request('http://web').body).message, 'hello') } }`,
+  'shrinks.mjs': `let runs = 0
+    export default { name: 'shrinks', options: { nodes: 0 }, body({ assert }) {
+    if (++runs > 1) for (;;);
+    assert(false, 'it broke') } }`,
   'endless.mjs': `export default { name: 'endless', options: { nodes: 0 }, body({ cluster, always, run }) {
     always('true', (c) => c.now > 0)
     run('1s')
@@ -107,6 +111,20 @@ test('Ctrl-C prints partial results, even during an endless run', async () => {
   await check.waitFor('looping')
   check.child.kill('SIGINT')
   expect(await check.result).toMatchObject({ code: 130, out: expect.stringContaining('INCOMPLETE  endless (1 run,') })
+})
+
+test.each([
+  ['SIGINT', 1, 'out'],
+  ['SIGTERM', 0, 'err'],
+] as const)('%s during shrinking on %i workers leaves a replay command', async (signal, workers, stream) => {
+  skipOnWindows('POSIX signals')
+  const search = orrery(`test shrinks.mjs --faults=none --seeds=2 --workers=${workers}`)
+  await search.waitFor('orrery replay')
+  search.child.kill(signal)
+  const result = await search.result
+  expect(result.err).toContain('shrinks: found a failure: it broke')
+  const [, replay = ''] = /orrery (replay .*)/.exec(result[stream]) ?? []
+  expect(await orrery(replay).result).toMatchObject({ code: 1, out: expect.stringContaining('it broke') })
 })
 
 describe('--program', () => {

@@ -141,6 +141,7 @@ export const networkClientMachine = setup({
       initial: 'checkingHost',
       after: { 'request timeout': 'idle' },
       on: {
+        'request.abort': 'idle',
         'packet.reply': [
           { guard: 'reply is final', target: 'idle', actions: 'store reply' },
           { guard: 'reply is for this request', actions: 'store reply' },

@@ -139,7 +139,12 @@ export interface SenderFound {
 export interface NetworkClientProtocol {
   readonly machine: 'network-client'
   readonly input: RequestStarted
-  readonly events: RequestStarted | PacketReply | KubectlFinished | { readonly type: 'client.close' }
+  readonly events:
+    | RequestStarted
+    | PacketReply
+    | KubectlFinished
+    | { readonly type: 'request.abort' }
+    | { readonly type: 'client.close' }
 }
 export const networkClientActor = defineActor<
   NetworkClientProtocol,

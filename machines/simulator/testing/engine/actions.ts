@@ -49,6 +49,7 @@ function classifyOperation(operation: ExternalOperation, system: ActorSystem): A
     case 'fault':
       return isGeneratedFault(operation.event as FaultCommand, system) ? undefined : 'other'
     case 'send':
+      if (operation.event.type === 'request.abort') return undefined
       return /^(?:traffic|kubectl)\./.test(operation.event.type) ? undefined : 'other'
     case 'call':
       if (operation.event.type.startsWith('etcd.')) return 'other'

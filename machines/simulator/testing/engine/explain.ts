@@ -1,26 +1,37 @@
 /** Adds explanations to failures. An explanation requires a replay, so only the reported failures get one. */
 import type { Cluster } from '#cluster/cluster'
+import { hasTakenEffect } from '#cluster/default-limits'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
+import { listScheduledFaults } from '#faults/schedule'
 import type { Explanation } from '#inspection/changes/types'
 import { explainProblem } from '#inspection/explanations/explain'
 import { explainFailedCheck, isExplainable } from '#inspection/explanations/failure'
 import { findKeyOfObjectId } from '#inspection/explanations/object-reference'
+import { describeProgramActivity } from '#inspection/explanations/program-activity'
 import type { ClusterTrace } from '#inspection/trace'
 import type { Recording } from '#runtime/record'
 import { withoutConsoleOutput } from './silence.ts'
 import type { Diagnostic } from './verdict.ts'
 
 /**
- * Adds an explanation to a failure that concerns a Kubernetes object.
+ * Adds an explanation to a failure that concerns a Kubernetes object, and what the user's programs were doing.
  *
  * @param cluster The cluster at the end of the failed run.
  */
 export function explainFailure<F extends Diagnostic>(cluster: Cluster, failure: F): F {
-  if ('explanation' in failure || usesExternalEtcd(cluster.options)) return failure
-  const trace = isExplainable(failure) ? tryTraceRun(cluster) : undefined
-  const explanation = trace && explainFailedCheck(trace, failure)
-  return explanation ? { ...failure, explanation } : failure
+  if (usesExternalEtcd(cluster.options)) return failure
+  const needsExplanation = !('explanation' in failure) && isExplainable(failure)
+  const needsActivity = hasPrograms(cluster) && failure.programActivity === undefined && failure.kind !== 'internal'
+  const trace = needsExplanation || needsActivity ? tryTraceRun(cluster) : undefined
+  if (trace === undefined) return failure
+  const explanation = needsExplanation && explainFailedCheck(trace, failure)
+  const faults = listScheduledFaults(cluster.system).filter(hasTakenEffect)
+  const programActivity = needsActivity && describeProgramActivity(trace, faults, failure.atMs)
+  return { ...failure, ...(explanation && { explanation }), ...(programActivity && { programActivity }) }
 }
+
+export const hasPrograms = ({ options }: Cluster): boolean =>
+  options.images.some(({ program }) => program !== undefined)
 
 /** Explains the first failure, which is the one that has ended the run. */
 export function explainVerdict<V extends { readonly failures: readonly Diagnostic[] }>(

@@ -64,6 +64,8 @@ export interface Diagnostic extends DiagnosticFields {
   readonly harms?: readonly Harm[]
   /** How the object reached its state. Set only for the first failure of a test, if that concerns an object. */
   readonly explanation?: Explanation | undefined
+  /** The calls and log lines of the user's programs around the faults and before the failure, as lines of text. */
+  readonly programActivity?: readonly string[]
 }
 
 /** Something that must happen in at least one run of a test, such as a `sometimes` condition becoming true. */
@@ -284,9 +286,13 @@ export const formatDiagnostics = ({ failures, inconclusive, warnings }: Verdict)
 
 /** Formats a diagnostic with its details, its explanation and any faults that are needed to reproduce it. */
 function formatDiagnostic(label: string, diagnostic: Diagnostic & { readonly faults?: readonly Fault[] }): string {
-  const { message, details, explanation, faults = [] } = diagnostic
+  const { message, details, explanation, programActivity = [], faults = [] } = diagnostic
   const why = explanation === undefined ? [] : formatExplanation(explanation).split('\n')
-  return [`${label}  ${message}`, ...details, ...faults.map((fault) => `Fault: ${describeFault(fault)}`), ...why].join(
-    '\n  ',
-  )
+  return [
+    `${label}  ${message}`,
+    ...details,
+    ...faults.map((fault) => `Fault: ${describeFault(fault)}`),
+    ...why,
+    ...programActivity,
+  ].join('\n  ')
 }

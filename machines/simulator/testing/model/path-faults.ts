@@ -88,8 +88,8 @@ export class PathSearch {
     }
   }
 
-  search(): PathSearchResult {
-    const { verdict, results } = runLocalSearch(this.strategy)
+  search(onFailure?: (outcome: PathOutcome) => void): PathSearchResult {
+    const { verdict, results } = runLocalSearch(this.strategy, undefined, undefined, onFailure)
     const failed = verdict.failures.map(
       ({ run, faults, originalFaultCount, runs, firstRun, exposedBy, ...failure }) => ({
         ...run,

@@ -109,8 +109,11 @@ export class ModelRunner {
   private readonly teardowns: unknown[] = []
   /** Whether the system runs in real time. Such runs are too slow and too nondeterministic to shrink. */
   private isRealTime = false
+  private readonly onFailure: ((outcome: PathOutcome) => void) | undefined
 
-  constructor(plan: ModelPlan) {
+  /** @param onFailure Called with each failed run of a fault search, before it is shrunk. */
+  constructor(plan: ModelPlan, onFailure?: (outcome: PathOutcome) => void) {
+    this.onFailure = onFailure
     this.plan = plan
   }
 
@@ -257,7 +260,7 @@ export class ModelRunner {
   ): Promise<PathSearchResult[]> {
     const searches: PathSearchResult[] = []
     for (const path of hasFaults(this.plan.test) && outcomes.every(hasPassed) ? paths : []) {
-      const found = this.searches.get(path) ?? (await this.withSearch(path, (search) => search.search()))
+      const found = this.searches.get(path) ?? (await this.withSearch(path, (search) => search.search(this.onFailure)))
       this.searches.set(path, found)
       searches.push(found)
       if (found.failed.length > 0) break

@@ -2,7 +2,7 @@
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Recording } from '#runtime/record'
-import { explainFailure, explainVerdict } from '../engine/explain.ts'
+import { explainFailure, explainVerdict, hasPrograms } from '../engine/explain.ts'
 import { createLocalBatch, type JobBatch } from '../engine/jobs.ts'
 import type { FinishedRun } from '../engine/run.ts'
 import { isSameFailure, shrinkFaults } from '../engine/shrink.ts'
@@ -71,6 +71,8 @@ export interface SearchStrategy<C extends Coverage = Coverage, F = unknown, R ex
   readonly stopsAtFailure: boolean
   /** Whether the search is one run. Unless a generated fault fires in it, that run is reported as it is, and never repeated. */
   readonly isSingleRun?: boolean
+  /** Whether a failure may be reported with another seed, if it then needs no fault. */
+  readonly mayChangeSeed?: boolean
   /** How often to repeat a failed run that depends on real time. A failure that never recurs is inconclusive. */
   readonly repeats?: number
   /** Returns the next jobs, given all results so far in any order. An empty list ends the search. */
@@ -164,11 +166,16 @@ export function runSearch<C extends Coverage, F>(
   return { ...verdict, failures }
 }
 
-/** Like `runSearch`, but each failure comes with its run, and the results of all jobs are returned too. */
+/**
+ * Like `runSearch`, but each failure comes with its run, and the results of all jobs are returned too.
+ *
+ * @param onFailure Called with each failed run as soon as it has ended.
+ */
 export function runLocalSearch<C extends Coverage, F, R extends FinishedRun>(
   strategy: SearchStrategy<C, F, R>,
   onProgress?: (text: string) => void,
   pacer?: SearchPacer,
+  onFailure?: (run: R) => void,
 ): { readonly verdict: KeptVerdict<C, R>; readonly results: readonly SearchJobResult<F>[] } {
   const keep = (run: R): R => run
   let runCount = 0
@@ -176,7 +183,7 @@ export function runLocalSearch<C extends Coverage, F, R extends FinishedRun>(
     plan: (results) => planSearchJobs(strategy, results),
     run(job) {
       onProgress?.(`run ${++runCount}, ${job.variant ?? `seed ${job.seed}`}`)
-      return runSearchJob(strategy, job, keep, () => !pacer?.isOver())
+      return runSearchJob(strategy, job, { keep, onFailure, mayRunReference: () => !pacer?.isOver() })
     },
   })
   const results = runTaskSync(driveSearch(batch, 'search', pacer))
@@ -191,12 +198,18 @@ export const planSearchJobs = <F>(strategy: SearchStrategy<Coverage, F>, results
 const isOnlyRun = ({ isSingleRun }: Pick<SearchStrategy, 'isSingleRun'>, { faults }: RunResult): boolean =>
   isSingleRun === true && faults.length === 0
 
-/** @param keep Returns what a report needs of a run. Only a run that ends the search is kept, to limit memory use. */
+interface SearchJobHooks<R, K> {
+  /** Returns what a report needs of a run. Only a run that ends the search is kept, to limit memory use. */
+  readonly keep?: (run: R) => K
+  /** Called with a failed run whose report has to wait for further runs. */
+  readonly onFailure?: ((run: R) => void) | undefined
+  readonly mayRunReference?: MayRunReference
+}
+
 export function runSearchJob<F, R extends FinishedRun, K>(
   strategy: SearchStrategy<Coverage, F, R>,
   job: SearchJob,
-  keep?: (run: R) => K,
-  mayRunReference?: MayRunReference,
+  { keep, onFailure, mayRunReference }: SearchJobHooks<R, K> = {},
 ): SearchJobResult<F, K> {
   const perform = () => strategy.run(job, mayRunReference)
   const run = strategy.isSingleRun ? perform() : runWithLeakCheck(strategy, perform)
@@ -205,6 +218,7 @@ export function runSearchJob<F, R extends FinishedRun, K>(
   const { found } = run
   const isFinal = isOnlyRun(strategy, run.result)
   const result = isFinal ? explainVerdict(run.cluster, run.result) : run.result
+  if (hasFailed(run) && !isFinal) onFailure?.(run)
   const endsSearch = isFinal || (strategy.stopsAtFailure && hasFailed(run))
   return {
     job: hasFailed(run) ? job : plainJob,
@@ -304,9 +318,29 @@ function shrinkFailure<F, R extends FinishedRun, K>(
     const failure = { ...found, details: [...found.details, NONDETERMINISM_HINT] }
     return { ...toCounterexample(failure, result.faults, run ?? keep(repeated)), ...original }
   }
-  const smallest = shrinkFaults(repeated, runWith, hasSameHarm)
+  let smallest = shrinkFaults(repeated, runWith, hasSameHarm)
+  if (strategy.mayChangeSeed && smallest.result.faults.length > 0 && hasPrograms(smallest.cluster))
+    smallest = findWithoutFaults(job, result, rerun) ?? smallest
   const failure = explainFailure(smallest.cluster, smallest.result.failures[0] as Diagnostic)
   return { ...toCounterexample(failure, smallest.result.faults, keep(smallest)), ...original }
+}
+
+const SEEDS_WITHOUT_FAULTS = 3
+
+/**
+ * Looks for the same failure with other seeds and no faults. Any fault shifts the timing of a run, so a race in a
+ * program can survive shrinking together with a fault that has nothing to do with it.
+ */
+function findWithoutFaults<R extends FinishedRun>(
+  job: SearchJob,
+  failed: RunResult,
+  rerun: Conclusion<unknown, R, unknown>['rerun'],
+): R | undefined {
+  for (let seed = job.seed + 1; seed <= job.seed + SEEDS_WITHOUT_FAULTS; seed++) {
+    const run = rerun({ ...job, seed, faults: [] }, `seed ${job.seed} failed; trying seed ${seed} without faults`)
+    if (hasSameHarm(run.result, failed)) return run
+  }
+  return undefined
 }
 
 /** How many runs with the same failure are tried again before the failure counts as not reproducible. */

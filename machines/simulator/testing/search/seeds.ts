@@ -123,6 +123,8 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
   return {
     stopsAtFailure: true,
     isSingleRun,
+    // The seeds of a model's search choose only the faults.
+    mayChangeSeed: scenario !== undefined && !isSingleRun,
     planJobs: (results) =>
       results.length > 0 ? [] : Array.from({ length: seeds }, (_, i) => ({ seed: firstSeed + i })),
     run({ seed, faults: given }) {

@@ -54,7 +54,7 @@ export const OPERATOR_CASES: readonly Case[] = [
     flags: { '--operator=$OPERATOR': prints(/missing ConfigMap default\/a.*failed again in 3 of 3 repeats/s) },
     async effect({ workspace, output }) {
       await expectNoProcess({ workspace })
-      const [, recording] = /orrery replay (\S+) --operator /.exec(output) ?? []
+      const [, recording] = /Replay: +orrery replay (\S+) --operator /.exec(output) ?? []
       await workspace.run(`draw ${recording} --lifecycle widgets --out widgets.svg`)
       expect(workspace.read('widgets.svg')).toContain('Ready')
       for (const view of ['--sequence', '--messages --object widgets/a']) {
@@ -75,7 +75,7 @@ export const OPERATOR_CASES: readonly Case[] = [
     async prepare(workspace) {
       withOperator('bug')(workspace)
       const { output } = await workspace.run(`${QUICK_TEST} --workers=0`, 1)
-      workspace.variables['RECORDING'] = /orrery replay (\S+)/.exec(output)?.[1] ?? ''
+      workspace.variables['RECORDING'] = /Replay: +orrery replay (\S+)/.exec(output)?.[1] ?? ''
       await workspace.run('replay $RECORDING --operator=$OPERATOR', 1)
       withOperator()(workspace)
     },

@@ -88,8 +88,9 @@ test.each([
   ['internal', "s.cluster.system.send('etcd/cp-1', { type: 'etcd.Txn' }); s.run('1s')", 3, /bug in kube-orrery/],
 ])('a failure (%s) has a seed, and its replay reports it again', async (name, body, code, message) => {
   const first = await orrery('test', writeScenario(name, body), '--faults=none')
+  expect(first.err).toMatch(/^\w+: found a failure: .*\n.*orrery replay .*\n$/)
   for (const result of [first, await replayPrinted(first.out)]) {
-    expect(result).toMatchObject({ code, err: '', out: expect.stringMatching(message) })
+    expect(result).toMatchObject({ code, out: expect.stringMatching(message) })
     expect(result.out).toContain(`FAIL  ${name} (seed 1, at `)
   }
 })

@@ -202,10 +202,11 @@ test('an exported model fails only under the faults of the flags, and is shrunk 
   const found = await runTests(NOTE_MODEL, '--systematic', '--depth=1', '--no-final-state', '--faults=crash')
   const failure = { code: 1, out: expect.stringMatching(/1\. write[^]*crash kube-controller-manager/) }
   expect(found).toMatchObject(failure)
-  const repeated = await runCliCommand(
-    replayCommand(),
-    ...(/orrery replay (.*)/.exec(found.out)?.[1]?.split(' ') ?? []),
-  )
-  expect(repeated).toMatchObject(failure)
-  expect(repeated.out).not.toContain('diverged')
+  expect(found.err.match(/found a failure/g)).toHaveLength(1)
+  for (const printed of [found.err, found.out]) {
+    const args = /orrery replay (.*)/.exec(printed)?.[1]?.split(' ') ?? []
+    const repeated = await runCliCommand(replayCommand(), ...args)
+    expect(repeated).toMatchObject(printed === found.out ? failure : { code: 1 })
+    expect(repeated.out).not.toContain('diverged')
+  }
 })

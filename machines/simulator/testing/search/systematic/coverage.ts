@@ -136,6 +136,8 @@ export function summarizeSearch(
     ...[...periodic].map((resource) => `the search for extra ${resource}, which are also created on a timer`),
     ...(referenceRuns.some(({ isUnrepeatable }) => isUnrepeatable) ? [UNREPEATABLE_SCRIPT_NOTE] : []),
   ]
+  if (pairs.run < pairs.total && withFaults(1).some(hasFailed))
+    skipped.push('pairs of faults, because a single fault has caused a failure')
   const reached = referenceRuns[0]?.reached
   const coverage = {
     seeds: withFaults(0)

@@ -92,7 +92,8 @@ const optionsSchema = closedObject(exploreFaultsEntries)
 
 /**
  * Runs a scenario without faults, then once for each fault at each API write of the chosen
- * controllers, then with pairs of faults until the budget is spent. Failures are grouped and shrunk. The verdict is
+ * controllers, and, if none of those runs fails, with pairs of faults until the budget is spent.
+ * Failures are grouped and shrunk. The verdict is
  * inconclusive if the search could not test what it was asked to, as when no fault fired or a named controller never
  * writes. See docs/guides/your-own-controller.md.
  *
@@ -148,9 +149,11 @@ export function createWriteFaultStrategy<R extends SystemRun>(
   return {
     stopsAtFailure: false,
     planJobs(results) {
+      // Pairs and further seeds would mostly find the same bug again, and delay its report.
+      if (results.some(hasFailed)) return []
       const seed = results.reduce((last, { job }) => Math.max(last, job.seed), firstSeed)
       const jobs = planSeedJobs(seed, sortResults(results.filter(({ job }) => job.seed === seed)), options.budget)
-      const isLastSeed = seed + 1 === firstSeed + seeds || results.some(hasFailed)
+      const isLastSeed = seed + 1 === firstSeed + seeds
       if (jobs.length === 0 && !isLastSeed) return [{ seed: seed + 1, faults: [] }]
       const earlier = results.filter((result) => countFaults(result) > 0).length
       return jobs.map((job, i) => (job.faults?.length ? { ...job, position: earlier + i + 1 } : job))

@@ -77,6 +77,7 @@ test('a dropped packet is retransmitted, and a late reply is ignored', () => {
 test('an accepted request times out or is reset', () => {
   const actor = reply(connect(), { kind: 'pending', hop: 'container', accepted: true })
   expect(getResult(actor.after('request timeout')).failure?.error).toBe('timeout')
+  expect(getResult(actor.on({ type: 'request.abort' })).failure?.error).toBe('timeout')
   expect(getResult(actor.on(SERVER_LOST)).failure?.error).toBe('reset')
 })
 test('a keep-alive connection stays open until either side closes it', () => {

@@ -40,6 +40,20 @@ describe('a bug that needs a second fault during recovery', () => {
     expect(report.failures).toMatchObject([{ property: 'it finishes', faults: [at('first'), at('second')] }])
   })
 
+  test('is not searched for once a single fault has failed', () => {
+    const body: typeof task.body = (context) => {
+      context.always('one attempt', (c) => !c.exists('configmaps', 'second'))
+      task.body(context)
+    }
+    const strategy = createSystematicStrategy({ ...task, body }, options)
+    const reference = runSearchJob(strategy, { seed: 1, faults: [] })
+    // Every single fault offers a second one, so that there are pairs to leave out.
+    const found = { nextFaults: reference.found?.nextFaults ?? [], firstFaultAtMs: 0 }
+    const singles = strategy.planJobs([reference]).map((job) => ({ ...runSearchJob(strategy, job), found }))
+    expect(strategy.planJobs([reference, ...singles])).toEqual([])
+    expect(strategy.summarize([reference, ...singles]).coverage.skipped.join()).toContain('pairs of faults, because')
+  })
+
   test('replays from its recording', () => {
     const cluster = createCluster({ ...task.options, seed: 1 })
     for (const { recording } of report.failures) replayRecording(cluster.system, recording)

@@ -1,0 +1,14 @@
+/** Tells the user of a search's first failure at once, because the remaining runs and shrinking can take minutes. */
+import type { Config } from '../input/config.ts'
+import type { FoundFailure } from '../jobs/types.ts'
+import { ProgressLine, printErrorLine } from '../output/terminal.ts'
+import { saveReplayCommand } from '../output/verdict.ts'
+import { readRecording } from './recording.ts'
+
+/** The recording is saved now, so that it survives even a signal that the process cannot handle. */
+export function announceFailure(name: string, { message, token }: FoundFailure, config: Config | undefined): void {
+  new ProgressLine().done()
+  printErrorLine(`${name}: found a failure: ${message.split('\n')[0]}`)
+  if (token === undefined) return
+  printErrorLine(`  The report follows. If you stop before it, use: ${saveReplayCommand(readRecording(token), config)}`)
+}

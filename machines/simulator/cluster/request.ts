@@ -1,0 +1,96 @@
+/** `cluster.request`, and how it waits out the generated faults of a search. See docs/reference/faults.md#time-limits. */
+import { readContext } from '#cluster-core/queries/actor-context'
+import { listControlPlaneHosts } from '#cluster-core/topology/topology'
+import { type FaultState, listScheduledFaults } from '#faults/schedule'
+import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'
+import type { RequestResult } from '#node/workload/network/types'
+import { type Address, getAddressHost } from '#runtime/contract'
+import { RETRY_INTERVAL_MS } from './command-retry.ts'
+import { Deadline, isObserving, type Limit, listFiredGeneratedFaults } from './default-limits.ts'
+import { DEFAULT_TIMEOUT_MS, type RequestOptions, startRequest, type Traffic } from './traffic.ts'
+import type { TrafficCluster } from './traffic-source.ts'
+import type { ObservedControlPlane } from './waiting.ts'
+
+type RequestCluster = TrafficCluster & ObservedControlPlane
+
+/** A fault can fire while a request is under way, so the client gets this timeout, and is told when to give up. */
+const OPEN_ENDED_TIMEOUT = '24h'
+const DEFAULT_LIMIT: Limit = { withinMs: DEFAULT_TIMEOUT_MS, isDefault: true }
+
+/** Returns undefined if the request has not ended within `limit`. */
+export function sendRequest(
+  cluster: RequestCluster,
+  url: string,
+  options: RequestOptions,
+  limit: Limit,
+): RequestResult | undefined {
+  const hasOwnLimit = options.timeout !== undefined || !limit.isDefault
+  const hasGeneratedFaults = listScheduledFaults(cluster.system).some(({ owner }) => owner === 'generated')
+  const deadline = new Deadline(cluster, limit)
+  if (hasOwnLimit || !hasGeneratedFaults || isObserving(cluster)) {
+    const traffic = startRequest(cluster, url, options)
+    deadline.advance(() => traffic.last !== undefined, { every: 'step' })
+    return takeResult(cluster, traffic)
+  }
+  const timeout = new Deadline(cluster, DEFAULT_LIMIT, () => listDisturbingFaults(cluster))
+  for (;;) {
+    const result = sendWithDefaultTimeout(cluster, url, options, deadline)
+    if (result === undefined || !hasReachedNoServer(result) || !timeout.isPostponed) return result
+    cluster.clock.run(RETRY_INTERVAL_MS)
+  }
+}
+
+function sendWithDefaultTimeout(cluster: RequestCluster, url: string, options: RequestOptions, deadline: Deadline) {
+  const traffic = startRequest(cluster, url, { ...options, timeout: OPEN_ENDED_TIMEOUT })
+  const listFaults = () => (isDeniedByPolicy(cluster, traffic) ? [] : listDisturbingFaults(cluster))
+  // If its own node does not respond, the traffic starts over on another, where the timeout applies again.
+  while (cluster.clock.now < deadline.atMs) {
+    const timeout = new Deadline(cluster, DEFAULT_LIMIT, listFaults)
+    if (timeout.advance(() => traffic.last !== undefined, { every: 'step' })) break
+    for (const client of listClients(cluster, traffic)) cluster.system.send(client, { type: 'request.abort' })
+  }
+  return takeResult(cluster, traffic)
+}
+
+function takeResult(cluster: RequestCluster, traffic: Traffic): RequestResult | undefined {
+  const result = traffic.last
+  cluster.system.send(traffic.address, { type: 'traffic.delete' })
+  return result
+}
+
+/** Only such a request can be sent again without the risk that it takes effect twice. */
+function hasReachedNoServer({ failure, status, ip }: RequestResult): boolean {
+  if (failure === undefined || failure.policies !== undefined) return false
+  if (ip === '') return true
+  if (failure.hop === 'ingress' && status === 503) return true
+  // Each node acknowledges a packet before it passes it on, and generated partitions block both directions.
+  if (failure.error === 'timeout') return failure.hop === 'route'
+  return failure.error === 'refused' || failure.error === 'unreachable'
+}
+
+/** Lists the generated faults that may be why a request fails now. A script must see the effect of its own faults. */
+function listDisturbingFaults({ system, options }: RequestCluster): readonly FaultState[] {
+  const own = listScheduledFaults(system).filter(({ owner }) => owner === 'script')
+  if (own.some(({ status }) => status === 'active')) return []
+  const lastOwnMs = Math.max(...own.map(({ startedAtMs = -Infinity }) => startedAtMs))
+  const controlPlanes = listControlPlaneHosts(options)
+  return listFiredGeneratedFaults(system).filter(({ fault, pods, endsAtMs, startedAtMs = 0 }) => {
+    const process = 'process' in fault && pods === undefined ? fault.process : undefined
+    const isOffDataPath = process !== undefined && controlPlanes.includes(getAddressHost(process))
+    return !isOffDataPath && (endsAtMs ?? startedAtMs) > lastOwnMs
+  })
+}
+
+const readClient = ({ system }: RequestCluster, address: Address) =>
+  readContext<'network-client'>(system, address) as NetworkClientContext
+
+const listClients = (cluster: RequestCluster, traffic: Traffic): readonly Address[] =>
+  cluster.system.addresses.filter(
+    (address) =>
+      cluster.system.machineId(address) === 'network-client' && readClient(cluster, address).owner === traffic.address,
+  )
+
+const isDeniedByPolicy = (cluster: RequestCluster, traffic: Traffic): boolean =>
+  listClients(cluster, traffic).some(
+    (address) => describePendingConnection(readClient(cluster, address))?.failure.policies !== undefined,
+  )

@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest'
+import { loadProgram } from '#cli/library/node'
+import { formatFailure } from '#cli/output/verdict'
+import { listScheduledFaults } from '#faults/schedule'
+import { scenario } from '#machines/index'
+import { checkScenario, formatDiagnostics } from '#machines/testing'
+import { runScenario, type ScenarioBody } from '#testing/scenario/scenario'
+
+const images = [{ image: 'basket', program: await loadProgram(new URL('fixtures/basket.mjs', import.meta.url)) }]
+
+const runWithBasket = (body: ScenarioBody) =>
+  runScenario(
+    scenario('basket', { nodes: 1, images }, (context) => {
+      context.kubectl('create secret generic db --from-literal=password=correct-horse-battery')
+      context.kubectl('run basket --image=basket --env=PASSWORD=correct-horse-battery')
+      context.kubectl('run other --image=nginx')
+      context.kubectl('expose pod basket --port=80')
+      context.run('20s')
+      body(context)
+    }),
+  )
+
+test('a failure shows the calls and log lines around its fault and before its end, without secrets', () => {
+  const verdict = runWithBasket(({ request, faults, run, assert }) => {
+    for (let i = 0; i < 9; i++) request('http://basket/items', { method: 'POST' })
+    faults.crash('pod/basket')
+    run('20s')
+    for (let i = 0; i < 9; i++) request('http://basket/health')
+    assert(request('http://basket/count').body === '9', 'the items were lost')
+  })
+  const [failure] = verdict.failures
+  for (const text of [formatDiagnostics(verdict), failure && formatFailure('basket', failure).join('\n')]) {
+    expect(text).toMatch(
+      /client → pod\/basket: POST \/items.*logs: item 9\n.*HTTP 200.*FAULT: crash.*logs: started.*… \d+ more.*GET \/count/s,
+    )
+    expect(text?.match(/item \d/g)).toEqual(['item 6', 'item 7', 'item 8', 'item 9'])
+    expect(text).not.toContain('correct-horse')
+  }
+})
+
+test.each([
+  ['the server at that time', 'pod/basket', 0, true],
+  ['the server long before', 'pod/basket', 60_000, false],
+  ['another pod', 'pod/other', 0, false],
+] as const)('whether failed traffic mentions a fault in %s', (_, pod, gapMs, isMentioned) => {
+  const { failures } = runWithBasket(({ traffic, faults, kubectl, run, assert }) => {
+    const requests = traffic('http://basket', { perSecond: 1 })
+    run('2s')
+    faults.crash(pod)
+    run(gapMs)
+    kubectl('delete service basket')
+    run('5s')
+    assert(requests.failed === 0)
+  })
+  expect(failures[0]?.details.join().includes('an earlier fault')).toBe(isMentioned)
+})
+
+test.each([
+  [3, { seed: 3, faults: [] }],
+  [99, { seed: 1, faults: [{ kind: 'crash' }] }],
+])('a failure that seed %i shows without faults is reported as %j', (unluckySeed, expected) => {
+  const race = scenario('race', { nodes: 0, images }, ({ cluster: { system }, run, assert }) => {
+    run('30s')
+    const hasOtherTiming = listScheduledFaults(system).some(({ injected }) => injected > 0)
+    assert(!hasOtherTiming && system.seed !== unluckySeed, 'lost the race')
+  })
+  expect(checkScenario(race, { faults: ['crash'], every: '10s', stableFor: 0 }).failures).toMatchObject([expected])
+})
