@@ -81,7 +81,10 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['check-50-services-base', () => measureChangeCheck(50)],
   ['check-repository-50', () => measureRepositoryCheck(50)],
   ['check-12-services', () => measureManifestCheck('-', generateApplication(12))],
-  ['pods-150000', () => measureRollout(createLargeCluster({ fakeNodes: 5_000, maxObjects: 200_000 }), 150_000)],
+  [
+    'pods-150000',
+    () => measureRollout(createLargeCluster({ fakeNodes: 5_000, maxObjects: 200_000, etcdQuota: '8Gi' }), 150_000),
+  ],
 ])
 
 /** Rows that run only when `--only` names them. */

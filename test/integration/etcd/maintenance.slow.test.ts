@@ -2,6 +2,7 @@ import { type Cluster, createCluster, formatExplanation, scenario } from 'kube-o
 import { describe, expect, test } from 'vitest'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
 import { replayRecording } from '#runtime/record'
+import { ACTOR_START_EVENT } from '#runtime/trace'
 import { checkEtcdHistory, recordEtcdHistories } from '#testing/etcd/consistency'
 import { InvariantMonitor } from '#testing/invariants/invariants'
 import { runScenario } from '#testing/scenario/scenario'
@@ -135,6 +136,34 @@ test('a member without power is restored too, and its old data is not read', () 
   )
   expect(cluster.exists('configmap', 'lost')).toBe(false)
   expect(monitor.violation).toBeUndefined()
+})
+
+test('raft messages that were under way during a restore do not affect the restored members', () => {
+  const cluster = createCluster({ nodes: 0, controlPlanes: 3 })
+  const snapshot = cluster.etcd.snapshot()
+  const findHost = (wanted: string) =>
+    cluster.etcd
+      .status()
+      .find(({ role }) => role === wanted)
+      ?.member.split('/')[1] ?? ''
+  const to = findHost('follower')
+  // The runtime drops a message whose receiver has restarted, unless that was down when the message was sent.
+  cluster.system.operate({ op: 'delay', from: findHost('leader'), to, ms: 900 })
+  cluster.faults.crash(`etcd/${to}`)
+  cluster.run('800ms')
+  const started: string[] = []
+  cluster.trace$.subscribe(({ machine, event, to }) => {
+    if (machine === 'etcd' && event.type === ACTOR_START_EVENT) started.push(to)
+  })
+  cluster.etcd.restore(snapshot)
+  cluster.run('15s')
+  expect(started.sort()).toEqual(listEtcdMembers(cluster.options))
+  expect(
+    cluster.etcd
+      .status()
+      .map(({ role }) => role)
+      .sort(),
+  ).toEqual(['follower', 'follower', 'leader'])
 })
 
 test('a write that is lost after a restore is still reported', () => {
