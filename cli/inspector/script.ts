@@ -80,7 +80,7 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
     faultMethods.filter((name) => name !== 'constructor' && name !== 'list') as (keyof typeof cluster.faults)[],
   )
   observe(cluster.clock, 'wait', ['run', 'advance'])
-  observe(run.conditions, 'condition', ['always', 'eventually', 'sometimes'])
+  observe(run.conditions, 'condition', ['always', 'eventually', 'sometimes', 'checkAtEnd'])
   return () =>
     mergeCalls(calls).map(({ origin, beganAsWait, file, line, sendsSecret = false, ...call }) => ({
       ...call,

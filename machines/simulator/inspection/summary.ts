@@ -1,6 +1,8 @@
 /** What the inspector shows of a run before the user has selected anything. */
+
 import { findOrigin, listChanges } from './changes/changes.ts'
 import type { Change, Explanation } from './changes/types.ts'
+import type { ConflictingOperation } from './conflict-diagram.ts'
 import { explainChange } from './explanations/explain.ts'
 import { explainFailedCheck } from './explanations/failure.ts'
 import { explainFailedRequest } from './explanations/request.ts'
@@ -42,9 +44,20 @@ export function explainStep(trace: ClusterTrace, step: number, preferred?: numbe
   return change && explainChange(trace, change)
 }
 
+function explainConflict(trace: ClusterTrace, conflict: readonly ConflictingOperation[]): Explanation {
+  const lines = conflict.map(({ label, server, startMs, isImpossible }) => ({
+    atMs: startMs,
+    step: trace.findStepAt(startMs),
+    text: `${label} at ${server ?? 'an unknown pod'}${isImpossible ? ', which no order explains' : ''}`,
+  }))
+  return { question: 'Which operations conflict?', lines }
+}
+
 /** Explains the failure at its step, and the latest change at any other. */
 export function explainRun(trace: ClusterTrace, step: number): Explanation | undefined {
-  const check = trace.markers.find((marker) => marker.kind === 'failure' && marker.step === step)?.verdict?.check
+  const failure = trace.markers.find((marker) => marker.kind === 'failure' && marker.step === step)
+  if (failure?.conflict !== undefined) return explainConflict(trace, failure.conflict)
+  const check = failure?.verdict?.check
   const problem = check && explainFailedCheck(trace, check)
   if (problem !== undefined) return problem
   const latest = listChanges(trace).findLast((change) => change.step <= step && !change.isBackground)

@@ -118,6 +118,7 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
       return runCli(runCommand(), 'docs/examples/pod', '--config', write('orrery.config.yaml', config))
     },
   ],
+  'histories.md': [() => runCli(runCommand(), join(directory, 'counter.ts'))],
   'inputs.md': [
     () => runCli(runCommand(), write('app.yaml', POD_WITHOUT_SECRET), '--for=10s', '--stable-for=0'),
     () => runCli(runCommand(), write('web.yaml', INVALID_SERVICE)),

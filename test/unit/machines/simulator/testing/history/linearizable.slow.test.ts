@@ -5,6 +5,7 @@ import { toRecordedFailure } from '#cli/test/recording-setup'
 import { createCluster } from '#cluster/create'
 import type { Traffic, TrafficOptions } from '#cluster/traffic'
 import { drawTimeline } from '#inspection/draw'
+import { explainRun, findOpeningStep } from '#inspection/summary'
 import { ClusterTrace } from '#inspection/trace'
 import type { Diagnostic } from '#testing/engine/verdict'
 import type { ScenarioContext } from '#testing/scenario/context'
@@ -75,7 +76,18 @@ test('a failure reaches the timeline of its recording', () => {
   expect(failures).toMatchObject([{ property: 'linearizable: requests to web' }])
   const trace = new ClusterTrace()
   trace.append(traceCluster(cluster, toRecordedFailure('counter', failures[0] as Diagnostic)))
+  expect(explainRun(trace, findOpeningStep(trace))?.question).toBe('Which operations conflict?')
   expect(drawTimeline(trace)).toMatch(/Operations at default\/web-.*no order explains this response/s)
+})
+
+test('a trace redacts Secret values in the operations', () => {
+  const { failures, cluster } = play(({ kubectl, traffic, linearizable }) => {
+    kubectl('create secret generic login --from-literal=password=correct-horse-battery')
+    const reads = traffic('http://web', { operations: [{ event: { type: 'read', key: 'correct-horse-battery' } }] })
+    linearizable(reads, counter, { read: () => false })
+  })
+  const { markers } = traceCluster(cluster, toRecordedFailure('counter', failures[0] as Diagnostic))
+  expect(markers.at(-1)?.conflict?.[0]?.label).toMatch(/^read {"key":"(?!correct)/)
 })
 
 test.each([
