@@ -16,7 +16,7 @@ const createScenarioFlags = () =>
     .addOption(
       new Option(
         '--faults <kinds...>',
-        'none, all, pods, or kinds from orrery help faults (default: from the test; an exported scenario gets crash, power, partition, pause, reset and delay)',
+        'none, all, pods, or kinds from orrery help faults (default: from the test; an exported scenario gets crash, power, partition, pause, reset, delay, and faults at the calls of programs)',
       ).choices(['none', 'all', 'pods', ...FAULT_KINDS]),
     )
     .option('--every <duration>', 'mean time between faults (default: from the scenario, or 30s)', parseDurationFlag)

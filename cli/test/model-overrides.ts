@@ -1,6 +1,5 @@
 /** Applies the flags of `orrery test` to the options of a model test. */
 import type { AnyStateMachine } from 'xstate'
-import { DEFAULT_RANDOM_FAULT_KINDS } from '#faults/random'
 import { type ModelTest, SYSTEMATIC_OPTIONS } from '#testing/model/test-options'
 
 type Model = ModelTest<AnyStateMachine, unknown>
@@ -28,7 +27,7 @@ export function applyModelOverrides(model: Model, overrides: ModelOverrides = {}
   if (kind !== undefined && kind !== getSearchKind(model)) {
     for (const name of SEARCH_OPTIONS) delete options[name]
     if (model.paths !== 'random') delete options.seed
-    if (kind === 'random') options.faults = DEFAULT_RANDOM_FAULT_KINDS
+    if (kind === 'random') options.faults = 'default'
   }
   // Only known options are copied, because an untrusted recording must not replace the model's conditions.
   for (const name of OVERRIDABLE_OPTIONS) if (overrides[name] !== undefined) Reflect.set(options, name, overrides[name])

@@ -102,7 +102,7 @@ describe('the default random search', () => {
   })
 
   test('counts the occurrence from the start of the run', () => {
-    const { failures } = checkScenario(order('/new-key', LEDGER, 1), { seed: 5, seeds: 1 })
+    const { failures } = checkScenario(order('/new-key', LEDGER, 1), { seed: 5, seeds: 1, faults: 'default' })
     expect(failures[0]?.faults).toMatchObject([{ kind: 'lose-response', start: { nth: 2 } }])
   })
 

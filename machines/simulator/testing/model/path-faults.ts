@@ -74,7 +74,7 @@ export class PathSearch {
     const { until = Math.max(1, path.length - 1) * FAULT_SLOT_MS } = test
     const play = (options: RunScenarioOptions) => playPath(test, path, systems, options)
     if (test.systematic) {
-      const kinds = (faults === 'all' ? undefined : faults) as ExploreFaultsOptions['faults']
+      const kinds = (faults === 'all' || faults === 'default' ? undefined : faults) as ExploreFaultsOptions['faults']
       const options = { controllers, depth, budget, faultDuration, compareFinalState, faults: kinds }
       const systemUnderTest = createClusterUnderTest(cluster, play, ignoredFields)
       this.strategy = createWriteFaultStrategy(

@@ -34,10 +34,11 @@ export interface CheckScenarioOptions extends CommonRunOptions {
   /**
    * The kinds of random fault. `all` means every survivable fault of the cluster's components, and `pods` every
    * non-deleting fault of the user's pods. A list may contain both, and must not be empty. Default: the scenario's
-   * fault profile, otherwise `crash`, `power`, `partition`, `pause`, `reset` and `delay`, and at the calls of programs
+   * fault profile, otherwise `default`, which means
+   * `crash`, `power`, `partition`, `pause`, `reset` and `delay`, and at the calls of programs
    * `fail-request`, `lose-response` and `delay-response`.
    */
-  readonly faults?: 'all' | 'none' | 'pods' | readonly (RandomFaultKind | 'all')[] | undefined
+  readonly faults?: 'all' | 'default' | 'none' | 'pods' | readonly (RandomFaultKind | 'all')[] | undefined
   /** The mean interval between faults. Default `'30s'`. */
   readonly every?: Duration | undefined
   /**
@@ -58,7 +59,9 @@ export const checkScenarioEntries = {
   ...runOptionsSchema.entries,
   seeds: v.optional(wholeNumber(1, MAX_SEEDS)),
   seed: v.optional(wholeNumber(0)),
-  faults: v.optional(v.lazy((input) => (Array.isArray(input) ? faultKindsSchema : oneOf(['all', 'none', 'pods'])))),
+  faults: v.optional(
+    v.lazy((input) => (Array.isArray(input) ? faultKindsSchema : oneOf(['all', 'default', 'none', 'pods']))),
+  ),
   every: v.optional(durationSchema),
   until: v.optional(durationSchema),
 }
@@ -90,7 +93,8 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
   const profile = scenario?.faultProfile ?? {}
   const parsed = parseOptions(closedObject(checkScenarioEntries), options)
   const { seeds = 20, seed: chosenSeed = scenario?.options.seed, faults, every, until, ...runOptions } = parsed
-  const selection = faults ?? profile.kinds ?? DEFAULT_RANDOM_FAULT_KINDS
+  const named = faults === 'default' ? undefined : (faults ?? profile.kinds)
+  const selection = named ?? DEFAULT_RANDOM_FAULT_KINDS
   if (selection.length === 0) throw new UsageError(`faultProfile.kinds: ${EMPTY_FAULT_KINDS_MESSAGE}`)
   const hasFaults = selection !== 'none'
   const isSingleRun = seeds === 1
@@ -98,7 +102,7 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
   const firstSeed = chosenSeed ?? (isSingleRun && !hasFaults ? DEFAULT_SEED : 1)
   const untilMs = parseOptions(positiveMillisecondsSchema, until ?? profile.untilMs ?? '5m', 'until')
   const everyMs = toMilliseconds(every ?? profile.everyMs ?? '30s')
-  const namedKinds: readonly string[] = [faults ?? profile.kinds ?? 'all'].flat()
+  const namedKinds: readonly string[] = [named ?? 'all'].flat()
   const callProfile = {
     kinds: namedKinds.includes('all') ? CALL_FAULT_KINDS : namedKinds,
     everyMs,

@@ -9,7 +9,6 @@ import { importModule } from '#cli/input/import-module'
 import { recordInput } from '#cli/inspector/run-input'
 import { loadScenarios } from '#cli/test/load'
 import { applyModelOverrides } from '#cli/test/model-overrides'
-import { DEFAULT_RANDOM_FAULT_KINDS } from '#faults/random'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
 
 const directory = createTempDirectory()
@@ -168,7 +167,7 @@ test.each([
 
 test.each<[object, object, object]>([
   [{ systematic: true, depth: 1 }, {}, { systematic: true, depth: 1 }],
-  [{ systematic: true, depth: 1 }, { seeds: 2 }, { faults: DEFAULT_RANDOM_FAULT_KINDS, seeds: 2 }],
+  [{ systematic: true, depth: 1 }, { seeds: 2 }, { faults: 'default', seeds: 2 }],
   [{ faults: ['power'], seed: 3 }, { seeds: 2 }, { faults: ['power'], seed: 3, seeds: 2 }],
   [{ faults: ['power'], seed: 3 }, { systematic: true }, { systematic: true }],
   [

@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest'
+import { CALL_FAULT_KINDS, CallFaultChooser, type ProgramCall } from '#faults/random-calls'
+
+/** Returns the kind of fault at each call. Unless a call says otherwise, it is a write from a new site at time 0. */
+function choose(seed: number, calls: readonly Partial<ProgramCall>[], onlyIfNew = true) {
+  const chooser = new CallFaultChooser(CALL_FAULT_KINDS, seed, 1_000)
+  const defaults = { atMs: 0, isRead: false, isAuxiliary: false }
+  return calls.map((call, i) => chooser.choose({ ...defaults, site: String(i), ...call }, onlyIfNew)?.kind)
+}
+
+test('every four seeds aim at the next new call', () => {
+  expect([1, 4, 5, 8, 9, 49].map((seed) => choose(seed, [{}, {}, {}]).findIndex(Boolean))).toEqual([0, 0, 1, 1, 2, 0])
+})
+
+test('calls are spared until the gap after a fault has passed', () => {
+  expect(choose(1, [{}, { atMs: 999 }, { atMs: 1_000 }])).toEqual(['lose-response', undefined, 'fail-request'])
+})
+
+test('a reset waits for a write, and a handshake takes no turn', () => {
+  const calls = [{ isAuxiliary: true }, { isRead: true }, {}]
+  expect([1, 2, 3].map((seed) => choose(seed, calls).findIndex(Boolean))).toEqual([2, 1, 1])
+})
+
+test('repeated calls get a few faults, unless only new calls may', () => {
+  const calls = Array.from({ length: 1_000 }, (_, i) => ({ site: 'a', atMs: i * 1_000 }))
+  const count = (onlyIfNew: boolean) =>
+    [1, 2, 3, 4].flatMap((seed) => choose(seed, calls, onlyIfNew)).filter(Boolean).length
+  expect(count(true)).toBe(8)
+  expect(count(false)).toBeGreaterThan(8)
+  expect(count(false)).toBeLessThan(30)
+})
