@@ -2,7 +2,9 @@
  * Chooses random faults for the calls of programs. A fault at a random time would rarely meet one of a scenario's few
  * calls, so the choice is made at each call. See "Calls of programs" in docs/reference/faults.md.
  */
+
 import { deriveRandom } from '#runtime/contract'
+import type { CallClass } from './call-classes.ts'
 import type { FaultKind } from './kinds.ts'
 import { CALL_DELAY_MS, CALL_FAILURE_CODE } from './program-calls.ts'
 
@@ -16,13 +18,8 @@ type CallFaultFields = (typeof CALL_FAULTS)[number]
 
 export const CALL_FAULT_KINDS: readonly FaultKind[] = [...new Set(CALL_FAULTS.map(({ kind }) => kind))]
 
-export interface ProgramCall {
-  /** Equal for calls that probably come from the same place in the code. */
-  readonly site: string
+export interface ProgramCall extends CallClass {
   readonly atMs: number
-  readonly isRead: boolean
-  /** Whether the call seems only to prepare for the real work, as a handshake or a leader election does. */
-  readonly isAuxiliary: boolean
 }
 
 /** This many calls from each site count as new. */
@@ -39,6 +36,8 @@ export class CallFaultChooser {
   private readonly seed: number
   private readonly gapMs: number
   private readonly callsBySite = new Map<string, number>()
+  /** The sites whose last call has had a fault. After a long timeout, its retry comes later than the gap. */
+  private readonly retryingSites = new Set<string>()
   private faultCount = 0
   private newCallsSinceFault = 0
   private quietUntilMs = 0
@@ -57,7 +56,8 @@ export class CallFaultChooser {
     // The first seed of a search is 1.
     const turn = Math.abs(this.seed - 1)
     const fault = this.faults[(turn + this.faultCount) % this.faults.length]
-    if (fault === undefined || call.atMs < this.quietUntilMs) return undefined
+    const mayBeRetry = this.retryingSites.delete(call.site)
+    if (fault === undefined || mayBeRetry || call.atMs < this.quietUntilMs) return undefined
     if (count <= NEW_CALLS && !call.isAuxiliary) {
       // Repeating a read is harmless, so the turn of a reset is kept for a write.
       if (call.isRead && fault === CALL_FAULTS[0]) return undefined
@@ -67,6 +67,7 @@ export class CallFaultChooser {
       const weight = call.isAuxiliary ? AUXILIARY_PROBABILITY : REPEATED_CALL_WEIGHT
       if (onlyIfNew || deriveRandom(this.seed, call.site, count) / 2 ** 32 >= weight / count) return undefined
     }
+    this.retryingSites.add(call.site)
     this.faultCount++
     this.newCallsSinceFault = 0
     this.quietUntilMs = call.atMs + this.gapMs

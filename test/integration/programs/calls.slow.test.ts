@@ -1,7 +1,10 @@
 /** Faults at the calls of programs, in scripts and in both searches. */
+
 import { beforeAll, describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
 import { describeFault } from '#faults/kinds'
+import { recordTrace } from '#inspection/recorder'
+import { selectSequence } from '#inspection/sequence'
 import { type Cluster, createCluster } from '#machines/index'
 import { scenario } from '#testing/scenario/scenario'
 import { checkScenario } from '#testing/search/seeds'
@@ -75,6 +78,14 @@ describe('a script', () => {
     cluster.faults.inject({ kind: 'lose-response', system: 'ledger:80', skip: 1, times: 1 })
     expect(call(cluster, LEDGER)).toBe('200 after 0s')
     for (const each of [cluster.fork(), cluster]) expect(call(each, LEDGER)).toBe('ECONNRESET after 0s')
+  })
+
+  test('shows a fault at its call in the sequence diagram', () => {
+    const trace = recordTrace(cluster)
+    cluster.faults.inject({ kind: 'lose-response', system: 'ledger:80', times: 1 })
+    call(cluster, LEDGER)
+    const labels = selectSequence(trace, { actors: ['pod'] }).messages.map(({ label }) => label)
+    expect(labels.join()).toMatch(/POST \/charges,.*pod\/caller: a reset replaces the next response,HTTP 200/)
   })
 
   test('must name the port', () => {

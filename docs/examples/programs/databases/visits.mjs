@@ -4,8 +4,13 @@ import { hostname } from 'node:os'
 import { Redis } from 'ioredis'
 import pg from 'pg'
 
-const redis = new Redis(process.env.REDIS_URL)
-const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL })
+// By default, both clients wait forever on a connection that has gone silent.
+const redis = new Redis(process.env.REDIS_URL, { socketTimeout: 10_000 })
+const pool = new pg.Pool({
+  connectionString: process.env.DATABASE_URL,
+  connectionTimeoutMillis: 10_000,
+  query_timeout: 10_000,
+})
 for (const client of [redis, pool]) client.on('error', (error) => console.error(error.message))
 
 async function handle({ method }) {

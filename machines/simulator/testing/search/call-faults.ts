@@ -1,9 +1,11 @@
 /** Injects the faults of a random search at the calls of programs, while each call is on its way. */
+
 import type { EventObject } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
+import { type CallClass, classifyHttpCall, classifyWrite } from '#faults/call-classes'
 import type { RequestFilter } from '#faults/definition'
 import { observeArrivals } from '#faults/interceptions'
-import { CALL_FAULT_KINDS, CallFaultChooser, type ProgramCall } from '#faults/random-calls'
+import { CALL_FAULT_KINDS, CallFaultChooser } from '#faults/random-calls'
 import { findOutgoingRequest, findSender } from '#faults/senders'
 import type { ServedRequest } from '#faults/targets'
 import type { ApiRequest } from '#protocol/api'
@@ -105,24 +107,12 @@ function toFilter(request: ServedRequest): RequestFilter {
   return { verb, resource, subresource, user: user.name }
 }
 
-const READ_PATTERN = /^(?:GET|HEAD|OPTIONS|SELECT)\b/
-const ID_SEGMENT_PATTERN = /\/[^/]*\d[^/]*/g
-/** Finds a command of Redis, a statement of PostgreSQL, or the user in its startup message. */
-const COMMAND_PATTERN = /^\*\d+\r\n\$\d+\r\n(\w+)|^(?:Q.{4}|P.{4}[^\0]*\0)\s*(\w+)|^\0.{7}(user)/s
-const AUXILIARY_COMMANDS = new Set(['AUTH', 'BEGIN', 'CLIENT', 'CREATE', 'HELLO', 'INFO', 'PING', 'USER'])
-
 /** Guesses what a call does. A wrong guess only changes how soon the search tries it. */
-function classifyCall(request: ServedRequest, event: EventObject): Omit<ProgramCall, 'atMs'> {
+function classifyCall(request: ServedRequest, event: EventObject): CallClass {
   if (!isExternalRequest(request)) {
     const site = JSON.stringify(toFilter(request))
     return { site, isRead: !MUTATING_VERBS.has(request.verb), isAuxiliary: isBookkeeping(request) }
   }
-  let operation = request.call.replace(ID_SEGMENT_PATTERN, '/*')
-  if (request.call === OTHER_PROTOCOL_CALL) {
-    const bytes = String(Reflect.get((event as Segment).payload.message, 'bytes'))
-    operation =
-      COMMAND_PATTERN.exec(bytes)?.slice(1).join('').toUpperCase() ?? `size ${Math.round(Math.log2(bytes.length))}`
-  }
-  const site = `${request.system} ${operation}`
-  return { site, isRead: READ_PATTERN.test(operation), isAuxiliary: AUXILIARY_COMMANDS.has(operation) }
+  if (request.call !== OTHER_PROTOCOL_CALL) return classifyHttpCall(request.system, request.call)
+  return classifyWrite(request.system, String(Reflect.get((event as Segment).payload.message, 'bytes')))
 }

@@ -25,7 +25,8 @@ test('repeated calls get a few faults, unless only new calls may', () => {
   const calls = Array.from({ length: 1_000 }, (_, i) => ({ site: 'a', atMs: i * 1_000 }))
   const count = (onlyIfNew: boolean) =>
     [1, 2, 3, 4].flatMap((seed) => choose(seed, calls, onlyIfNew)).filter(Boolean).length
-  expect(count(true)).toBe(8)
-  expect(count(false)).toBeGreaterThan(8)
+  // The second call is new too, but may be the retry of the first.
+  expect(count(true)).toBe(4)
+  expect(count(false)).toBeGreaterThan(4)
   expect(count(false)).toBeLessThan(30)
 })
