@@ -46,6 +46,6 @@ export function classifyWrite(server: string, bytes: string): CallClass {
     }
   const isAuxiliary =
     bytes.startsWith(TLS_HANDSHAKE_PREFIX) || POSTGRES_SESSION_MESSAGE.test(bytes) || isHttp2Control(bytes)
-  const name = isAuxiliary ? 'session' : Math.round(Math.log2(bytes.length))
+  const name = isAuxiliary ? 'session' : bytes.length.toString(2).length
   return { site: `${server} ${name}`, isRead: false, isAuxiliary }
 }

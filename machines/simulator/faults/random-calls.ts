@@ -26,6 +26,8 @@ export interface ProgramCall extends CallClass {
 const NEW_CALLS = 2
 /** The seeds aim at this many new calls in turn, and then start again. */
 const AIMED_POSITIONS = 12
+/** The seeds that aim at these first calls allow no earlier fault, whose gap could cover the call. */
+const RESERVED_POSITIONS = 3
 /** The nth call from a site, unless it is new, gets a fault with this probability divided by n. */
 const REPEATED_CALL_WEIGHT = 0.3
 const AUXILIARY_PROBABILITY = 0.02
@@ -58,12 +60,13 @@ export class CallFaultChooser {
     const fault = this.faults[(turn + this.faultCount) % this.faults.length]
     const mayBeRetry = this.retryingSites.delete(call.site)
     if (fault === undefined || mayBeRetry || call.atMs < this.quietUntilMs) return undefined
+    const position = Math.floor(turn / this.faults.length) % AIMED_POSITIONS
     if (count <= NEW_CALLS && !call.isAuxiliary) {
       // Repeating a read is harmless, so the turn of a reset is kept for a write.
       if (call.isRead && fault === CALL_FAULTS[0]) return undefined
-      const position = Math.floor(turn / this.faults.length) % AIMED_POSITIONS
       if (this.newCallsSinceFault++ < position) return undefined
     } else {
+      if (this.faultCount === 0 && position < RESERVED_POSITIONS) return undefined
       const weight = call.isAuxiliary ? AUXILIARY_PROBABILITY : REPEATED_CALL_WEIGHT
       if (onlyIfNew || deriveRandom(this.seed, call.site, count) / 2 ** 32 >= weight / count) return undefined
     }

@@ -81,9 +81,8 @@ describe('a script', () => {
   })
 
   test('shows a fault at its call in the sequence diagram', () => {
-    const trace = recordTrace(cluster)
     cluster.faults.inject({ kind: 'lose-response', system: 'ledger:80', times: 1 })
-    call(cluster, LEDGER)
+    const trace = recordTrace(cluster, () => call(cluster, LEDGER))
     const labels = selectSequence(trace, { actors: ['pod'] }).messages.map(({ label }) => label)
     expect(labels.join()).toMatch(/POST \/charges,.*pod\/caller: a reset replaces the next response,HTTP 200/)
   })

@@ -30,3 +30,8 @@ test('repeated calls get a few faults, unless only new calls may', () => {
   expect(count(false)).toBeGreaterThan(4)
   expect(count(false)).toBeLessThan(30)
 })
+
+test('only later seeds spend their first fault on a handshake', () => {
+  const calls = Array.from({ length: 500 }, () => ({ isAuxiliary: true }))
+  expect([12, 13].map((seed) => choose(seed, calls, false).some(Boolean))).toEqual([false, true])
+})
