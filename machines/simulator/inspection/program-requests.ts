@@ -19,7 +19,7 @@ const CALL_FAULT_LABELS: Readonly<Record<CallFault['action'], string>> = {
   reset: 'a reset replaces the next response',
   silence: 'the next response is silently lost',
   hold: 'the next response is delayed',
-  release: 'the delayed response arrives',
+  release: 'the delay of the response ends',
 }
 
 type Request = Omit<TracedRequest, 'step'>
