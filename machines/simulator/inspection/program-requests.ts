@@ -3,6 +3,7 @@
 import { groupBy } from '#base/collections/group-by'
 import type { ContainerContext } from '#node/workload/container-context'
 import type { CallFault, CallFaultEvent } from '#node/workload/node-process/types'
+import type { InClusterResponse } from '#protocol/in-cluster-request'
 import type { Packet, PacketReply } from '#protocol/packet'
 import type { SocketMessage } from '#protocol/program'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
@@ -60,10 +61,36 @@ export class RequestTracker {
     return added.length === 0 ? [] : [{ lane: container.lane, text: added.map(({ text }) => text).join('') }]
   }
 
-  /** @param includesTest Whether the requests of the test count too. A diagram has no lane for their sender. */
-  find(record: TraceRecord, includesTest: boolean): Request | undefined {
+  /** @param includesAllPeers Whether calls count whose other end is not a pod, which a diagram leaves out. */
+  find(record: TraceRecord, includesAllPeers: boolean): Request | undefined {
     const request = this.findMessage(record)
-    return includesTest || ![request?.from, request?.to].includes(TEST_CLIENT.lane) ? request : undefined
+    if (includesAllPeers) return request ?? this.findApiMessage(record) ?? this.findExternalCall(record)
+    return [request?.from, request?.to].includes(TEST_CLIENT.lane) ? undefined : request
+  }
+
+  private findApiMessage({ from, event }: TraceRecord): Request | undefined {
+    if (event.type !== 'api.route' && event.type !== 'api.received') return undefined
+    // The actor that sends both events runs in the program's process.
+    const lane = this.findContainer(from)?.lane
+    if (lane === undefined) return undefined
+    if (event.type === 'api.route') {
+      const { method, path } = event as typeof event & { readonly method: string; readonly path: string }
+      return { from: lane, to: 'API', label: `${method} ${path.split('?')[0]}` }
+    }
+    const [message] = (event as InClusterResponse).messages
+    if (message?.type === 'socket.reset') return { from: 'API', to: lane, label: 'connection reset' }
+    return message?.type === 'http.response' ? { from: 'API', to: lane, ...describeStatus(message.status) } : undefined
+  }
+
+  /** No container receives a request to a host outside the cluster, so it is shown together with its response. */
+  private findExternalCall({ to, event }: TraceRecord): Request | undefined {
+    if (event.type !== 'packet.reply') return undefined
+    const client = this.findContainer(to)
+    const { packet, outcome } = event as PacketReply
+    const { payload } = packet
+    if (!client?.hasProgram || payload.kind !== 'http' || outcome.kind !== 'response') return undefined
+    const label = `${payload.method ?? 'GET'} ${payload.path}`
+    return { from: client.lane, to: payload.host, label, sublabel: `HTTP ${outcome.status ?? 'response missing'}` }
   }
 
   private findMessage(record: TraceRecord): Request | undefined {

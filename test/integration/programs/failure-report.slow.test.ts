@@ -38,6 +38,13 @@ test('a failure shows the calls and log lines around its fault and before its en
   }
 })
 
+test('the calls include those to the Kubernetes API and to external hosts', () => {
+  const verdict = runWithBasket(({ request, assert }) => assert(request('http://basket/sync').body === '1'))
+  expect(verdict.failures[0]?.programActivity?.join('\n')).toMatch(
+    /pod\/basket → API: GET \S+prices\n.*API → pod\/basket: HTTP 403\n.*GET \/rates \(HTTP 200\)/,
+  )
+})
+
 test.each([
   ['the server at that time', 'pod/basket', 0, true],
   ['the server long before', 'pod/basket', 60_000, false],
