@@ -1,5 +1,4 @@
 /** `cluster.request`, and how it waits out the generated faults of a search. See docs/reference/faults.md#time-limits. */
-import { readContext } from '#cluster-core/queries/actor-context'
 import { listControlPlaneHosts } from '#cluster-core/topology/topology'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'
@@ -82,7 +81,7 @@ function listDisturbingFaults({ system, options }: RequestCluster): readonly Fau
 }
 
 const readClient = ({ system }: RequestCluster, address: Address) =>
-  readContext<'network-client'>(system, address) as NetworkClientContext
+  system.snapshot(address)?.context as NetworkClientContext
 
 const listClients = (cluster: RequestCluster, traffic: Traffic): readonly Address[] =>
   cluster.system.addresses.filter(

@@ -38,6 +38,19 @@ test('a failure shows the calls and log lines around its fault and before its en
   }
 })
 
+test('the calls of other pods do not hide those of the pod that a fault has hit', () => {
+  const verdict = runWithBasket(({ kubectl, request, faults, run, assert }) => {
+    kubectl('run busy --image=basket')
+    kubectl('expose pod busy --port=80')
+    run('10s')
+    request('http://basket/last')
+    for (let i = 0; i < 5; i++) request('http://busy')
+    faults.crash('pod/basket')
+    assert.fail('stop')
+  })
+  expect(verdict.failures[0]?.programActivity?.join()).toContain('GET /last')
+})
+
 test('the calls include those to the Kubernetes API and to external hosts', () => {
   const verdict = runWithBasket(({ request, assert }) => assert(request('http://basket/sync').body === '1'))
   expect(verdict.failures[0]?.programActivity?.join('\n')).toMatch(

@@ -58,6 +58,18 @@ describe('a wait', () => {
     expect(() => holdUpPod('1m', 'script').kubectl(WAIT)).toThrow('timed out')
   })
 
+  test('is extended by a fault that starts during it', () => {
+    const cluster = disturb({ kind: 'pause', process: 'kubelet/node-1', start: { after: '10s' }, duration: '5s' })
+    cluster.kubectl('run never --image=busybox -- false')
+    expect(() => cluster.waitForReady()).toThrow('not ready')
+    expect(cluster.now - base.now).toBeGreaterThanOrEqual(615_000)
+  })
+
+  test('inside a condition is not extended', () => {
+    const cluster = holdUpPod('1m')
+    expect(() => cluster.runUntil((c) => c.kubectl(WAIT) !== '')).toThrow('timed out')
+  })
+
   test('that cannot succeed fails five minutes after the fault', () => {
     const cluster = holdUpPod('1m')
     expect(() => cluster.kubectl('wait pod/late --for=condition=Never')).toThrow('timed out')
