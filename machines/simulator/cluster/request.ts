@@ -5,7 +5,13 @@ import { describePendingConnection, type NetworkClientContext } from '#node/work
 import type { RequestResult } from '#node/workload/network/types'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { RETRY_INTERVAL_MS } from './command-retry.ts'
-import { Deadline, isObserving, type Limit, listFiredGeneratedFaults } from './default-limits.ts'
+import {
+  Deadline,
+  isObserving,
+  type Limit,
+  listFiredGeneratedFaults,
+  mayHaveGeneratedFaults,
+} from './default-limits.ts'
 import { DEFAULT_TIMEOUT_MS, type RequestOptions, startRequest, type Traffic } from './traffic.ts'
 import type { TrafficCluster } from './traffic-source.ts'
 import type { ObservedControlPlane } from './waiting.ts'
@@ -24,9 +30,8 @@ export function sendRequest(
   limit: Limit,
 ): RequestResult | undefined {
   const hasOwnLimit = options.timeout !== undefined || !limit.isDefault
-  const hasGeneratedFaults = listScheduledFaults(cluster.system).some(({ owner }) => owner === 'generated')
   const deadline = new Deadline(cluster, limit)
-  if (hasOwnLimit || !hasGeneratedFaults || isObserving(cluster)) {
+  if (hasOwnLimit || !mayHaveGeneratedFaults(cluster.system) || isObserving(cluster)) {
     const traffic = startRequest(cluster, url, options)
     deadline.advance(() => traffic.last !== undefined, { every: 'step' })
     return takeResult(cluster, traffic)

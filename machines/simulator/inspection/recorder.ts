@@ -30,6 +30,7 @@ import {
 } from './actions.ts'
 import { listActivities } from './activities.ts'
 import { CauseTracker } from './causes.ts'
+import { createChunkLists } from './chunk-lists.ts'
 import { filterConflict } from './conflict-diagram.ts'
 import { EtcdMarkerFinder } from './etcd-markers.ts'
 import { formatEventType, formatFaultOperation, formatMessageLabel, formatSkip, isBackgroundMessage } from './labels.ts'
@@ -76,27 +77,6 @@ export function recordTrace(source: RecordedCluster | Simulation, run: () => voi
     recorder.stop()
   }
 }
-
-type ChunkLists = {
-  [K in Exclude<keyof TraceChunk, 'firstStep' | 'seed' | 'epochMs' | 'isCluster'>]: TraceChunk[K][number][]
-}
-const createChunkLists = (): ChunkLists => ({
-  templates: [],
-  steps: [],
-  details: [],
-  actors: [],
-  stops: [],
-  revisions: [],
-  markers: [],
-  actions: [],
-  activities: [],
-  requests: [],
-  logLines: [],
-  modelSteps: [],
-  topologies: [],
-  statecharts: [],
-  resources: [],
-})
 
 /** Records a cluster or a simulation from its current state until {@link TraceRecorder.stop}. It does not affect the run. */
 export class TraceRecorder {

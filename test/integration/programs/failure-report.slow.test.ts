@@ -76,13 +76,24 @@ test.each([
 })
 
 test.each([
-  [3, { seed: 3, faults: [] }],
-  [99, { seed: 1, faults: [{ kind: 'crash' }] }],
-])('a failure that seed %i shows without faults is reported as %j', (unluckySeed, expected) => {
+  [3, { seed: 3, faults: [], details: [] }],
+  [99, { seed: 1, faults: [{ kind: 'crash' }], details: [expect.stringContaining('only have changed the timing')] }],
+])('a failure that seed %i shows without faults is not blamed on a fault', (unluckySeed, expected) => {
   const race = scenario('race', { nodes: 0, images }, ({ cluster: { system }, run, assert }) => {
     run('30s')
     const hasOtherTiming = listScheduledFaults(system).some(({ injected }) => injected > 0)
     assert(!hasOtherTiming && system.seed !== unluckySeed, 'lost the race')
   })
   expect(checkScenario(race, { faults: ['crash'], every: '10s', stableFor: 0 }).failures).toMatchObject([expected])
+})
+
+test('a request waits for a response that the search decides to delay while it is under way', () => {
+  const sync = scenario('sync', { nodes: 1, images }, ({ kubectl, run, request, assert }) => {
+    kubectl('run basket --image=basket')
+    kubectl('expose pod basket --port=80')
+    run('20s')
+    const { status, durationMs } = request('http://basket/sync')
+    assert(status === 200 && durationMs > 1_000)
+  })
+  expect(checkScenario(sync, { faults: ['delay-response'], seeds: 1, every: '10h' }).failures).toEqual([])
 })

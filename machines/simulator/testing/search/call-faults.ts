@@ -2,6 +2,7 @@
 
 import type { EventObject } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
+import { expectGeneratedFaults } from '#cluster/default-limits'
 import { type CallClass, classifyHttpCall, classifyWrite } from '#faults/call-classes'
 import type { RequestFilter } from '#faults/definition'
 import { observeArrivals } from '#faults/interceptions'
@@ -57,6 +58,7 @@ function countArrivals(run: TestRun): ReadonlyMap<string, number> {
 function injectAtCalls(run: TestRun, profile: CallFaultProfile, arrivals: ReadonlyMap<string, number>): void {
   const { cluster, generatedFaults } = run
   const { observers } = cluster.system
+  expectGeneratedFaults(cluster.system)
   const chooser = new CallFaultChooser(profile.kinds, profile.seed, profile.everyMs)
   let untilMs: number | undefined
   const stop = observers.trace.subscribe((record) => {

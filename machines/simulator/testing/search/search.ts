@@ -322,7 +322,15 @@ function shrinkFailure<F, R extends FinishedRun, K>(
   if (strategy.mayChangeSeed && smallest.result.faults.length > 0 && hasPrograms(smallest.cluster))
     smallest = findWithoutFaults(job, result, rerun) ?? smallest
   const failure = explainFailure(smallest.cluster, smallest.result.failures[0] as Diagnostic)
-  return { ...toCounterexample(failure, smallest.result.faults, keep(smallest)), ...original }
+  const details = [...failure.details, ...questionFaults(smallest)]
+  return { ...toCounterexample({ ...failure, details }, smallest.result.faults, keep(smallest)), ...original }
+}
+
+/** Returns a remark if programs are under test, and all faults that shrinking has left are in other processes. */
+function questionFaults({ cluster, result: { faults } }: FinishedRun): string[] {
+  if (faults.length === 0 || !hasPrograms(cluster) || cluster.options.controllers.length > 0) return []
+  if (!faults.every((fault) => 'process' in fault && fault.process !== undefined)) return []
+  return ['No fault acted on a program or on its calls, so the faults may only have changed the timing.']
 }
 
 const SEEDS_WITHOUT_FAULTS = 3

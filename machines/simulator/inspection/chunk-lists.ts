@@ -1,0 +1,24 @@
+/** The lists of a trace chunk, while a recorder fills them. */
+import type { TraceChunk } from './trace.ts'
+
+type ChunkLists = {
+  [K in Exclude<keyof TraceChunk, 'firstStep' | 'seed' | 'epochMs' | 'isCluster'>]: TraceChunk[K][number][]
+}
+
+export const createChunkLists = (): ChunkLists => ({
+  templates: [],
+  steps: [],
+  details: [],
+  actors: [],
+  stops: [],
+  revisions: [],
+  markers: [],
+  actions: [],
+  activities: [],
+  requests: [],
+  logLines: [],
+  modelSteps: [],
+  topologies: [],
+  statecharts: [],
+  resources: [],
+})
