@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { filterConflict } from '#inspection/conflict-diagram'
+import { filterMarkerText } from '#inspection/filter-marker'
 import type { TimelineMarker } from '#inspection/trace'
 import { escapeXml } from '#runtime/diagrams/text'
 import { filterText, toSanitizedJson } from '../output/filter.ts'
@@ -69,12 +69,7 @@ async function renderPage(
 `
 }
 
-export const filterMarker = ({ text, verdict, ...marker }: TimelineMarker): TimelineMarker => ({
-  ...marker,
-  text: filterText(text),
-  ...(marker.conflict && { conflict: filterConflict(marker.conflict, filterText) }),
-  ...(verdict && { verdict: { ...verdict, name: filterText(verdict.name) } }),
-})
+export const filterMarker = (marker: TimelineMarker): TimelineMarker => filterMarkerText(marker, filterText)
 
 /** The first line of the payload is the index. Each further line holds a step's details and is parsed on demand. */
 export const renderReportPage = (

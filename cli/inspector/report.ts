@@ -136,7 +136,12 @@ function finishTrace(
     // A finding of `orrery check` is explained like a failed wait: a workload was unready, even if it has recovered.
     const kind = test?.kind === 'experiment' ? 'wait' : failure.kind
     const check = hasObjects ? { kind, object: failure.object, reads: failure.reads } : undefined
-    recorder.mark('failure', failure.messages.join('\n'), { status, name: failure.name, check }, failure.conflict)
+    recorder.mark('failure', failure.messages.join('\n'), {
+      status,
+      name: failure.name,
+      check,
+      conflict: failure.conflict,
+    })
   }
   return { ...recorder.takeChunk(), ...(model && { model: model.summary }) }
 }

@@ -47,7 +47,3 @@ export function plotConflict(
   const quietMs = 2 * Math.max(1, ...conflict.map((each) => (each.endMs ?? each.startMs) - each.startMs))
   return { startMs: firstMs - marginMs, endMs, changesMs, quietMs, marks: [], sections }
 }
-
-/** Applies a filter, such as the redaction of Secret values, to the text that comes from requests and responses. */
-export const filterConflict = (conflict: readonly ConflictingOperation[], filter: (text: string) => string) =>
-  conflict.map((operation): ConflictingOperation => ({ ...operation, label: filter(operation.label) }))

@@ -31,8 +31,8 @@ import {
 import { listActivities } from './activities.ts'
 import { CauseTracker } from './causes.ts'
 import { createChunkLists } from './chunk-lists.ts'
-import { filterConflict } from './conflict-diagram.ts'
 import { EtcdMarkerFinder } from './etcd-markers.ts'
+import { filterMarkerText } from './filter-marker.ts'
 import { formatEventType, formatFaultOperation, formatMessageLabel, formatSkip, isBackgroundMessage } from './labels.ts'
 import { type ClusterWithProfile, ObjectRecorder } from './object-recorder.ts'
 import { toOutage } from './outages.ts'
@@ -161,21 +161,9 @@ export class TraceRecorder {
   }
 
   /** Puts a marker on the timeline at the current virtual time. */
-  mark(
-    kind: TimelineMarker['kind'],
-    text: string,
-    verdict?: TimelineMarker['verdict'],
-    operations?: TimelineMarker['conflict'],
-  ): void {
+  mark(kind: TimelineMarker['kind'], text: string, verdict?: TimelineMarker['verdict']): void {
     this.catchUp()
-    const conflict = operations && filterConflict(operations, (label) => this.redactor.redactText(label))
-    this.addMarker({
-      kind,
-      text,
-      step: this.addStep({ label: kind }),
-      ...(verdict && { verdict }),
-      ...(conflict && { conflict }),
-    })
+    this.addMarker({ kind, text, step: this.addStep({ label: kind }), ...(verdict && { verdict }) })
   }
 
   /** Records that a step of a model begins now. The caller redacts it, because its action has yet to store any Secret. */
@@ -449,6 +437,6 @@ export class TraceRecorder {
 
   private addMarker(marker: TimelineMarker): void {
     if (marker.outage?.kind === 'alarm') this.causes?.absences.setEtcdAlarm(!marker.outage.isOver, marker.step)
-    this.pending.markers.push({ ...marker, text: this.redactor.redactText(marker.text) })
+    this.pending.markers.push(filterMarkerText(marker, (text) => this.redactor.redactText(text)))
   }
 }

@@ -56,7 +56,7 @@ function explainConflict(trace: ClusterTrace, conflict: readonly ConflictingOper
 /** Explains the failure at its step, and the latest change at any other. */
 export function explainRun(trace: ClusterTrace, step: number): Explanation | undefined {
   const failure = trace.markers.find((marker) => marker.kind === 'failure' && marker.step === step)
-  if (failure?.conflict !== undefined) return explainConflict(trace, failure.conflict)
+  if (failure?.verdict?.conflict !== undefined) return explainConflict(trace, failure.verdict.conflict)
   const check = failure?.verdict?.check
   const problem = check && explainFailedCheck(trace, check)
   if (problem !== undefined) return problem

@@ -90,7 +90,7 @@ export function selectTimeline(
 
 /** Returns the operations of a failure of `linearizable`, on a time axis of their own. */
 export function selectConflict(trace: ClusterTrace): TimelineDiagram | undefined {
-  const conflict = trace.markers.findLast((marker) => marker.conflict)?.conflict
+  const conflict = trace.markers.findLast(({ verdict }) => verdict)?.verdict?.conflict
   return conflict && plotConflict(conflict, (atMs) => trace.findStepAt(atMs))
 }
 

@@ -109,9 +109,9 @@ export interface TimelineMarker {
     /** The name of the test. */
     readonly name: string
     readonly check?: FailedCheck | undefined
+    /** Set on a failure of `linearizable`. */
+    readonly conflict?: readonly ConflictingOperation[] | undefined
   }
-  /** Set on a failure of `linearizable`. */
-  readonly conflict?: readonly ConflictingOperation[]
   /** Set on the notes of `cluster.note`, but not on those that a recorder adds. */
   readonly target?: NoteTarget
   /** What a fault takes out of service or restores. */

@@ -87,7 +87,7 @@ test('a trace redacts Secret values in the operations', () => {
     linearizable(reads, counter, { read: () => false })
   })
   const { markers } = traceCluster(cluster, toRecordedFailure('counter', failures[0] as Diagnostic))
-  expect(markers.at(-1)?.conflict?.[0]?.label).toMatch(/^read {"key":"(?!correct)/)
+  expect(markers.at(-1)?.verdict?.conflict?.[0]?.label).toMatch(/^read {"key":"(?!correct)/)
 })
 
 test.each([
