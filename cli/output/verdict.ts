@@ -56,6 +56,12 @@ export function formatChecks(coverage: Coverage, ...counts: readonly string[]): 
   return [[checked, ...counts].join(', '), ...formatLookAhead(coverage)].join('; ')
 }
 
+/** Returns items of a summary, such as `9 generated faults` and `5 hit your code`. */
+export function formatFaultCounts({ faults, hits }: Coverage): string[] {
+  const total = pluralize(faults, 'generated fault')
+  return hits === undefined || faults === 0 ? [total] : [total, `${hits} hit your code`]
+}
+
 const indent = (text: string): string => text.trimEnd().replace(/^(?=.)/gm, '  ')
 
 /** Formats a failure: its message, time and explanation, and the minimal set of faults that reproduces it. */

@@ -21,6 +21,7 @@ import {
   combineExitCodes,
   formatAcceptedFileEntry,
   formatChecks,
+  formatFaultCounts,
   formatReplayCommands,
   formatVerdict,
   formatVerdictLines,
@@ -183,7 +184,7 @@ function judgeIncompleteSearch(results: readonly RecordedJobResult[], message: s
 }
 
 const formatCounts = ({ coverage }: Verdict): string =>
-  `${pluralize(coverage.runs, 'run')}, ${formatChecks(coverage, pluralize(coverage.faults, 'generated fault'))}`
+  `${pluralize(coverage.runs, 'run')}, ${formatChecks(coverage, ...formatFaultCounts(coverage))}`
 
 function formatCoverage({ coverage }: Verdict): string[] {
   if ('paths' in coverage) return formatModelTestCoverage(coverage as ModelTestCoverage)

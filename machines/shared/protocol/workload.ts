@@ -119,6 +119,11 @@ export const imageBehaviourSchema = closedObject({
   command: v.exactOptional(stringSchema),
   /** The Node.js program that the image runs, from `loadProgram`. It decides what the container serves and when it exits. */
   program: v.exactOptional(programSchema),
+  /**
+   * The container replaces a dependency, such as a database, and is not under test. Fault searches do not aim at it or
+   * power its node off, but calls to it can still fail. Default false.
+   */
+  standIn: v.exactOptional(booleanSchema),
   /** The image size. Unless `pullMs` is set, the pull time follows from the size and the bandwidth. */
   sizeBytes: v.exactOptional(amountOf('bytes')),
   /** How long a pull takes. */

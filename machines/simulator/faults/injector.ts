@@ -103,7 +103,7 @@ export class FaultInjector {
     if (owner === 'script') this.check(resolved)
     this.send({ type: 'inject', fault: resolved, owner, ...(matched > 0 && { matched }) })
     return this.createHandle(
-      listScheduledFaults(this.system).findLast((entry) => entry.fault === resolved) as ScheduledFault,
+      listScheduledFaults(this.system).findLast((entry) => entry.original === resolved) as ScheduledFault,
     )
   }
 
@@ -428,17 +428,19 @@ export class FaultInjector {
 
   /** After a snapshot is restored, the fault may be gone and its ID may belong to another. It then counts as ended. */
   private createHandle(initial: ScheduledFault): FaultHandle {
-    const { id, fault, owner, startsAtMs } = initial
+    const { id, original, owner, startsAtMs } = initial
     const getSystem = this.system.lineage.createResolver()
     const find = (): ScheduledFault | undefined => {
       const entry = listScheduledFaults(getSystem())[id - 1]
-      return entry?.fault === fault ? entry : undefined
+      return entry?.original === original ? entry : undefined
     }
     return {
       id,
-      fault,
       owner,
       startsAtMs,
+      get fault() {
+        return find()?.fault ?? original
+      },
       get status() {
         return find()?.status ?? 'ended'
       },

@@ -60,7 +60,22 @@ export interface RequestTrigger {
   /** Drops the request that starts the fault, so that a `crash` happens just before it is sent. Default false. */
   readonly before?: boolean | undefined
 }
+/** Lets a random fault choose its target among the user's code, and start while that code is working. */
+export interface FaultAim {
+  /** The seed of the choices. */
+  readonly random: number
+  /** What the fault waits for: any call or response, one that is not part of a read, or only such a response. */
+  readonly after: 'message' | 'write' | 'acknowledgement'
+  /** Which of those starts the fault, counted from 1. */
+  readonly nth: number
+  /** From when the fault waits for a call or response, in virtual milliseconds since power-on. */
+  readonly fromMs: number
+  /** When the fault starts at the latest. */
+  readonly untilMs: number
+}
 export interface FaultTiming {
+  /** Set by the random search. It takes precedence over `start` and the target, which tell what happened in a run. */
+  readonly aim?: FaultAim | undefined
   /** A virtual time since power-on, a delay after the injection, or a trigger. Default: now. */
   readonly start?: Duration | { readonly after: Duration } | RequestTrigger | undefined
   /** Default: until the fault is ended. Instantaneous kinds, such as `crash`, ignore it; `delete` and those with `pods` reject it. */
@@ -91,6 +106,14 @@ export function getAllFaultFields(kind: FaultKind): v.ObjectEntries {
   const { fields, inPods } = getFaultDefinition(kind)
   return { ...fields, ...inPods?.fields }
 }
+
+const aimSchema = closedObject({
+  random: v.number(),
+  after: v.picklist(['message', 'write', 'acknowledgement']),
+  nth: wholeNumberSchema(1),
+  fromMs: v.number(),
+  untilMs: v.number(),
+})
 
 const startSchema = v.lazy((start) => {
   if (typeof start !== 'object' || start === null) return durationSchema
@@ -123,6 +146,7 @@ export function parseFault(input: unknown): Fault {
   rejectChaosToolName((input as Partial<Fault> | undefined)?.kind)
   return parseFaultFields(input, FAULT_KINDS, (kind) => ({
     ...selectFields(kind, input as Fault),
+    aim: v.optional(aimSchema),
     start: v.optional(startSchema),
     duration: v.optional(durationSchema),
   })) as Fault

@@ -8,10 +8,11 @@ import { isPodTerminal } from '#client/controller/pod-utils'
 import { ObjectReader } from '#cluster-core/queries/object-reader'
 import { assessWorkloadReadiness, WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import type { Pod } from '#protocol/objects'
+import { objectKey, type Pod } from '#protocol/objects'
 import { deriveRandom } from '#runtime/contract'
 import { describedField, type FaultContext, type Input, nameSchema, wholeNumberSchema } from './definition.ts'
 import { createUnknownNameError, findResource, PodsNotRunningError, UnknownNameError } from './targets.ts'
+import { listStandIns } from './user-code.ts'
 
 const SELECTOR_MESSAGE = `must be "pod/NAME", a workload such as "deployment/web", or { labels: { app: 'web' } }`
 const selectorSchema = v.union(
@@ -86,7 +87,9 @@ function listUserWorkloads({ system, options }: ClusterHosts) {
 
 function listPodsOfRandomWorkload(cluster: ClusterHosts, seed: number): readonly Pod[] {
   const isRunning = ({ status }: Pod) => status?.phase === 'Running'
-  const workloads = listUserWorkloads(cluster).filter(({ pods }) => pods.some(isRunning))
+  const standIns = new Set(listStandIns(cluster).map(({ pod }) => pod))
+  const isStandIn = (pod: Pod) => standIns.has(objectKey(pod))
+  const workloads = listUserWorkloads(cluster).filter(({ pods }) => pods.some(isRunning) && !pods.some(isStandIn))
   return workloads.toSorted((a, b) => deriveRandom(seed, a.id) - deriveRandom(seed, b.id))[0]?.pods ?? []
 }
 

@@ -1,15 +1,11 @@
 /** Generates schedules of random faults from a cluster's seed. */
-import { parseQuantityValue } from '#api/meta/quantity'
-import { ObjectReader } from '#cluster-core/queries/object-reader'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import { listControlPlaneHosts } from '#cluster-core/topology/topology'
-import type { Node } from '#protocol/objects'
 import { deriveRandom } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
-import { listSpawnedActors } from '#runtime/xstate/spawned'
-import type { RandomChoices } from './definition.ts'
-import { FAULT_KINDS, type Fault, type FaultKind, getFaultDefinition, parseFaultKind } from './kinds.ts'
-import { listWorkerNames } from './targets.ts'
+import { canAim } from './aim.ts'
+import { FAULT_KINDS, type Fault, type FaultAim, type FaultKind, getFaultDefinition, parseFaultKind } from './kinds.ts'
+import { createRandomChoices } from './random-choices.ts'
+import { listUserCode } from './user-code.ts'
 
 /** A kind of fault, or `'pods'` for all faults in and around the user's pods that delete nothing. */
 export type RandomFaultKind = FaultKind | 'pods'
@@ -32,6 +28,18 @@ export const DEFAULT_RANDOM_FAULT_KINDS: readonly FaultKind[] = [
   'reset',
   'delay',
 ]
+
+/**
+ * Lists the default kinds for a cluster. With a program or controller, those that most often expose its bugs come first,
+ * and are repeated so that they are drawn more often.
+ */
+export function listDefaultFaultKinds(cluster: ClusterHosts): readonly FaultKind[] {
+  const types = listUserCode(cluster).map(({ type }) => type)
+  if (types.includes('controller'))
+    return ['crash', 'stale-cache', 'crash', 'stale-cache', ...DEFAULT_RANDOM_FAULT_KINDS]
+  if (types.includes('program')) return ['crash', 'pause', 'crash', 'pause', ...DEFAULT_RANDOM_FAULT_KINDS]
+  return DEFAULT_RANDOM_FAULT_KINDS
+}
 
 const MIN_DURATION_MS = 2_000
 const MAX_DURATION_MS = 60_000
@@ -56,6 +64,7 @@ export const listApplicableFaultKinds = (
 /**
  * Returns random faults between now and `untilMs`, in order, without changing the cluster. Each has a numeric `start`
  * and `duration`, which is 0 for an instantaneous fault. At most one is active at a time, so that a quorum survives.
+ * Of those that can hit the user's code, the first and half of the others have an `aim`.
  *
  * @param scheduleSeed Default: the cluster's seed.
  * @throws {UsageError} When a kind is unknown or does not apply to the cluster, or a time is not positive and finite.
@@ -75,34 +84,72 @@ export function generateRandomFaults(
   const getFraction = (label: string): number => deriveRandom(seed, label) / 2 ** 32
   const podKinds = listApplicableFaultKinds(cluster, 'pickRandomForPods')
   const faults: Fault[] = []
-  let start = Math.ceil(Math.max(cluster.system.now, everyMs * (0.5 + getFraction('first'))))
+  const userCode = listUserCode(cluster)
+  const { now } = cluster.system
+  const firstGapMs = everyMs * (0.5 + getFraction('first'))
+  // An aimed fault needs time before its start, in which it waits for work.
+  let start = Math.ceil(userCode.length > 0 ? now + firstGapMs : Math.max(now, firstGapMs))
+  let lastEndMs = now
   for (let count = 0; start < untilMs; count++) {
     const faultSeed = deriveRandom(seed, count)
     const random = createRandomChoices(cluster, faultSeed)
-    const named = random.pick('kind', kinds)
+    const first = count === 0 && userCode.length > 0 ? planFirstFault(kinds, scheduleSeed) : undefined
+    const named = first?.kind ?? random.pick('kind', kinds)
     const kind = named === 'pods' ? random.pick('pod kind', podKinds) : named
     const definition = getFaultDefinition(kind)
     const isForPods = named === 'pods' || definition.pickRandom === undefined
     const fields = isForPods ? definition.pickRandomForPods?.(random) : definition.pickRandom?.(random)
     const lastsMs = MIN_DURATION_MS + (deriveRandom(faultSeed, 'lasts') % (MAX_DURATION_MS - MIN_DURATION_MS))
     const duration = definition.isInstant || fields === undefined ? 0 : Math.min(lastsMs, untilMs - start)
-    if (fields !== undefined) faults.push({ kind, ...fields, start, duration } as Fault)
+    const fault = { kind, ...fields, start, duration } as Fault
+    const moment = first?.moment ?? random.pick('aim', [random.pick('moment', MOMENTS), undefined])
+    const isAimed = moment !== undefined && userCode.some((code) => canAim(fault, code))
+    const aim = isAimed && { aim: createAim(faultSeed, moment, lastEndMs, start) }
+    if (fields !== undefined) faults.push({ ...fault, ...aim })
+    lastEndMs = start + duration
     start += Math.ceil(Math.max(1, duration, everyMs * 2 * getFraction(`pause ${count + 1}`)))
   }
   return faults
 }
 
+interface Moment extends Pick<FaultAim, 'after' | 'nth'> {
+  /** Where in the gap before its start the fault begins to wait for work. At the end, it waits for none. */
+  readonly from: 'beginning' | 'anywhere' | 'end'
+}
+
+/** The moments of aimed faults, most promising first. Each `nth` is small, because a test may cause little work. */
+const MOMENTS: readonly Moment[] = [
+  { after: 'write', nth: 1, from: 'beginning' },
+  { after: 'write', nth: 2, from: 'beginning' },
+  { after: 'write', nth: 1, from: 'anywhere' },
+  { after: 'write', nth: 3, from: 'beginning' },
+  { after: 'acknowledgement', nth: 1, from: 'beginning' },
+  { after: 'message', nth: 1, from: 'anywhere' },
+  { after: 'message', nth: 1, from: 'end' },
+  { after: 'write', nth: 2, from: 'anywhere' },
+  { after: 'write', nth: 4, from: 'beginning' },
+  { after: 'acknowledgement', nth: 1, from: 'anywhere' },
+  { after: 'message', nth: 3, from: 'anywhere' },
+  { after: 'write', nth: 5, from: 'beginning' },
+]
+
 /**
- * Aims half of the random pauses of processes at the active spawned actors, and returns any other fault itself. Crashes
- * are left alone: nothing restarts a spawned actor, so even a correct one would never finish.
+ * Many tests do all their work before the second fault, so the first is not left to chance: consecutive seeds take the
+ * kinds in turn, and each kind takes the moments in turn.
  */
-export function aimAtSpawnedActor({ system }: ClusterHosts, fault: Fault): Fault {
-  if (fault.kind !== 'pause' || !('process' in fault)) return fault
-  const actors = listSpawnedActors(system, 'active')
-  const seed = deriveRandom(system.seed, 'spawned actor', JSON.stringify(fault.start ?? 0))
-  if (actors.length === 0 || seed % 2 === 0) return fault
-  const process = actors[deriveRandom(seed, 'process') % actors.length] as string
-  return process === fault.process ? fault : { ...fault, process }
+function planFirstFault(kinds: readonly RandomFaultKind[], seed: number) {
+  const turn = Math.abs(seed - 1)
+  const index = turn % kinds.length
+  const kind = kinds[index] as RandomFaultKind
+  const countIn = (list: readonly RandomFaultKind[]): number => list.filter((each) => each === kind).length
+  const earlierTurns = Math.floor(turn / kinds.length) * countIn(kinds) + countIn(kinds.slice(0, index))
+  return { kind, moment: MOMENTS[earlierTurns % MOMENTS.length] as Moment }
+}
+
+/** Returns the aim of a fault that may start between the two times. */
+function createAim(random: number, { from, ...work }: Moment, earliestMs: number, untilMs: number): FaultAim {
+  const skippedShare = { beginning: 0, anywhere: deriveRandom(random, 'share') / 2 ** 32, end: 1 }[from]
+  return { random, ...work, fromMs: Math.ceil(earliestMs + (untilMs - earliestMs) * skippedShare), untilMs }
 }
 
 function checkProfile(cluster: ClusterHosts, { kinds, everyMs, untilMs }: FaultProfile): void {
@@ -115,19 +162,4 @@ function checkProfile(cluster: ClusterHosts, { kinds, everyMs, untilMs }: FaultP
     throw new UsageError(
       'the fault interval (--every, everyMs) and end (--until, untilMs) must be greater than zero and finite',
     )
-}
-
-function createRandomChoices(cluster: ClusterHosts, seed: number): RandomChoices {
-  const pick = <T>(label: string, options: readonly T[]): T => options[deriveRandom(seed, label) % options.length] as T
-  const workers = listWorkerNames(cluster)
-  const host = pick('host', [...listControlPlaneHosts(cluster.options), ...workers])
-  const peer = pick(
-    'other',
-    cluster.system.hosts.filter((other) => other !== host),
-  )
-  const findNode = (name: string) =>
-    new ObjectReader(cluster.system, cluster.options).find('nodes', name) as Node | undefined
-  const getCapacity: RandomChoices['getCapacity'] = (node, resource) =>
-    parseQuantityValue(findNode(node)?.status?.capacity?.[resource] ?? '0')
-  return { pick, pods: { random: deriveRandom(seed, 'pods') }, host, peer, workers, cluster, getCapacity }
 }

@@ -8,12 +8,15 @@ import type { Address } from '#runtime/contract'
 import { setFaultTimer } from '#runtime/fault-operations'
 import { toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
+import { listHits } from './aim.ts'
 import type { FaultAnnouncement } from './announcement.ts'
 import type { FaultContext, FaultEffect, FaultOwner } from './definition.ts'
 import { findArrivalListener } from './interceptions.ts'
+import { planPowerLoss } from './kinds/hosts.ts'
 import { describeFault, type Fault, type FaultKind, getFaultBehaviour, getTrigger } from './kinds.ts'
 import { hasPodEnded } from './pod-selector.ts'
 import { FAULT_CLIENT } from './senders.ts'
+import { listSparedHosts, type UserCode } from './user-code.ts'
 
 export type { FaultOwner } from './definition.ts'
 
@@ -55,6 +58,10 @@ export interface OpenExchange {
   readonly request: EventObject
 }
 export interface ScheduledFault extends FaultState {
+  /** The fault as it was injected. An aimed `fault` changes when it starts. */
+  readonly original: Fault
+  /** The user's code on which a generated fault has acted. */
+  readonly hits?: readonly UserCode[]
   /** Orders the faults by their start. */
   readonly rank: number
   /** The number of requests that matched the trigger, and after the start, the filter. */
@@ -91,7 +98,8 @@ export const nameChosenPods = ({ fault, pods }: Pick<FaultState, 'fault' | 'pods
   pods !== undefined ? ({ ...fault, chosen: pods } as Fault) : fault
 
 /** Returns the planned start of a fault that is injected now, or undefined if it has a trigger. */
-export function getStartMs({ start }: Fault, nowMs: number): number | undefined {
+export function getStartMs({ start, aim }: Fault, nowMs: number): number | undefined {
+  if (aim !== undefined) return aim.untilMs
   if (start === undefined) return nowMs
   if (typeof start !== 'object') return toMilliseconds(start)
   return 'after' in start ? nowMs + toMilliseconds(start.after) : undefined
@@ -108,7 +116,7 @@ export const isWaitingToShow = ({ injected, effects }: ScheduledFault): boolean 
 
 function needsMessages(entry: ScheduledFault): boolean {
   const { status, fault, followed } = entry
-  if (status === 'pending') return getTrigger(fault) !== undefined
+  if (status === 'pending') return (fault.aim ?? getTrigger(fault)) !== undefined
   return followed.length > 0 || isWaitingToShow(entry) || (status === 'active' && actsOnMessages(fault))
 }
 
@@ -159,7 +167,7 @@ export class FaultSchedule {
     const startsAtMs = getStartMs(fault, this.cluster.system.now)
     const times = { startsAtMs, startedAtMs: undefined, endsAtMs: getEndMs(fault, startsAtMs) }
     const progress = { injected: 0, rank: 0, matched, effects: [], followed: [], withheld: [] }
-    this.save([...this.all, { id, fault, owner, status: 'pending', ...times, ...progress }])
+    this.save([...this.all, { id, fault, original: fault, owner, status: 'pending', ...times, ...progress }])
     return id
   }
 
@@ -171,7 +179,7 @@ export class FaultSchedule {
 
   /** Applies a pending fault. If its target is gone, the fault ends without having fired. */
   activate(id: number): void {
-    const { fault } = this.get(id)
+    const { fault, owner } = this.get(id)
     const { now } = this.cluster.system
     const definition = getFaultBehaviour(fault)
     const problem = this.findProblem(fault)
@@ -179,7 +187,10 @@ export class FaultSchedule {
     const planned = definition.plan?.(fault, this.getContext(id)) ?? []
     const hasNoTarget = definition.plan !== undefined && planned.length === 0
     if (hasNoTarget && !coversLaterPods(fault)) return this.update(id, { status: 'ended' })
+    const isGenerated = owner === 'generated'
+    if (isGenerated && this.powersOffSparedHost(planned)) return this.update(id, { status: 'ended' })
     const endsAtMs = getEndMs(fault, now)
+    const pods = addPods(undefined, planned)
     this.update(id, {
       status: 'active',
       startedAtMs: now,
@@ -187,7 +198,8 @@ export class FaultSchedule {
       rank: (this.active.at(-1)?.rank ?? 0) + 1,
       matched: 0,
       injected: actsOnMessages(fault) || definition.findRejection || !actsAtOnce(planned) ? 0 : 1,
-      pods: addPods(undefined, planned),
+      pods,
+      hits: isGenerated ? listHits(this.cluster, fault, pods) : [],
       effects: planned.map((effect) => this.toActiveEffect(effect)),
     })
     this.announce(id, '')
@@ -249,6 +261,11 @@ export class FaultSchedule {
         this.extend(id)
       }
     }
+  }
+
+  private powersOffSparedHost(effects: readonly FaultEffect[]): boolean {
+    const spared = listSparedHosts(this.cluster).map((host) => planPowerLoss(host).target)
+    return effects.some(({ target }) => spared.includes(target))
   }
 
   private extend(id: number): void {

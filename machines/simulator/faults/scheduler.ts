@@ -13,6 +13,7 @@ import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { FaultScheduler } from '#runtime/actor-system/fault-scheduler'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { deliverNow, performAs } from '#runtime/fault-operations'
+import { isAwaitedWork, resolveAim } from './aim.ts'
 import type { Exchange, Interceptor } from './definition.ts'
 import { findArrivalListener, type Interception, reportInterception } from './interceptions.ts'
 import { type Fault, getFaultBehaviour, getTrigger } from './kinds.ts'
@@ -27,6 +28,7 @@ import {
 } from './schedule.ts'
 import { API_ENDPOINTS, findOutgoingRequest, findSender } from './senders.ts'
 import { matchesRequest, type ServedRequest } from './targets.ts'
+import { findWork, type Work } from './work.ts'
 
 /** The machine that serves each type of request. A load balancer in front of it only forwards them. */
 const SERVER_MACHINES: Readonly<Record<string, string>> = {
@@ -57,6 +59,7 @@ export function createFaultScheduler(options: ClusterOptions): FaultScheduler<Ac
     },
     intercept(system, item) {
       noteShownEffects({ system, options }, item)
+      startAimedFaults(new FaultSchedule({ system, options }), item)
       const outgoing = findOutgoingRequest({ system, options }, item.from, item.event)
       if (outgoing && !interceptProgramCall(new FaultSchedule({ system, options }), item, outgoing)) return false
       if (isOnLastHop(item)) return interceptPacket(new FaultSchedule({ system, options }), item)
@@ -71,6 +74,19 @@ function noteShownEffects(cluster: ClusterHosts, item: EventQueueItem): void {
   for (const { id, effects } of listScheduledFaults(cluster.system).filter(isWaitingToShow))
     if (effects.some(({ effect }) => effect.isShownBy?.(item, id)))
       new FaultSchedule(cluster).update(id, { injected: 1 })
+}
+
+/** Counts a message of the user's code for the faults that wait for its work, and starts those that are due. */
+function startAimedFaults(schedule: FaultSchedule, item: EventQueueItem): void {
+  const { cluster } = schedule
+  for (const { id, fault, status, matched } of schedule.all) {
+    const { aim } = fault
+    if (status !== 'pending' || aim === undefined || cluster.system.now < aim.fromMs) continue
+    const work = findWork(cluster, item)
+    if (work === undefined || !isAwaitedWork(fault, aim, work)) continue
+    schedule.update(id, { matched: matched + 1 })
+    if (matched + 1 === aim.nth) start(schedule, id, work)
+  }
 }
 
 function execute(schedule: FaultSchedule, command: FaultCommand): void {
@@ -97,8 +113,9 @@ function execute(schedule: FaultSchedule, command: FaultCommand): void {
 const getInterceptor = (fault: Fault) =>
   getFaultBehaviour(fault).interceptor as Interceptor<Fault, EventObject> | undefined
 
-function start(schedule: FaultSchedule, id: number): void {
+function start(schedule: FaultSchedule, id: number, work?: Work): void {
   if (schedule.get(id).status !== 'pending') return
+  schedule.update(id, { fault: resolveAim(schedule.cluster, schedule.get(id).fault, work) })
   schedule.activate(id)
   const { fault, status } = schedule.get(id)
   if (status !== 'active') return
@@ -211,7 +228,9 @@ function fireTriggers(schedule: FaultSchedule, from: Address, request: ServedReq
 function offer(schedule: FaultSchedule, id: number, open: OpenExchange, item?: EventQueueItem): boolean | undefined {
   const { fault } = schedule.get(id)
   const apply = () => getInterceptor(fault)?.onRequest(fault, createExchange(schedule, id, open, item))
-  return applyIfMatching(schedule, id, open, apply)
+  const isDelivered = applyIfMatching(schedule, id, open, apply)
+  if (isDelivered !== undefined && item !== undefined) noteHit(schedule, id, item)
+  return isDelivered
 }
 
 /** Counts a request towards the `skip` and `times` of a fault. Returns the result of `apply` if the fault applies. */
@@ -232,6 +251,14 @@ function applyIfMatching<T>(schedule: FaultSchedule, id: number, open: OpenExcha
   const isDelivered = apply()
   if (injected + 1 === times) schedule.deactivate(id)
   return isDelivered
+}
+
+/** A fault that selects requests shows only now whose they are. */
+function noteHit(schedule: FaultSchedule, id: number, item: EventQueueItem): void {
+  const { owner, hits = [] } = schedule.get(id)
+  if (owner !== 'generated' || hits.length > 0) return
+  const work = findWork(schedule.cluster, item)
+  if (work !== undefined) schedule.update(id, { hits: [work.target] })
 }
 
 /** @param skippedId A fault that has just released the response. */

@@ -29,6 +29,8 @@ export interface RequestSender {
   readonly controller: string
   /** The container, if the sender is the user's own program. */
   readonly target?: { readonly pods: string; readonly container: string }
+  /** The sender is a program that only replaces a dependency. */
+  readonly isStandIn?: boolean
 }
 
 /** Returns undefined for a user, and for a process that serves or forwards requests. */
@@ -47,10 +49,10 @@ export function findSender(cluster: ClusterHosts, client: Address, request: Serv
 }
 
 function findProgram({ system }: ClusterHosts, process: Address): RequestSender | undefined {
-  const { shell, config, network } = system.snapshot(process)?.context as ContainerContext
+  const { shell, config, network, program } = system.snapshot(process)?.context as ContainerContext
   if (shell.nodeProgram === undefined || network === undefined) return undefined
   const target = { pods: network.pod.replace('/', '/pod/'), container: config.metadata.name }
-  return { process, controller: shell.nodeProgram.name, target }
+  return { process, controller: shell.nodeProgram.name, target, ...(program.behaviour.standIn && { isStandIn: true }) }
 }
 
 /**

@@ -53,21 +53,23 @@ test('a random pause hits an actor that the body spawns, and the failure is repr
 })
 
 test.each([
-  ['crash', /WARN +random crash faults do not target spawned actors \(account\/workstation\)/],
-  ['restart', /WARN +no generated fault targeted a spawned actor \(account\/workstation\)/],
-] as const)('a search says that %s faults have spared the actor', (kind, expected) => {
+  ['crash', /^WARN +random crash faults do not target spawned actors \(account\/workstation\).*$/],
+  ['restart', /^$/],
+] as const)('%s faults spare the actor, and no hit is expected of them', (kind, expected) => {
   expect(formatDiagnostics(checkScenario(paysInTime, { ...options, seeds: 1, faults: [kind] }))).toMatch(expected)
 })
 
-test('a search does not warn if a fault has hit the host of an actor', () => {
+test.each([
+  ['delay', 1],
+  ['power', 0],
+] as const)('a random %s fault hits the host of an actor %i times', (kind, hits) => {
   const everywhere = scenario('everywhere', { nodes: 1 }, ({ cluster, run, assert }) => {
-    for (const host of ['cp-1', 'node-1']) cluster.spawn(account, { host })
+    const actors = ['cp-1', 'node-1'].map((host) => cluster.spawn(account, { host }))
     run('2s')
-    assert.equal(1, 1)
+    assert(actors.every((actor) => actor.getSnapshot().status === 'active'))
   })
-  expect(formatDiagnostics(checkScenario(everywhere, { ...options, seeds: 1, faults: ['delay'] }))).not.toContain(
-    'spawned',
-  )
+  const verdict = checkScenario(everywhere, { ...options, seeds: 1, faults: [kind] })
+  expect(verdict).toMatchObject({ failures: [], coverage: { hits } })
 })
 
 test('a systematic search says that it spares the actor', () => {

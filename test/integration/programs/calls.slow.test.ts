@@ -7,7 +7,7 @@ import { recordTrace } from '#inspection/recorder'
 import { selectSequence } from '#inspection/sequence'
 import { type Cluster, createCluster } from '#machines/index'
 import { scenario } from '#testing/scenario/scenario'
-import { checkScenario } from '#testing/search/seeds'
+import { checkScenario, createSeedStrategy } from '#testing/search/seeds'
 import { exploreFaults } from '#testing/search/systematic/explore-faults'
 
 const load = async (image: string) => ({
@@ -100,24 +100,33 @@ const order = (path: string, to = LEDGER, earlierCalls = 0) =>
     if (to === LEDGER) assert(countCharges(cluster) === earlierCalls + 1, 'not charged once')
   })
 
-describe('the default random search', () => {
+describe('the random search', () => {
+  // The scenario expects a prompt answer, which no program gives after a crash.
+  const faults = ['fail-request', 'lose-response', 'delay-response'] as const
+
+  test.for([undefined, 'default'] as const)('includes faults at calls with faults: %s', (selection) => {
+    const { result } = createSeedStrategy(order('/repaired'), { faults: selection }).run({ seed: 1 })
+    expect(result.faults).toContainEqual(expect.objectContaining({ system: 'ledger:80' }))
+    expect(result.hits).toBe(result.faults.length)
+  })
+
   test.for([
     ['/new-key', LEDGER, 1, /^lose the response to POST \/charges to ledger:80 once at occurrence 1/],
     ['/ignored-error', LEDGER, 2, /^fail POST \/charges to ledger:80 with 503/],
     ['/no-timeout', LEDGER, 3, /^silently lose the response to POST/],
     ['/no-timeout', API, 3, /^silently lose the response to get services/],
   ] as const)('finds %s in a single call to %s with seed %i', ([path, to, seed, description]) => {
-    const { failures } = checkScenario(order(path, to), { seed, seeds: 1 })
+    const { failures } = checkScenario(order(path, to), { seed, seeds: 1, faults })
     expect(failures[0]?.faults.map(describeFault)).toEqual([expect.stringMatching(description)])
   })
 
   test('counts the occurrence from the start of the run', () => {
-    const { failures } = checkScenario(order('/new-key', LEDGER, 1), { seed: 5, seeds: 1, faults: 'default' })
+    const { failures } = checkScenario(order('/new-key', LEDGER, 1), { seed: 5, seeds: 1, faults })
     expect(failures[0]?.faults).toMatchObject([{ kind: 'lose-response', start: { nth: 2 } }])
   })
 
   test('passes repaired code', () => {
-    expect(checkScenario(order('/repaired'), { seeds: 4 }).status).toBe('passed')
+    expect(checkScenario(order('/repaired'), { seeds: 4, faults }).status).toBe('passed')
   })
 
   test('spares calls if other kinds are named', () => {

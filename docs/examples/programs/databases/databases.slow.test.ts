@@ -4,8 +4,8 @@ import { expect, test } from 'vitest'
 
 const locate = (file: string) => new URL(file, import.meta.url)
 const images = [
-  { image: 'redis', program: await loadProgram(locate('redis.mjs')) },
-  { image: 'postgres', program: await loadProgram(locate('postgres.mjs')) },
+  { image: 'redis', program: await loadProgram(locate('redis.mjs')), standIn: true },
+  { image: 'postgres', program: await loadProgram(locate('postgres.mjs')), standIn: true },
   { image: 'shop/visits', program: await loadProgram(locate('visits.mjs')) },
 ]
 const deployed = createCluster({ nodes: 2, images })

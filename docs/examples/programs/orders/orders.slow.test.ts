@@ -34,7 +34,7 @@ const runCheckout = (file: string) =>
     async setup() {
       const images = [
         { image: 'shop/orders', program: await loadProgram(locate(file)) },
-        { image: 'shop/payments', program: payments },
+        { image: 'shop/payments', program: payments, standIn: true },
       ]
       const cluster = createCluster({ nodes: 1, images })
       cluster.apply(await loadManifests(locate('app.yaml')))

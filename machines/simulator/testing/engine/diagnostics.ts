@@ -4,6 +4,7 @@ import type { Cluster } from '#cluster/cluster'
 import { describeProgramCrash, formatCrashCause, listProgramCrashes } from '#cluster-core/queries/programs'
 import { addLabel } from '#cluster-core/queries/read-log'
 import type { LateFailures } from './late-failures.ts'
+import { suggestStandIn } from './targets.ts'
 import {
   createDiagnostic,
   type Diagnostic,
@@ -45,7 +46,7 @@ export class Diagnostics {
     const text = [failure.message, ...details].join('\n')
     const crashes = listProgramCrashes(this.cluster.system).filter((crash) => !text.includes(formatCrashCause(crash)))
     const lines = crashes.slice(-MAX_LISTED_CRASHES).flatMap(describeProgramCrash)
-    return { ...failure, details: [...details, ...addLabel('Crashed', lines)] }
+    return { ...failure, details: [...details, ...addLabel('Crashed', lines), ...suggestStandIn(this.cluster)] }
   }
 
   /**

@@ -12,7 +12,7 @@ import { MachineCrashedError } from '#runtime/actor-system'
 import { isAssertionError } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
 import { UnsupportedActorError } from '#runtime/xstate/validate'
-import { describeStoppedActors } from './spawned-actors.ts'
+import { describeStoppedActors } from './targets.ts'
 import type { DiagnosticInput } from './verdict.ts'
 
 /** Ends a run with a given diagnostic. */

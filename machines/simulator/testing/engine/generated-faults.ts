@@ -1,8 +1,9 @@
 /** Tracks the faults that a search injects, and whether any was active while a condition was being checked. */
 import type { Cluster } from '#cluster/cluster'
+import { postponeFault } from '#faults/aim'
 import type { Fault } from '#faults/kinds'
-import { aimAtSpawnedActor } from '#faults/random'
 import { type FaultHandle, type FaultState, getStartMs, nameChosenPods } from '#faults/schedule'
+import { listUserCode } from '#faults/user-code'
 import { toMilliseconds } from '#runtime/options/duration'
 
 /** Generates a schedule of faults that start at or after the cluster's current time. */
@@ -24,6 +25,9 @@ export class GeneratedFaults {
   private lastEndMs = -Infinity
   /** The timed faults that `resume` injects again. Undefined unless the faults are suspended. */
   private suspended: Fault[] | undefined
+  private suspendedAtMs = 0
+  /** Whether the cluster had code of the user's when the generator drew the faults. */
+  private isForUserCode = false
 
   constructor(cluster: Cluster) {
     this.cluster = cluster
@@ -60,6 +64,7 @@ export class GeneratedFaults {
   /** Injects the faults that `generator` returns, and stores the generator for later calls of `extend`. */
   generate(generator: FaultGenerator): void {
     this.generator = generator
+    this.isForUserCode = listUserCode(this.cluster).length > 0
     this.append(generator(this.cluster))
   }
 
@@ -67,7 +72,9 @@ export class GeneratedFaults {
   extend(): void {
     const afterMs = Math.max(this.cluster.now, this.lastEndMs)
     const faults = this.generator?.(this.cluster) ?? []
-    this.append(faults.filter((fault) => this.getStartMs(fault) > afterMs))
+    const isLater = (fault: Fault): boolean =>
+      fault.aim ? fault.aim.fromMs >= afterMs : this.getStartMs(fault) > afterMs
+    this.append(faults.filter(isLater))
   }
 
   /**
@@ -83,19 +90,20 @@ export class GeneratedFaults {
 
   /** Prevents scheduled faults from starting until `resume` is called. Active faults continue. */
   suspend(): void {
-    const pending = this.handles.filter(({ status, startsAtMs }) => status === 'pending' && startsAtMs !== undefined)
-    this.suspended ??= []
-    for (const { fault, startsAtMs, end } of pending) {
-      this.suspended.push({ ...fault, start: startsAtMs })
-      end()
-    }
+    if (this.suspended === undefined) this.suspendedAtMs = this.cluster.now
+    this.suspended = [...(this.suspended ?? []), ...this.cancelPending()]
   }
 
-  /** Lets the suspended faults start, except for those whose time has passed. */
+  /**
+   * Lets the suspended faults start, except for those whose time has passed. A schedule for the user's code is postponed
+   * instead, or a test that first waits for its pods would lose the fault that is meant for their first work.
+   */
   resume(): void {
     const { suspended = [] } = this
+    const { now } = this.cluster
     this.suspended = undefined
-    this.inject(suspended.filter((fault) => this.getStartMs(fault) > this.cluster.now))
+    const delayMs = this.isForUserCode ? Math.ceil(now - this.suspendedAtMs) : 0
+    this.append(suspended.map((fault) => postponeFault(fault, delayMs)).filter((fault) => this.getStartMs(fault) > now))
   }
 
   /** Cancels all scheduled faults that have not started, and stops generating new ones. */
@@ -119,22 +127,30 @@ export class GeneratedFaults {
       // The actor starts only after the operation's listeners have been called.
       const unsubscribe = system.observers.afterStep.subscribe(() => {
         unsubscribe()
-        this.aimPendingFaults()
+        this.redraw()
       })
     })
   }
 
-  private aimPendingFaults(): void {
-    for (const { fault, end } of this.handles.filter(({ status }) => status === 'pending')) {
-      const aimed = aimAtSpawnedActor(this.cluster, fault)
-      if (aimed === fault) continue
-      end()
-      this.inject([aimed])
-    }
+  /** Replaces the faults that have not started, if they were drawn before the cluster had any code of the user's. */
+  private redraw(): void {
+    if (this.isForUserCode || listUserCode(this.cluster).length === 0) return
+    this.isForUserCode = true
+    this.cancelPending()
+    this.suspended &&= []
+    const active = this.handles.filter(({ status }) => status === 'active')
+    this.lastEndMs = Math.max(...active.map(({ endsAtMs = -Infinity }) => endsAtMs))
+    this.extend()
   }
 
-  private append(generated: readonly Fault[]): void {
-    const faults = generated.map((fault) => aimAtSpawnedActor(this.cluster, fault))
+  /** Cancels the timed faults that have not started, and returns them. */
+  private cancelPending(): Fault[] {
+    const pending = this.handles.filter(({ status, startsAtMs }) => status === 'pending' && startsAtMs !== undefined)
+    for (const { end } of pending) end()
+    return pending.map(({ fault, startsAtMs }) => ({ ...fault, start: startsAtMs }))
+  }
+
+  private append(faults: readonly Fault[]): void {
     for (const fault of faults)
       this.lastEndMs = Math.max(this.lastEndMs, this.getStartMs(fault) + toMilliseconds(fault.duration ?? 0))
     if (this.suspended === undefined) this.inject(faults)

@@ -19,6 +19,7 @@ import { NameTracker } from './names.ts'
 import { parseRunOptions, type RunOptions } from './run-options.ts'
 import { ScriptReads } from './script-reads.ts'
 import { awaitSettled, countStartedFaults } from './settle-period.ts'
+import { countHits } from './targets.ts'
 import { prepareTrafficForLookAhead } from './traffic.ts'
 import { createRunResult, type RunResult } from './verdict.ts'
 
@@ -226,11 +227,13 @@ export class TestRun {
     if (this.hasEnded && !this.isTestOutcome(error)) throw error
     for (const monitor of this.monitors) monitor.finish()
     conditions.finish()
+    const hits = countHits(cluster)
     const result = createRunResult({
       ...diagnostics.toResult(),
       seed: cluster.system.seed,
       conditions: conditions.count,
       faults: generatedFaults.listFired(),
+      ...(hits !== undefined && { hits }),
       hasTestedFault: generatedFaults.hasTestedCondition,
       assumptions: mergeSimulatorAssumptions(...names.clusters.map(({ assumptions }) => assumptions)),
     })

@@ -30,6 +30,8 @@ export interface UnreachedTimer {
 
 /** What a test has and has not checked. Each kind of test adds its own fields. */
 export interface Coverage extends BaseCoverage {
+  /** How many of the `faults` hit the user's programs, controllers or spawned actors. Absent if there is no such code. */
+  readonly hits?: number
   /**
    * The earliest virtual time at which a look-ahead ended, in milliseconds since power-on. A run that left no timer
    * counts only if all did. Null if the test has failed or has not looked ahead.
@@ -90,6 +92,8 @@ export interface RunResult {
   readonly checks: readonly string[]
   /** The generated faults that fired. Together with the seed, they reproduce the run. */
   readonly faults: readonly Fault[]
+  /** How many of the `faults` hit the user's code. Absent if there is no such code. */
+  readonly hits?: number
   /** Whether a generated fault fired during an `always`, or between the first command and an `eventually`. */
   readonly hasTestedFault: boolean
   /** Absent if the run has not looked ahead, or has failed meanwhile. */
@@ -226,11 +230,13 @@ const NOTHING_CHECKED_DIAGNOSTIC = createDiagnostic({
 
 function measureCoverage(results: readonly RunResult[], hasFailed: boolean): Coverage {
   const shortest = hasFailed ? undefined : findShortestLookAhead(results)
+  const hits = results.flatMap((result) => result.hits ?? [])
   return {
     runs: results.length,
     conditions: results.reduce((most, { conditions }) => Math.max(most, conditions), 0),
     checks: [...new Set(results.flatMap(({ checks }) => checks))],
     faults: results.reduce((sum, { faults }) => sum + faults.length, 0),
+    ...(hits.length > 0 && { hits: hits.reduce((sum, count) => sum + count) }),
     heldUntilMs: shortest?.endMs ?? null,
     pending: shortest?.pending ?? [],
   }

@@ -2,8 +2,12 @@
 import type { Cluster } from '#cluster/cluster'
 import { DEFAULT_WITHIN } from '#cluster/waiting'
 import { acceptsWrites } from '#cluster-core/queries/write-probe'
+import { postponeFault } from '#faults/aim'
 import { type Fault, getTrigger } from '#faults/kinds'
+import type { FaultState } from '#faults/schedule'
+import { listUserCode } from '#faults/user-code'
 import { toMilliseconds } from '#runtime/options/duration'
+import type { FaultGenerator } from '../engine/generated-faults.ts'
 import type { TestRun } from '../engine/run.ts'
 import { parseRunOptions } from '../engine/run-options.ts'
 import { runTaskSync } from '../engine/task.ts'
@@ -55,6 +59,8 @@ export interface PathSearchResult extends TestDiagnostics {
 const FAULT_SLOT_MS = 60_000
 /** How long a fault starts before a step's action, so that the fault is in effect when the action runs. */
 const FAULT_LEAD_MS = 100
+/** How long an aimed fault waits for the work that a step's action causes. */
+const WORK_WAIT_MS = 5_000
 const API_PROBE_INTERVAL_MS = 1_000
 /** The extra wait after an API server restart, because custom resources are served later than built-in ones. */
 const API_STARTUP_MS = 10_000
@@ -119,7 +125,7 @@ export function playPath(
     const pathRun = new SimulatedRun(cluster, test)
     const run = pathRun.testRun
     before?.(run)
-    const schedule = new StepFaultSchedule(run, typeof faults === 'function' ? faults(cluster) : faults)
+    const schedule = new StepFaultSchedule(run, faults)
     run.execute(() => beforeScript?.(run))
     let end = 0
     for (const [i, step] of path.entries()) {
@@ -151,10 +157,14 @@ export function playPath(
 class StepFaultSchedule {
   private readonly run: TestRun
   private readonly originMs: number
-  private readonly timed: readonly Fault[]
+  private timed: readonly Fault[]
+  /** Draws the faults again once a step has spawned an actor. Undefined if they need no such update. */
+  private redraw: FaultGenerator | undefined
   private readonly originals = new Map<Fault['start'], Fault>()
 
-  constructor(run: TestRun, faults: readonly Fault[]) {
+  constructor(run: TestRun, source: readonly Fault[] | FaultGenerator) {
+    const faults = typeof source === 'function' ? source(run.cluster) : source
+    if (typeof source === 'function' && listUserCode(run.cluster).length === 0) this.redraw = source
     this.run = run
     this.originMs = run.cluster.now
     this.timed = faults.filter((fault) => getTrigger(fault) === undefined)
@@ -164,12 +174,20 @@ class StepFaultSchedule {
   /** Starts the first fault of a time slot, before the step's action. Call the result afterwards to run the others. */
   begin(slot: number): () => void {
     const { cluster } = this.run
+    if (this.redraw !== undefined && listUserCode(cluster).length > 0) {
+      const offsetMs = Math.ceil(this.originMs + slot * FAULT_SLOT_MS - cluster.now)
+      this.timed = this.redraw(cluster).map((fault) => postponeFault(fault, offsetMs))
+      this.redraw = undefined
+    }
     const isInSlot = (fault: Fault): boolean => Math.floor((getStartMs(fault) - this.originMs) / FAULT_SLOT_MS) === slot
     const [first, ...others] = this.timed.filter(isInSlot)
     if (first === undefined) return () => undefined
-    this.start(first, 0)
+    const awaitsWork = getWaitMs(first) > 0
+    if (awaitsWork) this.schedule(first, WORK_WAIT_MS, WORK_WAIT_MS)
+    else this.start(first, 0)
     awaitApi(cluster)
     return () => {
+      if (awaitsWork) cluster.clock.advance(() => !cluster.faults.list().some(isAwaitingWork))
       let previous = first
       for (const fault of others) {
         this.start(fault, getStartMs(fault) - getStartMs(previous))
@@ -180,15 +198,27 @@ class StepFaultSchedule {
   }
 
   findOriginal(fault: Fault): Fault {
-    return this.originals.get(fault.start) ?? fault
+    const original = this.originals.get(fault.aim?.untilMs ?? fault.start) ?? fault
+    // An aimed fault keeps the target that it has found, so that reports name it.
+    return fault.aim ? { ...fault, start: original.start, aim: original.aim } : original
   }
 
   private start(fault: Fault, delayMs: number): void {
-    const { run } = this
-    const start = Math.ceil(run.cluster.now + delayMs)
+    const { cluster } = this.run
+    cluster.run(this.schedule(fault, delayMs, getWaitMs(fault)) - cluster.now + FAULT_LEAD_MS)
+  }
+
+  /**
+   * Returns the time at which the fault starts at the latest.
+   *
+   * @param waitMs For how long before that time an aimed fault waits for work.
+   */
+  private schedule(fault: Fault, delayMs: number, waitMs: number): number {
+    const start = Math.ceil(this.run.cluster.now + delayMs)
+    const aim = fault.aim && { aim: { ...fault.aim, fromMs: start - waitMs, untilMs: start } }
     this.originals.set(start, fault)
-    run.inject([{ ...fault, start }])
-    run.cluster.run(start - run.cluster.now + FAULT_LEAD_MS)
+    this.run.inject([{ ...fault, ...aim, start }])
+    return start
   }
 }
 
@@ -202,7 +232,11 @@ function awaitApi(cluster: Cluster): void {
 
 const getStartMs = ({ start }: Fault): number => Number(start)
 
-const needsNoWaitForFault = ({ owner, status, endsAtMs }: ReturnType<Cluster['faults']['list']>[number]): boolean =>
+const getWaitMs = ({ aim }: Fault): number => (aim === undefined ? 0 : aim.untilMs - aim.fromMs)
+
+const isAwaitingWork = ({ fault, status }: FaultState): boolean => status === 'pending' && fault.aim !== undefined
+
+const needsNoWaitForFault = ({ owner, status, endsAtMs }: FaultState): boolean =>
   owner !== 'generated' || status !== 'active' || endsAtMs === undefined
 
 const MAX_FAULT_SHIFTS = 10

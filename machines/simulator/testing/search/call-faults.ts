@@ -9,6 +9,7 @@ import { observeArrivals } from '#faults/interceptions'
 import { CALL_FAULT_KINDS, CallFaultChooser } from '#faults/random-calls'
 import { findOutgoingRequest, findSender } from '#faults/senders'
 import type { ServedRequest } from '#faults/targets'
+import { listUserCode } from '#faults/user-code'
 import type { ApiRequest } from '#protocol/api'
 import { isExternalRequest } from '#protocol/external-system'
 import { OTHER_PROTOCOL_CALL } from '#protocol/packet'
@@ -33,7 +34,7 @@ export function createCallFaultHooks(profile: CallFaultProfile): Pick<RunScenari
   let arrivals: ReadonlyMap<string, number> | undefined
   return {
     before(run) {
-      const hasProgram = run.cluster.options.images.some(({ program }) => program !== undefined)
+      const hasProgram = listUserCode(run.cluster).some(({ type }) => type === 'program')
       if (hasProgram && CALL_FAULT_KINDS.some((kind) => profile.kinds.includes(kind))) arrivals = countArrivals(run)
     },
     beforeScript(run) {
@@ -96,10 +97,11 @@ function listCalls(cluster: Cluster, { to: client, effects }: TraceRecord) {
   return calls
 }
 
-/** Returns undefined unless the client belongs to a program. */
+/** Returns undefined unless the client belongs to a program under test. */
 function findTrigger(cluster: Cluster, client: string, request: ServedRequest) {
   if (!CALLING_MACHINES.has(cluster.system.machineId(client) ?? '')) return undefined
   const sender = findSender(cluster, client, request)
+  if (sender?.isStandIn) return undefined
   return sender?.target && { controller: sender.controller, request: toFilter(request) }
 }
 

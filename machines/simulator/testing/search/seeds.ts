@@ -8,6 +8,7 @@ import {
   DEFAULT_RANDOM_FAULT_KINDS,
   generateRandomFaults,
   listApplicableFaultKinds,
+  listDefaultFaultKinds,
   type RandomFaultKind,
 } from '#faults/random'
 import { CALL_FAULT_KINDS } from '#faults/random-calls'
@@ -17,7 +18,7 @@ import { UsageError } from '#runtime/options/usage-error'
 import { DEFAULT_SEED } from '#runtime/random'
 import type { FinishedRun } from '../engine/run.ts'
 import { type CommonRunOptions, runOptionsSchema } from '../engine/run-options.ts'
-import { requireTargetedActor, warnOfSparedActors } from '../engine/spawned-actors.ts'
+import { requireHit, warnOfSparedActors } from '../engine/targets.ts'
 import { type Coverage, createDiagnostic } from '../engine/verdict.ts'
 import { executeScenario, type RunScenarioOptions, type Scenario } from '../scenario/scenario.ts'
 import { createCallFaultHooks } from './call-faults.ts'
@@ -36,7 +37,7 @@ export interface CheckScenarioOptions extends CommonRunOptions {
    * non-deleting fault of the user's pods. A list may contain both, and must not be empty. Default: the scenario's
    * fault profile, otherwise `default`, which means
    * `crash`, `power`, `partition`, `pause`, `reset` and `delay`, and at the calls of programs
-   * `fail-request`, `lose-response` and `delay-response`.
+   * `fail-request`, `lose-response` and `delay-response`. A controller adds `stale-cache`.
    */
   readonly faults?: 'all' | 'default' | 'none' | 'pods' | readonly (RandomFaultKind | 'all')[] | undefined
   /** The mean interval between faults. Default `'30s'`. */
@@ -108,20 +109,17 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
     everyMs,
     durationMs: untilMs,
   }
-  const generateFaults = (cluster: Cluster, seed: number): readonly Fault[] =>
-    hasFaults
-      ? generateRandomFaults(
-          cluster,
-          {
-            kinds: [selection]
-              .flat()
-              .flatMap<RandomFaultKind>((kind) => (kind === 'all' ? listApplicableFaultKinds(cluster) : [kind])),
-            everyMs,
-            untilMs: cluster.now + untilMs,
-          },
-          seed,
-        )
-      : []
+  const listKinds = (cluster: Cluster): readonly RandomFaultKind[] => {
+    if (selection === 'none') return []
+    if (named === undefined) return listDefaultFaultKinds(cluster)
+    return [selection]
+      .flat()
+      .flatMap<RandomFaultKind>((kind) => (kind === 'all' ? listApplicableFaultKinds(cluster) : [kind]))
+  }
+  const generateFaults = (cluster: Cluster, seed: number): readonly Fault[] => {
+    if (!hasFaults) return []
+    return generateRandomFaults(cluster, { kinds: listKinds(cluster), everyMs, untilMs: cluster.now + untilMs }, seed)
+  }
   const areFaultsRequested = [faults, every, until, scenario?.faultProfile].some((each) => each !== undefined)
   const areCrashesRequested = [faults ?? profile.kinds].flat().includes('crash')
   return {
@@ -141,7 +139,7 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
         checksEarlyAssertion: seed === firstSeed && given === undefined,
       })
       if (!hasFaults) return finished
-      const result = requireTargetedActor(finished.cluster, finished.result)
+      const result = requireHit(finished.cluster, finished.result, listKinds(finished.cluster))
       const spared = areCrashesRequested ? warnOfSparedActors(finished.cluster, 'random crash faults') : []
       // The recording also has the generated faults that never fired, so a replay must generate them again.
       const replay = given === undefined && { replayJob: { seed } }

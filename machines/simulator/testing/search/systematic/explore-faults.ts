@@ -5,12 +5,14 @@ import { groupBy } from '#base/collections/group-by'
 import { closedObject } from '#base/schema'
 import { nameSchema, wholeNumberSchema } from '#faults/definition'
 import { OPERATOR_CONTROLLER } from '#faults/senders'
+import { listProgramNames } from '#faults/user-code'
+import type { ImageBehaviour } from '#protocol/workload'
 import type { Duration } from '#runtime/options/duration'
 import { parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
 import { listOf } from '#runtime/options/schema'
 import { UsageError } from '#runtime/options/usage-error'
 import { UNCHECKED_ACTION } from '../../engine/actions.ts'
-import { warnOfSparedActors } from '../../engine/spawned-actors.ts'
+import { warnOfSparedActors } from '../../engine/targets.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
 import {
   getHarmKey,
@@ -125,7 +127,7 @@ export function createWriteFaultStrategy<R extends SystemRun>(
   createSystemUnderTest: (seed: number) => SystemUnderTest<R>,
   input: ExploreFaultsOptions,
   test: Pick<Scenario['options'], 'seed' | 'controllers'> & {
-    readonly images?: readonly { readonly program?: { readonly name: string } | undefined }[] | undefined
+    readonly images?: readonly ImageBehaviour[] | undefined
   } & { hasOperator?: boolean; isModel?: boolean } = {},
 ): SearchStrategy<FaultCoverage, WriteFindings, R> {
   const parsed = parseOptions(optionsSchema, input)
@@ -133,7 +135,7 @@ export function createWriteFaultStrategy<R extends SystemRun>(
     ? [OPERATOR_CONTROLLER]
     : (test.controllers ?? []).map(({ descriptor }) => descriptor.name)
   const testsOwnController = (parsed.controllers ?? own).some((name) => own.includes(name))
-  const programs = (test.images ?? []).flatMap(({ program }) => program?.name ?? [])
+  const programs = listProgramNames(test.images ?? [])
   const testsProgram = (parsed.controllers ?? programs).some((name) => programs.includes(name))
   const defaultFaults = SYSTEMATIC_FAULT_KINDS.filter((kind) => {
     if (kind === 'delay-response') return testsProgram

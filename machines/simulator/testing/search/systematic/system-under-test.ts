@@ -1,6 +1,7 @@
 /** Adapts a scenario to what a fault search needs: repeatable runs and comparable states. */
 import type { Cluster } from '#cluster/cluster'
 import { BUILT_IN_MACHINES, createCluster } from '#cluster/create'
+import { listUserCode } from '#faults/user-code'
 import type { ApiObject } from '#protocol/objects'
 import { StepCache } from '#runtime/actor-system/step-cache'
 import type { FinishedRun } from '../../engine/run.ts'
@@ -68,10 +69,9 @@ export function createClusterUnderTest<R extends SystemRun>(
 ): SystemUnderTest<R> {
   const placements = new Set(booted.get('nodes').flatMap(listNodeAndZoneNames))
   return {
-    ownControllers: [
-      ...booted.options.controllers.map(({ descriptor }) => descriptor.name),
-      ...booted.options.images.flatMap(({ program }) => program?.name ?? []),
-    ],
+    ownControllers: listUserCode(booted)
+      .filter(({ type }) => type !== 'actor')
+      .map(({ name }) => name),
     run,
     normalize: (cluster, kinds) =>
       normalizeClusterState(cluster, ignoredFields, kinds)

@@ -203,7 +203,7 @@ export class WriteObserver {
   }
 
   private isChosen(sender: RequestSender | undefined): sender is RequestSender {
-    return sender !== undefined && this.controllers?.includes(sender.controller) !== false
+    return sender !== undefined && (this.controllers?.includes(sender.controller) ?? !sender.isStandIn)
   }
 
   private addContext<W extends ObservedWrite & RequestSender>(observed: W): W & Write {

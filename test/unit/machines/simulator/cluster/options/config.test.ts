@@ -28,6 +28,7 @@ const PROFILE: Required<Omit<ImageBehaviour, 'program'>> = {
   requestMs: 1,
   requestCpuMs: 1,
   closesOnTerm: true,
+  standIn: true,
   assumesPartialCluster: true,
   creates: [{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'a' } }],
   labels: { role: 'leader' },

@@ -1,0 +1,107 @@
+/** The one list of the user's code in a cluster, which the fault searches take for the system under test. */
+import { matchesWildcard } from '#base/wildcard'
+import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
+import { readContext } from '#cluster-core/queries/actor-context'
+import type { ClusterHosts } from '#cluster-core/topology/node-membership'
+import { listControlPlaneHosts } from '#cluster-core/topology/topology'
+import { getControllerAddress, reflectorActor } from '#protocol/cache'
+import type { ImageBehaviour } from '#protocol/workload'
+import { type Address, getAddressHost } from '#runtime/contract'
+import { listSpawnedActors } from '#runtime/xstate/spawned'
+import { isRunning } from './targets.ts'
+
+export interface UserCode {
+  readonly type: 'program' | 'controller' | 'actor'
+  /** The name of a program or controller, or the address of a spawned actor. */
+  readonly name: string
+}
+
+interface Instance extends UserCode {
+  readonly process: Address
+  readonly host: string
+}
+
+export interface ProgramTarget extends Instance {
+  readonly type: 'program'
+  /** The pod's `namespace/name`. */
+  readonly pod: string
+  readonly container: string
+  readonly isStandIn: boolean
+}
+
+export interface ControllerTarget extends Instance {
+  readonly type: 'controller'
+  readonly address: Address
+  /** The reflectors that fill the controller's caches, by resource. */
+  readonly reflectors: ReadonlyMap<string, Address>
+}
+
+/** A running instance of the user's code. */
+export type Target = ProgramTarget | ControllerTarget | (Instance & { readonly type: 'actor' })
+
+/** Lists the names of the programs in `images` that are not stand-ins. */
+export function listProgramNames(images: readonly ImageBehaviour[]): readonly string[] {
+  // The program and `standIn` may come from different profiles, as with `--program`.
+  const isStandIn = (image: string) => images.some((each) => each.standIn && matchesWildcard(each.image, image))
+  return [...new Set(images.filter(({ image }) => !isStandIn(image)).flatMap(({ program }) => program?.name ?? []))]
+}
+
+/** Lists the user's code, whether or not it is running. Stand-ins are left out. */
+export const listUserCode = ({ system, options }: ClusterHosts): readonly UserCode[] => [
+  ...options.controllers.map(({ descriptor: { name } }) => ({ type: 'controller', name }) as const),
+  ...listProgramNames(options.images).map((name) => ({ type: 'program', name }) as const),
+  ...listSpawnedActors(system).map((name) => ({ type: 'actor', name }) as const),
+]
+
+/** Lists the instances of the user's code that are running now. */
+export const listTargets = (cluster: ClusterHosts): readonly Target[] =>
+  listUserCode(cluster).flatMap((code) => listInstances(cluster, code))
+
+function listInstances(cluster: ClusterHosts, { type, name }: UserCode): readonly Target[] {
+  if (type === 'controller') return listLeadingControllers(cluster, name)
+  if (type === 'program') return listPrograms(cluster).filter((each) => each.name === name && !each.isStandIn)
+  if (!isRunning(cluster, name)) return []
+  return [{ type, name, process: name, host: getAddressHost(name) }]
+}
+
+function listLeadingControllers(cluster: ClusterHosts, name: string): readonly ControllerTarget[] {
+  const caches = cluster.options.controllers.find(({ descriptor }) => descriptor.name === name)?.descriptor.caches ?? []
+  return listControlPlaneHosts(cluster.options).flatMap((host) => {
+    const address = getControllerAddress(`${name}-controller`, host)
+    if (!isRunning(cluster, address)) return []
+    const reflectors = new Map(
+      caches.map(({ resource }) => [resource, reflectorActor.at(host, kubeControllerManagerActor.role, resource)]),
+    )
+    return { type: 'controller', name, process: kubeControllerManagerActor.at(host), host, address, reflectors }
+  })
+}
+
+const listPrograms = (cluster: ClusterHosts): readonly ProgramTarget[] =>
+  cluster.system.addresses.flatMap((address) => findProgramTarget(cluster, address) ?? [])
+
+/** Returns the program or stand-in that the container at `process` is running, if any. */
+export function findProgramTarget({ system }: ClusterHosts, process: Address): ProgramTarget | undefined {
+  if (system.machineId(process) !== 'container') return undefined
+  const context = readContext<'container'>(system, process)
+  if (context?.network === undefined || context.startedAt === 0 || context.exit !== undefined) return undefined
+  const { program, standIn = false } = context.program.behaviour
+  if (program === undefined && !standIn) return undefined
+  const container = context.config.metadata.name
+  const place = { process, host: getAddressHost(process), pod: context.network.pod, container }
+  return { type: 'program', name: program?.name ?? container, isStandIn: standIn, ...place }
+}
+
+/** Lists the running containers whose profiles have `standIn`. */
+export function listStandIns(cluster: ClusterHosts): readonly ProgramTarget[] {
+  if (!cluster.options.images.some(({ standIn }) => standIn)) return []
+  return listPrograms(cluster).filter(({ isStandIn }) => isStandIn)
+}
+
+/**
+ * Lists the hosts that no generated fault powers off. Nothing restarts a spawned actor, and a stand-in need not keep its
+ * data as the real service does, so correct code would fail.
+ */
+export const listSparedHosts = (cluster: ClusterHosts): readonly string[] => [
+  ...listSpawnedActors(cluster.system, 'active').map(getAddressHost),
+  ...listStandIns(cluster).map(({ host }) => host),
+]
