@@ -8,6 +8,7 @@ import { formatObjectId, recordSimulatorAssumption } from '#api/assumptions/assu
 import { recordCpuAutoscaler } from '#api/assumptions/cpu-autoscalers'
 import { detectSimulationGaps, hasSimulationGapRules } from '#api/assumptions/detect'
 import { recordRemoval } from '#api/meta/removed-workloads'
+import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
 import type { WatchCache, WatchCacheEvent } from './watch-cache/watch-cache.ts'
@@ -71,6 +72,8 @@ function mayAddFeatures({ change: { type, object }, previous }: WatchCacheEvent)
   if (type === 'DELETED' || object.kind === 'Pod') return false
   // Its status shows whether the controller has needed the metrics.
   if (object.kind === 'HorizontalPodAutoscaler') return true
+  // A new annotation raises the generation only of a Deployment.
+  if (!deepEqual(object.metadata.annotations, previous.metadata.annotations)) return true
   return (
     !('status' in object) || !object.metadata.generation || object.metadata.generation !== previous.metadata.generation
   )

@@ -61,11 +61,11 @@ export function listThrottlingGaps(
 ): readonly ContainerSimulationGap[] {
   const { cpuMillis = 0, requestCpuMs = 0 } = program.behaviour
   const limitMillis = parseMilliValue(resources.limits?.['cpu'])
-  const exceedsLimit = limitMillis > 0 && cpuMillis > limitMillis
-  // A container does not know how much of the pod's limit the others use.
-  const mayExceedPodLimit = cpuMillis > 0 && resources.podCpuLimit !== undefined
-  if (exceedsLimit || mayExceedPodLimit) return [{ feature: 'cpu-throttling', detail: `${cpuMillis}m is needed` }]
   const steadyMillis = cpuMillis + (faults.cpuMillis ?? 0)
+  const exceedsLimit = limitMillis > 0 && steadyMillis > limitMillis
+  // A container does not know how much of the pod's limit the others use.
+  const mayExceedPodLimit = steadyMillis > 0 && resources.podCpuLimit !== undefined
+  if (exceedsLimit || mayExceedPodLimit) return [{ feature: 'cpu-throttling', detail: `${steadyMillis}m is needed` }]
   if (requestCpuMs === 0 || steadyMillis === 0) return []
   return [{ feature: 'cpu-throttling', detail: `${steadyMillis}m is needed besides the requests` }]
 }

@@ -10,9 +10,14 @@ export interface ResponseDue {
   readonly packet: Packet
   readonly outcome: PacketOutcome
 }
-/** A response that waits for CPU: the effects that answer a call, or the reply to a packet. */
+export interface CallResponse {
+  readonly effects: readonly Effect[]
+  /** What the caller gets instead if the container exits first. */
+  readonly effectsOnExit: readonly Effect[]
+}
+/** A response that waits for CPU: the answer to a call, or the reply to a packet. */
 export type QueuedResponse =
-  | { readonly effects: readonly Effect[] }
+  | CallResponse
   /** `dueAt` is the monotonic time at which `requestMs` has passed. */
   | { readonly due: ResponseDue; readonly dueAt: number; readonly delayReason: string }
 

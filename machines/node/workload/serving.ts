@@ -88,7 +88,10 @@ export function handleContainerProbe(
   if (reply === undefined) return [{ ...change, ...holdIfPaused(context, { request: probe, caller }) }, effects]
   // The kernel accepts or refuses a connection without the program. Any other probe depends on the load, so it cannot sleep.
   if (getRequestCpuMs(context) > 0 && probe.kind !== 'tcp' && response !== 'refused') {
-    const [queued, replies] = respondAfterWork(context, 0, [respond(caller.from, caller.call, reply)])
+    const [queued, replies] = respondAfterWork(context, 0, {
+      effects: [respond(caller.from, caller.call, reply)],
+      effectsOnExit: [respond(caller.from, caller.call, PROBE_CONNECTION_CLOSED)],
+    })
     return [{ ...change, ...queued }, [...effects, ...replies]]
   }
   return [change, [...effects, respond(caller.from, caller.call, withSteadyTime(context, reply, clock))]]
@@ -417,19 +420,22 @@ export function handleContainerHttpRequest(
   const { httpStatus } = context.faults
   const failure = httpStatus === undefined ? {} : { status: httpStatus, body: FAULT_BODY }
   if (response === 'refused') return [change, [...effects, ...respondToProxy(context, caller, NO_CONNECTION)]]
-  const reply = respondToProxy(context, caller, { ...response, ...failure })
-  const [queued, replies] = respondAfterWork(context, getRequestCpuMs(context), reply)
+  const [queued, replies] = respondAfterWork(context, getRequestCpuMs(context), {
+    effects: respondToProxy(context, caller, { ...response, ...failure }),
+    effectsOnExit: respondToProxy(context, caller, NO_CONNECTION),
+  })
   return [{ ...change, ...queued }, [...effects, ...replies]]
 }
 
 /** The probe response when the container is not running or not listening. */
 export const PROBE_CONNECTION_REFUSED: ProbeResponse = { type: 'probe.response', error: REFUSED }
+const PROBE_CONNECTION_CLOSED: ProbeResponse = { type: 'probe.response', error: 'EOF' }
 
 function toProbeResponse(kind: ProbeRequest['kind'], response: ConnectionOutcome): ProbeResponse | undefined {
   if (response === 'refused') return PROBE_CONNECTION_REFUSED
   if (kind === 'tcp') return { type: 'probe.response' }
   if (response === 'no-response') return undefined
   if (kind === 'grpc') return { type: 'probe.response', serving: response.isHealthy ? 'SERVING' : 'NOT_SERVING' }
-  if (response.status === undefined) return { type: 'probe.response', error: 'EOF' }
+  if (response.status === undefined) return PROBE_CONNECTION_CLOSED
   return { type: 'probe.response', statusCode: response.status, body: response.body ?? '' }
 }

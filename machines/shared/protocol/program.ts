@@ -10,6 +10,9 @@ import type { ProgramImage } from './program-image.ts'
 /** Where a program's package is, and its working directory, unless the container has a `workingDir`. */
 export const DEFAULT_PACKAGE_FOLDER = '/app'
 
+/** The stand-in for a TLS hello is one line that starts like a handshake record, and so is not valid HTTP. */
+export const HELLO_PREFIX = '\x16\x03\x01'
+
 /** A Node.js program, as `loadProgram` returns it. It is plain data, which refers to the package's files on this machine. */
 export interface Program {
   /** The entry file, relative to the working directory of `loadProgram`. */

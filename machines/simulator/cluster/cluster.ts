@@ -216,7 +216,7 @@ export class Cluster {
 
   /**
    * Sets the total resource usage of a Deployment or StatefulSet, which its ready pods share, until the next call. The
-   * usage is visible with the `metricsServer` option.
+   * usage is visible with the `metricsServer` option. It overloads nothing, unlike `traffic` with `requestCpuMs`.
    *
    * @param object The workload, such as `deployment/web`.
    * @param load Quantities such as `{ cpu: '2', memory: '1Gi' }`. Omit it to remove the load.

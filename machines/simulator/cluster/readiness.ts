@@ -145,7 +145,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
 
   const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(cluster, each)]))
   const problems = [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers]
-  if (problems.length > 0) problems.push(...describeEtcdProblems(cluster.system, cluster.options))
+  if (problems.length > 0) problems.push(...describeEtcdProblems(cluster.system, cluster.options, cluster.reader))
   return {
     workloads: observations.map(({ workload }) => toStatus(workload, reasons.get(workload))),
     problems,
@@ -178,7 +178,7 @@ export function describeBlockers(cluster: ObservedCluster, objects: readonly Api
     const messages = diagnose(reader, object).map(({ message }) => message)
     if (messages.length > 0 && diagnoses.push(messages) === MAX_DIAGNOSED_OBJECTS) break
   }
-  return [...new Set(diagnoses.flat()), ...describeEtcdProblems(cluster.system, cluster.options)]
+  return [...new Set(diagnoses.flat()), ...describeEtcdProblems(cluster.system, cluster.options, cluster.reader)]
 }
 
 /** Describes a wait that has timed out. */

@@ -78,8 +78,8 @@ export const asMeasurement = <Options extends RequestOptions>(options: Options):
   [IS_MEASUREMENT]: true,
 })
 
-/** Whether any request had finished when the counters of some traffic were last read. */
-export type CounterRead = 'read' | 'too early'
+/** Whether any request had finished when the counters of some traffic were last read, and what was read. */
+export type CounterRead = 'read' | 'only latency' | 'too early'
 const counterReads = new WeakMap<ActorSystem, Map<Address, CounterRead>>()
 
 /** Returns undefined if nobody has read the counters of this traffic in this system. */
@@ -128,12 +128,14 @@ export class Traffic<Event extends EventObject = EventObject> {
    * counts with its timeout. All values are 0 until a request has finished. No time is skipped while a condition reads it.
    *
    * @example
-   * always('requests are fast', () => requests.latencyMs.p99 < 250)
+   * always('requests are fast', () => requests.failed === 0 && requests.latencyMs.p99 < 250)
    */
   get latencyMs(): TrafficLatency {
     const system = this.#getSystem()
     system.idle.noteTimeRead()
-    const { context } = this
+    const context = this.read(getCounterRead(system, this.address) === 'read' ? 'read' : 'only latency')
+    // A request that hangs is in no percentile yet, so an assertion has come too early if that request then fails.
+    findScriptListener(system)?.onCounterRead(this.address, 'failed')
     const summary = latencySummaries.get(context.latency) ?? summarizeLatency(context.latency)
     latencySummaries.set(context.latency, summary)
     reportOtherRead(system, `${this.address} latency`, () => describeLatency(context, summary))
@@ -173,6 +175,10 @@ export class Traffic<Event extends EventObject = EventObject> {
   }
 
   private get context(): TrafficContext {
+    return this.read('read')
+  }
+
+  private read(kind: CounterRead): TrafficContext {
     const system = this.#getSystem()
     const context = readContext(system, this.address)
     if (context === undefined)
@@ -180,7 +186,7 @@ export class Traffic<Event extends EventObject = EventObject> {
         `${this.address} does not exist in this cluster; start the traffic before the fork or the time that you rewind to`,
       )
     const reads = counterReads.get(system) ?? new Map<Address, CounterRead>()
-    counterReads.set(system, reads.set(this.address, context.last === undefined ? 'too early' : 'read'))
+    counterReads.set(system, reads.set(this.address, context.last === undefined ? 'too early' : kind))
     reportOtherRead(system, this.address, () => describeCounters(context, system))
     return context
   }

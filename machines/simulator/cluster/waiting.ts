@@ -3,8 +3,8 @@
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import type { ClusterOptions } from '#cluster-core/options/options'
-import { isBehindCaches } from '#cluster-core/queries/etcd-status'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import { hasStaleCaches } from '#cluster-core/queries/stale-caches'
 import { isReady } from '#cluster-core/queries/views'
 import { acceptsWrites } from '#cluster-core/queries/write-probe'
 import type { ApiObject } from '#protocol/objects'
@@ -218,8 +218,8 @@ export class StatusFreshness {
   findProblem(needsControllers: boolean): string | undefined {
     const { isStale, silentNode, isControllerManagerSilent } = this
     if (isStale) return 'the control plane cannot write, so the status is stale'
-    if (this.hasControllerManager && isBehindCaches(this.system, this.reader.store))
-      return 'caches are ahead of the restored etcd, so the status is stale'
+    if (this.hasControllerManager && hasStaleCaches(this.system, this.reader))
+      return 'caches have missed the restore of etcd, so the status is stale'
     if (silentNode) return `Node ${silentNode} sends no heartbeats but is still Ready, so the status is stale`
     if (needsControllers && isControllerManagerSilent) return 'no controller manager is leading, so the status is stale'
     return undefined

@@ -288,10 +288,29 @@ test('a workload does not count as ready while caches are ahead of etcd', () => 
   cluster.kubectl.delete('deployment/web')
   cluster.run('8m')
   cluster.etcd.restore(snapshot)
-  expect(() => cluster.waitForReady({ within: '1m' })).toThrow('caches are ahead of the restored etcd')
+  expect(() => cluster.waitForReady({ within: '1m' })).toThrow('caches have missed the restore of etcd')
   for (const host of ['cp-1', 'node-1']) cluster.faults.powerOff(host)
   for (const host of ['cp-1', 'node-1']) cluster.faults.powerOn(host)
   cluster.waitForReady({ within: '2m' })
+})
+
+test.each([
+  ['delete deployment web', true],
+  ['scale deployment web --replicas=2', true],
+  ['set image pods --all nginx=nginx:2', true],
+  ['create configmap lost', false],
+])('when etcd has caught up after a restore has undone "%s", the status is stale: %s', (command, isStale) => {
+  const cluster = createCluster({ nodes: 2 })
+  deploy(cluster)
+  const snapshot = cluster.etcd.snapshot()
+  cluster.kubectl(command)
+  cluster.run('10s')
+  const { revision } = cluster
+  cluster.etcd.restore(snapshot)
+  for (let i = 0; cluster.revision <= revision; i++) cluster.apply(configMap(`filler-${i}`))
+  const wait = () => cluster.waitForReady({ within: '1m' })
+  if (isStale) expect(wait).toThrow('caches have missed the restore')
+  else expect(wait).not.toThrow()
 })
 
 test('bad input and a lost quorum are refused', () => {

@@ -6,7 +6,10 @@ import { type Cluster, createCluster } from '#machines/index'
 import { replayRecording } from '#runtime/record'
 import { executeScenario, scenario } from '#testing/scenario/scenario'
 
-const images = [{ image: 'program', program: await loadProgram('test/integration/programs/fixtures/ok-server.mjs') }]
+const images = [
+  { image: 'self-client', program: await loadProgram('test/integration/programs/fixtures/self-client.mjs') },
+  { image: 'program', program: await loadProgram('test/integration/programs/fixtures/ok-server.mjs') },
+]
 const booted = createCluster({ nodes: 1, metricsServer: true, capacity: { cpu: '2' }, images })
 
 /** By default, the pod can serve two requests per second. */
@@ -140,6 +143,60 @@ test('the requests of the manifest check overload nothing', () => {
 ---
 {apiVersion: v1, kind: Service, metadata: {name: api}, spec: {selector: ${labels}, ports: [{port: 80}]}}`
   expect(checkManifests(manifests, { experiments: ['rollout'], verify: false }).findings).toEqual([])
+})
+
+test('a fault that consumes more than the limit is reported, also without a queue', () => {
+  const cluster = deploy({ image: 'nginx', behaviour: '' })
+  cluster.faults.inject({ kind: 'consume-cpu', pods: 'pod/api', quantity: '2' })
+  cluster.run('1s')
+  expect(cluster.assumptions.map(({ detail }) => detail)).toEqual(['2000m is needed'])
+})
+
+test.each(['Deployment', 'StatefulSet'])('a load on a %s is reported, because it overloads nothing', (kind) => {
+  const cluster = booted.fork()
+  cluster.apply(`{apiVersion: apps/v1, kind: ${kind}, metadata: {name: web}, spec: {selector: {matchLabels: {a: b}},
+    template: {metadata: {labels: {a: b}}, spec: {containers: [{name: app, image: nginx}]}}}}`)
+  expect(cluster.assumptions).toEqual([])
+  cluster.load(`${kind.toLowerCase()}/web`, { cpu: '20' })
+  expect(cluster.assumptions).toMatchObject([{ feature: 'declared-load', object: `${kind}/default/web` }])
+})
+
+test.each([
+  ['http', true],
+  ['https', true],
+  ['http2', false],
+])('a request of a program in %s costs CPU (%s), or else is reported', (protocol, costsCpu) => {
+  const cluster = booted.fork()
+  cluster.apply(createManifests({ image: 'self-client', probe: `args: [${protocol}]` }))
+  cluster.run('15s')
+  expect(Number(cluster.logs('api').match(/took (\d+)/)?.[1])).toBeCloseTo(costsCpu ? 410 : 0, -2)
+  expect(cluster.assumptions.some(({ feature }) => feature === 'program-cpu')).toBe(!costsCpu)
+})
+
+test('a node with half a core works at half the speed', () => {
+  const cluster = deploy({ resources: '' }, createCluster({ nodes: 1, capacity: { cpu: '500m' } }))
+  expect(timeRequest(cluster)).toBeCloseTo(100, -1)
+})
+
+test.each([
+  ['refused', false, 1],
+  ['refused', true, 0],
+  ['hanging', false, 1],
+  ['served', false, 0],
+])('a check of the latency of %s requests (failures are read: %s) gets %i warnings', (fate, readsFailures, count) => {
+  const { warnings } = executeScenario(
+    scenario('latency', { nodes: 1 }, ({ cluster, traffic, assert, run }) => {
+      deploy({ image: 'nginx', behaviour: '' }, cluster)
+      const requests = traffic('http://api', { perSecond: 1, timeout: '20s' })
+      run('2s')
+      if (fate === 'refused') cluster.kubectl('label pod api app-')
+      if (fate === 'hanging') cluster.faults.inject({ kind: 'pause', pods: 'pod/api' })
+      run('5s')
+      if (readsFailures) assert.ok(requests.failed > 0)
+      assert.ok(requests.latencyMs.p99 < 100)
+    }),
+  )
+  expect(warnings.filter(({ message }) => /only for their latency|too early/.test(message))).toHaveLength(count)
 })
 
 test('a resize changes the limit', () => {

@@ -59,6 +59,7 @@ const FILES = {
     process.on('SIGTERM', () => setTimeout(() => server.close(), 2_000))`,
   'bin/www': "#!/usr/bin/env node\nconsole.log('www')",
   'a.js': "console.log('a')",
+  'library.mjs': 'export default () => {}',
   'gc.js': 'console.log(typeof gc)',
   'b.js': "console.log('b')",
   'c.mjs': "console.log('c')",
@@ -90,6 +91,7 @@ beforeAll(async () => {
     plain: await loadProgram(entry, { dockerfile: false }),
     bare: await loadProgram(join(folder, 'bare/server.js')),
     built: await loadProgram(entry),
+    library: await loadProgram(join(folder, 'library.mjs'), { dockerfile: false }),
     other: await loadProgram(join(folder, 'a.js')),
     'with-dash': await loadProgram(entry, { dockerfile: join(folder, 'debian.dockerfile') }),
     'with-ash': await loadProgram(entry, { dockerfile: join(folder, 'alpine.dockerfile') }),
@@ -123,6 +125,17 @@ const listAssumptions = ({ assumptions }: Cluster) =>
   [...new Set(assumptions.map(({ feature }) => feature))].sort().join()
 
 describe('commands', () => {
+  test.each([
+    ['library', 'npm -s run start:nest', true],
+    ['library', 'node missing.js', true],
+    ['library', 'node library.mjs', false],
+    ['other', 'node missing.js', false],
+  ])('the entry of %s ends at once under `%s`, which counts as a wrong guess: %s', (image, command, isWrong) => {
+    const cluster = startPod({ image, command: command.split(' ') })
+    waitForExit(cluster)
+    expect(listAssumptions(cluster).includes('unsupported-call')).toBe(isWrong)
+  })
+
   test.each([
     ['node --max_old_space_size=64 -r ts-node/register dist/server -x', 'server -x', ''],
     ['node --expose_gc gc.js', 'function', ''],

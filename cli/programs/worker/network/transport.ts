@@ -1,5 +1,5 @@
 /** Carries the bytes of a socket to another program, as they are. */
-import type { Bytes, SocketId, SocketMessage } from '#protocol/program'
+import { type Bytes, HELLO_PREFIX, type SocketId, type SocketMessage } from '#protocol/program'
 import { emit } from '../kernel.ts'
 
 /** The socket, as its transport sees it. */
@@ -18,9 +18,6 @@ export interface Hello {
   readonly protocols: readonly string[]
   readonly servername?: string | undefined
 }
-
-/** A hello is one line that starts like a handshake record, and so is not valid HTTP. */
-const HELLO_PREFIX = '\x16\x03\x01'
 
 export class Transport {
   protected readonly socket: SocketId

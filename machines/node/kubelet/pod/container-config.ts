@@ -2,7 +2,7 @@
 
 import { getContainerManifestSource } from '#api/assumptions/origin'
 import { getBehaviourAnnotation, parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
-import { parseQuantityValue } from '#api/meta/quantity'
+import { parseMilliValue } from '#api/meta/quantity'
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ContainerConfig, ContainerResources, Image, Mount, PodSandboxConfig } from '#protocol/cri'
@@ -114,7 +114,7 @@ function buildContainerConfig(
     annotations,
     ...toCriUser(pod, container),
     ...((pod.spec.shareProcessNamespace || pod.spec.hostPID) && { sharesProcesses: true }),
-    cpuCount: parseQuantityValue(downward.capacity['cpu'] ?? '1'),
+    cpuCount: parseMilliValue(downward.capacity['cpu'] ?? '1') / 1_000,
     ...(container.securityContext?.readOnlyRootFilesystem === true ? { readonlyRootfs: true } : {}),
     ...(seccomp?.type === 'Localhost'
       ? { seccompLocalhostRef: `${SECCOMP_PROFILE_ROOT}/${seccomp.localhostProfile}` }

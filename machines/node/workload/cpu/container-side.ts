@@ -5,7 +5,7 @@ import { type Effect, getAddressHost, send, spawnProcess } from '#runtime/contra
 import { SortedMap } from '#runtime/sorted-map'
 import { listThrottlingGaps, recordContainerSimulationGap } from '../assumptions.ts'
 import type { ContainerContext, ContainerUpdate } from '../container-context.ts'
-import type { QueuedResponse } from '../responses.ts'
+import type { CallResponse, QueuedResponse } from '../responses.ts'
 import { noteBusyNeighbour, noteCpuQueue } from './neighbours.ts'
 import { describeCpuWait } from './overload.ts'
 import { getMaxCores } from './run-queues.ts'
@@ -53,13 +53,15 @@ export function configureCpuQueue(context: ContainerContext): readonly Effect[] 
 /** Drops the work of a container that has exited, and resets the connections that have waited for it. */
 export function removeCpuQueue(context: ContainerContext): ContainerUpdate {
   if (getRequestCpuMs(context) === 0 || context.startedAt === 0) return [{}, []]
-  const effects: Effect[] = [send(getScheduler(context), { type: 'cpu.remove', containerId: context.id })]
-  for (const queued of context.cpuQueue?.responses.values() ?? []) {
-    if ('effects' in queued) continue
-    const reason = `${queued.delayReason}; it exited before it responded`
-    effects.push(replyToPacket(queued.due.packet, { kind: 'reset', hop: 'container', reason }))
-  }
-  return [{ cpuQueue: undefined }, effects]
+  const removal = send(getScheduler(context), { type: 'cpu.remove', containerId: context.id })
+  const resets = context.cpuQueue?.responses.values().flatMap(resetConnection) ?? []
+  return [{ cpuQueue: undefined }, [removal, ...resets]]
+}
+
+function resetConnection(queued: QueuedResponse): readonly Effect[] {
+  if ('effects' in queued) return queued.effectsOnExit
+  const reason = `${queued.delayReason}; it exited before it responded`
+  return [replyToPacket(queued.due.packet, { kind: 'reset', hop: 'container', reason })]
 }
 
 /** A request that costs nothing, such as a probe, still waits for those before it. */
@@ -76,12 +78,8 @@ export function queueResponse(context: ContainerContext, cpuMs: number, response
 }
 
 /** Sends the response to a call when its turn has come and its work is done. */
-export function respondAfterWork(
-  context: ContainerContext,
-  cpuMs: number,
-  effects: readonly Effect[],
-): ContainerUpdate {
-  return mustWaitForCpu(context, cpuMs) ? queueResponse(context, cpuMs, { effects }) : [{}, effects]
+export function respondAfterWork(context: ContainerContext, cpuMs: number, response: CallResponse): ContainerUpdate {
+  return mustWaitForCpu(context, cpuMs) ? queueResponse(context, cpuMs, response) : [{}, response.effects]
 }
 
 /** Describes what a request that arrives now waits for. */

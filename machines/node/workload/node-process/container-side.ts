@@ -42,6 +42,7 @@ function spawnNodeProcess(container: Container, shell: ShellState, wait: NodePro
     faults,
     faultOrigins,
     containerId: container.id,
+    replacedCommand: wait.replacedCommand,
     requestCpuMs: container.program.behaviour.requestCpuMs,
     start: { type: 'start', ...wait.command, uid: resolveUser(shell.settings).uid, hostname, ip },
   })

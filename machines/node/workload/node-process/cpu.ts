@@ -18,6 +18,13 @@ export function queueRequestWork({ context, inputs, effects }: ProcessStep, sock
   effects.push(send(scheduler, { type: 'cpu.enqueue', containerId, id: socket, cpuMs }))
 }
 
+/** Reports a connection in another protocol than HTTP/1, in whose bytes no requests are recognized. */
+export function reportUncountedRequests({ context, effects, report }: ProcessStep): void {
+  if (context.requestCpuMs === undefined) effects.push(...assumeNoRequestCpu(context.origin))
+  else if (context.requestCpuMs > 0)
+    report.assumptions.push({ feature: 'program-cpu', detail: 'a connection without HTTP/1' })
+}
+
 /** A program has one thread, so its work ends in the order in which it was queued. */
 export function removeOldestWork({ inputs }: ProcessStep): void {
   inputs.splice(

@@ -73,11 +73,20 @@ function runInputs(step: ProcessStep): void {
       step.report.writes.push(write)
     }
     for (const effect of joinWrites(effects)) applyEffect(step, effect)
+    if (input.type === 'start') reportWrongEntry(step)
     if (context.exitCode && unknownPaths.length > 0) {
       const detail = `looking for ${unknownPaths.at(-1)}, which its image may have, just before it failed`
       step.report.assumptions.push({ feature: 'unsupported-call', detail })
     }
   }
+}
+
+/** An entry that ends without a trace probably only exports an application, which the real command would serve. */
+function reportWrongEntry({ context, report }: ProcessStep): void {
+  const hasDoneNothing = context.exitCode === 0 && report.output.length === 0 && report.writes.length === 0
+  if (context.replacedCommand === undefined || !hasDoneNothing) return
+  const detail = `starting with \`${context.replacedCommand}\`, in whose place the entry ran and ended at once`
+  report.assumptions.push({ feature: 'unsupported-call', detail })
 }
 
 /** The state of a process that cannot be rebuilt is lost, so it ends as if it had been killed. */

@@ -9,12 +9,12 @@ import {
   type PacketReply,
   type SocketPeer,
 } from '#protocol/packet'
-import type { SocketId, SocketMessage } from '#protocol/program'
+import { HELLO_PREFIX, type SocketId, type SocketMessage } from '#protocol/program'
 import { answerForClosedSocket, answerSegment, createSegment, type Segment, UNORDERED } from '#protocol/segment'
 import { type Address, cancelTimer, getMonotonicTime, housekeeping, monitor, send, setTimer } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { FAULT_BODY } from '../responses.ts'
-import { queueRequestWork } from './cpu.ts'
+import { queueRequestWork, reportUncountedRequests } from './cpu.ts'
 import { receiveAnswerOfHost, restartKeepAlive } from './keep-alive.ts'
 import { getOwnEnd, getSocket, hasUnacknowledgedData, removeSocket, setSocket, stopKeepAlive } from './socket-table.ts'
 import type { ProcessStep, QueuedSegment, SendDue, SocketTimerDue, StreamSocket } from './types.ts'
@@ -180,6 +180,13 @@ function receiveOnStream(step: ProcessStep, id: SocketId, socket: StreamSocket, 
   deliverSegments(step, id, { ...socket, earlySegments, isRequesting: false })
 }
 
+/** Returns what a client has sent to the program's server. The first request can share a segment with the TLS hello. */
+function getClientBytes(id: SocketId, message: SocketMessage): string {
+  if (id >= 0 || message.type !== 'socket.data') return ''
+  const { bytes } = message
+  return bytes.startsWith(HELLO_PREFIX) ? bytes.slice(bytes.indexOf('\n') + 1) : bytes
+}
+
 /** Stores the socket, and acknowledges and passes to the program the segments that are next in order. */
 function deliverSegments(step: ProcessStep, id: SocketId, socket: StreamSocket): void {
   if (socket.peer === undefined || !(socket.receivedCount in socket.earlySegments)) return setSocket(step, id, socket)
@@ -192,13 +199,22 @@ function deliverSegments(step: ProcessStep, id: SocketId, socket: StreamSocket):
     if (!hasPeerEnded || message.type === 'socket.reset') messages.push(message)
     if (message.type === 'socket.end') hasPeerEnded = true
   }
-  setSocket(step, id, { ...socket, ...(hasPeerEnded && { hasPeerEnded }), earlySegments, receivedCount })
+  const carriesHttp = socket.carriesHttp || messages.some((each) => HTTP_REQUEST_LINE.test(getClientBytes(id, each)))
+  setSocket(step, id, {
+    ...socket,
+    ...(hasPeerEnded && { hasPeerEnded }),
+    ...(carriesHttp && { carriesHttp }),
+    earlySegments,
+    receivedCount,
+  })
   sendControlSegment(step, id, socket.peer, 'tcp.ack', receivedCount)
   const { httpStatus } = step.context.faults
   for (const message of messages) {
-    const isRequest = id < 0 && message.type === 'socket.data' && HTTP_REQUEST_LINE.test(message.bytes)
+    const bytes = getClientBytes(id, message)
+    const isRequest = HTTP_REQUEST_LINE.test(bytes)
     if (isRequest && httpStatus !== undefined) return respondWithFault(step, id, httpStatus)
     if (isRequest) queueRequestWork(step, id)
+    else if (bytes !== '' && !carriesHttp) reportUncountedRequests(step)
     step.inputs.push(message)
     if (message.type === 'socket.reset') return removeSocket(step, id)
   }

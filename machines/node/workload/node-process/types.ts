@@ -37,6 +37,8 @@ export interface NodeProcessInput extends ActiveFaults {
   readonly files: ContainerFileSystem
   readonly containerId: string
   readonly requestCpuMs: number | undefined
+  /** The unknown command for which the entry is assumed to stand. */
+  readonly replacedCommand?: string | undefined
   readonly start: Omit<Extract<ProgramInput, { type: 'start' }>, 'seed'>
 }
 
@@ -72,6 +74,8 @@ export interface StreamSocket {
   readonly destination?: Destination
   /** Whether the program has begun an HTTP request since it last received something. */
   readonly isRequesting?: boolean
+  /** Whether the client of an accepted connection has begun an HTTP/1 request. */
+  readonly carriesHttp?: true
 }
 export interface QueuedSegment {
   readonly message: SocketMessage

@@ -72,6 +72,8 @@ export interface NodeProcessWait {
     Extract<ProgramInput, { type: 'start' }>,
     'script' | 'preloads' | 'exposesGc' | 'packageFolder' | 'args' | 'env' | 'cwd' | 'pid' | 'stdin'
   >
+  /** The unknown command for which the entry is assumed to stand. */
+  readonly replacedCommand?: string | undefined
   /** The signals that have been sent to the program so far. */
   readonly signals: readonly SignalName[]
   /** The number of the program's file writes that have been applied. */

@@ -108,6 +108,7 @@ const UNKNOWN_VALUES_RULE = rule(
   'metadata.annotations',
   hasAnnotation(/^orrery\.dev\/unknown-values=/),
 )
+const LOAD_RULE = rule('declared-load', 'metadata.annotations', hasAnnotation(/^orrery\.dev\/load=/))
 const WORKING_TREE_RULE = rule('working-tree', 'metadata.annotations', hasAnnotation(/^orrery\.dev\/assumed-sources=/))
 
 function hasConvertedSelectableFields(spec: unknown): boolean {
@@ -186,10 +187,11 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
     replicationcontrollers: podRules('ReplicationController'),
     'deployments.apps': [
       ...podRules('Deployment'),
+      LOAD_RULE,
       rule('rollback-annotation', 'metadata.annotations', hasAnnotation(/^deprecated\.deployment\.rollback\.to=/)),
     ],
     'replicasets.apps': podRules('ReplicaSet'),
-    'statefulsets.apps': podRules('StatefulSet'),
+    'statefulsets.apps': [...podRules('StatefulSet'), LOAD_RULE],
     'daemonsets.apps': podRules('DaemonSet'),
     'jobs.batch': podRules('Job'),
     'cronjobs.batch': podRules('CronJob'),

@@ -156,6 +156,11 @@ export const SIMULATION_GAPS = {
     assumed: 'CPU usage outside of requests slows nothing down, even beyond the limit of the container or its pod.',
     override: 'Give the usage as `requestCpuMs` in a profile, or give the slower times there.',
   },
+  'declared-load': {
+    category: 'assumed',
+    assumed: 'A `load` shows only in metrics. However high it is, it slows no request and kills or evicts no pod.',
+    override: 'Send `traffic` to a profile with `requestCpuMs`, or use the fault `consume-memory`.',
+  },
   'bind-address': {
     category: 'assumed',
     assumed: 'A server listens on every address, although its arguments or variables name only the loopback address.',

@@ -39,6 +39,11 @@ export const PROGRAM_GAPS = {
       'A Node.js program has fixed resource usage, has peers that read at once, and loses no write to a power failure. Its native addons, and its keys and signatures, which do not follow the seed, do not change the run.',
     override: 'If its behaviour depends on that, test it on a real cluster.',
   },
+  'program-cpu': {
+    category: 'unmodelled',
+    assumed: 'Only HTTP/1 requests cost `requestCpuMs`, so gRPC, HTTP/2 and other protocols overload no program.',
+    override: 'Send the load as HTTP/1 requests.',
+  },
   'program-file': {
     category: 'unmodelled',
     assumed: 'Your own program finds no files of its image outside its package.',

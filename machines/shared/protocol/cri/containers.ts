@@ -36,7 +36,7 @@ export interface ContainerConfig {
   readonly supplementalGroups?: readonly number[]
   /** The pod has `shareProcessNamespace` or `hostPID`. */
   readonly sharesProcesses?: boolean
-  /** The number of CPUs of the node. */
+  /** The CPU capacity of the node in cores, which may be a fraction. */
   readonly cpuCount?: number
   /** An OOM kill ends all of the container's processes (`memory.oom.group` of cgroup v2). */
   readonly oomGroupKill?: boolean

@@ -2,13 +2,12 @@
 
 import { parseQuantityValue } from '#api/meta/quantity'
 import { type EtcdMemberContext, isRaftLeader } from '#control-plane/etcd/context'
-import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import type { ActorSystem } from '#runtime/actor-system'
-import type { Address } from '#runtime/contract'
 import type { ClusterOptions } from '../options/options.ts'
 import { listEtcdMembers } from '../topology/topology.ts'
 import { readContext, readFinalContext } from './actor-context.ts'
-import { findLatestEtcdStore } from './objects.ts'
+import type { ObjectReader } from './object-reader.ts'
+import { hasStaleCaches } from './stale-caches.ts'
 
 /** One row of `etcdctl endpoint status`. A member that is down has the values that it last had. */
 export interface EtcdMemberStatus {
@@ -57,25 +56,12 @@ function getRole(context: EtcdMemberContext | undefined): EtcdMemberStatus['role
 }
 
 /** Describes what keeps etcd from accepting writes, or watches from delivering them. */
-export function describeEtcdProblems(system: ActorSystem, options: ClusterOptions): string[] {
+export function describeEtcdProblems(system: ActorSystem, options: ClusterOptions, reader: ObjectReader): string[] {
   const isFull = readEtcdStatus(system, options).some(
     ({ role, alarms }) => role !== 'down' && alarms.includes('NOSPACE'),
   )
   if (isFull) return [FULL_ETCD_MESSAGE]
-  const store = findLatestEtcdStore(system, listEtcdMembers(options))
-  return isBehindCaches(system, store) ? [STALE_CACHES_MESSAGE] : []
-}
-
-/** Whether a restore has set the revision back behind that of a running cache, which then learns of no write. */
-export function isBehindCaches(system: ActorSystem, store: MvccStore | undefined): boolean {
-  if (store?.restore === undefined || store.revision >= store.restore.previousRevision) return false
-  return system.addresses.some((address) => readCacheRevision(system, address) > store.revision)
-}
-
-function readCacheRevision(system: ActorSystem, address: Address): number {
-  const machine = system.machineId(address)
-  if (machine === 'reflector') return Number(readContext<'reflector'>(system, address)?.cache.resourceVersion)
-  return machine === 'kube-apiserver' ? (readContext<'kube-apiserver'>(system, address)?.cache.revision ?? 0) : 0
+  return hasStaleCaches(system, reader) ? [STALE_CACHES_MESSAGE] : []
 }
 
 /**

@@ -63,16 +63,26 @@ function checkSenderHadPods({ input, senderLostAtMs, unsent }: TrafficContext): 
   )
 }
 
+function describeUnreadResults({ sent, failed }: TrafficContext, read: CounterRead | undefined): string | undefined {
+  if (read === 'read') return undefined
+  const failures = `${failed} of ${sent} requests failed`
+  if (read === 'only latency') {
+    const advice = 'A refused request is fast, and one that hangs counts only when it ends, so check `failed` too.'
+    return failed === 0 ? undefined : `were read only for their latency, and ${failures}. ${advice}`
+  }
+  const reason = read === 'too early' ? 'were read only before any request had finished' : 'were never read'
+  return `${reason}, and ${failures}. Check the results in an always condition, or after time has passed.`
+}
+
 function checkCountersWereRead(
   traffic: TrafficContext,
   address: Address,
   read: CounterRead | undefined,
 ): CoverageCheck | undefined {
-  const { input, sent, failed } = traffic
-  if (read === undefined && failed === 0) return undefined
-  const property = `results of the traffic to ${input.request.host}`
-  const reason = read === 'too early' ? 'were read only before any request had finished' : 'were never read'
-  const message = `the ${property} ${reason}, and ${failed} of ${sent} requests failed. Check the results in an always condition, or after time has passed.`
-  const problem = read === 'read' ? undefined : ({ kind: 'coverage', property, message } as const)
+  if (read === undefined && traffic.failed === 0) return undefined
+  const property = `results of the traffic to ${traffic.input.request.host}`
+  const reason = describeUnreadResults(traffic, read)
+  const problem =
+    reason === undefined ? undefined : ({ kind: 'coverage', property, message: `the ${property} ${reason}` } as const)
   return { id: `${property} from ${address}`, problem, outcome: 'warning' }
 }

@@ -3,7 +3,7 @@
  * several. Only the state that a step changed is checked.
  */
 
-import { type ApiProfile, findResourceByName } from '#api/schema/schema'
+import type { ApiProfile } from '#api/schema/schema'
 import {
   findRelistViolation,
   findWatchViolation,
@@ -14,17 +14,13 @@ import {
   type ReflectorInvariantContext,
 } from '#client/invariants'
 import { findLatestEtcdStore } from '#cluster-core/queries/objects'
+import { getReflectorSelection } from '#cluster-core/queries/stale-caches'
 import { type EtcdMemberContext, isRaftLeader } from '#control-plane/etcd/context'
 import { checkLeaderAppendOnly, findRaftViolations } from '#control-plane/etcd/invariants'
 import { getStoreGeneration, type MvccStore, type StoreRestore } from '#control-plane/etcd/mvcc/store'
 import { getLogTerm } from '#control-plane/etcd/raft/log'
 import { evictionInvariants } from '#control-plane/kube-apiserver/invariants'
-import {
-  isSelectionPredicate,
-  MATCH_ALL_PREDICATE,
-  parseSelectionPredicate,
-  type SelectionPredicate,
-} from '#control-plane/kube-apiserver/watch-cache/selection-predicate'
+import type { SelectionPredicate } from '#control-plane/kube-apiserver/watch-cache/selection-predicate'
 import { deploymentInvariants } from '#control-plane/kube-controller-manager/controllers/deployment/invariants'
 import { schedulerInvariants } from '#control-plane/kube-scheduler/invariants'
 import { findKubeletViolations } from '#node/kubelet/invariants'
@@ -239,17 +235,13 @@ export class InvariantMonitor {
   }
 
   private getSelection({ self, after }: ActorTransitionToCheck<ReflectorInput>): SelectionPredicate {
-    const { resource, namespace, fieldSelector, labelSelector } = after
+    const { namespace, fieldSelector, labelSelector } = after
     const key = `${self} ${namespace} ${fieldSelector} ${labelSelector}`
     const cached = this.selections.get(key)
     if (cached !== undefined) return cached
-    const resourceInfo = findResourceByName(this.profile, resource)
-    const options = { ...(fieldSelector ? { fieldSelector } : {}), ...(labelSelector ? { labelSelector } : {}) }
-    const request = { ...(namespace === undefined ? {} : { namespace }), options } as unknown as ApiRequest
-    const selection = resourceInfo === undefined ? MATCH_ALL_PREDICATE : parseSelectionPredicate(request, resourceInfo)
-    const validSelection = isSelectionPredicate(selection) ? selection : MATCH_ALL_PREDICATE
-    this.selections.set(key, validSelection)
-    return validSelection
+    const selection = getReflectorSelection(this.profile, after)
+    this.selections.set(key, selection)
+    return selection
   }
 
   private recordLeaseRenewal(step: ActorTransitionToCheck<LeaderElectorInvariantContext>): void {

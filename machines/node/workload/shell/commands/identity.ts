@@ -69,7 +69,7 @@ export const identityTools: Tools = {
     options: {},
     maxOperands: 0,
     // A CPU limit is a quota, which hides no processors.
-    run: (invocation) => printLine(invocation, String(invocation.run.settings.cpuCount ?? 1)),
+    run: (invocation) => printLine(invocation, String(Math.ceil(invocation.run.settings.cpuCount ?? 1))),
   }),
 }
 

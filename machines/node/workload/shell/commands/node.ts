@@ -51,7 +51,7 @@ export function startNodeProgram(shellInvocation: ShellCommandInvocation): Shell
 function assumeEntry(invocation: NodeInvocation, args: readonly string[]): ShellCommandOutcome {
   const { run, argv, image, packageFolder } = invocation
   recordShellSimulationGap(run, 'program-entry', `${argv.join(' ')} runs ${image.entry}`)
-  return startNode(invocation, [`${packageFolder}/${image.entry}`, ...args])
+  return startNode(invocation, [`${packageFolder}/${image.entry}`, ...args], argv.join(' '))
 }
 
 /** A stand-in replaces the server of its name, as `postgres.mjs` does `postgres`, and `redis.mjs` `redis-server`. */
@@ -133,7 +133,7 @@ function findPreloads(invocation: NodeInvocation, { preloads }: NodeArguments): 
   })
 }
 
-function startNode(invocation: NodeInvocation, words: readonly string[]): ShellCommandOutcome {
+function startNode(invocation: NodeInvocation, words: readonly string[], unknownCommand?: string): ShellCommandOutcome {
   const { run, process, image, packageFolder } = invocation
   const parsed = parseNodeArguments(words, process.variables['NODE_OPTIONS'])
   if (parsed === undefined) return undefined
@@ -156,6 +156,7 @@ function startNode(invocation: NodeInvocation, words: readonly string[]): ShellC
       pid: process.pid,
       stdin: process.isStdinOpen ? '' : readStdin(invocation),
     }
-    return { on: 'node', id: ++run.requestCount, command, signals: [], writeCount: 0 }
+    const replacedCommand = script === undefined ? `node ${parsed.script}` : unknownCommand
+    return { on: 'node', id: ++run.requestCount, command, replacedCommand, signals: [], writeCount: 0 }
   })
 }

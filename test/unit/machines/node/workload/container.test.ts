@@ -474,6 +474,12 @@ test('with a CPU cost, an HTTP probe waits behind a proxied request, and a TCP p
   expect(probed.on({ type: 'cpu.done', id: 1 }).effectsOfType('respond')).toMatchObject([
     { event: { statusCode: 200 } },
   ])
+  const responsesOnExit = probed
+    .on(stop(0))
+    .effectsOfType('respond')
+    .map(({ event }) => event)
+  expect(responsesOnExit).toContainEqual(expect.objectContaining({ type: 'http.response', status: 0 }))
+  expect(responsesOnExit).toContainEqual({ type: 'probe.response', error: 'EOF' })
   expect(busy.on({ type: 'cpu.overloadChanged', reason: 'a' }).context.overload).toBe('a')
   expect(
     busy
