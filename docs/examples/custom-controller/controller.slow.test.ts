@@ -1,4 +1,4 @@
-/** Shows how to test a custom controller: run one scenario with many seeds while processes crash. */
+/** Shows how to test a custom controller: run one scenario with many seeds and random faults. */
 
 import { checkScenario, runScenario } from 'kube-orrery/testing'
 import { describe, expect, test } from 'vitest'
@@ -10,13 +10,13 @@ describe('each Lighthouse has exactly one keeper pod', () => {
       expect(runScenario(scenario)).toMatchObject({ status: 'passed', warnings: [] })
   })
 
-  test('with crashes, generated names cause a duplicate pod because the informer cache is stale', () => {
+  test('with faults, generated names cause a duplicate pod because the informer cache is stale', () => {
     expect(checkScenario(buggyControllerScenario, { seeds: 8 }).failures).toMatchObject([
-      { property: 'no lighthouse has two keepers', faults: [{ kind: 'crash', process: 'kube-apiserver/cp-1' }] },
+      { property: 'no lighthouse has two keepers', faults: [{ kind: 'stale-cache' }] },
     ])
   })
 
-  test('a fixed pod name passes with crashes for every seed', () => {
+  test('a fixed pod name passes with faults for every seed', () => {
     expect(checkScenario(fixedControllerScenario, { seeds: 8 }).status).toBe('passed')
   })
 })

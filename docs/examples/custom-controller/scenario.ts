@@ -1,4 +1,4 @@
-/** Creates and updates Lighthouses while processes crash, and checks that none ever has two keeper pods. */
+/** Creates and updates Lighthouses, and checks that none ever has two keeper pods. */
 import { type Scenario, scenario } from 'kube-orrery'
 import { isPodActive } from 'kube-orrery/controller'
 import { createLighthouseController, type PodNamingStrategy } from './controller.ts'
@@ -31,7 +31,6 @@ const createLighthouseScenario = (title: string, naming: PodNamingStrategy): Sce
       }
       eventually('every lighthouse is Lit', () => NAMES.every(isLit), { within: '10m' })
     },
-    { faultProfile: { kinds: ['crash'], everyMs: 10_000, untilMs: 120_000 } },
   )
 
 /** Runs the controller with the deliberate bug. */

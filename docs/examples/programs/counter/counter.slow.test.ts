@@ -16,7 +16,7 @@ const counter = createMachine({
 test('a counter with compare-and-swap is linearizable, although faults leave many adds unanswered', async () => {
   const images = [
     { image: 'demo/counter', program: await loadProgram(locate('repaired.mjs')) },
-    { image: 'demo/store', program: await loadProgram(locate('store.mjs')) },
+    { image: 'demo/store', program: await loadProgram(locate('store.mjs')), standIn: true },
   ]
   let unanswered = 0
   const adding = scenario(

@@ -20,7 +20,7 @@ test('finds the deliberate race, shrinks it and replays it from its token', asyn
   const [buggy, fixed] = JSON.parse(out)
   expect(fixed).toMatchObject({ status: 'passed', coverage: { runs: 5 } })
   expect(buggy.failures).toMatchObject([
-    { property: 'no lighthouse has two keepers', faults: [{ kind: 'crash', process: 'kube-apiserver/cp-1' }] },
+    { property: 'no lighthouse has two keepers', faults: [{ kind: 'stale-cache' }] },
   ])
   const replayed = await runCliCommand(replayCommand(), buggy.failures[0].token, CUSTOM_CONTROLLER_SCENARIO)
   expect(replayed).toMatchObject({ code: 1, out: expect.stringContaining('always: no lighthouse has two keepers') })
@@ -30,9 +30,10 @@ test('finds the deliberate race, shrinks it and replays it from its token', asyn
 }, 600_000)
 
 test('prints a short failure report that ends with the replay command', async () => {
-  const { out } = await runCliCommand(testCommand() as never, CUSTOM_CONTROLLER_SCENARIO, '--seed', '4', '--seeds', '1')
-  expect(out).toMatch(/^FAIL {2}lighthouse controller with generated pod names \(seed 4, at [\d.]+s\)\n {2}always: /m)
-  expect(out).toMatch(/Reduced to 1 of \d+ faults?\n +[\d.]+s {2}crash kube-apiserver\/cp-1$/m)
+  const { out } = await runCliCommand(testCommand() as never, CUSTOM_CONTROLLER_SCENARIO, '--seed', '2', '--seeds', '1')
+  expect(out).toMatch(/^FAIL {2}lighthouse controller with generated pod names \(seed 2, at [\d.]+s\)\n {2}always: /m)
+  expect(out).toMatch(/Reduced to 1 of \d+ faults?\n +[\d.]+s {2}hold the watch events for \S+\/pods for 1s$/m)
+  expect(out).toContain('1 generated fault, 1 hit your code')
   expect(out).toMatch(/^ {2}Replay: {2}orrery replay \S+\.json docs\/examples\/custom-controller\/scenario\.ts$/m)
 })
 
