@@ -83,8 +83,14 @@ test('random faults overlap the actions of late steps, and are shrunk', async ()
   const upgrade = (cluster: Cluster): void => {
     if (!cluster.faults.list().some(({ status }) => status === 'active')) publish('v2')(cluster)
   }
-  const { failures } = await runModel({ ...model, events: { ...model.events, upgrade }, faults: ['delay'], seeds: 2 })
-  expect(failures).toMatchObject([{ property: 'v2', faults: [{ kind: 'delay' }] }])
+  // An aimed fault would wait for the controller's work, which follows the action. This kind is never aimed.
+  const { failures } = await runModel({
+    ...model,
+    events: { ...model.events, upgrade },
+    faults: ['slow-disk'],
+    seeds: 2,
+  })
+  expect(failures).toMatchObject([{ property: 'v2', faults: [{ kind: 'slow-disk' }] }])
 })
 
 test('rejects an async action', async () => {
