@@ -83,14 +83,13 @@ test('random faults overlap the actions of late steps, and are shrunk', async ()
   const upgrade = (cluster: Cluster): void => {
     if (!cluster.faults.list().some(({ status }) => status === 'active')) publish('v2')(cluster)
   }
-  // An aimed fault would wait for the controller's work, which follows the action. This kind is never aimed.
+  // Most aimed faults wait for the controller's work, which follows the action, so this takes several seeds.
   const { failures } = await runModel({
     ...model,
     events: { ...model.events, upgrade },
-    faults: ['slow-disk'],
-    seeds: 2,
+    faults: ['delay'],
   })
-  expect(failures).toMatchObject([{ property: 'v2', faults: [{ kind: 'slow-disk' }] }])
+  expect(failures).toMatchObject([{ property: 'v2', faults: [{ kind: 'delay' }] }])
 })
 
 test('rejects an async action', async () => {
