@@ -81,8 +81,17 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
   if (!met) throw new WaitTimeoutError(`not within ${within}: ${name}`, cluster, describeUnmetCondition(cluster, log))
 }
 
+const readinessListeners = new WeakMap<WaitTarget['system'], () => void>()
+
+/** Calls `listener` when the next `waitForReady` begins. */
+export function onNextWaitForReady({ system }: WaitTarget, listener: () => void): void {
+  readinessListeners.set(system, listener)
+}
+
 export function waitForReady(cluster: WaitTarget, options?: WaitOptions): void {
   const { within, stableForMs } = resolveWait('waitForReady', options)
+  readinessListeners.get(cluster.system)?.()
+  readinessListeners.delete(cluster.system)
   cluster.clock.checkedWaits++
   const {
     workloads,

@@ -71,7 +71,7 @@ import { KubectlRunner } from './kubectl-runner.ts'
 import { type RemoveNodeOptions, removeWorker, resizeNodePool } from './node-removal.ts'
 import { type ContainerOptions, type ExecResult, execInPod, type LogOptions, readPodLog } from './pod-commands.ts'
 import { readLocatedManifests, readManifestsToApply } from './read-manifests.ts'
-import { sendRequest } from './request.ts'
+import { adviseOnFailure, sendRequest } from './request.ts'
 import { TrackedQueries } from './tracked-queries.ts'
 import {
   describeRequest,
@@ -258,7 +258,7 @@ export class Cluster {
     const startMs = this.clock.now
     const result = awaitPrecondition(this, () => sendRequest(this, url, options, limit), limit.withinMs)
     if (result !== undefined) {
-      const description = describeRequest(url, result)
+      const description = describeRequest(url, result) + adviseOnFailure(this, result, startMs)
       const failedIp = result.failure && result.ip
       findScriptListener(this.system)?.onCall({ startMs, description, failedIp, targets: [] })
       return result

@@ -62,6 +62,16 @@ function takeResult(cluster: RequestCluster, traffic: Traffic): RequestResult | 
   return result
 }
 
+/** Returns advice to append to the description of a request that has failed while a generated fault was active. */
+export function adviseOnFailure(cluster: RequestCluster, { failure }: RequestResult, startMs: number): string {
+  if (failure === undefined) return ''
+  const met = listDisturbingFaults(cluster).findLast(
+    ({ status, startedAtMs = 0, endsAtMs = startedAtMs }) => status === 'active' || endsAtMs >= startMs,
+  )
+  if (met === undefined) return ''
+  return `. A generated ${met.fault.kind} fault was active; if the request may fail then, repeat it with eventually`
+}
+
 /** Only such a request can be sent again without the risk that it takes effect twice. */
 function hasReachedNoServer({ failure, status, ip }: RequestResult): boolean {
   if (failure === undefined || failure.policies !== undefined) return false

@@ -106,6 +106,9 @@ const AIMS: { readonly [T in Target as T['type']]: Partial<Record<FaultKind, Aim
 
 export const canHit = (kind: FaultKind, { type }: UserCode): boolean => kind in AIMS[type]
 
+/** Whether a fault of this kind ends the programs that it hits. */
+export const isKilling = (kind: string): boolean => ['crash', 'power', 'shutdown'].includes(kind)
+
 /** A fault that was drawn for pods, as with `--faults pods`, stays in pods. */
 export const canAim = (fault: Fault, code: UserCode): boolean =>
   canHit(fault.kind, code) && (code.type === 'program' || !('pods' in fault))

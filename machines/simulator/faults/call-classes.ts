@@ -1,4 +1,8 @@
 /** Tells a program's calls apart, so that a random search tries those that do its real work first. */
+import type { EventObject } from 'xstate'
+import type { ExternalRequest } from '#protocol/external-system'
+import { OTHER_PROTOCOL_CALL } from '#protocol/packet'
+import type { Segment } from '#protocol/segment'
 
 export interface CallClass {
   /** Equal for calls that probably come from the same place in the code. */
@@ -6,6 +10,12 @@ export interface CallClass {
   readonly isRead: boolean
   /** Whether the call seems only to prepare for the real work, as a handshake or a leader election does. */
   readonly isAuxiliary: boolean
+}
+
+/** @param packet The packet in which `findOutgoingRequest` has found the call. */
+export function classifyOutgoingCall({ system, call }: ExternalRequest, packet: EventObject): CallClass {
+  if (call !== OTHER_PROTOCOL_CALL) return classifyHttpCall(system, call)
+  return classifyWrite(system, String(Reflect.get((packet as Segment).payload.message, 'bytes')))
 }
 
 const ID_SEGMENT = /\/[^/]*\d[^/]*/g

@@ -4,9 +4,11 @@
  */
 
 import { deriveRandom } from '#runtime/contract'
+import { isKilling } from './aim.ts'
 import type { CallClass } from './call-classes.ts'
 import type { FaultKind } from './kinds.ts'
 import { CALL_DELAY_MS, CALL_FAILURE_CODE } from './program-calls.ts'
+import { countEarlierSeeds, getFirstKind, type RandomFaultKind } from './random.ts'
 
 const CALL_FAULTS = [
   { kind: 'lose-response' },
@@ -25,17 +27,19 @@ export interface ProgramCall extends CallClass {
 /** This many calls from each site count as new. */
 const NEW_CALLS = 2
 /** The seeds aim at this many new calls in turn, and then start again. */
-const AIMED_POSITIONS = 12
+export const AIMED_POSITIONS = 12
 /** The seeds that aim at these first calls allow no earlier fault, whose gap could cover the call. */
 const RESERVED_POSITIONS = 3
 /** The nth call from a site, unless it is new, gets a fault with this probability divided by n. */
 const REPEATED_CALL_WEIGHT = 0.3
 const AUXILIARY_PROBABILITY = 0.02
 
-/** Chooses the faults of one run. Consecutive seeds try each fault at the first new call, then at the second, and so on. */
+/** Chooses the faults of one run. The seeds try each fault at the first new call, then at the second, and so on. */
 export class CallFaultChooser {
   private readonly faults: readonly CallFaultFields[]
   private readonly seed: number
+  /** Selects the first fault, and the new call at which it aims. */
+  private readonly turn: number
   private readonly gapMs: number
   private readonly callsBySite = new Map<string, number>()
   /** The sites whose last call has had a fault. After a long timeout, its retry comes later than the gap. */
@@ -44,19 +48,25 @@ export class CallFaultChooser {
   private newCallsSinceFault = 0
   private quietUntilMs = 0
 
-  /** @param gapMs The time without further faults after each, in which a correct program's retry succeeds. */
-  constructor(kinds: readonly string[], seed: number, gapMs: number) {
+  /**
+   * @param gapMs The time without further faults after each, in which a correct program's retry succeeds.
+   * @param timedKinds The kinds from which the run's other faults are drawn.
+   */
+  constructor(kinds: readonly string[], seed: number, gapMs: number, timedKinds: readonly RandomFaultKind[]) {
     this.faults = CALL_FAULTS.filter(({ kind }) => kinds.includes(kind))
     this.seed = seed
     this.gapMs = gapMs
+    // A killed program never handles its failed call, so the seeds that begin with a kill leave the first calls to others.
+    const beginsWithKill = isKilling(getFirstKind(timedKinds, seed))
+    this.turn = countEarlierSeeds(timedKinds, seed, (kind) => isKilling(kind) === beginsWithKill)
+    if (beginsWithKill) this.turn += RESERVED_POSITIONS * this.faults.length
   }
 
   /** @param onlyIfNew Spares repeated calls, so that the faults come to an end. */
   choose(call: ProgramCall, onlyIfNew: boolean): CallFaultFields | undefined {
     const count = (this.callsBySite.get(call.site) ?? 0) + 1
     this.callsBySite.set(call.site, count)
-    // The first seed of a search is 1.
-    const turn = Math.abs(this.seed - 1)
+    const { turn } = this
     const fault = this.faults[(turn + this.faultCount) % this.faults.length]
     const mayBeRetry = this.retryingSites.delete(call.site)
     if (fault === undefined || mayBeRetry || call.atMs < this.quietUntilMs) return undefined

@@ -138,12 +138,27 @@ const MOMENTS: readonly Moment[] = [
  * kinds in turn, and each kind takes the moments in turn.
  */
 function planFirstFault(kinds: readonly RandomFaultKind[], seed: number) {
-  const turn = Math.abs(seed - 1)
-  const index = turn % kinds.length
-  const kind = kinds[index] as RandomFaultKind
-  const countIn = (list: readonly RandomFaultKind[]): number => list.filter((each) => each === kind).length
-  const earlierTurns = Math.floor(turn / kinds.length) * countIn(kinds) + countIn(kinds.slice(0, index))
+  const kind = getFirstKind(kinds, seed)
+  const earlierTurns = countEarlierSeeds(kinds, seed, (each) => each === kind)
   return { kind, moment: MOMENTS[earlierTurns % MOMENTS.length] as Moment }
+}
+
+/** The first seed of a search is 1. */
+const toTurn = (seed: number): number => Math.abs(seed - 1)
+
+/** Returns the kind of a seed's first fault in a cluster with the user's code. */
+export const getFirstKind = (kinds: readonly RandomFaultKind[], seed: number) =>
+  kinds[toTurn(seed) % kinds.length] as RandomFaultKind
+
+/** Counts the seeds before `seed` whose first fault has a kind that matches. */
+export function countEarlierSeeds(
+  kinds: readonly RandomFaultKind[],
+  seed: number,
+  matches: (kind: RandomFaultKind) => boolean,
+): number {
+  const rounds = Math.floor(toTurn(seed) / kinds.length)
+  const lastRound = kinds.slice(0, toTurn(seed) % kinds.length)
+  return rounds * kinds.filter(matches).length + lastRound.filter(matches).length
 }
 
 /** Returns the aim of a fault that may start between the two times. */

@@ -4,13 +4,14 @@ import type { ApiRequest } from '#protocol/api'
 import { isExternalRequest } from '#protocol/external-system'
 import type { Packet, PacketReply } from '#protocol/packet'
 import type { EventQueueItem } from '#runtime/actor-system'
+import { classifyOutgoingCall } from './call-classes.ts'
 import { findOutgoingRequest, findSender } from './senders.ts'
 import type { ServedRequest } from './targets.ts'
 import { findProgramTarget, listTargets, type Target } from './user-code.ts'
 
 interface Activity {
   readonly type: 'call' | 'response'
-  /** Whether the request is known to change nothing. */
+  /** Whether the request seems to change no data, as a read or a handshake. */
   readonly isRead: boolean
   readonly request?: ServedRequest
 }
@@ -47,8 +48,11 @@ function findCall(cluster: ClusterHosts, { from, event }: EventQueueItem): Activ
     const request = event as ApiRequest
     return { type: 'call', isRead: READ_PATTERN.test(request.verb), request }
   }
-  const request = isExternalRequest(event) ? event : findOutgoingRequest(cluster, from, event)
-  return request && { type: 'call', isRead: READ_PATTERN.test(request.call), request }
+  if (isExternalRequest(event)) return { type: 'call', isRead: READ_PATTERN.test(event.call), request: event }
+  const request = findOutgoingRequest(cluster, from, event)
+  if (request === undefined) return undefined
+  const { isRead, isAuxiliary } = classifyOutgoingCall(request, event)
+  return { type: 'call', isRead: isRead || isAuxiliary, request }
 }
 
 function findResponse({ event }: EventQueueItem): Activity | undefined {

@@ -1,11 +1,13 @@
 /** Faults at the calls of programs, in scripts and in both searches. */
 
 import { beforeAll, describe, expect, test } from 'vitest'
+import { createMachine } from 'xstate'
 import { loadProgram } from '#cli/programs/load-program'
 import { describeFault } from '#faults/kinds'
 import { recordTrace } from '#inspection/recorder'
 import { selectSequence } from '#inspection/sequence'
 import { type Cluster, createCluster } from '#machines/index'
+import { formatDiagnostics, runModel } from '#machines/testing'
 import { scenario } from '#testing/scenario/scenario'
 import { checkScenario, createSeedStrategy } from '#testing/search/seeds'
 import { exploreFaults } from '#testing/search/systematic/explore-faults'
@@ -87,6 +89,11 @@ describe('a script', () => {
     expect(labels.join()).toMatch(/POST \/charges,.*pod\/caller: a reset replaces the next response,HTTP 200/)
   })
 
+  test('counts a slow-http fault that ends before the response that it delays', () => {
+    const fault = cluster.faults.inject({ kind: 'slow-http', pods: 'pod/ledger', latency: '3s', duration: '1s' })
+    expect([call(cluster, LEDGER), fault.injected]).toEqual(['200 after 3s', 1])
+  })
+
   test('must name the port', () => {
     expect(() => cluster.faults.inject({ kind: 'lose-response', system: 'ledger' })).toThrow('as in "ledger:80"')
   })
@@ -105,9 +112,9 @@ describe('the random search', () => {
   const faults = ['fail-request', 'lose-response', 'delay-response'] as const
 
   test.for([undefined, 'default'] as const)('includes faults at calls with faults: %s', (selection) => {
-    const { result } = createSeedStrategy(order('/repaired'), { faults: selection }).run({ seed: 1 })
-    expect(result.faults).toContainEqual(expect.objectContaining({ system: 'ledger:80' }))
-    expect(result.hits).toBeGreaterThan(1)
+    const { result } = createSeedStrategy(order('/repaired'), { faults: selection }).run({ seed: 2 })
+    expect(result.faults).toMatchObject([{ kind: 'lose-response', system: 'ledger:80' }])
+    expect(result.hits).toBe(result.faults.length)
   })
 
   test.for([
@@ -126,7 +133,38 @@ describe('the random search', () => {
   })
 
   test('passes repaired code', () => {
-    expect(checkScenario(order('/repaired'), { seeds: 4, faults }).status).toBe('passed')
+    const verdict = checkScenario(order('/repaired'), { seeds: 4, faults })
+    expect(verdict.status).toBe('passed')
+    expect(formatDiagnostics(verdict)).not.toContain('no run failed')
+  })
+
+  test('warns of a write that no seed has reached', () => {
+    const verdict = checkScenario(order('/once'), { seed: 8, seeds: 1, faults: [...faults, 'delay'] })
+    expect(formatDiagnostics(verdict)).toMatch(/no run failed or delayed this call of \S+: POST \/charges/)
+  })
+
+  test('does not hide a lost response behind an aimed fault, and advises on a request that meets one', () => {
+    const check = (seed: number) => formatDiagnostics(checkScenario(order('/new-key'), { seed, seeds: 1 }))
+    expect(check(1)).toContain('A generated crash fault was active; if the request may fail then, repeat it')
+    expect(check(2)).toMatch(/not charged once.*Fault: lose the response/s)
+  })
+
+  test("fails the calls in a model's step", async () => {
+    const deployed = createCluster({ nodes: 1, images })
+    deploy(deployed)
+    const { failures } = await runModel({
+      machine: createMachine({ initial: 'new', states: { new: { on: { order: 'ordered' } }, ordered: {} } }),
+      setup: () => deployed.fork(),
+      events: { order: (c: Cluster) => void call(c, LEDGER, '/new-key') },
+      states: { new: () => true, ordered: () => true },
+      assertions: { ordered: (c: Cluster) => expect(countCharges(c)).toBeLessThan(2) },
+      faults: 'default',
+      seeds: 2,
+      within: '30s',
+      stableFor: 0,
+      lookAhead: 0,
+    })
+    expect(failures[0]?.faults).toMatchObject([{ kind: 'lose-response', system: 'ledger:80' }])
   })
 
   test('spares calls if other kinds are named', () => {

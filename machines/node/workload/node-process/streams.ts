@@ -56,6 +56,12 @@ export function sendControlSegment(
   step.effects.push(send(peer.process, createSegment(getOwnEnd(step, id), peer, { message: { type }, sequence })))
 }
 
+/** Repeats an acknowledgement to show the fault at once, because it may have ended when the delayed data arrives. */
+function announceDelay(step: ProcessStep, id: SocketId, peer: SocketPeer, sequence: number): void {
+  const content = { message: { type: 'tcp.ack' }, sequence, faultId: step.context.faultOrigins.requestMs?.faultId }
+  step.effects.push(send(peer.process, createSegment(getOwnEnd(step, id), peer, content)))
+}
+
 export function writeToStream(step: ProcessStep, message: SocketMessage, faultId?: number): void {
   const id = message.socket
   const socket = getSocket(step, id)
@@ -63,6 +69,7 @@ export function writeToStream(step: ProcessStep, message: SocketMessage, faultId
   const { faults, faultOrigins } = step.context
   const delayMs = id < 0 ? (faults.requestMs ?? 0) : 0
   const request = describeRequest(step, message)
+  if (delayMs > 0 && socket.receivedCount > 0) announceDelay(step, id, socket.peer, socket.receivedCount)
   const segment = createSegment(getOwnEnd(step, id), socket.peer, {
     message,
     sequence: socket.sentCount,

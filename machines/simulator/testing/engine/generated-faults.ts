@@ -1,5 +1,7 @@
 /** Tracks the faults that a search injects, and whether any was active while a condition was being checked. */
+import { onNextWaitForReady } from '#cluster/checked-waits'
 import type { Cluster } from '#cluster/cluster'
+import { MIN_WINDOW_MS } from '#cluster/waiting'
 import { postponeFault } from '#faults/aim'
 import type { Fault } from '#faults/kinds'
 import { type FaultHandle, type FaultState, getStartMs, nameChosenPods } from '#faults/schedule'
@@ -66,6 +68,8 @@ export class GeneratedFaults {
     this.generator = generator
     this.isForUserCode = listUserCode(this.cluster).length > 0
     this.append(generator(this.cluster))
+    const hasProgram = listUserCode(this.cluster).some(({ type }) => type === 'program')
+    if (hasProgram) onNextWaitForReady(this.cluster, () => this.postponeForStartup())
   }
 
   /** Extends the fault schedule with newly generated faults that start after all earlier faults have ended. */
@@ -106,6 +110,14 @@ export class GeneratedFaults {
     this.append(suspended.map((fault) => postponeFault(fault, delayMs)).filter((fault) => this.getStartMs(fault) > now))
   }
 
+  /** Moves the generator's pending faults, so that none of them starts or waits for work before `atMs`. */
+  postponeUntil(atMs: number): void {
+    if (this.generator === undefined) return
+    const pending = this.cancelPending()
+    const earliestMs = Math.min(atMs, ...pending.map((fault) => fault.aim?.fromMs ?? this.getStartMs(fault)))
+    this.replacePending(pending.map((fault) => postponeFault(fault, Math.ceil(atMs - earliestMs))))
+  }
+
   /** Cancels all scheduled faults that have not started, and stops generating new ones. */
   stop(): void {
     this.isStopped = true
@@ -132,6 +144,27 @@ export class GeneratedFaults {
     })
   }
 
+  /**
+   * Most scripts send their first request after `waitForReady`, whose stability window outlasts the first fault's wait
+   * for work. A fault that is waiting already goes on, because a program may also work as soon as it starts.
+   */
+  private postponeForStartup(): void {
+    const nowMs = Math.ceil(this.cluster.now)
+    const isScheduleShort = this.lastEndMs < nowMs + 2 * MIN_WINDOW_MS
+    if (this.fired.length > 0 || isScheduleShort) return
+    const postpone = (fault: Fault): Fault => {
+      const later = postponeFault(fault, MIN_WINDOW_MS)
+      if (fault.aim === undefined || fault.aim.fromMs > nowMs) return later
+      return { ...later, aim: { ...fault.aim, fromMs: nowMs, untilMs: fault.aim.untilMs + MIN_WINDOW_MS } }
+    }
+    this.replacePending(this.cancelPending().map(postpone))
+  }
+
+  /** Drops the faults that would outlast the schedule, because a script may rely on `until`. */
+  private replacePending(faults: readonly Fault[]): void {
+    this.append(faults.filter((fault) => this.getEndMs(fault) <= this.lastEndMs))
+  }
+
   /** Replaces the faults that have not started, if they were drawn before the cluster had any code of the user's. */
   private redraw(): void {
     if (this.isForUserCode || listUserCode(this.cluster).length === 0) return
@@ -151,10 +184,13 @@ export class GeneratedFaults {
   }
 
   private append(faults: readonly Fault[]): void {
-    for (const fault of faults)
-      this.lastEndMs = Math.max(this.lastEndMs, this.getStartMs(fault) + toMilliseconds(fault.duration ?? 0))
+    for (const fault of faults) this.lastEndMs = Math.max(this.lastEndMs, this.getEndMs(fault))
     if (this.suspended === undefined) this.inject(faults)
     else this.suspended.push(...faults)
+  }
+
+  private getEndMs(fault: Fault): number {
+    return this.getStartMs(fault) + toMilliseconds(fault.duration ?? 0)
   }
 
   private getStartMs(fault: Fault): number {

@@ -1,9 +1,9 @@
 /** What a test reports about the faults that have hit or spared the user's code. */
 import type { Cluster } from '#cluster/cluster'
 import { addLabel } from '#cluster-core/queries/read-log'
-import { canHit } from '#faults/aim'
-import type { FaultKind } from '#faults/kinds'
+import { canHit, isKilling } from '#faults/aim'
 import type { RandomFaultKind } from '#faults/random'
+import { CALL_FAULT_KINDS } from '#faults/random-calls'
 import { listScheduledFaults } from '#faults/schedule'
 import { listUserCode, type UserCode } from '#faults/user-code'
 import { listSpawnedActors } from '#runtime/xstate/spawned'
@@ -43,10 +43,15 @@ export function countHits(cluster: Cluster): number | undefined {
   return listFiredFaults(cluster).filter(({ hits = [] }) => hits.length > 0).length
 }
 
+function canReach(kind: RandomFaultKind, code: UserCode): boolean {
+  const isProgram = code.type === 'program'
+  if (kind === 'pods') return isProgram
+  return canHit(kind, code) || (isProgram && CALL_FAULT_KINDS.includes(kind))
+}
+
 /** Adds the requirement that a generated fault hits the user's code in some run, if one of `kinds` can. */
 export function requireHit(cluster: Cluster, result: RunResult, kinds: readonly RandomFaultKind[]): RunResult {
-  const isReachable = (code: UserCode): boolean =>
-    kinds.some((kind) => (kind === 'pods' ? code.type === 'program' : canHit(kind, code)))
+  const isReachable = (code: UserCode): boolean => kinds.some((kind) => canReach(kind, code))
   const names = listUserCode(cluster)
     .filter(isReachable)
     .map(({ name }) => name)
@@ -59,12 +64,10 @@ export function requireHit(cluster: Cluster, result: RunResult, kinds: readonly 
   return { ...result, requirements: [...result.requirements, requirement] }
 }
 
-const KILLING_KINDS: readonly FaultKind[] = ['crash', 'power', 'shutdown']
-
 /** Mentions `standIn` if a generated fault has killed a program, which may be a fake that keeps its data in memory. */
 export function suggestStandIn(cluster: Cluster): string[] {
   const killed = listFiredFaults(cluster)
-    .filter(({ fault }) => KILLING_KINDS.includes(fault.kind))
+    .filter(({ fault }) => isKilling(fault.kind))
     .flatMap(({ hits = [] }) => hits.filter(({ type }) => type === 'program'))
   if (killed.length === 0) return []
   const names = formatNames([...new Set(killed.map(({ name }) => name))])

@@ -3,19 +3,19 @@
 import type { EventObject } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { expectGeneratedFaults } from '#cluster/default-limits'
-import { type CallClass, classifyHttpCall, classifyWrite } from '#faults/call-classes'
+import { type CallClass, classifyOutgoingCall } from '#faults/call-classes'
 import type { RequestFilter } from '#faults/definition'
 import { observeArrivals } from '#faults/interceptions'
-import { CALL_FAULT_KINDS, CallFaultChooser } from '#faults/random-calls'
+import type { RandomFaultKind } from '#faults/random'
+import { AIMED_POSITIONS, CALL_FAULT_KINDS, CallFaultChooser } from '#faults/random-calls'
 import { findOutgoingRequest, findSender } from '#faults/senders'
-import type { ServedRequest } from '#faults/targets'
+import { describeRequests, type ServedRequest } from '#faults/targets'
 import { listUserCode } from '#faults/user-code'
 import type { ApiRequest } from '#protocol/api'
 import { isExternalRequest } from '#protocol/external-system'
-import { OTHER_PROTOCOL_CALL } from '#protocol/packet'
-import type { Segment } from '#protocol/segment'
 import type { TraceRecord } from '#runtime/trace'
 import type { TestRun } from '../engine/run.ts'
+import type { DiagnosticInput } from '../engine/verdict.ts'
 import type { RunScenarioOptions } from '../scenario/scenario.ts'
 import { isBookkeeping, MUTATING_VERBS } from './systematic/writes.ts'
 
@@ -25,6 +25,7 @@ interface CallFaultProfile {
   readonly everyMs: number
   /** For how long after the first call the repeated calls get faults too. */
   readonly durationMs: number
+  readonly listTimedKinds: (cluster: Cluster) => readonly RandomFaultKind[]
 }
 
 const CALLING_MACHINES: ReadonlySet<string> = new Set(['node-process', 'network-client', 'in-cluster-request'])
@@ -60,7 +61,9 @@ function injectAtCalls(run: TestRun, profile: CallFaultProfile, arrivals: Readon
   const { cluster, generatedFaults } = run
   const { observers } = cluster.system
   expectGeneratedFaults(cluster.system)
-  const chooser = new CallFaultChooser(profile.kinds, profile.seed, profile.everyMs)
+  const chooser = new CallFaultChooser(profile.kinds, profile.seed, profile.everyMs, profile.listTimedKinds(cluster))
+  const writeSites = new Set<string>()
+  let hasInjected = false
   let untilMs: number | undefined
   const stop = observers.trace.subscribe((record) => {
     if (generatedFaults.isStopped || !CALLING_MACHINES.has(record.machine)) return
@@ -72,10 +75,20 @@ function injectAtCalls(run: TestRun, profile: CallFaultProfile, arrivals: Readon
       const site = `${trigger.controller} ${call.site}`
       const onlyIfNew = generatedFaults.isSuspended || record.at > untilMs
       const fields = chooser.choose({ ...call, site, atMs: record.at }, onlyIfNew)
+      const isNewWrite = !call.isRead && !call.isAuxiliary && !writeSites.has(site)
+      // Names in paths can make each call a site of its own, so the number of warnings is limited.
+      if (isNewWrite && writeSites.size < AIMED_POSITIONS) {
+        writeSites.add(site)
+        run.diagnostics.require(site, describeSparedCall(trigger.controller, trigger.request), 'warning')
+      }
       if (fields === undefined) continue
+      run.diagnostics.require(site)
       // An operation must not interrupt a step.
       const unsubscribe = observers.afterStep.subscribe(() => {
         unsubscribe()
+        // The run's first timed fault aims at the same work, and would hide how the program handles this one.
+        if (!hasInjected) generatedFaults.postponeUntil(cluster.now + profile.everyMs)
+        hasInjected = true
         const matched = arrivals.get(JSON.stringify(trigger)) ?? 0
         const start = { ...trigger, nth: matched + 1 }
         generatedFaults.inject([{ ...fields, ...trigger.request, times: 1, start }], matched)
@@ -83,6 +96,12 @@ function injectAtCalls(run: TestRun, profile: CallFaultProfile, arrivals: Readon
     }
   })
   run.onFinish(stop)
+}
+
+function describeSparedCall(program: string, filter: RequestFilter): DiagnosticInput {
+  const call = describeRequests(filter)
+  const message = `no run failed or delayed this call of ${program}: ${call}. Use more seeds, or the systematic search.`
+  return { kind: 'coverage', property: `calls of ${program}: ${call}`, message }
 }
 
 /** Lists the calls that a step sends, each with the message that carries it. A watch is not a call. */
@@ -113,10 +132,7 @@ function toFilter(request: ServedRequest): RequestFilter {
 
 /** Guesses what a call does. A wrong guess only changes how soon the search tries it. */
 function classifyCall(request: ServedRequest, event: EventObject): CallClass {
-  if (!isExternalRequest(request)) {
-    const site = JSON.stringify(toFilter(request))
-    return { site, isRead: !MUTATING_VERBS.has(request.verb), isAuxiliary: isBookkeeping(request) }
-  }
-  if (request.call !== OTHER_PROTOCOL_CALL) return classifyHttpCall(request.system, request.call)
-  return classifyWrite(request.system, String(Reflect.get((event as Segment).payload.message, 'bytes')))
+  if (isExternalRequest(request)) return classifyOutgoingCall(request, event)
+  const site = JSON.stringify(toFilter(request))
+  return { site, isRead: !MUTATING_VERBS.has(request.verb), isAuxiliary: isBookkeeping(request) }
 }

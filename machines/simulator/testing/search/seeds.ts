@@ -132,7 +132,7 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
     run({ seed, faults: given }) {
       const finished = run({
         ...runOptions,
-        ...(given === undefined && createCallFaultHooks({ ...callProfile, seed })),
+        ...(given === undefined && createCallFaultHooks({ ...callProfile, seed, listTimedKinds: listKinds })),
         seed,
         faults: given ?? ((cluster) => generateFaults(cluster, seed)),
         // One fork is enough to find a mistake in the script.

@@ -2,14 +2,25 @@ import { expect, test } from 'vitest'
 import { CALL_FAULT_KINDS, CallFaultChooser, type ProgramCall } from '#faults/random-calls'
 
 /** Returns the kind of fault at each call. Unless a call says otherwise, it is a write from a new site at time 0. */
-function choose(seed: number, calls: readonly Partial<ProgramCall>[], onlyIfNew = true) {
-  const chooser = new CallFaultChooser(CALL_FAULT_KINDS, seed, 1_000)
+function choose(seed: number, calls: readonly Partial<ProgramCall>[], onlyIfNew = true, timedKinds = CALL_FAULT_KINDS) {
+  const chooser = new CallFaultChooser(CALL_FAULT_KINDS, seed, 1_000, timedKinds)
   const defaults = { atMs: 0, isRead: false, isAuxiliary: false }
   return calls.map((call, i) => chooser.choose({ ...defaults, site: String(i), ...call }, onlyIfNew)?.kind)
 }
 
 test('every four seeds aim at the next new call', () => {
   expect([1, 4, 5, 8, 9, 49].map((seed) => choose(seed, [{}, {}, {}]).findIndex(Boolean))).toEqual([0, 0, 1, 1, 2, 0])
+})
+
+test('the seeds that begin with a crash leave each fault at the first call to the others', () => {
+  const runs = [1, 2, 3, 4, 5, 6, 7, 8].map((seed) => choose(seed, [{}, {}, {}, {}], true, ['crash', 'pause']))
+  expect(runs.map((kinds) => kinds.findIndex(Boolean))).toEqual([3, 0, 3, 0, 3, 0, 3, 0])
+  expect(runs.flatMap(([first]) => first ?? [])).toEqual([
+    'lose-response',
+    'fail-request',
+    'lose-response',
+    'delay-response',
+  ])
 })
 
 test('calls are spared until the gap after a fault has passed', () => {
