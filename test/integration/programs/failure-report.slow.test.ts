@@ -46,7 +46,7 @@ test('the calls of other pods do not hide those of the pod that a fault has hit'
     request('http://basket/last')
     for (let i = 0; i < 5; i++) request('http://busy')
     faults.crash('pod/basket')
-    assert.fail('stop')
+    assert(false, 'stop')
   })
   expect(verdict.failures[0]?.programActivity?.join()).toContain('GET /last')
 })
