@@ -32,7 +32,11 @@ export function createProgram(commands: readonly CommandUnknownOpts[]): CommandU
     })
   for (const command of commands) {
     program.addCommand(command.copyInheritedSettings(program).helpCommand(false))
-    for (const subcommand of command.commands) subcommand.copyInheritedSettings(program)
+    command.showHelpAfterError(`(orrery ${command.name()} --help shows the usage)`)
+    for (const subcommand of command.commands)
+      subcommand
+        .copyInheritedSettings(program)
+        .showHelpAfterError(`(orrery ${command.name()} ${subcommand.name()} --help shows the usage)`)
   }
   return program
 }

@@ -26,7 +26,7 @@ import {
 } from '../output/verdict.ts'
 import { repeatRecordedTest } from '../test/recorded-test.ts'
 import { readRecording, replayRecording } from '../test/recording.ts'
-import { createClusterForReplay, type RunRecording } from '../test/recording-setup.ts'
+import { createClusterForReplay, type RecordedTest, type RunRecording } from '../test/recording-setup.ts'
 
 export const replayCommand = () =>
   addReporterFlags(new Command('replay'))
@@ -73,6 +73,8 @@ export const replayCommand = () =>
       } else {
         printLine(formatResourceTables(cluster, ['deployments', 'pods', 'nodes']))
         printLine(colorize('dim', `${formatVirtualTime(cluster.now)} of virtual time, ${count} steps`))
+        if (test !== undefined && hasRecordedManifests(test))
+          printLine('The manifests came from the recording. To test changes to them, repeat the original command.')
         printSimulatorAssumptions(verdict.assumptions)
         const conclusion = hasVerdict
           ? `${formatVerdict(getExitCode(verdict))}  ${name} (${formatChecks(verdict.coverage)})`
@@ -94,6 +96,13 @@ export const replayCommand = () =>
         hasVerdict ? verdict : undefined,
       )
     })
+
+/** Manifests from the command line are recorded, whereas a test file loads its own again. */
+function hasRecordedManifests(test: RecordedTest): boolean {
+  if (test.kind === 'model') return false
+  const input = test.kind === 'scenario' ? test.setup.initialManifests : test.input
+  return input !== undefined && input.manifests.length > 0
+}
 
 /** Returns the verdict of a replay without the test's code. It is inconclusive if the test had conditions. */
 function judgeReplayWithoutTest(

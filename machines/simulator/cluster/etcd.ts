@@ -40,6 +40,11 @@ const restoreSchema = closedObject({ bumpRevision: v.optional(wholeNumber(0, 10_
 /** Outlasts etcd's own request timeout, and several elections. */
 const TIMEOUT_MS = 10_000
 
+/** etcdctl takes a revision or a member here, and scripts run without a type check, so an argument would go unnoticed. */
+function refuseArguments(operation: string, given: readonly unknown[], behaviour: string): void {
+  if (given.length > 0) throw new UsageError(`etcd.${operation} takes no arguments: it ${behaviour}`)
+}
+
 /**
  * Maintains a cluster's etcd. See docs/guides/etcd.md.
  *
@@ -57,7 +62,8 @@ export class EtcdMaintenance {
   }
 
   /** Returns each member's role, revision, size and alarms. Virtual time does not advance. */
-  status(): EtcdMemberStatus[] {
+  status(...none: []): EtcdMemberStatus[] {
+    refuseArguments('status', none, 'lists every member')
     const { system, options } = this.cluster
     this.requireSimulatedEtcd()
     system.idle.noteTimeRead()
@@ -69,7 +75,8 @@ export class EtcdMaintenance {
    *
    * @throws {UsageError} When etcd has no quorum.
    */
-  compact(): void {
+  compact(...none: []): void {
+    refuseArguments('compact', none, 'compacts up to the current revision')
     awaitPrecondition(this.cluster, () => {
       const { self } = this.selectMember('compact')
       const { revision } = this.request('compact', self, { type: 'etcd.Range', key: 'health' })
@@ -84,7 +91,8 @@ export class EtcdMaintenance {
    *
    * @throws {UsageError} When a member is down or does not respond. The running members come first.
    */
-  defragment(): void {
+  defragment(...none: []): void {
+    refuseArguments('defragment', none, 'defragments every member')
     awaitPrecondition(this.cluster, () => {
       for (const { self } of this.listRunning()) this.request('defragment', self, { type: 'etcd.Defragment' })
       const down = this.status().find(({ role }) => role === 'down')
@@ -97,7 +105,8 @@ export class EtcdMaintenance {
    *
    * @throws {UsageError} When etcd has no quorum.
    */
-  disarm(): void {
+  disarm(...none: []): void {
+    refuseArguments('disarm', none, 'clears all alarms')
     awaitPrecondition(this.cluster, () => {
       const { self } = this.selectMember('disarm')
       const { reply } = this.request('disarm', self, { type: 'etcd.Alarm', action: 'get', memberId: 0, alarm: 'none' })
@@ -112,7 +121,8 @@ export class EtcdMaintenance {
    *
    * @throws {UsageError} When no member is running.
    */
-  snapshot(): EtcdSnapshot {
+  snapshot(...none: []): EtcdSnapshot {
+    refuseArguments('snapshot', none, 'returns a backup of the most up-to-date member')
     const { system } = this.cluster
     const { self, size } = awaitPrecondition(this.cluster, () => this.selectMember('snapshot'))
     const { revision } = readEtcdDisk(this.readDisk(self)).replica.store

@@ -100,7 +100,12 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
     () => runCli(checkCommand(), 'docs/examples/upgrade/after.yaml', '--base=docs/examples/upgrade/before.yaml'),
   ],
   'cluster.md': [() => runExample('versions.ts'), () => runExample('disk.ts')],
-  'containers.md': [() => runExample('slow-start.ts'), () => runExample('overload.ts'), () => runExample('memory.ts')],
+  'containers.md': [
+    () => runExample('slow-start.ts'),
+    () => runExample('page.ts'),
+    () => runExample('overload.ts'),
+    () => runExample('memory.ts'),
+  ],
   'check-manifests.md': [
     () => runCli(checkCommand(), 'docs/examples/shop'),
     () =>

@@ -63,7 +63,7 @@ describe.each(['profile', 'nginx', 'program'])('the image %s', (image) => {
     cluster.run('3s')
     expect([requests.succeeded, requests.failed, requests.latencyMs.max]).toEqual([2, 18, 1_000])
     expect(requests.outages[0]?.reason).toMatch(/^default\/api \(app\) is overloaded: \d requests need CPU, 50ms each$/)
-    expect(explain(cluster, 'service/api')).toContain('was overloaded: 19 requests need CPU, and its limit is 100m')
+    expect(explain(cluster, 'service/api')).toContain('became overloaded: 19 requests need CPU, and its limit is 100m')
     expect(timeRequest(cluster)).toBeCloseTo(7_410, -1)
     cluster.run('3s')
     expect([countRestarts(cluster), explain(cluster)]).toEqual([0, expect.not.stringContaining('overloaded')])
@@ -79,7 +79,7 @@ describe.each(['profile', 'nginx', 'program'])('the image %s', (image) => {
       'reset',
     ])
     expect(requests.outages[0]?.reason).toMatch(/is overloaded: .*; it exited before it responded/)
-    expect(explain(cluster)).toMatch(/was overloaded.*\n.*liveness probe failed/)
+    expect(explain(cluster)).toMatch(/became overloaded.*\n.*liveness probe failed/)
     expect(timeRequest(cluster)).toBeCloseTo(410, -1)
   })
 

@@ -77,6 +77,7 @@ describe('conditions', () => {
     [async () => true, 'cannot be async'],
     [(c: Cluster) => (c.run('1s'), true), 'must not advance time'],
     [(c: Cluster) => c.runUntil(() => true), 'must not advance time'],
+    [(c: Cluster) => c.request('http://web').status === 200, /sends a request.*"assertions"/],
   ])('reject misuse %#', async (ready, message) => {
     await expect(runWithReady(ready)).rejects.toThrow(message)
   })

@@ -56,13 +56,16 @@ const labelValueSchema = v.pipe(
 )
 export const labelsSchema = mapOf(labelValueSchema, labelKeySchema)
 
-const notQuantity = expecting('a quantity such as 8, 500m or 32Gi')
 /** YAML reads `cpu: 8` as a number. */
-export const quantitySchema = v.pipe(
-  v.union([v.string(), v.number()], notQuantity),
-  v.transform((amount) => String(amount)),
-  v.check((amount) => parseQuantity(amount) !== undefined && !amount.startsWith('-'), notQuantity),
-)
+export function quantityOf(expected: string) {
+  const notQuantity = expecting(expected)
+  return v.pipe(
+    v.union([v.string(), v.number()], notQuantity),
+    v.transform((amount) => String(amount)),
+    v.check((amount) => parseQuantity(amount) !== undefined && !amount.startsWith('-'), notQuantity),
+  )
+}
+const quantitySchema = quantityOf('a quantity such as 8, 500m or 32Gi')
 const resourceNameSchema = stringOf(
   'cpu, memory, pods, ephemeral-storage, hugepages-SIZE or a name such as nvidia.com/gpu',
   (name) => /^(cpu|memory|pods|ephemeral-storage|(hugepages|attachable-volumes)-.+|[^/]+\/[^/]+)$/.test(name),

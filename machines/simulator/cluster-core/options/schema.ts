@@ -39,7 +39,7 @@ import { DEFAULT_SEED } from '#runtime/random'
 import type { ExternalSystem } from '../external-systems/types.ts'
 import type { Manifest } from '../queries/resource-types.ts'
 import { apiObjectSchema, customResourceSchema } from './api-options.ts'
-import { capacitySchema, labelsSchema, type NodePool, nodePoolSchema, quantitySchema } from './node-options.ts'
+import { capacitySchema, labelsSchema, type NodePool, nodePoolSchema, quantityOf } from './node-options.ts'
 import { featureGatesSchema, kubernetesVersionSchema } from './version-options.ts'
 
 const LAST_RFC_3339_TIME_MS = 253_402_300_799_000
@@ -96,7 +96,7 @@ const etcdUrlSchema = stringOf('a client URL such as http://127.0.0.1:2379', (ur
   /^http:\/\/[^/?#@\s]+\/?$/.test(url),
 )
 const etcdQuotaSchema = v.pipe(
-  quantitySchema,
+  quantityOf('a quantity such as 4Mi or 2Gi'),
   v.check((quota) => parseQuantityValue(quota) >= 2 ** 20, expecting('at least 1Mi, so that the cluster can start')),
 )
 const etcdSchema = v.union(

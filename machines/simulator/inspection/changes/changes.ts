@@ -253,7 +253,7 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
     start: `kubelet started container ${container} of ${objectName}`,
     kill: `kubelet began to stop container ${container} of ${objectName}`,
     exit: `container ${container} of ${objectName} ended with ${label}`,
-    overload: `container ${container} of ${objectName} was ${label}`,
+    overload: `container ${container} of ${objectName} ${isFailure ? 'became' : 'was'} ${label}`,
     probe: `the ${label} for container ${container} of ${objectName}`,
     pull: `kubelet ${isFailure ? 'could not pull' : 'pulled'} an image for ${objectName}`,
     kubectl: `container ${container} of ${objectName} ran ${label}`,

@@ -200,7 +200,7 @@ export function* runStep(
   run.log.complete()
 }
 
-const ASSERTION_HINT = 'A function that waits, or fails by throwing, belongs in "assertions".'
+const ASSERTION_HINT = 'A function that waits, sends a request or fails by throwing belongs in "assertions".'
 
 /** @throws {UsageError} When the result is neither a boolean nor undefined. */
 function toTruthValue(label: string, result: unknown): boolean | undefined {

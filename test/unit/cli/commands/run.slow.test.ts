@@ -87,6 +87,23 @@ webhooks:
     expect(out).toContain('DONE  the recording has nothing to check')
   })
 
+  test('come from the recording in a replay, which says so', async () => {
+    const settings = writeFixture('recorded.yaml', '{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}}')
+    const scenario = writeFixture(
+      'short.ts',
+      `import { scenario } from 'kube-orrery'
+export default scenario('short', { nodes: 1 }, ({ assert }) => assert(true))`,
+    )
+    const replay = async (manifests: readonly string[], code: readonly string[]) => {
+      const { token } = JSON.parse((await run(...manifests, ...code, '--json')).out)
+      return (await runCliCommand(replayCommand(), token, ...code)).out
+    }
+    const note = 'The manifests came from the recording'
+    expect(await replay([settings], [])).toContain(note)
+    expect(await replay([settings], [scenario])).toContain(note)
+    expect(await replay([], [scenario])).not.toContain(note)
+  })
+
   test('are optional when the cluster starts from a dump', async () => {
     const dump = writeFixture(
       'dump.yaml',
