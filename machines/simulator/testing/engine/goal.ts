@@ -44,6 +44,9 @@ export interface GoalContext {
  */
 const CONFIRMATION_INTERVAL_MS = 1_000
 
+/** A condition that takes time is polled. The pause between its evaluations is a share of the wait so far, up to a limit. */
+const POLL_PAUSE = { share: 0.1, maxMs: 1_000 }
+
 const TRANSIENT_STATE_HINT = '; to wait for a state that does not last, use runUntil'
 const UNDEFINED_RESULT_HINT =
   "The condition returned undefined, which is true only after a call of vitest's expect or the context's assert."
@@ -67,6 +70,7 @@ export class Goal {
   /** The period for which the condition must now stay true. Undefined while the condition is false. */
   private window: StabilityWindow | undefined
   private nextConfirmationMs = -Infinity
+  private nextPollMs = -Infinity
   private lastAttempt: { readonly result: unknown } | { readonly error: unknown } = { result: false }
 
   constructor(run: GoalContext, names: NameTracker, definition: GoalDefinition) {
@@ -79,6 +83,7 @@ export class Goal {
   /** Restarts the timeout and the stability window at the next `update`. */
   restart(): void {
     this.startMs = undefined
+    this.nextPollMs = -Infinity
     this.window = undefined
     this.condition.skipHistory()
   }
@@ -101,7 +106,9 @@ export class Goal {
       if (stableUntilMs > cluster.now && stableUntilMs < Infinity) cluster.clock.scheduleObservation(stableUntilMs)
     }
     const deadlineMs = this.startMs + withinMs
+    if (cluster.now < this.nextPollMs) return false
     this.updateStabilityWindow(freshness, cluster.now <= deadlineMs)
+    if (this.advancesTime) this.schedulePoll(this.startMs, this.window === undefined ? deadlineMs : stableUntilMs)
     if (this.window === undefined) {
       if (cluster.now < deadlineMs) return false
       throw this.isStale(freshness) ? this.createStaleError(freshness) : this.createTimeoutError()
@@ -132,6 +139,14 @@ export class Goal {
       const isScheduledInScript = fault.owner === 'script' && fault.startsAtMs !== undefined
       if (this.isReached || !isScheduledInScript) this.restart()
     }
+  }
+
+  /** Without a pause, a condition that sends a request would send thousands during its stability window. */
+  private schedulePoll(startMs: number, latestMs: number): void {
+    const { clock } = this.run.cluster
+    const pauseMs = Math.min(POLL_PAUSE.maxMs, (clock.now - startMs) * POLL_PAUSE.share)
+    this.nextPollMs = Math.min(Math.ceil(clock.now + pauseMs), latestMs)
+    if (this.nextPollMs > clock.now) clock.scheduleObservation(this.nextPollMs)
   }
 
   private updateStabilityWindow(freshness: StatusFreshness, isInTime: boolean): void {
