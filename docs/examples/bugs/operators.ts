@@ -23,8 +23,8 @@ const claim = (name: string) =>
 const countSecrets = (cluster: Cluster) => cluster.get('secrets', 'default').length
 const hasClaim = (cluster: Cluster) => cluster.object('persistentvolumeclaims', 'db') !== undefined
 
-function halfProvisioned(variant: Variant): Scenario {
-  const controller = defineController<Database>({
+export const createProvisioner = (variant: Variant) =>
+  defineController<Database>({
     for: DATABASE,
     reconcile({ metadata: { name } }, { client }) {
       // The bug: the first object is taken as proof that the second exists.
@@ -33,6 +33,9 @@ function halfProvisioned(variant: Variant): Scenario {
       client.apply(claim(name))
     },
   })
+
+function halfProvisioned(variant: Variant): Scenario {
+  const controller = createProvisioner(variant)
   return scenario(`provisioning (${variant})`, { nodes: 1, controllers: [controller] }, ({ apply, eventually }) => {
     apply(database())
     eventually('the database has a claim', hasClaim, { within: '3m' })
@@ -57,8 +60,8 @@ function blindRetry(variant: Variant): Scenario {
   return scenario(`retry (${variant})`, { nodes: 1, controllers: [controller] }, expectOnePassword)
 }
 
-function createFromCache(variant: Variant): Scenario {
-  const controller = defineController<Database>({
+export const createPasswordController = (variant: Variant) =>
+  defineController<Database>({
     for: DATABASE,
     owns: ['secrets'],
     reconcile(db, { client, setControllerReference }) {
@@ -70,6 +73,9 @@ function createFromCache(variant: Variant): Scenario {
       if (db.status?.provisioned !== true) client.updateStatus({ ...db, status: { provisioned: true } })
     },
   })
+
+function createFromCache(variant: Variant): Scenario {
+  const controller = createPasswordController(variant)
   return scenario(`cached list (${variant})`, { nodes: 1, controllers: [controller] }, expectOnePassword)
 }
 
@@ -79,8 +85,8 @@ const expectOnePassword: Scenario['body'] = ({ apply, always, eventually }) => {
   eventually('the database has a password', (c) => countSecrets(c) === 1)
 }
 
-function cleanUpOnTermination(variant: Variant): Scenario {
-  const controller = defineController({
+export const createClaimController = (variant: Variant) =>
+  defineController({
     name: 'pod-claims',
     for: 'pods',
     reconcile({ metadata: { name, deletionTimestamp } }, { client, setControllerReference }) {
@@ -91,6 +97,9 @@ function cleanUpOnTermination(variant: Variant): Scenario {
       if (deletionTimestamp !== undefined && existing !== undefined) client.delete(existing)
     },
   })
+
+function cleanUpOnTermination(variant: Variant): Scenario {
+  const controller = createClaimController(variant)
   return scenario(`cleanup (${variant})`, { nodes: 1, controllers: [controller] }, ({ apply, runUntil, kubectl }) => {
     apply({
       apiVersion: 'v1',
