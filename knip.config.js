@@ -24,6 +24,7 @@ export default {
     'cli/jobs/{thread.ts,thread-from-source.js}!',
     'cli/operator/{relay-thread.ts,relay-from-source.js}!',
     'test/bench/profile.ts',
+    'test/bench/bugs/record-cpu.js',
     'test/e2e/differential/{admission,api,webhooks}/record.ts',
     'test/integration/fuzz/record.ts',
     'test/reference/controllers/recorder/record.ts',

@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
 import { installNodeJsVersion } from '../support/install-node.ts'
 import { buildCheckout } from './checkout.ts'
+import { median } from './median.ts'
 import { OPTIONAL_WORKLOADS, WORKLOADS } from './workloads.ts'
 
 type Sample = readonly [elapsedMs: number, peakMb: number]
@@ -59,10 +60,4 @@ function summarize(samples: readonly Sample[]) {
   const times = samples.map(([elapsedMs]) => Math.round(elapsedMs))
   const peakMb = Math.round(median(samples.map(([, megabytes]) => megabytes)))
   return { medianMs: median(times), minMs: Math.min(...times), maxMs: Math.max(...times), peakMb }
-}
-
-function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b)
-  const middle = (sorted.length - 1) / 2
-  return ((sorted[Math.floor(middle)] as number) + (sorted[Math.ceil(middle)] as number)) / 2
 }
