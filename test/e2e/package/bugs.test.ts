@@ -1,0 +1,33 @@
+/** Runs the installed `orrery test` on the catalogue of bugs. `npm run bench:bugs` also measures these searches. */
+import { cpSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { formatDiagnostics } from '#machines/testing'
+import { BUGS, hasRightCause } from '#test/bench/bugs/catalogue'
+import { SEARCH_TIMEOUT_MS, searchBug } from '#test/bench/bugs/search'
+import { installPackage } from '#test/support/installed-package'
+import { IS_SOAK } from '#test/support/soak'
+
+/** These need concurrent requests, a fault at a call, and an aimed fault. */
+const BUGS_IN_CI = ['lost-update', 'unsafe-retry', 'partial-setup']
+
+const { project, packageRoot } = await installPackage()
+cpSync(join(packageRoot, 'docs/examples'), join(project, 'docs/examples'), { recursive: true })
+const options = { cwd: project, executable: join(packageRoot, 'cli/orrery.js') }
+const bugs = BUGS.filter(({ name }) => IS_SOAK || BUGS_IN_CI.includes(name))
+
+describe.each(bugs)('$name', { timeout: SEARCH_TIMEOUT_MS }, (bug) => {
+  test('the faulty version fails for the right cause', async () => {
+    const { verdict, firstFailureSeconds } = await searchBug(bug, 'faulty', options)
+    expect(
+      verdict.failures.some((failure) => hasRightCause(bug, failure)),
+      formatDiagnostics(verdict),
+    ).toBe(true)
+    expect(firstFailureSeconds).toBeDefined()
+  })
+
+  test('the repaired version passes', async () => {
+    const { verdict } = await searchBug(bug, 'repaired', { ...options, flags: IS_SOAK ? [] : ['--seeds=4'] })
+    expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
+  })
+})
