@@ -9,7 +9,7 @@ import { listUserCode } from '#faults/user-code'
 import { type CustomObject, createCluster, defineController, scenario } from '#machines/index'
 import { formatDiagnostics, runModel } from '#machines/testing'
 import { buildPod } from '#testing/model/manifests'
-import { checkScenario } from '#testing/search/seeds'
+import { checkScenario, createSeedStrategy } from '#testing/search/seeds'
 import { createScenarioUnderTest } from '#testing/search/systematic/system-under-test'
 import { createScriptedProgram } from '../../support/scripted-program.ts'
 
@@ -80,6 +80,21 @@ describe('a program', () => {
     expect(formatDiagnostics(verdict)).toMatch(/Killed: +basket\.js\. .*standIn: true/)
     expect(formatDiagnostics(verdict)).not.toContain('did not recur')
     expect(verdict.coverage).toMatchObject({ runs: 1, hits: 1 })
+  })
+
+  test.each([
+    ['body', false],
+    ['setup', true],
+  ] as const)('that the %s starts gets faults during waitForReady: %s', (place, hasFaults) => {
+    const setup = (cluster: Cluster) => void (place === 'setup' && startBasket(cluster))
+    const waiting = scenario('waiting', withProgram(), ({ cluster, kubectl, waitForReady }) => {
+      if (place === 'body') startBasket(cluster)
+      kubectl('create configmap settings')
+      waitForReady({ stableFor: '46s' })
+    })
+    const { result } = createSeedStrategy({ ...waiting, setup }, { ...FAST, faults: ['crash'] }).run({ seed: 1 })
+    expect(result.failures).toEqual([])
+    expect(result.faults.length > 0).toBe(hasFaults)
   })
 
   test('is no target as a stand-in', () => {

@@ -5,7 +5,7 @@ import { MIN_WINDOW_MS } from '#cluster/waiting'
 import { postponeFault } from '#faults/aim'
 import type { Fault } from '#faults/kinds'
 import { type FaultHandle, type FaultState, getStartMs, nameChosenPods } from '#faults/schedule'
-import { listUserCode } from '#faults/user-code'
+import { listTargets, listUserCode, type UserCode } from '#faults/user-code'
 import { toMilliseconds } from '#runtime/options/duration'
 
 /** Generates a schedule of faults that start at or after the cluster's current time. */
@@ -68,8 +68,10 @@ export class GeneratedFaults {
     this.generator = generator
     this.isForUserCode = listUserCode(this.cluster).length > 0
     this.append(generator(this.cluster))
-    const hasProgram = listUserCode(this.cluster).some(({ type }) => type === 'program')
-    if (hasProgram) onNextWaitForReady(this.cluster, () => this.postponeForStartup())
+    const isProgram = ({ type }: UserCode): boolean => type === 'program'
+    // If `setup` has started the programs, a later wait is part of what the script tests, such as a rollout.
+    const hasYetToStart = listUserCode(this.cluster).some(isProgram) && !listTargets(this.cluster).some(isProgram)
+    if (hasYetToStart) onNextWaitForReady(this.cluster, () => this.postponeForStartup())
   }
 
   /** Extends the fault schedule with newly generated faults that start after all earlier faults have ended. */
