@@ -168,7 +168,8 @@ describe('the random search', () => {
   })
 
   test('spares calls if other kinds are named', () => {
-    expect(checkScenario(order('/new-key'), { seeds: 1, faults: ['skew'] }).failures).toEqual([])
+    const { result } = createSeedStrategy(order('/new-key'), { faults: ['skew'] }).run({ seed: 1 })
+    expect(result.faults.map(({ kind }) => kind)).toEqual(['skew'])
   })
 })
 
