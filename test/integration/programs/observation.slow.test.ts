@@ -178,7 +178,7 @@ describe('a verdict', () => {
       files.reportMissing('/etc/ssl/cert.pem')
       return input.type === 'start' ? [{ type: 'exit', code: Number(input.args[0]) }] : []
     })
-    expect(judgeJob(`node, a.js, "${code}"`, [{ image: 'api', program: reader }]).status).toBe(status)
+    expect(judgeJob(`node, reader-${code}.js, "${code}"`, [{ image: 'api', program: reader }]).status).toBe(status)
   })
   test('does not need a program that another has replaced for the same image', () => {
     const images = [program, createScriptedProgram('b.js', () => () => [])].map((each) => ({
