@@ -25,7 +25,7 @@ export default {
     'cli/operator/{relay-thread.ts,relay-from-source.js}!',
     'test/bench/profile.ts',
     'test/bench/bugs/record-cpu.js',
-    'test/e2e/differential/{admission,api,webhooks}/record.ts',
+    'test/e2e/differential/{admission,api,etcd-maintenance,webhooks}/record.ts',
     'test/integration/fuzz/record.ts',
     'test/reference/controllers/recorder/record.ts',
     'test/integration/determinism/print.ts',
