@@ -1,5 +1,5 @@
 /**
- * Chooses random faults for the calls of programs. A fault at a random time would rarely meet one of a scenario's few
+ * Chooses random faults for the calls of user code. A fault at a random time would rarely meet one of a scenario's few
  * calls, so the choice is made at each call. See "Calls of programs" in docs/reference/faults.md.
  */
 
@@ -19,6 +19,13 @@ const CALL_FAULTS = [
 type CallFaultFields = (typeof CALL_FAULTS)[number]
 
 export const CALL_FAULT_KINDS: readonly FaultKind[] = [...new Set(CALL_FAULTS.map(({ kind }) => kind))]
+
+/** Lists the faults of `kinds` for a caller. Only a program chooses its own timeouts, so only it is kept waiting. */
+export function listCallFaults(kinds: readonly string[], caller: 'program' | 'controller'): readonly CallFaultFields[] {
+  const faults = CALL_FAULTS.filter(({ kind }) => kinds.includes(kind))
+  if (caller === 'program') return faults
+  return faults.filter((fault) => !('silent' in fault || 'delay' in fault))
+}
 
 export interface ProgramCall extends CallClass {
   readonly atMs: number
@@ -52,8 +59,8 @@ export class CallFaultChooser {
    * @param gapMs The time without further faults after each, in which a correct program's retry succeeds.
    * @param timedKinds The kinds from which the run's other faults are drawn.
    */
-  constructor(kinds: readonly string[], seed: number, gapMs: number, timedKinds: readonly RandomFaultKind[]) {
-    this.faults = CALL_FAULTS.filter(({ kind }) => kinds.includes(kind))
+  constructor(faults: readonly CallFaultFields[], seed: number, gapMs: number, timedKinds: readonly RandomFaultKind[]) {
+    this.faults = faults
     this.seed = seed
     this.gapMs = gapMs
     // A killed program never handles its failed call, so the seeds that begin with a kill leave the first calls to others.

@@ -138,7 +138,9 @@ describe('a controller', () => {
 
   test('fails by default if it trusts its cache, and passes otherwise', () => {
     expect(check('generateName').failures).toMatchObject([{ faults: [{ kind: 'stale-cache' }] }])
-    expect(check('name')).toMatchObject({ status: 'passed', warnings: [] })
+    // Four seeds do not reach the second write.
+    const warnings = [{ property: expect.stringContaining('calls of site: update sites.example.com/status') }]
+    expect(check('name')).toMatchObject({ status: 'passed', warnings })
   })
 
   test("is hit during a model's step", async () => {

@@ -23,6 +23,8 @@ export class GeneratedFaults {
   private readonly cluster: Cluster
   private readonly handles: FaultHandle[] = []
   private readonly periods: TestedPeriod[] = []
+  /** The faults at calls that were chosen during an `eventually`, and so test its condition. */
+  private readonly duringEventually = new Set<FaultState>()
   private generator: FaultGenerator | undefined
   private lastEndMs = -Infinity
   /** The timed faults that `resume` injects again. Undefined unless the faults are suspended. */
@@ -46,7 +48,8 @@ export class GeneratedFaults {
   /** Whether a fault was active during a `TestedPeriod`. If the run has no such period, any fault that fired counts. */
   get hasTestedCondition(): boolean {
     const { periods } = this
-    const isTested = (fault: FaultState): boolean => periods.some((period) => overlaps(fault, period))
+    const isTested = (fault: FaultState): boolean =>
+      this.duringEventually.has(fault) || periods.some((period) => overlaps(fault, period))
     return this.fired.some((fault) => periods.length === 0 || isTested(fault))
   }
 
@@ -60,7 +63,11 @@ export class GeneratedFaults {
 
   /** @param matched The number of earlier requests that a trigger counts too. */
   inject(faults: readonly Fault[], matched = 0): void {
-    for (const fault of faults) this.handles.push(this.cluster.faults.schedule(fault, 'generated', matched))
+    for (const fault of faults) {
+      const handle = this.cluster.faults.schedule(fault, 'generated', matched)
+      this.handles.push(handle)
+      if (this.isSuspended) this.duringEventually.add(handle)
+    }
   }
 
   /** Injects the faults that `generator` returns, and stores the generator for later calls of `extend`. */

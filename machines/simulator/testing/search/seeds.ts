@@ -37,7 +37,8 @@ export interface CheckScenarioOptions extends CommonRunOptions {
    * non-deleting fault of the user's pods. A list may contain both, and must not be empty. Default: the scenario's
    * fault profile, otherwise `default`, which means
    * `crash`, `power`, `partition`, `pause`, `reset` and `delay`, and at the calls of programs
-   * `fail-request`, `lose-response` and `delay-response`. A controller adds `stale-cache`.
+   * `fail-request`, `lose-response` and `delay-response`. A controller adds `stale-cache`, and
+   * `fail-request` and `lose-response` at its calls.
    */
   readonly faults?: 'all' | 'default' | 'none' | 'pods' | readonly (RandomFaultKind | 'all')[] | undefined
   /** The mean interval between faults. Default `'30s'`. */

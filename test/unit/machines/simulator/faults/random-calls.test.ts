@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { CALL_FAULT_KINDS, CallFaultChooser, type ProgramCall } from '#faults/random-calls'
+import { CALL_FAULT_KINDS, CallFaultChooser, listCallFaults, type ProgramCall } from '#faults/random-calls'
 
 /** Returns the kind of fault at each call. Unless a call says otherwise, it is a write from a new site at time 0. */
 function choose(seed: number, calls: readonly Partial<ProgramCall>[], onlyIfNew = true, timedKinds = CALL_FAULT_KINDS) {
-  const chooser = new CallFaultChooser(CALL_FAULT_KINDS, seed, 1_000, timedKinds)
+  const chooser = new CallFaultChooser(listCallFaults(CALL_FAULT_KINDS, 'program'), seed, 1_000, timedKinds)
   const defaults = { atMs: 0, isRead: false, isAuxiliary: false }
   return calls.map((call, i) => chooser.choose({ ...defaults, site: String(i), ...call }, onlyIfNew)?.kind)
 }

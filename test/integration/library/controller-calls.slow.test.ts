@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest'
+import { type CustomObject, defineController, defineExternalSystem, scenario } from '#machines/index'
+import { checkScenario } from '#testing/search/seeds'
+
+const dns = defineExternalSystem({
+  name: 'dns',
+  state: { hasRecord: false },
+  // The calls of programs in protocols other than HTTP have this name too.
+  calls: { write: () => ({ state: { hasRecord: true } }) },
+})
+
+/** All of the controller's work happens during an `eventually`, in which no timed fault starts. */
+function createSiteScenario(first: 'status' | 'record') {
+  const controller = defineController<CustomObject<object, { done: boolean }>>({
+    for: { group: 'example.com', kind: 'Site' },
+    reconcile(site, { client, external }) {
+      if (site.status?.done) return
+      if (first === 'record') external(dns).write()
+      client.updateStatus({ ...site, status: { done: true } })
+      if (first === 'status') external(dns).write()
+    },
+  })
+  return scenario('site', { nodes: 0, controllers: [controller], externalSystems: [dns] }, ({ apply, eventually }) => {
+    apply({ apiVersion: 'example.com/v1', kind: 'Site', metadata: { name: 'blog' } })
+    eventually('the record exists', (c) => c.external(dns).state.hasRecord, { within: '2m' })
+  })
+}
+
+test('the default faults expose a controller that reports its work before doing it', () => {
+  const { failures } = checkScenario(createSiteScenario('status'))
+  expect(failures).toMatchObject([{ faults: [{ kind: 'lose-response', subresource: 'status', times: 1 }] }])
+})
+
+test('a call to an external system fails too', () => {
+  const { failures } = checkScenario(createSiteScenario('status'), { faults: ['fail-request'], seeds: 2 })
+  expect(failures).toMatchObject([{ faults: [{ kind: 'fail-request', system: 'dns', call: 'write', times: 1 }] }])
+})
+
+test('a controller that reports its work afterwards passes', () => {
+  expect(checkScenario(createSiteScenario('record'), { seeds: 6 })).toMatchObject({ status: 'passed', warnings: [] })
+})
