@@ -17,6 +17,7 @@ const cases = {
   fetchText: async () => (await fetch(url, { method: 'PUT', body: 'ü' })).text(),
   fetchStream: async () => (await fetch(url)).clone().body.getReader().read(),
   fetchSecurely: () => fetch('https://10.0.0.2'),
+  fetchBriefly: () => fetch(url, { signal: AbortSignal.timeout(1000) }).finally(() => setTimeout(() => {}, 5000)),
   discard: () => void http.get(url, (response) => response.resume().on('end', () => console.log('ended'))),
   read: () => void http.get(url, (response) => response.on('data', () => {})),
   stream: () => void http.get(url, (response) => response.on('data', (bytes) => console.log(String(bytes))).on('end', () => console.log('ended'))),
@@ -129,6 +130,13 @@ test.for([
       .listEffects('unsupported')
       .map(({ call }) => call),
   ).toEqual(calls)
+})
+
+test('the idle connection that fetch opens after a timeout waits for no answer', () => {
+  const client = new DrivenProgram(program).start({ args: ['fetchBriefly'] })
+  client.send(CONNECTED)
+  client.run(1_500).send({ type: 'socket.connected', socket: 2, ...ENDPOINTS })
+  expect(client.run(1_000).listEffects('unsupported')).toEqual([])
 })
 
 test('fetch assumes that TLS succeeds, and gives up a connection that is not answered', () => {

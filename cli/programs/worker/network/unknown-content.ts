@@ -5,7 +5,7 @@
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
-import { replace, replaceIfPresent } from '../internals.ts'
+import { replace, replaceIfPresent, requireBuiltin } from '../internals.ts'
 import { throwUnsupported } from '../kernel.ts'
 
 const ADVICE = 'Run a stand-in program as that server.'
@@ -14,6 +14,9 @@ const READ_EVENTS = ['data', 'readable']
 /** The calls of `fetch` that have no response yet, each with the paths on its host that had an unknown body. */
 const pendingFetches = new Set<{ readonly url: string; readonly unknownPaths: string[] }>()
 
+/** The connections of undici, which implements `fetch`. After an aborted request, it opens one and sends nothing. */
+const fetchSockets = new WeakSet<Socket>()
+
 const describeBodyRead = (host: string): string => `reading the body of a response from ${host}, which is not a program`
 
 /** `node:http` links a socket to its request only through this property. */
@@ -21,6 +24,7 @@ const getHttpRequest = (socket: Socket): ClientRequest | undefined => Reflect.ge
 
 /** Whether something reads the socket's bytes, other than an HTTP client that has yet to send its request. */
 export function isListenedTo(socket: Socket): boolean {
+  if (fetchSockets.has(socket) && socket.bytesWritten === 0) return false
   return getHttpRequest(socket) === undefined && READ_EVENTS.some((name) => socket.listenerCount(name) > 0)
 }
 
@@ -70,6 +74,8 @@ function guardResponse(response: Response, host: string): Response {
 }
 
 export function installFetchGuard(): void {
+  const channels = requireBuiltin<typeof import('node:diagnostics_channel')>('node:diagnostics_channel')
+  channels.subscribe('undici:client:connected', (message) => fetchSockets.add((message as { socket: Socket }).socket))
   const nodeFetch = globalThis.fetch
   globalThis.fetch = async function fetch(input, init) {
     const pending = { url: input instanceof Request ? input.url : String(input), unknownPaths: [] as string[] }
