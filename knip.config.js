@@ -42,6 +42,7 @@ export default {
     'busybox',
     'dash',
     'etcd',
+    'etcdctl',
     'go',
     'helm',
     'initdb',
