@@ -9,6 +9,7 @@ import { listUserCode } from '#faults/user-code'
 import { type CustomObject, createCluster, defineController, scenario } from '#machines/index'
 import { formatDiagnostics, runModel } from '#machines/testing'
 import { buildPod } from '#testing/model/manifests'
+import { runSearch } from '#testing/search/search'
 import { checkScenario, createSeedStrategy } from '#testing/search/seeds'
 import { createScenarioUnderTest } from '#testing/search/systematic/system-under-test'
 import { createScriptedProgram } from '../../support/scripted-program.ts'
@@ -95,6 +96,16 @@ describe('a program', () => {
     const { result } = createSeedStrategy({ ...waiting, setup }, { ...FAST, faults: ['crash'] }).run({ seed: 1 })
     expect(result.failures).toEqual([])
     expect(result.faults.length > 0).toBe(hasFaults)
+  })
+
+  test('fails without the fault that only held up its start until the time of the crash', () => {
+    const strategy = createSeedStrategy(createBasketScenario(false), FAST)
+    const power: Fault = { kind: 'power', host: 'node-1', start: 8_000, duration: 20_000 }
+    const aim = { random: 1, after: 'write', nth: 1, fromMs: 28_000, untilMs: 200_000 } as const
+    const faults: Fault[] = [power, { kind: 'crash', pods: 'pod/basket', start: aim.untilMs, aim }]
+    expect(strategy.run({ seed: 1, faults: faults.slice(1) }).result.failures).toEqual([])
+    const verdict = runSearch({ ...strategy, planJobs: (results) => (results.length > 0 ? [] : [{ seed: 1, faults }]) })
+    expect(verdict.failures).toMatchObject([{ faults: [{ kind: 'crash' }] }])
   })
 
   test('is no target as a stand-in', () => {

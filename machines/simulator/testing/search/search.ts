@@ -5,7 +5,7 @@ import type { Recording } from '#runtime/record'
 import { explainFailure, explainVerdict, hasPrograms } from '../engine/explain.ts'
 import { createLocalBatch, type JobBatch } from '../engine/jobs.ts'
 import type { FinishedRun } from '../engine/run.ts'
-import { isSameFailure, shrinkFaults } from '../engine/shrink.ts'
+import { isSameFailure, listOperationTimes, shrinkFaults } from '../engine/shrink.ts'
 import { withoutConsoleOutput } from '../engine/silence.ts'
 import { runTaskSync, type Task, waitFor } from '../engine/task.ts'
 import {
@@ -318,7 +318,7 @@ function shrinkFailure<F, R extends FinishedRun, K>(
     const failure = { ...found, details: [...found.details, NONDETERMINISM_HINT] }
     return { ...toCounterexample(failure, result.faults, run ?? keep(repeated)), ...original }
   }
-  let smallest = shrinkFaults(repeated, runWith, hasSameHarm)
+  let smallest = shrinkFaults<R>(repeated, runWith, hasSameHarm, listOperationTimes)
   if (strategy.mayChangeSeed && smallest.result.faults.length > 0 && hasPrograms(smallest.cluster))
     smallest = findWithoutFaults(job, result, rerun) ?? smallest
   const failure = explainFailure(smallest.cluster, smallest.result.failures[0] as Diagnostic)
