@@ -3,9 +3,9 @@
  * calls, so the choice is made at each call. See "Calls of programs" in docs/reference/faults.md.
  */
 
+import type { CallClass } from '#protocol/call-classes'
 import { deriveRandom } from '#runtime/contract'
 import { isKilling } from './aim.ts'
-import type { CallClass } from './call-classes.ts'
 import type { FaultKind } from './kinds.ts'
 import { CALL_DELAY_MS, CALL_FAILURE_CODE } from './program-calls.ts'
 import { countEarlierSeeds, getFirstKind, type RandomFaultKind } from './random.ts'

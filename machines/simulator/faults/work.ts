@@ -1,10 +1,12 @@
 /** Recognizes the messages which show that the user's code is in the middle of its work. */
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
+import type { NodeProcessContext } from '#node/workload/node-process/types'
 import type { ApiRequest } from '#protocol/api'
+import { classifyOutgoingCall } from '#protocol/call-classes'
 import { isExternalRequest } from '#protocol/external-system'
 import type { Packet, PacketReply } from '#protocol/packet'
 import type { EventQueueItem } from '#runtime/actor-system'
-import { classifyOutgoingCall } from './call-classes.ts'
+import type { Address } from '#runtime/contract'
 import { findOutgoingRequest, findSender } from './senders.ts'
 import type { ServedRequest } from './targets.ts'
 import { findProgramTarget, listTargets, type Target } from './user-code.ts'
@@ -32,7 +34,7 @@ export function findWork(cluster: ClusterHosts, item: EventQueueItem): Work | un
     const target = listTargets(cluster).find((each) => each.process === process)
     return target && { target, type: 'call', isRead: false }
   }
-  const activity = findCall(cluster, item) ?? findResponse(item)
+  const activity = findCall(cluster, item) ?? findResponse(cluster, item)
   if (activity === undefined) return undefined
   const program = findProgramTarget(cluster, process)
   if (program !== undefined) return program.isStandIn ? undefined : { ...activity, target: program }
@@ -55,14 +57,22 @@ function findCall(cluster: ClusterHosts, { from, event }: EventQueueItem): Activ
   return { type: 'call', isRead: isRead || isAuxiliary, request }
 }
 
-function findResponse({ event }: EventQueueItem): Activity | undefined {
+/** Returns whether the latest request on a client's socket seems to change no data. An unknown request may. */
+function isReading({ system }: ClusterHosts, client: Address, socketId: number): boolean {
+  if (system.machineId(client) !== 'node-process') return false
+  const context = system.snapshot(client)?.context as NodeProcessContext | undefined
+  const socket = context?.sockets.get(String(socketId))
+  return socket?.kind === 'stream' && socket.isReading === true
+}
+
+function findResponse(cluster: ClusterHosts, { event }: EventQueueItem): Activity | undefined {
   if (event.type === 'packet') {
     const { payload } = event as Packet
     if (payload.kind !== 'segment') return undefined
     const { socket, type } = payload.message
     // The sockets that a program opens have positive IDs.
     const isResponse = socket > 0 && (type === 'socket.data' || type === 'http.response')
-    return isResponse ? { type: 'response', isRead: false } : undefined
+    return isResponse ? { type: 'response', isRead: isReading(cluster, payload.to, socket) } : undefined
   }
   if (event.type !== 'packet.reply') return undefined
   const { packet, outcome } = event as PacketReply

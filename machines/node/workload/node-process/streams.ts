@@ -2,6 +2,7 @@
  * Connections between two programs. Once the data path has opened one, its segments go directly from process to
  * process, where partitions and the faults of the pod network still apply to them.
  */
+import { classifyHttpCall, classifyWrite } from '#protocol/call-classes'
 import {
   getRetransmissionTimeoutMs,
   OTHER_PROTOCOL_CALL,
@@ -46,6 +47,11 @@ function describeRequest(step: ProcessStep, message: SocketMessage) {
   return { host: `${destination.host || destination.ip}:${destination.port}`, call }
 }
 
+function changesNoData(call: string, bytes: string): boolean {
+  const { isRead, isAuxiliary } = call === OTHER_PROTOCOL_CALL ? classifyWrite('', bytes) : classifyHttpCall('', call)
+  return isRead || isAuxiliary
+}
+
 export function sendControlSegment(
   step: ProcessStep,
   id: SocketId,
@@ -85,6 +91,7 @@ export function writeToStream(step: ProcessStep, message: SocketMessage, faultId
     unacknowledged: socket.unacknowledged.set(String(socket.sentCount), { message, dueMs }),
     sentCount: socket.sentCount + 1,
     ...(request && { isRequesting: request.call !== OTHER_PROTOCOL_CALL }),
+    ...(request && message.type === 'socket.data' && { isReading: changesNoData(request.call, message.bytes) }),
   })
 }
 

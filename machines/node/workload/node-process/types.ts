@@ -74,6 +74,8 @@ export interface StreamSocket {
   readonly destination?: Destination
   /** Whether the program has begun an HTTP request since it last received something. */
   readonly isRequesting?: boolean
+  /** Whether the program's latest request seems to change no data, which tells a search what a response answers. */
+  readonly isReading?: boolean
   /** Whether the client of an accepted connection has begun an HTTP/1 request. */
   readonly carriesHttp?: true
 }

@@ -1,8 +1,8 @@
 /** Tells a program's calls apart, so that a random search tries those that do its real work first. */
 import type { EventObject } from 'xstate'
-import type { ExternalRequest } from '#protocol/external-system'
-import { OTHER_PROTOCOL_CALL } from '#protocol/packet'
-import type { Segment } from '#protocol/segment'
+import type { ExternalRequest } from './external-system.ts'
+import { OTHER_PROTOCOL_CALL } from './packet.ts'
+import type { Segment } from './segment.ts'
 
 export interface CallClass {
   /** Equal for calls that probably come from the same place in the code. */

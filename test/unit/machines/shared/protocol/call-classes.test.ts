@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { classifyHttpCall, classifyWrite } from '#faults/call-classes'
+import { classifyHttpCall, classifyWrite } from '#protocol/call-classes'
 
 test('HTTP calls that differ only in an ID come from one site', () => {
   expect(classifyHttpCall('a:80', 'GET /orders/o-12/items')).toMatchObject({
