@@ -1,8 +1,9 @@
 /** Distributes the jobs of a check, shows their progress and handles Ctrl-C. */
 
 import { randomUUID } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
 import type { JobBatch } from '#testing/engine/jobs'
-import { InvalidInputError, JobError } from '../errors.ts'
+import { EXIT_CODES, InvalidInputError, JobError } from '../errors.ts'
 import { type ConfigFlag, containsCode } from '../input/config.ts'
 import type { ProgramFlag } from '../input/programs.ts'
 import { mergeFilterState } from '../output/filter.ts'
@@ -153,6 +154,13 @@ export async function withJobRunner<T>(flags: RunnerFlags, use: (runner: JobRunn
   if (!(executor instanceof JobHost)) for (const signal of INTERRUPT_SIGNALS) process.on(signal, interrupt)
   try {
     return await use(runner)
+  } catch (error) {
+    // Ctrl-C also ends child processes, such as the compiler, whose error can come before the signal's handler has run.
+    // The event loop polls for signals between two immediates.
+    await setImmediate()
+    await setImmediate()
+    if (runner.isInterrupted) throw new JobError({ message: 'orrery: interrupted', exitCode: EXIT_CODES.interrupted })
+    throw error
   } finally {
     await executor.close()
     // After Ctrl-C the handlers stay installed: npm sends the signal again, which would cut off the partial results.

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { JobRunner } from '#cli/jobs/runner'
+import { JobRunner, withJobRunner } from '#cli/jobs/runner'
 import type { JobExecutor, JobOutcome } from '#cli/jobs/types'
 import type { JobBatch } from '#testing/engine/jobs'
 
@@ -34,4 +34,15 @@ test('an interrupt keeps the finished results', async () => {
   await finish(2, { value: PASSED })
   runner.interrupt()
   expect(await results).toEqual([undefined, PASSED, undefined, undefined])
+})
+
+test('an error that Ctrl-C has caused counts as an interruption, even if the signal is handled later', async () => {
+  const error = new Error('the compiler has ended')
+  const fail = (isInterrupted: boolean) =>
+    withJobRunner({ workers: 0 }, async (runner) => {
+      if (isInterrupted) void setImmediate().then(() => runner.interrupt())
+      throw error
+    })
+  await expect(fail(true)).rejects.toMatchObject({ details: { exitCode: 130 } })
+  await expect(fail(false)).rejects.toBe(error)
 })
