@@ -122,6 +122,18 @@ export function isAwaitedWork(fault: Fault, { after }: FaultAim, work: Work): bo
   return after === 'write' || work.type === 'response' || work.target.type !== 'program'
 }
 
+/** Enough for a program to receive the response to its call, and to act on it. */
+const RESPONSE_TIME_MS = 100
+
+/**
+ * Returns how long after `work` a fault starts. A program that is paused during a call wakes up to a timeout, and starts
+ * over. Half of the pauses therefore let the call finish, so that the program goes on with what it knew before.
+ */
+export function getLagMs({ kind }: Fault, { random }: FaultAim, work: Work): number {
+  const isPauseInCall = kind === 'pause' && work.type === 'call' && work.target.type === 'program'
+  return isPauseInCall && deriveRandom(random, 'lag') % 2 === 0 ? RESPONSE_TIME_MS : 0
+}
+
 /**
  * Returns an aimed fault as it starts now: at the code that has done `work`, or else at any running code. If there is
  * none, the fault keeps the target with which it was drawn.

@@ -17,6 +17,7 @@ import { describeFault, type Fault, type FaultKind, getFaultBehaviour, getTrigge
 import { hasPodEnded } from './pod-selector.ts'
 import { FAULT_CLIENT } from './senders.ts'
 import { listSparedHosts, type UserCode } from './user-code.ts'
+import type { Work } from './work.ts'
 
 export type { FaultOwner } from './definition.ts'
 
@@ -62,6 +63,8 @@ export interface ScheduledFault extends FaultState {
   readonly original: Fault
   /** The user's code on which a generated fault has acted. */
   readonly hits?: readonly UserCode[]
+  /** The work for which an aimed fault has waited, if the fault starts a little later. */
+  readonly work?: Work
   /** Orders the faults by their start. */
   readonly rank: number
   /** The number of requests that matched the trigger, and after the start, the filter. */

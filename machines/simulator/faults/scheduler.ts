@@ -13,7 +13,7 @@ import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { FaultScheduler } from '#runtime/actor-system/fault-scheduler'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { deliverNow, performAs } from '#runtime/fault-operations'
-import { isAwaitedWork, resolveAim } from './aim.ts'
+import { getLagMs, isAwaitedWork, resolveAim } from './aim.ts'
 import type { Exchange, Interceptor } from './definition.ts'
 import { findArrivalListener, type Interception, reportInterception } from './interceptions.ts'
 import { type Fault, getFaultBehaviour, getTrigger } from './kinds.ts'
@@ -85,7 +85,13 @@ function startAimedFaults(schedule: FaultSchedule, item: EventQueueItem): void {
     const work = findWork(cluster, item)
     if (work === undefined || !isAwaitedWork(fault, aim, work)) continue
     schedule.update(id, { matched: matched + 1 })
-    if (matched + 1 === aim.nth) start(schedule, id, work)
+    if (matched + 1 !== aim.nth) continue
+    const lagMs = getLagMs(fault, aim, work)
+    if (lagMs === 0) start(schedule, id, work)
+    else {
+      schedule.update(id, { work })
+      schedule.setTimer('start', id, cluster.system.now + lagMs)
+    }
   }
 }
 
@@ -98,7 +104,7 @@ function execute(schedule: FaultSchedule, command: FaultCommand): void {
       return startsAtMs > now ? schedule.setTimer('start', id, startsAtMs) : start(schedule, id)
     }
     case 'start':
-      return start(schedule, command.id)
+      return start(schedule, command.id, schedule.get(command.id).work)
     case 'release':
       return release(schedule, command.id, now)
     case 'end':

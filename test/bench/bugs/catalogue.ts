@@ -8,8 +8,6 @@ export interface Bug {
   readonly violates: string
   /** The kinds of fault that can expose the bug. `none` means that it needs no fault. */
   readonly causes: readonly (Fault['kind'] | 'none')[]
-  /** The flags that the search needs, if the default seeds miss the bug. The benchmark does not use them. */
-  readonly flags?: readonly string[]
 }
 
 export interface Failure {
@@ -27,7 +25,7 @@ export const BUGS: readonly Bug[] = [
   { name: 'unsafe-retry', violates: 'no order is charged twice', causes: [...LOSSES, ...STALLS] },
   { name: 'repeated-work', violates: 'no invoice is paid twice', causes: KILLS },
   { name: 'early-acknowledgement', violates: 'an accepted note is kept', causes: KILLS },
-  { name: 'stale-leader', violates: 'the term of the report never decreases', causes: STALLS, flags: ['--seeds=100'] },
+  { name: 'stale-leader', violates: 'the term of the report never decreases', causes: STALLS },
   { name: 'missing-timeout', violates: 'the new price is served', causes: ['lose-response'] },
   { name: 'ignored-error', violates: 'an accepted upload is stored', causes: ['fail-request'] },
   { name: 'abandoned-lock', violates: 'the draft is published', causes: INTERRUPTIONS },

@@ -18,7 +18,7 @@ const bugs = BUGS.filter(({ name }) => IS_SOAK || BUGS_IN_CI.includes(name))
 
 describe.each(bugs)('$name', { timeout: SEARCH_TIMEOUT_MS }, (bug) => {
   test('the faulty version fails for the right cause', async () => {
-    const { verdict, firstFailureSeconds } = await searchBug(bug, 'faulty', { ...options, flags: bug.flags })
+    const { verdict, firstFailureSeconds } = await searchBug(bug, 'faulty', options)
     expect(
       verdict.failures.some((failure) => hasRightCause(bug, failure)),
       formatDiagnostics(verdict),

@@ -34,3 +34,9 @@ test.each([
 ])('only the response to a write is an acknowledgement: %s', (path, paused) => {
   expect(requestWithPause(path, 'acknowledgement').paused).toEqual(paused)
 })
+
+test('some pauses hit the writer during its call, and others after it', () => {
+  const outcomes = Array.from({ length: 12 }, (_, random) => requestWithPause('http/POST', 'write', random))
+  for (const { paused } of outcomes) expect(paused).toEqual(['default/app'])
+  expect(new Set(outcomes.map(({ isHeldUp }) => isHeldUp))).toEqual(new Set([true, false]))
+})
