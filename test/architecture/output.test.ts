@@ -18,6 +18,8 @@ test('only the terminal module writes to stdout and stderr', () => {
     // It only waits for the streams to drain.
     'cli/jobs/thread.ts',
     'cli/output/terminal.ts',
+    // Its script prints inside the simulation.
+    'cli/programs/self-test.ts',
     // The script of a child process, whose output is parsed.
     'cli/serve/data-directory/record-store.ts',
   ])

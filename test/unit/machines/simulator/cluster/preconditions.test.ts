@@ -68,7 +68,10 @@ test('an invalid argument is still a usage error', () => {
 
 test('a target that does not come back makes the run inconclusive', () => {
   const { failures, inconclusive } = runTest(base.fork(), ({ cluster }) => {
-    const { id } = cluster.spawn(machine, { host: 'node-1' })
+    // A restarted container is a new actor.
+    const { system } = cluster
+    const id = system.addresses.find((address) => system.machineId(address) === 'container') ?? ''
+    cluster.actor(id)
     cluster.faults.inject(OUTAGE, { owner: 'generated' })
     cluster.actor(id)
   }).result
