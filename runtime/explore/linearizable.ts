@@ -131,10 +131,9 @@ class Search<S, O extends LinearizabilityHistoryOperation> {
     while (this.remaining > 0) {
       const next = stack.at(-1)?.next()
       if (next === undefined) return this.toViolation(false)
-      if (next.done) {
-        if (this.steps > limit) return this.toViolation(true)
-        stack.pop()
-      } else if (this.visit(next.value)) stack.push(this.expand(next.value))
+      if (this.steps > limit) return this.toViolation(true)
+      if (next.done) stack.pop()
+      else if (this.visit(next.value)) stack.push(this.expand(next.value))
     }
     return undefined
   }
