@@ -84,6 +84,7 @@ export async function checkScenarios(
       if (flags.json !== true) {
         printSimulatorAssumptions(outcome.assumptions)
         for (const line of formatOutcome(outcome, toExitCode(outcome, runner), related, flags)) printLine(line)
+        if (hasSparedContainers(outcome, withTestOptions(strategy, scenario))) printLine(SPARED_CONTAINERS_NOTE)
       }
       outcomes.push(outcome)
       exitCodes.push(toExitCode(outcome, runner))
@@ -103,6 +104,17 @@ export async function checkScenarios(
   const run = token === undefined ? modelRun : readRecording(token)
   if (run !== undefined) await writeRequestedReport(flags, scenario, run, scenarios[worst]?.file, outcome, script)
   else if (flags.report !== undefined) printErrorLine(`${flags.report} was not written, because no run was recorded.`)
+}
+
+const SPARED_CONTAINERS_NOTE =
+  '  Random crashes and pauses hit only the processes of Kubernetes. To hit your containers, use --faults pods.'
+
+/** In a script, `crash` and `pause` also apply to pods, so a user who names them may expect that of random faults. */
+function hasSparedContainers({ status, coverage }: Verdict, search: SearchSetup): boolean {
+  const hasUserCode = coverage.hits !== undefined
+  if (status !== 'passed' || search.kind !== 'seeds' || hasUserCode) return false
+  const kinds = [search.options.faults].flat()
+  return (kinds.includes('crash') || kinds.includes('pause')) && !kinds.includes('pods')
 }
 
 const toExitCode = (outcome: ScenarioOutcome, { isInterrupted }: JobRunner): number =>

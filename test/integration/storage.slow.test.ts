@@ -257,6 +257,9 @@ describe('cloud disks', () => {
     ])
     cluster.run('5s')
     expect(events(cluster, 'FailedScheduling').join()).toContain('volume node affinity conflict')
+    expect(cluster.why('pod/c').lines.map(({ text }) => text)).toContain(
+      'the volume of PersistentVolumeClaim default/data can be used only on node-1, node-3',
+    )
     expect(events(cluster, 'ProvisioningFailed').join()).toContain('Volume capabilities not supported')
     expect((cluster.get('persistentvolumes') as readonly PersistentVolume[]).map(({ spec }) => spec)).toMatchObject([
       { storageClassName, capacity: { storage: '1Gi' }, csi: { volumeHandle: expect.stringMatching(handle) } },

@@ -68,6 +68,7 @@ import { hasChangedSince, needsEveryTick } from './idle-time.ts'
 import { type ApplyOptions, planInstall } from './install.ts'
 import { createKubectl, type Kubectl } from './kubectl.ts'
 import { KubectlRunner } from './kubectl-runner.ts'
+import { announceTrafficChange } from './load-changes.ts'
 import { type RemoveNodeOptions, removeWorker, resizeNodePool } from './node-removal.ts'
 import { type ContainerOptions, type ExecResult, execInPod, type LogOptions, readPodLog } from './pod-commands.ts'
 import { readLocatedManifests, readManifestsToApply } from './read-manifests.ts'
@@ -241,6 +242,7 @@ export class Cluster {
    * console.log(traffic.sent, traffic.failed, traffic.outages)
    */
   traffic<const O extends TrafficOperation>(url: string, options: TrafficOptions<O> = {}): Traffic<O['event']> {
+    announceTrafficChange(this.system)
     return awaitPrecondition(this, () => startTraffic(this, url, options))
   }
 

@@ -23,6 +23,7 @@ import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { isJsonData, isPlainData } from '#runtime/plain-data'
 import { findScriptListener, reportOtherRead, type TrafficCounter } from '#runtime/reads'
+import { announceTrafficChange } from './load-changes.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
 
 export interface RequestOptions {
@@ -157,6 +158,7 @@ export class Traffic<Event extends EventObject = EventObject> {
   }
   /** Stops sending. Requests in flight are still counted as time advances. */
   stop(): void {
+    announceTrafficChange(this.#getSystem())
     this.#getSystem().send(this.address, { type: 'traffic.stop' })
   }
   /** Returns the counters of this traffic in a fork, where it continues independently. */

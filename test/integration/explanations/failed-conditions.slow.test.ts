@@ -67,6 +67,14 @@ test.each<[string, ScenarioBody, RegExp]>([
     /availableReplicas = 3 \(was 2\)\n {2}Changed by: .*\n {2}Because: +kubectl scale/,
   ],
   [
+    'a wait whose value went on changing after it became false',
+    ({ kubectl, eventually }) => {
+      kubectl.scale('deployment/web', 4)
+      eventually('two', (c) => c.deployment('web').availableReplicas === 2, { within })
+    },
+    /availableReplicas = 4 .*\n {2}Changed by: .*, which made the condition false\n/,
+  ],
+  [
     'a condition that reads no object',
     ({ eventually }) => eventually('late', (c) => c.now < 0, { within }),
     /It read: +no API object, so the cause is unknown($|\nWARN)/,

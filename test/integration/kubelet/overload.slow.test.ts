@@ -283,3 +283,33 @@ test.each(['profile', 'program'])('a failed condition on the latency of a %s nam
   )
   expect(JSON.stringify(failures)).toContain('the slowest request: default/api (app) is overloaded')
 })
+
+describe('starting or stopping traffic', () => {
+  test('completes the stability window first, so that the opposite condition may follow', () => {
+    const story = scenario('story', {}, ({ cluster, eventually, traffic }) => {
+      deploy({ probe: 'readinessProbe: {httpGet: {port: 80}, periodSeconds: 2}' }, cluster)
+      const wait = { stableFor: '20s' } as const
+      eventually('ready', (c) => c.pod('api').ready, wait)
+      const requests = traffic(`http://${cluster.pod('api').object?.status?.podIP}`, { perSecond: 2.5 })
+      eventually('overloaded', (c) => requests.failed > 0 && !c.pod('api').ready, wait)
+      requests.stop()
+      eventually('ready again', (c) => c.pod('api').ready, wait)
+    })
+    const { result } = executeScenario(story, { cluster: booted.fork() })
+    expect(result).toMatchObject({ failures: [], warnings: [], inconclusive: [] })
+  })
+
+  test.each([
+    ['requestCpu: 50ms', 20_000],
+    ['requestCpu: 0ms', 0],
+  ])('with %s waits for %i ms', (behaviour, expectedMs) => {
+    const story = scenario('story', {}, ({ cluster, eventually, traffic }) => {
+      deploy({ behaviour }, cluster)
+      eventually('ready', (c) => c.pod('api').ready, { stableFor: '20s' })
+      const startMs = cluster.now
+      traffic('http://api', { requests: 1 })
+      expect(cluster.now - startMs).toBe(expectedMs)
+    })
+    expect(executeScenario(story, { cluster: booted.fork() }).result.failures).toEqual([])
+  })
+})

@@ -2,6 +2,7 @@
 
 import { describeUntoleratedTaints, omitPostFilterMessage } from '#api/scheduling/fit-error'
 import { findResourceClaimProblem, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
+import { matchesNodeSelectorTerms } from '#api/selectors/selector'
 import { getPodClaims } from '#api/storage/pod-claims'
 import { findMissingObjects } from '#manifests/placeholders'
 import { type Event, isTerminating, type PersistentVolumeClaim, type Pod } from '#protocol/objects'
@@ -19,6 +20,7 @@ import {
   toDetails,
 } from './blocker.ts'
 
+const MAX_LISTED_NODES = 3
 const MISSING_OBJECT_HINT =
   'Simulated programs create no API objects: supply the object, or list it under `creates` in a container profile'
 
@@ -86,9 +88,25 @@ function diagnoseScheduling(reader: DiagnosisReader, pod: Pod): Blocker[] {
   const constraints = listConstraints(pod).join('; ')
   return [
     ...block('Unschedulable', pod, `kube-scheduler finds no node for ${name}: ${omitPostFilterMessage(message)}`),
+    ...toDetails(pod, ...getPodClaims(pod).flatMap((claim) => describeVolumeNodes(reader, pod, claim.name))),
     ...toDetails(pod, ...describeUntoleratedTaints(pod, reader.list('nodes'), reader.list('persistentvolumeclaims'))),
     ...(claims.length > 0 || constraints === '' ? claims : toDetails(pod, `${name} asks for ${constraints}`)),
   ]
+}
+
+/** Names the nodes to which a bound volume limits its pod, which the scheduler's message does not. */
+function describeVolumeNodes(reader: DiagnosisReader, pod: Pod, claimName: string): string[] {
+  const claim = reader.get('persistentvolumeclaims', claimName, pod.metadata.namespace)
+  const terms = reader.get('persistentvolumes', claim?.spec?.volumeName)?.spec?.nodeAffinity?.required
+    ?.nodeSelectorTerms
+  if (claim === undefined || terms === undefined) return []
+  const nodes = reader.list('nodes')
+  const names = nodes.filter((node) => matchesNodeSelectorTerms(terms, node)).map(({ metadata }) => metadata.name)
+  if (names.length === nodes.length) return []
+  const subject = `the volume of ${formatName(claim)}`
+  if (names.length === 0) return [`${subject} can be used on no node`]
+  const places = names.length > MAX_LISTED_NODES ? `${names.length} of ${nodes.length} nodes` : names.join(', ')
+  return [`${subject} can be used only on ${places}`]
 }
 
 function listConstraints({ spec }: Pod): string[] {

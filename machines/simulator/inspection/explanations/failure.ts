@@ -45,10 +45,12 @@ function explainWrite(
   const question = write.madeFalse
     ? 'Why did the condition become false?'
     : `What last changed what the ${reader} read?`
-  const lines = explainChange(trace, change, '').lines.map((line) => ({
-    ...line,
-    label: line.change === change.id ? ('Changed by' as const) : ('Because' as const),
-  }))
+  // An `eventually` is reported at its time limit, so what it read last may be newer than this write.
+  const suffix = write.madeFalse && kind === 'eventually' ? ', which made the condition false' : ''
+  const lines = explainChange(trace, change, '').lines.map((line) => {
+    if (line.change !== change.id) return { ...line, label: 'Because' as const }
+    return { ...line, text: line.text + suffix, label: 'Changed by' as const }
+  })
   return { question, lines }
 }
 

@@ -1,4 +1,6 @@
 /** The `always`, `sometimes` and `eventually` conditions of one run. See docs/reference/verdicts.md. */
+
+import { observeLoadChanges } from '#cluster/load-changes'
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import { isAssertionError } from '#runtime/assertion'
 import { UsageError } from '#runtime/options/usage-error'
@@ -50,6 +52,7 @@ export class Conditions {
     this.earlierWaits = cluster.clock.checkedWaits
     this.goals = new OpenGoals(cluster, run.generatedFaults, (error) => run.end(error))
     run.onFinish(observeActions(cluster, run.guard(this.beginAction.bind(this))))
+    run.onFinish(observeLoadChanges(cluster.system, run.guard(this.beginLoadChange.bind(this))))
     run.onFinish(() => {
       this.isFinished = true
       this.dropGoals()
@@ -297,6 +300,13 @@ export class Conditions {
       revision: this.run.cluster.revision,
       checks: this.countChecks(),
     }
+  }
+
+  /** Unlike an action, it needs no check after it, because scripts also stop their traffic to tidy up. */
+  private beginLoadChange(): void {
+    if (this.goals.isUpdating || this.run.hasEnded || this.run.cluster.clock.isStepping) return
+    this.goals.complete()
+    this.dropGoals()
   }
 
   private dropGoals(): void {

@@ -209,3 +209,18 @@ test('an exported model fails only under the faults of the flags, and is shrunk 
     expect(repeated.out).not.toContain('diverged')
   }
 })
+
+test.each([
+  [['crash'], true],
+  [['crash', 'pods'], false],
+  [['delay'], false],
+])('a pass with the faults %j says that they spared the containers: %s', async (kinds, isSaid) => {
+  const body = `({ kubectl, always, run }) => {
+    kubectl('run web --image=nginx')
+    always('the pod exists', (c) => c.exists('pods', 'web'))
+    run('2m')
+  }`
+  const text = `${VITEST} scenarioTest('s', { nodes: 1 }, ${body}, { lookAhead: 0, seeds: 1, every: '20s' })`
+  const { out, code } = await runTests(text, '--faults', ...kinds)
+  expect([code, out.includes('To hit your containers, use --faults pods')]).toEqual([0, isSaid])
+})
