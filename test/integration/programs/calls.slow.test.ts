@@ -60,8 +60,8 @@ describe('a script', () => {
     const rows = [
       [{ kind: 'fail-request' }, `${failure} after 0s`, 0],
       [{ kind: 'lose-response' }, 'ECONNRESET after 0s', charges],
-      // Only the keep-alive probes end the wait.
-      [{ kind: 'lose-response', silent: true }, 'ETIMEDOUT after 11s', charges],
+      // Unanswered keep-alive probes would end the wait after 11 s.
+      [{ kind: 'lose-response', silent: true }, 'ABORT_ERR after 20s', charges],
       [{ kind: 'delay-response', delay: '3s' }, '200 after 3s', charges],
       [{ kind: 'delay-response', delay: '3s', duration: '1s' }, '200 after 1s', charges],
     ] as const
@@ -69,11 +69,19 @@ describe('a script', () => {
       expect(call(cluster, to)).toBe('200 after 0s')
       const before = countCharges(cluster)
       const fault = cluster.faults.inject({ ...fields, ...filter, times: 1 })
-      expect([call(cluster, to), fault.injected]).toEqual([outcome, 1])
+      expect([call(cluster, to, '/patient'), fault.injected]).toEqual([outcome, 1])
       cluster.run('1s')
       expect(countCharges(cluster) - before).toBe(added)
     }
     if (to === 'tcp') expect(cluster.logs('ledger').match(/ECONNRESET/g)).toHaveLength(3)
+  })
+
+  test('leaves fetch to its own limit on a silent connection, and reports so long a wait', () => {
+    const isReported = () => cluster.assumptions.some(({ feature }) => feature === 'missing-timeout')
+    cluster.faults.inject({ kind: 'lose-response', silent: true, system: 'ledger:80', times: 2 })
+    expect([call(cluster, LEDGER, '/patient'), isReported()]).toEqual(['ABORT_ERR after 20s', false])
+    const { body } = cluster.request('http://caller/fetch', { headers: { to: LEDGER }, timeout: '6m' })
+    expect([body, isReported()]).toEqual([expect.stringMatching(/^UND_ERR_HEADERS_TIMEOUT after 30\ds/), true])
   })
 
   test('passes a fault on to a fork', () => {

@@ -1,10 +1,13 @@
 /** Faults of a program's calls. They act on the caller's socket, so they are the same for every server and protocol. */
 import type { ProgramInput, SocketId } from '#protocol/program'
+import { getMonotonicTime } from '#runtime/contract'
 import { FAULT_BODY } from '../responses.ts'
-import { setKeepAlive } from './keep-alive.ts'
 import { getSocket, removeSocket, setSocket } from './socket-table.ts'
-import { formatFaultResponse, scheduleRetransmission, sendControlSegment } from './streams.ts'
+import { formatFaultResponse, sendControlSegment } from './streams.ts'
 import type { CallFaultEvent, ProcessStep, ResponseFault, SilentSocket } from './types.ts'
+
+/** A little less than the 300 s of undici's `headersTimeout`, which counts from the request and has a coarse timer. */
+const LONG_WAIT_MS = 290_000
 
 export function applyCallFault(step: ProcessStep, { socket: id, fault }: CallFaultEvent): void {
   if (fault.action === 'release') return releaseResponse(step, id)
@@ -51,15 +54,13 @@ export function filterInput(step: ProcessStep, input: ProgramInput): ProgramInpu
   if (fault.action === 'hold') return void setResponseFault(step, id, { ...fault, held: [...fault.held, input] })
   // The connection has failed by itself, so there is no response to lose.
   if (input.type === 'socket.failed') return input
-  const keepAlive = step.context.keepAlives.get(String(id))
   abortConnection(step, id)
   if (fault.action === 'reset') return { type: 'socket.reset', socket: id }
-  setSocket(step, id, { kind: 'silent', hasWritten: false })
-  setKeepAlive(step, id, keepAlive)
+  setSocket(step, id, { kind: 'silent', sinceMs: getMonotonicTime(step.delivery) })
   return undefined
 }
 
-/** The server learns of the end even if the caller does not, because a dead server would hold none of its locks either. */
+/** The server learns of the end even if the caller does not, because it would otherwise hold its locks forever. */
 function abortConnection(step: ProcessStep, id: SocketId): void {
   const socket = getSocket(step, id)
   if (socket?.kind === 'stream' && socket.peer !== undefined) sendControlSegment(step, id, socket.peer, 'socket.reset')
@@ -69,9 +70,8 @@ function abortConnection(step: ProcessStep, id: SocketId): void {
   step.inputs.splice(0, step.inputs.length, ...otherInputs)
 }
 
-/** Nothing acknowledges the data, so TCP gives up after its last retransmission. */
-export function writeToSilentSocket(step: ProcessStep, id: SocketId, socket: SilentSocket): void {
-  if (socket.hasWritten) return
-  setSocket(step, id, { ...socket, hasWritten: true })
-  scheduleRetransmission(step, id, 0)
+/** `fetch` gives up by itself within the default limit of a condition, so its missing timeout would pass unnoticed. */
+export function reportLongWait({ context, delivery, report }: ProcessStep, { sinceMs }: SilentSocket): void {
+  if (getMonotonicTime(delivery) - sinceMs < LONG_WAIT_MS) return
+  report.assumptions.push({ feature: 'missing-timeout', detail: context.program.name })
 }

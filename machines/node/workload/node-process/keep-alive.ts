@@ -62,11 +62,11 @@ export function probeIdleSocket(step: ProcessStep, id: SocketId, attempts: numbe
   const socket = getSocket(step, id) as Socket
   const keepAlive = step.context.keepAlives.get(String(id)) as KeepAlive
   const peer = findPeer(socket)
-  const isAssumedAlive = peer === undefined && socket.kind !== 'silent'
+  const isAssumedAlive = peer === undefined
   // While data is outstanding, only its retransmissions decide, so probes do not shorten their 15 minutes.
   if (isAssumedAlive || hasUnacknowledgedData(socket)) return
   if (attempts >= keepAlive.count) return failSocket(step, id, 'ETIMEDOUT')
   step.context.keepAlives = step.context.keepAlives.set(String(id), { ...keepAlive, isProbing: true })
-  if (peer !== undefined) sendProbe(step, id, peer)
+  sendProbe(step, id, peer)
   step.effects.push(createTimer(id, keepAlive.intervalMs, attempts + 1))
 }

@@ -33,7 +33,6 @@ export const getOwnEnd = ({ context, delivery }: ProcessStep, socket: SocketId) 
 
 export function hasUnacknowledgedData(socket: Socket): boolean {
   if (socket.kind === 'stream') return socket.acknowledgedCount < socket.sentCount
-  if (socket.kind === 'silent') return socket.hasWritten
   return socket.kind === 'outgoing' && socket.isAwaitingResponse && !socket.isAcknowledged
 }
 

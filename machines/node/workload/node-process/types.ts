@@ -122,10 +122,11 @@ export interface OutgoingHttpSocket {
   /** Whether the program has sent FIN. */
   readonly hasEnded?: true
 }
-/** A connection that a fault has left without a peer. The program does not know of it. */
+/** A connection to a server that a fault has hung. Its kernel acknowledges data and probes, so TCP never gives up. */
 export interface SilentSocket {
   readonly kind: 'silent'
-  readonly hasWritten: boolean
+  /** The monotonic time at which the response was lost. */
+  readonly sinceMs: number
 }
 export type Socket = StreamSocket | IncomingHttpSocket | OutgoingHttpSocket | SilentSocket
 

@@ -325,6 +325,12 @@ export const SIMULATION_GAPS = {
     assumed: 'A gRPC probe of a Node.js program succeeds whenever the program listens on its port.',
     override: 'Use an HTTP probe, or the fault `fail-probe`.',
   },
+  'missing-timeout': {
+    category: 'assumed',
+    assumed:
+      'It is acceptable that a program waited about five minutes or more for a hung server, as `fetch` does without a timeout.',
+    override: 'Give the call a timeout. To make such a wait fail the test, set a `within` well below five minutes.',
+  },
   'program-warning': {
     category: 'assumed',
     assumed: 'A program or a stand-in is close enough to the real one, despite the difference in its warning.',

@@ -86,7 +86,7 @@ function resetConnection({ client, number, perform }: Exchange<ServedRequest>): 
   return false
 }
 
-/** A program's own socket discards the response, so that its keep-alive probes go unanswered too. */
+/** A program's own socket discards the response, so that the whole connection stays silent. */
 function silenceConnection({ cluster: { system }, client, request, reportLoss }: Exchange<ServedRequest>): boolean {
   reportLoss()
   const caller = findApiCaller(system, client, request)

@@ -11,11 +11,16 @@ const authorization = `Bearer ${readFileSync('/var/run/secrets/kubernetes.io/ser
 let socket
 let session
 
+const destroyAndThrow = (connection) => (error) => {
+  connection.destroy()
+  throw error
+}
+
 async function call(url, key, signal) {
   if (url === 'tcp') {
     if (socket?.destroyed !== false) socket = net.connect(7000, 'ledger').setKeepAlive(true, 1000)
     socket.write(key)
-    await once(socket, 'data')
+    await once(socket, 'data', { signal }).catch(destroyAndThrow(socket))
     return 200
   }
   if (url === 'http2') {
@@ -23,7 +28,8 @@ async function call(url, key, signal) {
       const createConnection = () => net.connect(7001, 'ledger').setKeepAlive(true, 1000)
       session = http2.connect('http://ledger:7001', { createConnection }).on('error', () => {})
     }
-    const [headers] = await once(session.request({ ':method': 'POST', key }).end().resume(), 'response')
+    const stream = session.request({ ':method': 'POST', key }).end().resume()
+    const [headers] = await once(stream, 'response', { signal }).catch(destroyAndThrow(session))
     return headers[':status']
   }
   const options = { headers: { key, authorization }, signal }
@@ -42,6 +48,8 @@ async function retry(attempt) {
 const limit = () => AbortSignal.timeout(2000)
 const handlers = {
   '/once': call,
+  '/patient': (url, key) => call(url, key, AbortSignal.timeout(20_000)),
+  '/fetch': (url) => fetch(url).catch(({ cause }) => cause.code),
   '/repaired': (url, key) => retry(() => call(url, key, limit())),
   '/new-key': (url) => retry(() => call(url, randomUUID(), limit())),
   '/ignored-error': (url, key) => retry(() => call(url, key, limit()).then(() => 200)),
