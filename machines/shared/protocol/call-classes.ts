@@ -20,9 +20,12 @@ export function classifyOutgoingCall({ system, call }: ExternalRequest, packet: 
 
 const ID_SEGMENT = /\/[^/]*\d[^/]*/g
 
+/** Whether an HTTP method is meant only to read (RFC 9110, section 9.2.1). */
+export const isSafeMethod = (method: string): boolean => ['GET', 'HEAD', 'OPTIONS'].includes(method)
+
 /** @param call The method and the path. */
 export function classifyHttpCall(server: string, call: string): CallClass {
-  const isRead = /^(?:GET|HEAD|OPTIONS) /.test(call)
+  const isRead = isSafeMethod(call.split(' ')[0] as string)
   return { site: `${server} ${call.replace(ID_SEGMENT, '/*')}`, isRead, isAuxiliary: false }
 }
 

@@ -2,6 +2,7 @@
 import { listControlPlaneHosts } from '#cluster-core/topology/topology'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'
+import { classifyDelivery } from '#node/workload/network/delivery'
 import type { RequestResult } from '#node/workload/network/types'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { RETRY_INTERVAL_MS } from './command-retry.ts'
@@ -39,7 +40,7 @@ export function sendRequest(
   const timeout = new Deadline(cluster, DEFAULT_LIMIT, () => listDisturbingFaults(cluster))
   for (;;) {
     const result = sendWithDefaultTimeout(cluster, url, options, deadline)
-    if (result === undefined || !hasReachedNoServer(result) || !timeout.isPostponed) return result
+    if (result === undefined || !shouldSendAgain(result) || !timeout.isPostponed) return result
     cluster.clock.run(RETRY_INTERVAL_MS)
   }
 }
@@ -72,14 +73,11 @@ export function adviseOnFailure(cluster: RequestCluster, { failure }: RequestRes
   return `. A generated ${met.fault.kind} fault was active; if the request may fail then, repeat it with eventually`
 }
 
-/** Only such a request can be sent again without the risk that it takes effect twice. */
-function hasReachedNoServer({ failure, status, ip }: RequestResult): boolean {
-  if (failure === undefined || failure.policies !== undefined) return false
-  if (ip === '') return true
-  if (failure.hop === 'ingress' && status === 503) return true
-  // Each node acknowledges a packet before it passes it on, and generated partitions block both directions.
-  if (failure.error === 'timeout') return failure.hop === 'route'
-  return failure.error === 'refused' || failure.error === 'unreachable'
+/** A request must not take effect twice, and a NetworkPolicy's denial does not end with a fault. */
+function shouldSendAgain(result: RequestResult): boolean {
+  if (result.failure?.policies !== undefined) return false
+  // An unacknowledged request is lost: its client has waited out any delay, and generated partitions block both ways.
+  return classifyDelivery(result) !== 'possible'
 }
 
 /** Lists the generated faults that may be why a request fails now. A script must see the effect of its own faults. */

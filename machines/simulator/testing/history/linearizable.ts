@@ -21,6 +21,7 @@ import {
   TooManyStatesError,
   validateModel,
 } from './machine-model.ts'
+import { describeOtherWrites } from './other-writes.ts'
 
 /** A response that a function of `linearizable` judges. Its status is below 500. */
 export interface OperationResponse {
@@ -72,7 +73,13 @@ export function createLinearizable(run: TestRun) {
       const isChecked = operations.some(({ check }) => check !== undefined)
       diagnostics.require(id, isChecked ? undefined : describeUnchecked(property, history))
       const problem = judgeOperations(property, operations, machine)
-      if (problem !== undefined) diagnostics.report(...problem)
+      if (problem === undefined) return
+      const [outcome, diagnostic] = problem
+      if (outcome === 'inconclusive') return diagnostics.report(outcome, diagnostic)
+      const { details = [], atMs } = diagnostic
+      const judged = { address: requests.address, input, machine }
+      const otherWrites = describeOtherWrites(cluster.system, judged, atMs as number)
+      diagnostics.report(outcome, { ...diagnostic, details: [...details, ...otherWrites] })
     })
   }
 }

@@ -1,5 +1,6 @@
 /** An XState machine as the sequential model of a history of requests. */
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, EventObject } from 'xstate'
+import { classifyDelivery } from '#node/workload/network/delivery'
 import type { HistoryEntry } from '#node/workload/network/history'
 import type { LinearizabilityHistoryOperation, SequentialModel } from '#runtime/explore/linearizable'
 import { UsageError } from '#runtime/options/usage-error'
@@ -53,7 +54,7 @@ export function validateModel(machine: AnyStateMachine, types: readonly string[]
     )
 }
 
-function isReadOnlyEvent(machine: AnyStateMachine, { type }: EventObject): boolean {
+export function isReadOnlyEvent(machine: AnyStateMachine, { type }: EventObject): boolean {
   // The guard of an eventless transition sees every event.
   if (listStateNodes(machine.root).some(({ always }) => always?.length)) return false
   return listTransitions(machine, type).every(({ target, actions }) => !target?.length && actions.length === 0)
@@ -62,14 +63,10 @@ function isReadOnlyEvent(machine: AnyStateMachine, { type }: EventObject): boole
 /** Decides whether a request has taken effect. With `maybe`, it can do so at any later time. */
 function hasHappened({ response, failure }: HistoryEntry, hasCheck: boolean): 'yes' | 'no' | 'maybe' {
   if (failure === undefined) return response === undefined ? 'maybe' : 'yes'
-  const { hop, error, faultId } = failure
-  if (response === undefined) {
-    const reachedNoServer = hop === 'dns' || hop === 'network-policy' || error === 'refused' || error === 'unreachable'
-    return reachedNoServer ? 'no' : 'maybe'
-  }
-  if (response.status >= 500) return 'maybe'
+  if (classifyDelivery({ failure, status: response?.status }) === 'undelivered') return 'no'
+  if (response === undefined || response.status >= 500) return 'maybe'
   // The 4xx of a proxy or an injected fault says nothing about the state of the service.
-  const isFromService = hop === 'container' && faultId === undefined
+  const isFromService = failure.hop === 'container' && failure.faultId === undefined
   return hasCheck && isFromService ? 'yes' : 'no'
 }
 

@@ -80,6 +80,37 @@ test('a failure reaches the timeline of its recording', () => {
   expect(drawTimeline(trace)).toMatch(/Operations at default\/web-.*no order explains this response/s)
 })
 
+const post = (c: ScenarioContext, path = '/add?token=1') => c.request(`http://web${path}`, { method: 'POST' })
+const get = (c: ScenarioContext) => c.request('http://web/get')
+
+test.each<[string, 'before' | 'during' | 'after', string, (c: ScenarioContext) => unknown, string[]]>([
+  ['a write', 'before', 'POST', post, ['POST web:80/add']],
+  ['a write', 'during', 'POST', post, ['POST web:80/add']],
+  ['a write', 'after', 'POST', post, []],
+  ['a read', 'during', 'POST', get, []],
+  ['a read', 'during', 'GET', get, ['GET web:80/get']],
+  ['traffic', 'during', 'POST', (c) => c.traffic('http://web.default', { operations }), ['POST web.default:80/']],
+  [
+    'many writes',
+    'before',
+    'POST',
+    (c) => ['/a', '/a', '/b', '/c', '/d'].map((path) => post(c, path)),
+    ['POST web:80/a', 'POST web:80/b', 'POST web:80/c', '… 1 more'],
+  ],
+])('what a failure says of %s %s a history that writes with %s', (_, time, method, send, expected) => {
+  const body = (c: ScenarioContext) => {
+    if (time === 'before') send(c)
+    const requests = c.traffic('http://web', { operations: [{ ...operations[0], method }, operations[1]] })
+    c.linearizable(requests, counter, { read: () => false })
+    if (time === 'during') send(c)
+    c.run('2s')
+    if (time === 'after') send(c)
+  }
+  const { details } = runScenario(scenario('counter', {}, body), { cluster: base.fork() }).failures[0] as Diagnostic
+  expect(details.join().includes('The test itself may be the cause')).toBe(expected.length > 0)
+  expect(details.flatMap((line) => /^ {2}([^,]+)/.exec(line)?.[1] ?? [])).toEqual(expected)
+})
+
 test('a trace redacts Secret values in the operations', () => {
   const { failures, cluster } = play(({ kubectl, traffic, linearizable }) => {
     kubectl('create secret generic login --from-literal=password=correct-horse-battery')
