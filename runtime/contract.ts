@@ -67,6 +67,18 @@ export interface SendRefusedEvent {
   readonly to: Address
   readonly event: string
 }
+/** An event with this field asks for `message.lost`. An actor that forwards the event passes the request on. */
+export interface LossTracking {
+  readonly ifLost?: { readonly notify: Address; readonly id: number }
+}
+/**
+ * A partition, a reset or a power loss has destroyed the message whose `ifLost` has this ID, so sending it again cannot
+ * duplicate it. If the receiver's host is off, the notice comes when that is back.
+ */
+export interface MessageLostEvent {
+  readonly type: 'message.lost'
+  readonly id: number
+}
 /** The `syncDisk` effect with this key has completed. */
 export interface DiskSyncedEvent {
   readonly type: 'disk.synced'
@@ -85,6 +97,7 @@ export type RuntimeEvent =
   | StreamClosedEvent
   | PeerLostEvent
   | SendRefusedEvent
+  | MessageLostEvent
   | DiskSyncedEvent
   | NondeterministicChoiceMadeEvent
 

@@ -1,14 +1,20 @@
 /** Identifies a program by the content of its package, which is the same in every folder and on every machine. */
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { dirname, join, posix } from 'node:path'
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { basename, dirname, join, posix, sep } from 'node:path'
+import { createPathsMatcher } from 'get-tsconfig'
 import type { ProgramSource } from '#protocol/program'
 import type { ProgramImage } from '#protocol/program-image'
+import { findProject } from '../input/tsconfig.ts'
+import { listSourceCandidates } from './messages.ts'
 
 /** Secrets and the state of tools, dependencies, tests, and what running tests writes. */
 const LEFT_OUT =
   /(^|\/)(\.[^/]*|node_modules|orrery-results|__tests__)$|^(tests?|coverage)$|\.(test|spec|scenario)\.\w+$|\.log$/
 const CODE_FILE = /\.([cm]?[jt]s|[jt]sx|node|wasm)$|(^|\/)(package|tsconfig)\.json$/
+/** A match in a comment or a string does no harm: at worst, the hash covers one more file. */
+const IMPORT = /\b(?:from|import|require)[\s(]*['"`]([^'"`\n]+)['"`]/g
+const PACKAGE_NAME = /^(?:@[\w.-]+\/)?\w[\w.-]*(?=\/|$)/
 const LOCK_FILES = ['package-lock.json', 'npm-shrinkwrap.json', 'pnpm-lock.yaml', 'yarn.lock', 'bun.lock']
 /** A file without a `package.json` may be in a folder as large as a home directory. */
 const MAX_ENTRIES = 20_000
@@ -16,8 +22,13 @@ const MAX_FILE_BYTES = 16 * 2 ** 20
 
 const digest = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex')
 
+interface FileSummary {
+  readonly hash: string
+  readonly imports: readonly string[]
+}
+
 /** The programs of one test are often in one package. */
-const digestsByVersion = new Map<string, string>()
+const summariesByVersion = new Map<string, FileSummary>()
 
 /** Returns the hash of the code and that of the other files, joined by a hyphen. */
 export function hashPackage(
@@ -28,6 +39,11 @@ export function hashPackage(
   const paths = listFiles(root, entry)
   const code = [entry, ...paths.filter((path) => CODE_FILE.test(path))].map(describe)
   const others = paths.filter((path) => !CODE_FILE.test(path)).map(describe)
+  const aliasFiles = Object.values(alias).filter((target) => target.startsWith('.'))
+  for (const file of listOutsideFiles(root, entry, [...aliasFiles, ...paths])) {
+    const group = CODE_FILE.test(basename(file)) ? code : others
+    group.push([basename(file), digestFile(file)])
+  }
   const replacements = Object.entries(alias).map(([name, target]) => [name, describe(target)])
   const locks = findLockFiles(root).map(digestFile)
   const start = [config, shellScripts, dockerfileNote]
@@ -51,6 +67,40 @@ export function listFiles(root: string, entry: string, leftOut = LEFT_OUT): stri
   return files
 }
 
+/** Follows the imports that leave the package, other than to the installed dependencies, which the lock file covers. */
+function listOutsideFiles(root: string, entry: string, paths: readonly string[]): string[] {
+  const { tsconfig } = findProject(join(root, entry))
+  const matchPaths = tsconfig && createPathsMatcher(tsconfig)
+  const isOutside = (path: string) =>
+    !`${path}${sep}`.startsWith(root + sep) && !path.split(sep).includes('node_modules')
+  const files = new Set([entry, ...paths].map((path) => join(root, path)))
+  const visited = new Set<string>()
+
+  function addTarget(path: string | undefined): void {
+    if (path === undefined || !isOutside(path) || visited.has(path)) return
+    visited.add(path)
+    const isPackage = existsSync(join(path, 'package.json'))
+    const targets = isPackage ? listFiles(path, '').map((each) => join(path, each)) : listSourceCandidates(path)
+    for (const target of targets) if (summarizeFile(target) !== undefined) files.add(target)
+  }
+
+  for (const file of files) {
+    for (const specifier of summarizeFile(file)?.imports ?? []) {
+      if (specifier.startsWith('.')) addTarget(join(file, '..', specifier))
+      for (const path of matchPaths?.(specifier) ?? []) addTarget(join(path))
+      const name = PACKAGE_NAME.exec(specifier)?.[0]
+      if (name !== undefined) addTarget(findDependency(isOutside(file) ? dirname(file) : root, name))
+    }
+  }
+  return [...files].filter(isOutside)
+}
+
+function findDependency(folder: string, name: string): string | undefined {
+  const path = join(folder, 'node_modules', name)
+  if (existsSync(path)) return realpathSync.native(path)
+  return dirname(folder) === folder ? undefined : findDependency(dirname(folder), name)
+}
+
 /** A workspace has one lock file above all of its packages. */
 function findLockFiles(folder: string): string[] {
   const files = LOCK_FILES.map((name) => join(folder, name)).filter((file) => existsSync(file))
@@ -58,14 +108,24 @@ function findLockFiles(folder: string): string[] {
   return findLockFiles(dirname(folder))
 }
 
-function digestFile(file: string): string | undefined {
+const digestFile = (file: string): string | undefined => summarizeFile(file)?.hash
+
+function summarizeFile(file: string): FileSummary | undefined {
   const stats = readIfAllowed(() => statSync(file))
   if (!stats?.isFile()) return undefined
-  if (stats.size > MAX_FILE_BYTES) return `${stats.size} bytes`
+  if (stats.size > MAX_FILE_BYTES) return { hash: `${stats.size} bytes`, imports: [] }
   const version = `${file} ${stats.size} ${stats.ctimeMs}`
-  const hash = digestsByVersion.get(version) ?? digest(readIfAllowed(() => readFileSync(file)) ?? '')
-  digestsByVersion.set(version, hash)
-  return hash
+  const summary = summariesByVersion.get(version) ?? readSummary(file)
+  summariesByVersion.set(version, summary)
+  return summary
+}
+
+function readSummary(file: string): FileSummary {
+  const content = readIfAllowed(() => readFileSync(file)) ?? ''
+  const isScript = /\.[cm]?[jt]sx?$|^[^.]+$/.test(basename(file))
+  const matches = isScript ? [...String(content).matchAll(IMPORT)] : []
+  // Without a copy, V8 would keep the file's whole text for the sake of its substrings.
+  return { hash: digest(content), imports: structuredClone(matches.map(([, specifier = '']) => specifier)) }
 }
 
 /** What is gone or forbidden cannot affect the program, which has the same rights. */

@@ -13,6 +13,7 @@ import {
   TLS_HANDSHAKE_TIMEOUT_MS,
 } from './connection-timeouts.ts'
 import { handleConnectionTimeout, hasPartitionTimedOut } from './faults.ts'
+import { reportLostMessage } from './lost-messages.ts'
 import type { EventQueueItem } from './queue-item.ts'
 import type { DeliverableActorEvent } from './resolved-delivery.ts'
 import { createLocalQueueItem, findTimerIndex, removeTimerAt, sendRuntimeEvent } from './scheduling.ts'
@@ -40,7 +41,10 @@ export function resolveDeliverableActorEvent(
 /** Returns false if the item is held by a partition or was lost in a connection reset. */
 export function crossNetwork(state: ActorSystemState, item: EventQueueItem): boolean {
   const { network } = state
-  if (isLostToConnectionReset(network, item)) return false
+  if (isLostToConnectionReset(network, item)) {
+    reportLostMessage(state, item)
+    return false
+  }
   return network.partitions.size === 0 || !holdAtPartition(state, item)
 }
 
@@ -111,6 +115,7 @@ function refuseMessage(state: ActorSystemState, item: EventQueueItem): void {
 
 /** A powered-off host does not respond. The caller finds out through a health check or a connect timeout. */
 function handlePoweredOffHost(state: ActorSystemState, item: EventQueueItem, host: HostState): void {
+  if (item.number === 0) return reportLostMessage(state, item)
   const name = getAddressHost(item.to)
   const connecting = needsNewConnection(state, item, host)
   const loss = createChannelLostNotice(state, item, connecting ? 'refused' : 'reset')

@@ -11,6 +11,7 @@ import type { OpenChannel } from './channel-table.ts'
 import { createChannelLostEvent } from './channels.ts'
 import { DIAL_TIMEOUT_MS, handleConnectTimeout } from './connection-timeouts.ts'
 import { removeActors, terminateActor } from './lifecycle.ts'
+import { reportLostMessage } from './lost-messages.ts'
 import type { EventQueueItem } from './queue-item.ts'
 import type { DeliverableActorEvent } from './resolved-delivery.ts'
 import { createLocalQueueItem, enqueueDisconnectNotice, getProcessAddress } from './scheduling.ts'
@@ -164,7 +165,10 @@ export function healPartition(state: ActorSystemState, from: string, to: string,
     const earliest = hasPartitionTimedOut(state, pair) ? state.now - DIAL_TIMEOUT_MS : 0
     for (const item of state.network.held.get(pair) ?? [])
       if (item.due >= earliest) state.eventQueue.add({ ...item, due: state.now })
-      else state.deadLetters++
+      else {
+        state.deadLetters++
+        reportLostMessage(state, item)
+      }
     state.network.partitions.delete(pair)
     state.network.held.delete(pair)
   }
@@ -214,6 +218,7 @@ export function resetConnections(
 ): void {
   for (const pair of [`${a}>${b}`, `${b}>${a}`]) {
     state.network.resets.set(pair, state.seq++)
+    for (const item of state.network.held.get(pair) ?? []) reportLostMessage(state, item)
     state.network.held.delete(pair)
   }
   for (const notice of disconnectHosts(state, a, b, cause)) enqueueDisconnectNotice(state, notice)

@@ -1,6 +1,7 @@
 /**
  * What a program may call in each of Node's bindings. Everything else is not simulated, including the members and
- * bindings that a later version of Node.js adds. Lists are separated by white space.
+ * bindings that a later version of Node.js adds. Lists are separated by white space, and `*Job` stands for every name
+ * with that ending.
  */
 
 export interface BindingRule {
@@ -22,6 +23,20 @@ export const BINDING_RULES: Readonly<Record<string, BindingRule>> = {
   },
   // These two read the thread's own environment, which is the container's.
   credentials: { feature: 'process', harmless: 'getTempDir safeGetenv' },
+  // This leaves out what reads the host's certificates, or configures OpenSSL. `SecureContext` can do both.
+  crypto: {
+    feature: 'crypto',
+    replaced: '*Job DiffieHellman publicEncrypt randomFillSync startLoadingCertificatesOffThread',
+    harmless: `certExportChallenge certExportPublicKey certVerifySpkac CipherBase createCryptoKeyClass
+      createNativeKeyObjectClass createX509CertificateClass DiffieHellmanGroup ECDH ECDHConvertKey
+      getBundledRootCertificates getCachedAliases getCachedMacAliases getCertificateCompressionAlgorithms getCipherInfo
+      getCiphers getCryptoKeySlots getCurves getFipsCrypto getFipsCryptoGeneration getHashes getKeyObjectSlots getMacs
+      getOpenSSLSecLevelCrypto getPqcKeyTypes getRootCertificates getSSLCiphers getUserRootCertificates
+      getX509CertificateSnapshot Hash Hmac internalVerifyIntegrity isCryptoKey isKeyAlgorithmAvailable isKeyObject
+      isX509Certificate KeyObjectHandle Mac oneShotDigest parsePKCS12 parseX509 parseX509Snapshot privateDecrypt
+      privateEncrypt publicDecrypt resetRootCertStore secureBuffer secureHeapUsed Sign statelessDH timingSafeEqual
+      Verify`,
+  },
   ffi: { feature: 'ffi' },
   fs: {
     feature: 'fs',
@@ -93,10 +108,7 @@ export const BINDING_RULES: Readonly<Record<string, BindingRule>> = {
 
 /** The bindings that only compute. Those with a clock or with randomness are made deterministic elsewhere. */
 export const COMPUTING_BINDINGS = `async_context_frame async_wrap block_list buffer builtins cjs_lexer config constants
-  contextify crypto diagnostics_channel encoding_binding errors http_parser http2 icu
+  contextify diagnostics_channel encoding_binding errors http_parser http2 icu
   internal_only_v8 ipc_serdes js_stream messaging
   mksnapshot module_wrap options performance permission sea serdes stream_pipe stream_wrap string_decoder symbols
   task_queue timers types url url_pattern util uv wasm_web_api zlib`
-
-/** The members of `crypto` that read the host's files, or configure OpenSSL for the host's process. */
-export const CRYPTO_EXCEPTIONS = 'getSystemCACertificates setEngine setFipsCrypto'

@@ -1,6 +1,6 @@
 /** Refuses every way to the host that binding-rules.ts does not allow. This guards against accidents, not attacks. */
-import { BINDING_RULES, type BindingRule, COMPUTING_BINDINGS, CRYPTO_EXCEPTIONS } from './binding-rules.ts'
-import { getBinding, isReplaced, replace, replaceIfPresent, whenLoaded } from './internals.ts'
+import { BINDING_RULES, type BindingRule, COMPUTING_BINDINGS } from './binding-rules.ts'
+import { getBinding, isReplaced, replace, replaceIfPresent, whenLoaded, wrap } from './internals.ts'
 import { throwUnsupported } from './kernel.ts'
 
 const BINDING_PREFIX = 'Internal Binding '
@@ -8,6 +8,9 @@ const BINDING_PREFIX = 'Internal Binding '
 const COMPILE_CACHE_DISABLED = 3
 
 const toNames = (list = ''): string[] => list.split(/\s+/)
+
+const isListed = (names: readonly string[], name: string): boolean =>
+  names.some((each) => (each.startsWith('*') ? name.endsWith(each.slice(1)) : each === name))
 
 const listFunctions = (target: object): string[] =>
   Object.entries(Object.getOwnPropertyDescriptors(target))
@@ -31,8 +34,12 @@ function contain(id: string): void {
   if (toNames(COMPUTING_BINDINGS).includes(id)) return
   const binding = getBinding<object>(id)
   const rule: BindingRule = BINDING_RULES[id] ?? { feature: `Node's binding ${id}` }
-  const allowed = [...toNames(rule.harmless), ...toNames(rule.replaced).filter((name) => isReplaced(binding, name))]
-  for (const name of listFunctions(binding)) if (!allowed.includes(name)) deny(binding, name, rule.feature)
+  const harmless = toNames(rule.harmless)
+  const replaced = toNames(rule.replaced)
+  for (const name of listFunctions(binding)) {
+    const isAllowed = isListed(harmless, name) || (isListed(replaced, name) && isReplaced(binding, name))
+    if (!isAllowed) deny(binding, name, rule.feature)
+  }
 }
 
 /**
@@ -54,6 +61,28 @@ function forEachBinding(visit: (id: string) => void): void {
   Object.setPrototypeOf(loadList, observer)
 }
 
+/** Newer releases take a URL in place of a private key, which OpenSSL would open on the host. */
+function denyKeyStores(): void {
+  const binding = getBinding<{ kKeyFormatStore?: number; KeyObjectHandle: { prototype: object } }>('crypto')
+  if (binding.kKeyFormatStore === undefined) return
+  const checkFormat = (format: unknown): void => {
+    if (format === binding.kKeyFormatStore) throwUnsupported('loading a private key from a URL', 'Read it with fs.')
+  }
+  wrap(binding.KeyObjectHandle.prototype, 'init', (init, args) => {
+    const [_type, _data, format] = args
+    checkFormat(format)
+    return init(...args)
+  })
+  // Signing, decrypting and deriving use a key without creating a handle.
+  whenLoaded('internal/crypto/keys', (exports: object) =>
+    wrap(exports, 'preparePrivateKey', (prepare, args) => {
+      const key = prepare(...args) as { format?: number }
+      checkFormat(key.format)
+      return key
+    }),
+  )
+}
+
 /** Must be called after everything else has been replaced. */
 export function installContainment(): void {
   replace(getBinding('tty_wrap'), { isTTY: () => false })
@@ -70,7 +99,7 @@ export function installContainment(): void {
   )
   // `node:tls` calls this as it loads, only to fill a cache.
   replaceIfPresent(getBinding('crypto'), { startLoadingCertificatesOffThread() {} })
-  for (const name of toNames(CRYPTO_EXCEPTIONS)) deny(getBinding('crypto'), name, 'crypto')
+  denyKeyStores()
   forEachBinding(contain)
   // Nothing has loaded this binding yet, so it shows whether later ones are noticed.
   if (!isReplaced(getBinding('spawn_sync'), 'spawn'))

@@ -9,7 +9,7 @@ interface TestBinding {
 
 interface BuiltinModule {
   readonly constructor: { readonly map: ReadonlyMap<string, BuiltinModule> }
-  readonly exports: unknown
+  exports: unknown
   loaded: boolean
   compileForInternalLoader(): unknown
 }
@@ -59,6 +59,13 @@ export function whenLoaded<Exports = object>(id: string, patch: (exports: Export
     patch(builtin.compileForInternalLoader() as Exports)
     return builtin.exports
   }
+}
+
+/** Makes `require` and `import` of one of Node's modules give another object. */
+export function replaceBuiltin(id: string, exports: object): void {
+  const builtin = builtins.get(id) as BuiltinModule
+  builtin.compileForInternalLoader()
+  builtin.exports = exports
 }
 
 /** Follows `compileForInternalLoader` in Node's realm.js. */

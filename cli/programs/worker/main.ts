@@ -14,7 +14,7 @@ import { runMain } from './modules.ts'
 import { installNetwork } from './network/index.ts'
 import { installOs } from './os.ts'
 import { installStackTraces } from './places.ts'
-import { installProcess } from './process.ts'
+import { installArgv0, installProcess } from './process.ts'
 import { installRealms } from './realm.ts'
 import { installZlib } from './zlib.ts'
 
@@ -36,6 +36,7 @@ try {
   installFiles()
   installContainment()
   installStackTraces()
+  installArgv0()
   startEventLoop(runMain)
 } catch (error) {
   exchange({ type: 'failure', message: error instanceof Error ? error.message : String(error) })

@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import { Readable, Writable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
-import { getErrno, replace, replaceIfPresent, requireBuiltin, whenLoaded, wrap } from './internals.ts'
+import { getErrno, replace, replaceBuiltin, replaceIfPresent, requireBuiltin, whenLoaded, wrap } from './internals.ts'
 import { emit, packageFolder, reportUnsupported, source, start, throwUnsupported } from './kernel.ts'
 import { readFixed } from './metrics.ts'
 
@@ -20,6 +20,7 @@ const UNSUPPORTED_CALLS = {
 }
 const UNSUPPORTED_PROCESS_CALLS = ['execve', 'initgroups', 'setegid', 'seteuid', 'setgid', 'setgroups', 'setuid']
 
+const { argv0 = 'node' } = start
 const warnings = new Set<string>()
 let cwd = start.cwd
 let umask = 0o22
@@ -33,7 +34,7 @@ export function installProcess(): void {
     _rawDebug: console.error,
     pid: start.pid,
     argv: [EXEC_PATH, start.script ?? posix.join(packageFolder, source.entry), ...start.args],
-    execArgv: [],
+    execArgv: start.execArgv ?? [],
     execPath: EXEC_PATH,
     cwd: () => cwd,
     chdir: changeDirectory,
@@ -41,7 +42,7 @@ export function installProcess(): void {
   })
   // C++ provides these two, and on Node 20 defining them again does not make them ordinary properties.
   for (const name of ['ppid', 'title']) Reflect.deleteProperty(process, name)
-  Object.assign(process, { ppid: start.pid === 1 ? 0 : 1, title: 'node' })
+  Object.assign(process, { ppid: start.pid === 1 ? 0 : 1, title: argv0 })
   // Windows has no users and groups of this kind.
   replaceIfPresent(process, {
     getuid: () => start.uid,
@@ -58,6 +59,30 @@ export function installProcess(): void {
   refuse(process, 'process', UNSUPPORTED_PROCESS_CALLS)
   refuse(globalThis, 'worker_threads', ['BroadcastChannel'])
   installWarnings()
+}
+
+/**
+ * Node makes `process.argv0` unchangeable before a thread's first script runs, so the program gets a proxy of `process`.
+ * A proxy must agree with its target on every unchangeable property, which is why the target is a copy.
+ */
+export function installArgv0(): void {
+  const real = process
+  const descriptors = { ...Object.getOwnPropertyDescriptors(real), argv0: { value: argv0, enumerable: true } }
+  const copy: typeof process = Object.create(Object.getPrototypeOf(real), descriptors)
+  const getOwner = (key: PropertyKey): object => (key === 'argv0' ? copy : real)
+  const describe = (key: PropertyKey) => Reflect.getOwnPropertyDescriptor(getOwner(key), key)
+  const proxy = new Proxy(copy, {
+    get: (_, key) => Reflect.get(getOwner(key), key),
+    set: (_, key, value, receiver): boolean => Reflect.set(real, key, value, receiver === proxy ? real : receiver),
+    has: (_, key) => key in real,
+    ownKeys: () => Reflect.ownKeys(real),
+    deleteProperty: (_, key) => Reflect.deleteProperty(real, key),
+    getOwnPropertyDescriptor: (_, key) => describe(key),
+    defineProperty: (_, key, descriptor) =>
+      Reflect.defineProperty(getOwner(key), key, descriptor) && Reflect.defineProperty(copy, key, describe(key) ?? {}),
+  })
+  globalThis.process = proxy
+  replaceBuiltin('process', proxy)
 }
 
 function refuse(target: object, prefix: string, names: readonly string[]): void {

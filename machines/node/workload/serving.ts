@@ -165,17 +165,16 @@ const UNKNOWN_BODY_NOTICE = 'The body of this response is not simulated.\n'
 function respondToProxy(
   { config }: ContainerContext,
   caller: PendingContainerCaller,
-  { status = 200, body, headers }: Pick<RequestResult, 'status' | 'body' | 'headers'>,
+  result: Pick<RequestResult, 'status' | 'body' | 'headers' | 'hasBinaryBody'>,
 ): readonly Effect[] {
+  const { status = 200, body, hasBinaryBody } = result
+  // The length, type and encoding of a binary body would keep the client from showing the notice.
+  const headers = hasBinaryBody ? undefined : result.headers
   const response: HttpResponse = { type: 'http.response', status, body: body ?? UNKNOWN_BODY_NOTICE, headers }
   const reply = respond(caller.from, caller.call, response)
   if (body !== undefined) return [reply]
-  return [
-    reply,
-    ...recordContainerSimulationGap(config, [
-      { feature: 'unknown-response', detail: 'the body of a proxied response' },
-    ]),
-  ]
+  const feature = hasBinaryBody ? 'binary-response' : 'unknown-response'
+  return [reply, ...recordContainerSimulationGap(config, [{ feature, detail: 'the body of a proxied response' }])]
 }
 
 /** The kubelet's default `streamingConnectionIdleTimeout`. */

@@ -3,7 +3,7 @@
  * client: client → `netfilter/<source node>` → `netfilter/<destination node>` → listener. A client outside the cluster
  * starts at the router. Packets are ordinary messages, so latency, partitions and power loss apply to them.
  */
-import { type Address, defineActor, type Effect, type Recipient, send } from '#runtime/contract'
+import { type Address, defineActor, type Effect, type LossTracking, type Recipient, send } from '#runtime/contract'
 import type { PortMapping } from './cri/sandboxes.ts'
 import type { Connection, DnsRecordType, DnsResponse } from './network.ts'
 
@@ -75,7 +75,7 @@ export type PacketPayload =
   | { readonly kind: 'dns'; readonly name: string; readonly record: DnsRecordType }
 
 /** A request in transit. NAT rewrites `sourceIp`, `destinationIp` and `port`. */
-export interface Packet extends Connection {
+export interface Packet extends Connection, LossTracking {
   readonly type: 'packet'
   readonly client: Recipient<PacketReply>
   /** Identifies the request within its client. */
@@ -131,6 +131,8 @@ export type PacketOutcome =
       readonly status: number | undefined
       /** Undefined if the content is unknown. */
       readonly body: string | undefined
+      /** `body` is undefined because a program has sent one that is not UTF-8. */
+      readonly hasBinaryBody?: boolean
       readonly headers?: HttpMessage['headers']
       /** The socket of a program that has accepted another program's connection, or that streams its response. */
       readonly peer?: SocketPeer | undefined

@@ -145,7 +145,8 @@ export type SocketMessage = { readonly socket: SocketId } & (
       readonly acceptsPartial?: true
     } & HttpMessage)
   /**
-   * `body` is undefined if the server has none to give, as a profile. With `isPartial`, as for a watch, `socket.data`
+   * `body` is undefined if the server has none to give, as a profile, or if it is not UTF-8.
+   * With `isPartial`, as for a watch, `socket.data`
    * continues the body, and `socket.end` ends it. After the status 101, they carry the new protocol in both directions.
    */
   | ({ readonly type: 'http.response'; readonly status: number; readonly isPartial?: true } & HttpMessage)
@@ -156,6 +157,10 @@ export type ProgramInput =
       readonly type: 'start'
       /** The absolute path of the script in the container. By default, the loaded entry runs. */
       readonly script?: string
+      /** The name by which Node.js was started. Default `node`. */
+      readonly argv0?: string | undefined
+      /** The options between that name and the script. */
+      readonly execArgv?: readonly string[]
       /** Set by `--expose-gc`. */
       readonly exposesGc?: boolean
       /** The modules of `--require` and `--import`, from the command and `NODE_OPTIONS`. They load in this order. */

@@ -104,6 +104,54 @@ describe('a dead peer', () => {
   })
 })
 
+describe('a SYN', () => {
+  test.for([
+    ['power', '10s', 'failed 15'],
+    ['power', '3m', 'failed 127'],
+    ['partition', '50s', 'connected 63'],
+  ] as const)('that is lost to a %s fault of %s is sent again: %s s', ([kind, duration, line]) => {
+    const { cluster, run } = startClient('connectOnSignal')
+    if (kind === 'power') cluster.faults.inject({ kind, host: nodes.server, duration })
+    else cluster.faults.inject({ kind, from: nodes.client, to: nodes.server, duration })
+    cluster.exec('client', ['kill', '-HUP', '1'])
+    expect(run('130s')).toEqual([line])
+  })
+
+  test('of curl is sent again after a partition that began long before it, and the request arrives once', () => {
+    const { cluster } = startClient('connectOnSignal')
+    cluster.faults.inject({ kind: 'partition', from: nodes.client, to: nodes.server, duration: '90s' })
+    cluster.run('50s')
+    const command = `[curl, -s, 'http://${cluster.pod('server').object?.status?.podIP}/finite']`
+    cluster.apply(pod('curl', nodes.client, `image: curlimages/curl, command: ${command}`))
+    cluster.run('90s')
+    expect(readLog(cluster, 'curl')).toEqual(['data: é', 'data: last'])
+    expect(readLog(cluster, 'server')).toEqual(['/finite closed'])
+  })
+})
+
+describe('a binary response to a client that takes text', () => {
+  const isReported = (cluster: Cluster) => cluster.assumptions.some(({ feature }) => feature === 'binary-response')
+
+  test('is reported for a request, but not for traffic that only counts', () => {
+    const cluster = base.fork()
+    const traffic = cluster.traffic('http://server/gzip')
+    cluster.run('2s')
+    expect([traffic.last?.status, isReported(cluster)]).toEqual([200, false])
+    expect(cluster.request('http://server/gzip')).toMatchObject({ status: 200, body: undefined, hasBinaryBody: true })
+    expect(isReported(cluster)).toBe(true)
+  })
+
+  test.for([
+    ['curl -so /dev/null', false],
+    ['curl -so /tmp/a', true],
+    ['wget -qO-', true],
+  ] as const)('is reported for %s: %s', ([command, expected]) => {
+    const cluster = base.fork()
+    cluster.exec('server', [...command.split(' '), 'http://server/gzip'])
+    expect(isReported(cluster)).toBe(expected)
+  })
+})
+
 describe('a watch', () => {
   test('ends after timeoutSeconds, or after 30 to 60 minutes, while idle time is skipped', () => {
     const { cluster, run } = startClient('watches')

@@ -93,6 +93,18 @@ test.for([
   expect(log.join()).not.toContain(process.cwd())
 })
 
+test('a program sees the command of its container, and not that of the host', async () => {
+  const program = await loadSource(`import imported, { argv0 } from 'node:process'
+    import { globalPaths } from 'node:module'
+    Object.defineProperty(process, 'fixed', { value: 1, enumerable: true, configurable: false })
+    const { title, execArgv, fixed } = { ...process }
+    console.log(JSON.stringify([process.argv0, argv0, title, execArgv, globalPaths.at(-1), imported === process, fixed]))`)
+  const cluster = createCluster({ nodes: 1, images: [{ image: 'app', program }] })
+  cluster.kubectl('run app --image=app --restart=Never --command -- nodejs -r os main.mjs -a')
+  cluster.run('20s')
+  expect(cluster.logs('app').trim()).toBe('["nodejs","nodejs","nodejs",["-r","os"],"/usr/local/lib/node",true,1]')
+})
+
 test('a timer that starts between two milliseconds does not fire early', async () => {
   const program = await run(`setTimeout(() => {}, 1e6)
     process.on('SIGHUP', () => setTimeout(() => console.log(performance.now()), 10))`)

@@ -163,6 +163,32 @@ describe('the hash', () => {
     expect((await load('1')).hash).not.toBe((await load('2')).hash)
   })
 
+  test.for([
+    ["import '../shared/a.js'", 'shared/a.js', true],
+    ["require('../shared/a')", 'shared/b.ts', true],
+    ["import { a } from '~/a'", 'shared/b.ts', true],
+    ["await import('linked/a.js')", 'shared/other.js', true],
+    ["import '../shared/a.js'", 'shared/other.js', false],
+    ["import 'installed'", 'node_modules/installed/index.js', false],
+  ] as const)('of %s covers %s: %s', async ([statement, path, isCovered]) => {
+    const getHash = async (text: string) => {
+      const { source } = await loadSource({
+        'app/main.js': statement,
+        'app/package.json': '{}',
+        'app/tsconfig.json': '{"compilerOptions": {"paths": {"~/*": ["../shared/*"]}}}',
+        'node_modules/installed/package.json': '{}',
+        'shared/package.json': '{}',
+        'shared/a.js': "export * from './b.js'",
+        [path]: text,
+      })
+      symlinkSync(`${source.root}/../shared`, `${source.root}/../node_modules/linked`, 'junction')
+      return getCodeHash((await loadProgram(`${source.root}/main.js`)).hash)
+    }
+    const before = await getHash('1')
+    expect(await getHash('1')).toBe(before)
+    expect((await getHash('2')) !== before).toBe(isCovered)
+  })
+
   test('depends on alias', async () => {
     expect((await loadSource(files, { alias: { a: 'b' } })).hash).not.toBe((await loadSource(files)).hash)
   })

@@ -122,7 +122,8 @@ export class HttpServerTransport extends HttpTransport {
       super.write(body)
       super.end()
     } else if (request !== undefined) {
-      emit({ type: 'http.response', socket: this.socket, status, headers, body: String(body) })
+      const text = isUtf8(body) ? String(body) : undefined
+      emit({ type: 'http.response', socket: this.socket, status, headers, body: text })
     }
   }
 

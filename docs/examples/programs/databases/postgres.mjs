@@ -16,6 +16,8 @@ import { PGLiteSocketHandler } from '@electric-sql/pglite-socket'
 const { PGDATA = '/var/lib/postgresql/data', PGPORT = 5432, SERIAL_TRANSACTIONS } = process.env
 const { POSTGRES_USER = 'postgres', POSTGRES_DB = POSTGRES_USER, POSTGRES_PASSWORD } = process.env
 const INIT_FOLDER = '/docker-entrypoint-initdb.d'
+/** Where the images of Bitnami, Red Hat, Crunchy Data and Zalando, and `postgres:18`, keep their data. */
+const OTHER_DATA_FOLDERS = ['/bitnami', '/var/lib/pgsql', '/pgdata', '/home/postgres/pgdata', '/var/lib/postgresql/18']
 const MAX_CONNECTIONS = 100
 const MAX_WAIT_SECONDS = 5
 
@@ -61,16 +63,19 @@ function createMessage(type, body) {
 async function openDatabase() {
   const options = { dataDir: PGDATA, extensions: { citext, pg_trgm, pgcrypto, uuid_ossp } }
   if (existsSync(`${PGDATA}/PG_VERSION`)) return PGlite.create({ ...options, database: POSTGRES_DB })
-  if (!PGDATA.startsWith('/bitnami/') && existsSync('/bitnami'))
-    report("Keeping PostgreSQL's data in /bitnami without PGDATA")
+  for (const folder of OTHER_DATA_FOLDERS)
+    if (existsSync(folder) && !`${PGDATA}/`.startsWith(`${folder}/`))
+      report(`Keeping PostgreSQL's data in ${folder} without PGDATA`)
   mkdirSync(PGDATA, { recursive: true })
   // Loading an empty database and renaming it takes a fraction of the time of initdb.
   const created = await PGlite.create({ ...options, loadDataDir: await readEmptyDatabase() })
   await created.query('UPDATE pg_database SET datname = $1 WHERE datname = current_database()', [POSTGRES_DB])
   if (POSTGRES_USER !== 'postgres') await created.exec(`CREATE ROLE "${POSTGRES_USER}" SUPERUSER LOGIN`)
   for (const name of existsSync(INIT_FOLDER) ? readdirSync(INIT_FOLDER).sort() : []) {
+    // The image runs each script in a new session of that user, and ignores files of other types.
+    await created.exec(`RESET ALL; SET ROLE "${POSTGRES_USER}"`)
     if (name.endsWith('.sql')) await created.exec(readFileSync(`${INIT_FOLDER}/${name}`, 'utf8'))
-    else if (!name.startsWith('.')) report(`PostgreSQL's initialization script ${name}`)
+    else if (/\.(sh|sql\.(gz|xz|zst))$/.test(name)) report(`PostgreSQL's initialization script ${name}`)
   }
   return created
 }

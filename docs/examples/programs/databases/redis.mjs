@@ -11,7 +11,9 @@ import { COMMANDS, changedKeys, entries, NotSimulatedError, OK, ReplyError, vari
 const reportNotSimulated = (text) => process.emitWarning(text, { code: 'ORRERY_NOT_SIMULATED' })
 
 function readConfiguration() {
-  const values = { port: '6379', dir: '/data', appendonly: 'no', save: '3600 1 300 100 60 10000', requirepass: '' }
+  // Redis saves in its working directory. Without a `workingDir`, that is /data in the image, and /app for a program.
+  const defaultDir = process.cwd() === '/app' ? '/data' : process.cwd()
+  const values = { port: '6379', dir: defaultDir, appendonly: 'no', save: '3600 1 300 100 60 10000', requirepass: '' }
   const harmless = ['loglevel', 'appendfsync', 'protected-mode']
   let name
   for (const token of parseArgs({ strict: false, tokens: true }).tokens) {
@@ -26,8 +28,10 @@ function readConfiguration() {
 }
 
 const { port, dir, appendonly, save, requirepass } = readConfiguration()
-if (!dir.startsWith('/bitnami/') && existsSync('/bitnami'))
-  reportNotSimulated("Keeping Redis's data in /bitnami without --dir")
+// The images of Bitnami and Red Hat keep their data in these folders.
+for (const folder of ['/bitnami', '/var/lib/redis/data'])
+  if (existsSync(folder) && !`${dir}/`.startsWith(`${folder}/`))
+    reportNotSimulated(`Keeping Redis's data in ${folder} without --dir`)
 
 // Persistence. The file has a line of JSON for each version of a key.
 

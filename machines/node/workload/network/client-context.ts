@@ -38,6 +38,8 @@ export interface NetworkClientContext {
   readonly faultyAnswer: PacketOutcome | undefined
   /** How often the current query or SYN has been sent again. */
   readonly retries: number
+  /** The time from the loss of a SYN until it is sent again. */
+  readonly backoffMs?: number
   readonly packetId: number
   /** The ID of the open connection, or 0. */
   readonly connection: number
@@ -54,6 +56,8 @@ type Context = NetworkClientContext
 
 /** A client reuses a DNS answer this long, which keeps frequent requests cheap without hiding a DNS outage. */
 const DNS_CACHE_MS = 1_000
+/** Linux's `TCP_TIMEOUT_INIT`, which doubles with each retransmission of a SYN. */
+const SYN_TIMEOUT_MS = 1_000
 /** Spaces the packet IDs of consecutive requests. */
 const MAX_PACKETS_PER_REQUEST = 256
 
@@ -126,10 +130,34 @@ export function sendRequestPacket(context: Context, self: Address): ActionResult
   const packetId = context.packetId + 1
   const connection = context.connection || packetId
   const first = createPacket(self, packetId, createHeader('TCP', source.ip, context.ip, port), payload)
+  // The packet carries the request, so a timer alone could have a server execute that twice.
+  const mayRetransmit = request.timeoutMs > SYN_TIMEOUT_MS && !isConnectionReused({ ...context, connection })
+  const tracking = mayRetransmit && { ifLost: { notify: self, id: packetId } }
   return [
     { packetId, connection },
-    send(source.firstHop, { ...first, connection, keepAlive, ...(isLoopback(context.ip) && { isLoopback: true }) }),
+    send(source.firstHop, {
+      ...first,
+      ...tracking,
+      connection,
+      keepAlive,
+      ...(isLoopback(context.ip) && { isLoopback: true }),
+    }),
   ]
+}
+
+export const backOffAfterDrop = ({ retries }: Context): Partial<Context> => ({
+  backoffMs: SYN_TIMEOUT_MS * 2 ** retries,
+})
+
+/** A SYN is sent again 1, 3, 7 s and so on after the first. Those that were due by `atMs` count as lost too. */
+export function backOffAfterOutage({ startedAt, resolvedAt }: Context, atMs: number): Partial<Context> {
+  let retries = 0
+  let dueMs = Math.max(startedAt, resolvedAt) + SYN_TIMEOUT_MS
+  while (dueMs <= atMs) {
+    retries++
+    dueMs += SYN_TIMEOUT_MS * 2 ** retries
+  }
+  return { retries, backoffMs: dueMs - atMs }
 }
 
 export const isConnectionReused = ({ connection, current }: Context): boolean =>
@@ -218,6 +246,7 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
     durationMs: Math.round((getMonotonicTime(delivery) - context.startedAt) * 1_000) / 1_000,
     ...(response && { status: response.status, body: response.body, server: response.server }),
     ...(response?.headers && { headers: response.headers }),
+    ...(response?.hasBinaryBody && { hasBinaryBody: true }),
     ...(response?.peer && { peer: response.peer }),
     ...(failure && { failure }),
     ...(context.kubectl && { kubectl: context.kubectl }),

@@ -10,6 +10,7 @@ import {
   createActionHelpers,
   getMonotonicTime,
   initialContext,
+  type MessageLostEvent,
   monitor,
   type PeerLostEvent,
   type ProtocolEvent,
@@ -17,6 +18,8 @@ import {
   stop,
 } from '#runtime/contract'
 import {
+  backOffAfterDrop,
+  backOffAfterOutage,
   closeConnection,
   finishRequest,
   isConnectionReused,
@@ -32,7 +35,7 @@ import {
 } from './client-context.ts'
 import type { NetworkClientProtocol, RequestStarted } from './types.ts'
 
-type Events = ProtocolEvent<NetworkClientProtocol> | PeerLostEvent | ApiResponse | CallLostEvent
+type Events = ProtocolEvent<NetworkClientProtocol> | PeerLostEvent | ApiResponse | CallLostEvent | MessageLostEvent
 const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
   NetworkClientContext,
   Events,
@@ -56,7 +59,7 @@ export const networkClientMachine = setup({
     'request timeout': delay(({ current }) => current.request.timeoutMs),
     'connect timeout': delay(({ current }) => current.request.connectTimeoutMs ?? CONNECT_TIMEOUT_MS),
     'DNS timeout': DNS_TIMEOUT_MS,
-    'retransmission timeout': delay(({ retries }) => 1_000 * 2 ** retries),
+    'retransmission timeout': delay(({ backoffMs = 0 }) => backoffMs),
   },
   guards: {
     'request is an access review': when(({ current }) => current.request.review !== undefined),
@@ -78,6 +81,11 @@ export const networkClientMachine = setup({
       ({ kind }, context) => (kind === 'refused' || kind === 'unreachable') && isConnectionReused(context),
     ),
     'packet was dropped': whenReply(({ kind }) => kind === 'dropped'),
+    // Without any reply, the sender's own node has failed, and no kernel is left to retransmit.
+    'packet was lost on its way': when(
+      'message.lost',
+      ({ packetId, reply }, { id }) => id === packetId && reply !== undefined,
+    ),
     'server accepted the connection': whenReply((outcome) => outcome.kind === 'pending' && outcome.accepted === true),
     'connection for kubectl is open': whenReply(
       ({ kind }, { current, kubectl }) => kind === 'response' && current.request.kubectl !== undefined && !kubectl,
@@ -107,6 +115,8 @@ export const networkClientMachine = setup({
     'close DNS socket': effect('packet.reply', (_, { packet }) => closeConnection(packet)),
     'try next search name': update('packet.reply', tryNextSearchName),
     'count retry': update(({ retries }) => ({ retries: retries + 1 })),
+    'back off after drop': update(backOffAfterDrop),
+    'back off after outage': update((context, _, clock) => backOffAfterOutage(context, getMonotonicTime(clock))),
     'store DNS answer': update('packet.reply', (context, reply, clock) =>
       storeDnsAnswer(context, reply, getMonotonicTime(clock)),
     ),
@@ -204,15 +214,20 @@ export const networkClientMachine = setup({
                 actions: ['store reply', 'monitor server'],
               },
               { guard: 'connection for kubectl is open', target: 'runningKubectl', actions: 'store reply' },
-              { guard: 'packet was dropped', target: '.backingOff', actions: 'store reply' },
+              { guard: 'packet was dropped', target: '.backingOff', actions: ['store reply', 'back off after drop'] },
               { guard: 'reused connection was closed', target: '.sent', actions: ['store reply', 'close connection'] },
             ],
+            'message.lost': {
+              guard: 'packet was lost on its way',
+              target: '.backingOff',
+              actions: 'back off after outage',
+            },
             'peer.lost': { guard: 'server process ended', target: '.sent', actions: 'close connection' },
           },
           states: {
             sent: { description: 'The packet is in transit.', entry: 'send packet' },
             backingOff: {
-              description: 'TCP retransmits a dropped packet after 1 s, 2 s, 4 s and so on.',
+              description: 'TCP retransmits a dropped or lost packet after 1 s, 2 s, 4 s and so on.',
               after: { 'retransmission timeout': { target: 'sent', actions: 'count retry' } },
             },
           },

@@ -227,9 +227,8 @@ function countResult(
       input.intervalMs,
     )
     const source = failure.hop === 'client' ? { sourceIndex: id % input.sources.length } : { failovers: 0 }
-    return [{ last: result, latency, failed: context.failed + 1, outages, ...source }, []]
+    return [{ last: result, latency, failed: context.failed + 1, outages, ...source }, reportGap(context, result)]
   }
-  const { host } = input.request
   return [
     {
       last: result,
@@ -239,10 +238,19 @@ function countResult(
       succeeded: context.succeeded + 1,
       servers: { ...servers, [server]: (servers[server] ?? 0) + 1 },
     },
-    result.hops.at(-1)?.hop === 'external'
-      ? recordSimulatorAssumption({ feature: 'external-host', object: `Traffic/${host}`, field: 'url' })
-      : [],
+    reportGap(context, result),
   ]
+}
+
+function reportGap({ input, history }: TrafficContext, { failure, hops, hasBinaryBody }: RequestResult) {
+  const { host, payload } = input.request
+  const origin = { object: `Traffic/${host}`, field: 'url' }
+  if (failure === undefined && hops.at(-1)?.hop === 'external')
+    return recordSimulatorAssumption({ feature: 'external-host', ...origin })
+  // Plain traffic and the manifest check only count responses.
+  const isMeasurement = payload?.kind === 'http' && payload.isMeasurement
+  const returnsBody = history !== undefined || (input.limit === 1 && !isMeasurement)
+  return hasBinaryBody && returnsBody ? recordSimulatorAssumption({ feature: 'binary-response', ...origin }) : []
 }
 
 /** The number of requests that were due up to now, but are in no count. */

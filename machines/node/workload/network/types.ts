@@ -78,6 +78,8 @@ export interface RequestResult {
   readonly status?: number | undefined
   /** Undefined unless a program, a script or a stock web server served known content. */
   readonly body?: string | undefined
+  /** Set if `body` is undefined because a program has sent one that is not UTF-8, such as an image or gzip. */
+  readonly hasBinaryBody?: true
   /** The response headers that are known, with names in lower case. A repeated header has a list of values. */
   readonly headers?: HttpMessage['headers']
   /**

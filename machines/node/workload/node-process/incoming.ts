@@ -151,12 +151,13 @@ export function writeToClient(
   const { socket } = message
   if (message.type === 'socket.data') return
   if (message.type === 'http.response') {
-    const { status, headers, body = '' } = message
+    const { status, headers, body } = message
     const outcome = {
       kind: 'response',
       status,
       headers,
       body,
+      ...(body === undefined && { hasBinaryBody: true }),
       server: step.context.pod,
       isStateful: true,
       ...(delayReason && getAddedLatencyMs(step, packet) === 0 && { delayReason }),

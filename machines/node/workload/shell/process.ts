@@ -70,7 +70,17 @@ export interface NodeProcessWait {
   readonly id: number
   readonly command: Pick<
     Extract<ProgramInput, { type: 'start' }>,
-    'script' | 'preloads' | 'exposesGc' | 'packageFolder' | 'args' | 'env' | 'cwd' | 'pid' | 'stdin'
+    | 'script'
+    | 'argv0'
+    | 'execArgv'
+    | 'preloads'
+    | 'exposesGc'
+    | 'packageFolder'
+    | 'args'
+    | 'env'
+    | 'cwd'
+    | 'pid'
+    | 'stdin'
   >
   /** The unknown command for which the entry is assumed to stand. */
   readonly replacedCommand?: string | undefined

@@ -3,6 +3,8 @@
 export interface NodeArguments {
   readonly script: string
   readonly args: readonly string[]
+  /** The options of the command line, without those of `NODE_OPTIONS`. */
+  readonly execArgv: readonly string[]
   /** In the order in which Node.js loads them. */
   readonly preloads: readonly { readonly kind: 'require' | 'import'; readonly specifier: string }[]
   readonly exposesGc: boolean
@@ -65,5 +67,6 @@ export function parseNodeArguments(words: readonly string[], nodeOptions = ''): 
     else if (name === '--expose-gc') exposesGc = true
     else unsupportedOptions.push(name)
   }
-  return { script, args, preloads: [...required, ...imported], exposesGc, unsupportedOptions }
+  const execArgv = words.slice(0, -operands.length).filter((word) => word !== '--')
+  return { script, args, execArgv, preloads: [...required, ...imported], exposesGc, unsupportedOptions }
 }

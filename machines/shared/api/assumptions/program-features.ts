@@ -39,6 +39,11 @@ export const PROGRAM_GAPS = {
       'A Node.js program has fixed resource usage, has peers that read at once, and loses no write to a power failure. Its native addons, and its keys and signatures, which do not follow the seed, do not change the run.',
     override: 'If its behaviour depends on that, test it on a real cluster.',
   },
+  'binary-response': {
+    category: 'assumed',
+    assumed: 'Nothing depends on a response body that is not UTF-8, which only another program can receive.',
+    override: 'Send the request without `Accept-Encoding`, or read the body in a program.',
+  },
   'program-cpu': {
     category: 'unmodelled',
     assumed: 'Only HTTP/1 requests cost `requestCpuMs`, so gRPC, HTTP/2 and other protocols overload no program.',

@@ -32,6 +32,14 @@ const cases = {
     setInterval(() => writer.writable && writer.write('x') && unanswered++, 20_000)
     process.on('SIGHUP', () => console.log('unanswered', unanswered))
   },
+  connectOnSignal() {
+    const first = connect('idle')
+    process.on('SIGHUP', () => {
+      const startMs = Date.now()
+      const log = (outcome) => console.log(outcome, Math.round((Date.now() - startMs) / 1000))
+      net.connect(7000, first.remoteAddress, () => log('connected')).on('error', () => log('failed'))
+    })
+  },
   watches() {
     const headers = { authorization: `Bearer ${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token')}` }
     const url = 'https://kubernetes.default.svc/api/v1/namespaces/default/configmaps?watch=true'

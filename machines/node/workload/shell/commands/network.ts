@@ -39,13 +39,14 @@ export function printResponseBody(invocation: ShellCommandInvocation, result: Re
   const { process, argv } = invocation
   if (result.body !== undefined) printText(invocation, result.body)
   else if (isShellOutputCaptured(process)) throw new UnsupportedScriptError(`response to ${argv[0]}`, 'unknown-program')
-  else if (isOutputRead(process)) reportUnknownBody(invocation)
+  else if (isOutputRead(process)) reportUnknownBody(invocation, result)
 }
 
 /** Without the notice, a missing body would look like an empty one. */
-export function reportUnknownBody(invocation: ShellCommandInvocation): void {
+export function reportUnknownBody(invocation: ShellCommandInvocation, result: RequestResult): void {
   const [name] = invocation.argv
-  recordShellSimulationGap(invocation.run, 'unknown-response', `the body that ${name} reads`)
+  const feature = result.hasBinaryBody ? 'binary-response' : 'unknown-response'
+  recordShellSimulationGap(invocation.run, feature, `the body that ${name} reads`)
   writeStderr(invocation, `${name}: the server responded, but the body is not simulated\n`)
 }
 

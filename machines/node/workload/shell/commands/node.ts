@@ -144,8 +144,11 @@ function startNode(invocation: NodeInvocation, words: readonly string[], unknown
   }
   for (const option of parsed.unsupportedOptions) recordShellSimulationGap(run, 'unsupported-call', `node ${option}`)
   const isEntry = script === undefined || script === `${packageFolder}/${image.entry}`
+  const [name = ''] = invocation.argv
   return runInOwnProcess(invocation, () => {
     const command = {
+      ...(NODE_COMMAND.test(name) && { argv0: name }),
+      execArgv: parsed.execArgv,
       ...(!isEntry && { script }),
       ...(parsed.exposesGc && { exposesGc: true }),
       preloads: findPreloads(invocation, parsed),

@@ -74,6 +74,20 @@ test('a dropped packet is retransmitted, and a late reply is ignored', () => {
   expect(getResult(reply(actor, OK)).status).toBe(200)
   expect(getResult(actor.after('connect timeout')).failure).toMatchObject({ hop: 'service', error: 'timeout' })
 })
+test.each([
+  [1, 999, 2_000],
+  [2_999, 1, 4_000],
+  [3_000, 4_000, 8_000],
+  [45_000, 18_000, 64_000],
+])('a SYN that is found lost after %i ms is sent again %i ms later', (elapsedMs, afterMs, nextMs) => {
+  const actor = reply(start({ host: '10.244.1.2' }), { kind: 'pending', hop: 'route' })
+  const { packetId, startedAt } = actor.context
+  const lost = actor.on({ type: 'message.lost', id: packetId }, { at: startedAt + elapsedMs })
+  expect(lost.effectsOfType('setTimer')).toMatchObject([{ afterMs }])
+  const resent = lost.after('retransmission timeout')
+  expect(resent.on({ type: 'message.lost', id: packetId }).effects).toEqual([])
+  expect(reply(resent, { kind: 'dropped' }).effectsOfType('setTimer')).toMatchObject([{ afterMs: nextMs }])
+})
 test('an accepted request times out or is reset', () => {
   const actor = reply(connect(), { kind: 'pending', hop: 'container', accepted: true })
   expect(getResult(actor.after('request timeout')).failure?.error).toBe('timeout')
