@@ -10,9 +10,11 @@ export const EXTERNAL_HOST_IP = '192.0.2.1'
 const PUBLIC_NAME =
   /\.(?:com|org|net|edu|gov|info|biz|cloud|internal|goog|aws|xyz|io|ai|co|me|sh|au|br|ca|ch|cn|de|eu|fr|in|it|jp|kr|nl|no|pl|ru|se|uk|us)\.?$/i
 
+export const isPublicName = (name: string): boolean => PUBLIC_NAME.test(name)
+
 export function resolvePublicName({ name, record }: DnsQuery, externalHosts: readonly string[] = []): DnsResponse {
   const isListed = externalHosts.some((host) => host.replace(/\.$/, '') === name.replace(/\.$/, ''))
-  if (!isListed && !PUBLIC_NAME.test(name)) return { type: 'dns.response', code: 'NXDOMAIN', answers: [] }
+  if (!isListed && !isPublicName(name)) return { type: 'dns.response', code: 'NXDOMAIN', answers: [] }
   const answer = { name: name.replace(/\.?$/, '.'), record, ttlSeconds: 30, value: EXTERNAL_HOST_IP }
   return { type: 'dns.response', code: 'NOERROR', answers: record === 'A' ? [answer] : [] }
 }

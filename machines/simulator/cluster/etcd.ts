@@ -8,11 +8,12 @@ import { hasCaughtUp } from '#cluster-core/queries/objects'
 import { listEtcdMembers, usesExternalEtcd } from '#cluster-core/topology/topology'
 import { type EtcdMemberContext, isRaftLeader, readEtcdDisk } from '#control-plane/etcd/context'
 import { RESTORE_DISK_KEY, type RestoreSettings } from '#control-plane/etcd/maintenance/restore'
+import { getLatestKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { sendToUnit } from '#faults/kinds/processes'
 import type { EtcdErrorResponse, EtcdRequest, EtcdResponse } from '#protocol/etcd'
 import type { EtcdAlarm } from '#protocol/etcd-admin'
 import type { HardState } from '#protocol/raft'
-import { type Address, type CallLostEvent, getAddressHost } from '#runtime/contract'
+import { type Address, type CallLostEvent, deriveRandom, getAddressHost } from '#runtime/contract'
 import { EMPTY_DISK } from '#runtime/disk'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
@@ -124,10 +125,13 @@ export class EtcdMaintenance {
   snapshot(...none: []): EtcdSnapshot {
     refuseArguments('snapshot', none, 'returns a backup of the most up-to-date member')
     const { system } = this.cluster
-    const { self, size } = awaitPrecondition(this.cluster, () => this.selectMember('snapshot'))
-    const { revision } = readEtcdDisk(this.readDisk(self)).replica.store
+    const { self } = awaitPrecondition(this.cluster, () => this.selectMember('snapshot'))
+    const { revision, keys } = readEtcdDisk(this.readDisk(self)).replica.store
     // A counter would let a snapshot of another cluster or fork pass for one of this cluster's.
-    const id = `${ETCD_SNAPSHOT_PREFIX}${[system.seed, system.counts.steps, revision, size.inUse].join('-')}`
+    const contentHash = keys
+      .values()
+      .reduce((hash, history) => deriveRandom(hash, JSON.stringify(getLatestKeyVersion(history))), system.seed)
+    const id = `${ETCD_SNAPSHOT_PREFIX}${[system.counts.steps, revision, contentHash].join('-')}`
     system.operate({ op: 'saveDisk', process: self, backup: id })
     return { id, revision }
   }

@@ -114,8 +114,12 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
     const isInWindow = unstable.some(({ sinceMs }) => sinceMs <= deadlineMs)
     // A Job that a CronJob has just created gets one more window to reveal a failure.
     const awaitsNewJob = now < earliestMs + (windowMs ?? MIN_WINDOW_MS) && observations.some(isRunningNewJob)
+    // A control plane that cannot write will not record the loss of a node either.
+    const isStaleAtLimit = freshness.isStale && now >= deadlineMs
     const awaitsNodeLoss =
-      windowMs === undefined && now < Math.min(freshness.nodeLossPendingUntilMs, earliestMs + MAX_WINDOW_MS)
+      windowMs === undefined &&
+      !isStaleAtLimit &&
+      now < Math.min(freshness.nodeLossPendingUntilMs, earliestMs + MAX_WINDOW_MS)
     if (unstable.length > 0) return now < deadlineMs || isInWindow || awaitsNewJob
     const awaitsWrite = windowMs !== 0 && !freshness.isConfirmedAfter(startMs) && !freshness.isStale
     return now < earliestMs || awaitsNewJob || awaitsNodeLoss || awaitsWrite

@@ -1,11 +1,15 @@
 /** Finds where the requests of `cluster.traffic` enter the network. */
 
+import { HTTP_ROUTES, type HttpRoute, matchesHostname } from '#addons/ingress/gateway-api'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '#addons/ingress/manifests'
+import { INGRESSES, type Ingress } from '#addons/ingress/routing'
+import { findResourceByName } from '#api/schema/schema'
 import { parseIpv4 } from '#base/net/ipv4'
 import type { ParsedUrl } from '#base/net/url'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
+import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { isReady } from '#cluster-core/queries/views'
 import { listWorkers } from '#cluster-core/topology/node-membership'
 import { getControlPlaneEndpoint } from '#cluster-core/topology/topology'
@@ -15,6 +19,7 @@ import type { TrafficInput } from '#node/workload/network/traffic'
 import type { SenderPod } from '#node/workload/network/types'
 import { CLOUD_API_ADDRESS } from '#protocol/cloud'
 import { nodeNetworkActor } from '#protocol/cni'
+import { isPublicName } from '#protocol/external-hosts'
 import type { ResolverConfig } from '#protocol/network'
 import { type ApiObject, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
 import { OUTSIDE_CLIENT_HOST, ROUTER_ADDRESS } from '#protocol/packet'
@@ -27,6 +32,7 @@ import { UsageError } from '#runtime/options/usage-error'
 export interface TrafficCluster {
   readonly system: ActorSystem
   readonly options: ClusterOptions
+  readonly reader: ObjectReader
   get(resource: string, namespace?: string): readonly ApiObject[]
 }
 type Destination = Pick<ParsedUrl, 'host' | 'port'>
@@ -54,7 +60,7 @@ export function resolveTrafficSource(
   namespace: string,
 ): TrafficSource {
   const resolver = createClusterResolverConfig(namespace)
-  if (from === 'outside')
+  if (from === 'outside' || (from === undefined && isIngressHost(cluster, url.host)))
     return {
       clientHost: OUTSIDE_CLIENT_HOST,
       resolver: { ...resolver, servers: [] },
@@ -81,6 +87,18 @@ export function resolveTrafficSource(
     return { ...inside, resolver, sources: [source], sender, workload }
   }
   throw new PreconditionError(`cannot send requests from ${from}: no container is running; call waitForReady first`)
+}
+
+/** Inside the cluster, a public name that an Ingress or HTTPRoute declares would be taken for an external host. */
+function isIngressHost({ reader }: TrafficCluster, host: string): boolean {
+  if (!isPublicName(host) || !reader.isReadable) return false
+  const ingresses = reader.list(INGRESSES) as Ingress[]
+  const routes: HttpRoute[] = findResourceByName(reader.profile, HTTP_ROUTES) ? reader.list(HTTP_ROUTES) : []
+  const patterns = [
+    ...ingresses.flatMap(({ spec }) => spec?.rules ?? []).map((rule) => rule.host),
+    ...routes.flatMap(({ spec }) => spec?.hostnames),
+  ]
+  return patterns.some((pattern) => typeof pattern === 'string' && pattern !== '' && matchesHostname(pattern, host))
 }
 
 /** Lists the nodes' networks, running ones first. A node that is down now may be the only one that is up later. */

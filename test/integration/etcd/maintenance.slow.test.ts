@@ -325,3 +325,21 @@ test('bad input and a lost quorum are refused', () => {
   for (const host of ['cp-2', 'cp-3']) cluster.faults.powerOff(host)
   expect(() => cluster.etcd.compact()).toThrow('etcd.compact: etcd/cp-1')
 })
+
+test('the snapshot of a fork that has made a change of the same size is refused', () => {
+  const cluster = createCluster({ nodes: 0 })
+  const fork = cluster.fork()
+  cluster.apply(configMap('settings', 'a'))
+  fork.apply(configMap('settings', 'b'))
+  cluster.etcd.snapshot()
+  expect(() => cluster.etcd.restore(fork.etcd.snapshot())).toThrow('on this cluster')
+})
+
+test('waitForReady keeps its limit while etcd is full', () => {
+  const cluster = createCluster({ nodes: 1, etcdQuota: '4Mi' })
+  deploy(cluster)
+  fill(cluster)
+  const startMs = cluster.now
+  expect(() => cluster.waitForReady({ within: '2m' })).toThrow('NOSPACE')
+  expect(cluster.now - startMs).toBeCloseTo(120_000)
+})

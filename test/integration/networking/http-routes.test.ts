@@ -78,6 +78,22 @@ test.each([
   expect(get(fork(), url)).toBe(expected)
 })
 
+test('a request without a sender goes through the ingress controller if its host is declared', () => {
+  const cluster = fork()
+  const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'b', port: { number: 80 } } } }]
+  const rules = ['shop.example.com', 'a', undefined].map((host) => ({ ...(host && { host }), http: { paths } }))
+  cluster.apply({ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'shop' }, spec: { rules } })
+  cluster.run('5s')
+  const hosts = ['shop.example.com', 'open.example.com', 'x.paths.example.com', 'a', 'example.org']
+  expect(hosts.map((host) => cluster.request(`http://${host}`).server)).toEqual([
+    'default/b',
+    'default/a',
+    'default/b',
+    'default/a',
+    '192.0.2.1',
+  ])
+})
+
 test('requests follow the weights, and the share of a missing Service fails', () => {
   const cluster = fork()
   const answers = Array.from({ length: 20 }, () => get(cluster, 'split.example.com'))

@@ -345,7 +345,8 @@ export const SIMULATION_GAPS = {
   'external-host': {
     category: 'assumed',
     assumed: 'Hosts outside the cluster respond with status 200. So does the API server, if RBAC allows the call.',
-    override: 'Run a stand-in for the host in the cluster and point the client at its Service.',
+    override:
+      'Run a stand-in for the host in the cluster and point the client at its Service. To reach an Ingress, send requests from `outside`.',
   },
   'api-denied': {
     category: 'assumed',
