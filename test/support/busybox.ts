@@ -38,8 +38,10 @@ interface ScriptEnvironment {
 export interface ComparisonOptions {
   /** Another real shell that runs the script, so that BusyBox supplies only the tools. */
   readonly shell?: 'bash' | 'dash'
-  /** With `debian`, this machine's GNU tools replace BusyBox's. */
-  readonly image?: 'debian'
+  /** With an image, this machine's GNU tools replace BusyBox's. The shell knows nothing about `app`. */
+  readonly image?: 'debian' | 'app'
+  /** Runs each script as `kubectl exec` does, and accepts any result that comes with an assumption. */
+  readonly mayReportDifference?: boolean
   /** Commands that run before each script. */
   readonly setup?: string
   /** An assumption that the scripts may raise. */
@@ -54,12 +56,13 @@ export interface ComparisonOptions {
   readonly respond?: (request: NetworkRequest, served: ReturnType<typeof connectToShellPort>[2]) => RequestResult
 }
 
-/** Creates a folder whose `bin` has BusyBox's applets. */
-function installApplets(busybox: string, programs: ComparisonOptions['programs'] = {}): string {
+/** Creates a folder whose `bin` has the programs and, unless an image has its own tools, BusyBox's applets. */
+function installApplets(busybox: string, programs: ComparisonOptions['programs'] = {}, image?: string): string {
   const root = mkdtempSync(join(tmpdir(), 'orrery-busybox-'))
   mkdirSync(join(root, 'bin'))
   const applets = execFileSync(busybox, ['--list'], { encoding: 'utf8' }).trim().split('\n')
-  for (const name of new Set([...applets, 'busybox', ...Object.keys(programs)]))
+  const tools = image === undefined ? [...applets, 'busybox'] : []
+  for (const name of new Set([...tools, ...Object.keys(programs)]))
     symlinkSync(
       programs[name] === undefined ? busybox : (findProgram(programs[name]) as string),
       join(root, 'bin', name),
@@ -91,7 +94,7 @@ async function runInBusyBox(script: string, { directory, variables }: ScriptEnvi
 export function runInSimulatedShell(
   script: string,
   environment: ScriptEnvironment,
-  { respond, programs, shell, image }: ComparisonOptions = {},
+  { respond, programs, shell, image, mayReportDifference = false }: ComparisonOptions = {},
 ) {
   const files = { ...emptyFileSystem, files: emptyFileSystem.files.set(environment.directory, DIRECTORY_ENTRY) }
   // The image `busybox` has no other shell.
@@ -104,7 +107,11 @@ export function runInSimulatedShell(
     now: 0,
   }
   const [idle] = startShell({ ...container, ...environment, argv: ['sleep', 'infinity'] })
-  const [started, first] = startExecProcess(idle, 0, { ...environment, argv: [shell ?? 'sh', '-c', script] })
+  const [started, first] = startExecProcess(idle, 0, {
+    ...environment,
+    argv: [shell ?? 'sh', '-c', script],
+    isUserCommand: mayReportDifference,
+  })
   const outputs = [first]
   let state = started
   const apply = ([next, output]: readonly [ShellState, ShellRunOutput, ...unknown[]]) => {
@@ -146,11 +153,14 @@ export function testAgainstBusyBox(scripts: readonly string[], options: Comparis
       skipUnlessInstalled(context, 'busybox', BUSYBOX !== undefined)
       for (const name of Object.values(programs ?? {}))
         skipUnlessInstalled(context, name, findProgram(name) !== undefined)
-      root ??= installApplets(BUSYBOX as string, programs)
+      root ??= installApplets(BUSYBOX as string, programs, options.image)
       const directory = mkdtempSync(join(root, 'work-'))
-      if (options.image === 'debian') skipUnlessInstalled(context, 'dpkg', findProgram('dpkg') !== undefined)
-      const PATH = options.image === 'debian' ? '/usr/bin:/bin' : join(root, 'bin')
+      if (options.image !== undefined) skipUnlessInstalled(context, 'dpkg', findProgram('dpkg') !== undefined)
+      const PATH = join(root, 'bin') + (options.image === undefined ? '' : ':/usr/bin:/bin')
       const variables = { PATH, HOME: directory, TZ: 'UTC', ...options.variables }
+      const { stdout, stderr, exitCode, gaps } = runInSimulatedShell(setup + script, { directory, variables }, options)
+      const isReported = gaps.some(({ feature }) => feature !== 'base-image')
+      if (options.mayReportDifference && isReported) return
       const real = await runInBusyBox(
         setup + script,
         {
@@ -159,7 +169,6 @@ export function testAgainstBusyBox(scripts: readonly string[], options: Comparis
         },
         shell,
       )
-      const { stdout, stderr, exitCode, gaps } = runInSimulatedShell(setup + script, { directory, variables }, options)
       expect(gaps.filter(({ feature }) => feature !== 'base-image' && feature !== options.assumes)).toEqual([])
       const haveBothComplained = stderr !== '' && real.stderr !== ''
       expect({ stdout, exitCode, stderr: haveBothComplained ? real.stderr : stderr }).toEqual(real)

@@ -144,3 +144,9 @@ function* iterateMatches(run: ShellRunContext, pattern: RE2JS, line: string): Ge
     if (matcher.end() > end) yield matcher
   }
 }
+
+/** GNU's tools reject `[:digit:]` as a mistake for `[[:digit:]]`. */
+export function hasBareCharacterClass(pattern: string): boolean {
+  const brackets = pattern.match(/\\.|\[(?:\[:\w+:\]|[^\]])*\]?/g) ?? []
+  return brackets.some((bracket) => /^\[\^?:\w+:\]$/.test(bracket))
+}

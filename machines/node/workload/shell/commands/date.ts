@@ -2,7 +2,7 @@
 import { formatRfc3339 } from '#base/time/time'
 import { isBusyBoxImage } from '../dialect.ts'
 import { getWallClockTime, recordShellSimulationGap } from '../process.ts'
-import type { ShellCommandInvocation } from './command.ts'
+import { assumeBusyBox, type ShellCommandInvocation } from './command.ts'
 import { booleanOption, defineTool, refuse, stringOption } from './tool.ts'
 import { printLines } from './tool-io.ts'
 
@@ -31,6 +31,8 @@ export const dateTool = defineTool({
       recordShellSimulationGap(run, 'process-environment', `date uses UTC instead of ${zone}`)
     let format = options.rfc2822 ? '%a, %d %b %Y %T %z' : '%a %b %e %T %Z %Y'
     const { iso, time } = options
+    const formats = [options.rfc2822, iso, ...operands].filter((given) => given !== undefined)
+    if (formats.length > 1) assumeBusyBox(invocation, 'accepts several formats')
     if (iso !== undefined)
       format = [...ISO_FORMATS].find(([name]) => name.startsWith(iso))?.[1] ?? refuse(invocation, `-I${iso}`)
     for (const operand of operands) format = operand.startsWith('+') ? operand.slice(1) : refuse(invocation, operand)

@@ -4,9 +4,10 @@ import type { DnsRecord, DnsRecordType } from '#protocol/network'
 import { readResolverConfig } from '../../network/resolver.ts'
 import type { RequestResult } from '../../network/types.ts'
 import { stubUnsimulatedProgram } from '../unknown.ts'
-import { type ShellCommandOutcome, writeStdout } from './command.ts'
+import { assumeBusyBox, type ShellCommandOutcome, writeStdout } from './command.ts'
 import { awaitRequest } from './network.ts'
 import { defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
+import { isOutputRead } from './tool-io.ts'
 
 const NSLOOKUP_OPTIONS = { type: stringOption('-type', '-querytype', '-query', '-q') }
 
@@ -53,6 +54,7 @@ function runNslookup(invocation: ToolInvocation<typeof NSLOOKUP_OPTIONS>): Shell
   const type = options.type?.toUpperCase() ?? (parseIpv4(host) === undefined ? 'A' : 'PTR')
   if (host === '' || !Object.hasOwn(RECORD_LABELS, type) || (server !== undefined && parseIpv4(server) === undefined))
     refuse(invocation, argv.slice(1).join(' '))
+  if (isOutputRead(invocation.process)) assumeBusyBox(invocation, 'has the output of BusyBox')
   const config = readResolverConfig(run.files)
   const resolver = { ...config, hosts: [], servers: server === undefined ? config.servers : [server] }
   if (results.some(({ failure }) => failure !== undefined && failure.error !== 'unknown-host')) {

@@ -246,7 +246,9 @@ const mv = defineTool({
       if (endsWithDots(from)) refuse(invocation, from)
       const target = resolveCommandPath(invocation, to)
       const existing = findFile(invocation, to)
-      if (resolveCommandPath(invocation, from) === target || (existing && options.noClobber)) return 0
+      const isSameFile = resolveCommandPath(invocation, from) === target
+      if (isSameFile) assumeBusyBox(invocation, 'of a file to itself succeeds')
+      if (isSameFile || (existing && options.noClobber)) return 0
       if (hasEntries(invocation, to)) return failShellCommand(invocation, `can't rename '${from}': Directory not empty`)
       if (findMountForPath(run.files, target)?.path === target)
         return failShellCommand(invocation, `can't rename '${from}': Device or resource busy`)

@@ -1,6 +1,12 @@
 /** `grep`, `egrep` and `fgrep`. */
 import type { FileEntry } from '../../files.ts'
-import { compileShellPattern, findPatternMatches, type ShellPatternSyntax, translateShellPattern } from '../patterns.ts'
+import {
+  compileShellPattern,
+  findPatternMatches,
+  hasBareCharacterClass,
+  type ShellPatternSyntax,
+  translateShellPattern,
+} from '../patterns.ts'
 import { assumeBusyBox, failShellCommand, type ShellCommandInvocation, splitLines } from './command.ts'
 import { readDirectory } from './listing.ts'
 import { booleanOption, defineTool, listOption, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
@@ -57,13 +63,14 @@ const defineGrep = (syntax: ShellPatternSyntax) =>
 export const grepTools: Tools = { grep: defineGrep('basic'), egrep: defineGrep('extended'), fgrep: defineGrep('fixed') }
 
 /** Returns a function that lists the matches in a line, or undefined for an invalid pattern. */
-function compileSearch(
-  { run, options }: GrepInvocation,
-  patterns: readonly string[],
-  defaultSyntax: ShellPatternSyntax,
-) {
+function compileSearch(invocation: GrepInvocation, patterns: readonly string[], defaultSyntax: ShellPatternSyntax) {
+  const { run, options } = invocation
+  const isExtended = options.extended || defaultSyntax === 'extended'
+  const isFixed = options.fixed || defaultSyntax === 'fixed'
+  if (isExtended && isFixed) assumeBusyBox(invocation, 'accepts -E together with -F')
   let syntax = options.extended ? 'extended' : defaultSyntax
   if (options.fixed) syntax = 'fixed'
+  if (!isFixed && patterns.some(hasBareCharacterClass)) assumeBusyBox(invocation, 'accepts a class outside brackets')
   const source = patterns
     .flatMap((each) => each.split('\n'))
     .map((each) => translateShellPattern(each, syntax))
@@ -73,7 +80,12 @@ function compileSearch(
   return (line: string): readonly string[] => {
     const matches: string[] = []
     for (const match of findPatternMatches(run, pattern, line)) {
-      if (options.wholeWord && /\w/.test(line.charAt(match.start() - 1) + line.charAt(match.end()))) continue
+      if (options.wholeWord && /\w/.test(line.charAt(match.start() - 1) + line.charAt(match.end()))) {
+        // GNU's grep goes on to shorter and overlapping matches, which can be words only if this one spans a boundary.
+        if (/\W/.test(line.slice(match.start(), match.end())))
+          assumeBusyBox(invocation, '-w tries only the longest match')
+        continue
+      }
       matches.push(line.slice(match.start(), match.end()))
       if (!options.onlyMatching) break
     }

@@ -165,7 +165,9 @@ export function printFollowedFiles(run: ShellRunContext, process: Mutable<ShellP
     const wasRemoved = current.removalCount !== removalCount
     const openContent = wasRemoved ? (run.files.removals?.get(path)?.lastContent ?? '') : content
     // A file that has become shorter is read from its start.
-    let text = openContent.length < (length ?? 0) ? openContent : openContent.slice(length)
+    const isTruncated = openContent.length < (length ?? 0)
+    if (isTruncated) assumeBusyBox(invocation, 'does not announce that a file was truncated')
+    let text = isTruncated ? openContent : openContent.slice(length)
     // `-f` stays with the removed file, and does not see a new one of the same name.
     if (blocked.byName || !wasRemoved) files.push(current)
     if (blocked.byName && wasRemoved) text += content

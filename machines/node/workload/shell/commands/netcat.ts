@@ -1,7 +1,7 @@
 /** BusyBox's `nc`, for TCP. A listener serves one connection, and a client's input is discarded. */
 import { recordShellSimulationGap, writeToShellOutputSink } from '../process.ts'
 import { isShellOutputCaptured } from '../unknown.ts'
-import { failShellCommand, readStdin, type ShellCommandOutcome } from './command.ts'
+import { assumeBusyBox, failShellCommand, readStdin, type ShellCommandOutcome } from './command.ts'
 import { awaitRequest, formatSocketError, parseTimeLimit, printResponseBody } from './network.ts'
 import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation } from './tool.ts'
 
@@ -27,6 +27,8 @@ function listen(invocation: NetcatInvocation): ShellCommandOutcome {
   if (!/^\d+$/.test(port) || options.timeout !== undefined || argv.some((word) => word.startsWith('-ll')))
     refuse(invocation, argv.slice(1).join(' '))
   if (isShellOutputCaptured(process) || process.out.to === 'file') refuse(invocation, '-l whose output is used')
+  // OpenBSD's nc has no -e, and the traditional one passes no arguments.
+  if (program.length > 0) assumeBusyBox(invocation, 'with -e')
   // The connection is not attached to the program, which is right only for one that neither reads nor writes.
   if (program.length > 0 && !/(?:^|\/)(?:sleep|true|false)$/.test(program[0] as string))
     recordShellSimulationGap(run, 'network-client', `nc -e ${program[0]} sends nothing`)

@@ -144,6 +144,7 @@ function runPrintf(invocation: ToolInvocation): number {
           kind,
         }
         if (!/[scdiuoxXf]/.test(kind) || !(conversion.width >= 0)) refuse(invocation, token)
+        if (token.includes('l')) assumeBusyBox(invocation, 'with the length modifier l')
         consumeShellStepBudgetForText(run, conversion.width + (conversion.precision ?? 0))
         const value = values[next++]
         const text = formatValue(invocation, conversion, value)
@@ -201,6 +202,10 @@ function formatFraction(invocation: ShellCommandInvocation, { precision = 6 }: C
   if (!/^[-+]?(?:\d{1,18}(?:\.\d*)?|\.\d+)$/.test(value) || precision > 20) refuse(invocation, `%f of '${value}'`)
   if (Object.is(Number(value), -0)) return `-${(0).toFixed(precision)}`
   const isTie = Math.abs(Number(value) * (2 << precision)) % 2 === 1
+  // Bash and GNU's printf use a long double, which has more digits, and can lie on the other side of a decimal tie.
+  const [whole = '', fraction = ''] = value.split('.')
+  const isInexactTie = !isTie && /^50*$/.test(fraction.slice(precision))
+  if (isInexactTie || whole.length + precision > 15) assumeBusyBox(invocation, '%f rounds with double precision')
   const truncated = Number(value)
     .toFixed(precision + 1)
     .replace(/\.?\d$/, '')

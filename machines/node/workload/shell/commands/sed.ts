@@ -6,7 +6,7 @@ import {
   consumeShellStepBudgetForText,
   UnsupportedScriptError,
 } from '../limits.ts'
-import { compileShellPattern, findPatternMatches, translateShellPattern } from '../patterns.ts'
+import { compileShellPattern, findPatternMatches, hasBareCharacterClass, translateShellPattern } from '../patterns.ts'
 import { type ShellRunContext, setContainerFile } from '../process.ts'
 import { assumeBusyBox, failShellCommand, resolveCommandPath, splitLines } from './command.ts'
 import { streamInput } from './streaming.ts'
@@ -112,6 +112,7 @@ function parseScript(invocation: SedInvocation, script: string): readonly SedCom
   const takePattern = (delimiter: string) => takeUntil(delimiter, /^(?:\[\^?\]?[^\]\n]{0,256}\]|\\[^]|.)/)
   function compile(source: string, ignoreCase = false): Pattern {
     if (source === '') refuse(invocation, 'with an empty pattern')
+    if (hasBareCharacterClass(source)) assumeBusyBox(invocation, 'accepts a class outside brackets')
     const operators = source.replace(/\\.|\[\^?\]?[^\]]{0,256}\]/g, '.')
     // Unlike grep, sed takes every brace of an extended expression for a count, as in a template's `{{name}}`.
     if (invocation.options.extended && /\{(?![\d,]{1,9}\})/.test(operators))

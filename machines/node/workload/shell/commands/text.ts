@@ -179,6 +179,7 @@ function expandCharacterSet(invocation: ShellCommandInvocation, set: string): re
   const decoded = set.replace(/\\(?:[0-7]{1,3}|x[\da-fA-F]{1,2}|.)/gs, (sequence) => decodeEscape(invocation, sequence))
   return (decoded.match(/\[:\w+:\]|.-.|./gs) ?? []).flatMap((token) => {
     if (token.length === 1) return [token]
+    if (token.length === 3 && token.charAt(0) > token.charAt(2)) assumeBusyBox(invocation, 'accepts a reversed range')
     if (token.length === 3) return ASCII.slice(token.charCodeAt(0), token.charCodeAt(2) + 1)
     const members = CHARACTER_CLASSES.get(token) ?? refuse(invocation, token)
     return ASCII.filter((char) => members.test(char))
@@ -199,6 +200,10 @@ const tr = defineTool({
     const expectsTwoSets = options.delete === options.squeeze
     const onlySqueezes = options.squeeze && !options.delete
     if (!onlySqueezes && expectsTwoSets !== (to !== undefined)) assumeBusyBox(invocation, 'with this number of sets')
+    // GNU's tr translates to a class only to change the case.
+    const changesCase = !options.complement && operands.every((set) => /^\[:(?:lower|upper):\]$/.test(set))
+    if (!options.delete && operands[1]?.includes('[:') && !changesCase)
+      assumeBusyBox(invocation, 'translates to a class')
     const from = options.complement ? ASCII.filter((char) => !listed.includes(char)) : listed
     const replacements = new Map(from.map((char, i) => [char, options.delete ? '' : (to?.[i] ?? to?.at(-1) ?? char)]))
     const squeezed = new Set(options.squeeze ? (to ?? from) : [])
@@ -224,6 +229,7 @@ const base64 = defineTool({
       if (invocation.options.decode) {
         const { bytes, errorOffset } = decodeBase64(text.replaceAll('\n', ''))
         if (errorOffset !== undefined) refuse(invocation, '-d of invalid input')
+        if (text.includes('\r')) assumeBusyBox(invocation, '-d ignores carriage returns')
         return printText(invocation, decodeBytes(invocation, bytes))
       }
       const width = parseCount(invocation, invocation.options.width ?? '76')

@@ -12,6 +12,7 @@ import {
 import { isShellOutputCaptured } from '../unknown.ts'
 import { checkFileWrite } from '../unknown-files.ts'
 import {
+  assumeBusyBox,
   failShellCommand,
   handleMissingFile,
   readStdin,
@@ -82,8 +83,11 @@ export function getText(invocation: ShellCommandInvocation, file: FileEntry): st
 }
 
 /** BusyBox also ends a line at a NUL byte. */
-export const getLines = (invocation: ShellCommandInvocation, file: FileEntry): string[] =>
-  splitLines(getText(invocation, file).replaceAll('\0', '\n'))
+export function getLines(invocation: ShellCommandInvocation, file: FileEntry): string[] {
+  const text = getText(invocation, file)
+  if (text.includes('\0')) assumeBusyBox(invocation, 'ends a line at a NUL byte')
+  return splitLines(text.replaceAll('\0', '\n'))
+}
 
 /** Copies a file to a stream. Unknown bytes can only go to another file, or be discarded. */
 export function writeFileToSink(

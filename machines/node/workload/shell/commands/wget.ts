@@ -1,7 +1,7 @@
 /** BusyBox's `wget`, without its progress bar. */
 import type { RequestFailure, RequestResult } from '../../network/types.ts'
 import { isBusyBoxImage } from '../dialect.ts'
-import { failShellCommand, type ShellCommandOutcome } from './command.ts'
+import { assumeBusyBox, failShellCommand, type ShellCommandOutcome } from './command.ts'
 import {
   formatHeaderLines,
   formatStatusLine,
@@ -17,7 +17,7 @@ import {
 } from './http-clients.ts'
 import { awaitRequest, formatSocketError, parseTimeLimit } from './network.ts'
 import { booleanOption, defineTool, listOption, refuse, stringOption, type ToolInvocation } from './tool.ts'
-import { findFile, joinPath, writeStderr } from './tool-io.ts'
+import { findFile, isOutputRead, joinPath, writeStderr } from './tool-io.ts'
 
 const WGET_OPTIONS = {
   output: stringOption('-O', '--output-document'),
@@ -76,6 +76,7 @@ function runWget(invocation: ToolInvocation<typeof WGET_OPTIONS>): ShellCommandO
     writeStderr(invocation, lines.map((line) => `  ${line}\n`).join(''))
   }
   if (failure !== undefined) return failShellCommand(invocation, describeWgetFailure(failure, result))
+  if (isOutputRead(invocation.process)) assumeBusyBox(invocation, 'has the request headers and messages of BusyBox')
   if (options.spider) {
     report('remote file exists')
     return 0

@@ -38,6 +38,17 @@ describe.each(Object.entries(SUITES))('%s', (name, options) => testAgainstBusyBo
 describe.each(['dash', 'bash'] as const)('%s in Debian', (shell) =>
   testAgainstBusyBox(readScripts('debian'), { setup, shell, image: 'debian' }),
 )
+describe("in an unknown image, a script has the result of GNU's tools or raises an assumption", () => {
+  const gnu = { image: 'app', mayReportDifference: true } as const
+  describe.each(Object.entries(SUITES))('%s in dash', (name, options) => {
+    const clients = name === 'network' && { programs: { nc: 'nc.traditional', wget: 'wget' } }
+    testAgainstBusyBox(readScripts(name), { ...options, ...clients, ...gnu, shell: 'dash' })
+  })
+  // These suites have the tools that Bash replaces with builtins.
+  describe.each(['text', 'edge-cases'])('%s in Bash', (name) =>
+    testAgainstBusyBox(readScripts(name), { setup, ...gnu, shell: 'bash' }),
+  )
+})
 testNotSimulated(readScripts('not-simulated'))
 
 /** The real programs would signal this machine's processes or ask its name server. Tests with a cluster cover these. */
