@@ -32,6 +32,7 @@ import {
   reportExit,
   toApiFailure,
   toConnectionFailure,
+  toFileFailure,
 } from './output.ts'
 import { formatKind, formatResult, toList } from './printing.ts'
 import { CommandError } from './session.ts'
@@ -96,6 +97,10 @@ export const kubectlApplyMachine = setup({
       ...appendFailure(context, { ...toApiFailure(reply), objectIndex: context.done }),
       done: context.done + 1,
     })),
+    'print creation error': update('api.response', (context, reply) => {
+      const failure = toFileFailure(reply, 'creating', requireCurrentManifest(context).file)
+      return { ...appendFailure(context, { ...failure, objectIndex: context.done }), done: context.done + 1 }
+    }),
     'print connection error': update('call.lost', (context, lost) =>
       appendFailure(context, { ...toConnectionFailure(lost), objectIndex: context.done }),
     ),
@@ -151,7 +156,7 @@ export const kubectlApplyMachine = setup({
       on: {
         'api.response': [
           { guard: 'request succeeded', target: 'selectingObject', actions: 'print created' },
-          { target: 'selectingObject', actions: 'print API error' },
+          { target: 'selectingObject', actions: 'print creation error' },
         ],
         'call.lost': { target: 'failed', actions: 'print connection error' },
       },

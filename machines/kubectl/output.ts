@@ -49,6 +49,18 @@ export function toApiFailure({ status }: Pick<ApiResponse, 'status'>): KubectlFa
   return { reason, message: warning + formatApiError(status), ...(status && { status }) }
 }
 
+/** Like `toApiFailure`, but names the object's file if it has one (`AddSourceToErr`). The Status stays the server's. */
+export function toFileFailure(
+  response: Pick<ApiResponse, 'status'>,
+  action: 'creating' | 'replacing' | 'deleting',
+  file: string | undefined,
+): KubectlFailure {
+  const { status } = response
+  if (status === undefined || file === undefined) return toApiFailure(response)
+  const message = `error when ${action} ${JSON.stringify(file)}: ${status.message}`
+  return { ...toApiFailure({ status: { ...status, message } }), status }
+}
+
 /**
  * Formats an API error, such as `Error from server (NotFound): deployments.apps "web" not found` (`checkErr` and
  * `StandardErrorMessage` in kubectl/pkg/cmd/util).

@@ -17,6 +17,8 @@ export interface Target {
   readonly name: string
   /** Undefined for a cluster-scoped object. */
   readonly namespace: string | undefined
+  /** As in `ManifestObject`. */
+  readonly file?: string | undefined
   /** The live object, if it was listed. */
   readonly object?: ApiObject
 }
@@ -54,8 +56,9 @@ export function* selectTargets(session: Session, options: SelectionOptions = {})
     if (hasSelector) throw toNotSimulated('a selector together with --filename is not simulated; name the objects')
     if (operands.length > 0) throw new CommandError('when paths are provided, you may not specify resource arguments')
     const manifests = yield* readManifests(session)
-    return manifests.map(({ info, object }) => ({
+    return manifests.map(({ info, object, file }) => ({
       info,
+      file,
       name: object.metadata.name,
       namespace: object.metadata.namespace,
     }))
@@ -175,14 +178,14 @@ export function* readManifests(session: Session): Steps<(ManifestObject & { read
   if (problems.length > 0) throw new CommandError(problems.map(formatManifestProblem).join('\n'))
   if (manifests.length === 0 && session.name !== 'replace')
     throw new CommandError(`no objects passed to ${session.name}`)
-  return manifests.flatMap(({ resource, object }) => {
+  return manifests.flatMap(({ resource, object, source }) => {
     const { namespace = session.namespace } = object.metadata
     if (session.flags.namespace && namespace !== session.namespace)
       throw new CommandError(
         `the namespace from the provided object "${namespace}" does not match the namespace "${session.namespace}". You must pass '--namespace=${namespace}' to perform this operation.`,
       )
     const info = findResourceByName(profile, resource)
-    if (info !== undefined) return { resource, object, info }
+    if (info !== undefined) return { resource, object, info, file: source?.file }
     const problem = `no matches for kind "${object.kind}" in version "${object.apiVersion}"\nensure CRDs are installed first`
     session.fail(new CommandError(`resource mapping not found for name: "${object.metadata.name}": ${problem}`))
     return []

@@ -30,7 +30,7 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
       cache: EMPTY_WATCH_CACHE,
       watchers: NO_WATCHERS,
       revisionWaiters: SortedMap.of(),
-      generateNameCounts: SortedMap.of(),
+      drawCounts: SortedMap.of(),
       eventLease: undefined,
       evaluators: SortedMap.of(),
       bookmarksDue: SortedMap.of(),

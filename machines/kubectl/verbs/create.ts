@@ -1,8 +1,10 @@
 /** `kubectl create -f` and `kubectl apply -f` (kubectl/pkg/cmd/create and apply). */
 
 import type { ResourceInfo } from '#api/schema/schema'
+import { isSuccessResponse } from '#client/requests'
 import type { ApiObject } from '#protocol/objects'
 import { withLastAppliedAnnotation } from '../apply-patch.ts'
+import { toFileFailure } from '../output.ts'
 import { printResult } from '../printing.ts'
 import { readManifests, toRequestFields } from '../selection.ts'
 import { CommandError, type Session, type Steps } from '../session.ts'
@@ -14,8 +16,8 @@ export const createVerbs: Verbs = {
     example: 'create -f job.yaml',
     flags: ['filename', 'saveConfig', 'dryRun', 'output'],
     *run(session) {
-      yield* session.forEach(yield* requireManifests(session), ({ info, object }) =>
-        createObject(session, info, object),
+      yield* session.forEach(yield* requireManifests(session), ({ info, object, file }) =>
+        createObject(session, info, object, 'created', file),
       )
     },
   },
@@ -29,16 +31,23 @@ export const createVerbs: Verbs = {
 }
 
 /** Creates an object unless `--dry-run=client` is set, and prints the result. Its metadata gives the namespace. */
-export function* createObject(session: Session, info: ResourceInfo, given: ApiObject, operation = 'created'): Steps {
+export function* createObject(
+  session: Session,
+  info: ResourceInfo,
+  given: ApiObject,
+  operation = 'created',
+  file?: string,
+): Steps {
   const object = session.flags.saveConfig ? withLastAppliedAnnotation({ resource: info.name, object: given }) : given
   if (session.flags.dryRun === 'client') return printResult(session, info, object, operation)
   const { name = '', namespace = session.namespace } = object.metadata
-  const response = yield* session.request({
+  const response = yield* session.send({
     verb: 'create',
     ...toRequestFields({ info, name, namespace: info.namespaced ? namespace : undefined }),
     ...(info.custom && { apiVersion: object.apiVersion }),
     body: object,
   })
+  if (!isSuccessResponse(response)) throw new CommandError(toFileFailure(response, 'creating', file))
   printResult(session, info, response.object as ApiObject, operation)
 }
 
@@ -53,7 +62,12 @@ function* runApply(session: Session): Steps {
   if (forceConflicts && !serverSide) throw new CommandError('--force-conflicts only works with --server-side')
   if (serverSide && dryRun === 'client')
     throw new CommandError("--dry-run=client doesn't work with --server-side (did you mean --dry-run=server instead?)")
-  const objects = (yield* requireManifests(session)).map(({ resource, object }) => ({ resource, object, serverSide }))
+  const objects = (yield* requireManifests(session)).map(({ resource, object, file }) => ({
+    resource,
+    object,
+    file,
+    serverSide,
+  }))
   const unnamed = objects.find(({ object }) => object.metadata.name === undefined)?.object.metadata
   if (unnamed !== undefined) throw new CommandError(`from ${unnamed.generateName}: cannot use generate name with apply`)
   yield* session.runFlow({ command: 'apply', objects, flags: { forceConflicts, dryRun, ...(output && { output }) } })

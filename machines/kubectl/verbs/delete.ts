@@ -3,7 +3,7 @@ import { isForbidden, isNotFound } from '#client/errors'
 import { isSuccessResponse } from '#client/requests'
 import type { RequestOptions } from '#protocol/api'
 import type { Flags } from '../flags.ts'
-import { toApiFailure } from '../output.ts'
+import { toFileFailure } from '../output.ts'
 import { formatKind, getDryRunSuffix } from '../printing.ts'
 import { selectTargets, type Target, toRequestFields } from '../selection.ts'
 import { CommandError, type Session, type Steps } from '../session.ts'
@@ -87,7 +87,8 @@ function* deleteObject(session: Session, target: Target, options: RequestOptions
   const response =
     dryRun === 'client' ? undefined : yield* session.send({ verb: 'delete', ...toRequestFields(target), options })
   if (ignoreNotFound && isNotFound(response)) return undefined
-  if (response !== undefined && !isSuccessResponse(response)) throw new CommandError(toApiFailure(response))
+  if (response !== undefined && !isSuccessResponse(response))
+    throw new CommandError(toFileFailure(response, 'deleting', target.file))
   const kind = formatKind(target.info)
   const operation = options.gracePeriodSeconds === 0 ? 'force deleted' : 'deleted'
   session.write(

@@ -5,7 +5,7 @@ import type { Subresource } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { LAST_APPLIED_ANNOTATION, withLastAppliedAnnotation } from '../apply-patch.ts'
 import { updateField } from '../editing.ts'
-import { toApiFailure } from '../output.ts'
+import { toFileFailure } from '../output.ts'
 import { printResult } from '../printing.ts'
 import { type LiveTarget, toRequestFields } from '../selection.ts'
 import { CommandError, type Session, type Steps } from '../session.ts'
@@ -29,10 +29,10 @@ function* runReplace(session: Session): Steps {
   if (!force && gracePeriod >= 0) throw new CommandError('--grace-period must have --force specified')
   if (!force && timeout) throw new CommandError('--timeout must have --force specified')
   if (force && dryRun !== 'none') throw new CommandError('--dry-run can not be used when --force is set')
-  const targets = (yield* requireManifests(session)).map(({ info, object }): LiveTarget => {
+  const targets = (yield* requireManifests(session)).map(({ info, object, file }): LiveTarget => {
     const { name, namespace } = object.metadata
     if (!name) throw new CommandError('resource name may not be empty')
-    return { info, object, name, namespace }
+    return { info, object, name, namespace, file }
   })
   if (!force) return yield* session.forEach(targets, (target) => updateObject(session, target))
   // Unlike in `delete`, `--force` leaves the grace period alone.
@@ -71,6 +71,6 @@ function* updateObject(session: Session, target: LiveTarget, attempt = 1): Steps
   // An update that a test repeats after a random fault has an outdated version, which the user did not choose.
   const mayRepeat = !target.object.metadata.resourceVersion && attempt < MAX_ATTEMPTS
   if (isConflict(response) && mayRepeat) return yield* updateObject(session, target, attempt + 1)
-  if (!isSuccessResponse(response)) throw new CommandError(toApiFailure(response))
+  if (!isSuccessResponse(response)) throw new CommandError(toFileFailure(response, 'replacing', target.file))
   printResult(session, info, response.object as ApiObject, 'replaced')
 }

@@ -95,6 +95,8 @@ export interface ManifestObject {
   readonly resource: ResourceName
   /** The object without the last-applied annotation, which is computed from it. */
   readonly object: ApiObject
+  /** The file of `--filename` that has the object, or `STDIN`. Errors name it. */
+  readonly file?: string | undefined
   /** Applies it as `--server-side` does. */
   readonly serverSide?: boolean
 }

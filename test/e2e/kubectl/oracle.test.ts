@@ -96,6 +96,9 @@ test.for([
       const message = `${entry}\nreal: ${expected.err}\nsimulated: ${actual.stderr}`
       expect.soft(actual.exitCode, message).toBe(expected.code)
       if (!entry.startsWith('~')) expect.soft(mask(actual.stdout), message).toBe(mask(expected.out))
+      // The simulated kubectl finds schema errors itself, and reports their line and column.
+      if (/\((?!BadRequest)\w+\): error when (?:creating|replacing|deleting) /.test(expected.err))
+        expect.soft(actual.stderr, message).toBe(expected.err)
       if (
         /^(?:get|logs|exec|auth|wait) /.test(line) ||
         (expected.code !== 0 && expected.out === '' && actual.stdout === '')

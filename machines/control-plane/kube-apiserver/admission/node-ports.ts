@@ -67,13 +67,13 @@ function allocateNodePorts(
 }
 
 function findFreeNodePort(
-  { seed, request, attempt }: RegistryWriteAttempt,
+  { seed, request, ordinal, attempt }: RegistryWriteAttempt,
   used: ReadonlySet<string>,
   protocol: string,
   portKey: string,
 ): number {
   const dynamicBandSize = NODE_PORT_COUNT - STATIC_BAND_SIZE
-  const start = deriveRandom(seed, 'nodePort', request.namespace ?? '', portKey, attempt) % dynamicBandSize
+  const start = deriveRandom(seed, 'nodePort', request.namespace ?? '', portKey, ordinal + attempt) % dynamicBandSize
   for (let i = 0; i < dynamicBandSize; i++) {
     const port = FIRST_NODE_PORT + STATIC_BAND_SIZE + ((start + i) % dynamicBandSize)
     if (!used.has(`${port}/${protocol}`)) return port

@@ -122,14 +122,14 @@ function checkRequestedIp(
  * until the upper one is full.
  */
 function findFreeClusterIp(
-  { seed, attempt }: RegistryWriteAttempt,
+  { seed, ordinal, attempt }: RegistryWriteAttempt,
   cidr: Cidr,
   { addresses }: AllocatedIpsAndPorts,
   key: string,
 ): string | undefined {
   const lowerSize = cidr.size <= 16 ? 0 : Math.min(Math.max(16, cidr.size / 16), 256)
   const upperSize = cidr.size - lowerSize - 2
-  const start = deriveRandom(seed, 'clusterIP', key, attempt) % upperSize
+  const start = deriveRandom(seed, 'clusterIP', key, ordinal + attempt) % upperSize
   for (let i = 0; i < upperSize + lowerSize; i++) {
     const address = getIndexedIp(cidr, 1 + (i < upperSize ? lowerSize + ((start + i) % upperSize) : i - upperSize))
     if (!addresses.has(address)) return address

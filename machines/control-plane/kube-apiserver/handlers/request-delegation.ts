@@ -41,8 +41,8 @@ export interface ApiRequestDispatchState {
   readonly member: number
   readonly servedApi: ServedApi
   readonly cache: WatchCache
-  /** Number of names generated per `generateName` prefix. The count seeds the next suffix. */
-  readonly generateNameCounts: SortedMap<number>
+  /** Number of writes per `generateName` prefix and per Service. The count seeds the next suffix, IP or node port. */
+  readonly drawCounts: SortedMap<number>
   readonly eventLease: EventTtlLease | undefined
   /** Namespaces that have a running quota evaluator. */
   readonly evaluators: SortedMap<true>
@@ -192,7 +192,7 @@ export function spawnDeleteCollectionHandler(
 }
 
 /**
- * Returns the updated server state (generated name counts, Event lease usage, quota evaluators) and the spawn effects.
+ * Returns the updated server state (counts of random draws, Event lease usage, quota evaluators) and the spawn effects.
  */
 export function spawnWriteHandler(
   server: ApiRequestDispatchState,
@@ -201,10 +201,10 @@ export function spawnWriteHandler(
   seed: number,
   at: number,
 ): readonly [Partial<ApiRequestDispatchState>, readonly SpawnEffect[]] {
-  const { servedApi, cache, generateNameCounts, eventLease, evaluators } = server
+  const { servedApi, cache, drawCounts, eventLease, evaluators } = server
   const request = normalizeBindingRequest(rawRequest)
-  const prefix = getGenerateNameKey(request)
-  const ordinal = prefix === undefined ? 0 : (generateNameCounts.get(prefix) ?? 0)
+  const drawKey = getGenerateNameKey(request) ?? getServiceKey(request)
+  const ordinal = drawKey === undefined ? 0 : (drawCounts.get(drawKey) ?? 0)
   const lease = request.resource === 'events' && isLeaseUsable(eventLease, at) ? eventLease : undefined
   const namespace = needsQuotaCheck(cache, request) ? (request.namespace ?? '') : undefined
   const needsEvaluator = namespace !== undefined && !evaluators.has(namespace)
@@ -224,7 +224,7 @@ export function spawnWriteHandler(
   const actor = spawnHandler(callInfo, 'api-request', input)
   return [
     {
-      generateNameCounts: prefix === undefined ? generateNameCounts : generateNameCounts.set(prefix, ordinal + 1),
+      drawCounts: drawKey === undefined ? drawCounts : drawCounts.set(drawKey, ordinal + 1),
       eventLease:
         lease === undefined
           ? eventLease
@@ -262,6 +262,14 @@ function getGenerateNameKey({ verb, resource, namespace, body }: ApiRequest): st
     ? undefined
     : [resource, namespace ?? '', metadata.generateName].join(' ')
 }
+
+/** Returns the counter key for a write to a Service, so that one that is created again gets other addresses. */
+function getServiceKey({ resource, subresource, namespace = '', name, body }: ApiRequest): string | undefined {
+  if (resource !== 'services' || subresource !== undefined) return undefined
+  const serviceName = name || (body as Body | undefined)?.metadata?.name
+  return typeof serviceName === 'string' ? [resource, namespace, serviceName].join(' ') : undefined
+}
+
 interface Body {
   readonly metadata?: { readonly name?: string; readonly generateName?: string }
 }

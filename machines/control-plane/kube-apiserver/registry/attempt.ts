@@ -21,7 +21,7 @@ export interface RegistryWriteAttempt {
   readonly lookupResults: EtcdLookupResults
   readonly at: number
   readonly seed: number
-  /** Number of names that this server has already generated from the same prefix. */
+  /** Number of this server's earlier writes with the same `generateName` prefix, or to a Service of the same name. */
   readonly ordinal: number
   /** Number of earlier attempts whose random name, IP address or port was already in use. */
   readonly attempt: number

@@ -4,14 +4,20 @@ import { formatHumanDuration } from '#base/time/duration'
 import { parseTime } from '#base/time/time'
 import type { batch, core } from '#protocol/objects'
 import { isStatusConditionTrue } from '../meta/conditions.ts'
+import { type Features, isEnabled } from '../versions/features.ts'
 import { formatAge } from './age.ts'
 import type { TableCell } from './table.ts'
 import { formatContainerImages, formatContainerNames, formatSelectorCell } from './workload-rows.ts'
 
-export function printJob({ metadata, spec, status }: batch.Job, now: number): readonly TableCell[] {
+export function printJob(
+  { metadata, spec, status }: batch.Job,
+  now: number,
+  _columns: unknown,
+  features: Features,
+): readonly TableCell[] {
   return [
     metadata?.name ?? '',
-    formatJobStatus(metadata, status),
+    formatJobStatus(metadata, status, features),
     formatCompletions(spec, status?.succeeded ?? 0),
     formatJobDuration(status, now),
     formatAge(metadata?.creationTimestamp, now),
@@ -20,14 +26,21 @@ export function printJob({ metadata, spec, status }: batch.Job, now: number): re
 }
 
 /** Returns a Job's STATUS cell. The checks are in order of precedence. */
-function formatJobStatus(metadata: batch.Job['metadata'], status: batch.JobStatus | undefined): string {
+function formatJobStatus(
+  metadata: batch.Job['metadata'],
+  status: batch.JobStatus | undefined,
+  features: Features,
+): string {
   const hasCondition = (type: string): boolean =>
     isStatusConditionTrue(status as Parameters<typeof isStatusConditionTrue>[0], type)
   if (hasCondition('Complete')) return 'Complete'
   if (hasCondition('Failed')) return 'Failed'
   if (metadata?.deletionTimestamp !== undefined) return 'Terminating'
   if (hasCondition('Suspended')) return 'Suspended'
-  return hasCondition('FailureTarget') ? 'FailureTarget' : 'Running'
+  if (hasCondition('FailureTarget')) return 'FailureTarget'
+  if (hasCondition('SuccessCriteriaMet') && isEnabled(features, 'PrintJobSuccessCriteriaMet'))
+    return 'SuccessCriteriaMet'
+  return 'Running'
 }
 
 function formatCompletions(spec: batch.JobSpec | undefined, succeeded: number): string {

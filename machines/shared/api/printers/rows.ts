@@ -5,6 +5,7 @@
 
 import type { ApiObject } from '#protocol/objects'
 import type { ResourceInfo } from '../schema/schema.ts'
+import type { Features } from '../versions/features.ts'
 import {
   printCertificateSigningRequest,
   printClusterTrustBundle,
@@ -65,7 +66,12 @@ export interface TableRow {
   readonly cells: readonly TableCell[]
   readonly conditions?: readonly TableRowCondition[]
 }
-type Printer = (object: never, now: number, columns: readonly TableColumnDefinition[]) => readonly TableCell[]
+type Printer = (
+  object: never,
+  now: number,
+  columns: readonly TableColumnDefinition[],
+  features: Features,
+) => readonly TableCell[]
 
 const PRINTERS: Readonly<Record<string, Printer>> = {
   pods: printPod,
@@ -136,7 +142,7 @@ export function buildTableRow(resource: ResourceInfo, object: ApiObject, now: nu
           ? printCustomResource(resource, object, now)
           : printDefaultCells(resource, object, now),
     }
-  const cells = printer(object as never, now, getTableColumns(resource))
+  const cells = printer(object as never, now, getTableColumns(resource), resource.features)
   const conditions = resource.name === 'pods' ? getPodRowConditions(object as never) : undefined
   return conditions === undefined ? { cells } : { cells, conditions }
 }

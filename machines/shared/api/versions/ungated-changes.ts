@@ -83,6 +83,8 @@ export const UNGATED_CHANGES = {
   GateGitRepoVolumes: '1.33',
   /** The messages of the Events Created and Started no longer name the container (kubernetes#134043). */
   OmitContainerNameInEvents: '1.35',
+  /** The table of Jobs has the status SuccessCriteriaMet. kube-apiserver 1.34.3 prints it, and 1.33.4 does not. */
+  PrintJobSuccessCriteriaMet: '1.34',
   /** The table of ServiceAccounts no longer counts their Secrets (kubernetes#117160). */
   OmitServiceAccountSecretsColumn: '1.35',
 } as const satisfies Record<string, KubernetesVersion>

@@ -122,3 +122,19 @@ test('apply refuses a manifest that has only a generateName', () => {
     stderr: 'error: from a-: cannot use generate name with apply\n',
   })
 })
+
+test.each([
+  ['create', 'creating'],
+  ['apply', 'creating'],
+  ['replace', 'replacing'],
+  ['delete', 'deleting'],
+])('an error of %s names the file', (verb, action) => {
+  const { stderr } = cluster.fork().kubectl.attempt(`${verb} -n nowhere -f -`, { stdin: MANIFEST })
+  expect(stderr).toContain(`Error from server (NotFound): error when ${action} "STDIN": `)
+})
+
+test('a watch shows that a Job meets its success criteria before it completes', () => {
+  const { kubectl } = cluster.fork()
+  kubectl('create job once --image=busybox -- true')
+  expect(kubectl('get jobs -w')).toMatch(/SuccessCriteriaMet +0\/1.*\nonce +Complete +1\/1/)
+})

@@ -17,7 +17,7 @@ const server: ApiRequestDispatchState = {
   member: 1,
   servedApi: BUILT_IN_API,
   cache: makeWatchCache(),
-  generateNameCounts: SortedMap.of(),
+  drawCounts: SortedMap.of(),
   eventLease: undefined,
   evaluators: SortedMap.of(),
 }
@@ -49,11 +49,10 @@ test('names each handler after its call ID and lists the connected etcd member f
 test('counts generated names per prefix and ignores explicit names', () => {
   const createRequest = (metadata: object): ApiRequest => ({ ...get, verb: 'create', body: { metadata } })
   const [change] = spawnWriteHandler(server, createRequest({ generateName: 'web-' }), callInfo, 7, 0)
-  expect(change.generateNameCounts?.entries()).toEqual([['pods  web-', 1]])
+  expect(change.drawCounts?.entries()).toEqual([['pods  web-', 1]])
   expect(
-    spawnWriteHandler(server, createRequest({ generateName: 'web-', name: 'fixed' }), callInfo, 7, 0)[0]
-      .generateNameCounts,
-  ).toBe(server.generateNameCounts)
+    spawnWriteHandler(server, createRequest({ generateName: 'web-', name: 'fixed' }), callInfo, 7, 0)[0].drawCounts,
+  ).toBe(server.drawCounts)
 })
 
 test('reuses the Event lease until its reuse period or object limit is reached', () => {

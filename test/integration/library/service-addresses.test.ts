@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest'
+import { createCluster } from '#cluster/create'
+
+const cluster = createCluster({ nodes: 1 })
+const stdin =
+  '{ apiVersion: v1, kind: Service, metadata: { name: shop }, spec: { type: NodePort, ports: [{ port: 80 }] } }'
+const ADDRESSES = "-o jsonpath='{.spec.clusterIP} {.spec.ports[0].nodePort}'"
+
+test.each(['apply', 'apply --server-side'])(
+  'with %s, a Service keeps its addresses only until it is deleted',
+  (verb) => {
+    const { kubectl } = cluster.fork()
+    const apply = () => kubectl(`${verb} -f - ${ADDRESSES}`, { stdin }).split(' ')
+    const [ip, port] = apply()
+    kubectl('label service shop a=b')
+    expect(apply()).toEqual([ip, port])
+    kubectl('delete service shop')
+    const [nextIp, nextPort] = apply()
+    expect(nextIp).not.toBe(ip)
+    expect(nextPort).not.toBe(port)
+  },
+)
+
+test('a Service that gave up its node port gets another', () => {
+  const { kubectl } = cluster.fork()
+  const [ip, port] = kubectl(`create -f - ${ADDRESSES}`, { stdin }).split(' ')
+  kubectl(`patch service shop -p '{"spec":{"type":"ClusterIP"}}'`)
+  const [nextIp, nextPort] = kubectl(`patch service shop -p '{"spec":{"type":"NodePort"}}' ${ADDRESSES}`).split(' ')
+  expect(nextIp).toBe(ip)
+  expect(nextPort).not.toBe(port)
+})
