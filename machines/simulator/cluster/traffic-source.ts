@@ -92,6 +92,8 @@ export function resolveTrafficSource(
 /** Inside the cluster, a public name that an Ingress or HTTPRoute declares would be taken for an external host. */
 function isIngressHost({ reader }: TrafficCluster, host: string): boolean {
   if (!isPublicName(host) || !reader.isReadable) return false
+  // The cluster's DNS answers first, as for `api.internal` if the namespace `internal` has the Service `api`.
+  if (reader.list('services').some(({ metadata }) => `${metadata.name}.${metadata.namespace}` === host)) return false
   const ingresses = reader.list(INGRESSES) as Ingress[]
   const routes: HttpRoute[] = findResourceByName(reader.profile, HTTP_ROUTES) ? reader.list(HTTP_ROUTES) : []
   const patterns = [

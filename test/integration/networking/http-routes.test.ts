@@ -94,6 +94,23 @@ test('a request without a sender goes through the ingress controller if its host
   ])
 })
 
+test('a named sender is kept for a declared host', () => {
+  expect(fork().request('http://open.example.com', { from: 'pod/b' }).server).toBe('192.0.2.1')
+})
+
+test('the name of a Service stays inside the cluster, even if it looks public and a route matches it', () => {
+  const cluster = fork()
+  cluster.kubectl('create namespace internal')
+  cluster.run('1s')
+  cluster.apply([
+    ...backend('d', 'internal'),
+    route('all', [{ backendRefs: [to('a')] }], { hostnames: ['*.internal'] }),
+  ])
+  cluster.run('15s')
+  const servers = ['d.internal', 'e.internal'].map((host) => cluster.request(`http://${host}`).server)
+  expect(servers).toEqual(['internal/d', 'default/a'])
+})
+
 test('requests follow the weights, and the share of a missing Service fails', () => {
   const cluster = fork()
   const answers = Array.from({ length: 20 }, () => get(cluster, 'split.example.com'))
