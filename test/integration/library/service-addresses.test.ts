@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
+import { normalizeClusterState } from '#testing/search/normalized-state'
 
 const cluster = createCluster({ nodes: 1 })
 const stdin =
@@ -28,4 +29,22 @@ test('a Service that gave up its node port gets another', () => {
   const [nextIp, nextPort] = kubectl(`patch service shop -p '{"spec":{"type":"NodePort"}}' ${ADDRESSES}`).split(' ')
   expect(nextIp).toBe(ip)
   expect(nextPort).not.toBe(port)
+})
+
+test('a dry run does not change the addresses that a Service gets', () => {
+  const expected = cluster.fork().kubectl(`create -f - ${ADDRESSES}`, { stdin })
+  const { kubectl } = cluster.fork()
+  kubectl('create -f - --dry-run=server', { stdin })
+  expect(kubectl(`create -f - ${ADDRESSES}`, { stdin })).toBe(expected)
+})
+
+test('a search sees no difference in a Service that was created again', () => {
+  const fork = cluster.fork()
+  const create = () => {
+    fork.kubectl('create -f -', { stdin: stdin.replace('NodePort', 'LoadBalancer, externalTrafficPolicy: Local') })
+    return normalizeClusterState(fork, [], ['Service'])
+  }
+  const first = create()
+  fork.kubectl('delete service shop')
+  expect(create()).toEqual(first)
 })

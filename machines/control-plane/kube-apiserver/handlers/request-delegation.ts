@@ -264,8 +264,10 @@ function getGenerateNameKey({ verb, resource, namespace, body }: ApiRequest): st
 }
 
 /** Returns the counter key for a write to a Service, so that one that is created again gets other addresses. */
-function getServiceKey({ resource, subresource, namespace = '', name, body }: ApiRequest): string | undefined {
+function getServiceKey({ resource, subresource, namespace = '', name, body, options }: ApiRequest): string | undefined {
   if (resource !== 'services' || subresource !== undefined) return undefined
+  // An operator may make a dry run in every reconcile, and a fault changes the number of those.
+  if (options?.dryRun) return undefined
   const serviceName = name || (body as Body | undefined)?.metadata?.name
   return typeof serviceName === 'string' ? [resource, namespace, serviceName].join(' ') : undefined
 }

@@ -51,6 +51,7 @@ function listRandomNameParts({ kind, metadata }: ApiObject): readonly string[] {
 interface AllocatedFields {
   readonly spec?: {
     readonly clusterIP?: string
+    readonly healthCheckNodePort?: number
     readonly hostNetwork?: boolean
     readonly ports?: readonly { readonly port: number; readonly nodePort?: number }[]
   }
@@ -79,6 +80,7 @@ function listAllocations(object: ApiObject): readonly Allocation[] {
   return [
     uid,
     ['IP', spec?.clusterIP],
+    ['health check node port', spec?.healthCheckNodePort],
     ...(spec?.ports ?? []).map(({ port, nodePort }): Allocation => [`node port for port ${port}`, nodePort]),
     ...(status?.loadBalancer?.ingress ?? []).map(({ ip }): Allocation => ['external IP', ip]),
   ]
