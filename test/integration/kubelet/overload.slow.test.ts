@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { checkManifests } from '#check/check-manifests'
 import { loadProgram } from '#cli/library/node'
-import { asMeasurement } from '#cluster/traffic'
+import { asMeasurement, type Traffic } from '#cluster/traffic'
 import { type Cluster, createCluster } from '#machines/index'
 import { replayRecording } from '#runtime/record'
 import { executeScenario, scenario } from '#testing/scenario/scenario'
@@ -297,6 +297,38 @@ describe('starting or stopping traffic', () => {
     })
     const { result } = executeScenario(story, { cluster: booted.fork() })
     expect(result).toMatchObject({ failures: [], warnings: [], inconclusive: [] })
+  })
+
+  test('in an eventually condition does not wait for that condition', () => {
+    const story = scenario('story', {}, ({ cluster, eventually, traffic }) => {
+      deploy({}, cluster)
+      let requests: Traffic | undefined
+      const isServed = () => {
+        requests ??= traffic('http://api', { requests: 1 })
+        return requests.succeeded === 1
+      }
+      eventually('served', isServed, { stableFor: '5s' })
+    })
+    const { result } = executeScenario(story, { cluster: booted.fork() })
+    expect(result).toMatchObject({ failures: [], inconclusive: [] })
+  })
+
+  test('in an observer leaves the window open', () => {
+    const story = scenario('story', {}, ({ cluster, eventually, traffic, run }) => {
+      deploy({}, cluster)
+      const requests = traffic('http://api', { perSecond: 1 })
+      eventually('ready', (c) => c.pod('api').ready, { stableFor: '20s' })
+      const startMs = cluster.now
+      const unsubscribe = cluster.addObserver(() => {
+        if (cluster.now < startMs + 2_000) return
+        unsubscribe()
+        requests.stop()
+      })
+      run('10s')
+      expect(cluster.now - startMs).toBe(10_000)
+      expect(requests.sent).toBeLessThan(5)
+    })
+    expect(executeScenario(story, { cluster: booted.fork() }).result.failures).toEqual([])
   })
 
   test.each([

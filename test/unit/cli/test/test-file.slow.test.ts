@@ -224,3 +224,9 @@ test.each([
   const { out, code } = await runTests(text, '--faults', ...kinds)
   expect([code, out.includes('To hit your containers, use --faults pods')]).toEqual([0, isSaid])
 })
+
+test('a failure does not say that the faults spared the containers', async () => {
+  const text = `${VITEST} scenarioTest('s', { nodes: 0 }, ({ assert }) => assert.equal(1, 2), { seeds: 1 })`
+  const { out, code } = await runTests(text, '--faults', 'crash')
+  expect([code, out.includes('To hit your containers')]).toEqual([1, false])
+})

@@ -98,6 +98,13 @@ test('a stale status or an unreadable etcd does not count as ready', () => {
   expect(() => cluster.waitForReady({ within: 0, stableFor: 0 })).toThrow('the control plane cannot write')
 })
 
+test('a node that falls silent late in the window is waited for beyond the limit', () => {
+  const cluster = deploy(workload('Deployment', NGINX))
+  cluster.waitForReady({ stableFor: 0 })
+  cluster.faults.inject({ kind: 'power', host: 'node-1', start: { after: '25s' } })
+  expect(() => cluster.waitForReady({ within: 0 })).toThrow('0/1 available')
+})
+
 test('the Jobs of a CronJob may overlap, but not fail', () => {
   expect(() => deploy(workload('CronJob', once('sleep 90'))).waitForReady({ within: 0 })).not.toThrow()
   const failing = deploy(workload('CronJob', once('sleep 20; exit 1')))
