@@ -115,7 +115,8 @@ function refuseMessage(state: ActorSystemState, item: EventQueueItem): void {
 
 /** A powered-off host does not respond. The caller finds out through a health check or a connect timeout. */
 function handlePoweredOffHost(state: ActorSystemState, item: EventQueueItem, host: HostState): void {
-  if (item.number === 0) return reportLostMessage(state, item)
+  const hasChannel = item.number !== 0
+  if (!hasChannel) return reportLostMessage(state, item)
   const name = getAddressHost(item.to)
   const connecting = needsNewConnection(state, item, host)
   const loss = createChannelLostNotice(state, item, connecting ? 'refused' : 'reset')

@@ -146,8 +146,8 @@ export type SocketMessage = { readonly socket: SocketId } & (
     } & HttpMessage)
   /**
    * `body` is undefined if the server has none to give, as a profile, or if it is not UTF-8.
-   * With `isPartial`, as for a watch, `socket.data`
-   * continues the body, and `socket.end` ends it. After the status 101, they carry the new protocol in both directions.
+   * With `isPartial`, as for a watch, `socket.data` continues the body, and `socket.end` ends it.
+   * After the status 101, they carry the new protocol in both directions.
    */
   | ({ readonly type: 'http.response'; readonly status: number; readonly isPartial?: true } & HttpMessage)
 )
