@@ -1,6 +1,7 @@
 /** `cluster.etcd`: the maintenance operations of etcdctl and etcdutl. */
 import * as v from 'valibot'
 import { closedObject, wholeNumber } from '#base/schema'
+import { noteNewHandle } from '#cluster-core/handle-count'
 import { PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { ETCD_SNAPSHOT_PREFIX, type EtcdMemberStatus, readEtcdStatus } from '#cluster-core/queries/etcd-status'
@@ -17,6 +18,7 @@ import { type Address, type CallLostEvent, deriveRandom, getAddressHost } from '
 import { EMPTY_DISK } from '#runtime/disk'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
+import { reportOtherRead } from '#runtime/reads'
 import { awaitPrecondition } from './command-retry.ts'
 import type { ObservedControlPlane } from './waiting.ts'
 
@@ -68,6 +70,7 @@ export class EtcdMaintenance {
     const { system, options } = this.cluster
     this.requireSimulatedEtcd()
     system.idle.noteTimeRead()
+    reportOtherRead(system, 'etcd status', () => 'the status of etcd')
     return readEtcdStatus(system, options)
   }
 
@@ -133,6 +136,7 @@ export class EtcdMaintenance {
       .reduce((hash, history) => deriveRandom(hash, JSON.stringify(getLatestKeyVersion(history))), system.seed)
     const id = `${ETCD_SNAPSHOT_PREFIX}${[system.counts.steps, revision, contentHash].join('-')}`
     system.operate({ op: 'saveDisk', process: self, backup: id })
+    noteNewHandle(system)
     return { id, revision }
   }
 

@@ -126,8 +126,9 @@ export class Traffic<Event extends EventObject = EventObject> {
     return this.context.servers
   }
   /**
-   * How long the finished requests took, in milliseconds and with DNS. Failed requests count too, so one that timed out
-   * counts with its timeout. All values are 0 until a request has finished. No time is skipped while a condition reads it.
+   * How long all requests since the start took, in milliseconds and with DNS. To measure a later period, start new
+   * traffic. Failed requests count too, so one that timed out counts with its timeout.
+   * All values are 0 until a request has finished. No time is skipped while a condition reads it.
    *
    * @example
    * always('requests are fast', () => requests.failed === 0 && requests.latencyMs.p99 < 250)
@@ -218,7 +219,7 @@ function describeCounters(
 
 function describeLatency({ input: { request }, latency }: TrafficContext, { p50, p99, max }: TrafficLatency): string {
   const cause = latency.maxReason === undefined ? '' : `; the slowest request: ${latency.maxReason}`
-  return `the latency of ${request.host}:${request.port}: p50 ${p50}ms, p99 ${p99}ms, max ${max}ms${cause}`
+  return `the latency of ${request.host}:${request.port}: p50 ${p50}ms, p99 ${p99}ms, max ${max}ms, over all requests since the traffic started${cause}`
 }
 
 /** Describes the result of `cluster.request` in one line. The query and the body are left out, as they may be secret. */

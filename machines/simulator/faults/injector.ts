@@ -1,6 +1,7 @@
 /** The fault injection API, `cluster.faults`. Every fault is recorded, so runs with faults can be replayed. */
 
 import { parseQuantityValue } from '#api/meta/quantity'
+import { noteNewHandle } from '#cluster-core/handle-count'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { type AwaitPrecondition, PreconditionError } from '#cluster-core/precondition'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
@@ -86,6 +87,7 @@ export class FaultInjector {
    * cluster.runUntil(() => fault.injected === 1)
    */
   inject(fault: Fault, { owner = 'script' }: { readonly owner?: FaultOwner } = {}): FaultHandle {
+    noteNewHandle(this.system)
     return this.schedule(fault, owner)
   }
 
@@ -117,7 +119,7 @@ export class FaultInjector {
    * An actor from `cluster.spawn` has no supervisor, and stays stopped.
    */
   crash(target: Address | PodSelector): void {
-    this.inject({ kind: 'crash', ...this.toTarget(target) })
+    this.injectForScript({ kind: 'crash', ...this.toTarget(target) })
   }
   /**
    * Stops a process and keeps it down until `start` is called.
@@ -125,7 +127,7 @@ export class FaultInjector {
    * @throws {UsageError} When the process is unknown.
    */
   stop(process: Address): void {
-    this.inject({ kind: 'stop', process })
+    this.injectForScript({ kind: 'stop', process })
   }
   /** Starts a process that was stopped with `stop`. */
   start(process: Address): void {
@@ -133,7 +135,7 @@ export class FaultInjector {
   }
   /** Suspends a process, like SIGSTOP, or the containers of one pod, until `resume` is called. */
   pause(target: Address | PodSelector): void {
-    this.inject({ kind: 'pause', ...this.toTarget(target) })
+    this.injectForScript({ kind: 'pause', ...this.toTarget(target) })
   }
   /** Resumes a paused process, like SIGCONT, or ends the pauses that have chosen any of the selected pods. */
   resume(target: Address | PodSelector): void {
@@ -151,7 +153,7 @@ export class FaultInjector {
    * @throws {UsageError} When there is no actor at the address.
    */
   holdWatches(address: Address): void {
-    this.inject({ kind: 'stale-cache', address })
+    this.injectForScript({ kind: 'stale-cache', address })
   }
   /**
    * Delivers the watch events buffered by `holdWatches`, in order.
@@ -200,7 +202,7 @@ export class FaultInjector {
   }
   /** Powers a host off. Its processes end, and unsynced disk writes can be lost. */
   powerOff(host: string): void {
-    this.inject({ kind: 'power', host })
+    this.injectForScript({ kind: 'power', host })
   }
   /**
    * Starts a graceful shutdown. The node becomes NotReady, its kubelet terminates regular pods and then critical ones,
@@ -212,7 +214,7 @@ export class FaultInjector {
    */
   shutdown(host: string, options: { gracePeriod?: Duration; criticalPodsGracePeriod?: Duration } = {}): void {
     this.requirePower(host)
-    this.inject({ kind: 'shutdown', host, ...options })
+    this.injectForScript({ kind: 'shutdown', host, ...options })
   }
   /**
    * Sets how much memory processes outside pods use, until `powerOn` reboots the node. Pods are evicted below 100Mi of free memory.
@@ -243,7 +245,7 @@ export class FaultInjector {
    * @param options.oneWay Blocks only the traffic that `from` sends. Default false.
    */
   partition(from: string, to: string, { oneWay = false }: { oneWay?: boolean } = {}): void {
-    this.inject({ kind: 'partition', ...toSender(from), to, oneWay })
+    this.injectForScript({ kind: 'partition', ...toSender(from), to, oneWay })
   }
   /** Removes a network partition. `to` may be `*` for all other hosts. */
   heal(from: string, to: string): void {
@@ -251,7 +253,7 @@ export class FaultInjector {
   }
   /** Resets the open connections between two hosts. New connections are not affected. */
   reset(from: string, to: string): void {
-    this.inject({ kind: 'reset', from, to })
+    this.injectForScript({ kind: 'reset', from, to })
   }
   /** Sets the extra network latency from one host to another, or adds to that of pods. Pass 0 to remove it. */
   delay(from: string, to: string, latency: Duration): void {
@@ -263,7 +265,7 @@ export class FaultInjector {
   }
   /** Sets how long each disk sync (fsync) on a host takes. */
   slowDisk(host: string, syncDuration: Duration): void {
-    this.inject({ kind: 'slow-disk', host, latency: syncDuration })
+    this.injectForScript({ kind: 'slow-disk', host, latency: syncDuration })
   }
   /** Reverts `slowDisk`: disk syncs take `diskMs` again. */
   restoreDiskSpeed(host: string): void {
@@ -271,7 +273,7 @@ export class FaultInjector {
   }
   /** Fills a host's disk, so that a process crashes on its next disk sync. */
   fillDisk(host: string): void {
-    this.inject({ kind: 'fill-disk', host })
+    this.injectForScript({ kind: 'fill-disk', host })
   }
   /** Reverts `fillDisk`. */
   freeDisk(host: string): void {
@@ -279,7 +281,7 @@ export class FaultInjector {
   }
   /** Erases a process's persisted data. The process notices at its next start. */
   loseDisk(process: Address): void {
-    this.inject({ kind: 'lose-disk', process })
+    this.injectForScript({ kind: 'lose-disk', process })
   }
   /**
    * Powers off all hosts of a zone until `restoreZone` is called. A cloud still reports their instances as running, and
@@ -288,7 +290,7 @@ export class FaultInjector {
    * @param zone One of `cluster.zones`.
    */
   zoneOutage(zone: string): void {
-    this.inject({ kind: 'zone-outage', zone })
+    this.injectForScript({ kind: 'zone-outage', zone })
   }
   /** Ends a zone outage. Stopped instances stay off. */
   restoreZone(zone: string): void {
@@ -382,7 +384,7 @@ export class FaultInjector {
 
   private setValue(fault: Fault, value: number): void {
     if (value === 0) this.repair(fault)
-    else this.inject(fault)
+    else this.injectForScript(fault)
   }
 
   private consume(fault: Extract<Fault<'consume-memory' | 'consume-disk'>, { host: string }>): void {
@@ -406,10 +408,15 @@ export class FaultInjector {
       if (!isRunning(this.cluster, CLOUD_API_ADDRESS))
         throw new PreconditionError('the cloud API is not running; advance virtual time until it has started')
     })
-    this.inject(fault)
+    this.injectForScript(fault)
   }
 
   /** Requires the host to be powered on, unless a generated fault, which the script cannot foresee, turned it off. */
+  /** The shorthands return no handle. */
+  private injectForScript(fault: Fault): void {
+    this.schedule(fault, 'script')
+  }
+
   private requirePower(host: string): void {
     const { target } = planPowerLoss(host)
     const isGenerated = listScheduledFaults(this.system).some(

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
 import { replayRecording } from '#runtime/record'
 import { ACTOR_START_EVENT } from '#runtime/trace'
+import { formatDiagnostics } from '#testing/engine/verdict'
 import { checkEtcdHistory, recordEtcdHistories } from '#testing/etcd/consistency'
 import { InvariantMonitor } from '#testing/invariants/invariants'
 import { runScenario } from '#testing/scenario/scenario'
@@ -342,4 +343,15 @@ test('waitForReady keeps its limit while etcd is full', () => {
   const startMs = cluster.now
   expect(() => cluster.waitForReady({ within: '2m' })).toThrow('NOSPACE')
   expect(cluster.now - startMs).toBeCloseTo(120_000)
+})
+
+test.each<[string, (cluster: Cluster) => boolean, RegExp]>([
+  ['an object', (c) => c.exists('configmaps', 'large'), /the status is stale.*NOSPACE/s],
+  ['the alarms', (c) => listAlarms(c).length === 0, /It read: +the status of etcd.*NOSPACE/s],
+])('a condition that reads %s of a full etcd names the alarm', (_, condition, expected) => {
+  const full = scenario('full', { nodes: 0, etcdQuota: '4Mi' }, ({ cluster, eventually }) => {
+    fill(cluster)
+    eventually('all is well', condition, { within: '1m' })
+  })
+  expect(formatDiagnostics(runScenario(full))).toMatch(expected)
 })

@@ -222,8 +222,9 @@ export const SIMULATION_GAPS = {
   },
   'unknown-image': {
     category: 'assumed',
-    assumed: 'A program without a profile listens, passes its probes, and exits 0 if its pod spec implies an end.',
-    override: 'Add a profile with the `images` option or the `orrery.dev/behaviour` annotation.',
+    assumed: 'An unknown program listens, passes its probes, and exits 0 if its pod spec implies an end.',
+    override:
+      'Give its ports or its start-up time in a profile: the `images` option or the `orrery.dev/behaviour` annotation.',
   },
   'unknown-response': {
     category: 'assumed',

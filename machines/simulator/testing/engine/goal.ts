@@ -3,6 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import { describeUnmetCondition } from '#cluster/readiness'
 import { isFullWindow, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
 import { assertSynchronousResult } from '#cluster-core/condition'
+import { describeEtcdProblems } from '#cluster-core/queries/etcd-status'
 import { StorageUnavailableError } from '#cluster-core/queries/object-reader'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { isPassedAssertion } from './assertions.ts'
@@ -199,7 +200,11 @@ export class Goal {
   }
 
   private createStaleError(freshness: StatusFreshness): RunEndedError {
-    return new RunEndedError('inconclusive', this.condition.describe(this.condition.findStaleness(freshness) ?? ''))
+    const { system, options, reader } = this.run.cluster
+    return new RunEndedError('inconclusive', {
+      ...this.condition.describe(this.condition.findStaleness(freshness) ?? ''),
+      details: describeEtcdProblems(system, options, reader),
+    })
   }
 
   /** Creates the error for an expired timeout. If the last evaluation threw, its exception becomes the `cause`. */

@@ -2,6 +2,7 @@
 
 import type { AnyStateMachine, EventObject } from 'xstate'
 import { groupBy } from '#base/collections/group-by'
+import { countHandles } from '#cluster-core/handle-count'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import type { Fault } from '#faults/kinds'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
@@ -320,9 +321,9 @@ export class ModelRunner {
     path: PlannedPath,
     needsCheckpoint: (step: PlannedStep) => boolean,
   ): Promise<PathOutcome> {
-    const outcome = await this.execute(path, async (step, system) => {
+    const outcome = await this.execute(path, async (step, system, canResume) => {
       this.passed.add(step)
-      const checkpoint = needsCheckpoint(step) ? await forkSystem(system) : undefined
+      const checkpoint = canResume && needsCheckpoint(step) ? await forkSystem(system) : undefined
       if (checkpoint !== undefined) this.checkpoints.set(step, checkpoint)
     })
     const { cluster, ...withoutCluster } = outcome
@@ -340,15 +341,20 @@ export class ModelRunner {
 
   private async execute(
     path: PlannedPath,
-    onPassed: (step: PlannedStep, system: unknown) => Promise<void> = async () => undefined,
+    onPassed: (step: PlannedStep, system: unknown, canResume: boolean) => Promise<void> = async () => undefined,
   ): Promise<PathOutcome> {
     const { test } = this.plan
     // The last step always runs, so that the run has checked something.
     const last = path.slice(0, -1).findLastIndex((step) => this.checkpoints.has(step))
     const system = await (last < 0 ? this.setUp() : forkSystem(this.checkpoints.get(path[last] as PlannedStep)))
     this.isRealTime = findCluster(system) === undefined && findRealClock(system) !== undefined
+    const cluster = findCluster(system)
+    const setupHandles = cluster && countHandles(cluster.system)
+    const canResume = (): boolean => cluster === undefined || countHandles(cluster.system) === setupHandles
     try {
-      const outcome = await runPath(test, system, path, last + 1, (step) => onPassed(step, system))
+      const outcome = await runPath(test, system, path, last + 1, (step) =>
+        onPassed(step, system, step === path[0] || canResume()),
+      )
       for (const [i, logged] of outcome.steps.entries()) this.logged.set(path[last + 1 + i] as PlannedStep, logged)
       return { ...outcome, steps: outcome.path.map((step) => this.logged.get(step) ?? {}) }
     } finally {
