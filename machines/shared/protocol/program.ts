@@ -263,3 +263,19 @@ export interface ProgramActorChanged {
   readonly status: 'active' | 'done' | 'error' | 'stopped'
   readonly tags: readonly string[]
 }
+
+/** The part of a program's start that its command line and its shell determine. */
+export type ProgramCommand = Pick<
+  Extract<ProgramInput, { type: 'start' }>,
+  | 'script'
+  | 'argv0'
+  | 'execArgv'
+  | 'preloads'
+  | 'exposesGc'
+  | 'packageFolder'
+  | 'args'
+  | 'env'
+  | 'cwd'
+  | 'pid'
+  | 'stdin'
+>

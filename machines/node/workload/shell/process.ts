@@ -4,7 +4,7 @@
  */
 
 import type { SimulationGapId } from '#api/assumptions/features'
-import type { ProgramInput, ProgramReference } from '#protocol/program'
+import type { ProgramCommand, ProgramReference } from '#protocol/program'
 import { SortedMap } from '#runtime/sorted-map'
 import {
   type ContainerFileSystem,
@@ -68,20 +68,7 @@ interface ChildStatus {
 export interface NodeProcessWait {
   readonly on: 'node'
   readonly id: number
-  readonly command: Pick<
-    Extract<ProgramInput, { type: 'start' }>,
-    | 'script'
-    | 'argv0'
-    | 'execArgv'
-    | 'preloads'
-    | 'exposesGc'
-    | 'packageFolder'
-    | 'args'
-    | 'env'
-    | 'cwd'
-    | 'pid'
-    | 'stdin'
-  >
+  readonly command: ProgramCommand
   /** The unknown command for which the entry is assumed to stand. */
   readonly replacedCommand?: string | undefined
   /** The signals that have been sent to the program so far. */
