@@ -102,6 +102,11 @@ export function withReadListener<T>(listener: ReadListener, evaluate: () => T): 
   }
 }
 
+const IGNORING_LISTENER: ReadListener = { onSystemRead() {}, onFieldRead() {}, onObjectRead() {} }
+
+/** Runs the engine's own code inside a condition. Its reads would otherwise hide that the condition reads stale data. */
+export const withoutReportingReads = <T>(work: () => T): T => withReadListener(IGNORING_LISTENER, work)
+
 export const isEvaluatingCondition = (): boolean => evaluation !== undefined
 
 /** Reports that the present state of `system` is read, and returns it. */

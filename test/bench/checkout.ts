@@ -5,17 +5,20 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 
 const BUILD_SCRIPT = 'bench:build'
+const LOCK_FILE = 'package-lock.json'
 
 /**
  * @param commit Default: the working tree.
- * @returns The directory, which uses the packages installed here and is removed when the process exits.
+ * @returns The directory, which has the packages of its own lock file and is removed when the process exits.
  */
 export function buildCheckout(commit?: string): string {
   const directory = mkdtempSync(join(tmpdir(), 'orrery-bench-'))
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
   if (commit === undefined) copyWorkingTree(directory)
   else extract(commit, '.', directory)
-  symlinkSync(resolve('node_modules'), join(directory, 'node_modules'))
+  const hasSamePackages = readFileSync(join(directory, LOCK_FILE)).equals(readFileSync(LOCK_FILE))
+  if (hasSamePackages) symlinkSync(resolve('node_modules'), join(directory, 'node_modules'))
+  else execFileSync('npm', ['ci', '--ignore-scripts'], { cwd: directory, stdio: ['ignore', process.stderr, 'inherit'] })
   const command = readBuildCommand(readFileSync(join(directory, 'package.json'))) ?? addOldestWorkloads(directory)
   for (const script of ['npm run --silent build', command])
     execFileSync('npm', ['exec', '--call', script], { cwd: directory, stdio: ['ignore', process.stderr, 'inherit'] })

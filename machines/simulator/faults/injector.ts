@@ -411,12 +411,12 @@ export class FaultInjector {
     this.injectForScript(fault)
   }
 
-  /** Requires the host to be powered on, unless a generated fault, which the script cannot foresee, turned it off. */
   /** The shorthands return no handle. */
   private injectForScript(fault: Fault): void {
     this.schedule(fault, 'script')
   }
 
+  /** Requires the host to be powered on, unless a generated fault, which the script cannot foresee, turned it off. */
   private requirePower(host: string): void {
     const { target } = planPowerLoss(host)
     const isGenerated = listScheduledFaults(this.system).some(

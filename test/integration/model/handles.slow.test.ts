@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import type { Traffic } from '#cluster/traffic'
 import { runModel } from '#machines/testing'
 
 const booted = createCluster({ nodes: 1 })
@@ -40,4 +41,39 @@ test.each<[string, number, (cluster: Cluster) => unknown]>([
     stableFor: 0,
   })
   expect([status, counts]).toEqual(['passed', { setup: 1, start: expected }])
+})
+
+test.each([
+  ['its own', true, 'passed'],
+  ["another path's", false, 'inconclusive'],
+])('a state that reads %s traffic (assigned anew: %s) is %s', async (_, isAssignedAnew, expected) => {
+  let requests: Traffic | undefined
+  const start = (cluster: Cluster): void => {
+    if (isAssignedAnew || requests === undefined) requests = cluster.traffic('http://example.com', { perSecond: 1 })
+  }
+  const stop = () => requests?.stop()
+  const isServed = () => (requests?.succeeded ?? 0) > 0
+  const { status } = await runModel({
+    machine,
+    setup: () => booted.fork(),
+    events: { start, left: stop, right: stop },
+    states: { idle: (c) => c.node('node-1').ready, started: isServed, end: isServed },
+    stableFor: 0,
+  })
+  expect(status).toBe(expected)
+})
+
+test.each([
+  ['an event', { on: { go: 'b' } }, { go() {} }],
+  ['a timer', { after: { 1000: 'b' } }, {}],
+])('a state after %s that reads only an old view is inconclusive', async (_, a, events) => {
+  const view = booted.node('node-1')
+  const { inconclusive } = await runModel({
+    machine: createMachine({ initial: 'a', states: { a, b: {} } }),
+    setup: () => booted.fork(),
+    events,
+    states: { a: (c) => c.node('node-1').ready, b: () => view.ready },
+    stableFor: 0,
+  })
+  expect(inconclusive).toMatchObject([{ property: 'b', object: 'Node/node-1' }])
 })

@@ -147,6 +147,7 @@ export class ModelRunner {
   /**
    * Runs a path, even if it has run before, and returns the run with its cluster. The path is not shrunk. Each step
    * keeps a checkpoint until another path is shown, so that a path with one more event runs only that event.
+   * The steps from the first that creates a handle keep none.
    *
    * @param options.withFaults Whether to search with the model's faults too, and to return the first run that fails.
    */

@@ -9,6 +9,7 @@ import { isAssertionError } from '#runtime/assertion'
 import { withCheckedMatches } from '#runtime/inspect/checked-matches'
 import { formatStateValue } from '#runtime/inspect/state'
 import { UsageError } from '#runtime/options/usage-error'
+import { withoutReportingReads } from '#runtime/reads'
 import { AssertionCounter, createInvariantInterpreter, isPassedAssertion } from '../engine/assertions.ts'
 import type { GoalRequest } from '../engine/conditions.ts'
 import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
@@ -292,7 +293,7 @@ export class SimulatedRun implements PathRun {
       try {
         result = this.evaluate(`states: "${key}"`, () => treatPassedAssertionsAsTrue(evaluate(), assertions))
       } finally {
-        this.log.observe(key, result === true)
+        withoutReportingReads(() => this.log.observe(key, result === true))
       }
       return result
     }

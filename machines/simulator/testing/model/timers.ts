@@ -4,6 +4,7 @@ import { describeUnmetCondition } from '#cluster/readiness'
 import { resolveWait } from '#cluster/waiting'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
 import { formatElapsedTime, formatRoundedDuration, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
+import { withoutReportingReads } from '#runtime/reads'
 import { observeActions } from '../engine/actions.ts'
 import type { GoalRequest } from '../engine/conditions.ts'
 import { RunEndedError } from '../engine/errors.ts'
@@ -340,7 +341,7 @@ export class TimedStep {
 
   /** A state can come and go while the run waits for a generated fault to end. Its timer's target then stands in. */
   private hasReachedTargetUnderFaults(key: string, timers: readonly Timer[]): boolean {
-    if (this.hasBounds) return false
+    if (withoutReportingReads(() => this.hasBounds)) return false
     const visited = new Set<string>()
     const leadsToPresent = (from: ModelNode, event: EventObject): boolean => {
       if (!isTimerEvent(event) || visited.has(event.type)) return false
