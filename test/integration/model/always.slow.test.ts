@@ -124,3 +124,20 @@ test('the CLI warns about what the chosen paths of a model leave untested', () =
   const results = scenarios.map((each) => each.createSystemUnderTest(() => undefined).run({}).result)
   expect(judge(results).warnings).toContainEqual(expect.objectContaining({ property: 'paths' }))
 })
+
+test.each([
+  ['an event', { on: { wait: 'b' } }, { wait() {} }],
+  ['a timer', { after: { 3600000: 'b' } }, {}],
+])('idle time is skipped while the state after %s is awaited', async (_, a, events) => {
+  const cluster = booted.fork()
+  cluster.kubectl('create job nap --image=busybox -- sleep 3600')
+  const { status } = await runModel({
+    machine: createMachine({ initial: 'a', states: { a, b: {} } }),
+    setup: () => cluster,
+    events,
+    states: { a: (c) => c.job('nap').active === 1, b: (c) => c.job('nap').succeeded === 1 },
+    within: '2h',
+  })
+  expect(status).toBe('passed')
+  expect(cluster.system.idle.skippedMs).toBeGreaterThan(3_000_000)
+})

@@ -38,7 +38,8 @@ export class StepLog {
   /** Notes the result of the condition with this key in the test's `states`. */
   observe(key: string, isTrue: boolean): void {
     if (this.cluster === undefined || !this.activeKeys.includes(key)) return
-    const sinceMs = Math.min(this.trueSinceMs.get(key) ?? Infinity, this.cluster.now)
+    // This runs inside the condition, where a read of `cluster.now` would keep idle time from being skipped.
+    const sinceMs = Math.min(this.trueSinceMs.get(key) ?? Infinity, this.cluster.clock.now)
     this.trueSinceMs.set(key, isTrue ? sinceMs : Infinity)
     const latestMs = Math.max(...this.trueSinceMs.values())
     const reachedAtMs = Number.isFinite(latestMs) ? latestMs : undefined
