@@ -62,8 +62,6 @@ export const createNodeBuildConfig = (root, outDir, entries) => ({
       // Vite would replace an optional peer dependency that is not installed with an empty module.
       external: (id) => PEERS.some((name) => `${id}/`.startsWith(`${name}/`)),
       input: Object.fromEntries(Object.entries(entries).map(([name, file]) => [name, resolve(root, file)])),
-      // A comment with the path of each module would add 110 KB to the package.
-      experimental: { attachDebugInfo: 'none' },
       // The type declarations carry the documentation.
       output: {
         chunkFileNames: 'node/[name].js',
