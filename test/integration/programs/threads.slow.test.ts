@@ -68,7 +68,9 @@ test('a thread that dies ends the test with the name of the program', async () =
 })
 
 test('a version of Node.js whose randomness escapes the seed is refused', async () => {
-  const code = readFileSync(await provideWorkerFile(), 'utf8').replace(/(?<!function )installCrypto\(\)/, 'undefined')
+  // Containment would refuse the functions that are no longer seeded.
+  const installers = /(?<!function )install(?:Crypto|Containment)\(\)/g
+  const code = readFileSync(await provideWorkerFile(), 'utf8').replaceAll(installers, 'undefined')
   const { source } = await loadSource({ 'worker.cjs': code })
   expect(() => requireWorkingNode(join(source.root, 'worker.cjs'))).toThrow("sees the host's randomness")
 })

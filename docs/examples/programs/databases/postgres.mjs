@@ -16,8 +16,8 @@ import { PGLiteSocketHandler } from '@electric-sql/pglite-socket'
 const { PGDATA = '/var/lib/postgresql/data', PGPORT = 5432, SERIAL_TRANSACTIONS } = process.env
 const { POSTGRES_USER = 'postgres', POSTGRES_DB = POSTGRES_USER, POSTGRES_PASSWORD } = process.env
 const INIT_FOLDER = '/docker-entrypoint-initdb.d'
-/** Where the images of Bitnami, Red Hat, Crunchy Data and Zalando, and `postgres:18`, keep their data. */
-const OTHER_DATA_FOLDERS = ['/bitnami', '/var/lib/pgsql', '/pgdata', '/home/postgres/pgdata', '/var/lib/postgresql/18']
+/** Where the images of Bitnami, Red Hat and Crunchy Data, and `postgres:18`, keep their data. */
+const OTHER_DATA_FOLDERS = ['/bitnami', '/var/lib/pgsql', '/pgdata', '/var/lib/postgresql/18']
 const MAX_CONNECTIONS = 100
 const MAX_WAIT_SECONDS = 5
 
