@@ -26,8 +26,11 @@ const LAYERS = Object.entries({
 const COMPONENT_EXCEPTIONS = {
   // The runtime executes CNI plugins, and gives each container the behaviour of its image.
   '^machines/node/container-runtime/': '^machines/node/(cni|workload)/',
-  // The shell parses the command lines of kubectl, to know whether they are simulated and which files they read.
-  '^machines/node/workload/': '^machines/kubectl/command-line',
+  // A container runs its command in the shell.
+  '^machines/node/workload/': '^machines/node/shell/',
+  // The shell uses its container's files and network.
+  // It parses the command lines of kubectl, to know whether they are simulated and which files they read.
+  '^machines/node/shell/': '^machines/(node/workload/|kubectl/command-line)',
   // Resource usage is part of an image's behaviour.
   '^machines/addons/metrics-server/': '^machines/node/workload/',
 }

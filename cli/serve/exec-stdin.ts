@@ -6,7 +6,7 @@ import type {
   PodExecOptions,
   TerminalInput as ShellInput,
 } from '#control-plane/kube-apiserver/pod-subresources/exec-location'
-import { parseShellScript } from '#node/workload/shell/parser'
+import { parseShellScript } from '#node/shell/parser'
 import type { PodExecResult } from '#protocol/api'
 import type { ExecConnection } from './exec-connection.ts'
 import { type TerminalInput, TerminalLineDiscipline } from './line-discipline.ts'

@@ -6,8 +6,6 @@ import { constants, hostname, tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, expect, test } from 'vitest'
-import { DIRECTORY_ENTRY, emptyFileSystem } from '#node/workload/files'
-import type { NetworkRequest, RequestResult } from '#node/workload/network/types'
 import {
   completeNetworkRequest,
   connectToShellPort,
@@ -17,7 +15,9 @@ import {
   type ShellState,
   startExecProcess,
   startShell,
-} from '#node/workload/shell/shell'
+} from '#node/shell/shell'
+import { DIRECTORY_ENTRY, emptyFileSystem } from '#node/workload/files'
+import type { NetworkRequest, RequestResult } from '#node/workload/network/types'
 import { skipOnWindows, skipUnlessInstalled } from './prerequisites.ts'
 
 const findProgram = (name: string): string | undefined =>

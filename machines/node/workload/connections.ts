@@ -1,5 +1,7 @@
 /** The ports of a container, and how its program answers a connection to one of them. */
 
+import { connectToShellPort } from '#node/shell/shell'
+import { isRunningUnsimulatedProgram } from '#node/shell/unknown'
 import { type Effect, getMonotonicTime, type HostClock } from '#runtime/contract'
 import { listPortGaps, listResponseGaps, recordContainerSimulationGap } from './assumptions.ts'
 import { getContainerHealth, getServedHttpStatus } from './behaviour.ts'
@@ -13,8 +15,6 @@ import {
 import { appendToAccessLog, appendToLog } from './log.ts'
 import { listKnownPorts } from './network/container-ports.ts'
 import { FAULT_BODY } from './responses.ts'
-import { connectToShellPort } from './shell/shell.ts'
-import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
 import type { LoggedRequest } from './web/access-log.ts'
 import { serveStaticFile, type WebRequest, type WebResponse } from './web/static-files.ts'
 import { formatBindError } from './web/stock-servers.ts'

@@ -1,6 +1,24 @@
 /** The context of the container machine and the pure functions that update it. */
 
 import { deepEqual } from '#base/collections/equality'
+import {
+  detectShellIdleLoop,
+  fastForwardShellIdleLoop,
+  INITIAL_IDLE_LOOP_DETECTOR,
+  type ShellIdleLoopDetector,
+} from '#node/shell/idle-loop'
+import {
+  applyNodeProcessOutput,
+  createShellState,
+  getNextShellWakeTime,
+  runShellUntil,
+  type ShellRunOutput,
+  type ShellState,
+  type SignalName,
+  signalMainProcess,
+  startShell,
+} from '#node/shell/shell'
+import { resolveUser, toProcessSettings } from '#node/shell/user'
 import type { CriErrorResponse, CriResponse, ExecResult } from '#protocol/cri'
 import type { ProbeRequest, ProbeResponse } from '#protocol/cri/commands'
 import { evictionManagerActor } from '#protocol/kubelet'
@@ -55,24 +73,6 @@ import {
   toMountedVolume,
 } from './program.ts'
 import type { QueuedResponse, ResponseDue } from './responses.ts'
-import {
-  detectShellIdleLoop,
-  fastForwardShellIdleLoop,
-  INITIAL_IDLE_LOOP_DETECTOR,
-  type ShellIdleLoopDetector,
-} from './shell/idle-loop.ts'
-import {
-  applyNodeProcessOutput,
-  createShellState,
-  getNextShellWakeTime,
-  runShellUntil,
-  type ShellRunOutput,
-  type ShellState,
-  type SignalName,
-  signalMainProcess,
-  startShell,
-} from './shell/shell.ts'
-import { resolveUser, toProcessSettings } from './shell/user.ts'
 import { isUsageZero, measureContainerUsage, withVolumeSource } from './usage.ts'
 import { mayRootDiffer } from './web/stock-servers.ts'
 

@@ -1,5 +1,16 @@
 /** Runs commands inside a container, for exec probes, lifecycle hooks and `kubectl exec`. */
 
+import { isExecutionDenied } from '#node/shell/permissions'
+import {
+  closeTerminal,
+  interruptTerminal,
+  isProcessRunning,
+  killExecProcess,
+  sendTerminalInput,
+  startExecProcess,
+  withMainProgram,
+} from '#node/shell/shell'
+import { classifyUnsimulatedProgram } from '#node/shell/unknown'
 import type { CriErrorResponse, CriResponse } from '#protocol/cri'
 import type { ContainerExecRequest, ContainerTerminalInput } from '#protocol/workload'
 import { type ActionResult, deriveRandom, getMonotonicTime, type HostClock, respond, setTimer } from '#runtime/contract'
@@ -15,17 +26,6 @@ import {
 } from './container-context.ts'
 import { findServerProgram } from './images.ts'
 import { formatRuncExecError, runsInShell } from './program.ts'
-import { isExecutionDenied } from './shell/permissions.ts'
-import {
-  closeTerminal,
-  interruptTerminal,
-  isProcessRunning,
-  killExecProcess,
-  sendTerminalInput,
-  startExecProcess,
-  withMainProgram,
-} from './shell/shell.ts'
-import { classifyUnsimulatedProgram } from './shell/unknown.ts'
 
 export function execInContainer(
   context: ContainerContext,

@@ -1,5 +1,6 @@
 /** How injected faults change what a container's program does. */
 
+import { runShellUntil } from '#node/shell/shell'
 import { declareCauses } from '#protocol/causes'
 import type { ContainerFaultChanged, ContainerFaults } from '#protocol/workload'
 import { type ActionResult, cancelTimer, getMonotonicTime, type HostClock, setTimer } from '#runtime/contract'
@@ -12,7 +13,6 @@ import {
   isMainProcessRunning,
 } from './container-context.ts'
 import { getProgramExit } from './program.ts'
-import { runShellUntil } from './shell/shell.ts'
 import { exceedsMemoryLimit } from './usage.ts'
 
 export const isOverMemoryLimit = (context: ContainerContext): boolean =>

@@ -1,10 +1,11 @@
 /** The content of a container's log. */
+
+import type { ShellState } from '#node/shell/shell'
+import { isRunningUnsimulatedProgram } from '#node/shell/unknown'
 import type { LogLine } from '#protocol/workload'
 import { getMonotonicTime, type HostClock } from '#runtime/contract'
 import { type FollowedContainer, pushLogLines } from './log-follow.ts'
 import type { ContainerProgram } from './program.ts'
-import type { ShellState } from './shell/shell.ts'
-import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
 import { formatAccessLine, type LoggedRequest } from './web/access-log.ts'
 import type { FileServer, WebResponse } from './web/static-files.ts'
 

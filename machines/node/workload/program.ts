@@ -5,6 +5,13 @@
 
 import { getBehaviourAnnotation, parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { getOwnProperty } from '#base/collections/own-property'
+import { parseSignalName } from '#node/shell/commands/system'
+import { isExecutionDenied } from '#node/shell/permissions'
+import type { ContainerSimulationGap, UnsimulatedProgramBehaviour } from '#node/shell/process'
+import { isSimulatedCommand } from '#node/shell/shell'
+import { classifyUnsimulatedProgram, isBaseImageTool } from '#node/shell/unknown'
+import { resolveUser, toProcessSettings } from '#node/shell/user'
+import { DEFAULT_PATH } from '#node/shell/variables'
 import type { ContainerConfig } from '#protocol/cri'
 import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
 import type { ProgramReference } from '#protocol/program'
@@ -24,13 +31,6 @@ import {
   UNKNOWN_CONTENT_KEY,
 } from './files.ts'
 import { findBuiltInImageBehaviour, findMissingPasswordVariable, startsBuiltInServer } from './images.ts'
-import { parseSignalName } from './shell/commands/system.ts'
-import { isExecutionDenied } from './shell/permissions.ts'
-import type { ContainerSimulationGap, UnsimulatedProgramBehaviour } from './shell/process.ts'
-import { isSimulatedCommand } from './shell/shell.ts'
-import { classifyUnsimulatedProgram, isBaseImageTool } from './shell/unknown.ts'
-import { resolveUser, toProcessSettings } from './shell/user.ts'
-import { DEFAULT_PATH } from './shell/variables.ts'
 import { addShellScripts, getProgramImage, locatePackage, resolveImageCommand } from './start/image.ts'
 import {
   findStartupError,

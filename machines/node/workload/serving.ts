@@ -2,6 +2,7 @@
 
 import { deepEqual } from '#base/collections/equality'
 import { formatDuration } from '#base/time/duration'
+import { completeNetworkRequest } from '#node/shell/shell'
 import type { ProbeRequest, ProbeResponse } from '#protocol/cri'
 import { corednsActor } from '#protocol/dns'
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
@@ -55,7 +56,6 @@ import { createClusterResolverConfig, isLoopback } from './network/resolver.ts'
 import type { RequestFinished, RequestResult } from './network/types.ts'
 import { listNodeProcesses } from './node-process/container-side.ts'
 import { createFaultResponse, explainByFault, FAULT_BODY, type ResponseDue } from './responses.ts'
-import { completeNetworkRequest } from './shell/shell.ts'
 import { assumeNoRequestCpu } from './usage.ts'
 import type { LoggedRequest } from './web/access-log.ts'
 

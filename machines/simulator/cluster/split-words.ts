@@ -1,4 +1,4 @@
-import { ShellSyntaxError } from '#machines/node/workload/shell/errors'
+import { ShellSyntaxError } from '#machines/node/shell/errors'
 
 const QUOTED = /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.?)/gs
 /** Blanks, a comment, a word, or any other character. */

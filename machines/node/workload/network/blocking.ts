@@ -1,8 +1,8 @@
 /** Finds out whether a connection holds up a container's script. Only explanations use the answers. */
 import { deepEqual } from '#base/collections/equality'
+import type { ShellProcess, ShellState } from '#node/shell/process'
+import { completeNetworkRequest, getNextShellWakeTime, runShellUntil } from '#node/shell/shell'
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
-import type { ShellProcess, ShellState } from '../shell/process.ts'
-import { completeNetworkRequest, getNextShellWakeTime, runShellUntil } from '../shell/shell.ts'
 import { formatDestination } from './client-context.ts'
 import { listNetworkWaits } from './container-requests.ts'
 import type { FailedConnection, RequestResult } from './types.ts'

@@ -1,10 +1,10 @@
 /** Tells the node on which ports a container listens. */
 import { deepEqual } from '#base/collections/equality'
+import type { ShellState } from '#node/shell/process'
 import type { SocketBound } from '#protocol/packet'
 import type { ContainerInput } from '#protocol/workload'
 import { type Effect, send } from '#runtime/contract'
 import type { ContainerProgram } from '../program.ts'
-import type { ShellState } from '../shell/process.ts'
 import { getNetfilterAddress } from './container-requests.ts'
 
 interface Container extends Pick<ContainerInput, 'id' | 'runtime' | 'network' | 'config'> {

@@ -1,9 +1,9 @@
 /** Runs a `network-client` actor for each shell process that waits for the network. */
 
+import type { ShellState } from '#node/shell/process'
 import { nodeNetworkActor } from '#protocol/cni'
 import type { ContainerInput } from '#protocol/workload'
 import { type Effect, getAddressHost, hashString, send, spawn } from '#runtime/contract'
-import type { ShellState } from '../shell/process.ts'
 import { type NetworkClientAddress, type NetworkRequest, networkClientActor } from './types.ts'
 
 type Container = Pick<ContainerInput, 'id' | 'runtime' | 'network' | 'config'>

@@ -1,11 +1,12 @@
 /** Runs a `node-process` actor for each shell process that has become the user's program. */
+
+import type { NodeProcessWait, ShellState } from '#node/shell/process'
+import { resolveUser } from '#node/shell/user'
 import type { ProgramReference } from '#protocol/program'
 import type { ContainerInput } from '#protocol/workload'
 import { type Effect, getAddressHost, send, spawn } from '#runtime/contract'
 import { getNetfilterAddress } from '../network/container-requests.ts'
 import type { ContainerProgram } from '../program.ts'
-import type { NodeProcessWait, ShellState } from '../shell/process.ts'
-import { resolveUser } from '../shell/user.ts'
 import { getProgramImage } from '../start/image.ts'
 import { PROGRAM_START_TOPIC } from './observation.ts'
 import { type ActiveFaults, nodeProcessActor } from './types.ts'

@@ -1,8 +1,8 @@
 /** Reads and writes a container's file as bytes. Text is kept as text, so that scripts can read it too. */
 import { encodeUtf8 } from '#base/encoding/base64'
+import { SHELL_LIMITS } from '#node/shell/limits'
 import { FileBlocks } from '../file-blocks.ts'
 import type { FileEntry } from '../files.ts'
-import { SHELL_LIMITS } from '../shell/limits.ts'
 
 export type FileContent = Pick<FileEntry, 'content' | 'size' | 'blocks'>
 

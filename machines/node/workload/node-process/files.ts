@@ -1,4 +1,7 @@
 /** Gives a program synchronous access to its container's files. */
+
+import type { FileWrite } from '#node/shell/process'
+import { isUnknownFile } from '#node/shell/unknown-files'
 import type { ProgramFileChange, ProgramFileStatus, ProgramFiles } from '#protocol/program'
 import { hashString } from '#runtime/contract'
 import {
@@ -13,8 +16,6 @@ import {
   STANDARD_DIRECTORIES,
   withContainerFile,
 } from '../files.ts'
-import type { FileWrite } from '../shell/process.ts'
-import { isUnknownFile } from '../shell/unknown-files.ts'
 import {
   createFile,
   getContentSize,

@@ -1,4 +1,6 @@
 /** The messages and the context of the `node-process` machine. */
+
+import type { Mutable, NodeProcessOutput } from '#node/shell/process'
 import type { InClusterRequestInput, InClusterResponse } from '#protocol/in-cluster-request'
 import type { ResolverConfig } from '#protocol/network'
 import type { ConnectionClosed, Packet, PacketReply, SocketPeer } from '#protocol/packet'
@@ -16,7 +18,6 @@ import type { SortedMap } from '#runtime/sorted-map'
 import type { CpuDone } from '../cpu/types.ts'
 import type { ContainerFileSystem } from '../files.ts'
 import type { RequestFinished, RequestSource } from '../network/types.ts'
-import type { Mutable, NodeProcessOutput } from '../shell/process.ts'
 import type { InputLog } from './input-log.ts'
 import type { ProgramActorStepped } from './observation.ts'
 

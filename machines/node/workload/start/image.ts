@@ -1,10 +1,11 @@
 /** Combines the image of the user's program with a container's spec, as a container runtime does. */
+
+import { mayStartNodeProgram } from '#node/shell/unknown'
 import type { ContainerConfig } from '#protocol/cri'
 import { DEFAULT_PACKAGE_FOLDER, type ProgramReference } from '#protocol/program'
 import type { ProgramImage } from '#protocol/program-image'
 import { requireProgram } from '#protocol/program-registry'
 import { type ContainerFileSystem, createTextFile, findMountForPath, resolveAbsolutePath } from '../files.ts'
-import { mayStartNodeProgram } from '../shell/unknown.ts'
 
 export interface ImageWithEntry extends ProgramImage {
   /** The loaded entry, relative to the package. */

@@ -1,0 +1,206 @@
+/** What happens when a script reaches a program or a construct that the simulated shell does not know. */
+
+import type { SimulationGapId } from '#api/assumptions/features'
+import { isStartScript } from '#node/workload/start/package-scripts'
+import type { ShellCommandInvocation } from './commands/command.ts'
+import { InputPendingError } from './errors.ts'
+import { UnsupportedScriptError } from './limits.ts'
+import { hasWriter } from './pipes.ts'
+import {
+  findShellProcess,
+  getWallClockTime,
+  isLastCommand,
+  type Mutable,
+  type ProcessBlockReason,
+  recordShellSimulationGap,
+  removeDescendantProcesses,
+  type ShellProcess,
+  type ShellRunContext,
+  type ShellStackFrame,
+} from './process.ts'
+import type { ShellPipeline } from './syntax.ts'
+import { recordUnknownWrites } from './unknown-files.ts'
+import { unwindStack } from './unwind.ts'
+
+const setOf = (names: string): ReadonlySet<string> => new Set(names.split(/\s+/))
+
+const NETWORK_CLIENTS = setOf('dig grpcurl host ncat netcat ping ssh telnet traceroute')
+const PACKAGE_MANAGERS = setOf('apk apt apt-get dpkg')
+/** Tools of base images that finish at once. Their effects and output are not modelled. */
+const SHORT_LIVED_TOOLS = setOf(`addgroup adduser chgrp chown cmp df diff du
+  find free getent groupadd gunzip gzip ifconfig install ip killall ln md5sum mkfifo mktemp modprobe mount netstat od pgrep
+  pidof ping pkill readlink realpath sha1sum sha256sum shuf sync sysctl telnet traceroute truncate
+  ulimit umount unzip uptime useradd which xargs`)
+const FILE_WRITING_TOOLS = setOf('find gunzip gzip install ln mkfifo mount truncate unzip xargs')
+/** Tools of base images that may run for any length of time. */
+const LONG_LIVED_TOOLS = setOf('chroot crond flock nice nsenter setsid su syslogd time top watch')
+const UNSUPPORTED_BUILTINS =
+  setOf(`[[ alias bg builtin caller chdir compgen complete declare dirs disown enable fg hash help
+  history jobs mapfile popd pushd readarray shopt times type typeset unalias`)
+
+/** Init programs and `cross-env`, which run their arguments as a child and pass signals on to it. */
+export const INIT_PROGRAM = /^(?:.*\/)?(?:tini(?:-static)?|dumb-init|docker-init|catatonit|cross-env)$/
+
+export const mayStartNodeProgram = (name: string): boolean =>
+  /^(?:.*\/)?(?:node|npm|pnpm|yarn)$/.test(name) || INIT_PROGRAM.test(name)
+
+export const stripBinDirectory = (name: string): string => name.replace(/^(?:\/usr)?(?:\/local)?\/s?bin\//, '')
+
+/** Whether base images have this program although it is not simulated. */
+export const isBaseImageTool = (name: string): boolean =>
+  [SHORT_LIVED_TOOLS, LONG_LIVED_TOOLS, PACKAGE_MANAGERS].some((tools) => tools.has(stripBinDirectory(name)))
+
+export const classifyUnsimulatedProgram = (name: string): SimulationGapId =>
+  NETWORK_CLIENTS.has(stripBinDirectory(name)) ? 'network-client' : 'unknown-program'
+
+export function rejectUnsupportedBuiltin(name: string): void {
+  if (UNSUPPORTED_BUILTINS.has(name)) throw new UnsupportedScriptError(`shell builtin ${name}`)
+}
+
+/**
+ * Assumes that the program works.
+ *
+ * @throws {UnsupportedScriptError} When a pipe or a command substitution needs its output, or a branch its exit code.
+ */
+export function stubUnsimulatedProgram(
+  { run, process, argv }: ShellCommandInvocation,
+  name: string,
+): number | ProcessBlockReason {
+  const feature = classifyUnsimulatedProgram(name)
+  if (isShellOutputCaptured(process)) throw new UnsupportedScriptError(`output of ${name}`, feature)
+  if (isLoopOrBranchCondition(process)) throw new UnsupportedScriptError(`result of ${name}`, feature)
+  recordAssumedResult(run, process, feature, name)
+  // As the reader of a pipeline, the program runs for as long as the writer does.
+  if (isLastCommand(process) && hasWriter(run, process.input)) throw new InputPendingError()
+  const tool = stripBinDirectory(name)
+  // These run until they are stopped, but listen on no port.
+  if (!process.isExec && isEndlessMonitor(tool, argv)) return { on: 'forever' }
+  if (PACKAGE_MANAGERS.has(tool)) run.hasOtherPrograms = true
+  const isShortLived = [SHORT_LIVED_TOOLS, PACKAGE_MANAGERS, NETWORK_CLIENTS].some((tools) => tools.has(tool))
+  if (!process.isUserCommand && (!isShortLived || FILE_WRITING_TOOLS.has(tool))) recordUnknownWrites(run)
+  if (isShortLived) return 0
+  return process.isExec || precedesMainCommand(run, process) ? process.assumedStatus : waitForUnknownProgram(run, name)
+}
+
+/** Records the assumption that a command works. The caller of `kubectl exec` is told that its result rests on that. */
+export function recordAssumedResult(
+  run: ShellRunContext,
+  process: Mutable<ShellProcess>,
+  feature: SimulationGapId,
+  detail: string,
+): void {
+  recordShellSimulationGap(run, feature, detail)
+  if (!process.isUserCommand) return
+  const root = findScriptRoot(run, process)
+  root.collected = { unsimulated: detail, ...root.collected }
+}
+
+const isEndlessMonitor = (tool: string, argv: readonly string[]): boolean =>
+  tool === 'watch' ||
+  (tool === 'top' && !argv.some((arg) => /^-\w*n/.test(arg))) ||
+  (tool === 'ping' && !argv.some((arg) => /^-\w*[cw]/.test(arg)))
+
+const isLoopOrBranchCondition = ({ frames }: ShellProcess): boolean =>
+  frames.some((frame) => frame.is === 'if' || (frame.is === 'loop' && frame.testing))
+
+/** Lists a process and then its ancestors, as far as each waits for the one before. */
+function listCallers(run: ShellRunContext, process: ShellProcess): ShellProcess[] {
+  const parent = findShellProcess(run, process.parent)
+  const isAwaited = parent?.blocked?.on === 'child' && parent.blocked.pid === process.pid
+  return isAwaited ? [process, ...listCallers(run, parent)] : [process]
+}
+
+const findPackageScripts = ({ frames }: ShellProcess) => frames.find((frame) => frame.is === 'package-scripts')
+const runsStartScript = (process: ShellProcess): boolean => isStartScript(findPackageScripts(process)?.running ?? '')
+
+/** Whether the current command is the one that serves in the container's `npm start`. */
+export function endsStartScript(run: ShellRunContext, process: ShellProcess): boolean {
+  // In `nest start | pino-pretty`, the first stage serves.
+  const parent = findShellProcess(run, process.parent)
+  const frame = parent?.frames.at(-1)
+  const isFirstStage = parent !== undefined && frame?.is === 'pipeline' && frame.stages[0]?.pid === process.pid
+  const caller = isFirstStage ? parent : process
+  return !process.isExec && listCallers(run, caller).some(runsStartScript) && !precedesMainCommand(run, caller)
+}
+
+/** In `./migrate && exec ./server`, the first program must finish. So must one before the user's own program. */
+export function precedesMainCommand(run: ShellRunContext, process: ShellProcess): boolean {
+  if (run.nodeProgram === undefined) return hasMainCommandLeft(run, process)
+  const callers = listCallers(run, process)
+  const lastManager = callers.findLastIndex(findPackageScripts)
+  return callers.some((caller, i) => {
+    const scripts = findPackageScripts(caller)
+    if (scripts !== undefined) return scripts.remaining.some(({ name }) => scripts.running === `pre${name}`)
+    // The last command of a package's script is its main one, even if it is unknown, as in `tsc && nest start`.
+    return hasMainCommandLeft(run, caller) || (i < lastManager && caller.frames.some(continuesAfterSuccess))
+  })
+}
+
+function continuesAfterSuccess(frame: ShellStackFrame): boolean {
+  if (frame.is === 'andOr') return frame.rest.slice(frame.next).some(({ after }) => after === 'success')
+  return frame.is === 'script' && frame.next < frame.script.length
+}
+
+function hasMainCommandLeft({ nodeProgram }: ShellRunContext, { frames }: ShellProcess): boolean {
+  const isMainName = (name: string) => name === 'exec' || (nodeProgram !== undefined && mayStartNodeProgram(name))
+  const isMain = ({ commands: [command] }: ShellPipeline): boolean =>
+    command?.is === 'simple' && command.words[0]?.some((part) => part.is === 'text' && isMainName(part.text)) === true
+  return frames.some((frame) => {
+    if (frame.is === 'andOr') return frame.rest.slice(frame.next).some(({ pipeline }) => isMain(pipeline))
+    const last = frame.is === 'script' && frame.next < frame.script.length ? frame.script.at(-1) : undefined
+    return last !== undefined && isMain(last.rest.at(-1)?.pipeline ?? last.first)
+  })
+}
+
+/** Whether the script itself reads the output, as opposed to the log, a file or the caller of an exec. */
+export const isShellOutputCaptured = ({ out }: ShellProcess): boolean => out.to === 'pipe'
+
+/** @param name The command or construct that is not simulated. */
+function waitForUnknownProgram(run: ShellRunContext, name: string): ProcessBlockReason {
+  const { now, nodeProgram } = run
+  const { exits } = run.unknownProgram
+  // The stand-in would serve in the program's place. A start elsewhere, as in an init container, does not excuse that.
+  if (exits === undefined && nodeProgram !== undefined)
+    recordShellSimulationGap(run, 'unsupported-call', `${name}, where node or npm start should run ${nodeProgram.name}`)
+  if (exits === undefined) return { on: 'forever', isUnknownProgram: true }
+  return { on: 'time', until: now + Math.max(1, exits.afterMs), status: exits.code, isUnknownProgram: true }
+}
+
+export const isRunningUnsimulatedProgram = ({ blocked }: ShellProcess): boolean =>
+  blocked !== undefined && 'isUnknownProgram' in blocked
+
+/** Replaces the whole script that `process` belongs to by an unknown program. An interactive shell prompts again. */
+export function abandonUnsupportedShellScript(
+  run: ShellRunContext,
+  process: Mutable<ShellProcess>,
+  { feature, message }: UnsupportedScriptError,
+): void {
+  recordAssumedResult(run, process, feature, message)
+  const root = findScriptRoot(run, process)
+  removeDescendantProcesses(run, root.pid)
+  const notice = `sh: not simulated: ${message.slice(0, 200)}\n`
+  const stream = root.terminal ? 'stdout' : 'stderr'
+  if (root.isExec) root.collected = { ...root.collected, [stream]: root.collected[stream] + notice }
+  else run.output.push({ at: getWallClockTime(run), stream, text: notice })
+  root.pendingSignals = []
+  if (root.frames[0]?.is === 'prompting') {
+    unwindStack(root, 1)
+    root.status = 2
+    root.blocked = undefined
+    return
+  }
+  root.isShell = false
+  root.frames = []
+  root.traps = {}
+  root.variables = {}
+  root.unexported = {}
+  root.status = root.assumedStatus
+  if (!root.isExec) recordUnknownWrites(run)
+  root.blocked = root.isExec ? undefined : waitForUnknownProgram(run, message)
+}
+
+/** An orphan of an exec has the container's first process as its parent, but is no part of that script. */
+function findScriptRoot(run: ShellRunContext, process: Mutable<ShellProcess>): Mutable<ShellProcess> {
+  const parent = findShellProcess(run, process.parent)
+  return parent?.isExec === process.isExec ? findScriptRoot(run, parent) : process
+}
