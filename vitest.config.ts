@@ -1,23 +1,16 @@
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestUserConfig } from 'vitest/config'
 import { isTestedVersion, TESTED_VERSIONS } from './cli/programs/node-versions.ts'
-import { IS_SOAK } from './test/support/soak.ts'
 import tsconfig from './tsconfig.json' with { type: 'json' }
 
 /** Vite identifies modules by paths with forward slashes. */
 const resolvePath = (path: string): string => fileURLToPath(new URL(path, import.meta.url)).replaceAll('\\', '/')
 
-/**
- * `npm test` has two minutes on two cores, so it leaves out slow tests. A test's folder or name says whether it is slow.
- * `.ci/run` sets `ORRERY_SLOW_TESTS` to add them, and `npm run soak` sets `ORRERY_SOAK` to run everything.
- */
-const includesSlowTests = IS_SOAK || Boolean(process.env.ORRERY_SLOW_TESTS)
-const SOAK = IS_SOAK ? [] : ['**/*.soak.test.ts']
-const SLOW = ['test/reference/**', '**/*.slow.test.ts']
-/** These start servers, browsers and the installed executable. They are slow. */
+// A test file's folder or name says to which project it belongs.
+const SOAK = '{test,docs/examples}/**/*.soak.test.ts'
+const SLOW = ['test/reference/**/*.test.ts', '{test,docs/examples}/**/*.slow.test.ts']
+/** These start servers, browsers and the installed executable. */
 const END_TO_END = 'test/e2e/**/*.test.ts'
-/** These wait for operators in real time. */
-const OPERATORS = 'test/e2e/operator/**/*.test.ts'
 /** These spy on a module's exports, which needs Vitest's module runner. They are slow. */
 const MOCKED = 'test/**/*.mocked.test.ts'
 
@@ -47,27 +40,25 @@ const defineProject = (name: string, options: TestUserConfig) => ({
 })
 
 /** Isolation is off because loading the simulator for each of 1,000 files would dominate the run time. */
-const simulation = defineProject('simulation', {
-  ...nativeModules,
-  isolate: false,
-  include: ['{test,docs/examples}/**/*.test.ts'],
-  exclude: [END_TO_END, MOCKED, ...SOAK, ...PROGRAMS, ...(includesSlowTests ? [] : SLOW)],
-})
-
-/** Each of these files gets a process, so that leaked resources are released. */
-const isolatedProjects = [
-  defineProject('e2e', { ...nativeModules, include: [END_TO_END], exclude: [OPERATORS, ...SOAK] }),
-  defineProject('mocked', { include: [MOCKED] }),
-  defineProject('operators', { ...nativeModules, include: [OPERATORS], exclude: SOAK }),
-]
+const sharedProcesses = { ...nativeModules, isolate: false }
 
 export default defineConfig({
   test: {
     reporters: ['./test/support/reporter.ts'],
     silent: 'passed-only',
-    // End-to-end tests often wait, and the third worker then uses the free core.
-    maxWorkers: includesSlowTests ? 3 : 2,
+    maxWorkers: 2,
     globalSetup: ['test/support/installed-package.ts'],
-    projects: includesSlowTests ? [simulation, ...isolatedProjects] : [simulation],
+    projects: [
+      defineProject('fast', {
+        ...sharedProcesses,
+        include: ['{test,docs/examples}/**/*.test.ts'],
+        exclude: [...SLOW, END_TO_END, MOCKED, SOAK, ...PROGRAMS],
+      }),
+      defineProject('slow', { ...sharedProcesses, include: SLOW, exclude: [END_TO_END, MOCKED, SOAK, ...PROGRAMS] }),
+      // Each of the other files gets a process, so that leaked resources are released.
+      defineProject('mocked', { include: [MOCKED] }),
+      defineProject('e2e', { ...nativeModules, include: [END_TO_END], exclude: [SOAK] }),
+      defineProject('soak', { ...nativeModules, include: [SOAK], exclude: PROGRAMS, env: { ORRERY_SOAK: '1' } }),
+    ],
   },
 })

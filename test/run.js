@@ -8,9 +8,15 @@ import { installAll, ROOT } from '../cli/dev/install.js'
 installAll()
 const args = process.argv.slice(2)
 const { parseCLI } = await import('vitest/node')
-const { filter } = parseCLI(['vitest', 'run', ...args])
-// A file that is asked for runs even if it is slow, or belongs to the soak.
-if (filter.length > 0) process.env.ORRERY_SLOW_TESTS = '1'
-if (filter.some((path) => path.includes('.soak'))) process.env.ORRERY_SOAK = '1'
-const vitest = [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', ...args]
+const { filter, options } = parseCLI(['vitest', 'run', ...args])
+
+/** Selects the fast tests, unless the caller has asked for others. */
+function selectProjects() {
+  if (options.project !== undefined || process.env.ORRERY_SOAK) return []
+  if (filter.length === 0) return ['--project=fast']
+  if (filter.some((path) => path.includes('.soak'))) return []
+  return ['--project=!soak']
+}
+
+const vitest = [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', ...selectProjects(), ...args]
 process.exit(spawnSync(process.execPath, vitest, { cwd: ROOT, stdio: 'inherit' }).status ?? 1)

@@ -62,7 +62,7 @@ function runVitest(file: string, folder: string, env: Record<string, string>): r
   const args = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json', `--outputFile=${report}`, file]
   spawnSync(process.execPath, args, {
     cwd: ROOT,
-    env: { ...process.env, ...env, ORRERY_SLOW_TESTS: '1' },
+    env: { ...process.env, ...env },
     stdio: ['ignore', 'ignore', 'inherit'],
   })
   const { testResults } = JSON.parse(readFileSync(report, 'utf8')) as JsonTestResults

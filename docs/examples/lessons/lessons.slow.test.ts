@@ -1,4 +1,4 @@
-/** Runs the commands of docs/lessons.md. `ORRERY_SLOW_TESTS=1 npm test -- lessons -u` regenerates the pictures. */
+/** Runs the commands of docs/lessons.md. `npm test -- lessons -u` regenerates the pictures. */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
