@@ -28,29 +28,29 @@ export {
   type Verdict,
   type VerdictStatus,
 } from '#testing/engine/verdict'
-export {
-  type Lifecycle,
-  type LifecycleOptions,
-  type ObservedTransition,
-  observeLifecycle,
-} from '#testing/lifecycle/observe'
-export type { ModelCoverage, ModelCoverageCount } from '#testing/model/coverage'
+export type { ModelCoverage, ModelCoverageCount } from '#testing/graph/coverage'
 export {
   createMachineModel,
   type MachineModel,
   type MachineModelOptions,
   type ModelPath,
   type SampleEvent,
-} from '#testing/model/machine-model'
+} from '#testing/graph/machine-model'
+export type { SampleRun } from '#testing/graph/record'
+export type { GraphOptions } from '#testing/graph/search'
+export type { ModelEvent } from '#testing/graph/step'
+export {
+  type Lifecycle,
+  type LifecycleOptions,
+  type ObservedTransition,
+  observeLifecycle,
+} from '#testing/lifecycle/observe'
 export { createLeaderElectionModel } from '#testing/model/models/leader-election'
 export { createNodeFailureModel } from '#testing/model/models/node-failure'
 export { createPodLifecycleModel } from '#testing/model/models/pod-lifecycle'
 export { createRolloutModel } from '#testing/model/models/rollout'
 export type { PayloadArbitrary } from '#testing/model/payloads'
-export type { SampleRun } from '#testing/model/record'
 export { type ModelFailure, type ModelTestCoverage, type ModelVerdict, runModel } from '#testing/model/run-model'
-export type { GraphOptions } from '#testing/model/search'
-export type { ModelEvent } from '#testing/model/step'
 export { createSimulatedTarget, type ModelClock, type ModelTarget } from '#testing/model/target'
 export { type RegisterTest, type TestModelOptions, testModel } from '#testing/model/test-model'
 export type { ModelCondition, ModelTest, TraversalOptions } from '#testing/model/test-options'

@@ -5,14 +5,14 @@ import { builtInMachines } from '#machines/catalogue'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
 import { getErrorMessage } from '#runtime/error-message'
 import { AT_REST_TAG } from '#runtime/lint'
-import { formatModelCoverage } from '#testing/model/coverage'
-import { findDeadEnds } from '#testing/model/dead-ends'
+import { formatModelCoverage } from '#testing/graph/coverage'
+import { findDeadEnds } from '#testing/graph/dead-ends'
 import {
   createMachineModel,
   type MachineModel,
   type MachineModelOptions,
   type ModelPath,
-} from '#testing/model/machine-model'
+} from '#testing/graph/machine-model'
 import { formatModelEvent } from '#testing/model/path'
 import { EXIT_CODES, InvalidInputError } from '../errors.ts'
 import { parseWholeNumberFlag } from '../options.ts'

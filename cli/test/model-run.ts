@@ -6,7 +6,7 @@ import { describeStatechart, listActiveStatePaths } from '#runtime/diagrams/stat
 import { formatStateValue } from '#runtime/inspect/state'
 import { explainFailure } from '#testing/engine/explain'
 import type { Diagnostic } from '#testing/engine/verdict'
-import { toCoverageOverlay } from '#testing/model/coverage'
+import { toCoverageOverlay } from '#testing/graph/coverage'
 import { listTakenTransitions } from '#testing/model/next-steps'
 import { formatModelEvent, formatSnapshot, type PlannedPath, type PlannedStep } from '#testing/model/path'
 import { createPathOverlay, formatPathChart } from '#testing/model/path-chart'

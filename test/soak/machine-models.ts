@@ -1,4 +1,4 @@
-/** Traverses the model of every built-in machine. If no run starts a new one, extend machines/simulator/testing/model/runs. */
+/** Traverses the model of every built-in machine. If no run starts a new one, extend machines/simulator/testing/graph/runs. */
 
 import type { AnyStateMachine } from 'xstate'
 import { builtInMachines } from '#machines/catalogue'

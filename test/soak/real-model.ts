@@ -2,7 +2,7 @@
 import { createKubeconfigTarget } from '#cli/kubeconfig-target'
 import { createRolloutModel, runModel } from '#machines/testing'
 import { formatDiagnostics } from '#testing/engine/verdict'
-import { formatModelCoverage } from '#testing/model/coverage'
+import { formatModelCoverage } from '#testing/graph/coverage'
 import type { SoakTotals } from './outcome.ts'
 import { canRunHere, withRealControlPlane } from './real-control-plane.ts'
 

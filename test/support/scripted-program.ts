@@ -1,7 +1,7 @@
 /** Programs that are written directly against the interface of the simulation, so that tests need no thread. */
 import type { Program, ProgramEffect, ProgramInput, ProgramSystem } from '#protocol/program'
 import { hashString } from '#runtime/contract'
-import { defineScriptedProgram } from '#testing/model/runs/programs'
+import { defineScriptedProgram } from '#testing/graph/runs/programs'
 
 type Handler = (input: ProgramInput, system: ProgramSystem) => readonly ProgramEffect[]
 

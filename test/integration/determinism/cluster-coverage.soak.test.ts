@@ -7,7 +7,7 @@ import type { TrafficContext } from '#node/workload/network/traffic'
 import { runKwokScenario } from '#test/support/kwok-scenario'
 import { MachineCoverage } from '#test/support/machine-coverage'
 import { runSchedulerExtensionsScenario } from '#test/support/scheduler-extensions-scenario'
-import { BUILT_IN_SAMPLE_RUNS } from '#testing/model/runs/index'
+import { BUILT_IN_SAMPLE_RUNS } from '#testing/graph/runs/index'
 import { HTTP_CLIENT_ADDRESS, runFullClusterScenario } from './full-cluster-scenario.ts'
 
 const coverage = new MachineCoverage()

@@ -17,7 +17,7 @@ import type { ActorHistory, MachineSamples } from '#test/support/equivalence'
 import { GUEST_NAMESPACE_MANIFEST, GUEST_RESOURCE_MANIFESTS } from '#test/support/guest-namespace'
 import { runKwokScenario } from '#test/support/kwok-scenario'
 import { runSchedulerExtensionsScenario } from '#test/support/scheduler-extensions-scenario'
-import { BUILT_IN_SAMPLE_RUNS } from '#testing/model/runs/index'
+import { BUILT_IN_SAMPLE_RUNS } from '#testing/graph/runs/index'
 
 /** The samples by machine ID, and the delivery metadata of each sampled event. */
 export interface RecordedMachineSamples {

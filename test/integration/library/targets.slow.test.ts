@@ -8,7 +8,7 @@ import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listDefaultFaultKinds
 import { listUserCode } from '#faults/user-code'
 import { type CustomObject, createCluster, defineController, scenario } from '#machines/index'
 import { formatDiagnostics, runModel } from '#machines/testing'
-import { buildPod } from '#testing/model/manifests'
+import { buildPod } from '#testing/graph/manifests'
 import { runSearch } from '#testing/search/search'
 import { checkScenario, createSeedStrategy } from '#testing/search/seeds'
 import { createScenarioUnderTest } from '#testing/search/systematic/system-under-test'

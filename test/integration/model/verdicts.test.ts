@@ -4,7 +4,7 @@ import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { createSimulatedTarget, type ModelTest, runModel } from '#machines/testing'
-import { buildObject, buildPod } from '#testing/model/manifests'
+import { buildObject, buildPod } from '#testing/graph/manifests'
 
 const booted = createCluster({ nodes: 1, seed: 7 })
 const machine = createMachine({ initial: 'absent', states: { absent: { on: { create: 'ready' } }, ready: {} } })

@@ -5,7 +5,7 @@ import type { LinearizabilityViolation } from '#runtime/explore/linearizable'
 import { formatStateValue } from '#runtime/inspect/state'
 import { formatVirtualTime } from '#runtime/options/duration'
 import type { Diagnostic } from '../engine/verdict.ts'
-import { formatValue } from '../model/identity.ts'
+import { formatValue } from '../graph/identity.ts'
 import type { MachineModel, MachineState, RequestOperation } from './machine-model.ts'
 
 type Violation = LinearizabilityViolation<RequestOperation>

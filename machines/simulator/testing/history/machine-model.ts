@@ -4,8 +4,8 @@ import { classifyDelivery } from '#node/workload/network/delivery'
 import type { HistoryEntry } from '#node/workload/network/history'
 import type { LinearizabilityHistoryOperation, SequentialModel } from '#runtime/explore/linearizable'
 import { UsageError } from '#runtime/options/usage-error'
-import { fingerprintValue } from '../model/identity.ts'
-import { type ModelNode, matchesEventType, stepMachine } from '../model/step.ts'
+import { fingerprintValue } from '../graph/identity.ts'
+import { type ModelNode, matchesEventType, stepMachine } from '../graph/step.ts'
 
 export type EntryCheck = (entry: HistoryEntry, after: AnyMachineSnapshot, before: AnyMachineSnapshot) => boolean
 

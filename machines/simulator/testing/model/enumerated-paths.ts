@@ -1,7 +1,7 @@
 /** Generates the paths of a finite model with `@xstate/graph`. */
 import { getAdjacencyMap, getShortestPaths, getSimplePaths } from '@xstate/graph'
 import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate'
-import type { MachineModel } from './machine-model.ts'
+import type { MachineModel } from '../graph/machine-model.ts'
 import { type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
 
 type Step = Pick<ModelEdge, 'event' | 'state'>

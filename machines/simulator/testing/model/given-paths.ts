@@ -1,11 +1,11 @@
 /** Follows the paths that a test has generated with `@xstate/graph`, or written by hand. */
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
-import { createEventKeys, formatValue } from './identity.ts'
+import { createEventKeys, formatValue } from '../graph/identity.ts'
+import { startMachine } from '../graph/machine-model.ts'
+import { listRuntimeStimuli, type SearchSettings } from '../graph/search.ts'
+import { listHandledEventTypes, type ModelNode } from '../graph/step.ts'
 import { LazyModel } from './lazy-model.ts'
-import { startMachine } from './machine-model.ts'
 import { formatModelEvent, formatSnapshot, type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
-import { listRuntimeStimuli, type SearchSettings } from './search.ts'
-import { listHandledEventTypes, type ModelNode } from './step.ts'
 
 interface GivenStep {
   readonly event: EventObject

@@ -2,9 +2,11 @@
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
 import { deriveRandom } from '#runtime/contract'
 import { formatStateValue } from '#runtime/inspect/state'
-import { createEventKeys } from './identity.ts'
+import { createEventKeys } from '../graph/identity.ts'
+import { startMachine } from '../graph/machine-model.ts'
+import { type SearchSettings, tryStep } from '../graph/search.ts'
+import { matchesEventType } from '../graph/step.ts'
 import type { Arbitraries } from './lazy-model.ts'
-import { startMachine } from './machine-model.ts'
 import {
   type EventChoice,
   formatModelEvent,
@@ -14,8 +16,6 @@ import {
   type PathSource,
 } from './path.ts'
 import { drawEvent, restoreEvent } from './payloads.ts'
-import { type SearchSettings, tryStep } from './search.ts'
-import { matchesEventType } from './step.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
 /** How many random payloads to try for each event type, in search of one that the guards refuse. */

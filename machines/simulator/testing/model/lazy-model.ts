@@ -1,11 +1,11 @@
 /** A model for random and user-supplied paths. Snapshots are computed on demand, so the model may be infinite. */
 import type { AnyMachineSnapshot } from 'xstate'
-import { type ModelCoverage, measureCoverage } from './coverage.ts'
-import { createEventKeys } from './identity.ts'
+import { type ModelCoverage, measureCoverage } from '../graph/coverage.ts'
+import { createEventKeys } from '../graph/identity.ts'
+import { listStimuli, type SearchSettings, tryStep } from '../graph/search.ts'
+import type { ModelNode, Stimulus } from '../graph/step.ts'
 import type { EventChoice, ModelEdge, PlannedPath } from './path.ts'
 import { type PayloadArbitrary, restoreEvent } from './payloads.ts'
-import { listStimuli, type SearchSettings, tryStep } from './search.ts'
-import type { ModelNode, Stimulus } from './step.ts'
 
 export type Arbitraries = ReadonlyMap<string, PayloadArbitrary<unknown>>
 

@@ -3,7 +3,8 @@ import type { AnyStateMachine } from 'xstate'
 import { groupBy } from '#base/collections/group-by'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { UsageError } from '#runtime/options/usage-error'
-import { startMachine } from './machine-model.ts'
+import { startMachine } from '../graph/machine-model.ts'
+import { type ModelEvent, stepMachine } from '../graph/step.ts'
 import {
   followEvents,
   formatModelEvent,
@@ -15,7 +16,6 @@ import {
   type PlannedStep,
   takeEvent,
 } from './path.ts'
-import { type ModelEvent, stepMachine } from './step.ts'
 import { hasConditionOrAssertion, type ModelPlan } from './test-plan.ts'
 
 /** Random paths draw a new payload for nearly every step, so only this many are offered for each event. */

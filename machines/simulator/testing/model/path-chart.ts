@@ -9,7 +9,7 @@ import {
   listTransitionDefinitions,
 } from '#runtime/diagrams/statechart/model'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
-import { toCoverageOverlay } from './coverage.ts'
+import { toCoverageOverlay } from '../graph/coverage.ts'
 import { listActiveKeys, type PlannedPath, type PlannedStep } from './path.ts'
 import type { ModelPlan } from './test-plan.ts'
 

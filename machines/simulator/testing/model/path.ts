@@ -2,8 +2,8 @@
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
 import { formatStatePath } from '#runtime/coverage'
 import { formatStateValue } from '#runtime/inspect/state'
-import type { ModelCoverage } from './coverage.ts'
-import { formatValue } from './identity.ts'
+import type { ModelCoverage } from '../graph/coverage.ts'
+import { formatValue } from '../graph/identity.ts'
 import type { DrawnEvent } from './payloads.ts'
 
 /** An event to try as the next step of a path. */

@@ -3,7 +3,7 @@ import type { EventObject } from 'xstate'
 import { deriveRandom } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
 import { isJsonData } from '#runtime/plain-data'
-import { formatValue } from './identity.ts'
+import { formatValue } from '../graph/identity.ts'
 
 interface GeneratedValue<T> {
   readonly value: T

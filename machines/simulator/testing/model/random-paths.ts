@@ -2,11 +2,11 @@
 import type { AnyMachineSnapshot } from 'xstate'
 import { deriveRandom } from '#runtime/contract'
 import { listTransitions } from '#runtime/coverage'
+import { fingerprintNode, type SearchSettings } from '../graph/search.ts'
+import type { ModelNode } from '../graph/step.ts'
 import { type Arbitraries, LazyModel } from './lazy-model.ts'
 import { type EventChoice, getPathKey, type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
 import { type DrawnEvent, drawEvent, type PayloadArbitrary } from './payloads.ts'
-import { fingerprintNode, type SearchSettings } from './search.ts'
-import type { ModelNode } from './step.ts'
 
 export interface WalkOptions {
   readonly count: number

@@ -22,8 +22,8 @@ import {
   type RunResult,
   type Verdict,
 } from '../engine/verdict.ts'
+import { type ModelCoverage, toCoverageOverlay } from '../graph/coverage.ts'
 import { hasFailed, hasPassed } from '../search/search.ts'
-import { type ModelCoverage, toCoverageOverlay } from './coverage.ts'
 import { getPathKey, isTimerEvent, type PlannedPath, type PlannedStep } from './path.ts'
 import { createPathOverlay, formatPathChart } from './path-chart.ts'
 import {

@@ -2,7 +2,7 @@
 import type { AnyStateMachine } from 'xstate'
 import { UsageError } from '#runtime/options/usage-error'
 import { formatDiagnostics } from '../engine/verdict.ts'
-import { formatModelCoverage } from './coverage.ts'
+import { formatModelCoverage } from '../graph/coverage.ts'
 import { formatPath, type PlannedPath } from './path.ts'
 import { type JudgedPaths, ModelRunner } from './run-model.ts'
 import type { ModelTest } from './test-options.ts'

@@ -15,12 +15,12 @@ import {
 import { type WaitOptions, waitEntries } from '#cluster/waiting'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
+import { isEventList, type MachineModelOptions, type ModelPath, type SampleEvent } from '../graph/machine-model.ts'
+import { GRAPH_OPTIONS } from '../graph/search.ts'
 import { type CheckScenarioOptions, checkScenarioEntries } from '../search/seeds.ts'
 import { type ExploreFaultsOptions, exploreFaultsEntries } from '../search/systematic/explore-faults.ts'
 import type { GivenPath } from './given-paths.ts'
-import { isEventList, type MachineModelOptions, type ModelPath, type SampleEvent } from './machine-model.ts'
 import type { PayloadArbitrary } from './payloads.ts'
-import { GRAPH_OPTIONS } from './search.ts'
 
 /**
  * A condition that holds if it returns `true`, or returns nothing after calling vitest's `expect`. It must not advance

@@ -11,9 +11,9 @@ import { RunEndedError } from '../engine/errors.ts'
 import { Goal } from '../engine/goal.ts'
 import type { TestRun } from '../engine/run.ts'
 import type { DiagnosticInput } from '../engine/verdict.ts'
-import { startMachine } from './machine-model.ts'
+import { startMachine } from '../graph/machine-model.ts'
+import { type ModelNode, stepMachine } from '../graph/step.ts'
 import { isTimerEvent, listActiveKeys, type PlannedStep } from './path.ts'
-import { type ModelNode, stepMachine } from './step.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
 const MIN_DEFAULT_TOLERANCE_MS = 10_000

@@ -5,7 +5,7 @@ import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { isReady } from '#cluster-core/queries/views'
 import type { Pod } from '#protocol/objects'
-import { buildWorkload } from '../manifests.ts'
+import { buildWorkload } from '../../graph/manifests.ts'
 import type { ModelTest } from '../test-options.ts'
 
 const machine = createMachine({

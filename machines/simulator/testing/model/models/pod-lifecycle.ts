@@ -4,7 +4,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { getObjectCondition } from '#cluster-core/queries/views'
-import { buildPod } from '../manifests.ts'
+import { buildPod } from '../../graph/manifests.ts'
 import type { ModelTest } from '../test-options.ts'
 
 const machine = createMachine({

@@ -3,7 +3,7 @@ import { createMachine } from 'xstate'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import type { Deployment, ReplicaSet } from '#protocol/objects'
-import { buildTemplate, buildWorkload } from '../manifests.ts'
+import { buildTemplate, buildWorkload } from '../../graph/manifests.ts'
 import { createSimulatedTarget, type ModelTarget } from '../target.ts'
 import type { ModelTest } from '../test-options.ts'
 

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { assign, createMachine } from 'xstate'
 import { runModel } from '#machines/testing'
-import { formatModelCoverage } from '#testing/model/coverage'
+import { formatModelCoverage } from '#testing/graph/coverage'
 
 const add = { type: 'add' }
 const cart = createMachine({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { fingerprintValue } from '#testing/model/identity'
+import { fingerprintValue } from '#testing/graph/identity'
 
 test('a class instance that was changed in place has another fingerprint', () => {
   class Counter {
