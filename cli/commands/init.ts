@@ -1,13 +1,15 @@
 /** `orrery init`: creates a vitest project, or adds what an existing project lacks. */
 import { execFileSync, execSync } from 'node:child_process'
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
 import { getErrorMessage } from '#runtime/error-message'
 import { unlinkSourcesInPlace } from '../dev/doc-links.ts'
 import { InvalidInputError } from '../errors.ts'
 import { findDefaultConfigFile } from '../input/config.ts'
+import { listFolder } from '../input/confine.ts'
+import { expandInputPath } from '../input/manifests.ts'
 import { createOutputFolder, writeUnfilteredFile } from '../output/files.ts'
 import { quoteForShell } from '../output/shell.ts'
 import { printLine } from '../output/terminal.ts'
@@ -34,27 +36,76 @@ const formatJson = (value: object): string => `${JSON.stringify(value, undefined
 const readStarterFile = (name: string): string =>
   readFileSync(join(PACKAGE_ROOT, 'docs/examples/starter', name), 'utf8')
 
+/** The example's files in docs/examples/starter. The tests load the manifest, so all are added or none. */
+const EXAMPLE_MANIFEST = 'k8s/web.yaml'
+const EXAMPLE_FILES = [EXAMPLE_MANIFEST, 'web.test.ts']
+
+/**
+ * Vitest matches these against absolute paths. A leading `**` would miss a project below a hidden folder, and would
+ * match the recording of a failed test, which would then run again without end.
+ */
+const RERUN_SETTING =
+  "forceRerunTriggers: ['*((?!orrery-results/|coverage/)*/)!(*.test|*.spec).{yaml,yml,json,tpl,env,js,mjs,cjs,ts,mts,cts}', '**/Dockerfile'],"
+const VITEST_CONFIG = `import { defineConfig } from 'vitest/config'
+
+export default defineConfig({
+  test: {
+    // Manifests and programs are read, not imported, so --watch and --changed must be told about them.
+    // Leave out the folders to which tests write, as with orrery-results.
+    ${RERUN_SETTING}
+  },
+})
+`
+
 export const initCommand = () =>
   new Command('init').argument('[folder]', 'the project folder', '.').action((folder) => {
     createOutputFolder(folder)
+    const ownManifests = findOwnManifests(folder)
+    const vitestConfig = findVitestConfig(folder)
     extendPackageManifest(folder)
-    const files = {
-      'tsconfig.json': formatJson({ compilerOptions: COMPILER_OPTIONS }),
-      '.gitignore': 'node_modules\norrery-results\n',
-      ...(findDefaultConfigFile(folder) === undefined && {
-        'orrery.config.yaml': readStarterFile('orrery.config.yaml'),
-      }),
-      'k8s/web.yaml': readStarterFile('k8s/web.yaml'),
-      'web.test.ts': readStarterFile('web.test.ts'),
+    addFile(join(folder, 'tsconfig.json'), formatJson({ compilerOptions: COMPILER_OPTIONS }))
+    addFile(join(folder, '.gitignore'), 'node_modules\norrery-results\n')
+    if (findDefaultConfigFile(folder) === undefined)
+      addFile(join(folder, 'orrery.config.yaml'), readStarterFile('orrery.config.yaml'))
+    addFile(vitestConfig ?? join(folder, 'vitest.config.mts'), VITEST_CONFIG)
+    if (ownManifests === undefined) {
+      for (const name of EXAMPLE_FILES) addFile(join(folder, name), readStarterFile(name))
+    } else {
+      printLine(`\nNo example was added, because it could be deployed with your manifests (${ownManifests}).`)
+      printLine('For a first test, copy node_modules/kube-orrery/docs/examples/starter/web.test.ts and adapt it.')
     }
-    for (const [name, content] of Object.entries(files)) {
-      const path = join(folder, name)
-      const isKept = existsSync(path)
-      if (!isKept) writeUnfilteredFile(path, content)
-      printLine(`${isKept ? 'kept   ' : 'created'} ${path}`)
+    if (vitestConfig !== undefined && !readFileSync(vitestConfig, 'utf8').includes('(?!orrery-results/')) {
+      printLine(`\nTo rerun tests when a manifest or a program changes, add this under \`test\` in ${vitestConfig}:`)
+      printLine(`  ${RERUN_SETTING}`)
     }
-    printLine(`\nNext: ${folder === '.' ? '' : `cd ${quoteForShell(folder)} && `}npm install && npx vitest run`)
+    const steps = folder === '.' ? [] : [`cd ${quoteForShell(folder)}`]
+    steps.push('npm install')
+    if (ownManifests === undefined) steps.push('npx vitest run')
+    printLine(`\nNext: ${steps.join(' && ')}`)
   })
+
+function addFile(path: string, content: string): void {
+  const isKept = existsSync(path)
+  if (!isKept) writeUnfilteredFile(path, content)
+  printLine(`${isKept ? 'kept   ' : 'created'} ${path}`)
+}
+
+/** Returns a manifest, chart or kustomization of the project, other than the unchanged example. */
+function findOwnManifests(folder: string): string | undefined {
+  const example = join(folder, EXAMPLE_MANIFEST)
+  const isExample = (path: string) =>
+    path === example && readFileSync(path, 'utf8') === readStarterFile(EXAMPLE_MANIFEST)
+  // Every file in the example's folder counts, because it may be a template in a format that is not read.
+  const neighbours = listFolder(dirname(example), folder).files.filter((path) => !basename(path).startsWith('.'))
+  return [...neighbours, ...expandInputPath(folder, { isRepository: true })].find((path) => !isExample(path))
+}
+
+/** Returns the file that Vitest reads. A new `vitest.config` would hide an existing `vite.config`. */
+function findVitestConfig(folder: string): string | undefined {
+  const names = readdirSync(folder).filter((name) => /^vite(st)?\.config\.[cm]?[jt]s$/.test(name))
+  const name = names.find((each) => each.startsWith('vitest')) ?? names[0]
+  return name && join(folder, name)
+}
 
 function extendPackageManifest(folder: string): void {
   const path = join(folder, 'package.json')

@@ -2,10 +2,31 @@
  * Writes output files. Each is either filtered, and can be shared, or private to its owner. All functions throw an
  * `UnsafeLinkError` instead of following a link out of the working directory.
  */
-import { closeSync, fchmodSync, fstatSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { randomUUID } from 'node:crypto'
+import {
+  accessSync,
+  chmodSync,
+  chownSync,
+  constants,
+  existsSync,
+  fchmodSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { isInside } from '../input/confine.ts'
 import { filterDocument, type OutputFormat } from './filter.ts'
 import { resolveOutputPath } from './links.ts'
+
+/** Such as `/dev/stdout`, which leads to a regular file if the shell has redirected it. */
+const DESCRIPTOR_PATH = /^\/(dev\/(stdout|stderr|fd\/)|proc\/)/
+
+export const getResultsFolder = (): string => process.env['ORRERY_RESULTS_DIR'] ?? 'orrery-results'
 
 /**
  * Writes a file through the output filter, and creates its folder.
@@ -20,12 +41,48 @@ export function writeOutputFile(file: string, content: string, format: OutputFor
 export function writeUnfilteredFile(file: string, content: string | Uint8Array, mode?: number): void {
   resolveOutputPath(file)
   createOutputFolder(dirname(file))
-  writeFileSync(file, content, { mode })
+  replaceFile(file, content, mode)
 }
 
+/** Creates a folder and its parents. A new results folder hides itself from Git, because recordings hold Secrets. */
 export function createOutputFolder(folder: string, mode?: number): void {
   resolveOutputPath(folder)
+  const results = getResultsFolder()
+  const createsResults = isInside(results, folder) && !existsSync(resolve(results))
   mkdirSync(folder, { recursive: true, mode })
+  if (createsResults) replaceFile(join(results, '.gitignore'), '# Recordings hold Secrets.\n*\n')
+}
+
+/**
+ * Writes a file atomically, by renaming a temporary file, so that a failed write leaves the previous content. A symlink
+ * is kept and its target updated. Devices and pipes are written directly.
+ *
+ * @param mode By default, an existing file keeps its mode.
+ */
+export function replaceFile(file: string, content: string | Uint8Array, mode?: number): void {
+  const path = resolveOutputPath(file)
+  const existing = statSync(file, { throwIfNoEntry: false })
+  if (existing?.isFile() === false || DESCRIPTOR_PATH.test(file)) {
+    writeFileSync(file, content)
+    return
+  }
+  if (existing !== undefined) accessSync(path, constants.W_OK)
+  const temporary = join(dirname(path), `.orrery-${randomUUID()}.tmp`)
+  try {
+    writeFileSync(temporary, content, { flag: 'wx', mode: mode ?? existing?.mode, flush: true })
+    if (existing !== undefined) {
+      // Under sudo, the owner must not lose access to the file.
+      if (process.getuid?.() === 0) chownSync(temporary, existing.uid, existing.gid)
+      // The umask applies only to new files.
+      chmodSync(temporary, mode ?? existing.mode)
+    }
+    renameSync(temporary, path)
+  } catch (error) {
+    // The user knows only the name of the output.
+    if (error instanceof Error) error.message = error.message.replace(temporary, () => file)
+    rmSync(temporary, { force: true })
+    throw error
+  }
 }
 
 /** Opens an empty file for unfiltered content. It gets mode 0600, even if it existed. Returns its descriptor. */
@@ -38,10 +95,5 @@ export function openPrivateFile(file: string): number {
 }
 
 export function writePrivateFile(file: string, content: string): void {
-  const descriptor = openPrivateFile(file)
-  try {
-    writeFileSync(descriptor, content)
-  } finally {
-    closeSync(descriptor)
-  }
+  replaceFile(file, content, 0o600)
 }

@@ -1,20 +1,8 @@
 /** Atomic updates of the user's own files, such as those that hold credentials. Nothing is filtered. */
 
-import { randomUUID } from 'node:crypto'
-import {
-  accessSync,
-  chmodSync,
-  chownSync,
-  constants,
-  readFileSync,
-  readlinkSync,
-  renameSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { writePrivateFile } from './files.ts'
 import { resolveOutputPath } from './links.ts'
 
 /**
@@ -31,7 +19,7 @@ export function updateOwnerOnlyFile(file: string, update: (content: string) => s
   const lock = `${file}.lock`
   acquireLock(lock)
   try {
-    replaceFile(file, update)
+    writePrivateFile(file, update(existsSync(file) ? readFileSync(file, 'utf8') : ''))
   } finally {
     rmSync(lock, { force: true })
   }
@@ -56,23 +44,5 @@ function isLockOwnerDead(lock: string): boolean {
     return false
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'ESRCH'
-  }
-}
-
-/** Replaces a file atomically, by renaming a temporary file. A symlink is kept and its target updated. */
-export function replaceFile(file: string, update: (content: string) => string, mode = 0o600): void {
-  const path = resolveOutputPath(file)
-  const existing = statSync(path, { throwIfNoEntry: false })
-  if (existing !== undefined) accessSync(path, constants.W_OK)
-  const content = update(existing === undefined ? '' : readFileSync(path, 'utf8'))
-  const temporary = `${path}.${randomUUID()}.tmp`
-  try {
-    writeFileSync(temporary, content, { flag: 'wx', mode: 0o600, flush: true })
-    // Under sudo, the owner must not lose access to the file.
-    if (existing !== undefined && process.getuid?.() === 0) chownSync(temporary, existing.uid, existing.gid)
-    chmodSync(temporary, mode)
-    renameSync(temporary, path)
-  } finally {
-    rmSync(temporary, { force: true })
   }
 }

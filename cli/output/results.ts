@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { toRelativePath } from '../input/confine.ts'
-import { createOutputFolder, writePrivateFile } from './files.ts'
+import { createOutputFolder, getResultsFolder, writePrivateFile } from './files.ts'
 import { addPublicName, filterText } from './filter.ts'
 import { UnsafeLinkError } from './links.ts'
 import { printErrorLine } from './terminal.ts'
@@ -35,7 +35,7 @@ export function getResultPath(name: string, content: object, extension: string):
       .slice(0, 50)
       .match(/[a-z0-9]+/g) ?? []
   const hash = createHash('sha256').update(JSON.stringify(content)).digest('hex').slice(0, 8)
-  const folder = toRelativePath(process.env['ORRERY_RESULTS_DIR'] ?? 'orrery-results')
+  const folder = toRelativePath(getResultsFolder())
   const file = join(folder, `${[...slugParts, hash].join('-')}.${extension}`)
   addPublicName(file)
   return file

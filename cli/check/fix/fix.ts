@@ -13,7 +13,7 @@ import { getManifestId } from '#manifests/source-position'
 import type { ApiObject } from '#protocol/objects'
 import { getErrorMessage } from '#runtime/error-message'
 import { isFile, isInside } from '../../input/confine.ts'
-import { replaceFile } from '../../output/private-file.ts'
+import { replaceFile } from '../../output/files.ts'
 import { colorize } from '../../output/terminal.ts'
 import { formatDiff } from './diff.ts'
 import { editYaml, parseYamlDocuments, UnsafeEditError } from './edit-yaml.ts'
@@ -125,7 +125,7 @@ function fixFile(file: string, targets: readonly PatchTarget[], options: FixOpti
     if (parseYamlDocuments(original).some((document) => document.has('sops')))
       throw new Error('an edit would invalidate the SOPS signature of the file')
     if (!isInsideAllowedFolder(file, paths)) throw new Error('it is a link to a file outside the input')
-    if (write) replaceFile(file, () => text, statSync(file).mode)
+    if (write) replaceFile(file, text)
   } catch (error) {
     return { files: [], refused: [...refused, ...objects.map((id) => refuse(id, error))] }
   }

@@ -2,7 +2,7 @@ import { loadManifests } from 'kube-orrery/node'
 import { scenarioTest } from 'kube-orrery/vitest'
 import { expect } from 'vitest'
 
-const manifests = await loadManifests(new URL('k8s/web.yaml', import.meta.url))
+const manifests = await loadManifests(`${import.meta.dirname}/k8s/web.yaml`)
 
 scenarioTest('the application starts', { nodes: 3 }, ({ apply, waitForReady, deployment }) => {
   apply(manifests)

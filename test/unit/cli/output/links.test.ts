@@ -16,9 +16,9 @@ import { initCommand } from '#cli/commands/init'
 import { runCommand } from '#cli/commands/run'
 import { writeEnvtestAssets } from '#cli/envtest/assets'
 import { assertScenario } from '#cli/library/vitest/scenario-test'
-import { writeOutputFile, writePrivateFile } from '#cli/output/files'
+import { replaceFile, writeOutputFile, writePrivateFile } from '#cli/output/files'
 import { resolveOutputPath, UnsafeLinkError } from '#cli/output/links'
-import { replaceFile, updateOwnerOnlyFile } from '#cli/output/private-file'
+import { updateOwnerOnlyFile } from '#cli/output/private-file'
 import { RecordStore } from '#cli/serve/data-directory/record-store'
 import { createSymbolicLink, skipOnWindows } from '#test/support/prerequisites'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
@@ -102,7 +102,7 @@ test.each<[string, (path: string) => void]>([
   ['a report', (path) => writeOutputFile(path, 'x', 'text')],
   ['a log', (path) => writePrivateFile(path, 'x')],
   ['a kubeconfig', (path) => updateOwnerOnlyFile(path, () => 'x')],
-  ['a fix', (path) => replaceFile(path, () => 'x')],
+  ['a fix', (path) => replaceFile(path, 'x')],
 ])('%s is not written through a link', (_name, write) => {
   for (const path of ['file', 'dangling', 'folder/notes.txt', 'folder/a/b'])
     expect(() => write(path)).toThrow(UnsafeLinkError)

@@ -1,0 +1,50 @@
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { expect, test } from 'vitest'
+import { initCommand } from '#cli/commands/init'
+import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
+
+const directory = createTempDirectory()
+
+async function initProject(files: Readonly<Record<string, string>> = {}) {
+  const folder = mkdtempSync(join(directory, 'project-'))
+  const manifest = JSON.stringify({ devDependencies: { 'kube-orrery': '*' } })
+  for (const [name, content] of Object.entries({ 'package.json': manifest, ...files })) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true })
+    writeFileSync(join(folder, name), content)
+  }
+  const { code, out } = await runCliCommand(initCommand(), folder)
+  expect(code).toBe(0)
+  return { out, has: (name: string) => existsSync(join(folder, name)) }
+}
+
+test.each([
+  ['k8s/api.yaml', WEB_DEPLOYMENT_YAML],
+  ['k8s/web.yaml', WEB_DEPLOYMENT_YAML],
+  ['k8s/main.jsonnet', '{}'],
+  ['deploy/prod/api.yml', WEB_DEPLOYMENT_YAML],
+  ['kustomization.yaml', 'resources: []'],
+  ['Chart.yaml', 'name: api'],
+])('a project with %s gets no example', async (name, content) => {
+  const { out, has } = await initProject({ [name]: content })
+  expect(has('k8s/web.yaml')).toBe(name === 'k8s/web.yaml')
+  expect(has('web.test.ts')).toBe(false)
+  expect(out).toContain('No example was added')
+})
+
+test.each([
+  ['compose.yaml', 'services: {}'],
+  ['k8s/web.yaml', readFileSync('docs/examples/starter/k8s/web.yaml', 'utf8')],
+])('a project without manifests of its own gets the example: %s', async (name, content) => {
+  const { has } = await initProject({ [name]: content })
+  expect(['k8s/web.yaml', 'web.test.ts'].map(has)).toEqual([true, true])
+})
+
+test.each(['vite.config.js', 'vitest.config.ts'])(
+  '%s stays in effect, and the line to add is printed',
+  async (name) => {
+    const { out, has } = await initProject({ [name]: 'export default {}' })
+    expect(has('vitest.config.mts')).toBe(false)
+    expect(out).toContain(`${name}:\n  forceRerunTriggers: [`)
+  },
+)
