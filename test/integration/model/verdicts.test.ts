@@ -34,7 +34,7 @@ describe('conditions', () => {
     expect(failures).toMatchObject([
       { property: 'ready', object: 'Pod/default/web', seed: 7, events: [{ type: 'create' }], recording: { seed: 7 } },
     ])
-    expect(failures[0]?.details.join('\n')).toMatch(/1\. create: ready\n.*belongs in "assertions"/)
+    expect(failures[0]?.details.join('\n')).toMatch(/1\. create: ready\n.*returned undefined/)
   })
 
   test('fail when they are true only before the action takes effect, unless the state has no window', async () => {
@@ -73,11 +73,8 @@ describe('conditions', () => {
   })
 
   test.each([
-    [(c: Cluster) => c.get('pods').length, /must return a boolean, got number.*"assertions"/],
+    [(c: Cluster) => c.get('pods').length, /must return a boolean, got number/],
     [async () => true, 'cannot be async'],
-    [(c: Cluster) => (c.run('1s'), true), 'must not advance time'],
-    [(c: Cluster) => c.runUntil(() => true), 'must not advance time'],
-    [(c: Cluster) => c.request('http://web').status === 200, /sends a request.*"assertions"/],
   ])('reject misuse %#', async (ready, message) => {
     await expect(runWithReady(ready)).rejects.toThrow(message)
   })

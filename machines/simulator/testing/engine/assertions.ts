@@ -1,8 +1,8 @@
 /** Counts assertions, so that a test whose assertions all pass can be told from a test that checks nothing. */
-import { deepEqual } from '#base/collections/equality'
+import { createCustomEqual } from 'fast-equals'
 
 /**
- * Assertions that count as checks in every test runner. They compare as `node:assert/strict` does, and throw an error
+ * Assertions that count as checks in every test runner. They follow `node:assert/strict`, and throw an error
  * named `AssertionError`. A `message` replaces the default one.
  *
  * @example
@@ -17,7 +17,7 @@ export interface Assert {
   equal(actual: unknown, expected: unknown, message?: string): void
   /** Requires `!Object.is(actual, expected)`. */
   notEqual(actual: unknown, expected: unknown, message?: string): void
-  /** Requires the same JSON, in any key order. A Set or Map is compared as the list of its entries. */
+  /** Requires equal types and contents. Keys, Sets and Maps may have any order, and an undefined field counts as absent. */
   deepEqual(actual: unknown, expected: unknown, message?: string): void
   /** Requires a string that matches `pattern`. */
   match(actual: string | undefined, pattern: RegExp, message?: string): void
@@ -31,23 +31,6 @@ export class AssertionCounter {
 
   get count(): number {
     return this.assertCalls + countExpectCalls() - this.earlierExpectCalls
-  }
-}
-
-/** Whether a condition has made assertions and returned no result. Some matchers return a Chai object instead. */
-export const isPassedAssertion = (result: unknown, assertionCount: number): boolean =>
-  assertionCount > 0 && (result === undefined || '__flags' in Object(result))
-
-/**
- * Returns a function that turns the results of one `always` condition into `true` if they stand for passed assertions.
- * Once the condition has held that way, it may also assert nothing, as a loop does while its list is empty.
- */
-export function createInvariantInterpreter(): (result: unknown, assertionCount: number) => unknown {
-  let usesAssertions = false
-  return (result, assertionCount) => {
-    const hasPassed = isPassedAssertion(result, assertionCount)
-    usesAssertions ||= hasPassed
-    return hasPassed || (usesAssertions && result === undefined) || result
   }
 }
 
@@ -74,7 +57,7 @@ function createAssert(onCall: () => void): Assert {
     ok,
     equal: compare('be', Object.is),
     notEqual: compare('differ from', (actual, expected) => !Object.is(actual, expected)),
-    deepEqual: compare('equal', (actual, expected) => deepEqual(toJsonValue(actual), toJsonValue(expected))),
+    deepEqual: compare('equal', isDeepEqual),
     match: compare<RegExp>('match', (actual, pattern) => typeof actual === 'string' && actual.search(pattern) >= 0),
   })
 }
@@ -88,13 +71,26 @@ function fail(message: string, assertion: (...args: never) => void): never {
   throw error
 }
 
-const isComparedAsJson = (value: unknown): boolean => typeof value === 'object' && !(value instanceof RegExp)
+/** An API object is JSON, in which an undefined field cannot be told from an absent one. */
+const omitUndefined = (object: object): object =>
+  Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined))
 
-const toJson = (value: unknown): string =>
-  JSON.stringify(value, (_, each) => (each instanceof Set || each instanceof Map ? [...each] : each))
+const isDeepEqual = createCustomEqual({
+  createCustomConfig: ({ areObjectsEqual }) => ({
+    areObjectsEqual: (a, b, state) => areObjectsEqual(omitUndefined(a), omitUndefined(b), state),
+  }),
+})
 
-const toJsonValue = (value: unknown): unknown => (isComparedAsJson(value) ? JSON.parse(toJson(value)) : value)
+/** Replaces the values that JSON would lose or refuse. */
+function toPrintable(_key: string, value: unknown): unknown {
+  if (value instanceof Set || value instanceof Map) return { [value.constructor.name]: [...value] }
+  const isNonFinite = typeof value === 'number' && !Number.isFinite(value)
+  if (isNonFinite || typeof value === 'bigint' || value instanceof RegExp) return String(value)
+  return value
+}
 
 /** Formats a value in full, because a truncated Secret value would escape redaction. */
-const formatValue = (value: unknown): string =>
-  isComparedAsJson(value) || typeof value === 'string' ? toJson(value) : String(value)
+function formatValue(value: unknown): string {
+  const isJson = typeof value === 'string' || (typeof value === 'object' && !(value instanceof RegExp))
+  return isJson ? JSON.stringify(value, toPrintable) : String(value)
+}

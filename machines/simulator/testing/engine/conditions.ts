@@ -2,10 +2,9 @@
 
 import { observeLoadChanges } from '#cluster/load-changes'
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
-import { isAssertionError } from '#runtime/assertion'
 import { UsageError } from '#runtime/options/usage-error'
 import { type Action, type ActionKind, mayHaveEffect, observeActions, UNCHECKED_ACTION } from './actions.ts'
-import { createInvariantInterpreter } from './assertions.ts'
+import { ConditionInterpreter, type ConditionSource } from './condition-interpreter.ts'
 import { Goal, type GoalDefinition, type RetriedCondition } from './goal.ts'
 import { awaitDecision, OpenGoals } from './open-goals.ts'
 import {
@@ -72,20 +71,19 @@ export class Conditions {
     return this.goals.undecided
   }
 
-  always(name: string, predicate: RetriedCondition): AlwaysHandle {
+  /** @param source The user's function, if `predicate` only wraps it. */
+  always(name: string, predicate: RetriedCondition, source: ConditionSource = predicate): AlwaysHandle {
     const { cluster, names, generatedFaults } = this.run
     this.requireValidCondition('always', name, predicate)
     if (!this.conditions.some(({ kind }) => kind === 'always')) generatedFaults.extend()
-    const interpret = createInvariantInterpreter()
+    const interpreter = new ConditionInterpreter(this.run, 'always', name, source)
     let failedAssertion: unknown
     const condition = new Condition(cluster, 'always', name, () => {
       const { assertionCount } = this.run
       try {
-        return interpret(predicate(cluster), this.run.assertionCount - assertionCount) as boolean | undefined
-      } catch (error) {
-        if (!isAssertionError(error)) throw error
+        const { value, error } = interpreter.attempt(() => predicate(cluster))
         failedAssertion = error
-        return false
+        return value
       } finally {
         this.invariantAssertionCount += this.run.assertionCount - assertionCount
       }

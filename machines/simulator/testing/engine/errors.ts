@@ -28,11 +28,13 @@ export class RunEndedError extends Error {
   }
 }
 
-const AUTHORING_ERRORS = [UsageError, UnsupportedActorError, InvalidManifestError, ReferenceError, SyntaxError]
+const AUTHORING_ERRORS = [UsageError, UnsupportedActorError, InvalidManifestError, ReferenceError]
 
-/** Whether an error is a mistake in the test's own code. Such an error is rethrown, and gives no verdict. */
-export const isAuthoringError = (error: unknown): boolean =>
-  AUTHORING_ERRORS.some((type) => error instanceof type) || (error instanceof Error && 'syscall' in error)
+/**
+ * Whether an error is certainly a mistake in the test's own code. Such an error is rethrown, and gives no verdict. Any
+ * other class may be the application's fault, as a SyntaxError from parsing its output is.
+ */
+export const isAuthoringError = (error: unknown): boolean => AUTHORING_ERRORS.some((type) => error instanceof type)
 
 /** Whether an exception reports a problem in the cluster or a failed assertion, as opposed to a programming error. */
 export const isClusterError = (error: unknown): boolean =>

@@ -2,12 +2,17 @@
 import type { Cluster } from '#cluster/cluster'
 import { describeUnmetCondition } from '#cluster/readiness'
 import { isFullWindow, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
-import { assertSynchronousResult } from '#cluster-core/condition'
 import { describeEtcdProblems } from '#cluster-core/queries/etcd-status'
-import { StorageUnavailableError } from '#cluster-core/queries/object-reader'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
-import { isPassedAssertion } from './assertions.ts'
-import { describeAssertion, isAuthoringError, RunEndedError } from './errors.ts'
+import { isEvaluatingCondition, withoutReportingReads } from '#runtime/reads'
+import {
+  type Attempt,
+  ConditionInterpreter,
+  type ConditionSource,
+  describeLastAttempt,
+  type InterpreterContext,
+} from './condition-interpreter.ts'
+import { RunEndedError } from './errors.ts'
 import type { NameTracker } from './names.ts'
 import { Condition, StabilityWindow } from './properties.ts'
 import type { DiagnosticInput } from './verdict.ts'
@@ -24,6 +29,12 @@ export type ExplainFailure = () => Pick<DiagnosticInput, 'object' | 'details' | 
 export interface GoalDefinition {
   readonly name: string
   readonly predicate: RetriedCondition
+  /** The user's function, if `predicate` only wraps it. @internal */
+  readonly source?: ConditionSource
+  /** Is called after each call of `predicate`. @internal */
+  readonly onAttempt?: (isTrue: boolean) => void
+  /** While this returns true, the condition counts as true, and is not called. @internal */
+  readonly isWaived?: () => boolean
   readonly wait: ResolvedWait
   readonly explain?: ExplainFailure | undefined
   /** The virtual time from which the condition is expected to turn false. Its stability window ends there. */
@@ -33,10 +44,8 @@ export interface GoalDefinition {
 }
 
 /** The parts of `TestRun` that a `Goal` uses. */
-export interface GoalContext {
+export interface GoalContext extends InterpreterContext {
   readonly cluster: Cluster
-  readonly assertionCount: number
-  readonly hasEnded: boolean
 }
 
 /**
@@ -49,8 +58,6 @@ const CONFIRMATION_INTERVAL_MS = 1_000
 const POLL_PAUSE = { share: 0.1, maxMs: 1_000 }
 
 const TRANSIENT_STATE_HINT = '; to wait for a state that does not last, use runUntil'
-const UNDEFINED_RESULT_HINT =
-  "The condition returned undefined, which is true only after a call of vitest's expect or the context's assert."
 
 /**
  * An `eventually` condition that is being waited for. The wait has three stages: active generated faults end, the
@@ -65,6 +72,7 @@ export class Goal {
   private readonly run: GoalContext
   private readonly names: NameTracker
   private readonly definition: GoalDefinition
+  private readonly interpreter: ConditionInterpreter
   private readonly startedFaults = new Set<number>()
   /** When the timeout began to count. Undefined while a generated fault is still active. */
   private startMs: number | undefined
@@ -72,13 +80,15 @@ export class Goal {
   private window: StabilityWindow | undefined
   private nextConfirmationMs = -Infinity
   private nextPollMs = -Infinity
-  private lastAttempt: { readonly result: unknown } | { readonly error: unknown } = { result: false }
+  private lastAttempt: Attempt = { value: false }
 
   constructor(run: GoalContext, names: NameTracker, definition: GoalDefinition) {
     this.run = run
     this.names = names
     this.definition = definition
-    this.condition = new Condition(run.cluster, 'eventually', definition.name, (cluster) => this.attempt(cluster))
+    const { name, predicate, source = predicate } = definition
+    this.interpreter = new ConditionInterpreter(run, 'eventually', name, source)
+    this.condition = new Condition(run.cluster, 'eventually', name, (cluster) => this.attempt(cluster))
   }
 
   /** Restarts the timeout and the stability window at the next `update`. */
@@ -130,6 +140,23 @@ export class Goal {
     return holds
   }
 
+  /**
+   * Like `holds`, for an observer that watches a condition without waiting for it. A condition that takes time is
+   * evaluated only once a second, and never during another evaluation, whose steps call the observers again.
+   *
+   * @returns Undefined if the condition was not evaluated.
+   */
+  sample(): boolean | undefined {
+    const { clock } = this.run.cluster
+    if (isEvaluatingCondition() || clock.now < this.nextPollMs) return undefined
+    const holds = this.holds()
+    if (this.advancesTime) {
+      this.nextPollMs = Math.ceil(clock.now + POLL_PAUSE.maxMs)
+      clock.scheduleObservation(this.nextPollMs)
+    }
+    return holds
+  }
+
   /** Restarts the wait when a new fault starts, because earlier results say nothing about the effect of that fault. */
   private restartOnNewFault(faults: readonly FaultState[]): void {
     for (const fault of faults) {
@@ -178,18 +205,14 @@ export class Goal {
   }
 
   private attempt(cluster: Cluster): boolean | undefined {
-    const { name, predicate } = this.definition
-    const { assertionCount } = this.run
+    const { predicate, isWaived, onAttempt } = this.definition
     const { now } = cluster.clock
     try {
-      const result: unknown = predicate(cluster)
-      assertSynchronousResult(result, `eventually: ${name}: the condition`)
-      this.lastAttempt = { result }
-      return isPassedAssertion(result, this.run.assertionCount - assertionCount) || (result as boolean | undefined)
-    } catch (error) {
-      if (this.run.hasEnded || !isRetryableConditionError(error)) throw error
-      this.lastAttempt = { error }
-      return false
+      if (isWaived?.()) return true
+      this.lastAttempt = this.interpreter.attempt(() => predicate(cluster))
+      const { value } = this.lastAttempt
+      if (onAttempt !== undefined) withoutReportingReads(() => onAttempt(value === true))
+      return value
     } finally {
       this.advancesTime ||= cluster.clock.now > now
     }
@@ -222,30 +245,15 @@ export class Goal {
       ...condition.describe(describeTimeout(wait.within, condition.wasTrue) + hint),
       ...explained,
       ...unmet,
-      details: [...this.describeLastAttempt(), ...(explained.details ?? []), ...(unmet?.details ?? [])],
+      details: [...describeLastAttempt(lastAttempt), ...(explained.details ?? []), ...(unmet?.details ?? [])],
     })
     if ('error' in lastAttempt) error.cause = lastAttempt.error
     return this.definition.replaceFailure?.(error) ?? error
-  }
-
-  private describeLastAttempt(): string[] {
-    const { lastAttempt } = this
-    if ('error' in lastAttempt) return [describeLastException(lastAttempt.error)]
-    return lastAttempt.result === undefined && this.definition.explain === undefined ? [UNDEFINED_RESULT_HINT] : []
   }
 }
 
 export const describeTimeout = (within: ResolvedWait['within'], wasTrue: boolean): string =>
   `not within ${within}${wasTrue ? ': the condition became true, but did not stay true' : ''}`
-
-export const describeLastException = (error: unknown): string =>
-  `The last attempt threw: ${describeAssertion(error).message}`
-
-/** Whether to retry a condition that threw `error`. A SyntaxError may come from parsing data that is not ready yet. */
-export function isRetryableConditionError(error: unknown): boolean {
-  if (error instanceof RunEndedError || error instanceof StorageUnavailableError) return false
-  return error instanceof SyntaxError || !isAuthoringError(error)
-}
 
 const isActiveGeneratedFault = ({ owner, status, endsAtMs }: FaultState): boolean =>
   owner === 'generated' && status === 'active' && endsAtMs !== undefined

@@ -21,7 +21,7 @@ import { ScriptReads } from './script-reads.ts'
 import { awaitSettled, countStartedFaults } from './settle-period.ts'
 import { countHits } from './targets.ts'
 import { prepareTrafficForLookAhead } from './traffic.ts'
-import { createRunResult, type RunResult } from './verdict.ts'
+import { createRunResult, type DiagnosticInput, type RunResult } from './verdict.ts'
 
 /** A run that has ended. Only `result` is JSON data. */
 export interface FinishedRun {
@@ -115,6 +115,11 @@ export class TestRun {
       // An inconclusive `eventually` may have caused this error, so it is reported instead.
       this.end(this.isTestOutcome(error) ? (this.conditions.undecided ?? error) : error)
     }
+  }
+
+  /** @internal */
+  warn(warning: DiagnosticInput): void {
+    this.diagnostics.report('warning', warning)
   }
 
   /** Ends the run because of an exception. Later calls are ignored. */

@@ -3,12 +3,11 @@ import type { AnyStateMachine, EventObject, SnapshotFrom } from 'xstate'
 import { Traffic } from '#cluster/traffic'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { HistoryEntry } from '#node/workload/network/history'
-import { isAssertionError } from '#runtime/assertion'
 import { findLinearizabilityViolations } from '#runtime/explore/linearizable'
 import { UsageError } from '#runtime/options/usage-error'
 import { isPlainData } from '#runtime/plain-data'
 import { isMachine } from '#runtime/xstate/actor-kind'
-import { isPassedAssertion } from '../engine/assertions.ts'
+import { ConditionInterpreter, type ConditionSource } from '../engine/condition-interpreter.ts'
 import { RunEndedError } from '../engine/errors.ts'
 import type { TestRun } from '../engine/run.ts'
 import type { DiagnosticInput } from '../engine/verdict.ts'
@@ -117,17 +116,11 @@ function createEntryCheck(run: TestRun, property: string, type: string, check: u
   if (typeof check !== 'function')
     throw new UsageError(`linearizable: ${type} must be a function such as (response, after, before) => boolean`)
   const responses = new Map<HistoryEntry, OperationResponse>()
+  const interpreter = new ConditionInterpreter(run, 'linearizable', type, check as ConditionSource)
   return (entry, after, before) => {
-    const { assertionCount } = run
     if (!responses.has(entry)) responses.set(entry, toResponse(property, entry))
-    try {
-      const result: unknown = check(responses.get(entry), after, before, entry.event)
-      if (typeof result === 'boolean') return result
-      if (isPassedAssertion(result, run.assertionCount - assertionCount)) return true
-    } catch (error) {
-      if (isAssertionError(error)) return false
-      throw error
-    }
+    const { value } = interpreter.attempt(() => check(responses.get(entry), after, before, entry.event))
+    if (value !== undefined) return value
     throw new UsageError(`linearizable: the function ${type} must return a boolean, or use the scenario's assert`)
   }
 }

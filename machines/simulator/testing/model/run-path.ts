@@ -3,17 +3,21 @@
 import type { AnyMachineSnapshot } from 'xstate'
 import { Cluster } from '#cluster/cluster'
 import { MIN_WINDOW_MS, resolveWait, type WaitOptions } from '#cluster/waiting'
-import { evaluateClusterPredicate } from '#cluster-core/condition'
 import type { Fault } from '#faults/kinds'
-import { isAssertionError } from '#runtime/assertion'
 import { withCheckedMatches } from '#runtime/inspect/checked-matches'
 import { formatStateValue } from '#runtime/inspect/state'
 import { UsageError } from '#runtime/options/usage-error'
-import { withoutReportingReads } from '#runtime/reads'
-import { AssertionCounter, createInvariantInterpreter, isPassedAssertion } from '../engine/assertions.ts'
+import { AssertionCounter } from '../engine/assertions.ts'
+import {
+  type Attempt,
+  ConditionInterpreter,
+  type ConditionSource,
+  describeLastAttempt,
+  type InterpreterContext,
+} from '../engine/condition-interpreter.ts'
 import type { GoalRequest } from '../engine/conditions.ts'
 import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
-import { describeLastException, describeTimeout, isRetryableConditionError } from '../engine/goal.ts'
+import { describeTimeout, type RetriedCondition } from '../engine/goal.ts'
 import type { RunNames } from '../engine/names.ts'
 import { describeFailedAssertion, NEVER_TRUE_REMARK } from '../engine/properties.ts'
 import { TestRun } from '../engine/run.ts'
@@ -71,6 +75,7 @@ export function findRealClock(system: unknown): ModelClock | undefined {
 interface StateCondition {
   readonly key: string
   readonly evaluate: () => unknown
+  readonly source: ConditionSource
   readonly wait: WaitOptions
 }
 
@@ -79,7 +84,7 @@ interface PathRun extends Pick<TestRun, 'hasEnded' | 'end'> {
   readonly log: StepLog
   /** Calls one of the model's `assertions`, and returns its result. */
   assert(assertion: () => unknown): Task<unknown>
-  addInvariant(name: string, evaluate: () => unknown): void
+  addInvariant(name: string, evaluate: () => unknown, source: ConditionSource): void
   /** Evaluates the `always` conditions now. */
   verify(): void | Promise<void>
   /** Prepares a step before its action. */
@@ -129,7 +134,8 @@ export async function runPath(
  * no earlier results, because the conditions held on all steps up to the checkpoint.
  */
 export function addInvariants(test: ParsedModelTest, system: unknown, run: PathRun): void {
-  for (const [name, condition] of Object.entries(test.always)) run.addInvariant(name, () => condition(system))
+  for (const [name, condition] of Object.entries(test.always))
+    run.addInvariant(name, () => condition(system), condition)
 }
 
 /** Finishes a run, and adds the steps of `path` to its diagnostics. */
@@ -168,6 +174,7 @@ function listConditions(test: ParsedModelTest, system: unknown, snapshot: AnyMac
   return selectActive(test.states, state).map(([key, { condition, within, stableFor }]) => ({
     key,
     evaluate: () => condition(system, state),
+    source: condition,
     wait: { within: within ?? test.within, stableFor: stableFor ?? test.stableFor },
   }))
 }
@@ -200,24 +207,6 @@ export function* runStep(
   yield run.verify()
   run.log.complete()
 }
-
-const ASSERTION_HINT = 'A function that waits, sends a request or fails by throwing belongs in "assertions".'
-
-/** @throws {UsageError} When the result is neither a boolean nor undefined. */
-function toTruthValue(label: string, result: unknown): boolean | undefined {
-  try {
-    return evaluateClusterPredicate(() => result, undefined, label)
-  } catch (error) {
-    throw new UsageError(`${(error as UsageError).message.replace(/\.?$/, '.')} ${ASSERTION_HINT}`)
-  }
-}
-
-/** @param assertions A counter that was created just before the condition was called. */
-const treatPassedAssertionsAsTrue = (result: unknown, assertions: AssertionCounter): unknown =>
-  isPassedAssertion(result, assertions.count) || result
-
-const explainUndefinedCondition = (result: unknown): string[] =>
-  result === undefined ? [`The condition returned undefined, which is not true. ${ASSERTION_HINT}`] : []
 
 export class SimulatedRun implements PathRun {
   readonly testRun: TestRun
@@ -252,12 +241,8 @@ export class SimulatedRun implements PathRun {
     this.testRun.verify()
   }
 
-  addInvariant(name: string, evaluate: () => unknown): void {
-    const interpret = createInvariantInterpreter()
-    this.testRun.conditions.always(name, () => {
-      const assertions = new AssertionCounter()
-      return this.evaluate(`always: "${name}"`, () => interpret(evaluate(), assertions.count))
-    })
+  addInvariant(name: string, evaluate: () => unknown, source: ConditionSource): void {
+    this.testRun.conditions.always(name, evaluate as RetriedCondition, source)
   }
 
   beginStep(test: ParsedModelTest, system: unknown, step: PlannedStep): void {
@@ -284,46 +269,15 @@ export class SimulatedRun implements PathRun {
       this.testRun.conditions.awaitGoals(...conditions.map((each) => this.toRequest(each)))
   }
 
-  private toRequest({ key, evaluate, wait }: StateCondition): GoalRequest {
-    let result: boolean | undefined
-    const predicate = (): boolean | undefined => {
-      const assertions = new AssertionCounter()
-      // If the condition throws, the failure must not claim that it returned undefined.
-      result = false
-      try {
-        result = this.evaluate(`states: "${key}"`, () => treatPassedAssertionsAsTrue(evaluate(), assertions))
-      } finally {
-        withoutReportingReads(() => this.log.observe(key, result === true))
-      }
-      return result
-    }
-    const explain = () => ({ details: explainUndefinedCondition(result) })
-    return { name: key, predicate, options: wait, explain }
+  private toRequest({ key, evaluate, source, wait }: StateCondition): GoalRequest {
+    const onAttempt = (isTrue: boolean): void => this.log.observe(key, isTrue)
+    return { name: key, predicate: evaluate as RetriedCondition, source, onAttempt, options: wait, explain: () => ({}) }
   }
 
   /** Ends the run of a path. While the cluster settles, only `always` conditions and invariants are checked. */
   finish(): Omit<PathOutcome, 'path' | 'steps'> {
     const { testRun } = this
     return { ...testRun.finish(), names: testRun.names.summarize() }
-  }
-
-  private evaluate(label: string, condition: () => unknown): boolean | undefined {
-    return toTruthValue(label, callWithoutWaiting(this.testRun.cluster, label, condition))
-  }
-}
-
-/** @throws {UsageError} When `evaluate` waits or acts on the cluster, even if it also throws. */
-function callWithoutWaiting({ clock }: Cluster, label: string, evaluate: () => unknown): unknown {
-  const measure = (): number => clock.now + clock.checkedWaits + clock.operationCount
-  const before = measure()
-  const verify = (): void => {
-    if (measure() !== before)
-      throw new UsageError(`${label}: a condition must not advance time or act. ${ASSERTION_HINT}`)
-  }
-  try {
-    return evaluate()
-  } finally {
-    verify()
   }
 }
 
@@ -336,7 +290,9 @@ class ExternalRun implements PathRun {
   private readonly startMs: number
   private readonly checks = new Set<string>()
   private readonly warnings: Diagnostic[] = []
-  private readonly invariants: { readonly name: string; readonly evaluate: () => unknown; wasTrue: boolean }[] = []
+  private readonly invariants: { readonly name: string; readonly attempt: () => Promise<Attempt>; wasTrue: boolean }[] =
+    []
+  private readonly assertions = new AssertionCounter()
   private conditions = 0
   private ending: { readonly error: unknown } | undefined
 
@@ -351,6 +307,14 @@ class ExternalRun implements PathRun {
     return this.ending !== undefined
   }
 
+  get assertionCount(): number {
+    return this.assertions.count
+  }
+
+  warn(warning: DiagnosticInput): void {
+    this.warnings.push(createDiagnostic(warning))
+  }
+
   end(error: unknown): void {
     this.ending ??= { error }
   }
@@ -360,27 +324,19 @@ class ExternalRun implements PathRun {
     return yield assertion()
   }
 
-  addInvariant(name: string, evaluate: () => unknown): void {
+  addInvariant(name: string, evaluate: () => unknown, source: ConditionSource): void {
     this.conditions++
-    const interpret = createInvariantInterpreter()
-    const attempt = async (): Promise<unknown> => {
-      const assertions = new AssertionCounter()
-      try {
-        return interpret(await evaluate(), assertions.count)
-      } catch (error) {
-        if (!isAssertionError(error)) throw error
-        const details = [describeFailedAssertion(error)]
-        throw new RunEndedError('failed', { ...createInvariantDiagnostic(name, 'violated'), details })
-      }
-    }
-    this.invariants.push({ name, evaluate: attempt, wasTrue: false })
+    const interpreter = new ConditionInterpreter(this, 'always', name, source)
+    this.invariants.push({ name, attempt: () => interpreter.attemptAsync(evaluate), wasTrue: false })
   }
 
   async verify(): Promise<void> {
     for (const invariant of this.invariants) {
-      const { name, evaluate, wasTrue } = invariant
-      const result = toTruthValue(`always: "${name}"`, await evaluate())
-      if (result === false) throw new RunEndedError('failed', createInvariantDiagnostic(name, 'violated'))
+      const { name, attempt, wasTrue } = invariant
+      const { value: result, error } = await attempt()
+      const details = error === undefined ? [] : [describeFailedAssertion(error)]
+      if (result === false)
+        throw new RunEndedError('failed', { ...createInvariantDiagnostic(name, 'violated'), details })
       if (result === undefined && wasTrue)
         throw new RunEndedError('failed', createInvariantDiagnostic(name, 'violated: the condition became undefined'))
       invariant.wasTrue = result === true
@@ -399,7 +355,7 @@ class ExternalRun implements PathRun {
     this.conditions += conditions.length
     if (clock === undefined && conditions.some(({ wait }) => wait.within || wait.stableFor))
       this.warnings.push(NO_CLOCK_WARNING)
-    const polls = new Set(conditions.map((condition) => createPoll(condition, clock)))
+    const polls = new Set(conditions.map((condition) => createPoll(this, condition, clock)))
     while (polls.size > 0) {
       await this.verify()
       for (const isDone of polls) if (await isDone()) polls.delete(isDone)
@@ -427,15 +383,26 @@ class ExternalRun implements PathRun {
 }
 
 /** Returns a function that evaluates the condition, and returns whether it has held for its stability window. */
-function createPoll({ key, evaluate, wait }: StateCondition, clock: ModelClock | undefined): () => Promise<boolean> {
+function createPoll(
+  run: InterpreterContext,
+  { key, evaluate, source, wait }: StateCondition,
+  clock: ModelClock | undefined,
+): () => Promise<boolean> {
   const { within, withinMs, stableForMs = MIN_WINDOW_MS } = resolveWait(key, wait)
   const deadlineMs = (clock?.now() ?? 0) + withinMs
+  const interpreter = new ConditionInterpreter(run, 'eventually', key, source)
   let trueSinceMs: number | undefined
   let wasTrue = false
   return async () => {
-    const { result, details } = await tryCondition(key, evaluate)
+    const attempt = await interpreter.attemptAsync(evaluate)
+    const result = attempt.value
     const fail = (message: string): never => {
-      throw new RunEndedError('failed', { kind: 'eventually', property: key, message, details })
+      throw new RunEndedError('failed', {
+        kind: 'eventually',
+        property: key,
+        message,
+        details: describeLastAttempt(attempt),
+      })
     }
     if (clock === undefined) return result === true || fail(`states: the condition for "${key}" is not true`)
     const nowMs = clock.now()
@@ -461,18 +428,6 @@ const createIgnoredClusterWarning = (field: string): Diagnostic =>
     property: 'cluster',
     message: `the cluster in the system's field "${field}" was neither waited for nor checked. Name the field "cluster".`,
   })
-
-/** Evaluates a condition, and returns details for a failure message. An exception counts as a false result. */
-async function tryCondition(key: string, evaluate: () => unknown) {
-  const assertions = new AssertionCounter()
-  try {
-    const result = toTruthValue(`states: "${key}"`, treatPassedAssertionsAsTrue(await evaluate(), assertions))
-    return { result, details: explainUndefinedCondition(result) }
-  } catch (error) {
-    if (!isRetryableConditionError(error)) throw error
-    return { result: false, details: [describeLastException(error)] }
-  }
-}
 
 const NO_CLOCK_WARNING = createDiagnostic({
   kind: 'coverage',

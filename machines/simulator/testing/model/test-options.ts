@@ -23,8 +23,8 @@ import type { GivenPath } from './given-paths.ts'
 import type { PayloadArbitrary } from './payloads.ts'
 
 /**
- * A condition that holds if it returns `true`, or returns nothing after calling vitest's `expect`. It must not advance
- * time. On a simulated cluster it cannot be async.
+ * A condition that holds if it returns `true`, or returns nothing after calling vitest's `expect`. One that takes time,
+ * as `kubectl('get …')` does, is polled. On a simulated cluster it cannot be async.
  */
 export type ModelCondition<M extends AnyStateMachine, S> = (
   system: S,

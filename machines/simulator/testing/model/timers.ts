@@ -4,7 +4,7 @@ import { describeUnmetCondition } from '#cluster/readiness'
 import { resolveWait } from '#cluster/waiting'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
 import { formatElapsedTime, formatRoundedDuration, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
-import { withoutReportingReads } from '#runtime/reads'
+import { isEvaluatingCondition, withoutReportingReads } from '#runtime/reads'
 import { observeActions } from '../engine/actions.ts'
 import type { GoalRequest } from '../engine/conditions.ts'
 import { RunEndedError } from '../engine/errors.ts'
@@ -67,17 +67,24 @@ class ConditionWatch {
   end: (Pick<DiagnosticInput, 'details' | 'reads'> & { readonly atMs: number }) | undefined
   /** What the condition read, and what blocked it, if it was false at its deadline. */
   overdue: Pick<DiagnosticInput, 'details' | 'reads'> | undefined
+  /** When the watch began, until its first evaluation has ended. */
+  unevaluatedSinceMs: number | undefined
   private deadlineMs = Infinity
   private readonly run: TestRun
   private readonly goal: Goal
   private isTrue: boolean
 
   /** @param isTrue Whether an earlier step has seen the condition to be true. */
-  constructor(run: TestRun, { name, predicate }: GoalRequest, isTrue = false) {
+  constructor(run: TestRun, request: GoalRequest, isTrue = false) {
+    const { name } = request
     this.name = name
     this.run = run
     this.isTrue = isTrue
-    this.goal = new Goal(run, run.names, { name, predicate, wait: resolveWait(name) })
+    this.goal = new Goal(run, run.names, { ...request, wait: resolveWait(name) })
+  }
+
+  get advancesTime(): boolean {
+    return this.goal.advancesTime
   }
 
   setDeadline(atMs: number): void {
@@ -87,11 +94,23 @@ class ConditionWatch {
 
   /** Evaluates the condition, and returns whether it is true. */
   update(): boolean {
+    return this.record(this.goal.holds())
+  }
+
+  /** Like `update`, for an observer. See `Goal.sample`. */
+  sample(): void {
+    const isTrue = this.goal.sample()
+    if (isTrue !== undefined) this.record(isTrue)
+  }
+
+  private record(isTrue: boolean): boolean {
     const { now } = this.run.cluster
     const { condition } = this.goal
     const wasTrue = this.isTrue
-    this.isTrue = this.goal.holds()
-    if (this.isTrue && !wasTrue) this.reachedAtMs = now
+    this.isTrue = isTrue
+    // A condition that takes time and is true at its first evaluation has not been seen to change.
+    if (this.isTrue && !wasTrue) this.reachedAtMs = this.unevaluatedSinceMs ?? now
+    this.unevaluatedSinceMs = undefined
     if (!this.isTrue && now >= this.deadlineMs && this.overdue === undefined) {
       const { details, ...cause } = describeUnmetCondition(this.run.cluster, condition)
       this.overdue = { ...cause, details: [`At ${formatVirtualTime(now)}, when it was due:`, ...details] }
@@ -159,7 +178,7 @@ export class TimedStep {
     for (const target of this.targets) target.setDeadline(this.getDeadlineMs(due, target.name))
     this.watch([...selectOwn(due, this.sources), ...this.targets])
     const stopObserving = observeActions(run.cluster, () => {
-      this.due = undefined
+      if (!isEvaluatingCondition()) this.due = undefined
     })
     this.cleanups.push(stopObserving)
     run.onFinish(stopObserving)
@@ -180,6 +199,8 @@ export class TimedStep {
     const requests = this.listConditions(node.snapshot).map((request) => this.toGoal(request, timers))
     if (requests.length > 0) this.run.conditions.awaitGoals(...requests)
     for (const cleanup of this.cleanups) cleanup()
+    // The wait may have ended between two samples of a condition that takes time.
+    for (const target of this.targets) if (target.advancesTime) target.update()
     if (due !== undefined) {
       this.requireUpperBound(due)
       // Assertions are not retried, so they must not run before the change is certain.
@@ -244,8 +265,9 @@ export class TimedStep {
   }
 
   private watch(watches: readonly ConditionWatch[]): void {
+    for (const watch of watches) watch.unevaluatedSinceMs = this.run.cluster.now
     const stop = this.run.monitor(() => {
-      for (const watch of watches) watch.update()
+      for (const watch of watches) watch.sample()
     })
     this.cleanups.push(stop)
   }
@@ -326,7 +348,7 @@ export class TimedStep {
     const expected = timers.filter((timer) => !this.hasBounds || now <= getUpperBoundMs(timer))
     const goal: GoalRequest = {
       ...request,
-      predicate: (cluster) => this.hasReachedTargetUnderFaults(name, timers) || request.predicate(cluster),
+      isWaived: () => this.hasReachedTargetUnderFaults(name, timers),
       ...(expected.length > 0 && { stableUntilMs: Math.min(...expected.map(getLowerBoundMs)) }),
       replaceFailure: (error) => this.judgeTimeout(name, timers, error),
     }

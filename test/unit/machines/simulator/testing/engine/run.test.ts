@@ -8,8 +8,8 @@ import { runTest, type TestRun } from '#testing/engine/run'
 import { judge } from '#testing/engine/verdict'
 import { configMap, deployed, getSeconds, runBody } from './fixtures.ts'
 
-test('a missing file is a mistake in the test, and is thrown instead of judged', () => {
-  expect(() => runBody(() => void readFileSync('/missing.yaml'))).toThrow('ENOENT')
+test('an error of the operating system fails the test, like any other exception', () => {
+  expect(runBody(() => void readFileSync('/missing.yaml')).failures[0]?.message).toContain('ENOENT')
 })
 
 test.each([
