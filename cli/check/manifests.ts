@@ -53,9 +53,9 @@ function resolveSettings(flags: ManifestCheckFlags): ResolvedCheckSettings {
 async function runExperiments(runner: JobRunner, setup: ManifestJobSetup, flags: ManifestCheckFlags) {
   const batch = runner.open('manifests', omitExperimentCode(setup))
   // The only single job is the plan. Every thread needs its own deployed cluster, so all of them deploy at once.
-  const run: typeof batch.run = async (name, input, label) => {
+  const run: typeof batch.run = function* (name, input, label) {
     const copies = Array.from({ length: runner.threads }, () => input)
-    return (await batch.runAll(name, copies, () => label))[0]
+    return (yield* batch.runAll(name, copies, () => label))[0]
   }
   const options = { strict: flags.strict, explains: showsDetails(flags) }
   const { report, results } = await runTaskAsync(

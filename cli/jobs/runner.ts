@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import type { JobBatch } from '#testing/engine/jobs'
+import { waitFor } from '#testing/engine/task'
 import { EXIT_CODES, InvalidInputError, JobError } from '../errors.ts'
 import { type ConfigFlag, containsCode } from '../input/config.ts'
 import type { ProgramFlag } from '../input/programs.ts'
@@ -63,10 +64,13 @@ export class JobRunner {
       scenario: scenario && { file: scenario.file, name: scenario.name },
       operatorCommand: scenario?.operatorCommand,
     }
+    const runAll: JobBatch<JobHandlers<Kind>>['runAll'] = (name, ...rest) =>
+      waitFor(this.runAll(context, String(name), ...rest))
     return {
-      run: async (name, input, label) =>
-        (await this.runAll<unknown, never>(context, String(name), [input], () => label))[0],
-      runAll: (name, ...rest) => this.runAll(context, String(name), ...rest),
+      runAll,
+      *run(name, input, label) {
+        return (yield* runAll(name, [input], () => label))[0]
+      },
     }
   }
 

@@ -1,5 +1,6 @@
 /** Scenarios as test cases, for any test framework. */
 import type { Cluster } from '#cluster/cluster'
+import { runTaskSync } from '#testing/engine/task'
 import { runLocalSearch } from '#testing/search/search'
 import { saveCodeCache } from '../code-cache.ts'
 import type { ScriptStep } from '../inspector/protocol.ts'
@@ -24,7 +25,7 @@ export async function runScenarioTest(
   const scripts = new WeakMap<Cluster, () => ScriptStep[]>()
   const setup = createScenarioSetup(scenario, {}, strategy)
   const runner = new ScenarioRunner(scenario, setup, (run) => scripts.set(run.cluster, recordScript(run)))
-  const { verdict } = around(() => runner.withStrategy((search) => runLocalSearch(search)))
+  const { verdict } = around(() => runner.withStrategy((search) => runTaskSync(runLocalSearch(search))))
   saveCodeCache()
   await assertVerdict(scenario.name, verdict, ({ run, ...failure }) => ({
     ...run,

@@ -10,6 +10,7 @@ import type { UserInfo } from '#protocol/api'
 import type { ApplyFlow, KubectlInput, ManifestObject } from '#protocol/kubectl'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import type { TestRun } from '#testing/engine/run'
+import { type Task, toTaskFunction } from '#testing/engine/task'
 import type { Diagnostic } from '#testing/engine/verdict'
 import { executeScenario, type RunScenarioOptions, type Scenario } from '#testing/scenario/scenario'
 import type { SearchStrategy } from '#testing/search/search'
@@ -140,14 +141,14 @@ class OperatorRunner implements ExternalOperator {
     return this.userInfo.name
   }
 
-  calibrate({ within, stableFor }: RunScenarioOptions, mayRun: () => boolean): boolean {
+  *calibrate({ within, stableFor }: RunScenarioOptions, mayRun: () => boolean): Task<boolean> {
     const measured = this.behaviour as OperatorBehaviour
     const usual = choosePacing(this.setup.settings, measured, false)
     const pacing = { ...usual, sleepMs: Math.max(usual.sleepMs, WAIT_AFTER_RESTART_MS), restarts: 'always' } as const
     const samples: Calibration['samples'][number][] = []
     let changesAfterRestart: readonly string[] = []
     while (samples.length < MAX_CALIBRATION_RUNS && mayRun()) {
-      const { finished, behaviour, sample } = this.runOnce({ within, stableFor }, pacing)
+      const { finished, behaviour, sample } = yield* this.runOnce({ within, stableFor }, pacing)
       changesAfterRestart = behaviour.changesAfterRestart
       if (changesAfterRestart.length === 0 || finished.result.inconclusive.length === 0) break
       if (samples.push(sample) > 1) this.samples = samples
@@ -157,13 +158,13 @@ class OperatorRunner implements ExternalOperator {
     return changesAfterRestart.length > 0
   }
 
-  run(options: RunScenarioOptions): SystemRun {
+  *run(options: RunScenarioOptions): Task<SystemRun> {
     const { faults = [] } = options
     this.behaviour ??= this.calibration?.behaviour
     this.samples = this.calibration?.samples ?? this.samples
     const isRetryKnown = this.retriesSlowly !== undefined || this.lastFailingFaults === JSON.stringify(faults)
     const pacing = choosePacing(this.setup.settings, this.behaviour, faults.length > 0, isRetryKnown)
-    const { finished, behaviour, sample } = this.runOnce(options, pacing)
+    const { finished, behaviour, sample } = yield* this.runOnce(options, pacing)
     if (this.calibration === undefined) this.samples = [...this.samples, sample]
     this.behaviour ??= behaviour
     if (faults.length === 0 && behaviour.longestSleepMs > this.behaviour.longestSleepMs)
@@ -173,10 +174,10 @@ class OperatorRunner implements ExternalOperator {
     return finished
   }
 
-  private runOnce(options: RunScenarioOptions, pacing: Pacing) {
+  private *runOnce(options: RunScenarioOptions, pacing: Pacing) {
     const { webhooks, customResources } = splitOperatorManifests(this.setup.manifests)
     let session: OperatorSession | undefined
-    const finished = this.systemUnderTest.run({
+    const finished = yield* this.systemUnderTest.run({
       ...options,
       beforeScript: (run) => {
         session = this.createSession(run, pacing)
@@ -279,7 +280,7 @@ const createScenarioFactory =
     }
     return createClusterUnderTest(
       booted,
-      (options) => executeScenario(scenario, { ...options, cluster: booted.fork() }),
+      toTaskFunction((options) => executeScenario(scenario, { ...options, cluster: booted.fork() })),
       ignoredFields,
     )
   }

@@ -2,6 +2,7 @@
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { UsageError } from '#runtime/options/usage-error'
+import { toTaskFunction } from '#testing/engine/task'
 import { createDiagnostic, type Diagnostic, type Requirement } from '#testing/engine/verdict'
 import type { ModelCoverage } from '#testing/graph/coverage'
 import { formatPath } from '#testing/model/path'
@@ -53,7 +54,7 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
       const systems: SystemFactory = { cluster, create, release }
       return createClusterUnderTest(
         cluster,
-        (options) => addWarnings(playPath(test, path, systems, options), i === 0 ? warnings : []),
+        toTaskFunction((options) => addWarnings(playPath(test, path, systems, options), i === 0 ? warnings : [])),
         ignoredFields,
       )
     },

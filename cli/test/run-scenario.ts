@@ -7,6 +7,7 @@ import { getErrorMessage } from '#runtime/error-message'
 import { RunEndedError } from '#testing/engine/errors'
 import type { FinishedRun, TestRun } from '#testing/engine/run'
 import { parseRunOptions } from '#testing/engine/run-options'
+import { runTaskSync } from '#testing/engine/task'
 import type { Diagnostic } from '#testing/engine/verdict'
 import { executeScenario, type Scenario } from '#testing/scenario/scenario'
 import type { SearchJob, SearchRun, SearchStrategy } from '#testing/search/search'
@@ -104,7 +105,7 @@ export class ScenarioRunner {
    */
   run(job?: SearchJob): FinishedRun {
     const { strategy } = this.setup
-    if (strategy.kind !== 'once') return this.withStrategy((search) => search.run(job as SearchJob))
+    if (strategy.kind !== 'once') return this.withStrategy((search) => runTaskSync(search.run(job as SearchJob)))
     const { runAfterMs, options = {} } = strategy
     const after = ({ cluster }: TestRun): void => cluster.run(runAfterMs ?? 0)
     // The options are parsed again, because they may come from an untrusted recording.

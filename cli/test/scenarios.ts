@@ -128,7 +128,7 @@ async function judgeModel(
 ): Promise<ScenarioOutcome> {
   const overrides = { ...options, ...(kind === 'systematic' && { systematic: true }) }
   const batch = runner.open('model', overrides, model, (failure) => announceFailure(model.name, failure, loadedConfig))
-  const verdict = await batch.run('judge', report !== undefined, model.name)
+  const verdict = await runTaskAsync(batch.run('judge', report !== undefined, model.name))
   return {
     scenario: model.name,
     complete: verdict !== undefined,
@@ -162,7 +162,7 @@ async function searchScenario(
   }
   const search = async () => {
     results = await runTaskAsync(driveSearch<unknown, RunRecording>(batch, name, pacer))
-    return batch.run('conclude', results, `${name}: judging the runs`)
+    return runTaskAsync(batch.run('conclude', results, `${name}: judging the runs`))
   }
   const verdict = await search().catch((error: unknown) => {
     // Operator runs are slow, so the finished ones are still reported after an error such as a timeout.
@@ -177,7 +177,8 @@ async function searchScenario(
     return { scenario: name, complete: false, ...judgeIncompleteSearch(finished, verdict) }
   const shown =
     results.find(({ result }) => result.inconclusive.length > 0) ?? (report === undefined ? undefined : results[0])
-  const token = verdict.failures[0]?.token ?? (shown && (await batch.run('record', shown, `${name}: recording`)))
+  const token =
+    verdict.failures[0]?.token ?? (shown && (await runTaskAsync(batch.run('record', shown, `${name}: recording`))))
   // If generated faults have fired, the token is that of a later run.
   const script = results.find(({ result }) => result.faults.length === 0)?.script
   return { scenario: name, complete: true, ...verdict, token, script }

@@ -1,6 +1,7 @@
 /** The worker jobs that plan, run and evaluate a random or systematic fault search for a scenario. */
 import type { FinishedRun } from '#testing/engine/run'
 import { withoutConsoleOutput } from '#testing/engine/silence'
+import { runTaskSync } from '#testing/engine/task'
 import {
   concludeSearch,
   getHarmKey,
@@ -44,7 +45,7 @@ export function createSearchJobs(setup: ScenarioSetup, scenario: LoadedScenario)
         recordedHarms.add(harm)
       }
       const jobResult = runner.withStrategy((strategy) => {
-        const run = () => runSearchJob(strategy, job, { keep, onFailure, mayRunReference })
+        const run = () => runTaskSync(runSearchJob(strategy, job, { keep, onFailure, mayRunReference }))
         return strategy.isSingleRun ? runner.withScript(run) : run()
       })
       return { ...jobResult, token, durationMs: performance.now() - startMs }
@@ -52,7 +53,7 @@ export function createSearchJobs(setup: ScenarioSetup, scenario: LoadedScenario)
     /** Computes the verdict, and adds to each failure a token that replays its minimized run. */
     conclude(results: readonly RecordedJobResult[], onProgress: ReportProgress) {
       const verdict = runner.withStrategy((strategy) =>
-        concludeSearch(strategy, results, keep, (text) => onProgress(`${scenario.name}: ${text}`)),
+        runTaskSync(concludeSearch(strategy, results, keep, (text) => onProgress(`${scenario.name}: ${text}`))),
       )
       const failures = verdict.failures.map(({ run, ...failure }) => ({
         ...failure,

@@ -1,5 +1,6 @@
 /** The `faults-500` row: single-fault runs of the Website controller from docs/guides/your-own-controller.md. */
 import { type CustomObject, defineController, scenario } from '#machines/index'
+import { runTaskSync } from '#testing/engine/task'
 import { runSearchJob, type SearchJob } from '#testing/search/search'
 import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
 
@@ -33,10 +34,10 @@ const websiteStarts = scenario('a Website starts', { nodes: 1, controllers: [con
 /** Cycles through the single faults. Returns milliseconds of CPU time over all threads, which is the time on one core. */
 export function measureFaultRuns(runs: number): number {
   const strategy = createSystematicStrategy(websiteStarts, { depth: 1 })
-  const jobs = strategy.planJobs(strategy.planJobs([]).map((job) => runSearchJob(strategy, job)))
+  const jobs = strategy.planJobs(strategy.planJobs([]).map((job) => runTaskSync(runSearchJob(strategy, job))))
   const start = process.cpuUsage()
   for (let i = 0; i < runs; i++) {
-    const { faults, failures } = strategy.run(jobs[i % jobs.length] as SearchJob).result
+    const { faults, failures } = runTaskSync(strategy.run(jobs[i % jobs.length] as SearchJob)).result
     if (faults.length === 0) throw new Error(`run ${i} injected nothing`)
     if (failures[0] !== undefined) throw new Error(`run ${i} failed: ${failures[0].message}`)
   }

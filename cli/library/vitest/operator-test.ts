@@ -3,6 +3,7 @@ import { test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import type { Duration } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
+import { runTaskSync } from '#testing/engine/task'
 import type { Diagnostic, Verdict } from '#testing/engine/verdict'
 import type { ModelTest } from '#testing/model/test-options'
 import type { Scenario } from '#testing/scenario/scenario'
@@ -95,7 +96,7 @@ export async function assertOperator(
 ): Promise<void> {
   const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, {}, strategy))
   const { verdict } = withoutFailureReports(() =>
-    runner.withStrategy((search) => runLocalSearch(search, undefined, pacer)),
+    runner.withStrategy((search) => runTaskSync(runLocalSearch(search, undefined, pacer))),
   )
   for (const line of formatAcceptedFindings(verdict.coverage)) printErrorLine(line)
   const warnings = [...verdict.warnings, ...listWarnings(verdict)]

@@ -21,7 +21,7 @@ import type { LocatedManifest } from '#manifests/problems'
 import { findManifestSource, getManifestId } from '#manifests/source-position'
 import { explainObjectIds, tryTraceRun } from '#testing/engine/explain'
 import { createLocalBatch } from '#testing/engine/jobs'
-import { runTaskSync } from '#testing/engine/task'
+import { runTaskSync, toTaskFunction } from '#testing/engine/task'
 import { listUnsupportedCalls } from '#testing/engine/verdict'
 import { applyPatch } from './apply-patch.ts'
 import { type AbsentNodes, describeAbsentNodes, isAbsentNode } from './change/absent-nodes.ts'
@@ -333,9 +333,9 @@ function deployWithPatches(
 export function checkManifests(manifests: Manifests, options: CheckManifestsOptions = {}): ManifestCheckReport {
   const check = new ManifestCheck(manifests, options)
   const batch = createLocalBatch<CheckHandlers<ExperimentResult>>({
-    plan: (version) => check.plan(version),
-    run: ({ job, version }) => check.run(job, version),
-    explain: (job) => check.explain(job, job.result),
+    plan: toTaskFunction((version) => check.plan(version)),
+    run: toTaskFunction(({ job, version }) => check.run(job, version)),
+    explain: toTaskFunction((job) => check.explain(job, job.result)),
   })
   return runTaskSync(coordinateCheck(batch, check.settings)).report
 }

@@ -1,6 +1,6 @@
 /** Adds explanations to the findings of a report. Each run that has such findings is replayed once. */
 import type { ManifestProperty } from '#cluster/options/check-settings'
-import { type Task, waitFor } from '#testing/engine/task'
+import type { Task } from '#testing/engine/task'
 import type { RunOutcome } from './change/compare-with-base.ts'
 import { formatExperimentJob } from './report.ts'
 import type { CheckBatch } from './steps.ts'
@@ -27,7 +27,7 @@ export function* addExplanations<Result extends RunOutcome>(
   const inputs = results
     .map((result) => ({ result, job: result.job, findings: findings.filter((each) => needsExplanation(each, result)) }))
     .filter((input) => input.findings.length > 0)
-  const answers = yield* waitFor(batch.runAll('explain', inputs, ({ job }) => `explaining ${formatExperimentJob(job)}`))
+  const answers = yield* batch.runAll('explain', inputs, ({ job }) => `explaining ${formatExperimentJob(job)}`)
   const byFinding = new Map(inputs.flatMap((input, i) => input.findings.map((each, j) => [each, answers[i]?.[j]])))
   return findings.map((finding) => {
     const explanation = byFinding.get(finding)

@@ -2,7 +2,7 @@
 
 import type { Explanation } from '#inspection/changes/types'
 import type { JobBatch } from '#testing/engine/jobs'
-import { type Task, waitFor } from '#testing/engine/task'
+import type { Task } from '#testing/engine/task'
 import type { RunOutcome } from './change/compare-with-base.ts'
 import { formatExperimentJob } from './report.ts'
 import type { CheckPlan, ExperimentJob, Finding, InputVersion } from './types.ts'
@@ -34,7 +34,7 @@ export function* requestPlan<Result extends RunOutcome>(
   batch: CheckBatch<Result>,
   version: InputVersion,
 ): Task<CheckPlan> {
-  const plan = yield* waitFor(batch.run('plan', version, `${describeVersion(version)}deploying`))
+  const plan = yield* batch.run('plan', version, `${describeVersion(version)}deploying`)
   if (plan === undefined) throw new CheckInterruptedError()
   return plan
 }
@@ -47,9 +47,7 @@ export function* requestRuns<Result extends RunOutcome>(
   results: Result[] = [],
 ): Task<Result[]> {
   const inputs = jobs.map((job) => ({ job, version }))
-  const answers = yield* waitFor(
-    batch.runAll('run', inputs, ({ job }) => describeVersion(version) + formatExperimentJob(job)),
-  )
+  const answers = yield* batch.runAll('run', inputs, ({ job }) => describeVersion(version) + formatExperimentJob(job))
   results.push(...answers.filter((answer) => answer !== undefined))
   if (answers.includes(undefined)) throw new CheckInterruptedError()
   return results

@@ -8,10 +8,11 @@ import { replayRecording } from '#runtime/record'
 import { sampleEvenly } from '#test/support/sample-evenly'
 import { IS_SOAK } from '#test/support/soak'
 import { countComputedSteps } from '#test/support/step-count'
+import { runTaskSync } from '#testing/engine/task'
 import { executeScenario, type RunScenarioOptions } from '#testing/scenario/scenario'
 import { runSearchJob } from '#testing/search/search'
 import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
-import { createScenarioUnderTest } from '#testing/search/systematic/system-under-test'
+import { createScenarioUnderTest, type SystemRun } from '#testing/search/systematic/system-under-test'
 import { createLogHasher } from './digest.ts'
 
 const createWeb = (image = 'nginx') => ({
@@ -116,10 +117,10 @@ test('a fault run that shares steps has the same log and result, with less work'
     eventually('web is available', (c) => c.deployment('web').available, { stableFor: 0 })
   })
   const strategy = createSystematicStrategy(webStarts, { depth: 1 })
-  const jobs = strategy.planJobs(strategy.planJobs([]).map((job) => runSearchJob(strategy, job)))
+  const jobs = strategy.planJobs(strategy.planJobs([]).map((job) => runTaskSync(runSearchJob(strategy, job))))
   const systemUnderTest = createScenarioUnderTest(webStarts, 1)
   const runPlainly = (options: RunScenarioOptions) => executeScenario(webStarts, { ...options, seed: 1 })
-  const runAll = async (run: typeof systemUnderTest.run) => {
+  const runAll = async (run: (options: RunScenarioOptions) => SystemRun) => {
     const outcomes: unknown[] = []
     const steps = await countComputedSteps(() => {
       for (const { faults } of [{ faults: [] }, ...sampleEvenly(jobs, IS_SOAK ? 16 : 5)]) {
@@ -130,7 +131,7 @@ test('a fault run that shares steps has the same log and result, with less work'
     })
     return { outcomes, steps }
   }
-  const shared = await runAll(systemUnderTest.run)
+  const shared = await runAll((options) => runTaskSync(systemUnderTest.run(options)))
   const plain = await runAll(runPlainly)
   expect(shared.outcomes).toEqual(plain.outcomes)
   expect(shared.steps).toBeLessThan(0.9 * plain.steps)
@@ -143,7 +144,8 @@ test('a script that sends something else in a later run does not get the steps o
     waitForReady()
   })
   const systemUnderTest = createScenarioUnderTest(changing, 1)
-  const readImage = () => systemUnderTest.run({}).cluster.get('pods', 'default')[0]?.spec?.containers[0]?.image
+  const readImage = () =>
+    runTaskSync(systemUnderTest.run({})).cluster.get('pods', 'default')[0]?.spec?.containers[0]?.image
   expect(readImage()).toBe('nginx:1')
   image = 'nginx:2'
   expect(readImage()).toBe('nginx:2')
@@ -159,9 +161,9 @@ test("the user's controller runs in every fault run", () => {
     }),
     1,
   )
-  systemUnderTest.run({})
+  runTaskSync(systemUnderTest.run({}))
   const calls = reconcile.mock.calls.length
-  systemUnderTest.run({})
+  runTaskSync(systemUnderTest.run({}))
   expect(calls).toBeGreaterThan(0)
   expect(reconcile).toHaveBeenCalledTimes(2 * calls)
 })

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { createCluster } from '#cluster/create'
+import { runTaskSync } from '#testing/engine/task'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { checkScenario } from '#testing/search/seeds'
@@ -74,7 +75,7 @@ test.each([
 
 test('a systematic search says that it spares the actor', () => {
   const strategy = createSystematicStrategy(paysInTime, { compareFinalState: false, stableFor: 0, lookAhead: 0 })
-  expect(strategy.run({ seed: 1 }).result.warnings).toMatchObject([{ property: 'spawned actors' }])
+  expect(runTaskSync(strategy.run({ seed: 1 })).result.warnings).toMatchObject([{ property: 'spawned actors' }])
 })
 
 test.each(['snapshot', 'pod'])('spawn suggests no unrelated option for %s', (name) => {

@@ -8,6 +8,7 @@ import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listDefaultFaultKinds
 import { listUserCode } from '#faults/user-code'
 import { type CustomObject, createCluster, defineController, scenario } from '#machines/index'
 import { formatDiagnostics, runModel } from '#machines/testing'
+import { runTaskSync } from '#testing/engine/task'
 import { buildPod } from '#testing/graph/manifests'
 import { runSearch } from '#testing/search/search'
 import { checkScenario, createSeedStrategy } from '#testing/search/seeds'
@@ -93,7 +94,9 @@ describe('a program', () => {
       kubectl('create configmap settings')
       waitForReady({ stableFor: '46s' })
     })
-    const { result } = createSeedStrategy({ ...waiting, setup }, { ...FAST, faults: ['crash'] }).run({ seed: 1 })
+    const { result } = runTaskSync(
+      createSeedStrategy({ ...waiting, setup }, { ...FAST, faults: ['crash'] }).run({ seed: 1 }),
+    )
     expect(result.failures).toEqual([])
     expect(result.faults.length > 0).toBe(hasFaults)
   })
@@ -103,7 +106,7 @@ describe('a program', () => {
     const power: Fault = { kind: 'power', host: 'node-1', start: 8_000, duration: 20_000 }
     const aim = { random: 1, after: 'write', nth: 1, fromMs: 28_000, untilMs: 200_000 } as const
     const faults: Fault[] = [power, { kind: 'crash', pods: 'pod/basket', start: aim.untilMs, aim }]
-    expect(strategy.run({ seed: 1, faults: faults.slice(1) }).result.failures).toEqual([])
+    expect(runTaskSync(strategy.run({ seed: 1, faults: faults.slice(1) })).result.failures).toEqual([])
     const verdict = runSearch({ ...strategy, planJobs: (results) => (results.length > 0 ? [] : [{ seed: 1, faults }]) })
     expect(verdict.failures).toMatchObject([{ faults: [{ kind: 'crash' }] }])
   })

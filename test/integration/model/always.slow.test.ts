@@ -5,6 +5,7 @@ import { listPathScenarios } from '#cli/test/model-scenarios'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { type ModelTest, runModel } from '#machines/testing'
+import { runTaskSync } from '#testing/engine/task'
 import { judge } from '#testing/engine/verdict'
 import { followEvents, listEventKeys } from '#testing/model/path'
 import { ModelRunner } from '#testing/model/run-model'
@@ -104,7 +105,7 @@ test('a path that is a scenario of the CLI has the conditions, and warns about a
     const systemUnderTest = listPathScenarios(model)
       .at(-1)
       ?.createSystemUnderTest(() => undefined)
-    return judge(systemUnderTest === undefined ? [] : [systemUnderTest.run({}).result])
+    return judge(systemUnderTest === undefined ? [] : [runTaskSync(systemUnderTest.run({})).result])
   }
   expect(judgeLastPath(createModel({ create: write('bad') })).failures).toMatchObject([{ property: 'good' }])
   const states = { '*': (cluster: Cluster) => cluster.object('configmaps', 'noet') === undefined }
@@ -121,7 +122,7 @@ test('a cluster in another field than "cluster" is reported', async () => {
 
 test('the CLI warns about what the chosen paths of a model leave untested', () => {
   const scenarios = listPathScenarios({ ...createModel(), paths: [[]] })
-  const results = scenarios.map((each) => each.createSystemUnderTest(() => undefined).run({}).result)
+  const results = scenarios.map((each) => runTaskSync(each.createSystemUnderTest(() => undefined).run({})).result)
   expect(judge(results).warnings).toContainEqual(expect.objectContaining({ property: 'paths' }))
 })
 

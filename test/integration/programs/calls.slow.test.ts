@@ -8,6 +8,7 @@ import { recordTrace } from '#inspection/recorder'
 import { selectSequence } from '#inspection/sequence'
 import { type Cluster, createCluster } from '#machines/index'
 import { formatDiagnostics, runModel } from '#machines/testing'
+import { runTaskSync } from '#testing/engine/task'
 import { scenario } from '#testing/scenario/scenario'
 import { checkScenario, createSeedStrategy } from '#testing/search/seeds'
 import { exploreFaults } from '#testing/search/systematic/explore-faults'
@@ -120,7 +121,7 @@ describe('the random search', () => {
   const faults = ['fail-request', 'lose-response', 'delay-response'] as const
 
   test.for([undefined, 'default'] as const)('includes faults at calls with faults: %s', (selection) => {
-    const { result } = createSeedStrategy(order('/repaired'), { faults: selection }).run({ seed: 2 })
+    const { result } = runTaskSync(createSeedStrategy(order('/repaired'), { faults: selection }).run({ seed: 2 }))
     expect(result.faults).toMatchObject([{ kind: 'lose-response', system: 'ledger:80' }])
     expect(result.hits).toBe(result.faults.length)
   })
@@ -176,7 +177,7 @@ describe('the random search', () => {
   })
 
   test('spares calls if other kinds are named', () => {
-    const { result } = createSeedStrategy(order('/new-key'), { faults: ['skew'] }).run({ seed: 1 })
+    const { result } = runTaskSync(createSeedStrategy(order('/new-key'), { faults: ['skew'] }).run({ seed: 1 }))
     expect(result.faults.map(({ kind }) => kind)).toEqual(['skew'])
   })
 })

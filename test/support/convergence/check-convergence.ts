@@ -16,6 +16,7 @@ import { durationSchema, parseOptions } from '#runtime/options/parse'
 import { DEFAULT_SEED } from '#runtime/random'
 import { sampleEvenly } from '#test/support/sample-evenly'
 import { type FinishedRun, runTest, type TestRun } from '#testing/engine/run'
+import { runTaskSync, toTaskFunction } from '#testing/engine/task'
 import { type Coverage, judge } from '#testing/engine/verdict'
 import type { ScenarioResult } from '#testing/scenario/scenario'
 import { requireFinalState } from '#testing/search/final-state'
@@ -96,7 +97,7 @@ export function replayConvergence(
   failure: SearchJob,
   options: Pick<ConvergenceOptions, 'within'> = {},
 ): ScenarioResult {
-  const finished = new ConvergenceStrategy(test, { ...options, seed: failure.seed }).run(failure)
+  const finished = runTaskSync(new ConvergenceStrategy(test, { ...options, seed: failure.seed }).run(failure))
   return { ...judge([finished.result], { isSample: true }), ...finished }
 }
 
@@ -150,7 +151,9 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
     ]
   }
 
-  run({ variant = NO_FAULTS, faults = [] }: SearchJob): FinishedRun {
+  readonly run = toTaskFunction((job: SearchJob) => this.runJob(job))
+
+  private runJob({ variant = NO_FAULTS, faults = [] }: SearchJob): FinishedRun {
     if (variant === NO_FAULTS || this.referenceRun.result.failures.length > 0) return this.referenceRun
     if (variant === IDLE)
       return runTest(this.referenceRun.script.fork().cluster, (run) => this.idle(run, faults), UNMONITORED)

@@ -85,14 +85,10 @@ export class InputLog {
     return { inputLog, ...response }
   }
 
-  /** Calls `observer` with each log that is created during `work`, in any cluster. */
-  static observe<Result>(work: () => Result, observer: (log: InputLog) => void): Result {
+  /** Calls `observer` with each log that is created in any cluster, until the returned function is called. */
+  static observe(observer: (log: InputLog) => void): () => void {
     observers.add(observer)
-    try {
-      return work()
-    } finally {
-      observers.delete(observer)
-    }
+    return () => void observers.delete(observer)
   }
 
   /** Ends the live instance. A fork in which the process goes on rebuilds it. */

@@ -1,5 +1,5 @@
 /** The jobs of a search or a manifest check. The library runs them on the calling thread, and the CLI on workers. */
-import type { Awaitable } from './task.ts'
+import type { Task } from './task.ts'
 
 type JobInput<Handler> = Handler extends (input: infer T, ...rest: never[]) => unknown ? T : never
 type JobOutput<Handler> = Handler extends (...args: never[]) => infer T ? Awaited<T> : never
@@ -10,7 +10,7 @@ export interface JobBatch<Handlers> {
     name: Name,
     input: JobInput<Handlers[Name]>,
     label: string,
-  ): Awaitable<JobOutput<Handlers[Name]> | undefined>
+  ): Task<JobOutput<Handlers[Name]> | undefined>
   /**
    * Behaves like a loop over `inputs` that ends at the first error, or at the first result that satisfies `isLast`.
    *
@@ -22,21 +22,20 @@ export interface JobBatch<Handlers> {
     getLabel: (input: JobInput<Handlers[Name]>) => string,
     isLast?: (result: JobOutput<Handlers[Name]>) => boolean,
     isOver?: () => boolean,
-  ): Awaitable<(JobOutput<Handlers[Name]> | undefined)[]>
+  ): Task<(JobOutput<Handlers[Name]> | undefined)[]>
 }
 
-/** Returns a batch that calls the handlers synchronously. It ignores the labels. */
-export function createLocalBatch<Handlers extends Record<keyof Handlers, (input: never) => unknown>>(
-  handlers: Handlers,
+/** Returns a batch that runs the jobs one after another on this thread. It ignores the labels. */
+export function createLocalBatch<Handlers>(
+  handlers: { readonly [Name in keyof Handlers]: (input: JobInput<Handlers[Name]>) => Task<JobOutput<Handlers[Name]>> },
 ): JobBatch<Handlers> {
-  const run = <Name extends keyof Handlers>(name: Name, input: JobInput<Handlers[Name]>) =>
-    handlers[name](input as never) as JobOutput<Handlers[Name]>
+  const run = <Name extends keyof Handlers>(name: Name, input: JobInput<Handlers[Name]>) => handlers[name](input)
   return {
     run,
-    runAll(name, inputs, _getLabel, isLast, isOver) {
+    *runAll(name, inputs, _getLabel, isLast, isOver) {
       const results = []
       for (const input of inputs) {
-        const result = run(name, input)
+        const result = yield* run(name, input)
         results.push(result)
         if (isLast?.(result) || isOver?.()) break
       }

@@ -5,6 +5,7 @@ import type { Fault } from '#faults/kinds'
 import { toMilliseconds } from '#runtime/options/duration'
 import { isAuthoringError } from './errors.ts'
 import type { FinishedRun } from './run.ts'
+import type { Task } from './task.ts'
 import { getDiagnosticKey, type RunResult } from './verdict.ts'
 
 /** A generator that yields candidates, receives whether each still fails, and returns the smallest failing one. */
@@ -16,14 +17,14 @@ type ShrinkGenerator<T> = Generator<readonly T[], readonly T[], boolean>
 type Simplify<T> = (item: T) => Iterable<T>
 
 /** Returns a smaller list for which `stillFails` is true. See `shrinkStepwise`. */
-export function shrinkList<T>(
+export function* shrinkList<T>(
   original: readonly T[],
-  stillFails: (candidate: readonly T[]) => boolean,
+  stillFails: (candidate: readonly T[]) => Task<boolean>,
   simplify?: Simplify<T>,
-): readonly T[] {
+): Task<readonly T[]> {
   const shrinking = shrinkStepwise(original, simplify)
   let next = shrinking.next()
-  while (!next.done) next = shrinking.next(stillFails(next.value))
+  while (!next.done) next = shrinking.next(yield* stillFails(next.value))
   return next.value
 }
 
@@ -65,17 +66,17 @@ export const isSameFailure = ({ failures: [a] }: RunResult, { failures: [b] }: R
  * @param rerun Repeats the run, with the same seed and script, under other faults.
  * @param listTimes Lists the virtual times of the script's operations in a run, in order.
  */
-export function shrinkFaults<R extends Pick<FinishedRun, 'result'>>(
+export function* shrinkFaults<R extends Pick<FinishedRun, 'result'>>(
   failed: R,
-  rerun: (faults: readonly Fault[]) => R,
+  rerun: (faults: readonly Fault[]) => Task<R>,
   isSame = isSameFailure,
   listTimes: (run: R) => readonly number[] = () => [],
-): R {
+): Task<R> {
   let smallest = failed
   let latest = failed
-  const stillFails = (faults: readonly Fault[]): boolean => {
+  function* stillFails(faults: readonly Fault[]): Task<boolean> {
     try {
-      latest = rerun(faults)
+      latest = yield* rerun(faults)
       if (!isSame(latest.result, failed.result)) return false
       smallest = latest
       return true
@@ -85,23 +86,27 @@ export function shrinkFaults<R extends Pick<FinishedRun, 'result'>>(
     }
   }
   // A fault may seem necessary only because it holds up the script until the time of the later faults.
-  const failsWithoutDelayOf = (removed: Fault): boolean => {
+  function* failsWithoutDelayOf(removed: Fault): Task<boolean> {
     const others = smallest.result.faults.filter((fault) => fault !== removed)
     const later = others.filter((fault) => getStartMs(fault) > getStartMs(removed))
     if (later.length === 0) return false
     const timesMs = listTimes(smallest)
     const index = findDelayedOperation(timesMs, removed, later)
     if (index === undefined) return false
-    if (stillFails(others)) return true
+    if (yield* stillFails(others)) return true
     const timeWithoutMs = listTimes(latest)[index]
     if (timeWithoutMs === undefined) return false
     const shiftMs = Math.floor(timeWithoutMs - (timesMs[index] as number))
     if (shiftMs === 0) return false
-    return stillFails(others.map((fault) => (later.includes(fault) ? postponeFault(fault, shiftMs) : fault)))
+    return yield* stillFails(others.map((fault) => (later.includes(fault) ? postponeFault(fault, shiftMs) : fault)))
+  }
+  function* removeDelayingFault(): Task<boolean> {
+    for (const fault of smallest.result.faults) if (yield* failsWithoutDelayOf(fault)) return true
+    return false
   }
   do {
-    shrinkList(smallest.result.faults, stillFails, halveDuration)
-  } while (smallest.result.faults.some(failsWithoutDelayOf))
+    yield* shrinkList(smallest.result.faults, stillFails, halveDuration)
+  } while (yield* removeDelayingFault())
   return smallest
 }
 

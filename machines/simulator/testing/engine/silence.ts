@@ -1,4 +1,5 @@
 /** Keeps the runs that shrink, explain or record a failure from printing the test's own output again. */
+import type { Task } from './task.ts'
 
 interface Stream {
   write(...args: unknown[]): boolean
@@ -33,8 +34,8 @@ function replace<T, K extends keyof T>(target: T, key: K, value: T[K]): () => vo
   }
 }
 
-/** Discards all output to the console, stdout and stderr until `action` returns, or until its promise settles. */
-export function withoutConsoleOutput<T>(action: () => T): T {
+/** Starts to discard output, and returns a function that ends it. */
+function silence(): () => void {
   if (depth++ === 0) {
     const streams = [host.process?.stdout, host.process?.stderr].filter((stream) => stream !== undefined)
     restorers = [
@@ -42,9 +43,14 @@ export function withoutConsoleOutput<T>(action: () => T): T {
       ...streams.map((stream) => replace(stream, 'write', discardWrite)),
     ]
   }
-  const restore = (): void => {
+  return () => {
     if (--depth === 0) for (const undo of restorers) undo()
   }
+}
+
+/** Discards all output to the console, stdout and stderr until `action` returns, or until its promise settles. */
+export function withoutConsoleOutput<T>(action: () => T): T {
+  const restore = silence()
   let result: T | undefined
   try {
     result = action()
@@ -52,5 +58,15 @@ export function withoutConsoleOutput<T>(action: () => T): T {
   } finally {
     if (result instanceof Promise) result.then(restore, restore)
     else restore()
+  }
+}
+
+/** Like `withoutConsoleOutput`, for a task. */
+export function* silenceTask<T>(task: Task<T>): Task<T> {
+  const restore = silence()
+  try {
+    return yield* task
+  } finally {
+    restore()
   }
 }

@@ -8,20 +8,35 @@ export type Awaitable<T> = T | PromiseLike<T>
 /** A generator that yields values that may be promises, is resumed with their results, and returns a `T`. */
 export type Task<T = void> = Generator<unknown, T, unknown>
 
-/** The `await` of a task: `const plan = yield* waitFor(jobs.run('plan', results, 'planning'))`. */
+/** The `await` of a task: `const system = yield* waitFor(test.setup())`. */
 export function* waitFor<T>(value: Awaitable<T>): Task<T> {
   return (yield value) as T
+}
+
+/** Converts a function, which may be async, into one that returns a task. The call happens when the task runs. */
+export function toTaskFunction<Args extends unknown[], T>(
+  action: (...args: Args) => Awaitable<T>,
+): (...args: Args) => Task<T> {
+  return function* (...args) {
+    return yield* waitFor(action(...args))
+  }
 }
 
 /**
  * Runs a task that yields no promises.
  *
  * @param inspect Called with each yielded value. It can throw, to reject a promise that the user's code has returned.
+ * The error is thrown inside the task, so its `finally` blocks run.
  */
 export function runTaskSync<T>(task: Task<T>, inspect?: (value: unknown) => void): T {
   let next = task.next()
   while (!next.done) {
-    inspect?.(next.value)
+    try {
+      inspect?.(next.value)
+    } catch (error) {
+      next = task.throw(error)
+      continue
+    }
     next = task.next(next.value)
   }
   return next.value

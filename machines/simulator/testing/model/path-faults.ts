@@ -10,7 +10,7 @@ import { toMilliseconds } from '#runtime/options/duration'
 import type { FaultGenerator } from '../engine/generated-faults.ts'
 import type { TestRun } from '../engine/run.ts'
 import { parseRunOptions } from '../engine/run-options.ts'
-import { runTaskSync } from '../engine/task.ts'
+import { runTaskSync, toTaskFunction } from '../engine/task.ts'
 import {
   type Coverage,
   type Diagnostic,
@@ -78,7 +78,7 @@ export class PathSearch {
     const { faults, every, seeds = DEFAULT_SEED_COUNT, seed = 1 } = test
     const { controllers, depth, budget, faultDuration, compareFinalState, ignoredFields } = test
     const { until = Math.max(1, path.length - 1) * FAULT_SLOT_MS } = test
-    const play = (options: RunScenarioOptions) => playPath(test, path, systems, options)
+    const play = toTaskFunction((options: RunScenarioOptions) => playPath(test, path, systems, options))
     if (test.systematic) {
       const kinds = (faults === 'all' || faults === 'default' ? undefined : faults) as ExploreFaultsOptions['faults']
       const options = { controllers, depth, budget, faultDuration, compareFinalState, faults: kinds }
@@ -95,7 +95,7 @@ export class PathSearch {
   }
 
   search(onFailure?: (outcome: PathOutcome) => void): PathSearchResult {
-    const { verdict, results } = runLocalSearch(this.strategy, undefined, undefined, onFailure)
+    const { verdict, results } = runTaskSync(runLocalSearch(this.strategy, undefined, undefined, onFailure))
     const failed = verdict.failures.map(
       ({ run, faults, originalFaultCount, runs, firstRun, exposedBy, ...failure }) => ({
         ...run,
@@ -107,7 +107,7 @@ export class PathSearch {
 
   /** Runs the path once, with the `result.faults` of an earlier run. */
   run(faults: readonly Fault[]): PathOutcome {
-    return this.strategy.run({ seed: this.systems.cluster.system.seed, faults })
+    return runTaskSync(this.strategy.run({ seed: this.systems.cluster.system.seed, faults }))
   }
 }
 

@@ -3,6 +3,7 @@
 import { UNREPEATABLE_PROGRAM_ADVICE } from '#api/assumptions/features'
 import { InputLog } from '#node/workload/node-process/input-log'
 import type { FinishedRun } from '../engine/run.ts'
+import type { Task } from '../engine/task.ts'
 import { createDiagnostic, discountFailures } from '../engine/verdict.ts'
 
 /** The hashes of the programs that each search has rebuilt on this thread. */
@@ -12,14 +13,20 @@ const rebuiltPrograms = new WeakMap<object, Set<string>>()
  * Performs one run of a search, and rebuilds the busiest instance of each program that the search has not rebuilt yet.
  * The run is inconclusive if that instance does not repeat its effects.
  */
-export function runWithLeakCheck<Run extends FinishedRun>(search: object, perform: () => Run): Run {
+export function* runWithLeakCheck<Run extends FinishedRun>(search: object, task: Task<Run>): Task<Run> {
   const rebuilt = rebuiltPrograms.get(search) ?? new Set()
   rebuiltPrograms.set(search, rebuilt)
   const longestLogs = new Map<string, InputLog>()
-  const run = InputLog.observe(perform, (log) => {
+  const stopObserving = InputLog.observe((log) => {
     const { hash } = log.program
     if (!rebuilt.has(hash) && log.length > (longestLogs.get(hash)?.length ?? 0)) longestLogs.set(hash, log)
   })
+  let run: Run
+  try {
+    run = yield* task
+  } finally {
+    stopObserving()
+  }
   const reasons = [...longestLogs].flatMap(([hash, log]) => {
     const leak = log.findLeak()
     if (leak === undefined) {

@@ -6,8 +6,8 @@ import { explainFailure, explainVerdict, hasPrograms } from '../engine/explain.t
 import { createLocalBatch, type JobBatch } from '../engine/jobs.ts'
 import type { FinishedRun } from '../engine/run.ts'
 import { isSameFailure, listOperationTimes, shrinkFaults } from '../engine/shrink.ts'
-import { withoutConsoleOutput } from '../engine/silence.ts'
-import { runTaskSync, type Task, waitFor } from '../engine/task.ts'
+import { silenceTask } from '../engine/silence.ts'
+import { runTaskSync, type Task, toTaskFunction } from '../engine/task.ts'
 import {
   type Coverage,
   type Diagnostic,
@@ -77,7 +77,7 @@ export interface SearchStrategy<C extends Coverage = Coverage, F = unknown, R ex
   readonly repeats?: number
   /** Returns the next jobs, given all results so far in any order. An empty list ends the search. */
   planJobs(results: readonly SearchJobResult<F>[]): readonly SearchJob[]
-  run(job: SearchJob, mayRunReference?: MayRunReference): R & SearchRun & Pick<SearchJobResult<F>, 'found'>
+  run(job: SearchJob, mayRunReference?: MayRunReference): Task<R & SearchRun & Pick<SearchJobResult<F>, 'found'>>
   /** Groups the failed runs that probably have one cause. The first of each group is shrunk and reported. */
   groupFailures<J extends SearchJobResult<F>>(failed: readonly J[]): readonly (readonly J[])[]
   describeGroup?(group: readonly SearchJobResult<F>[]): Pick<Counterexample, 'exposedBy' | 'firstRun'>
@@ -139,7 +139,7 @@ export function* driveSearch<F, K>(
     `${name}: ${[`seed ${seed}`, ...faults.map(describeFault)].join('; ')}`
   const isOver = (): boolean => pacer?.isOver() ?? false
   for (;;) {
-    const plan = yield* waitFor(batch.run('plan', results, `${name}: planning`))
+    const plan = yield* batch.run('plan', results, `${name}: planning`)
     if (plan === undefined || plan.jobs.length === 0) return results
     pacer?.notePlan(plan.jobs)
     const isLast = (result: SearchJobResult): boolean => plan.stopsAtFailure && hasFailed(result)
@@ -149,45 +149,45 @@ export function* driveSearch<F, K>(
     }
     const hints = pacer?.getHints()
     const jobs = hints === undefined ? plan.jobs : plan.jobs.map((job) => ({ ...job, hints }))
-    const finished = yield* waitFor(batch.runAll('run', jobs, getLabel, onResult, isOver))
+    const finished = yield* batch.runAll('run', jobs, getLabel, onResult, isOver)
     for (const result of finished) if (result !== undefined) results.push(result)
     if (results.some(isLast) || isOver()) return results
   }
 }
 
-/** Runs a search on this thread and returns its verdict. */
+/** Runs a search whose test is synchronous on this thread, and returns its verdict. */
 export function runSearch<C extends Coverage, F>(
   strategy: SearchStrategy<C, F>,
   onProgress?: (text: string) => void,
   pacer?: SearchPacer,
 ): SearchVerdict<C> {
-  const { verdict } = runLocalSearch(strategy, onProgress, pacer)
+  const { verdict } = runTaskSync(runLocalSearch(strategy, onProgress, pacer))
   const failures = verdict.failures.map(({ run, ...failure }) => ({ ...failure, recording: run.cluster.recording }))
   return { ...verdict, failures }
 }
 
 /**
- * Like `runSearch`, but each failure comes with its run, and the results of all jobs are returned too.
+ * Like `runSearch`, but as a task. Each failure comes with its run, and the results of all jobs are returned too.
  *
  * @param onFailure Called with each failed run as soon as it has ended.
  */
-export function runLocalSearch<C extends Coverage, F, R extends FinishedRun>(
+export function* runLocalSearch<C extends Coverage, F, R extends FinishedRun>(
   strategy: SearchStrategy<C, F, R>,
   onProgress?: (text: string) => void,
   pacer?: SearchPacer,
   onFailure?: (run: R) => void,
-): { readonly verdict: KeptVerdict<C, R>; readonly results: readonly SearchJobResult<F>[] } {
+): Task<{ readonly verdict: KeptVerdict<C, R>; readonly results: readonly SearchJobResult<F>[] }> {
   const keep = (run: R): R => run
   let runCount = 0
   const batch = createLocalBatch<SearchHandlers<F, R>>({
-    plan: (results) => planSearchJobs(strategy, results),
+    plan: toTaskFunction((results) => planSearchJobs(strategy, results)),
     run(job) {
       onProgress?.(`run ${++runCount}, ${job.variant ?? `seed ${job.seed}`}`)
       return runSearchJob(strategy, job, { keep, onFailure, mayRunReference: () => !pacer?.isOver() })
     },
   })
-  const results = runTaskSync(driveSearch(batch, 'search', pacer))
-  return { verdict: concludeSearch(strategy, results, keep, onProgress), results }
+  const results = yield* driveSearch(batch, 'search', pacer)
+  return { verdict: yield* concludeSearch(strategy, results, keep, onProgress), results }
 }
 
 export const planSearchJobs = <F>(strategy: SearchStrategy<Coverage, F>, results: readonly SearchJobResult<F>[]) => ({
@@ -206,13 +206,13 @@ interface SearchJobHooks<R, K> {
   readonly mayRunReference?: MayRunReference
 }
 
-export function runSearchJob<F, R extends FinishedRun, K>(
+export function* runSearchJob<F, R extends FinishedRun, K>(
   strategy: SearchStrategy<Coverage, F, R>,
   job: SearchJob,
   { keep, onFailure, mayRunReference }: SearchJobHooks<R, K> = {},
-): SearchJobResult<F, K> {
-  const perform = () => strategy.run(job, mayRunReference)
-  const run = strategy.isSingleRun ? perform() : runWithLeakCheck(strategy, perform)
+): Task<SearchJobResult<F, K>> {
+  const task = strategy.run(job, mayRunReference)
+  const run = yield* strategy.isSingleRun ? task : runWithLeakCheck(strategy, task)
   // The hints are large, and only a job that has failed is run again.
   const { hints, ...plainJob } = job
   const { found } = run
@@ -246,7 +246,7 @@ interface Conclusion<F, R extends FinishedRun, K> {
   readonly strategy: SearchStrategy<Coverage, F, R>
   readonly keep: (run: R) => K
   /** Runs a job again, without the test's console output. */
-  rerun(job: SearchJob, progress: string): R
+  rerun(job: SearchJob, progress: string): Task<R>
 }
 
 /**
@@ -254,22 +254,23 @@ interface Conclusion<F, R extends FinishedRun, K> {
  *
  * @param keep As for `runSearchJob`.
  */
-export function concludeSearch<C extends Coverage, F, R extends FinishedRun, K>(
+export function* concludeSearch<C extends Coverage, F, R extends FinishedRun, K>(
   strategy: SearchStrategy<C, F, R>,
   results: readonly SearchJobResult<F, K>[],
   keep: (run: R) => K,
   onProgress?: (text: string) => void,
-): KeptVerdict<C, K> {
-  const rerun = (job: SearchJob, progress: string): R => {
+): Task<KeptVerdict<C, K>> {
+  const rerun = (job: SearchJob, progress: string): Task<R> => {
     onProgress?.(progress)
-    return withoutConsoleOutput(() => strategy.run(job))
+    return silenceTask(strategy.run(job))
   }
   const groups = strategy.groupFailures(results.filter(hasFailed))
   const confirm = strategy.repeats === undefined ? shrinkFailure : repeatFailure
-  const confirmed = groups.map((group) => {
-    const failure = confirm({ strategy, keep, rerun }, group)
-    return failure && { ...failure, ...strategy.describeGroup?.(group) }
-  })
+  const confirmed: (KeptCounterexample<K> | undefined)[] = []
+  for (const group of groups) {
+    const failure = yield* confirm({ strategy, keep, rerun }, group)
+    confirmed.push(failure && { ...failure, ...strategy.describeGroup?.(group) })
+  }
   const unconfirmed = groups.filter((_, i) => confirmed[i] === undefined)
   const judged = results.map((each) => {
     const group = unconfirmed.find((members) => members.includes(each))
@@ -283,13 +284,14 @@ export function concludeSearch<C extends Coverage, F, R extends FinishedRun, K>(
     judged.map(({ result }) => result),
     diagnostics,
   )
-  const counterexamples = confirmed.filter((failure) => failure !== undefined)
-  // A failure of the whole search, such as a `sometimes` that never held, is shown on a run without faults.
-  const addRun = (failure: Diagnostic): KeptCounterexample<K> => {
-    const run = results[0]?.run ?? keep(rerun({ seed: failure.seed, faults: [] }, 'recording a run'))
-    return toCounterexample(failure, [], run)
+  const failures = confirmed.filter((failure) => failure !== undefined)
+  if (failures.length === 0) {
+    // A failure of the whole search, such as a `sometimes` that never held, is shown on a run without faults.
+    for (const failure of verdict.failures) {
+      const run = results[0]?.run ?? keep(yield* rerun({ seed: failure.seed, faults: [] }, 'recording a run'))
+      failures.push(toCounterexample(failure, [], run))
+    }
   }
-  const failures = counterexamples.length > 0 ? counterexamples : verdict.failures.map(addRun)
   return { ...verdict, failures, coverage: { ...verdict.coverage, ...coverage } as C }
 }
 
@@ -301,26 +303,26 @@ const toCounterexample = <K>(failure: Diagnostic, faults: readonly Fault[], run:
   run,
 })
 
-function shrinkFailure<F, R extends FinishedRun, K>(
+function* shrinkFailure<F, R extends FinishedRun, K>(
   { strategy, keep, rerun }: Conclusion<F, R, K>,
   group: readonly SearchJobResult<F, K>[],
-): KeptCounterexample<K> {
+): Task<KeptCounterexample<K>> {
   const { job, result, run } = group[0] as SearchJobResult<F, K>
   const found = result.failures[0] as Diagnostic
   if (isOnlyRun(strategy, result) && run !== undefined) return toCounterexample(found, [], run)
   let runCount = 0
-  const runWith = (faults: readonly Fault[]): R =>
+  const runWith = (faults: readonly Fault[]): Task<R> =>
     rerun({ ...job, faults }, `seed ${job.seed} failed; shrinking, run ${++runCount}`)
-  const repeated = runWith(result.faults)
+  const repeated = yield* runWith(result.faults)
   const { variant } = job
   const original = { originalFaultCount: result.faults.length, runs: group.length, ...(variant && { variant }) }
   if (!isSameFailure(repeated.result, result)) {
     const failure = { ...found, details: [...found.details, NONDETERMINISM_HINT] }
     return { ...toCounterexample(failure, result.faults, run ?? keep(repeated)), ...original }
   }
-  let smallest = shrinkFaults<R>(repeated, runWith, hasSameHarm, listOperationTimes)
+  let smallest = yield* shrinkFaults<R>(repeated, runWith, hasSameHarm, listOperationTimes)
   if (strategy.mayChangeSeed && smallest.result.faults.length > 0 && hasPrograms(smallest.cluster))
-    smallest = findWithoutFaults(job, result, rerun) ?? smallest
+    smallest = (yield* findWithoutFaults(job, result, rerun)) ?? smallest
   const failure = explainFailure(smallest.cluster, smallest.result.failures[0] as Diagnostic)
   const details = [...failure.details, ...questionFaults(smallest)]
   return { ...toCounterexample({ ...failure, details }, smallest.result.faults, keep(smallest)), ...original }
@@ -339,13 +341,16 @@ const SEEDS_WITHOUT_FAULTS = 3
  * Looks for the same failure with other seeds and no faults. Any fault shifts the timing of a run, so a race in a
  * program can survive shrinking together with a fault that has nothing to do with it.
  */
-function findWithoutFaults<R extends FinishedRun>(
+function* findWithoutFaults<R extends FinishedRun>(
   job: SearchJob,
   failed: RunResult,
   rerun: Conclusion<unknown, R, unknown>['rerun'],
-): R | undefined {
+): Task<R | undefined> {
   for (let seed = job.seed + 1; seed <= job.seed + SEEDS_WITHOUT_FAULTS; seed++) {
-    const run = rerun({ ...job, seed, faults: [] }, `seed ${job.seed} failed; trying seed ${seed} without faults`)
+    const run = yield* rerun(
+      { ...job, seed, faults: [] },
+      `seed ${job.seed} failed; trying seed ${seed} without faults`,
+    )
     if (hasSameHarm(run.result, failed)) return run
   }
   return undefined
@@ -361,15 +366,14 @@ const countRepeats = ({ repeats = 1 }: Pick<SearchStrategy, 'repeats'>, { faults
 /**
  * Reruns similar failures, and returns the first that recurs. It is not shrunk, which would make it recur less often.
  */
-function repeatFailure<F, R extends FinishedRun, K>(
+function* repeatFailure<F, R extends FinishedRun, K>(
   { strategy, keep, rerun }: Conclusion<F, R, K>,
   group: readonly SearchJobResult<F, K>[],
-): KeptCounterexample<K> | undefined {
+): Task<KeptCounterexample<K> | undefined> {
   for (const { job, result } of group.slice(0, MAX_REPEATED_RUNS)) {
     const repeats = countRepeats(strategy, job)
-    const reruns = Array.from({ length: repeats }, (_, i) =>
-      rerun(job, `a run failed; repeating it, ${i + 1} of ${repeats}`),
-    )
+    const reruns: R[] = []
+    for (let i = 1; i <= repeats; i++) reruns.push(yield* rerun(job, `a run failed; repeating it, ${i} of ${repeats}`))
     const failed = reruns.filter((each) => hasSameHarm(each.result, result) || isSameFailure(each.result, result))
     const exact = failed.find((each) => hasSameHarm(each.result, result))
     const first = exact ?? failed[0]

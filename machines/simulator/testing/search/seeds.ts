@@ -19,6 +19,7 @@ import { DEFAULT_SEED } from '#runtime/random'
 import type { FinishedRun } from '../engine/run.ts'
 import { type CommonRunOptions, runOptionsSchema } from '../engine/run-options.ts'
 import { requireHit, warnOfSparedActors } from '../engine/targets.ts'
+import { type Task, toTaskFunction } from '../engine/task.ts'
 import { type Coverage, createDiagnostic } from '../engine/verdict.ts'
 import { executeScenario, type RunScenarioOptions, type Scenario } from '../scenario/scenario.ts'
 import { createCallFaultHooks } from './call-faults.ts'
@@ -81,14 +82,18 @@ export const checkScenario = (scenario: Scenario, options: CheckScenarioOptions 
   runSearch(createSeedStrategy(scenario, options))
 
 export const createSeedStrategy = (scenario: Scenario, options: CheckScenarioOptions): SearchStrategy =>
-  createRandomFaultStrategy((each) => executeScenario(scenario, each), options, scenario)
+  createRandomFaultStrategy(
+    toTaskFunction((each) => executeScenario(scenario, each)),
+    options,
+    scenario,
+  )
 
 /**
  * @param run Runs the test once.
  * @param scenario Supplies the defaults of the seed and of the faults.
  */
 export function createRandomFaultStrategy<R extends FinishedRun>(
-  run: (options: RunScenarioOptions) => R,
+  run: (options: RunScenarioOptions) => Task<R>,
   options: CheckScenarioOptions,
   scenario?: Scenario,
 ): SearchStrategy<Coverage, unknown, R> {
@@ -130,8 +135,8 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
     mayChangeSeed: scenario !== undefined && !isSingleRun,
     planJobs: (results) =>
       results.length > 0 ? [] : Array.from({ length: seeds }, (_, i) => ({ seed: firstSeed + i })),
-    run({ seed, faults: given }) {
-      const finished = run({
+    *run({ seed, faults: given }) {
+      const finished = yield* run({
         ...runOptions,
         ...(given === undefined && createCallFaultHooks({ ...callProfile, seed, listTimedKinds: listKinds })),
         seed,

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { JobRunner, withJobRunner } from '#cli/jobs/runner'
 import type { JobExecutor, JobOutcome } from '#cli/jobs/types'
 import type { JobBatch } from '#testing/engine/jobs'
+import { runTaskAsync } from '#testing/engine/task'
 
 const [PASSED, FAILED] = [{ failed: false }, { failed: true }]
 
@@ -16,7 +17,7 @@ function startSeeds() {
     })
   const runner = new JobRunner({ concurrency: 4, execute, close: async () => {} }, {})
   const batch = runner.open('search', {} as never) as unknown as JobBatch<{ run: (seed: number) => typeof PASSED }>
-  const results = batch.runAll('run', [1, 2, 3, 4], String, ({ failed }) => failed)
+  const results = runTaskAsync(batch.runAll('run', [1, 2, 3, 4], String, ({ failed }) => failed))
   return { runner, results, finish: (seed: number, outcome: JobOutcome) => setImmediate(pending.get(seed)?.(outcome)) }
 }
 

@@ -7,6 +7,7 @@ import { type Fault, getTrigger } from '#faults/kinds'
 import { RACING_CLIENT, sendAction } from '#faults/kinds/races'
 import type { ApiObject } from '#protocol/objects'
 import type { TestRun } from '../../engine/run.ts'
+import type { Task } from '../../engine/task.ts'
 import { requireFinalState } from '../final-state.ts'
 import {
   diffClusterStates,
@@ -37,8 +38,11 @@ interface SequentialWriteEffect {
 }
 
 /** Runs the test with the write sent sequentially, and returns a hook that compares the concurrent run with it. */
-export function createConcurrentWriteOracle(reference: Reference, concurrentWrite: Fault<'concurrent-write'>): RunHook {
-  const effect = runSequentialWrite(reference, concurrentWrite)
+export function* createConcurrentWriteOracle(
+  reference: Reference,
+  concurrentWrite: Fault<'concurrent-write'>,
+): Task<RunHook> {
+  const effect = yield* runSequentialWrite(reference, concurrentWrite)
   return (run, observer) => {
     const { cluster } = run
     const hasFired = (): boolean =>
@@ -57,10 +61,10 @@ export function createConcurrentWriteOracle(reference: Reference, concurrentWrit
 }
 
 /** Runs the script up to the fault's trigger, waits for the controllers to finish, and then sends the write. */
-function runSequentialWrite(
+function* runSequentialWrite(
   reference: Reference,
   { action, start }: Fault<'concurrent-write'>,
-): SequentialWriteEffect | undefined {
+): Task<SequentialWriteEffect | undefined> {
   if (!reference.options.compareFinalState) return undefined
   const { read } = reference.getExpectedStates()
   let effect: SequentialWriteEffect | undefined
@@ -75,7 +79,7 @@ function runSequentialWrite(
       if (earlier && after && hasInjectedWriteSucceeded(observer)) effect = { before: earlier, after }
     })
   }
-  observeRun(reference, [], { before })
+  yield* observeRun(reference, [], { before })
   return effect
 }
 

@@ -160,7 +160,7 @@ export function createWriteFaultStrategy<R extends SystemRun>(
       const earlier = results.filter((result) => countFaults(result) > 0).length
       return jobs.map((job, i) => (job.faults?.length ? { ...job, position: earlier + i + 1 } : job))
     },
-    run({ seed, faults = [], hints }, mayRun) {
+    *run({ seed, faults = [], hints }, mayRun) {
       // A job with faults that has started is finished, even if its worker must first learn the reference.
       const mayRunReference = (progress: string): boolean => {
         if (faults.length === 0) return mayRun?.(progress) ?? true
@@ -169,7 +169,7 @@ export function createWriteFaultStrategy<R extends SystemRun>(
       }
       const setup = { options, learned: hints?.learned, mayRunReference }
       if (reference?.referenceRun.result.seed !== seed)
-        reference = learnReference({ ...setup, systemUnderTest: createSystemUnderTest(seed) })
+        reference = yield* learnReference({ ...setup, systemUnderTest: createSystemUnderTest(seed) })
       const { referenceRun } = reference
       if (faults.length === 0 || !hasPassed(referenceRun)) {
         // Drop the warning that the script's last action is unchecked: comparing final states checks it. A run that
@@ -179,7 +179,7 @@ export function createWriteFaultStrategy<R extends SystemRun>(
         const found = { ...referenceRun.found, earlierFaults: hints?.earlierFaults }
         return { ...referenceRun, result: { ...referenceRun.result, warnings }, found }
       }
-      const run = runWithFaults(reference, faults)
+      const run = yield* runWithFaults(reference, faults)
       const { result, accepted } = assessHarm(run, referenceRun.observer, options.accepted ?? [])
       return { ...run, result, found: { ...run.found, accepted } }
     },

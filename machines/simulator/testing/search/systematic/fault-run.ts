@@ -1,6 +1,7 @@
 /** Performs one run with faults, and compares its writes and final state with those of the runs without faults. */
 import { type Fault, getTrigger } from '#faults/kinds'
 import type { TestRun } from '../../engine/run.ts'
+import type { Task } from '../../engine/task.ts'
 import { requireFinalState } from '../final-state.ts'
 import { hasPassed } from '../search.ts'
 import { createConcurrentWriteOracle } from './concurrent-write.ts'
@@ -19,14 +20,14 @@ import {
 import type { SystemRun } from './system-under-test.ts'
 import type { WriteObserver } from './writes.ts'
 
-export function runWithFaults<R extends SystemRun>(
+export function* runWithFaults<R extends SystemRun>(
   reference: Reference<R>,
   faults: readonly Fault[],
-): ObservedRun<R> & { readonly found: WriteFindings } {
+): Task<ObservedRun<R> & { readonly found: WriteFindings }> {
   const { options, transientGoals } = reference
   const concurrentWrite = faults.find((fault) => fault.kind === 'concurrent-write')
-  const finished = observeRun(reference, faults, {
-    before: concurrentWrite && createConcurrentWriteOracle(reference, concurrentWrite),
+  const finished = yield* observeRun(reference, faults, {
+    before: concurrentWrite && (yield* createConcurrentWriteOracle(reference, concurrentWrite)),
     after(run, observer) {
       const scriptEndMs = run.cluster.now
       awaitRecovery(reference, run)

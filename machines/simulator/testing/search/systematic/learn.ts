@@ -6,6 +6,7 @@ import type { ApiRequest } from '#protocol/api'
 import { ADMIN_USER } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import { UsageError } from '#runtime/options/usage-error'
+import type { Task } from '../../engine/task.ts'
 import { describeFlakyFailure, hasPassed } from '../search.ts'
 import { addUnacceptedDoubts } from './accepted.ts'
 import { BUDGET_SPENT, type WriteFindings } from './coverage.ts'
@@ -59,12 +60,12 @@ export interface Reference<R extends SystemRun = SystemRun> extends SearchSetup<
   readonly getExpectedStates: GetExpectedStates
 }
 
-export function learnReference<R extends SystemRun>(setup: SearchSetup<R>): Reference<R> {
+export function* learnReference<R extends SystemRun>(setup: SearchSetup<R>): Task<Reference<R>> {
   const { systemUnderTest, options } = setup
   const { operator } = systemUnderTest
   const isExternal = operator !== undefined
   if (operator !== undefined) operator.calibration ??= findSameScript(setup)?.calibration
-  const { passed, failed, isCutShort } = repeatWithoutFaults(setup)
+  const { passed, failed, isCutShort } = yield* repeatWithoutFaults(setup)
   // Later reference runs start later, which a script may not expect. In a simulation, only the first must pass.
   const hasFailed = passed.length === 0 || (isExternal && failed.length === REQUIRED_FAILING_RUNS)
   const runs = hasFailed ? failed.slice(0, 1) : passed
@@ -109,7 +110,7 @@ export function learnReference<R extends SystemRun>(setup: SearchSetup<R>): Refe
   }
 }
 
-function repeatWithoutFaults<R extends SystemRun>(setup: SearchSetup<R>) {
+function* repeatWithoutFaults<R extends SystemRun>(setup: SearchSetup<R>) {
   const { systemUnderTest, options, mayRunReference } = setup
   const { operator } = systemUnderTest
   const maxFailures = operator === undefined ? 1 : REQUIRED_FAILING_RUNS
@@ -125,11 +126,13 @@ function repeatWithoutFaults<R extends SystemRun>(setup: SearchSetup<R>) {
   const needsRun = (): boolean =>
     listFailed().length < maxFailures && runs.filter(hasPassed).length < countNeededRuns(setup, runs.filter(hasPassed))
   while (needsRun() && mayRun()) {
-    const run = runShiftedReference(setup, runs)
+    const run = yield* runShiftedReference(setup, runs)
     if (run === undefined) break
     runs.push(run)
     const isDue = runs.length === RUNS_BEFORE_CALIBRATION && operator?.calibration === undefined
-    if (isDue && operator?.calibrate?.(options, mayRun) && mayRun()) runs = [runWithoutFaults(setup)]
+    if (!isDue || operator?.calibrate === undefined) continue
+    const needsRestarts = yield* operator.calibrate(options, mayRun)
+    if (needsRestarts && mayRun()) runs = [yield* runWithoutFaults(setup)]
   }
   return { passed: runs.filter(hasPassed), failed: listFailed(), isCutShort }
 }
@@ -137,13 +140,13 @@ function repeatWithoutFaults<R extends SystemRun>(setup: SearchSetup<R>) {
 /**
  * Performs another reference run with different times and names. Returns undefined if the script cannot start later.
  */
-function runShiftedReference<R extends SystemRun>(
+function* runShiftedReference<R extends SystemRun>(
   setup: SearchSetup<R>,
   earlier: readonly ReferenceRun[],
-): ReferenceRun<R> | undefined {
-  if (earlier.length === 0) return runWithoutFaults(setup)
+): Task<ReferenceRun<R> | undefined> {
+  if (earlier.length === 0) return yield* runWithoutFaults(setup)
   try {
-    return runWithoutFaults(setup, ({ cluster }) => {
+    return yield* runWithoutFaults(setup, ({ cluster }) => {
       for (const { observer } of earlier) skipGeneratedNames(cluster, observer)
       cluster.run(earlier.length * START_TIME_SHIFT_MS)
     })
@@ -186,7 +189,7 @@ function skipGeneratedNames({ system, options }: Cluster, { apiWrites }: WriteOb
   }
 }
 
-function runWithoutFaults<R extends SystemRun>(setup: SearchSetup<R>, before?: RunHook): ReferenceRun<R> {
+function* runWithoutFaults<R extends SystemRun>(setup: SearchSetup<R>, before?: RunHook): Task<ReferenceRun<R>> {
   const { systemUnderTest, options } = setup
   let settleResult: SettleResult = { hasFinalState: false, transientGoals: [] }
   const after: RunHook = (run, observer) => {
@@ -203,7 +206,7 @@ function runWithoutFaults<R extends SystemRun>(setup: SearchSetup<R>, before?: R
       transientGoals: run.conditions.listRegressedGoals().map(({ condition }) => condition.name),
     }
   }
-  const finished = observeRun(setup, [], { before, after })
+  const finished = yield* observeRun(setup, [], { before, after })
   const doubts = options.judgesReference && hasPassed(finished) ? judgeReferenceRun(finished.observer) : {}
   return { ...finished, settleResult, ...addUnacceptedDoubts(finished.result, doubts, options.accepted ?? []) }
 }

@@ -6,6 +6,7 @@ import { listScheduledFaults } from '#faults/schedule'
 import { OPERATOR_CONTROLLER } from '#faults/senders'
 import type { TestRun } from '../../engine/run.ts'
 import { type CommonRunOptions, parseRunOptions } from '../../engine/run-options.ts'
+import type { Task } from '../../engine/task.ts'
 import type { MayRunReference } from '../search.ts'
 import type { AcceptedFinding } from './accepted.ts'
 import type { SystemRun, SystemUnderTest } from './system-under-test.ts'
@@ -52,15 +53,15 @@ export const listChosenControllers = ({ systemUnderTest, options }: SearchSetup)
   options.controllers ?? listOwnControllers(systemUnderTest)
 
 /** Runs the system under test once and records its writes. The hooks are called before and after its script. */
-export function observeRun<R extends SystemRun>(
+export function* observeRun<R extends SystemRun>(
   setup: SearchSetup<R>,
   faults: readonly Fault[],
   { before, after }: Partial<Record<'before' | 'after', RunHook | undefined>>,
-): ObservedRun<R> {
+): Task<ObservedRun<R>> {
   const { systemUnderTest, options } = setup
   const chosen = listChosenControllers(setup)
   let observer!: WriteObserver
-  const finished = systemUnderTest.run({
+  const finished = yield* systemUnderTest.run({
     ...parseRunOptions(options),
     faults,
     before(run) {

@@ -5,6 +5,7 @@ import { listUserCode } from '#faults/user-code'
 import type { ApiObject } from '#protocol/objects'
 import { StepCache } from '#runtime/actor-system/step-cache'
 import type { FinishedRun } from '../../engine/run.ts'
+import { type Task, toTaskFunction } from '../../engine/task.ts'
 import { executeScenario, type RunScenarioOptions, type Scenario } from '../../scenario/scenario.ts'
 import { compareAsJson, EXTERNAL_SYSTEM_KIND, normalizeClusterState } from '../normalized-state.ts'
 import { IPV4, UUID } from '../placeholders.ts'
@@ -28,14 +29,14 @@ export interface ExternalOperator {
    * Finds out whether the operator needs restarts to finish its work. It is called after two runs without faults, which
    * show what varies anyway. Returns whether it does, in which case those runs were incomplete.
    */
-  calibrate?(options: Pick<RunScenarioOptions, 'within' | 'stableFor'>, mayRun: () => boolean): boolean
+  calibrate?(options: Pick<RunScenarioOptions, 'within' | 'stableFor'>, mayRun: () => boolean): Task<boolean>
 }
 
 export interface SystemUnderTest<R extends SystemRun = SystemRun> {
   readonly ownControllers: readonly string[]
   readonly operator?: ExternalOperator
   /** Runs the system under test on a fork of its booted cluster. */
-  run(options: RunScenarioOptions): R
+  run(options: RunScenarioOptions): Task<R>
   normalize(cluster: Cluster, kinds: readonly string[]): readonly string[]
 }
 
@@ -46,12 +47,12 @@ export function createScenarioUnderTest(
 ): SystemUnderTest {
   const booted = createCluster({ ...scenario.options, seed })
   const cache = createStepCache(booted)
-  const run: SystemUnderTest['run'] = (options) => {
+  const run = (options: RunScenarioOptions): SystemRun => {
     const cluster = booted.fork()
     cluster.system.useStepCache(cache)
     return executeScenario(scenario, { ...options, cluster })
   }
-  return createClusterUnderTest(booted, run, ignoredFields)
+  return createClusterUnderTest(booted, toTaskFunction(run), ignoredFields)
 }
 
 /**

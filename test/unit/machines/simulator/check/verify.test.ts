@@ -5,7 +5,7 @@ import type { ExperimentJob, InputVersion, SuggestedPatch, Violation } from '#ch
 import { verifyPatches } from '#check/verify'
 import { resolveCheckSettings } from '#cluster/options/check-settings'
 import { createLocalBatch } from '#testing/engine/jobs'
-import { runTaskSync } from '#testing/engine/task'
+import { runTaskSync, toTaskFunction } from '#testing/engine/task'
 
 const JOBS: ExperimentJob[] = [{ experiment: 'rollout' }, { experiment: 'drain' }]
 const patch = (object: string, name: string): SuggestedPatch => ({ object, description: name, patch: { [name]: true } })
@@ -38,13 +38,13 @@ function verify(
     } as unknown as RunOutcome
   }
   let trials = 0
-  const batch = createLocalBatch({
-    plan({ fromInput }: InputVersion) {
+  const batch = createLocalBatch<Record<'plan' | 'run', (input: never) => unknown>>({
+    plan: toTaskFunction(({ fromInput }: InputVersion) => {
       if (fromInput) return { base: { skipped } }
       trials++
       return { jobs: JOBS }
-    },
-    run: ({ job, version }: { job: ExperimentJob; version: InputVersion }) => run(job, version),
+    }),
+    run: toTaskFunction(({ job, version }: { job: ExperimentJob; version: InputVersion }) => run(job, version)),
   }) as unknown as CheckBatch<RunOutcome>
   const results = JOBS.map((job) => run(job, {}))
   const remedies = [...runTaskSync(verifyPatches(batch, results, resolveCheckSettings({}), undefined)).values()]

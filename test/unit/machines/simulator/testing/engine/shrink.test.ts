@@ -3,13 +3,17 @@ import { expect, test } from 'vitest'
 import type { Fault } from '#faults/kinds'
 import { UsageError } from '#runtime/options/usage-error'
 import { shrinkFaults, shrinkList } from '#testing/engine/shrink'
+import { runTaskSync, toTaskFunction } from '#testing/engine/task'
 import { createDiagnostic, createRunResult } from '#testing/engine/verdict'
+
+const shrinkListSync = <T>(items: readonly T[], stillFails: (candidate: readonly T[]) => boolean) =>
+  runTaskSync(shrinkList(items, toTaskFunction(stillFails)))
 
 test('exactly the items that a failure needs remain', () => {
   const items = Array.from({ length: 20 }, (_, i) => i)
   fc.assert(
     fc.property(fc.subarray(items), (needed) => {
-      expect(shrinkList(items, (candidate) => needed.every((item) => candidate.includes(item)))).toEqual(needed)
+      expect(shrinkListSync(items, (candidate) => needed.every((item) => candidate.includes(item)))).toEqual(needed)
     }),
     { seed: 1 },
   )
@@ -17,12 +21,12 @@ test('exactly the items that a failure needs remain', () => {
 
 test('an item is removed once the item that needs it has gone', () => {
   const stillFails = (items: readonly string[]) => items.includes('c') && (!items.includes('a') || items.includes('d'))
-  expect(shrinkList(['a', 'c', 'd'], (items) => stillFails(items) && items.join() !== 'c,a')).toEqual(['c'])
+  expect(shrinkListSync(['a', 'c', 'd'], (items) => stillFails(items) && items.join() !== 'c,a')).toEqual(['c'])
 })
 
 test('one cause among many items takes a logarithmic number of runs', () => {
   let runs = 0
-  shrinkList([...Array(1_024).keys()], (items) => ++runs > 0 && items.includes(700))
+  shrinkListSync([...Array(1_024).keys()], (items) => ++runs > 0 && items.includes(700))
   expect(runs).toBeLessThan(30)
 })
 
@@ -33,6 +37,9 @@ const toRun = (faults: readonly Fault[], property?: string, object = 'Pod/defaul
     failures: property === undefined ? [] : [createDiagnostic({ kind: 'always', property, object, message: '' })],
   }),
 })
+
+const shrinkFaultsSync = (failed: ReturnType<typeof toRun>, rerun: typeof toRun) =>
+  runTaskSync(shrinkFaults(failed, toTaskFunction(rerun)))
 
 test.each<[string, (faults: readonly Fault[]) => ReturnType<typeof toRun>]>([
   ['passes', (faults) => toRun(faults)],
@@ -47,11 +54,13 @@ test.each<[string, (faults: readonly Fault[]) => ReturnType<typeof toRun>]>([
 ])('a candidate is rejected if it %s', (_, runOther) => {
   const isCause = (fault: Fault) => 'host' in fault && fault.host === 'b' && Number(fault.duration) >= 7_000
   const rerun = (faults: readonly Fault[]) => (faults.some(isCause) ? toRun(faults, 'p') : runOther(faults))
-  expect(shrinkFaults(rerun([power('a'), power('b'), power('c')]), rerun).result.faults).toEqual([power('b', 10_000)])
+  expect(shrinkFaultsSync(rerun([power('a'), power('b'), power('c')]), rerun).result.faults).toEqual([
+    power('b', 10_000),
+  ])
 })
 
 test('a duration shrinks to one second, and an unexpected error is not hidden', () => {
   const rerun = (faults: readonly Fault[]) => toRun(faults, faults.length > 0 ? 'p' : undefined)
-  expect(shrinkFaults(rerun([power('a', 3_000)]), rerun).result.faults).toEqual([power('a', 1_000)])
-  expect(() => shrinkFaults(rerun([power('a')]), () => (undefined as never as () => never)())).toThrow(TypeError)
+  expect(shrinkFaultsSync(rerun([power('a', 3_000)]), rerun).result.faults).toEqual([power('a', 1_000)])
+  expect(() => shrinkFaultsSync(rerun([power('a')]), () => (undefined as never as () => never)())).toThrow(TypeError)
 })

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { type Cluster, createCluster, defineController, scenario } from '#machines/index'
 import { type ExploreFaultsOptions, exploreFaults, formatDiagnostics, formatFaultCoverage } from '#machines/testing'
 import { replayRecording } from '#runtime/record'
+import { runTaskSync } from '#testing/engine/task'
 import { combineSearches } from '#testing/model/path-faults'
 import { concludeSearch, runSearchJob } from '#testing/search/search'
 import type { WriteResult } from '#testing/search/systematic/coverage'
@@ -46,10 +47,12 @@ describe('a bug that needs a second fault during recovery', () => {
       task.body(context)
     }
     const strategy = createSystematicStrategy({ ...task, body }, options)
-    const reference = runSearchJob(strategy, { seed: 1, faults: [] })
+    const reference = runTaskSync(runSearchJob(strategy, { seed: 1, faults: [] }))
     // Every single fault offers a second one, so that there are pairs to leave out.
     const found = { nextFaults: reference.found?.nextFaults ?? [], firstFaultAtMs: 0 }
-    const singles = strategy.planJobs([reference]).map((job) => ({ ...runSearchJob(strategy, job), found }))
+    const singles = strategy
+      .planJobs([reference])
+      .map((job) => ({ ...runTaskSync(runSearchJob(strategy, job)), found }))
     expect(strategy.planJobs([reference, ...singles])).toEqual([])
     expect(strategy.summarize([reference, ...singles]).coverage.skipped.join()).toContain('pairs of faults, because')
   })
@@ -66,12 +69,12 @@ describe('a bug that needs a second fault during recovery', () => {
     const [search, worker] = [createSystematicStrategy(task, options), createSystematicStrategy(task, options)]
     const results: WriteResult[] = []
     for (let jobs = search.planJobs(results); jobs.length > 0; jobs = search.planJobs(results))
-      for (const job of copy(jobs).toReversed()) results.unshift(copy(runSearchJob(worker, job)))
-    const { failures, ...verdict } = concludeSearch(search, results, ({ cluster }) => cluster.recording)
+      for (const job of copy(jobs).toReversed()) results.unshift(copy(runTaskSync(runSearchJob(worker, job))))
+    const { failures, ...verdict } = runTaskSync(concludeSearch(search, results, ({ cluster }) => cluster.recording))
     const recorded = failures.map(({ run, ...failure }) => ({ ...failure, recording: run }))
     expect(copy({ ...verdict, failures: recorded })).toEqual(copy(report))
     const unfired = results.map((each) => ({ ...each, result: { ...each.result, faults: [], failures: [] } }))
-    expect(concludeSearch(search, unfired, () => undefined)).toMatchObject({
+    expect(runTaskSync(concludeSearch(search, unfired, () => undefined))).toMatchObject({
       status: 'inconclusive',
       inconclusive: [{ message: 'no fault was injected: 4 runs in which a fault did not fire' }],
       coverage: { exhausted: false },
@@ -132,8 +135,8 @@ describe('a fault that fires after an eventually has completed its window', () =
 
 describe('a search that its budget cuts short', () => {
   const search = createSystematicStrategy(task, options)
-  const referenceRun = runSearchJob(search, { seed: 1, faults: [] })
-  const singles = search.planJobs([referenceRun]).map((job) => runSearchJob(search, job))
+  const referenceRun = runTaskSync(runSearchJob(search, { seed: 1, faults: [] }))
+  const singles = search.planJobs([referenceRun]).map((job) => runTaskSync(runSearchJob(search, job)))
   const oneSingle = [referenceRun, ...singles.slice(1)]
   const untried = (text: string) => [{ property: 'untried faults', message: expect.stringContaining(text) }]
 

@@ -9,6 +9,7 @@ import { formatDiagnostics } from '#machines/testing'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import { LEADER_ANNOTATION } from '#protocol/leader-election'
 import type { ApiObject } from '#protocol/objects'
+import { runTaskSync, toTaskFunction } from '#testing/engine/task'
 import { executeScenario, type Scenario } from '#testing/scenario/scenario'
 import { runSearch } from '#testing/search/search'
 import { createWriteFaultStrategy, type ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
@@ -71,17 +72,20 @@ const mirror = scenario('mirror', {}, ({ apply, run, always }) => {
 
 function search(booted: Cluster, kind: SystematicFaultKind) {
   const logs: string[][] = []
-  const systemUnderTest = createClusterUnderTest(booted, (options) => {
-    const cluster = booted.fork()
-    logs.push([])
-    startOperator(cluster, logs.at(-1) as string[])
-    return executeScenario(mirror, { ...options, cluster })
-  })
+  const systemUnderTest = createClusterUnderTest(
+    booted,
+    toTaskFunction((options) => {
+      const cluster = booted.fork()
+      logs.push([])
+      startOperator(cluster, logs.at(-1) as string[])
+      return executeScenario(mirror, { ...options, cluster })
+    }),
+  )
   const options = { faults: [kind], depth: 1, compareFinalState: false, stableFor: 0 }
   const strategy = createWriteFaultStrategy(() => ({ ...systemUnderTest, operator: { user: 'op' } }), options)
   const verdict = runSearch(strategy)
   expect(verdict.ok, formatDiagnostics(verdict)).toBe(true)
-  const faults = strategy.run({ seed: 1, faults: [] }).found?.nextFaults
+  const faults = runTaskSync(strategy.run({ seed: 1, faults: [] })).found?.nextFaults
   // The first three runs have no faults, and show what varies.
   return { coverage: verdict.coverage, faults, logs: logs.slice(3).map((log) => log.slice(2).join(', ')) }
 }
@@ -197,11 +201,14 @@ describe('a client that cleans up by name', () => {
 
   test('deletes the next object when only the cache of its owner is stale', () => {
     const booted = createCluster({ seed: 1, nodes: 0 })
-    const systemUnderTest = createClusterUnderTest(booted, (options) => {
-      const cluster = booted.fork()
-      startCleaner(cluster)
-      return executeScenario(recreation, { ...options, cluster })
-    })
+    const systemUnderTest = createClusterUnderTest(
+      booted,
+      toTaskFunction((options) => {
+        const cluster = booted.fork()
+        startCleaner(cluster)
+        return executeScenario(recreation, { ...options, cluster })
+      }),
+    )
     const options = { faults: ['stale-restart'], depth: 1, stableFor: 0 } as const
     const strategy = createWriteFaultStrategy(() => ({ ...systemUnderTest, operator: { user: 'op' } }), options)
     const verdict = runSearch({ ...strategy, repeats: 1 })

@@ -3,6 +3,7 @@ import { ApiError, type Cluster, createCluster, defineController, scenario } fro
 import { type ExploreFaultsOptions, exploreFaults, formatDiagnostics } from '#machines/testing'
 import type { ApiRequest } from '#protocol/api'
 import { IS_SOAK } from '#test/support/soak'
+import { runTaskSync, toTaskFunction } from '#testing/engine/task'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 import type { SearchHints } from '#testing/search/search'
 import { createSystematicStrategy, createWriteFaultStrategy } from '#testing/search/systematic/explore-faults'
@@ -280,12 +281,12 @@ describe('values that vary', () => {
 
   function learn(script: string, learned: SearchHints['learned'], allowedRuns = Infinity) {
     const steps: string[] = []
-    const calibrate = (): boolean => steps.push('calibrate') < 0
+    const calibrate = toTaskFunction(() => steps.push('calibrate') < 0)
     const operator = { user: 'op', script, calibrate }
     const systemUnderTest = { ...createScenarioUnderTest(createTask(writeValues), 1), operator }
     const strategy = createWriteFaultStrategy(() => systemUnderTest, QUICK)
     const job = { seed: 1, hints: { learned: JSON.parse(JSON.stringify(learned)) } }
-    const { found, result } = strategy.run(job, () => steps.push('run') <= allowedRuns)
+    const { found, result } = runTaskSync(strategy.run(job, () => steps.push('run') <= allowedRuns))
     return { steps: steps.join(), result, ...found, ...found?.referenceRun }
   }
 

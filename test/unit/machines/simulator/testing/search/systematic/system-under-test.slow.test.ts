@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ClusterOptions } from '#cluster-core/options/options'
+import { runTaskSync } from '#testing/engine/task'
 import { scenario } from '#testing/scenario/scenario'
 import { diffClusterStates } from '#testing/search/normalized-state'
 import { createScenarioUnderTest } from '#testing/search/systematic/system-under-test'
@@ -40,12 +41,14 @@ test.each<Partial<ClusterOptions>>([{ localVolumes: true }, { cloud: 'aws', zone
     })
     const systemUnderTest = createScenarioUnderTest(deploy, 42)
     const runWithout = (node: string, delayMs: number) => {
-      const { cluster, result } = systemUnderTest.run({
-        before: ({ cluster: c }) => {
-          c.run(delayMs)
-          c.kubectl.cordon(node)
-        },
-      })
+      const { cluster, result } = runTaskSync(
+        systemUnderTest.run({
+          before: ({ cluster: c }) => {
+            c.run(delayMs)
+            c.kubectl.cordon(node)
+          },
+        }),
+      )
       expect(result.failures).toEqual([])
       return systemUnderTest.normalize(cluster, KINDS)
     }
