@@ -105,7 +105,7 @@ export class ModelSession implements InspectorBackend {
 /** @param index The index of `path` among the model's paths, if the user has chosen it from those. */
 async function showPath(test: LoadedModel, runner: ModelRunner, path: PlannedPath, index?: number): Promise<ShownRun> {
   const { plan } = runner
-  const outcome = await withModelTimeout(plan, runner.showPath(path, { withFaults: index !== undefined }))
+  const outcome = await withModelTimeout(plan, runner.showPath(path, { isClicked: index === undefined }), [path])
   const verdict = judgePathResults([outcome.result])
   const { status } = withOmissions(verdict, test)
   const run = describeModelRun(runner, outcome)
@@ -119,7 +119,7 @@ async function showPath(test: LoadedModel, runner: ModelRunner, path: PlannedPat
   )
   const last = outcome.path.at(-1) as PlannedStep
   const canContinue = verdict.ok || end !== undefined
-  const nextSteps = canContinue ? listNextSteps(plan, last) : []
+  const nextSteps = canContinue ? listNextSteps(plan, outcome.path) : []
   const { summary } = run.model
   const live: ModelSummary = {
     ...summary,

@@ -115,8 +115,8 @@ export function runModelPath({ file, name, model }: LoadedModel, events: readonl
     const path = events && followNamedEvents(plan, events)
     // Standard output is for the picture or the answer.
     const outcome = await withoutConsoleOutput(() => {
-      if (path !== undefined) return withModelTimeout(plan, runner.showPath(path))
-      return withModelTimeout(plan, runner.showDefaultPath(), plan.paths.length)
+      if (path !== undefined) return withModelTimeout(plan, runner.showPath(path), [path])
+      return withModelTimeout(plan, runner.showDefaultPath(), plan.paths)
     })
     const { cluster } = outcome
     if (cluster === undefined)

@@ -167,9 +167,12 @@ export function withTestOptions(search: SearchSetup, scenario: LoadedScenario): 
 
 /** Formats a model's coverage. A state or transition counts only if the step that reached it has passed. */
 export function formatModelTestCoverage(coverage: ModelTestCoverage & { readonly bounded?: boolean }): string[] {
-  const { paths, states, singles, pairs, bounded, faults, hits } = coverage
+  const { paths, states, singles, pairs, bounded, faults, hits, skippedPaths } = coverage
   return [
     `Model:         ${pluralize(paths, 'path')}, ${formatModelCoverage(coverage)}${bounded ? ' (bounded)' : ''}`,
+    ...(skippedPaths
+      ? [`Skipped:       ${pluralize(skippedPaths, 'path')}, in which an overlapping command was refused`]
+      : []),
     ...(states.unreached.length > 0 ? [`Not reached:   ${states.unreached.join(', ')}`] : []),
     ...(hits !== undefined && faults > 0 ? [`Hit your code: ${hits} of ${pluralize(faults, 'generated fault')}`] : []),
     ...(singles ? [`Single faults: ${singles.run} of ${singles.total}`] : []),

@@ -5,13 +5,13 @@ import type { ApiObject } from '#protocol/objects'
 import { describeStatechart, listActiveStatePaths } from '#runtime/diagrams/statechart/model'
 import { formatStateValue } from '#runtime/inspect/state'
 import { explainFailure } from '#testing/engine/explain'
-import type { Diagnostic } from '#testing/engine/verdict'
+import { type Diagnostic, getDiagnosticKey } from '#testing/engine/verdict'
 import { toCoverageOverlay } from '#testing/graph/coverage'
 import { listTakenTransitions } from '#testing/model/next-steps'
-import { formatModelEvent, formatSnapshot, type PlannedPath, type PlannedStep } from '#testing/model/path'
-import { createPathOverlay, formatPathChart } from '#testing/model/path-chart'
+import { formatSnapshot, formatStepEvent, type PlannedPath, type PlannedStep, startsWith } from '#testing/model/path'
+import { createPathOverlay } from '#testing/model/path-chart'
+import type { PathOutcome } from '#testing/model/path-run'
 import { judgePathResults, type ModelRunner } from '#testing/model/run-model'
-import { formatPathSteps, type PathOutcome } from '#testing/model/run-path'
 import type { ModelPlan } from '#testing/model/test-plan'
 import type { ModelPathSummary, RecordedModelStep } from '../inspector/protocol.ts'
 import { filterText, redactSecretObject, redactSecrets } from '../output/filter.ts'
@@ -47,7 +47,10 @@ export function describeModelRun(
     }
   })
   // A run that does not pass ends early, and then stands for the paths that begin with its steps.
-  const tracedPath = plan.paths.findIndex((planned) => planned.at(verdict.ok ? -1 : path.length - 1) === path.at(-1))
+  const tracedPath = plan.paths.findIndex(
+    (planned) => startsWith(planned, path) && (!verdict.ok || planned.length === path.length),
+  )
+  const takenKeys = new Set(runner.listTakenSteps().map(({ key }) => key))
   const lines = failure ? formatPathFailure(plan, outcome, failure) : formatWarningsAndUnchecked(verdict)
   const problem = failure ?? verdict.inconclusive[0]
   const summary = {
@@ -56,7 +59,7 @@ export function describeModelRun(
       ...(failure && createPathOverlay(plan, path, failure.property)),
       ...toCoverageOverlay(machine, runner.getCoverage()),
     },
-    paths: plan.paths.map((planned) => summarizePath(runner, planned)),
+    paths: plan.paths.map((planned) => summarizePath(runner, planned, takenKeys)),
     pathSource: redactSecrets(formatPathSource(plan.test, path)),
     ...(tracedPath >= 0 && { tracedPath }),
     ...(problem && { failure: lines.map((line) => stripVTControlCharacters(filterText(line))) }),
@@ -66,23 +69,22 @@ export function describeModelRun(
 
 function formatPathFailure(
   plan: ModelPlan,
-  { cluster, path, faults = [] }: PathOutcome,
+  { cluster, result, faults = [] }: PathOutcome,
   failure: Diagnostic,
 ): string[] {
   const explained = cluster ? explainFailure(cluster, failure) : failure
-  // The page draws the steps and the chart. As text, they would push the cause out of view.
-  const drawn = new Set([...formatPathSteps(path), ...formatPathChart(plan, path)])
-  const details = explained.details.filter((line) => !drawn.has(line))
+  // The page draws the steps and the chart. As text, they would push the cause out of view, so it gets the run's own details.
+  const { details } = result.failures.find((each) => getDiagnosticKey(each) === getDiagnosticKey(failure)) ?? failure
   return formatFailure(plan.test.machine.id, { ...explained, details, faults })
 }
 
-function summarizePath(runner: ModelRunner, path: PlannedPath): ModelPathSummary {
+function summarizePath(runner: ModelRunner, path: PlannedPath, takenKeys: ReadonlySet<string>): ModelPathSummary {
   const verdict = runner.findVerdict(path)
   const problem = verdict?.failures[0] ?? verdict?.inconclusive[0]
   const events = path.slice(1).map((step) => {
     const { type, ...payload } = step.event
     // A value is known to be secret only once an action has stored it in a Secret.
-    const mayHoldSecret = !runner.hasRun(step) && Object.values(payload).some(mayContainText)
+    const mayHoldSecret = !takenKeys.has(step.key) && Object.values(payload).some(mayContainText)
     return mayHoldSecret ? `${type} {…}` : formatRedactedEvent(step)
   })
   return { events, status: verdict?.status, message: problem && redactSecrets(problem.message).split('\n')[0] }
@@ -90,9 +92,9 @@ function summarizePath(runner: ModelRunner, path: PlannedPath): ModelPathSummary
 
 const mayContainText = (value: unknown): boolean => typeof value === 'string' || typeof value === 'object'
 
-export function formatRedactedEvent({ event }: PlannedStep): string {
-  registerSecrets(event)
-  return redactSecrets(formatModelEvent(event))
+export function formatRedactedEvent(step: PlannedStep): string {
+  registerSecrets(step.event)
+  return redactSecrets(formatStepEvent(step))
 }
 
 /** Tells the output filter of the Secret objects in a payload, which may never reach a cluster. */

@@ -2,15 +2,16 @@
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { UsageError } from '#runtime/options/usage-error'
-import { toTaskFunction } from '#testing/engine/task'
+import { runTaskSync, toTaskFunction } from '#testing/engine/task'
 import { createDiagnostic, type Diagnostic, type Requirement } from '#testing/engine/verdict'
 import type { ModelCoverage } from '#testing/graph/coverage'
 import { formatPath } from '#testing/model/path'
-import { playPath, type SystemFactory } from '#testing/model/path-faults'
-import { findCluster, type PathOutcome, requireSynchronous } from '#testing/model/run-path'
+import { forkAfterSetup } from '#testing/model/path-faults'
+import { findCluster, type PathOutcome } from '#testing/model/path-run'
+import { addPathToDiagnostics, runPath } from '#testing/model/run-path'
 import type { ModelTest } from '#testing/model/test-options'
 import { planModelTest } from '#testing/model/test-plan'
-import type { Scenario } from '#testing/scenario/scenario'
+import type { RunScenarioOptions, Scenario } from '#testing/scenario/scenario'
 import { createClusterUnderTest, type SystemUnderTest } from '#testing/search/systematic/system-under-test'
 
 /** Creates a system under test that calls `prepare` on each new cluster. */
@@ -33,32 +34,35 @@ export const isModel = (value: unknown): value is ModelTest<AnyStateMachine, unk
 export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest<M, S>): PathScenario[] {
   const { test, paths, gaps, warnings, coverage } = planModelTest(model)
   if (gaps.length > 0) throw new UsageError(gaps.map(({ message }) => message).join('\n'))
-  const setUp = (): unknown => requireSynchronous(test.setup(), 'the setup of a model with an operator')
-  const release = (system: unknown): void => void test.teardown?.(system)
-  const first = setUp()
-  const cluster = findCluster(first)?.fork()
-  release(first)
-  if (cluster === undefined)
-    throw new UsageError('operator: setup must return a simulated cluster, or an object with a "cluster" field')
+  if (test.overlap)
+    throw new UsageError('overlap needs virtual time, but an operator runs in real time. Remove the option.')
+  const cluster = runTaskSync(forkAfterSetup(test, 'operator'), rejectPromise)
   return paths.map((path, i) => ({
     name: `${test.machine.id}: ${formatPath(path)}`,
     options: cluster.options,
     body: () => undefined,
     ...(i === 0 && { plannedCoverage: coverage }),
     createSystemUnderTest(prepare, ignoredFields) {
-      const create = (): unknown => {
-        const system = setUp()
+      const setup = (): unknown => {
+        const system = test.setup()
         prepare(findCluster(system) as Cluster)
         return system
       }
-      const systems: SystemFactory = { cluster, create, release }
-      return createClusterUnderTest(
-        cluster,
-        toTaskFunction((options) => addWarnings(playPath(test, path, systems, options), i === 0 ? warnings : [])),
-        ignoredFields,
-      )
+      const run = (search: RunScenarioOptions) => {
+        const outcome = runTaskSync(runPath({ ...test, setup }, path, { search }), rejectPromise)
+        return { ...addWarnings(outcome, i === 0 ? warnings : []), cluster: outcome.cluster as Cluster }
+      }
+      return createClusterUnderTest(cluster, toTaskFunction(run), ignoredFields)
     },
   }))
+}
+
+/** @throws {UsageError} When `result` is a promise. */
+function rejectPromise(result: unknown): void {
+  const promise = result as Partial<PromiseLike<unknown>> | undefined
+  if (typeof promise?.then !== 'function') return
+  promise.then(undefined, () => undefined)
+  throw new UsageError('with an operator, the setup, actions, assertions and teardown of a model must not be async')
 }
 
 /**
@@ -67,7 +71,8 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
  * @param ofModel The warnings about the coverage of the whole model.
  */
 function addWarnings<O extends PathOutcome>(outcome: O, ofModel: readonly Diagnostic[]): O {
-  const { result, names } = outcome
+  const { names } = outcome
+  const result = addPathToDiagnostics(outcome)
   const requirements = (names?.checks ?? []).map(
     ({ id, problem }): Requirement => ({
       id,

@@ -2,9 +2,9 @@
 import type { Fault } from '#faults/kinds'
 import { getErrorMessage } from '#runtime/error-message'
 import { RunEndedError } from '#testing/engine/errors'
-import { followEvents, listEventKeys } from '#testing/model/path'
+import { followEvents, listEventKeys, type PlannedPath } from '#testing/model/path'
 import { ModelRunner } from '#testing/model/run-model'
-import { DEFAULT_PATH_TIMEOUT_MS, listCaseNames, MAX_TIMEOUT_MS } from '#testing/model/test-model'
+import { DEFAULT_STEP_TIMEOUT_MS, listCaseNames, MAX_TIMEOUT_MS } from '#testing/model/test-model'
 import { type ModelPlan, planModelTest } from '#testing/model/test-plan'
 import { InvalidInputError } from '../errors.ts'
 import { interceptExit } from '../input/intercept-exit.ts'
@@ -66,10 +66,14 @@ export async function runModelCode<T>(file: string, run: () => Promise<T>): Prom
 /**
  * Applies a model's `timeoutMs` outside a test runner. As in vitest, 0 is no limit, and the code is not stopped.
  *
- * @throws {Error} When `running` has not settled after that time for each of its paths.
+ * @throws {Error} When `running` has not settled after that time for each step of `paths`.
  */
-export function withModelTimeout<T>({ test }: ModelPlan, running: Promise<T>, pathCount = 1): Promise<T> {
-  const limitMs = Math.min(pathCount * (test.timeoutMs ?? DEFAULT_PATH_TIMEOUT_MS), MAX_TIMEOUT_MS)
+export function withModelTimeout<T>(
+  { test }: ModelPlan,
+  running: Promise<T>,
+  paths: readonly PlannedPath[],
+): Promise<T> {
+  const limitMs = Math.min(paths.flat().length * (test.timeoutMs ?? DEFAULT_STEP_TIMEOUT_MS), MAX_TIMEOUT_MS)
   if (limitMs === 0) return running
   const message = `the model's code did not finish within ${limitMs} ms. Look for a promise that never settles, or raise timeoutMs.`
   return new Promise((resolve, reject) => {

@@ -5,8 +5,8 @@ import type { RunnerTask } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { getDiagnosticKey } from '#testing/engine/verdict'
 import { formatPath, getPathKey, listEventKeys } from '#testing/model/path'
+import type { PathOutcome } from '#testing/model/path-run'
 import type { JudgedPaths } from '#testing/model/run-model'
-import type { PathOutcome } from '#testing/model/run-path'
 import { recordCluster } from '../../input/config.ts'
 import { formatWarningsAndUnchecked } from '../../output/verdict.ts'
 import { describeModelRun } from '../../test/model-run.ts'
@@ -17,13 +17,16 @@ import { countEarlierWithSameName } from './tasks.ts'
 /** @param task The case, if the framework is vitest. @throws {Error} With the report, unless the verdict is a pass. */
 export type AssertModelVerdict = (judged: JudgedPaths, task: RunnerTask | undefined) => Promise<void>
 
-/** Creates the assertion for a model's test cases. They share steps, so each assumption and report is produced once. */
+/** Creates the assertion for a model's test cases. They share steps, so each assumption, warning and report is produced once. */
 export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdict {
   const name = machine.id
   const shownAssumptions = new Set<string>()
+  const shownWarnings = new Set<string>()
   /** The case that has printed each failure. Several paths can fail at one step, or shrink to one path. */
   const reportingCases = new Map<string, RunnerTask | undefined>()
   return async ({ verdict, failed, runner }, task) => {
+    const warnings = verdict.warnings.filter((each) => !shownWarnings.has(getDiagnosticKey(each)))
+    for (const each of warnings) shownWarnings.add(getDiagnosticKey(each))
     const [first] = verdict.failures
     if (failed !== undefined && first !== undefined) {
       const key = `${getPathKey(failed.path)}\n${getDiagnosticKey(first)}`
@@ -32,13 +35,13 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
       if (reportingCases.has(key) && !isRetry) {
         const place = earlier ? `The case "${earlier.name}"` : 'An earlier case'
         const reference = `The path "${formatPath(failed.path)}" fails. ${place} has the report.`
-        throw new Error([reference, ...formatWarningsAndUnchecked({ ...verdict, warnings: [] })].join('\n'))
+        throw new Error([reference, ...formatWarningsAndUnchecked({ ...verdict, warnings })].join('\n'))
       }
       reportingCases.set(key, task)
     }
     const assumptions = verdict.assumptions.filter((each) => !shownAssumptions.has(JSON.stringify(each)))
     for (const each of assumptions) shownAssumptions.add(JSON.stringify(each))
-    await assertVerdict(name, { ...verdict, assumptions }, (failure) => {
+    await assertVerdict(name, { ...verdict, assumptions, warnings }, (failure) => {
       const outcome = failed as PathOutcome
       const { cluster, error } = outcome
       if (cluster === undefined) return { error }

@@ -8,7 +8,6 @@ import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import type { ApiProfile } from '#api/schema/schema'
 import { countExternalChanges, readExternalState, requireExternalSystem } from '#cluster-core/external-systems/state'
 import type { ExternalSystem } from '#cluster-core/external-systems/types'
-import { noteNewHandle } from '#cluster-core/handle-count'
 import { listZones } from '#cluster-core/options/cloud-options'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { type ActorFilter, getActor, listActors, spawnActor } from '#cluster-core/queries/actors'
@@ -244,7 +243,6 @@ export class Cluster {
    */
   traffic<const O extends TrafficOperation>(url: string, options: TrafficOptions<O> = {}): Traffic<O['event']> {
     announceTrafficChange(this.system)
-    noteNewHandle(this.system)
     return awaitPrecondition(this, () => startTraffic(this, url, options))
   }
 

@@ -1,7 +1,6 @@
 /** `cluster.etcd`: the maintenance operations of etcdctl and etcdutl. */
 import * as v from 'valibot'
 import { closedObject, wholeNumber } from '#base/schema'
-import { noteNewHandle } from '#cluster-core/handle-count'
 import { PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { ETCD_SNAPSHOT_PREFIX, type EtcdMemberStatus, readEtcdStatus } from '#cluster-core/queries/etcd-status'
@@ -136,7 +135,6 @@ export class EtcdMaintenance {
       .reduce((hash, history) => deriveRandom(hash, JSON.stringify(getLatestKeyVersion(history))), system.seed)
     const id = `${ETCD_SNAPSHOT_PREFIX}${[system.counts.steps, revision, contentHash].join('-')}`
     system.operate({ op: 'saveDisk', process: self, backup: id })
-    noteNewHandle(system)
     return { id, revision }
   }
 

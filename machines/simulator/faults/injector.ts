@@ -1,7 +1,6 @@
 /** The fault injection API, `cluster.faults`. Every fault is recorded, so runs with faults can be replayed. */
 
 import { parseQuantityValue } from '#api/meta/quantity'
-import { noteNewHandle } from '#cluster-core/handle-count'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { type AwaitPrecondition, PreconditionError } from '#cluster-core/precondition'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
@@ -87,7 +86,6 @@ export class FaultInjector {
    * cluster.runUntil(() => fault.injected === 1)
    */
   inject(fault: Fault, { owner = 'script' }: { readonly owner?: FaultOwner } = {}): FaultHandle {
-    noteNewHandle(this.system)
     return this.schedule(fault, owner)
   }
 

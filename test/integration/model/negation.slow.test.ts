@@ -15,12 +15,12 @@ import {
 } from '#machines/testing'
 import { createTempDirectory } from '#test/unit/cli/helpers'
 import { mergeNames } from '#testing/engine/names'
+import { runTaskAsync } from '#testing/engine/task'
 import { listActiveKeys, type PlannedPath } from '#testing/model/path'
 import { runPath } from '#testing/model/run-path'
 import type { ParsedModelTest } from '#testing/model/test-options'
 import { planModelTest } from '#testing/model/test-plan'
 
-type System = { fork(): System }
 type Condition = ParsedModelTest['states'][string]['condition']
 
 async function loadGuideModel() {
@@ -43,28 +43,25 @@ test.each([
   ['leader-election', createLeaderElectionModel, 6],
   ['guide', loadGuideModel, 3],
 ] as const)('%s', async (_, create, conditionsWithNames) => {
-  const model = (await create()) as unknown as ModelTest<AnyStateMachine, System>
+  const model = (await create()) as unknown as ModelTest<AnyStateMachine, unknown>
   const { test: original, paths } = planModelTest({ within: '1m', ...model })
-  const forks = new Map<unknown, System>([[undefined, await model.setup()]])
-  /** Runs only the last step of a path, on a fork of the system before it. */
-  async function runLastStep(test: ParsedModelTest, path: PlannedPath) {
-    if (!forks.has(path.at(-2))) forks.set(path.at(-2), (await runLastStep(original, path.slice(0, -1))).system)
-    const system = (forks.get(path.at(-2)) as System).fork()
-    const outcome = await runPath(test, system, path, path.length - 1, async () => undefined)
-    if (test === original) expect(outcome.result).toMatchObject({ failures: [], inconclusive: [] })
-    return { ...outcome, system }
-  }
+  const isCluster = (await model.setup()) instanceof Cluster
   const prefixes = paths.flatMap((path) => path.map((_, i) => path.slice(0, i + 1))).sort((a, b) => a.length - b.length)
   const misspelled = new Set<string>()
   for (const [key, { condition, ...wait }] of Object.entries(original.states)) {
     const path = prefixes.find((each) => each.some(({ state }) => listActiveKeys(state).includes(key))) as PlannedPath
     const runWith = (changed: Condition, options = wait) =>
-      runLastStep({ ...original, states: { [key]: { ...options, condition: changed } } }, path)
+      runTaskAsync(
+        runPath(
+          { ...original, lookAhead: 0, states: { ...original.states, [key]: { ...options, condition: changed } } },
+          path,
+        ),
+      )
 
     const negated = await runWith((...args) => !condition(...args))
     expect(negated.result.failures, `not ${key}`).toMatchObject([{ kind: 'eventually', property: key }])
 
-    if (!(negated.system instanceof Cluster)) continue
+    if (!isCluster) continue
     const typo: Condition = (cluster, snapshot) => condition(misspell(cluster as Cluster), snapshot)
     const { names } = await runWith(typo, { within: 0, stableFor: 0 })
     const uses = mergeNames(names ? [names] : [])

@@ -6,7 +6,6 @@ import type { ActorSystem } from '#runtime/actor-system'
 import { UsageError } from '#runtime/options/usage-error'
 import { spawnProcess } from '#runtime/xstate/spawn'
 import { parseSpawnOptions, type SpawnOptions } from '#runtime/xstate/spawn-options'
-import { noteNewHandle } from '../handle-count.ts'
 import { PreconditionError } from '../precondition.ts'
 
 /** Selects running actors. All given fields must match. */
@@ -48,7 +47,6 @@ export function spawnActor<M extends AnyActorLogic>(
   const { host } = parsed
   requireHost(system, host)
   if (!system.isUp(host)) throw new PreconditionError(`spawn: ${host} is powered off`)
-  noteNewHandle(system)
   return spawnProcess(system, machine, parsed)
 }
 

@@ -160,8 +160,8 @@ export class Conditions {
   }
 
   /**
-   * Waits until the scheduled faults have ended, and then until each condition has held for its stability window. The
-   * conditions are awaited concurrently, so that a slow one does not extend the timeout of another.
+   * Waits until the scheduled faults have ended, and then until the conditions have held together, each for its
+   * stability window. A slow condition does not extend the timeout of another.
    */
   awaitGoals(...requests: readonly GoalRequest[]): void {
     const goals = requests.map((request) => this.createGoal(request))
@@ -189,7 +189,7 @@ export class Conditions {
   awaitAgain(goals: readonly Goal[]): void {
     if (goals.length === 0) return
     for (const goal of goals) goal.restart()
-    this.goals.add(goals)
+    this.goals.add(...goals.map((goal) => [goal]))
     this.goals.complete()
   }
 

@@ -99,17 +99,28 @@ export class Goal {
     this.condition.skipHistory()
   }
 
+  /** When the present stability window began. Undefined while the condition is false. */
+  get trueSinceMs(): number | undefined {
+    return this.window?.sinceMs
+  }
+
+  /** Starts the stability window of a condition that is true again. */
+  restartWindow(): void {
+    this.window = new StabilityWindow(this.run.cluster, this.definition.wait.stableForMs)
+  }
+
   /**
-   * Evaluates the condition, and returns whether it has stayed true for its whole stability window.
+   * Evaluates the condition, unless a generated fault is active, or the condition is polled and not due.
    *
-   * @throws {RunEndedError} When the timeout has expired, or the status of the objects is out of date.
+   * @returns Whether the condition was evaluated.
+   * @throws {RunEndedError} When the timeout has expired.
    */
   update(freshness: StatusFreshness): boolean {
     const { cluster } = this.run
     const faults = listScheduledFaults(cluster.system)
     this.restartOnNewFault(faults)
     if (faults.some(isActiveGeneratedFault)) return false
-    const { withinMs, stableForMs } = this.definition.wait
+    const { withinMs } = this.definition.wait
     const { stableUntilMs = Infinity } = this.definition
     if (this.startMs === undefined) {
       this.startMs = cluster.now
@@ -121,12 +132,24 @@ export class Goal {
     this.updateStabilityWindow(freshness, cluster.now <= deadlineMs)
     if (this.advancesTime) this.schedulePoll(this.startMs, this.window === undefined ? deadlineMs : stableUntilMs)
     if (this.window === undefined) {
-      if (cluster.now < deadlineMs) return false
+      if (cluster.now < deadlineMs) return true
       throw this.isStale(freshness) ? this.createStaleError(freshness) : this.createTimeoutError()
     }
     this.isReached = true
-    if (stableForMs === 0 || cluster.now >= stableUntilMs) return true
-    if (faults.some(isScheduledByScript) || !this.window.hasEnded(freshness)) return false
+    return true
+  }
+
+  /**
+   * Whether the condition has stayed true for its whole stability window. Call it after `update`.
+   *
+   * @throws {RunEndedError} When the status of the objects is out of date.
+   */
+  hasHeld(freshness: StatusFreshness): boolean {
+    const { cluster } = this.run
+    const { wait, stableUntilMs = Infinity } = this.definition
+    if (this.window === undefined || this.startMs === undefined) return false
+    if (wait.stableForMs === 0 || cluster.now >= stableUntilMs) return true
+    if (listScheduledFaults(cluster.system).some(isScheduledByScript) || !this.window.hasEnded(freshness)) return false
     return this.isStatusConfirmed(freshness, this.startMs)
   }
 
@@ -142,16 +165,16 @@ export class Goal {
 
   /**
    * Like `holds`, for an observer that watches a condition without waiting for it. A condition that takes time is
-   * evaluated only once a second, and never during another evaluation, whose steps call the observers again.
+   * evaluated only after each `pauseMs`, and never during another evaluation, whose steps call the observers again.
    *
    * @returns Undefined if the condition was not evaluated.
    */
-  sample(): boolean | undefined {
+  sample(pauseMs = POLL_PAUSE.maxMs): boolean | undefined {
     const { clock } = this.run.cluster
     if (isEvaluatingCondition() || clock.now < this.nextPollMs) return undefined
     const holds = this.holds()
     if (this.advancesTime) {
-      this.nextPollMs = Math.ceil(clock.now + POLL_PAUSE.maxMs)
+      this.nextPollMs = Math.ceil(clock.now + pauseMs)
       clock.scheduleObservation(this.nextPollMs)
     }
     return holds
@@ -182,11 +205,15 @@ export class Goal {
     const { stableForMs } = this.definition.wait
     // Evaluating this condition causes new revisions, so evaluating it for each revision would never finish.
     if (this.advancesTime) this.condition.skipHistory()
+    let hasBeenTrue = false
     this.condition.evaluate(cluster, this.names, (result) => {
       const holds = result === true && !this.isStale(freshness)
       if (holds && isInTime) this.window ??= new StabilityWindow(cluster, stableForMs)
       if (!holds && stableForMs !== 0) this.window = undefined
+      hasBeenTrue ||= holds
     })
+    // Without a window, one revision since the previous evaluation is enough.
+    if (!hasBeenTrue) this.window = undefined
   }
 
   /** Whether the object statuses that the condition read during its stability window are known to be up to date. */

@@ -35,6 +35,8 @@ export interface LookAheadOptions {
    * within a budget of steps.
    */
   readonly limit?: Duration | undefined
+  /** How far to go within the limit and the budget even if no timer is left, in milliseconds. Default 0. */
+  readonly minMs?: number
   /** Selects the smaller budget. Default false. */
   readonly hasGeneratedFaults?: boolean
   /** What an earlier look-ahead of the run has used, which counts towards the budget. */
@@ -95,6 +97,8 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
     nextPollMs = clock.now + POLL_INTERVAL_MS
     reportProgress()
     if (runsToLimit) return false
+    wakeAtMs = startMs + (options.minMs ?? 0)
+    if (clock.now < wakeAtMs) return false
     const next = system.idle.listPendingTimers().find(follows)
     // No time is skipped after the last timer, so that the look-ahead ends as soon as the cluster is idle.
     wakeAtMs = next?.dueMs ?? clock.now

@@ -4,6 +4,7 @@ import { StatusFreshness } from '#cluster/waiting'
 import { RunEndedError } from './errors.ts'
 import type { GeneratedFaults } from './generated-faults.ts'
 import type { Goal } from './goal.ts'
+import { JointWait } from './joint-wait.ts'
 
 export class OpenGoals {
   /** The error of an inconclusive condition. It is thrown last, so that it cannot hide another condition's failure. */
@@ -13,7 +14,7 @@ export class OpenGoals {
   private readonly cluster: Cluster
   private readonly faults: GeneratedFaults
   private readonly onError: (error: unknown) => void
-  private readonly goals = new Set<Goal>()
+  private readonly waits = new Set<JointWait>()
   /** The subscription to the cluster. It exists only while conditions are being tracked. */
   private watch: { readonly freshness: StatusFreshness; readonly stop: () => void } | undefined
 
@@ -25,15 +26,18 @@ export class OpenGoals {
   }
 
   has(goal: Goal): boolean {
-    return this.goals.has(goal)
+    return [...this.waits].some(({ goals }) => goals.has(goal))
   }
 
-  /** Starts tracking `goals`, and suspends the generated faults until all conditions are decided. */
-  add(goals: readonly Goal[]): void {
+  /** Starts a wait for each list of goals that must hold together, and suspends the generated faults until all conditions are decided. */
+  add(...lists: readonly (readonly Goal[])[]): void {
     const { cluster } = this
     this.faults.suspend()
     this.watch ??= { freshness: new StatusFreshness(cluster), stop: cluster.addObserver(() => this.update()) }
-    for (const goal of goals) this.goals.add(goal)
+    const onInconclusive = (error: RunEndedError): void => {
+      this.undecided ??= error
+    }
+    for (const goals of lists) this.waits.add(new JointWait(goals, onInconclusive))
     this.update()
   }
 
@@ -43,13 +47,13 @@ export class OpenGoals {
    * @throws {RunEndedError} When a goal fails or could not be decided.
    */
   complete(): void {
-    if (this.goals.size > 0) awaitDecision(this.cluster, () => this.goals.size === 0)
+    if (this.waits.size > 0) awaitDecision(this.cluster, () => this.waits.size === 0)
     if (this.undecided !== undefined) throw this.undecided
   }
 
   /** Stops tracking all conditions, without passing or failing them. */
   clear(): void {
-    this.goals.clear()
+    this.waits.clear()
     this.watch?.stop()
     this.watch = undefined
     this.undecided = undefined
@@ -57,35 +61,30 @@ export class OpenGoals {
   }
 
   private update(): void {
-    const { watch, goals } = this
+    const { watch, waits } = this
     if (watch === undefined || this.isUpdating) return
     this.isUpdating = true
     try {
       watch.freshness.update(this.cluster.now)
-      for (const goal of goals) if (this.isGoalDecided(goal, watch.freshness)) goals.delete(goal)
+      for (const wait of waits) if (this.isDecided(wait, watch.freshness)) waits.delete(wait)
     } catch (error) {
       this.onError(error)
       throw error
     } finally {
       this.isUpdating = false
     }
-    if (goals.size > 0) return
+    if (waits.size > 0) return
     watch.stop()
     this.watch = undefined
     this.faults.resume()
   }
 
-  private isGoalDecided(goal: Goal, freshness: StatusFreshness): boolean {
+  private isDecided(wait: JointWait, freshness: StatusFreshness): boolean {
     try {
-      return goal.update(freshness)
+      return wait.update(freshness)
     } catch (error) {
-      if (!(error instanceof RunEndedError)) throw error
-      if (error.outcome === 'inconclusive') {
-        this.undecided ??= error
-        return true
-      }
-      if (!this.cluster.clock.awaitLateWork()) throw error
-      for (const each of this.goals) each.restart()
+      if (!(error instanceof RunEndedError) || !this.cluster.clock.awaitLateWork()) throw error
+      for (const { goals } of this.waits) for (const goal of goals) goal.restart()
       return false
     }
   }

@@ -79,7 +79,7 @@ export const describeFailedAssertion = (error: unknown): string =>
 
 /** The period for which a condition must stay true. It starts when the condition becomes true. */
 export class StabilityWindow {
-  private readonly sinceMs: number
+  readonly sinceMs: number
   private readonly cluster: Cluster
   private readonly stableForMs: number | undefined
   private defaultMs: number | undefined

@@ -61,6 +61,7 @@ export class TestRun {
   private readonly cleanups: (() => void)[] = []
   private scriptReads: ScriptReads | undefined
   private lookAheadStartMs: number | undefined
+  private monitoredLookAheadMs = 0
   private spentOnRequeues: Spending | undefined
   private ending: { readonly error: unknown } | undefined
 
@@ -192,6 +193,18 @@ export class TestRun {
     }
   }
 
+  /**
+   * Like `monitor`, until `durationMs` into the look-ahead. The run then looks that far ahead even without an `always`.
+   *
+   * @internal
+   */
+  monitorLookAhead(durationMs: number, observe: () => void): void {
+    this.monitoredLookAheadMs = durationMs
+    this.monitor(() => {
+      if (this.cluster.clock.now <= (this.lookAheadStartMs ?? Infinity) + durationMs) observe()
+    })
+  }
+
   /** Calls each function that `monitor` has registered. A change outside the cluster triggers no observer. */
   verify(): void {
     for (const verify of this.verifiers) verify()
@@ -248,17 +261,21 @@ export class TestRun {
   /** The other conditions promise only their stability window, so only an `always` or the user asks for more. */
   private lookAhead(): void {
     const { cluster } = this
+    const minMs = this.monitoredLookAheadMs
     const { hasActiveAlways } = this.conditions
     const limit = this.options.lookAhead
     const isTurnedOff = limit !== undefined && toMilliseconds(limit) === 0
-    if (!hasActiveAlways && (limit === undefined || isTurnedOff)) return
+    const isOnlyMonitored = !hasActiveAlways && limit === undefined
+    if (isOnlyMonitored ? minMs === 0 : !hasActiveAlways && isTurnedOff) return
     if (!isTurnedOff && canLookAhead(cluster)) {
-      prepareTrafficForLookAhead(cluster, hasActiveAlways)
+      prepareTrafficForLookAhead(cluster, hasActiveAlways || minMs > 0)
       this.lookAheadStartMs = cluster.now
     }
     const startedFaults = countStartedFaults(cluster)
     const hasGeneratedFaults = this.generatedFaults.fired.length > 0
-    const result = lookAhead(cluster, { limit, hasGeneratedFaults, spent: this.spentOnRequeues })
+    const endMs = isOnlyMonitored ? cluster.now + minMs : Infinity
+    const isDone = (): boolean => cluster.clock.now >= endMs
+    const result = lookAhead(cluster, { limit, minMs, isDone, hasGeneratedFaults, spent: this.spentOnRequeues })
     // A request has triggered a fault, which must run to its end, and may leave the status stale.
     if (countStartedFaults(cluster) > startedFaults) this.conditions.settle()
     this.verify()

@@ -85,7 +85,8 @@ export function listStimuli(
   generatedTypes: readonly string[] = [],
 ): Stimulus[] {
   if (node.snapshot.status !== 'active') return []
-  const stimuli = [...settings.events(node.snapshot).map((event) => ({ event })), ...listRuntimeStimuli(node)]
+  const pending = listRuntimeStimuli(node).filter(({ event }) => !isPrecededByTimer(settings, node, event))
+  const stimuli = [...settings.events(node.snapshot).map((event) => ({ event })), ...pending]
   const bare = listEventsWithoutPayload(node.snapshot, [
     ...stimuli.map(({ event }) => event),
     ...generatedTypes.map((type) => ({ type })),
@@ -94,6 +95,20 @@ export function listStimuli(
   const all = [...bare.map((event) => ({ event })), ...stimuli]
   const getKey = settings.serializeEvent ?? createEventKeys()
   return [...new Map(all.map((stimulus) => [getKey(stimulus.event), stimulus])).values()]
+}
+
+/** Whether `event` is that of an `after`, and a shorter `after` of the same state is pending and takes a transition. */
+function isPrecededByTimer(settings: SearchSettings, node: ModelNode, event: EventObject): boolean {
+  const declares = ({ after }: AnyState, { type }: EventObject): boolean =>
+    after.some(({ eventType }) => eventType === type)
+  const state = node.snapshot._nodes.find((each) => declares(each, event))
+  if (state === undefined) return false
+  const timers = [...node.pending.values()].flatMap(({ effect }) =>
+    effect.do === 'setTimer' && declares(state, effect.event) ? [effect] : [],
+  )
+  const delayMs = timers.find((timer) => timer.event.type === event.type)?.afterMs ?? 0
+  const earlier = timers.filter(({ afterMs }) => afterMs < delayMs)
+  return earlier.some((timer) => tryStep(settings, node, { event: timer.event })?.transitions.length)
 }
 
 /** Visits every snapshot within the bounds, breadth first. `complete` is false if a bound excluded any. */

@@ -5,7 +5,7 @@ import { startMachine } from '../graph/machine-model.ts'
 import { listRuntimeStimuli, type SearchSettings } from '../graph/search.ts'
 import { listHandledEventTypes, type ModelNode } from '../graph/step.ts'
 import { LazyModel } from './lazy-model.ts'
-import { formatModelEvent, formatSnapshot, type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
+import { formatModelEvent, formatSnapshot, type PathSource, type PlannedStep, removeRepeatedPaths } from './path.ts'
 
 interface GivenStep {
   readonly event: EventObject
@@ -34,12 +34,12 @@ export function followGivenPaths(
   const model = new LazyModel(settings, findStartNode(settings, input, firstState))
   const getKey = createEventKeys()
   const events = new Map(stepLists.flatMap((steps) => steps.slice(1).map(({ event }) => [getKey(event), event])))
-  const send = (from: ModelEdge, event: EventObject, mayBeIgnored = false): ModelEdge | undefined => {
+  const send = (from: PlannedStep, event: EventObject, mayBeIgnored = false): PlannedStep | undefined => {
     const key = getKey(event)
     const timer = listRuntimeStimuli(model.getNode(from)).find((stimulus) => getKey(stimulus.event) === key)
     return model.step(from, timer ?? { event }, { key }, mayBeIgnored)
   }
-  const follow = ([first, ...steps]: readonly GivenStep[], index: number): ModelEdge[] => {
+  const follow = ([first, ...steps]: readonly GivenStep[], index: number): PlannedStep[] => {
     const start = model.root.state
     if (first?.state !== undefined && !isSameState(start, first.state))
       reject(
@@ -47,20 +47,20 @@ export function followGivenPaths(
       )
     const path = [model.root]
     for (const { event, state } of steps) {
-      const from = path.at(-1) as ModelEdge
+      const from = path.at(-1) as PlannedStep
       // A path may have an event that a guard refuses, to test that the event changes nothing.
       const edge = send(from, event, allowsUnhandled || listHandledEventTypes(from.state).has(event.type))
       const problem = edge ? findStateMismatch(edge.state, state) : describeRejectedEvent(settings, from.state, event)
       if (problem !== undefined)
         reject(`paths[${index}], event ${path.length} (${formatModelEvent(event)}): ${problem}`)
-      path.push(edge as ModelEdge)
+      path.push(edge as PlannedStep)
     }
     return path
   }
   const hasPayload = (event: EventObject): boolean => Object.keys(event).length > 1
   const typesWithPayload = new Set([...events.values()].filter(hasPayload).map(({ type }) => type))
   return {
-    paths: mergePrefixes(stepLists.map(follow)),
+    paths: removeRepeatedPaths(stepLists.map(follow)),
     takenEvents: new Set([...events.values()].map(({ type }) => type)),
     isBounded: false,
     findEdge(from, { key }) {

@@ -11,9 +11,9 @@ import {
   type EventChoice,
   formatModelEvent,
   formatSnapshot,
-  type ModelEdge,
-  mergePrefixes,
   type PathSource,
+  type PlannedStep,
+  removeRepeatedPaths,
 } from './path.ts'
 import { drawEvent, restoreEvent } from './payloads.ts'
 import type { ParsedModelTest } from './test-options.ts'
@@ -21,7 +21,7 @@ import type { ParsedModelTest } from './test-options.ts'
 /** How many random payloads to try for each event type, in search of one that the guards refuse. */
 const PAYLOADS_TO_TRY = 10
 
-type Candidate = Omit<ModelEdge, 'state'>
+type Candidate = Omit<PlannedStep, 'state'>
 
 /** The events that a model ignores along its paths. XState's own events, such as timers, are excluded. */
 export class IgnoredEvents {
@@ -49,9 +49,7 @@ export class IgnoredEvents {
     return this.types.flatMap((type) => {
       if (this.test.allowUnreached.includes(type)) return []
       const guarded = steps.filter(({ state }) => hasGuardFor(state, type))
-      const isSent = guarded.some(({ state, next }) =>
-        [...next.values()].some(({ event }) => event.type === type && this.isIgnored(state, event)),
-      )
+      const isSent = guarded.some(({ event, isIgnored }) => isIgnored && event.type === type)
       if (isSent) return []
       for (const state of new Set(guarded.map((step) => step.state))) {
         const [edge] = this.listEdges(state, [type])
@@ -61,11 +59,11 @@ export class IgnoredEvents {
     })
   }
 
-  /** Adds copies of the paths with one ignored event each. A copy continues, because the damage may only show later. */
+  /** Adds paths with one ignored event each. Such a path continues, because the damage may only show later. */
   addToPaths(): PathSource {
     const { source } = this
     const isRandom = this.test.paths === 'random'
-    const copies: ModelEdge[][] = []
+    const copies: PlannedStep[][] = []
     const insertionsByState = new Map<unknown, Set<string>>()
     for (const path of source.paths)
       for (const [i, { state }] of path.entries()) {
@@ -73,26 +71,27 @@ export class IgnoredEvents {
         const stateKey = isRandom ? formatStateValue(state.value) : state
         const insertions = insertionsByState.get(stateKey) ?? new Set<string>()
         insertionsByState.set(stateKey, insertions)
+        const prefix = source.shortestPaths?.find((each) => each.at(-1)?.state === state) ?? path.slice(0, i + 1)
         for (const edge of this.listEdges(state)) {
           const insertion = [edge, path[i + 1]].map((each) => (isRandom ? each?.event.type : each?.key)).join('\n')
-          if (!insertions.has(insertion)) copies.push([...path.slice(0, i + 1), edge, ...path.slice(i + 1)])
+          if (!insertions.has(insertion)) copies.push([...prefix, edge, ...path.slice(i + 1)])
           insertions.add(insertion)
         }
       }
     return {
       ...source,
-      paths: mergePrefixes([...source.paths, ...copies]),
+      paths: removeRepeatedPaths([...source.paths, ...copies]),
       findEdge: (from, choice) => source.findEdge(from, choice) ?? this.findEdge(from.state, choice),
     }
   }
 
-  private findEdge(state: AnyMachineSnapshot, { key, drawn }: EventChoice): ModelEdge | undefined {
+  private findEdge(state: AnyMachineSnapshot, { key, drawn }: EventChoice): PlannedStep | undefined {
     const event = drawn?.event ?? restoreEvent(key, this.arbitraries)
     if (event === undefined) return this.listEdges(state).find((edge) => edge.key === key)
     return this.isIgnored(state, event) ? { key, drawn, event, state, isIgnored: true } : undefined
   }
 
-  private listEdges(state: AnyMachineSnapshot, types = this.types): ModelEdge[] {
+  private listEdges(state: AnyMachineSnapshot, types = this.types): PlannedStep[] {
     if (state.status !== 'active') return []
     return types
       .flatMap((type) => this.listCandidates(state, type))
@@ -121,7 +120,7 @@ export class IgnoredEvents {
 }
 
 /** Says why the event of an edge takes no transition. */
-export const explainIgnoredEvent = ({ state, event }: ModelEdge): string =>
+export const explainIgnoredEvent = ({ state, event }: PlannedStep): string =>
   hasGuardFor(state, event.type)
     ? 'a guard of the model refuses this event'
     : 'the model does not handle this event here'

@@ -4,14 +4,14 @@ import { type ModelCoverage, measureCoverage } from '../graph/coverage.ts'
 import { createEventKeys } from '../graph/identity.ts'
 import { listStimuli, type SearchSettings, tryStep } from '../graph/search.ts'
 import type { ModelNode, Stimulus } from '../graph/step.ts'
-import type { EventChoice, ModelEdge, PlannedPath } from './path.ts'
+import type { EventChoice, PlannedPath, PlannedStep } from './path.ts'
 import { type PayloadArbitrary, restoreEvent } from './payloads.ts'
 
 export type Arbitraries = ReadonlyMap<string, PayloadArbitrary<unknown>>
 
 /** Computes the edges of a machine on demand. */
 export class LazyModel {
-  readonly root: ModelEdge
+  readonly root: PlannedStep
   private readonly settings: SearchSettings
   private readonly arbitraries: Arbitraries
   private readonly nodes = new WeakMap<AnyMachineSnapshot, ModelNode>()
@@ -22,19 +22,19 @@ export class LazyModel {
     this.root = { ...this.toEdge(root, { key: '' }), event: { type: 'xstate.init' } }
   }
 
-  getNode({ state }: ModelEdge): ModelNode {
+  getNode({ state }: PlannedStep): ModelNode {
     return this.nodes.get(state) as ModelNode
   }
 
   /** Lists the edges for sample events, timers, and event types without a fast-check arbitrary. */
-  listFixedEdges(from: ModelEdge): ModelEdge[] {
+  listFixedEdges(from: PlannedStep): PlannedStep[] {
     const getKey = createEventKeys()
     return listStimuli(this.settings, this.getNode(from), [...this.arbitraries.keys()]).flatMap(
       (stimulus) => this.step(from, stimulus, { key: getKey(stimulus.event) }) ?? [],
     )
   }
 
-  findEdge(from: ModelEdge, choice: EventChoice): ModelEdge | undefined {
+  findEdge(from: PlannedStep, choice: EventChoice): PlannedStep | undefined {
     const { key, drawn } = choice
     const event = drawn?.event ?? restoreEvent(key, this.arbitraries)
     const edge = event && this.step(from, { event }, choice)
@@ -53,14 +53,14 @@ export class LazyModel {
    *
    * @param mayBeIgnored Whether to return an edge even if the event takes no transition.
    */
-  step(from: ModelEdge, stimulus: Stimulus, choice: EventChoice, mayBeIgnored = false): ModelEdge | undefined {
+  step(from: PlannedStep, stimulus: Stimulus, choice: EventChoice, mayBeIgnored = false): PlannedStep | undefined {
     const node = from.state.status === 'active' ? tryStep(this.settings, this.getNode(from), stimulus) : undefined
     if (node === undefined) return undefined
     if (node.transitions.length > 0) return this.toEdge(node, choice)
     return mayBeIgnored ? { ...this.toEdge(node, choice), isIgnored: true } : undefined
   }
 
-  private toEdge(node: ModelNode, { key, drawn }: EventChoice): ModelEdge {
+  private toEdge(node: ModelNode, { key, drawn }: EventChoice): PlannedStep {
     // Copy the snapshot to get a unique map key, because a transition that changes nothing may return the same object.
     const state = { ...node.snapshot }
     this.nodes.set(state, node)

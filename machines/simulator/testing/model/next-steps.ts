@@ -3,19 +3,19 @@ import type { AnyStateMachine } from 'xstate'
 import { groupBy } from '#base/collections/group-by'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { UsageError } from '#runtime/options/usage-error'
-import { startMachine } from '../graph/machine-model.ts'
-import { type ModelEvent, stepMachine } from '../graph/step.ts'
 import {
   followEvents,
   formatModelEvent,
   formatSnapshot,
+  getLastStep,
   isTimerEvent,
   listActiveKeys,
-  type ModelEdge,
+  listPlannedSteps,
   type PlannedPath,
   type PlannedStep,
   takeEvent,
 } from './path.ts'
+import { listStepTransitions } from './step-claims.ts'
 import { hasConditionOrAssertion, type ModelPlan } from './test-plan.ts'
 
 /** Random paths draw a new payload for nearly every step, so only this many are offered for each event. */
@@ -27,13 +27,14 @@ export interface NextStep {
   readonly sample: number
 }
 
-/** Lists the steps that can follow `from`, planned or not, which the test can take and check. */
-export function listNextSteps(plan: ModelPlan, from: PlannedStep): NextStep[] {
+/** Lists the steps that can follow `path`, planned or not, which the test can take and check. */
+export function listNextSteps(plan: ModelPlan, path: PlannedPath): NextStep[] {
   const { test } = plan
+  const from = getLastStep(path)
   const candidates: PlannedStep[] = [
-    ...(plan.listEdges?.(from) ?? []).map((edge) => from.next.get(edge.key) ?? { ...edge, next: new Map() }),
-    ...from.next.values(),
-    ...(plan.listChoices?.(from) ?? []).flatMap((choice) => takeEvent(plan, from, choice) ?? []),
+    ...(plan.listEdges?.(from) ?? []),
+    ...listPlannedSteps(plan, path).filter(({ overlap }) => overlap === undefined),
+    ...(plan.listChoices?.(from) ?? []).flatMap((choice) => takeEvent(plan, path, choice) ?? []),
   ]
   const steps = groupBy(candidates, ({ key }) => key)
     .map(([first]) => first)
@@ -55,7 +56,7 @@ export function followNamedEvents(plan: ModelPlan, names: readonly string[]): Pl
   const path = [...followEvents(plan, [])]
   for (const name of names) {
     const from = path.at(-1) as PlannedStep
-    const choices = listNextSteps(plan, from)
+    const choices = listNextSteps(plan, path)
     const chosen = choices.find((choice) => [name, `${name}#1`].includes(formatSampleName(choice)))
     if (chosen === undefined) {
       const advice = choices.length === 0 ? 'no event can' : `choose from ${choices.map(formatChoice).join(', ')}`
@@ -77,9 +78,8 @@ function formatChoice(choice: NextStep): string {
 }
 
 /** Lists the ids, in the machine's statechart, of the transitions that `edge` takes after `from`. */
-export function listTakenTransitions(machine: AnyStateMachine, from: ModelEdge, edge: ModelEdge): number[] {
-  const { $delivery: delivery, ...event } = edge.event as ModelEvent
-  const { transitions } = stepMachine(machine, startMachine(machine, undefined, from.state), { event, delivery })
+export function listTakenTransitions(machine: AnyStateMachine, from: PlannedStep, edge: PlannedStep): number[] {
+  const transitions = listStepTransitions(machine, from, edge)
   const definitions: readonly object[] = listTransitionDefinitions(machine)
   return transitions.map((transition) => definitions.indexOf(transition)).filter((id) => id >= 0)
 }

@@ -5,7 +5,7 @@ import { listTransitions } from '#runtime/coverage'
 import { fingerprintNode, type SearchSettings } from '../graph/search.ts'
 import type { ModelNode } from '../graph/step.ts'
 import { type Arbitraries, LazyModel } from './lazy-model.ts'
-import { type EventChoice, getPathKey, type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
+import { type EventChoice, getPathKey, type PathSource, type PlannedStep } from './path.ts'
 import { type DrawnEvent, drawEvent, type PayloadArbitrary } from './payloads.ts'
 
 export interface WalkOptions {
@@ -17,7 +17,7 @@ export interface WalkOptions {
   readonly toState: (snapshot: AnyMachineSnapshot) => boolean
 }
 
-type Walk = readonly ModelEdge[]
+type Walk = readonly PlannedStep[]
 
 /** A walk that repeats another is replaced, up to this many attempts per requested walk. */
 const ATTEMPTS_PER_WALK = 5
@@ -33,9 +33,9 @@ export function generateRandomPaths(settings: SearchSettings, root: ModelNode, o
   const walks = new Map<string, Walk>()
   for (let i = 0; walks.size < options.count && i < options.count * ATTEMPTS_PER_WALK; i++) {
     const walk = walker.walk(i % 2 === 1)
-    if (options.toState((walk.at(-1) as ModelEdge).state)) walks.set(getPathKey(walk), walk)
+    if (options.toState((walk.at(-1) as PlannedStep).state)) walks.set(getPathKey(walk), walk)
   }
-  const paths = mergePrefixes([...walks.values()])
+  const paths = [...walks.values()]
   return {
     paths,
     takenEvents: new Set(paths.flat().map(({ event }) => event.type)),
@@ -91,12 +91,12 @@ class RandomWalker {
     const unchosen = known.find(([transition]) => !this.covered.has(transition))
     if (unchosen !== undefined || !isDirected) return unchosen?.[1]
     const leadsToUncoveredTransition = (walk: Walk): boolean =>
-      walk.length <= this.options.length && this.listUncoveredEvents(walk.at(-1) as ModelEdge).length > 0
+      walk.length <= this.options.length && this.listUncoveredEvents(walk.at(-1) as PlannedStep).length > 0
     return this.pick(known.map(([, walk]) => walk).filter(leadsToUncoveredTransition))
   }
 
-  private chooseEdge(route: Walk): ModelEdge | undefined {
-    const from = route.at(-1) as ModelEdge
+  private chooseEdge(route: Walk): PlannedStep | undefined {
+    const from = route.at(-1) as PlannedStep
     const drawn = [...this.options.arbitraries].flatMap(
       ([type, arbitrary]) => this.drawEdge(from, type, arbitrary) ?? [],
     )
@@ -109,7 +109,7 @@ class RandomWalker {
   }
 
   /** Extends a route by an edge, unless a shorter one leads to the same snapshot. */
-  private findRoute(previous: Walk, edge: ModelEdge): Walk {
+  private findRoute(previous: Walk, edge: PlannedStep): Walk {
     const key = fingerprintNode(this.model.getNode(edge))
     const known = this.routes.get(key)
     const route = known !== undefined && known.length <= previous.length + 1 ? known : [...previous, edge]
@@ -117,12 +117,12 @@ class RandomWalker {
     return route
   }
 
-  private drawEdge(from: ModelEdge, type: string, arbitrary: PayloadArbitrary<unknown>): ModelEdge | undefined {
+  private drawEdge(from: PlannedStep, type: string, arbitrary: PayloadArbitrary<unknown>): PlannedStep | undefined {
     const handlesType = ({ transitions }: AnyMachineSnapshot['_nodes'][number]): boolean =>
       [...transitions.keys()].some((key) => key === type || key.endsWith('*'))
     if (!from.state._nodes.some(handlesType)) return undefined
     const mayCoverMore = this.listUncoveredEvents(from).includes(type)
-    let first: ModelEdge | undefined
+    let first: PlannedStep | undefined
     for (let i = 0; i < MAX_PAYLOAD_ATTEMPTS; i++) {
       const edge = this.model.findEdge(from, toChoice(drawEvent(type, arbitrary, this.nextRandom())))
       if (edge !== undefined && (!mayCoverMore || this.isNew(edge))) return edge
@@ -132,18 +132,18 @@ class RandomWalker {
   }
 
   /** Lists the event type of each uncovered transition of the active states. */
-  private listUncoveredEvents({ state }: ModelEdge): string[] {
+  private listUncoveredEvents({ state }: PlannedStep): string[] {
     return state._nodes
       .flatMap(listTransitions)
       .filter(({ definition }) => !this.covered.has(definition))
       .map(({ event }) => event)
   }
 
-  private isNew(edge: ModelEdge): boolean {
+  private isNew(edge: PlannedStep): boolean {
     return this.model.getNode(edge).transitions.some((transition) => !this.covered.has(transition))
   }
 
-  private cover(edge: ModelEdge): void {
+  private cover(edge: PlannedStep): void {
     for (const transition of this.model.getNode(edge).transitions) this.covered.add(transition)
   }
 

@@ -2,7 +2,7 @@
 
 import type { AnyStateMachine, EventObject } from 'xstate'
 import { groupBy } from '#base/collections/group-by'
-import { countHandles } from '#cluster-core/handle-count'
+import type { Cluster } from '#cluster/cluster'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import type { Fault } from '#faults/kinds'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
@@ -12,6 +12,7 @@ import { isAuthoringError } from '../engine/errors.ts'
 import { type CoverageCheck, mergeNames } from '../engine/names.ts'
 import { isSameFailure } from '../engine/shrink.ts'
 import { withoutConsoleOutput } from '../engine/silence.ts'
+import { runTaskAsync } from '../engine/task.ts'
 import {
   type Coverage,
   createDiagnostic,
@@ -24,22 +25,23 @@ import {
 } from '../engine/verdict.ts'
 import { type ModelCoverage, toCoverageOverlay } from '../graph/coverage.ts'
 import { hasFailed, hasPassed } from '../search/search.ts'
-import { getPathKey, isTimerEvent, type PlannedPath, type PlannedStep } from './path.ts'
+import { getLastStep, getPathKey, isTimerEvent, type PlannedPath, type PlannedStep } from './path.ts'
 import { createPathOverlay, formatPathChart } from './path-chart.ts'
 import {
   combineFaultCoverage,
   combineSearches,
-  listEarlierFaults,
+  forkAfterSetup,
   type PathFaultCoverage,
   PathSearch,
   type PathSearchResult,
-  type SystemFactory,
 } from './path-faults.ts'
-import { findCluster, findRealClock, type PathOutcome, requireSynchronous, runPath } from './run-path.ts'
+import type { PathOutcome } from './path-run.ts'
+import { addPathToDiagnostics, type PathOptions, runPath } from './run-path.ts'
 import { shrinkPath } from './shrink-path.ts'
-import type { LoggedStep } from './step-log.ts'
+import { listEarlierFaults } from './step-faults.ts'
 import { hasFaults, type ModelTest } from './test-options.ts'
 import { type ModelPlan, planModelTest } from './test-plan.ts'
+import { describeUnseenStep, selectUnseenSteps, warnOfStepsNotRun } from './unchecked.ts'
 
 /** A minimal path on which the system differs from the model. `details` shows the steps and the statechart. */
 export interface ModelFailure extends Diagnostic {
@@ -56,6 +58,8 @@ export interface ModelFailure extends Diagnostic {
 /** The coverage of a model test. `states` and `transitions` count only the steps that passed. */
 export interface ModelTestCoverage extends Coverage, ModelCoverage, PathFaultCoverage {
   readonly paths: number
+  /** With `overlap`, how many of the paths were skipped, because the overlapping command was refused. */
+  readonly skippedPaths?: number
   /** The option of `drawStatechart` that highlights these states and transitions. */
   readonly overlay: StatechartOverlay
 }
@@ -95,21 +99,14 @@ const MAX_ALTERNATIVE_ROUTES = { withoutFaults: 200, withFaults: 20 }
 /** Runs each path of a model once without faults, and then with faults. Its methods must not be called concurrently. */
 export class ModelRunner {
   readonly plan: ModelPlan
-  /** The times of each step that has run without faults. A run that resumes from a checkpoint inherits them. */
-  private readonly logged = new WeakMap<PlannedStep, LoggedStep>()
-  private readonly passed = new Set<PlannedStep>()
-  /** The outcome of each run, keyed by the step at which the run ended. Only failed outcomes keep their cluster. */
-  private readonly outcomes = new Map<PlannedStep, PathOutcome>()
-  /** A fork of the system after the setup, and after each step at which unfinished or failed paths diverge. */
-  private readonly checkpoints = new Map<PlannedStep, unknown>()
-  /** The steps whose paths have all passed, so that their checkpoints are no longer needed. */
-  private readonly finished = new Set<PlannedStep>()
-  private readonly searches = new Map<PlannedPath, PathSearchResult>()
+  /** The outcome of each path without faults, by the path's key. Only failed outcomes keep their cluster. */
+  private readonly outcomes = new Map<string, PathOutcome>()
+  private readonly searches = new Map<string, PathSearchResult>()
+  /** The result of shrinking each failed run. */
   private readonly shrunk = new Map<PathOutcome, PathOutcome>()
-  private systems: SystemFactory | undefined
-  private readonly teardowns: unknown[] = []
-  /** Whether the system runs in real time. Such runs are too slow and too nondeterministic to shrink. */
-  private isRealTime = false
+  /** The attempts at shrinking without faults, by path and failure. The value is undefined if that failure was absent. */
+  private readonly attempts = new Map<string, PathOutcome | undefined>()
+  private clusterAfterSetup: Cluster | undefined
   private readonly onFailure: ((outcome: PathOutcome) => void) | undefined
 
   /** @param onFailure Called with each failed run of a fault search, before it is shrunk. */
@@ -126,11 +123,17 @@ export class ModelRunner {
     const remarks = combineSearches(searches)
     const verdict = judge([...withNameRequirements(outcomes), ...searches.flatMap(({ results }) => results)], {
       inconclusive: [...gaps, ...(remarks.inconclusive ?? [])],
-      warnings: [...warnings, ...(remarks.warnings ?? [])],
+      warnings: [
+        ...warnings,
+        ...(remarks.warnings ?? []),
+        ...warnOfStepsNotRun(
+          paths,
+          outcomes.map(({ path }) => path),
+        ),
+        ...(await withoutConsoleOutput(() => this.findUnseenSteps(outcomes))),
+      ],
     })
-    const judged = await this.conclude(outcomes, searches, verdict)
-    this.checkpoints.clear()
-    return judged
+    return this.conclude(outcomes, searches, verdict)
   }
 
   /**
@@ -140,21 +143,19 @@ export class ModelRunner {
   async judgePath(path: PlannedPath): Promise<JudgedPaths> {
     const outcome = await this.run(path)
     const searches = await this.searchFaults([path], [outcome])
-    const results = [outcome.result, ...searches.flatMap(({ results }) => results)]
+    const results = [addPathToDiagnostics(outcome), ...searches.flatMap(({ results }) => results)]
     return this.conclude([outcome], searches, judgePathResults(results))
   }
 
   /**
-   * Runs a path, even if it has run before, and returns the run with its cluster. The path is not shrunk. Each step
-   * keeps a checkpoint until another path is shown, so that a path with one more event runs only that event.
-   * The steps from the first that creates a handle keep none.
+   * Runs a path, even if it has run before, and returns the run with its cluster. The path is not shrunk.
    *
-   * @param options.withFaults Whether to search with the model's faults too, and to return the first run that fails.
+   * @param options.isClicked Whether the user has built the path by clicks. It then gets no hold and no faults.
    */
-  async showPath(path: PlannedPath, { withFaults = true } = {}): Promise<PathOutcome> {
-    for (const step of this.checkpoints.keys()) if (!path.includes(step)) this.checkpoints.delete(step)
-    const outcome = await this.runAndRemember(path, () => true)
-    const [search] = withFaults ? await this.searchFaults([path], [outcome]) : []
+  async showPath(path: PlannedPath, { isClicked = false } = {}): Promise<PathOutcome> {
+    const outcome = await this.execute(path, isClicked ? { holds: false } : {})
+    this.remember(path, outcome)
+    const [search] = isClicked ? [] : await this.searchFaults([path], [outcome])
     return search?.failed[0] ?? outcome
   }
 
@@ -167,26 +168,26 @@ export class ModelRunner {
     const path = findPath('failed') ?? findPath('inconclusive') ?? (longest as PlannedPath)
     const known = this.findOutcome(path) as PathOutcome
     // A path runs again only to get its cluster back. Another system may be slow, or behave differently.
-    const hasCluster = known.steps.some(({ start }) => start !== undefined)
-    return hasCluster && !hasFailed(known) ? this.showPath(path) : known
+    return known.systemKind === 'simulated' && !hasFailed(known) ? this.showPath(path) : known
   }
 
   /** Returns the verdict of a path, or undefined if the path or its search with faults has yet to run. */
   findVerdict(path: PlannedPath): Verdict | undefined {
     const outcome = this.findOutcome(path)
     if (outcome === undefined) return undefined
-    const search = this.searches.get(path)
-    if (search === undefined && hasFaults(this.plan.test) && hasPassed(outcome)) return undefined
+    const search = this.searches.get(getPathKey(path))
+    if (search === undefined && this.needsSearch(path) && hasPassed(outcome)) return undefined
     return judgePathResults([outcome.result, ...(search?.results ?? [])])
   }
 
-  hasRun(step: PlannedStep): boolean {
-    return this.logged.has(step)
+  /** Lists the steps whose actions have run. */
+  listTakenSteps(): PlannedStep[] {
+    return [...this.outcomes.values()].flatMap(({ path }) => path)
   }
 
   /** Returns what the steps that have passed cover. Default: in all runs so far. */
   getCoverage(outcomes: readonly PathOutcome[] = [...this.outcomes.values()]): ModelCoverage {
-    const passed = outcomes.map(({ path }) => path.filter((step) => this.passed.has(step)))
+    const passed = outcomes.map(listPassedSteps)
     return this.plan.getCoverage(passed.filter((path) => path.length > 0))
   }
 
@@ -203,15 +204,15 @@ export class ModelRunner {
     readonly verdict: Omit<Verdict, 'failures'> & Pick<ModelVerdict, 'failures'>
     readonly outcome: PathOutcome
   }> {
-    const plain = await this.run(path)
-    const outcome =
-      faults === undefined || hasFailed(plain) ? plain : await this.withSearch(path, (search) => search.run(faults))
+    const plain = await this.execute(path)
+    this.remember(path, plain)
+    const outcome = faults === undefined || hasFailed(plain) ? plain : await this.runWithFaults(path, faults)
     const suspects = new Set(hasFailed(outcome) ? [] : findMisspelledNames([plain]).map(getDiagnosticKey))
     const unmatched = suspects.size === 0 ? [] : findMisspelledNames([plain, ...(await this.runAll())])
     const inconclusive = unmatched.filter((name) => suspects.has(getDiagnosticKey(name)))
     if (!hasFailed(outcome) && outcome.result.faults.length < (faults?.length ?? 0))
       inconclusive.push(FAULT_NOT_FIRED_DIAGNOSTIC)
-    const verdict = judge([outcome.result], { inconclusive })
+    const verdict = judge([addPathToDiagnostics(outcome)], { inconclusive })
     return {
       verdict: { ...verdict, failures: this.listFailures(outcome).map(({ recording, ...failure }) => failure) },
       outcome,
@@ -226,16 +227,19 @@ export class ModelRunner {
   ): Promise<JudgedPaths> {
     const { plan } = this
     const all = [...outcomes.filter(hasFailed), ...searches.flatMap(({ failed }) => failed)].sort(byLength)
-    // Many random paths fail for one reason, so only the shortest is shrunk.
-    const originals = plan.test.paths === 'random' ? uniqueBy(all, getFailureKey) : all
+    // Many paths fail for one reason, so only the shortest is shrunk.
+    const originals = plan.test.paths === 'random' ? uniqueBy(all, getFailureKey) : uniqueBy(all, getFailureKeyWithStep)
     for (const outcome of originals)
       if (!this.shrunk.has(outcome)) this.shrunk.set(outcome, await withoutConsoleOutput(() => this.shrink(outcome)))
     const smallest = originals.map((outcome) => this.shrunk.get(outcome) as PathOutcome)
     const failed = uniqueBy(smallest.sort(byLength), (each) => getKeyWithoutPayloads(each.path) + getFailureKey(each))
     const covered = this.getCoverage(outcomes)
     const overlay = toCoverageOverlay(plan.test.machine, covered)
-    const searched = combineFaultCoverage(searches, plan.paths.length)
-    const coverage = { ...verdict.coverage, ...covered, ...searched, overlay, paths: plan.paths.length }
+    const searched = combineFaultCoverage(searches, plan.paths.filter((path) => this.needsSearch(path)).length)
+    const skipped = plan.test.overlap && {
+      skippedPaths: outcomes.filter(({ steps }) => steps.at(-1)?.status === 'refused').length,
+    }
+    const coverage = { ...verdict.coverage, ...covered, ...searched, ...skipped, overlay, paths: plan.paths.length }
     const failures = failed.flatMap((outcome) => this.listFailures(outcome))
     const failedRuns = failed.flatMap((outcome) => outcome.result.failures.map(() => outcome))
     return { verdict: { ...verdict, failures, coverage }, failed: failed[0], failedRuns, runner: this }
@@ -245,7 +249,7 @@ export class ModelRunner {
     const { plan } = this
     const { paths, seed = 1 } = plan.test
     const origin = paths === 'random' ? [`Found by random paths with seed ${seed}.`] : []
-    return result.failures.map((failure) => ({
+    return addPathToDiagnostics({ path, result }).failures.map((failure) => ({
       ...failure,
       details: [...failure.details, ...origin, ...formatPathChart(plan, path)],
       events: path.slice(1).map(({ event }) => event),
@@ -261,154 +265,129 @@ export class ModelRunner {
     outcomes: readonly PathOutcome[],
   ): Promise<PathSearchResult[]> {
     const searches: PathSearchResult[] = []
-    for (const path of hasFaults(this.plan.test) && outcomes.every(hasPassed) ? paths : []) {
-      const found = this.searches.get(path) ?? (await this.withSearch(path, (search) => search.search(this.onFailure)))
-      this.searches.set(path, found)
+    if (!outcomes.every(hasPassed)) return searches
+    for (const path of paths.filter((each) => this.needsSearch(each))) {
+      const found = this.searches.get(getPathKey(path)) ?? (await this.search(path))
+      this.searches.set(getPathKey(path), found)
       searches.push(found)
       if (found.failed.length > 0) break
     }
     return searches
   }
 
-  private async withSearch<T>(path: PlannedPath, use: (search: PathSearch, systems: SystemFactory) => T): Promise<T> {
-    const { test, paths } = this.plan
-    if (!hasFaults(test))
-      throw new UsageError('the recording has faults, but the model no longer does. Run the test again.')
-    if (this.systems === undefined)
-      throw new UsageError('faults: setup must return a simulated cluster, or an object with a "cluster" field')
-    try {
-      return use(new PathSearch(test, path, this.systems, Math.max(0, paths.indexOf(path))), this.systems)
-    } finally {
-      await Promise.all(this.teardowns.splice(0))
-    }
+  /** Faults delay a step until they have ended, which would undo an overlap. */
+  private needsSearch(path: PlannedPath): boolean {
+    return hasFaults(this.plan.test) && getLastStep(path).overlap === undefined
   }
 
-  private async setUp(): Promise<unknown> {
+  private async search(path: PlannedPath): Promise<PathSearchResult> {
+    const search = new PathSearch(this.plan.test, path, await this.getClusterAfterSetup())
+    return runTaskAsync(search.search(this.onFailure))
+  }
+
+  private async runWithFaults(path: PlannedPath, faults: readonly Fault[]): Promise<PathOutcome> {
     const { test } = this.plan
-    const system = await test.setup()
-    const cluster = findCluster(system)
-    if (this.systems !== undefined || cluster === undefined || !hasFaults(test)) return system
-    const origin = (await forkSystem(system)) as { fork(): unknown } | undefined
-    this.systems = {
-      cluster: cluster.fork(),
-      create: () =>
-        requireSynchronous(origin?.fork() ?? test.setup(), origin ? 'fork' : 'the setup of a system without fork'),
-      release: (used) => void this.teardowns.push(test.teardown?.(used)),
-    }
-    return system
+    if (!hasFaults(test))
+      throw new UsageError('the recording has faults, but the model no longer does. Run the test again.')
+    return runTaskAsync(new PathSearch(test, path, await this.getClusterAfterSetup()).run(faults))
+  }
+
+  private async getClusterAfterSetup(): Promise<Cluster> {
+    this.clusterAfterSetup ??= await runTaskAsync(forkAfterSetup(this.plan.test, 'faults'))
+    return this.clusterAfterSetup
   }
 
   private async runAll(): Promise<PathOutcome[]> {
-    const { paths } = this.plan
-    // Depth first, so that few checkpoints are needed at a time.
-    for (const path of paths.toSorted((a, b) => (getPathKey(a) < getPathKey(b) ? -1 : 1))) await this.run(path)
-    return [...new Set(paths.map((path) => this.findOutcome(path) as PathOutcome))]
+    const outcomes: PathOutcome[] = []
+    for (const path of this.plan.paths) outcomes.push(await this.run(path))
+    return outcomes
   }
 
   private findOutcome(path: PlannedPath): PathOutcome | undefined {
-    const end = path.find((step) => this.outcomes.has(step) && (!this.passed.has(step) || step === path.at(-1)))
-    return end && this.outcomes.get(end)
+    return this.outcomes.get(getPathKey(path))
   }
 
   private async run(path: PlannedPath): Promise<PathOutcome> {
-    const known = this.findOutcome(path)
-    if (known !== undefined) return known
-    const outcome = await this.runAndRemember(path, (step) => step.next.size > 1 || step === path[0])
-    this.releaseCheckpoints(path)
-    return outcome
+    return this.findOutcome(path) ?? this.remember(path, await this.execute(path))
   }
 
-  private async runAndRemember(
-    path: PlannedPath,
-    needsCheckpoint: (step: PlannedStep) => boolean,
-  ): Promise<PathOutcome> {
-    const outcome = await this.execute(path, async (step, system, canResume) => {
-      this.passed.add(step)
-      const checkpoint = canResume && needsCheckpoint(step) ? await forkSystem(system) : undefined
-      if (checkpoint !== undefined) this.checkpoints.set(step, checkpoint)
-    })
+  private remember(path: PlannedPath, outcome: PathOutcome): PathOutcome {
     const { cluster, ...withoutCluster } = outcome
-    this.outcomes.set(outcome.path.at(-1) as PlannedStep, hasFailed(outcome) ? outcome : withoutCluster)
-    return outcome
+    const kept = hasFailed(outcome) ? outcome : withoutCluster
+    this.outcomes.set(getPathKey(path), kept)
+    return kept
   }
 
-  private releaseCheckpoints(path: PlannedPath): void {
-    for (const step of path.slice(1).reverse()) {
-      if (!this.passed.has(step) || ![...step.next.values()].every((next) => this.finished.has(next))) return
-      this.finished.add(step)
-      this.checkpoints.delete(step)
-    }
+  private execute(path: PlannedPath, options: PathOptions = {}, test = this.plan.test): Promise<PathOutcome> {
+    return runTaskAsync(runPath(test, path, { holds: test.paths !== 'random', ...options }))
   }
 
-  private async execute(
-    path: PlannedPath,
-    onPassed: (step: PlannedStep, system: unknown, canResume: boolean) => Promise<void> = async () => undefined,
-  ): Promise<PathOutcome> {
-    const { test } = this.plan
-    // The last step always runs, so that the run has checked something.
-    const last = path.slice(0, -1).findLastIndex((step) => this.checkpoints.has(step))
-    const system = await (last < 0 ? this.setUp() : forkSystem(this.checkpoints.get(path[last] as PlannedStep)))
-    this.isRealTime = findCluster(system) === undefined && findRealClock(system) !== undefined
-    const cluster = findCluster(system)
-    const setupHandles = cluster && countHandles(cluster.system)
-    const canResume = (): boolean => cluster === undefined || countHandles(cluster.system) === setupHandles
-    try {
-      const outcome = await runPath(test, system, path, last + 1, (step) =>
-        onPassed(step, system, step === path[0] || canResume()),
-      )
-      for (const [i, logged] of outcome.steps.entries()) this.logged.set(path[last + 1 + i] as PlannedStep, logged)
-      return { ...outcome, steps: outcome.path.map((step) => this.logged.get(step) ?? {}) }
-    } finally {
-      await test.teardown?.(system)
+  /** Warns of the steps that no condition has seen, unless their path fails without their action. */
+  private async findUnseenSteps(outcomes: readonly PathOutcome[]): Promise<Diagnostic[]> {
+    const warnings: Diagnostic[] = []
+    const passesWithout = async (path: PlannedPath, omittedAction: number): Promise<boolean> => {
+      const outcome = await this.execute(path, { omittedAction, holds: false }).catch(ignoreAuthoringError)
+      return outcome !== undefined && hasPassed(outcome)
     }
+    for (const step of selectUnseenSteps(outcomes.filter(hasPassed), this.plan.test.allowUnseen))
+      if (step.cause === 'timer' || (await passesWithout(step.path, step.index)))
+        warnings.push(describeUnseenStep(step))
+    return warnings
   }
 
   private async shrink(failed: PathOutcome): Promise<PathOutcome> {
-    if (this.isRealTime) return failed
+    // Runs in real time are too slow and too nondeterministic to shrink.
+    if (failed.systemKind === 'real-time') return failed
     const hasRunWithFaults = failed.faults !== undefined
-    const tried = new Map<string, PathOutcome | undefined>([[getPathKey(failed.path), failed]])
-    const shrinking = shrinkPath(
-      this.plan,
-      failed.path,
-      MAX_ALTERNATIVE_ROUTES[hasRunWithFaults ? 'withFaults' : 'withoutFaults'],
-    )
+    const attempts: typeof this.attempts = hasRunWithFaults ? new Map() : this.attempts
+    const getKey = (path: PlannedPath): string => getPathKey(path) + getFailureKey(failed)
+    attempts.set(getKey(failed.path), failed)
+    const maxRoutes = MAX_ALTERNATIVE_ROUTES[hasRunWithFaults ? 'withFaults' : 'withoutFaults']
+    const shrinking = shrinkPath(this.plan, failed.path, maxRoutes)
     let smallest = failed
     for (let next = shrinking.next(), i = 0; !next.done && i < MAX_SHRINK_CANDIDATES; i++) {
-      const key = getPathKey(next.value)
-      // A new candidate path may contain an event for which the test defines no action. Such a path is skipped.
-      const hasActions = next.value
-        .slice(1)
-        .every(({ event }) => isTimerEvent(event) || Object.hasOwn(this.plan.test.events, event.type))
-      if (hasActions && !tried.has(key)) {
-        const attempt = hasRunWithFaults ? this.tryWithFaults(next.value, smallest) : this.tryPath(next.value)
-        const outcome = await attempt.catch(ignoreAuthoringError)
-        tried.set(key, outcome && isSameFailure(outcome.result, failed.result) ? outcome : undefined)
-      }
-      smallest = tried.get(key) ?? smallest
-      next = shrinking.next(tried.get(key)?.path)
+      const key = getKey(next.value)
+      if (!attempts.has(key)) attempts.set(key, await this.reproduce(smallest, next.value).catch(ignoreAuthoringError))
+      smallest = attempts.get(key) ?? smallest
+      next = shrinking.next(attempts.get(key)?.path)
     }
     return smallest
   }
 
-  private async tryPath(path: PlannedPath): Promise<PathOutcome | undefined> {
-    // A prefix of a passing path cannot fail, unless an `always` is violated while the cluster settles afterwards.
-    const hasInvariants = Object.keys(this.plan.test.always).length > 0
-    return !hasInvariants && path.every((step) => this.passed.has(step)) ? undefined : this.execute(path)
-  }
-
-  private tryWithFaults(path: PlannedPath, failed: PathOutcome): Promise<PathOutcome | undefined> {
-    return this.withSearch(path, (search, { cluster }) => {
-      for (const faults of listEarlierFaults(failed.result.faults, cluster.now)) {
-        const outcome = search.run(faults)
-        if (isSameFailure(outcome.result, failed.result)) return outcome
-      }
+  /** Returns a run of `path` that fails in the same way as `failed`, if there is one. */
+  private async reproduce(failed: PathOutcome, path: PlannedPath): Promise<PathOutcome | undefined> {
+    const { test } = this.plan
+    // A path that was not planned may have an event for which the test defines no action.
+    if (!path.slice(1).every(({ event }) => isTimerEvent(event) || Object.hasOwn(test.events, event.type)))
       return undefined
-    })
+    if (failed.faults === undefined) {
+      // A state cannot fail in the look-ahead, so that time is saved.
+      const isOfState = failed.result.failures[0]?.kind === 'eventually'
+      const outcome =
+        this.findOutcome(path) ?? (await this.execute(path, {}, isOfState ? { ...test, lookAhead: 0 } : test))
+      return isSameFailure(outcome.result, failed.result) ? outcome : undefined
+    }
+    const cluster = await this.getClusterAfterSetup()
+    const search = new PathSearch(test, path, cluster)
+    for (const faults of listEarlierFaults(failed.result.faults, cluster.now)) {
+      const outcome = await runTaskAsync(search.run(faults))
+      if (isSameFailure(outcome.result, failed.result)) return outcome
+    }
+    return undefined
   }
+}
+
+/** Returns the beginning of a run's path in which every step has passed. */
+function listPassedSteps({ path, steps }: PathOutcome): PlannedPath {
+  const end = steps.findIndex(({ status }) => status !== 'passed')
+  return end < 0 ? path : path.slice(0, end)
 }
 
 const byLength = (a: PathOutcome, b: PathOutcome): number => a.path.length - b.path.length
 const getFailureKey = ({ result }: PathOutcome): string => getDiagnosticKey(result.failures[0] as Diagnostic)
+
+const getFailureKeyWithStep = (outcome: PathOutcome): string =>
+  getFailureKey(outcome) + getKeyWithoutPayloads(outcome.path.slice(-2))
 
 /** Identifies a path by its event types and states. Every step counts, because a bug may only show in a later one. */
 const getKeyWithoutPayloads = (path: PlannedPath): string =>
@@ -416,11 +395,14 @@ const getKeyWithoutPayloads = (path: PlannedPath): string =>
 
 /** Judges the runs of one path, without the requirements that another path may meet. */
 export const judgePathResults = (results: readonly RunResult[]): Verdict =>
-  judge(results.map((result) => ({ ...withoutAlwaysRequirements(result), lookAhead: undefined })))
+  judge(results.map((result) => ({ ...withoutRemarksOnCoverage(result), lookAhead: undefined })))
 
-const withoutAlwaysRequirements = (result: RunResult): RunResult => ({
+/** Drops the requirements that concern the whole model, such as that a controller is used, or an `always` is ever true. */
+const withoutRemarksOnCoverage = (result: RunResult): RunResult => ({
   ...result,
-  requirements: result.requirements.filter(({ unmet }) => unmet?.diagnostic.kind !== 'always'),
+  requirements: result.requirements.filter(
+    ({ unmet }) => unmet?.outcome !== 'warning' && unmet?.diagnostic.kind !== 'always',
+  ),
 })
 
 const uniqueBy = <T>(items: readonly T[], getKey: (item: T) => string): T[] =>
@@ -437,20 +419,12 @@ function ignoreAuthoringError(error: unknown): undefined {
   if (!isAuthoringError(error)) throw error
 }
 
-async function forkSystem(system: unknown): Promise<unknown> {
-  const fork = await (system as { fork?: () => unknown } | undefined)?.fork?.()
-  const cluster = findCluster(system)
-  if (fork !== undefined && cluster !== undefined && (findCluster(fork) ?? cluster) === cluster)
-    throw new UsageError('the fork method of the system must return an object with "cluster: cluster.fork()"')
-  return fork
-}
-
 /** Returns the runs' results, with the requirement that each object or actor named by the test existed in some run. */
 function withNameRequirements(outcomes: readonly PathOutcome[]): RunResult[] {
   const nameChecks = mergeNames(outcomes.flatMap(({ names }) => names ?? []))
   const toRequirement = ({ id, problem, outcome }: CoverageCheck, seed: number): Requirement =>
     problem === undefined ? { id } : { id, unmet: { outcome, diagnostic: createDiagnostic({ ...problem, seed }) } }
-  return outcomes.map(({ result }, i) =>
+  return outcomes.map(addPathToDiagnostics).map((result, i) =>
     i > 0
       ? result
       : {

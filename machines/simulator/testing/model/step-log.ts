@@ -1,12 +1,21 @@
-/** Notes when the steps of a path happen, so that a replay can put them into its trace. */
+/** Notes how the steps of a path end, and when they happen, so that a replay can put them into its trace. */
 import type { Cluster } from '#cluster/cluster'
 import type { RecordingPosition } from '#runtime/record'
 import { listActiveKeys, type PlannedStep } from './path.ts'
 
-/** The times of one step. A system without a simulated cluster has none. */
+/** One step of a run. A system without a simulated cluster has no times. */
 export interface LoggedStep {
+  /**
+   * Absent if the step has ended the run. Only a step that has `passed` was checked. Its state is `missed` if a timer has
+   * ended it during a generated fault, and `overlapped` if the next event did not wait. That event may then be `refused`.
+   */
+  readonly status?: 'passed' | 'missed' | 'overlapped' | 'refused'
+  /** Set if the step claims a change, by its action or by a timer, and no condition has shown one. */
+  readonly unseen?: 'action' | 'timer'
+  /** The virtual time at which the action returned. */
+  readonly actedAtMs?: number | undefined
   readonly start?: RecordingPosition | undefined
-  /** Where the step's conditions and assertions had held. Absent if they did not. */
+  /** Absent if the step has ended the run. */
   readonly end?: RecordingPosition | undefined
   /** The virtual time since which all conditions of the state have been true. */
   readonly reachedAtMs?: number | undefined
@@ -48,8 +57,16 @@ export class StepLog {
     if (this.onlyWaits && reachedAtMs !== undefined) this.update({ start: this.getPosition() })
   }
 
-  complete(): void {
-    this.update({ end: this.getPosition() })
+  noteActionEnd(): void {
+    this.update({ actedAtMs: this.cluster?.clock.now })
+  }
+
+  noteUnseen(unseen: NonNullable<LoggedStep['unseen']>): void {
+    this.update({ unseen })
+  }
+
+  complete(status: NonNullable<LoggedStep['status']>): void {
+    this.update({ status, end: this.getPosition() })
   }
 
   private update(changes: LoggedStep): void {

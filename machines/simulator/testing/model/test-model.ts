@@ -15,7 +15,7 @@ export type RegisterTest = (name: string, body: () => Promise<void>, timeoutMs: 
 export interface TestModelOptions<M extends AnyStateMachine, S> extends ModelTest<M, S> {
   /** The `test` function of vitest. It can be omitted with `kube-orrery/vitest`, or if globals are enabled. */
   readonly test?: RegisterTest
-  /** The wall-clock timeout for one path, in milliseconds. Default 600,000. */
+  /** The wall-clock timeout for each step of a path, in milliseconds. Default 600,000. */
   readonly timeoutMs?: number
 }
 
@@ -50,11 +50,11 @@ export function registerModelCases<M extends AnyStateMachine, S>(
   report: ModelReporter,
 ): void {
   const plan = planModelTest(options)
-  const { test = (globalThis as { test?: RegisterTest }).test, timeoutMs = DEFAULT_PATH_TIMEOUT_MS } = options
+  const { test = (globalThis as { test?: RegisterTest }).test, timeoutMs = DEFAULT_STEP_TIMEOUT_MS } = options
   if (test === undefined)
     throw new UsageError('testModel: import it from kube-orrery/vitest, pass a "test" function, or use runModel')
   const runner = new ModelRunner(plan)
-  // The test cases share checkpoints, so they run one after another even in a concurrent suite.
+  // A model may keep its handles in variables, so its cases run one after another even in a concurrent suite.
   let previous: Promise<JudgedPaths> | undefined
   const register = (name: string, judge: () => Promise<JudgedPaths>, limitMs: number): void => {
     const judgeInTurn = (): Promise<JudgedPaths> => (previous = previous?.then(judge, judge) ?? judge())
@@ -65,8 +65,8 @@ export function registerModelCases<M extends AnyStateMachine, S>(
   }
   const names = listCaseNames(plan)
   for (const [i, path] of listCasePaths(plan).entries())
-    register(names[i] as string, () => runner.judgePath(path), timeoutMs)
-  register(names.at(-1) as string, () => runner.judgeModel(), timeoutMs * plan.paths.length)
+    register(names[i] as string, () => runner.judgePath(path), timeoutMs * path.length)
+  register(names.at(-1) as string, () => runner.judgeModel(), timeoutMs * plan.paths.flat().length)
 }
 
 const listCasePaths = ({ test, paths }: ModelPlan): readonly PlannedPath[] => (test.paths === 'random' ? [] : paths)
@@ -80,6 +80,6 @@ export function listCaseNames(plan: ModelPlan): string[] {
   return [...listCasePaths(plan).map(formatPath), summary].map((name) => `${test.machine.id}: ${name}`)
 }
 
-export const DEFAULT_PATH_TIMEOUT_MS = 600_000
+export const DEFAULT_STEP_TIMEOUT_MS = 600_000
 /** The longest delay that JavaScript timers accept. */
 export const MAX_TIMEOUT_MS = 2 ** 31 - 1

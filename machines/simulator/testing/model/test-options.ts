@@ -1,6 +1,7 @@
 /** The options of a model test. */
 import * as v from 'valibot'
 import type { AnyStateMachine, EventFromLogic, EventObject, SnapshotFrom } from 'xstate'
+import { isRecord } from '#base/collections/records'
 import {
   booleanSchema,
   closedObject,
@@ -35,6 +36,7 @@ export type ModelCondition<M extends AnyStateMachine, S> = (
 type EventOfType<E, T> = E extends EventObject ? (T extends E['type'] ? E : never) : never
 type EventType<M extends AnyStateMachine> = EventFromLogic<M>['type']
 type Payload<E> = E extends EventObject ? Omit<E, 'type'> : never
+type Payloads<P> = readonly P[] | PayloadArbitrary<P>
 
 /** How the paths of a model test are generated. */
 export interface TraversalOptions<M extends AnyStateMachine>
@@ -72,11 +74,12 @@ export interface ModelTest<M extends AnyStateMachine, S>
    */
   readonly fromState?: SnapshotFrom<M>
   /**
-   * Creates the system under test in the start state. It is called once if the system has a `fork` method, otherwise
-   * for each path. The conditions and assertions of the start state are checked before the first event.
+   * Creates a new system under test in the start state. It is called for every run: each path, each attempt at shrinking,
+   * and each run with faults. If it is slow, prepare a cluster once, and return `base.fork()`. The conditions and
+   * assertions of the start state are checked before the first event.
    */
   readonly setup: () => S | PromiseLike<S>
-  /** Releases the system, or its fork, at the end of each path. */
+  /** Releases the system at the end of every run, also of one that has failed. */
   readonly teardown?: (system: S) => unknown
   /**
    * The action for each event type, which may be async. `next` is the model's snapshot after the event. On a simulated
@@ -91,7 +94,7 @@ export interface ModelTest<M extends AnyStateMachine, S>
   } & { readonly [type: `xstate.${string}`]: (system: S, event: EventObject, next: SnapshotFrom<M>) => unknown }
   /**
    * Conditions by state path (`running.ready`), or `*` for every state. After each step, those of the active states must
-   * become true and stay true, like a scenario's `eventually`.
+   * become true together and stay true, like a scenario's `eventually`.
    */
   readonly states?: Readonly<
     Record<string, ModelCondition<M, S> | (WaitOptions & { readonly condition: ModelCondition<M, S> })>
@@ -115,10 +118,22 @@ export interface ModelTest<M extends AnyStateMachine, S>
   /** The states (with their children) and events that may stay untested. Any others make the test inconclusive. */
   readonly allowUnreached?: readonly string[]
   /**
-   * The paths to test. `'transitions'` (default) takes every transition from every snapshot, `'shortest'` reaches every
-   * snapshot, and `'simple'` takes every acyclic path. `'random'` takes seeded walks, so the model may be infinite. You
-   * can also list paths from `@xstate/graph`, or event sequences that share a start state. Untested states and events
-   * then cause only a warning.
+   * The event types whose effect no check needs to see, because they claim that nothing changes. Any other event causes a
+   * warning if a path passes without its action. Default: none.
+   */
+  readonly allowUnseen?: readonly string[]
+  /**
+   * Adds two paths for each pair of consecutive events, in which the second does not wait for the first to settle. It
+   * follows at once, and after half the time that the first needs. Only the second's state and the `always` conditions are
+   * judged. It needs a simulated cluster. Default false.
+   */
+  readonly overlap?: boolean
+  /**
+   * The paths to test. `'transitions'` (default) are tours of about 20 events, which take every transition from every
+   * snapshot. `'shortest'` reaches every snapshot, and `'simple'` takes every acyclic path. With these three, each state
+   * without a timer also ends some path. `'random'` takes seeded walks, so the model may be infinite. You can also list
+   * paths from `@xstate/graph`, or event sequences that share a start state. Untested states and events then cause only a
+   * warning.
    */
   readonly paths?: (typeof PATH_KINDS)[number] | readonly (ModelPath | readonly SampleEvent<M>[])[]
   /**
@@ -129,17 +144,20 @@ export interface ModelTest<M extends AnyStateMachine, S>
   readonly sendIgnoredEvents?: boolean
   /** The traversal options of `@xstate/graph`, and size limits. If `paths` is a list, only `input` and `events` apply. */
   readonly traversal?: TraversalOptions<M>
-  /** The number of random paths. A small model may have fewer. Default 100. */
+  /** The number of random paths. A small model may have fewer. Default 30. */
   readonly count?: number
   /** The maximum number of events in a random path. Default 10. */
   readonly length?: number
-  /** For random paths: a fast-check generator of each event type's fields, such as `fc.record({ to: fc.nat() })`. */
-  readonly payloads?: { readonly [T in EventType<M>]?: PayloadArbitrary<Payload<EventOfType<EventFromLogic<M>, T>>> }
+  /**
+   * The fields of each event type: a list of samples, such as `[{ to: 0 }, { to: 3 }]`, or for random paths also a
+   * fast-check generator, such as `fc.record({ to: fc.nat() })`. Default: events have no fields.
+   */
+  readonly payloads?: { readonly [T in EventType<M>]?: Payloads<Payload<EventOfType<EventFromLogic<M>, T>>> }
   /** The seed for random paths and random faults. It does not change the cluster's seed. Default 1. */
   readonly seed?: number
   /**
    * The kinds of fault under which each path runs again: those of `checkScenario`, or with `systematic` those of
-   * `exploreFaults`. Actions, assertions and `fork` must then be synchronous. Default: none, or all if `systematic`.
+   * `exploreFaults`. Default: none, or all if `systematic`.
    */
   readonly faults?: CheckScenarioOptions['faults'] | ExploreFaultsOptions['faults']
   /** Injects the faults at each API write of a path, as `exploreFaults` does, instead of at random. Default false. */
@@ -159,7 +177,11 @@ const bareConditionSchema = v.pipe(
 )
 const arbitrarySchema = v.custom<PayloadArbitrary<unknown>>(
   (value) => ['generate', 'shrink'].every((method) => typeof Object(value)[method] === 'function'),
-  expecting('a fast-check arbitrary'),
+  expecting('a fast-check arbitrary, or a list of samples'),
+)
+const samplesSchema = v.pipe(
+  v.array(v.custom<object>(isRecord, expecting('the fields of an event, such as { replicas: 2 }'))),
+  v.nonEmpty('the list is empty, so the event would never be sent'),
 )
 const givenPathsSchema = v.pipe(
   v.array(
@@ -186,6 +208,8 @@ const modelTestSchema = closedObject({
   always: v.optional(mapOf(callbackSchema), {}),
   timerTolerance: waitEntries.within,
   allowUnreached: v.optional(listOf(stringSchema), []),
+  allowUnseen: v.optional(listOf(stringSchema), []),
+  overlap: v.optional(booleanSchema),
   paths: v.optional(
     v.lazy((input) => (Array.isArray(input) ? givenPathsSchema : oneOf(PATH_KINDS))),
     'transitions',
@@ -200,14 +224,18 @@ const modelTestSchema = closedObject({
   ),
   count: v.optional(wholeNumber(1)),
   length: v.optional(wholeNumber(1)),
-  payloads: v.optional(mapOf(arbitrarySchema)),
+  payloads: v.optional(mapOf(v.lazy((input) => (Array.isArray(input) ? samplesSchema : arbitrarySchema)))),
   ...v.omit(v.object(checkScenarioEntries), ['settles', 'etcdLinearizable']).entries,
   ...v.pick(v.object(exploreFaultsEntries), SYSTEMATIC_OPTIONS).entries,
   systematic: v.optional(booleanSchema),
   test: v.optional(callbackSchema),
   timeoutMs: v.optional(wholeNumber(0)),
 })
-export type ParsedModelTest = v.InferOutput<typeof modelTestSchema>
+type ValidModelTest = v.InferOutput<typeof modelTestSchema>
+/** A valid test. The samples of `payloads` have moved to `traversal.events`. */
+export type ParsedModelTest = Omit<ValidModelTest, 'payloads'> & {
+  readonly payloads?: Readonly<Record<string, PayloadArbitrary<unknown>>>
+}
 
 const RANDOM_PATH_OPTIONS = ['count', 'length', 'payloads'] as const
 /** The traversal options that a list of paths allows. The inspector and `sendIgnoredEvents` use the sample events. */
@@ -219,7 +247,7 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
   const misplaced = TRAVERSAL_OPTIONS.find((name) => name in Object(input))
   if (misplaced !== undefined)
     throw new UsageError(`${source}: ${misplaced} is a traversal option; write traversal: { ${misplaced} }`)
-  const test = parseOptions(modelTestSchema, input, source)
+  const test = moveSamplesToTraversal(parseOptions(modelTestSchema, input, source), source)
   if ('fromState' in test.traversal)
     throw new UsageError(`${source}: fromState is not a traversal option; move it to the top level, beside setup`)
   const requireFor = (options: readonly string[], isMet: boolean, need: string): void => {
@@ -228,7 +256,12 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
   }
   const isRandom = test.paths === 'random'
   const hasRandomFaults = hasFaults(test) && !test.systematic
-  requireFor(RANDOM_PATH_OPTIONS, isRandom, "paths: 'random'")
+  requireFor(['count', 'length'], isRandom, "paths: 'random'")
+  requireFor(
+    ['payloads'],
+    isRandom || test.payloads === undefined,
+    "paths: 'random', or lists of samples in place of its arbitraries",
+  )
   requireFor(['seed'], isRandom || hasRandomFaults, "paths: 'random' or random faults")
   // `faults: 'none'` turns a search off without removing its options.
   if (test.faults === 'none') return test
@@ -239,6 +272,27 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
   )
   requireFor(SYSTEMATIC_OPTIONS, test.systematic === true, 'systematic: true')
   return test
+}
+
+function moveSamplesToTraversal({ payloads = {}, ...test }: ValidModelTest, source: string): ParsedModelTest {
+  const samples: EventObject[] = []
+  const arbitraries: Record<string, PayloadArbitrary<unknown>> = {}
+  for (const [type, values] of Object.entries(payloads)) {
+    if (!Object.hasOwn(test.events, type))
+      throw new UsageError(
+        `${source}: payloads: there is no action for "${type}"; choose from ${Object.keys(test.events).join(', ')}`,
+      )
+    if (Array.isArray(values)) samples.push(...values.map((fields) => Object.assign({ type }, fields, { type })))
+    else arbitraries[type] = values
+  }
+  const parsed = Object.keys(arbitraries).length > 0 ? { ...test, payloads: arbitraries } : test
+  if (samples.length === 0) return parsed
+  const { events: given = [] } = test.traversal
+  const events =
+    typeof given === 'function'
+      ? (snapshot: SnapshotFrom<AnyStateMachine>) => samples.concat(given(snapshot))
+      : samples.concat(given)
+  return { ...parsed, traversal: { ...test.traversal, events } }
 }
 
 export const hasFaults = ({ faults, systematic = false }: ParsedModelTest): boolean =>

@@ -4,12 +4,22 @@ import { formatStatePath, listStateNodes, listTransitions } from '#runtime/cover
 import { UsageError } from '#runtime/options/usage-error'
 import { createDiagnostic, type Diagnostic } from '../engine/verdict.ts'
 import type { ModelCoverage } from '../graph/coverage.ts'
+import { formatValue } from '../graph/identity.ts'
 import { createMachineModel, type MachineModelOptions, resolveSettings, startMachine } from '../graph/machine-model.ts'
 import type { SearchSettings } from '../graph/search.ts'
 import { enumeratePaths } from './enumerated-paths.ts'
 import { followGivenPaths } from './given-paths.ts'
 import { IgnoredEvents } from './ignored-events.ts'
-import { isTimerEvent, listActiveKeys, type PathSource, type PlannedPath, type PlannedStep } from './path.ts'
+import { LazyModel } from './lazy-model.ts'
+import { planOverlaps } from './overlap.ts'
+import {
+  getStateKey,
+  isTimerEvent,
+  listActiveKeys,
+  type PathSource,
+  type PlannedPath,
+  type PlannedStep,
+} from './path.ts'
 import { generateRandomPaths, type WalkOptions } from './random-paths.ts'
 import { LIST_TRAVERSAL_OPTIONS, type ModelTest, type ParsedModelTest, parseModelTest } from './test-options.ts'
 
@@ -35,13 +45,19 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
   const { paths, takenEvents } = source
   if (paths.length === 0) reject('no path ends in traversal.toState, so nothing would be tested')
   const steps = [...new Set(paths.flat())]
-  reject(findUnknownState(test) ?? findMissingActionOrCheck(test, steps, takenEvents))
+  reject(findUnknownState(test) ?? findUnknownUnseenEvent(test) ?? findMissingActionOrCheck(test, steps, takenEvents))
   const coverage = source.getCoverage(paths)
   const untested = [
     ...findUntestedStates(test, steps, coverage),
     ...findUntestedEvents(test, steps, takenEvents, coverage),
   ]
-  return planIgnoredEvents({ ...source, test, coverage, ...classifyUntested(test, untested, coverage) }, reject)
+  const plan = planIgnoredEvents({ ...source, test, coverage, ...classifyUntested(test, untested, coverage) }, reject)
+  if (!test.overlap) return plan
+  const overlaps = planOverlaps(source).filter(
+    (path) => findMissingActionOrCheck(test, path, takenEvents) === undefined,
+  )
+  if (overlaps.length === 0) reject('overlap: no two events follow each other, apart from timers. Remove the option.')
+  return { ...plan, paths: [...plan.paths, ...overlaps] }
 }
 
 /** Adds the paths of `sendIgnoredEvents`, or a warning if that option is unset and guards refuse events. */
@@ -81,7 +97,9 @@ function planPaths(test: ParsedModelTest, reject: ThrowIfProblem): PathSource {
   }
   if (paths === 'random') return planRandomPaths(test, settings, toState, reject)
   if (Array.isArray(paths)) return followGivenPaths(settings, traversal.input, paths, reject, test.sendIgnoredEvents)
-  const source = enumeratePaths(createFiniteModel(test, options, reject), paths, toState)
+  const canFollow = (path: PlannedPath): boolean =>
+    traversal.serializeState === undefined || isPathOfMachine(test, settings, path)
+  const source = enumeratePaths(createFiniteModel(test, options, reject), paths, { toState, canFollow })
   if (traversal.serializeState === undefined || source.paths.length === 0) return source
   // `serializeState` has merged different snapshots, so follow the events again to compute the exact snapshots.
   const events = source.paths.map((path) => path.slice(1).map(({ event }) => event))
@@ -92,6 +110,18 @@ function planPaths(test: ParsedModelTest, reject: ThrowIfProblem): PathSource {
   }
 }
 
+/** Whether the machine goes through the states of a path if no snapshots are merged. */
+function isPathOfMachine(test: ParsedModelTest, settings: SearchSettings, path: PlannedPath): boolean {
+  const model = new LazyModel(settings, startMachine(test.machine, test.traversal.input, test.fromState))
+  let actual = model.root
+  for (const step of path.slice(1)) {
+    const next = model.listFixedEdges(actual).find(({ event }) => formatValue(event) === formatValue(step.event))
+    if (next === undefined || getStateKey(next) !== getStateKey(step)) return false
+    actual = next
+  }
+  return true
+}
+
 function createFiniteModel(
   { machine, traversal: { limit, maxDepth, maxStates } }: ParsedModelTest,
   options: MachineModelOptions<AnyStateMachine>,
@@ -99,7 +129,7 @@ function createFiniteModel(
 ) {
   const model = createMachineModel(machine, limit === undefined ? options : { maxStates: limit, ...options })
   for (const { event, message } of model.errors)
-    reject(describeException(event, message, 'a sample event to the "traversal.events" option'))
+    reject(describeException(event, message, 'a list of samples for it to the "payloads" option'))
   if (!model.complete && maxDepth === undefined && maxStates === undefined)
     reject(
       "the model has too many snapshots; limit its context with guards, set traversal.maxDepth, or use paths: 'random'",
@@ -113,10 +143,7 @@ function planRandomPaths(
   toState: WalkOptions['toState'],
   reject: ThrowIfProblem,
 ): PathSource {
-  const { machine, traversal, count = 100, length = 10, seed = 1, payloads = {} } = test
-  for (const type of Object.keys(payloads))
-    if (!Object.hasOwn(test.events, type))
-      reject(`payloads: there is no action for "${type}"; choose from ${Object.keys(test.events).join(', ')}`)
+  const { machine, traversal, count = 30, length = 10, seed = 1, payloads = {} } = test
   const arbitraries = new Map(Object.entries(payloads))
   const root = startMachine(machine, traversal.input, test.fromState)
   const source = generateRandomPaths(settings, root, { count, length, seed, arbitraries, toState })
@@ -198,6 +225,13 @@ function findUnknownState({
     if (unknown !== undefined) return `${option}: there is no state "${unknown}"; choose from ${names.join(', ')}`
   }
   return undefined
+}
+
+function findUnknownUnseenEvent({ machine, events, allowUnseen }: ParsedModelTest): string | undefined {
+  const timers = listStateNodes(machine).flatMap(({ after }) => after.map(({ eventType }) => eventType))
+  const types = new Set([...Object.keys(events), ...timers])
+  const unknown = allowUnseen.find((type) => !types.has(type))
+  return unknown && `allowUnseen: there is no event "${unknown}"; choose from ${[...types].join(', ')}`
 }
 
 /** Checks that every event but a timer has an action, and that every visited state has a condition or an assertion. */

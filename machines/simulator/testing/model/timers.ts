@@ -206,7 +206,6 @@ export class TimedStep {
       // Assertions are not retried, so they must not run before the change is certain.
       const mayAssertEarly = this.entersStateIn(this.test.assertions) && !this.hasSeenChange()
       if (requests.length === 0 || mayAssertEarly) this.advanceTo(getUpperBoundMs(due))
-      this.warnOfEarlyTarget(due)
     }
     const reachedAtMs = Math.max(this.startMs, ...this.targets.map((watch) => watch.reachedAtMs ?? actionEndMs))
     let latestStartMs = Math.max(reachedAtMs, due ? 0 : actionEndMs)
@@ -217,6 +216,31 @@ export class TimedStep {
       timers: timers.map((timer) => (this.wasPending(timer) ? timer : { ...timer, latestStartMs })),
       watchedUntilMs: this.run.cluster.now,
     }
+  }
+
+  /** Ends the step without waiting for its state. */
+  skipState(): TimerState {
+    const { now } = this.run.cluster
+    const timers = this.listPendingTimers().map((timer) =>
+      this.wasPending(timer) ? timer : { ...timer, latestStartMs: now },
+    )
+    return { node: this.node, timers, watchedUntilMs: now }
+  }
+
+  /** Whether the step only waits for a timer, and issues no command. */
+  get isWait(): boolean {
+    return this.due !== undefined
+  }
+
+  /**
+   * Whether a condition has changed when the timer was due. Conditions that hold in both states satisfy the lower bound,
+   * however early the system has changed. Undefined unless the step waits for a timer.
+   */
+  isDelayConfirmed(): boolean | undefined {
+    const { due } = this
+    if (due === undefined) return undefined
+    const hasLeftSource = selectOwn(due, this.sources).some((watch) => watch.end !== undefined || !watch.update())
+    return hasLeftSource || this.targets.some(({ reachedAtMs = Infinity }) => reachedAtMs > getLowerBoundMs(due))
   }
 
   /** Whether a generated fault has kept the run from seeing the state before one of its timers fired. */
@@ -303,18 +327,6 @@ export class TimedStep {
     const { previous } = this
     if (!this.hasBounds || previous === undefined || previous.watchedUntilMs >= getLowerBoundMs(due)) return false
     return this.sources.some(({ end }) => end?.atMs === this.startMs)
-  }
-
-  /** Conditions that hold in both states satisfy the lower bound, however early the system has changed. */
-  private warnOfEarlyTarget(due: Timer): void {
-    const hasLeftSource = selectOwn(due, this.sources).some((watch) => watch.end !== undefined || !watch.update())
-    const entersCheckedState = this.entersStateIn(this.test.states) || this.entersStateIn(this.test.assertions)
-    if (!this.hasBounds || hasLeftSource || !entersCheckedState) return
-    if (this.targets.some(({ reachedAtMs = Infinity }) => reachedAtMs > getLowerBoundMs(due))) return
-    const message =
-      `after: the delay of "${due.state}" (${formatElapsedTime(due.delayMs)}) was not confirmed: no condition ` +
-      `changed when it was due. Give "${due.state}" a condition that turns false when it ends.`
-    this.run.diagnostics.report('warning', { kind: 'coverage', property: due.event.type, message })
   }
 
   private findEarlyEnd(timer: Timer, watches: readonly ConditionWatch[]): RunEndedError | undefined {

@@ -59,6 +59,8 @@ export const createLeaderElectionModel = (
     firstOnStandby: isLeader('cp-2'),
     leaderless: isLeader('nobody'),
   },
+  // A scheduler that joins or returns must not change who leads.
+  allowUnseen: ['startSecond', 'startFirst', 'resumeFirst'],
   within: '40s',
   // Long enough for the 15 s Lease to expire and for the standby to try to acquire it.
   stableFor: '25s',

@@ -56,7 +56,11 @@ export const createNodeFailureModel = (options: Partial<ClusterOptions> = {}): M
   },
   states: {
     healthy: (cluster) => cluster.node('node-1').ready && describePods(cluster) === 'node-1 ready',
-    unreachable: (cluster) => !cluster.node('node-1').ready && describePods(cluster) === 'node-1 unready',
+    // This state ends by itself, with the eviction.
+    unreachable: {
+      condition: (cluster) => !cluster.node('node-1').ready && describePods(cluster) === 'node-1 unready',
+      stableFor: '1m',
+    },
     evicted: hasPods('node-1 terminating, node-2 ready'),
     replaced: hasPods('node-2 ready'),
   },

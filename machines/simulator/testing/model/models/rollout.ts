@@ -70,5 +70,6 @@ export const createRolloutModel = (options: Partial<ClusterOptions> = {}): Model
     stuck: hasReplicaSets(`${ORIGINAL_IMAGE} 2/2`, `${MISSING_IMAGE} 0/1`),
     updated: hasReplicaSets(`${UPDATED_IMAGE} 2/2`),
   },
+  allowUnseen: ['updateWhilePaused'],
   within: '1m',
 })

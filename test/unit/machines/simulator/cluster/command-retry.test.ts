@@ -6,8 +6,9 @@ import { createCluster } from '#cluster/create'
 import type { Fault } from '#faults/kinds'
 import { WEB_DEPLOYMENT_YAML } from '#test/unit/cli/helpers'
 import { runTest } from '#testing/engine/run'
+import { runTaskSync } from '#testing/engine/task'
 import type { PlannedPath } from '#testing/model/path'
-import { playPath } from '#testing/model/path-faults'
+import { runPath } from '#testing/model/run-path'
 import { planModelTest } from '#testing/model/test-plan'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 
@@ -212,8 +213,7 @@ test("the command of a model's action outlasts a random outage that begins durin
     states: { serving: () => true, drained: (cluster) => cluster.node('node-1').object?.spec?.unschedulable },
     stableFor: 0,
   })
-  const systems = { cluster: base, create: () => base.fork(), release: () => undefined }
   const outage: Fault = { ...OUTAGE, start: { request: { verb: 'patch', user: 'kubernetes-admin' } } }
-  const { result } = playPath(model, paths[0] as PlannedPath, systems, { faults: [outage] })
+  const { result } = runTaskSync(runPath(model, paths[0] as PlannedPath, { search: { faults: [outage] } }))
   expect(result).toMatchObject({ failures: [], faults: [{ kind: 'power' }] })
 })

@@ -1,0 +1,82 @@
+/** What the loop over a path needs of the system under test, which is either a simulated cluster or something else. */
+import type { AnyMachineSnapshot } from 'xstate'
+import { Cluster } from '#cluster/cluster'
+import type { WaitOptions } from '#cluster/waiting'
+import type { Fault } from '#faults/kinds'
+import { withCheckedMatches } from '#runtime/inspect/checked-matches'
+import type { ConditionSource } from '../engine/condition-interpreter.ts'
+import type { RunNames } from '../engine/names.ts'
+import type { Awaitable, Task } from '../engine/task.ts'
+import type { RunResult } from '../engine/verdict.ts'
+import { listActiveKeys, type PlannedPath } from './path.ts'
+import type { LoggedStep, StepLog } from './step-log.ts'
+import type { ParsedModelTest } from './test-options.ts'
+
+/** The outcome of running one path. */
+export interface PathOutcome {
+  /** The steps up to and including the one that ended the run. */
+  readonly path: PlannedPath
+  /** What happened in each of those steps. */
+  readonly steps: readonly LoggedStep[]
+  /** Its diagnostics do not list the steps. `addPathToDiagnostics` adds those for a report in text. */
+  readonly result: RunResult
+  /** The exception that ended the run, if any. */
+  readonly error: unknown
+  readonly systemKind: 'simulated' | 'real-time' | 'untimed'
+  readonly cluster?: Cluster
+  /** The object and actor names that the run used. They are checked for misspellings after all paths have run. */
+  readonly names?: RunNames | undefined
+  /** In a fault search, the fired faults with their actual start times. Use `result.faults` to reproduce the run. */
+  readonly faults?: readonly Fault[]
+}
+
+/** One run on one system. The methods for a step get the path that ends with that step. */
+export interface PathRun {
+  readonly log: StepLog
+  /** Whether the run has ended with a failure or an inconclusive result. */
+  readonly hasEnded: boolean
+  end(error: unknown): void
+  /** Starts to check the model's `always` conditions. */
+  start(): void
+  /** Evaluates the `always` conditions now. */
+  verify(): Awaitable<void>
+  /** Prepares a step before its action. Returns false if generated faults have made the path overrun a timer. */
+  beginStep(path: PlannedPath): Awaitable<boolean>
+  /** Waits for the conditions of the step's state. Returns false if the state came and went during a generated fault. */
+  awaitState(path: PlannedPath): Awaitable<boolean>
+  /** Lets time pass in place of `awaitState`, because the next event overlaps this step. */
+  skipState(durationMs: number): void
+  /** Calls one of the model's `assertions`, and returns its result. */
+  assert(assertion: () => unknown): Task<unknown>
+  finish(path: PlannedPath): Omit<PathOutcome, 'path' | 'steps'>
+}
+
+export interface StateCondition {
+  /** The key in the test's `states`. */
+  readonly key: string
+  readonly evaluate: () => unknown
+  readonly source: ConditionSource
+  readonly wait: WaitOptions
+}
+
+export function findCluster(system: unknown): Cluster | undefined {
+  const { cluster } = (system ?? {}) as { readonly cluster?: unknown }
+  return [system, cluster].find((each) => each instanceof Cluster)
+}
+
+/** Selects the entries of a test's `states` or `assertions` that apply in a snapshot. */
+export const selectActive = <T>(
+  table: Readonly<Record<string, T>>,
+  state: AnyMachineSnapshot,
+): (readonly [string, T])[] =>
+  listActiveKeys(state).flatMap((key) => (Object.hasOwn(table, key) ? [[key, table[key] as T] as const] : []))
+
+export function listConditions(test: ParsedModelTest, system: unknown, snapshot: AnyMachineSnapshot): StateCondition[] {
+  const state = withCheckedMatches(snapshot)
+  return selectActive(test.states, state).map(([key, { condition, within, stableFor }]) => ({
+    key,
+    evaluate: () => condition(system, state),
+    source: condition,
+    wait: { within: within ?? test.within, stableFor: stableFor ?? test.stableFor },
+  }))
+}

@@ -1,0 +1,179 @@
+/** The run of a model's path on a simulated cluster. */
+import type { AnyMachineSnapshot } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
+import type { GoalRequest } from '../engine/conditions.ts'
+import type { RetriedCondition } from '../engine/goal.ts'
+import { TestRun } from '../engine/run.ts'
+import { parseRunOptions } from '../engine/run-options.ts'
+import type { Task } from '../engine/task.ts'
+import type { RunScenarioOptions } from '../scenario/scenario.ts'
+import { holdLastState, StepWatch } from './lapses.ts'
+import { getLastStep, type PlannedPath } from './path.ts'
+import { PathAssertions } from './path-assertions.ts'
+import { listConditions, type PathOutcome, type PathRun } from './path-run.ts'
+import { getStepClaims, listLastingStates, NO_CLAIMS } from './step-claims.ts'
+import { StepFaultSchedule } from './step-faults.ts'
+import { StepLog } from './step-log.ts'
+import type { ParsedModelTest } from './test-options.ts'
+import { hasTimers, TimedStep, type TimerState } from './timers.ts'
+import { warnOfMissedStates } from './unchecked.ts'
+
+export interface SimulatedRunOptions {
+  /** The faults and hooks of a fault search, if the run belongs to one. */
+  readonly search?: Pick<RunScenarioOptions, 'faults' | 'before' | 'beforeScript' | 'after'>
+  /** Whether the last state is watched in the look-ahead. Default false. */
+  readonly holds?: boolean
+}
+
+export class SimulatedRun implements PathRun {
+  readonly log: StepLog
+  private readonly test: ParsedModelTest
+  private readonly system: unknown
+  private readonly options: SimulatedRunOptions
+  private readonly testRun: TestRun
+  private readonly assertions: PathAssertions
+  private readonly faults: StepFaultSchedule | undefined
+  private claims = NO_CLAIMS
+  private watch: StepWatch | undefined
+  private timedStep: TimedStep | undefined
+  private timerState: TimerState | undefined
+  private runRemainingFaults: (() => void) | undefined
+  /** Whether the assertions of the present step could come before its action has taken effect. */
+  private mayAssertEarly = false
+  private hasOverrunTimer = false
+
+  constructor(
+    test: ParsedModelTest,
+    system: unknown,
+    cluster: Cluster,
+    path: PlannedPath,
+    options: SimulatedRunOptions,
+  ) {
+    const { search } = options
+    this.test = test
+    this.system = system
+    this.options = options
+    this.log = new StepLog(cluster)
+    this.testRun = new TestRun(cluster, { ...parseRunOptions(test), scope: 'path' })
+    this.assertions = new PathAssertions(this.testRun)
+    search?.before?.(this.testRun)
+    this.faults = search && new StepFaultSchedule(this.testRun, search.faults ?? [], path.length - 1)
+  }
+
+  get hasEnded(): boolean {
+    return this.testRun.hasEnded
+  }
+
+  end(error: unknown): void {
+    this.testRun.end(error)
+  }
+
+  start(): void {
+    const { testRun, system } = this
+    this.options.search?.beforeScript?.(testRun)
+    for (const [name, condition] of Object.entries(this.test.always))
+      testRun.conditions.always(name, (() => condition(system)) as RetriedCondition, condition)
+  }
+
+  verify(): void {
+    this.testRun.verify()
+  }
+
+  beginStep(path: PlannedPath): boolean {
+    const { test, testRun } = this
+    const step = getLastStep(path)
+    if (this.hasOverrunTimer) return false
+    this.runRemainingFaults = this.faults?.begin(path.length - 1)
+    this.watchStep(path)
+    // The timers of a built-in machine's recorded events are no claims of the user.
+    if (!hasTimers(test.machine) || '$delivery' in step.event) {
+      this.timedStep = undefined
+      return true
+    }
+    const listGoals = (snapshot: AnyMachineSnapshot) => this.listGoals(snapshot)
+    this.timedStep = new TimedStep(testRun, test, listGoals, this.timerState, step)
+    // The previous state of an overlapping step has not been reached, so its being false shows no overrun.
+    this.hasOverrunTimer = step.overlap === undefined && !this.timedStep.begin()
+    return !this.hasOverrunTimer
+  }
+
+  awaitState(path: PlannedPath): boolean {
+    const { timedStep, watch } = this
+    const goals = this.listGoals(getLastStep(path).state)
+    this.runRemainingFaults?.()
+    const hasDefaultWindow = goals.some(({ options }) => options?.stableFor === undefined)
+    // A model with timers says itself that its states do not last.
+    this.mayAssertEarly = !hasDefaultWindow && timedStep === undefined
+    if (timedStep !== undefined) {
+      this.timerState = timedStep.awaitState()
+      if (timedStep.hasMissedState(this.timerState)) return false
+    } else if (goals.length > 0) this.testRun.conditions.awaitGoals(...goals)
+    if (watch === undefined) return true
+    watch.stop()
+    watch.reportLapses(path)
+    const isSeen = timedStep?.isDelayConfirmed() ?? watch.hasSeenChange
+    if (this.claims.isChange && !isSeen) this.log.noteUnseen(timedStep?.isWait ? 'timer' : 'action')
+    return true
+  }
+
+  skipState(durationMs: number): void {
+    this.watch?.stop()
+    if (durationMs > 0) this.testRun.cluster.run(durationMs)
+    this.timerState = this.timedStep?.skipState()
+  }
+
+  assert(assertion: () => unknown): Task<unknown> {
+    return this.assertions.call(assertion, this.mayAssertEarly)
+  }
+
+  finish(path: PlannedPath): Omit<PathOutcome, 'path' | 'steps'> {
+    const { testRun, faults } = this
+    const { search, holds } = this.options
+    if (search === undefined) this.assertions.warnIfEarly()
+    else warnOfMissedStates(testRun, path, this.log.steps)
+    testRun.execute(() => search?.after?.(testRun))
+    if (holds && this.log.steps.at(-1)?.status === 'passed') {
+      const { state } = getLastStep(path)
+      const lasting = this.selectConditions(state, listLastingStates(this.test, state))
+      testRun.execute(() => holdLastState(testRun, path, lasting))
+    }
+    const finished = { ...testRun.finish(), names: testRun.names.summarize(), systemKind: 'simulated' } as const
+    if (faults === undefined) return finished
+    const fired = finished.result.faults
+    const result = { ...finished.result, faults: fired.map((fault) => faults.findOriginal(fault)) }
+    return { ...finished, result, faults: fired }
+  }
+
+  /** Starts to watch the last step of `path`, unless faults or an unsettled step may make its conditions false. */
+  private watchStep(path: PlannedPath): void {
+    const step = getLastStep(path)
+    const from = path.at(-2)
+    this.watch = undefined
+    if (from === undefined || step.overlap !== undefined || this.options.search !== undefined) return
+    this.claims = getStepClaims(this.test.machine, from, step)
+    const kept = this.selectConditions(from.state, this.claims.keptStates)
+    this.watch = new StepWatch(this.testRun, this.listRequests(step.state), kept)
+  }
+
+  private selectConditions(snapshot: AnyMachineSnapshot, keys: readonly string[]): GoalRequest[] {
+    return this.listRequests(snapshot).filter(({ name }) => keys.includes(name))
+  }
+
+  /** Lists the conditions of a snapshot for a wait, whose progress the log of steps follows. */
+  private listGoals(snapshot: AnyMachineSnapshot): GoalRequest[] {
+    return this.listRequests(snapshot).map((request) => ({
+      ...request,
+      onAttempt: (isTrue) => this.log.observe(request.name, isTrue),
+    }))
+  }
+
+  private listRequests(snapshot: AnyMachineSnapshot): GoalRequest[] {
+    return listConditions(this.test, this.system, snapshot).map(({ key, evaluate, source, wait }) => ({
+      name: key,
+      predicate: evaluate as RetriedCondition,
+      source,
+      options: wait,
+      explain: () => ({}),
+    }))
+  }
+}

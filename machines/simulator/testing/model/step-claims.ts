@@ -1,0 +1,74 @@
+/** Derives from the statechart what a step claims besides its target state. See docs/reference/models.md#rules. */
+import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'
+import { formatStatePath } from '#runtime/coverage'
+import { fingerprintValue } from '../graph/identity.ts'
+import { startMachine } from '../graph/machine-model.ts'
+import { type ModelEvent, stepMachine } from '../graph/step.ts'
+import { getStateKey, type PlannedStep } from './path.ts'
+import type { ParsedModelTest } from './test-options.ts'
+
+export interface StepClaims {
+  /** Whether the step changes the snapshot or reenters a state, so that some check should notice its action. */
+  readonly isChange: boolean
+  /** The paths of the states that the step does not leave, whose conditions should hold throughout it. */
+  readonly keptStates: readonly string[]
+}
+
+export const NO_CLAIMS: StepClaims = { isChange: false, keptStates: [] }
+
+export function getStepClaims(machine: AnyStateMachine, from: PlannedStep, step: PlannedStep): StepClaims {
+  // The recorded events of a built-in machine are no claims of the user.
+  if ('$delivery' in step.event) return NO_CLAIMS
+  // With another context, the same state may rightly ask for something else.
+  if (fingerprintValue(from.state.context) !== fingerprintValue(step.state.context))
+    return { isChange: true, keptStates: [] }
+  const transitions = listStepTransitions(machine, from, step)
+  const isKept = (state: AnyStateNode): boolean => {
+    const inner = transitions.filter(({ source }) => isWithin(source, state))
+    // A state without an inner transition is in another parallel region, about which the step says nothing.
+    return step.isIgnored || (inner.length > 0 && inner.every((transition) => staysIn(state, transition)))
+  }
+  const stillActive = step.state._nodes.filter((state) => state.parent && from.state._nodes.includes(state))
+  return {
+    isChange: getStateKey(from) !== getStateKey(step) || transitions.some(({ reenter }) => reenter),
+    keptStates: stillActive.filter(isKept).map(formatStatePath),
+  }
+}
+
+/** Lists the transitions that `step` takes after `from`, including eventless ones. */
+export function listStepTransitions(
+  machine: AnyStateMachine,
+  from: PlannedStep,
+  step: PlannedStep,
+): readonly AnyTransitionDefinition[] {
+  const { $delivery: delivery, ...event } = step.event as ModelEvent
+  const { transitions } = stepMachine(machine, startMachine(machine, undefined, from.state), { event, delivery })
+  return transitions as readonly AnyTransitionDefinition[]
+}
+
+/** Whether a transition whose source is within `state` does not leave that state. */
+function staysIn(state: AnyStateNode, { source, target = [], reenter }: AnyTransitionDefinition): boolean {
+  const contains = (ancestor: AnyStateNode): boolean => [source, ...target].every((end) => isWithin(end, ancestor))
+  // XState exits and reenters a target that is an ancestor of the source.
+  const isReentered = reenter || (source !== state && target.includes(state))
+  const isInnermost = !Object.values<AnyStateNode>(state.states).some(contains)
+  return contains(state) && !(isReentered && isInnermost)
+}
+
+const isWithin = (state: AnyStateNode | undefined, ancestor: AnyStateNode): boolean =>
+  state !== undefined && (state === ancestor || isWithin(state.parent, ancestor))
+
+/**
+ * Lists the keys of the conditions that should last when a path ends in `snapshot`. A state with an `after` or a
+ * `stableFor` may end by itself, and take its children and its parents with it.
+ */
+export function listLastingStates(
+  { states }: Pick<ParsedModelTest, 'states'>,
+  { _nodes }: AnyMachineSnapshot,
+): string[] {
+  const getKey = (state: AnyStateNode): string => (state.parent ? formatStatePath(state) : '*')
+  const temporary = _nodes.filter((state) => state.after.length > 0 || states[getKey(state)]?.stableFor !== undefined)
+  const mayEnd = (state: AnyStateNode): boolean =>
+    temporary.some((other) => isWithin(state, other) || isWithin(other, state))
+  return _nodes.filter((state) => !mayEnd(state)).map(getKey)
+}

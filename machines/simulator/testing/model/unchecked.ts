@@ -1,0 +1,86 @@
+/** Finds the steps of a model that were planned, but that nothing has checked. */
+import { groupBy } from '#base/collections/group-by'
+import type { TestRun } from '../engine/run.ts'
+import { createDiagnostic, type Diagnostic } from '../engine/verdict.ts'
+import {
+  formatModelEvent,
+  formatPath,
+  formatSnapshot,
+  formatStepState,
+  getStateKey,
+  type PlannedPath,
+  type PlannedStep,
+} from './path.ts'
+import type { PathOutcome } from './path-run.ts'
+import type { LoggedStep } from './step-log.ts'
+
+const MAX_LISTED_STEPS = 10
+
+/** A step whose conditions were true before it and never turned false. */
+export interface UnseenStep {
+  readonly path: PlannedPath
+  readonly index: number
+  readonly cause: NonNullable<LoggedStep['unseen']>
+}
+
+/**
+ * Selects one unseen step for each event type and target state. A later step may notice what an action has done, so it
+ * is the one with the most steps after it.
+ *
+ * @param allowed The event types that need not be seen.
+ */
+export function selectUnseenSteps(
+  passed: readonly Pick<PathOutcome, 'path' | 'steps'>[],
+  allowed: readonly string[],
+): UnseenStep[] {
+  const getStep = ({ path, index }: UnseenStep) => path[index] as PlannedStep
+  const countLaterSteps = ({ path, index }: UnseenStep): number => path.length - index
+  const unseen = passed
+    .filter(({ path }) => path.every(({ overlap }) => overlap === undefined))
+    .flatMap(({ path, steps }) => steps.flatMap(({ unseen: cause }, index) => (cause ? [{ path, index, cause }] : [])))
+    .filter((each) => !allowed.includes(getStep(each).event.type))
+    .sort((a, b) => countLaterSteps(b) - countLaterSteps(a))
+  return groupBy(unseen, (each) => `${getStep(each).event.type} ${getStateKey(getStep(each))}`).map(([first]) => first)
+}
+
+export function describeUnseenStep({ path, index, cause }: UnseenStep): Diagnostic {
+  const [from, step] = path.slice(index - 1) as [PlannedStep, PlannedStep]
+  const { type } = step.event
+  const source = formatSnapshot(from.state)
+  const problem = {
+    action: `the model passes even if \`${type}\` does nothing in ${source}. Give ${formatSnapshot(step.state)} a condition that is false before the action.`,
+    timer: `after: the delay of ${source} was not confirmed: no condition changed when it was due. Give the state a condition that turns false when it ends.`,
+  }
+  return createDiagnostic({
+    kind: 'coverage',
+    property: `unseen ${type} to ${formatStepState(step)}`,
+    message: `${problem[cause]} If nothing is meant to change, set allowUnseen: ['${type}'].`,
+    details: [`Step ${index} of the path: ${formatPath(path)}`],
+  })
+}
+
+/** Returns a warning that lists the planned steps which no run has got to, if there are any. */
+export function warnOfStepsNotRun(planned: readonly PlannedPath[], taken: readonly PlannedPath[]): Diagnostic[] {
+  if (planned.every((path, i) => path.length === taken[i]?.length)) return []
+  const describeSteps = (path: PlannedPath): string[] =>
+    path
+      .slice(1)
+      .map(({ event }, i) => `${formatModelEvent(event)} in ${formatSnapshot((path[i] as PlannedStep).state)}`)
+  const tried = new Set(taken.flatMap(describeSteps))
+  const missed = [...new Set(planned.flatMap(describeSteps))].filter((step) => !tried.has(step))
+  if (missed.length === 0) return []
+  const details = missed.slice(0, MAX_LISTED_STEPS)
+  if (missed.length > details.length) details.push(`and ${missed.length - details.length} more`)
+  const message = 'these steps were not checked, because their paths ended at an earlier step that did not pass.'
+  return [createDiagnostic({ kind: 'coverage', property: 'steps not run', message, details })]
+}
+
+/** Warns of each state that a run with faults could not check. */
+export function warnOfMissedStates(run: TestRun, path: PlannedPath, steps: readonly LoggedStep[]): void {
+  for (const [i, step] of path.entries()) {
+    if (steps[i]?.status !== 'missed') continue
+    const state = formatStepState(step)
+    const message = `the state "${state}" was not checked in every run with faults: a timer fired while the run waited for a fault to end, so its conditions and assertions were skipped.`
+    run.warn({ kind: 'coverage', property: `state ${state} under faults`, message })
+  }
+}
