@@ -9,7 +9,7 @@ export default {
     'cli/peers.ts!',
     'runtime/index.ts!',
     'cli/{main.ts,orrery.js,start.js}!',
-    'cli/dev/{build.js,version.js,pack-docs.ts,site/build.ts}!',
+    'cli/dev/{build.js,version.js,pack.ts,site/build.ts}!',
     'cli/dev/generate/{api-data/index,api-report,decision,fidelity,references,time-zones}.ts!',
     'docs/examples/**/*.{ts,js,mjs,cjs}',
     // Bundled for the browser.
@@ -36,7 +36,7 @@ export default {
   ignoreExportsUsedInFile: isProduction || { interface: true },
   // The site's build takes the first three from .ci/tools. The package tests find the others by name.
   ignoreDependencies: ['typedoc', 'vitepress', 'vue', '@xstate/graph-oldest', 'rxjs-oldest'],
-  // Only the built code imports #chunks/* and #peers/*.
+  // Only the built code imports #peers/*.
   ignoreIssues: { 'package.json': ['subpaths'] },
   ignoreBinaries: [
     'busybox',

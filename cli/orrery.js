@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 /** The `orrery` executable. Runs the build in `dist/` if it is current, otherwise the TypeScript source. */
 import { existsSync } from 'node:fs'
+import module from 'node:module'
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'
 
 const builtEntry = new URL('../dist/cli/main.js', import.meta.url)
@@ -44,6 +45,8 @@ if (!isMainThread) receiveSignals()
 if (process.argv[2] === 'serve' && isMainThread) {
   runInWorker()
 } else if (await isBuildCurrent()) {
+  // Node.js has a compile cache from version 22.8.
+  module.enableCompileCache?.()
   await import(builtEntry.href)
 } else {
   const { register } = await import('tsx/esm/api')

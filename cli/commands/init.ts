@@ -147,7 +147,7 @@ function buildIfRunFromSource(): void {
 }
 
 /** Packs kube-orrery into the folder and returns the tarball's name. A link would bring a second copy of vitest. */
-function packOrreryInto(folder: string): string {
+export function packOrreryInto(folder: string): string {
   buildIfRunFromSource()
   const staging = mkdtempSync(join(tmpdir(), 'orrery-init-'))
   try {

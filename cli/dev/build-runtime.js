@@ -12,8 +12,6 @@ export async function buildRuntime() {
     write: false,
     // The bundle has no licence notices of its own, so it must contain no library.
     packages: 'external',
-    minifyWhitespace: true,
-    minifySyntax: true,
     format: 'cjs',
     platform: 'node',
     target: 'node20.19',

@@ -5,10 +5,8 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
-import { gzipSync } from 'node:zlib'
 import { buildIfOutdated } from './build-stamp.js'
 import { createNodeBuildConfig } from './bundle.js'
-import { cachedChunks } from './cached-chunks.js'
 import { installAll, installForCli, ROOT, readJson } from './install.js'
 import { licenseNotices, NOTICES_FILE, renderNotices } from './licenses/notices.js'
 import { peerLoaders } from './peer-loaders.js'
@@ -36,7 +34,6 @@ async function buildCode() {
   const { paths } = readJson('tsconfig.json').compilerOptions
   const entries = [
     ...Object.values(paths).map(([file]) => file.slice('./'.length, -'.ts'.length)),
-    'cli/code-cache',
     'cli/library/index',
     'cli/main',
     'cli/peers',
@@ -46,31 +43,9 @@ async function buildCode() {
   ]
   const config = createNodeBuildConfig(ROOT, DIST, Object.fromEntries(entries.map((name) => [name, `${name}.ts`])))
   await Promise.all([
-    build({ ...config, plugins: [peerLoaders, cachedChunks, licenseNotices, shrinkLargestChunks()] }),
+    build({ ...config, plugins: [peerLoaders, licenseNotices] }),
     writeInspectorAssets(),
   ])
-}
-
-/**
- * A Vite plugin that removes the bundler's tabs and path comments from the largest chunks, which saves 430 KB.
- * The sources of these chunks indent with spaces, so no template literal changes.
- */
-function shrinkLargestChunks() {
-  return {
-    name: 'shrink-largest-chunks',
-    generateBundle(_, bundle) {
-      for (const chunk of Object.values(bundle))
-        if (chunk.type === 'chunk' && chunk.name.startsWith('machines-'))
-          chunk.code = keepFirstPathComment(chunk.code.replaceAll(/^\t+/gm, ''))
-    },
-  }
-}
-
-/** The package's tests tell from these comments which folders and libraries a chunk contains. */
-function keepFirstPathComment(code) {
-  const pathComment = /^\/\/ machines\/\S+\.ts\n/gm
-  const firstOffset = code.search(pathComment)
-  return code.replaceAll(pathComment, (comment, offset) => (offset === firstOffset ? comment : ''))
 }
 
 async function writeInspectorAssets() {
@@ -79,8 +54,8 @@ async function writeInspectorAssets() {
   mkdirSync(folder)
   const writeAsset = async (name) => {
     const { code, notices } = await buildInspectorAsset(name)
-    writeFileSync(join(folder, `${name}.gz`), gzipSync(code, { level: 9 }))
-    writeFileSync(join(folder, `${name}.notices.gz`), gzipSync(JSON.stringify(notices)))
+    writeFileSync(join(folder, name), code)
+    writeFileSync(join(folder, `${name}.notices.json`), JSON.stringify(notices))
     return notices
   }
   const noticesByAsset = await Promise.all(Object.keys(INSPECTOR_ASSETS).map(writeAsset))
@@ -104,11 +79,7 @@ async function buildTypes() {
   const published = new Set(Object.values(exports).flatMap(({ types }) => (types ? join(ROOT, types) : [])))
   for (const file of published) {
     const text = removeNewerTypeArguments(rewriteImports(file, imports))
-    // The inferred types of machines are deeply nested, so tabs make the package noticeably smaller.
-    writeFileSync(
-      file,
-      text.replaceAll(/^(?: {4})+/gm, (spaces) => '\t'.repeat(spaces.length / 4)),
-    )
+    writeFileSync(file, text)
     for (const [, path] of text.matchAll(RELATIVE_IMPORT)) published.add(join(dirname(file), `${path}.d.ts`))
   }
   // The compiler writes a declaration for every source file, but the public types refer to only a third of them.

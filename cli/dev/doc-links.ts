@@ -50,15 +50,10 @@ export const unlinkSources = (page: string, markdown: string): string =>
     return isFileName && `/${path}`.endsWith(`/${name}`) ? `\`${path}\`` : `${text} (\`${path}\`)`
   })
 
-/**
- * Applies `unlinkSources` to the pages in `root`.
- *
- * @param backUp Receives the present text of the pages that will change, before any is written.
- */
-export function unlinkSourcesInPlace(root: string, backUp?: (originals: Record<string, string>) => void): void {
-  const changed = listDocPages(root)
-    .map((page) => [page, readFileSync(join(root, page), 'utf8')] as const)
-    .filter(([page, original]) => unlinkSources(page, original) !== original)
-  backUp?.(Object.fromEntries(changed))
-  for (const [page, original] of changed) writeFileSync(join(root, page), unlinkSources(page, original))
+/** Applies `unlinkSources` to the pages in `root`, which must be a temporary copy. */
+export function unlinkSourcesInPlace(root: string): void {
+  for (const page of listDocPages(root)) {
+    const file = join(root, page)
+    writeFileSync(file, unlinkSources(page, readFileSync(file, 'utf8')))
+  }
 }

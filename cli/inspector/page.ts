@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { gunzipSync, gzipSync } from 'node:zlib'
+import { gzipSync } from 'node:zlib'
 import { filterMarkerText } from '#inspection/filter-marker'
 import type { TimelineMarker } from '#inspection/trace'
 import { escapeXml } from '#runtime/diagrams/text'
@@ -17,18 +17,29 @@ interface Asset {
   readonly notices: readonly string[]
 }
 
-const builtAssets = new Map<string, Asset>()
+type AssetName = 'app.js' | 'editor.js' | 'worker.js' | 'style.css'
 
-const readBuiltFile = (name: string): string =>
-  gunzipSync(readFileSync(join(PACKAGE_ROOT, 'dist/inspector', `${name}.gz`))).toString()
+const loadedAssets = new Map<AssetName, Asset>()
+let isBuildCurrent: boolean | undefined
 
-/** Reads a built asset. When the CLI runs from source, the asset is built from source too. */
-async function loadAsset(name: 'app.js' | 'editor.js' | 'worker.js' | 'style.css'): Promise<Asset> {
-  if (!import.meta.url.endsWith('.ts'))
-    return { code: readBuiltFile(name), notices: JSON.parse(readBuiltFile(`${name}.notices`)) }
-  const builder = await import(/* @vite-ignore */ pathToFileURL(join(PACKAGE_ROOT, 'cli/dev/build-assets.js')).href)
-  const asset: Asset = builtAssets.get(name) ?? (await builder.buildInspectorAsset(name))
-  builtAssets.set(name, asset)
+const readBuiltFile = (name: string): string => readFileSync(join(PACKAGE_ROOT, 'dist/inspector', name), 'utf8')
+
+/** The build scripts exist only in a clone, so the bundler must not follow this import. */
+const importBuildScript = (name: string) =>
+  import(/* @vite-ignore */ pathToFileURL(join(PACKAGE_ROOT, 'cli/dev', name)).href)
+
+/** Reads an asset from `dist/`. Code that runs from source builds the asset instead if `dist/` is out of date. */
+async function readOrBuildAsset(name: AssetName): Promise<Asset> {
+  const runsFromSource = import.meta.url.endsWith('.ts')
+  isBuildCurrent ??= !runsFromSource || (await importBuildScript('build-stamp.js')).isBuilt('code')
+  if (isBuildCurrent) return { code: readBuiltFile(name), notices: JSON.parse(readBuiltFile(`${name}.notices.json`)) }
+  const { buildInspectorAsset } = await importBuildScript('build-assets.js')
+  return buildInspectorAsset(name)
+}
+
+async function loadAsset(name: AssetName): Promise<Asset> {
+  const asset = loadedAssets.get(name) ?? (await readOrBuildAsset(name))
+  loadedAssets.set(name, asset)
   return asset
 }
 

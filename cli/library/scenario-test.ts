@@ -2,7 +2,6 @@
 import type { Cluster } from '#cluster/cluster'
 import { runTaskSync } from '#testing/engine/task'
 import { runLocalSearch } from '#testing/search/search'
-import { saveCodeCache } from '../code-cache.ts'
 import type { ScriptStep } from '../inspector/protocol.ts'
 import { recordScript } from '../inspector/script.ts'
 import type { LoadedScenario } from '../test/load.ts'
@@ -26,7 +25,6 @@ export async function runScenarioTest(
   const setup = createScenarioSetup(scenario, {}, strategy)
   const runner = new ScenarioRunner(scenario, setup, (run) => scripts.set(run.cluster, recordScript(run)))
   const { verdict } = around(() => runner.withStrategy((search) => runTaskSync(runLocalSearch(search))))
-  saveCodeCache()
   await assertVerdict(scenario.name, verdict, ({ run, ...failure }) => ({
     ...run,
     recording: runner.recordSearchRun(run, failure),

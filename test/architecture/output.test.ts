@@ -33,8 +33,6 @@ test('only the modules for filtered and private files write output files', () =>
   expect(
     findUsers(/\b(writeFile|appendFile|write|copyFile|cp)Sync\b|\b(writeFile|appendFile|createWriteStream)\(/),
   ).toEqual([
-    // Bytecode of the package itself, with mode 0700.
-    'cli/code-cache.ts',
     // A temporary copy of the package.
     'cli/commands/init.ts',
     // Temporary input for Helm and kustomize, in folders of mode 0700.
@@ -64,8 +62,6 @@ test('a module that changes the file system checks the links in its paths, unles
   )
   const checked = findUsers(/\b(resolveOutputPath|createOutputFolder)\(/)
   expect(writers.filter((file) => !checked.includes(file))).toEqual([
-    // It writes only below the `node_modules` that the package is installed in, and checks the folder's owner.
-    'cli/code-cache.ts',
     // These write only below a folder from `mkdtemp`.
     'cli/input/base.ts',
     'cli/input/helm-capabilities.ts',

@@ -20,11 +20,8 @@ for (let i = 0; i < ${tests}; i++)
   })
 `
 
-/**
- * Returns milliseconds of CPU time over all threads, for the last of `runs` runs. Only the first has no code cache. The
- * project finds its other packages in the checkout.
- */
-export function measureScenarioTests(tests: number, runs = 1): [cpuMs: number, peakMb: number] {
+/** Returns milliseconds of CPU time over all threads. The project finds its other packages in the checkout. */
+export function measureScenarioTests(tests: number): [cpuMs: number, peakMb: number] {
   const installed = join(PROJECT, 'node_modules/kube-orrery')
   mkdirSync(installed, { recursive: true })
   try {
@@ -33,9 +30,7 @@ export function measureScenarioTests(tests: number, runs = 1): [cpuMs: number, p
     writeFileSync(join(PROJECT, 'vitest.config.js'), "export default { test: { pool: 'threads' } }")
     writeFileSync(join(PROJECT, 'web.test.js'), createTestFile(tests))
     const args = ['--import', PRINT_USAGE, resolve('node_modules/vitest/vitest.mjs'), 'run']
-    const runVitest = () => spawnSync(process.execPath, args, { cwd: PROJECT, encoding: 'utf8' })
-    for (let run = 1; run < runs; run++) runVitest()
-    const { status, stdout, stderr } = runVitest()
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: PROJECT, encoding: 'utf8' })
     if (status !== 0) throw new Error(`vitest exited with ${status}:\n${stdout}${stderr}`)
     const usage = JSON.parse(stderr.trim().split('\n').at(-1) ?? '') as NodeJS.ResourceUsage
     return [(usage.userCPUTime + usage.systemCPUTime) / 1_000, usage.maxRSS / 1_024]

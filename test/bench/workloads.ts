@@ -61,7 +61,7 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['cronjob-year', () => measureDailyCronJob('365d')],
   ['cronjob-year-always', () => measureDailyCronJob('365d', runWithAlways)],
   ['fork', measureForks],
-  ['scenario-tests-1', () => measureScenarioTests(1, 2)],
+  ['scenario-tests-1', () => measureScenarioTests(1)],
   ['scenario-tests-20', () => measureScenarioTests(20)],
   ['faults-500', () => measureFaultRuns(500)],
   ['pod-faults-100', () => measurePodFaults(100)],

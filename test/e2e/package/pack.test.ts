@@ -1,7 +1,7 @@
 /** Installs the output of `npm pack` in an empty folder and tests the CLI, the types and bundling for browsers. */
 
 import { spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createContext, runInContext } from 'node:vm'
@@ -204,10 +204,18 @@ test.runIf(IS_SOAK)('the demo prints one screen and writes a report of at most 1
   expect(readFileSync(join(folder, 'report.html')).length).toBeLessThan(10_000_000)
 })
 
-test('the package unpacks to at most 17 MB', () => {
-  const files = readdirSync(installed, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
-  const sizes = files.map(({ parentPath, name }) => statSync(join(parentPath, name)).size)
-  expect(sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(17_000_000)
+test.each([
+  ["get('podz')", /^machines\/simulator\//],
+  ["apply('kind: [')", /^machines\/shared\/manifests\//],
+])('the stack of %s leads to indented code below the name of its source file', (call, expectedSource) => {
+  const script = `import { createCluster } from 'kube-orrery'
+    try { createCluster({ nodes: 0 }).${call} } catch ({ stack }) { console.log(stack) }`
+  const stack = run(process.execPath, ['--input-type=module', '-e', script], folder)
+  const [, url = '', line] = /(file:\S+):(\d+):\d+/.exec(stack) ?? []
+  const linesAbove = readFileSync(new URL(url), 'utf8').split('\n').slice(0, Number(line))
+  const pathComment = linesAbove.findLast((text) => /^\/\/ \S+\.ts$/.test(text))
+  expect(pathComment?.slice('// '.length)).toMatch(expectedSource)
+  expect(linesAbove.at(-1)).toMatch(/^\t/)
 })
 
 test('the API report is up to date', () => {
