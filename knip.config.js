@@ -23,6 +23,7 @@ export default {
     'test/reference/releases/record.ts',
     'cli/jobs/{thread.ts,thread-from-source.js}!',
     'cli/operator/{relay-thread.ts,relay-from-source.js}!',
+    'test/mutation/*.config.{js,ts}',
     'test/bench/profile.ts',
     'test/bench/bugs/record-cpu.js',
     'test/e2e/differential/{admission,api,etcd-maintenance,webhooks}/record.ts',

@@ -34,7 +34,7 @@ const alias = Object.entries(tsconfig.compilerOptions.paths).map(([name, [file =
 }))
 
 /** A project that extended the root would also inherit `maxWorkers`, and ignore `--maxWorkers`. */
-const defineProject = (name: string, options: TestUserConfig) => ({
+export const defineProject = (name: string, options: TestUserConfig) => ({
   resolve: { alias },
   test: { name, testTimeout: 120_000, hookTimeout: 120_000, setupFiles: ['test/support/setup.ts'], ...options },
 })
@@ -48,6 +48,12 @@ export default defineConfig({
     silent: 'passed-only',
     maxWorkers: 2,
     globalSetup: ['test/support/installed-package.ts'],
+    coverage: {
+      include: ['{cli,machines,runtime}/**/*.ts'],
+      exclude: ['**/*.{d,generated}.ts'],
+      // The default width cuts the list of uncovered lines short.
+      reporter: [['text', { maxCols: 200 }], 'html'],
+    },
     projects: [
       defineProject('fast', {
         ...sharedProcesses,

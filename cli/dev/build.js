@@ -42,10 +42,7 @@ async function buildCode() {
     'cli/operator/relay-thread',
   ]
   const config = createNodeBuildConfig(ROOT, DIST, Object.fromEntries(entries.map((name) => [name, `${name}.ts`])))
-  await Promise.all([
-    build({ ...config, plugins: [peerLoaders, licenseNotices] }),
-    writeInspectorAssets(),
-  ])
+  await Promise.all([build({ ...config, plugins: [peerLoaders, licenseNotices] }), writeInspectorAssets()])
 }
 
 async function writeInspectorAssets() {

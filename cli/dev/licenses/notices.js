@@ -17,6 +17,11 @@ const LICENSE_HEADERS = {
   '@bufbuild/protobuf': ['dist/esm/index.js', 'dist/esm/wire/varint.js'],
 }
 
+/** These packages name their licence and its holder, but do not include its text. */
+const LICENSE_STATEMENTS = {
+  '@docsearch/css': 'Copyright Algolia, Inc. and contributors. Distributed under the MIT licence, whose text is below.',
+}
+
 /** Section 3.1 of EPL-2.0 requires a statement of where the source code is. */
 const SOURCE_STATEMENTS = {
   elkjs: `Copyright (c) 2017, 2021 Kiel University and others.
@@ -86,6 +91,8 @@ function renderPackage(root, folders) {
   const { name, version, license = 'see below' } = JSON.parse(readText(root, 'package.json'))
   const headers = (LICENSE_HEADERS[name] ?? []).map((file) => readLicenseHeader(join(root, file)))
   const licenses = [...readMatchingFiles(folders, LICENSE_FILE), ...headers]
+  if (licenses.length === 0) licenses.push(...readReadmeLicenses(root))
+  if (name in LICENSE_STATEMENTS) licenses.push(LICENSE_STATEMENTS[name])
   if (licenses.length === 0)
     throw new Error(
       `${name} ${version} is bundled, but has no licence text in ${root}.\n` +
@@ -102,6 +109,12 @@ const readMatchingFiles = (folders, pattern) =>
     .filter((entry) => entry.isFile() && pattern.test(entry.name))
     .map(({ parentPath, name }) => readText(parentPath, name))
     .filter((text) => text.trim() !== '')
+
+/** Some packages have the MIT licence only in their README. A section that merely names a licence does not count. */
+const readReadmeLicenses = (root) =>
+  readMatchingFiles([root], /^readme\.md$/i)
+    .flatMap((text) => text.split(/^#+ /m))
+    .filter((section) => /^licen[cs]e.*Copyright.*Permission is hereby granted/is.test(section))
 
 function readLicenseHeader(file) {
   const comment = /^\/\/ Copyright .*\n(\/\/.*\n)+/m.exec(readText(file))?.[0]

@@ -1,5 +1,6 @@
 /** The VitePress configuration. It renders the Markdown as GitHub does. */
 import { slugify } from '../doc-links.ts'
+import { SITE_NOTICES_FILE, siteNotices } from './notices.js'
 
 export const createConfig = ({ base, description, sidebar }) => ({
   title: 'kube-orrery',
@@ -11,7 +12,11 @@ export const createConfig = ({ base, description, sidebar }) => ({
   // Images are copied as they are, not bundled.
   vue: { template: { transformAssetUrls: { tags: {} } } },
   // The search index is one large chunk, which is loaded at the first search.
-  vite: { build: { chunkSizeWarningLimit: 4_000, reportCompressedSize: false }, cacheDir: '.vitepress/cache' },
+  vite: {
+    build: { chunkSizeWarningLimit: 4_000, reportCompressedSize: false },
+    cacheDir: '.vitepress/cache',
+    plugins: [siteNotices],
+  },
   themeConfig: {
     sidebar,
     nav: [
@@ -20,6 +25,7 @@ export const createConfig = ({ base, description, sidebar }) => ({
       { text: 'API', link: '/docs/reference/api/', activeMatch: '/reference/api/' },
       { text: 'Statecharts', link: '/docs/reference/statecharts/', activeMatch: '/reference/statecharts/' },
       { text: 'Playground', link: '/playground.html', target: '_blank' },
+      { text: 'Licences', link: `/${SITE_NOTICES_FILE}`, target: '_blank' },
     ],
     outline: [2, 3],
     search: { provider: 'local' },

@@ -29,6 +29,7 @@ test.each<Record<string, string>>([
   {},
   { LICENSE: '\n' },
   { NOTICE: 'Credit' },
+  { 'README.md': '## License\nMIT' },
   { 'license.js': 'export {}' },
   { 'licenses/a.js': '' },
 ])('a package with the files %j cannot be bundled', (files) => {
@@ -45,4 +46,11 @@ test('a licence in a comment is read from the installed version, which must stil
     '## @bufbuild/protobuf 1.0.0: MIT\n\n    Copyright A\n    Terms\n\n    Copyright B\n    More\n',
   ])
   expect(() => collect('// Compresses\n// data.\n')).toThrow('no longer has a licence comment')
+})
+
+test('a licence text in the README stands in for a licence file', () => {
+  const readme = '# a\nUsage\n## License\nCopyright A\nPermission is hereby granted\n## Thanks\nB'
+  expect(collectPackageNotices('a', { 'README.md': readme })).toEqual([
+    '## a 1.0.0: MIT\n\n    License\n    Copyright A\n    Permission is hereby granted\n',
+  ])
 })
