@@ -205,8 +205,8 @@ test.runIf(IS_SOAK)('the demo prints one screen and writes a report of at most 1
 })
 
 test.each([
-  ["get('podz')", /^machines\/simulator\//],
-  ["apply('kind: [')", /^machines\/shared\/manifests\//],
+  ["get('podz')", 'machines/simulator/cluster-core/queries/object-reader.ts'],
+  ["apply('kind: [')", 'machines/simulator/cluster/read-manifests.ts'],
 ])('the stack of %s leads to indented code below the name of its source file', (call, expectedSource) => {
   const script = `import { createCluster } from 'kube-orrery'
     try { createCluster({ nodes: 0 }).${call} } catch ({ stack }) { console.log(stack) }`
@@ -214,7 +214,7 @@ test.each([
   const [, url = '', line] = /(file:\S+):(\d+):\d+/.exec(stack) ?? []
   const linesAbove = readFileSync(new URL(url), 'utf8').split('\n').slice(0, Number(line))
   const pathComment = linesAbove.findLast((text) => /^\/\/ \S+\.ts$/.test(text))
-  expect(pathComment?.slice('// '.length)).toMatch(expectedSource)
+  expect(pathComment).toBe(`// ${expectedSource}`)
   expect(linesAbove.at(-1)).toMatch(/^\t/)
 })
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { cpuSchedulerMachine } from '#node/workload/cpu/cpu-scheduler'
 import { detectOverload } from '#node/workload/cpu/overload'
-import { addJob, createRunQueue, type NodeCpu, runQueues } from '#node/workload/cpu/run-queues'
+import { addJob, createRunQueue, type NodeCpu, planInterval, runQueues } from '#node/workload/cpu/run-queues'
 import type { CpuSettings } from '#node/workload/cpu/types'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
@@ -51,6 +51,13 @@ test.each<[string, number, Container[], number[]]>([
     [40, 40, 90],
   ],
   [
+    'an unused share goes to the others, whichever container comes first',
+    2,
+    [{ requestMillis: 1_900, jobsMs: [90] }, { jobsMs: [20, 20] }],
+    [90, 40, 40],
+  ],
+  ['a thread that ends early leaves its share to the other', 2, [{ jobsMs: [10, 30] }, { jobsMs: [90] }], [20, 40, 90]],
+  [
     'containers share the limit of their pod',
     4,
     [
@@ -75,6 +82,11 @@ test.each<[string, number, Container[], number[]]>([
   expect(endsMs.map((endMs, id) => [hasEnded(id, endMs - 0.01), hasEnded(id, endMs)])).toEqual(
     endsMs.map(() => [false, true]),
   )
+})
+
+test('an interval lasts until the first job ends, at the speed of its own thread', () => {
+  const [cpu] = runQueues(createNode(2, [{ jobsMs: [30, 50] }]), 0)
+  expect(planInterval(cpu).durationMs).toBe(30)
 })
 
 test.each<[Container[], string | undefined]>([
