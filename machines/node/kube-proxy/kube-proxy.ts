@@ -6,6 +6,7 @@
  */
 
 import { setup } from 'xstate'
+import { getFeatures } from '#api/versions/features'
 import type { ApiServerAddress } from '#protocol/api'
 import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
 import { declareCauses } from '#protocol/causes'
@@ -46,6 +47,7 @@ import { type NetfilterCheckResponse, netfilterActor, type ProxyRulesWrittenEven
 import { EMPTY_PROXY_RULES, type ProxyRules } from './rules.ts'
 import {
   createProxySyncTokenBucket,
+  finishProxySync,
   getProxySyncTokenWaitMs,
   type ProxySyncTokenBucket,
   takeProxySyncToken,
@@ -118,7 +120,7 @@ function trackNode(context: KubeProxyContext, { cache }: InformerCacheChanged): 
 function writeRules(
   context: KubeProxyContext,
   _: unknown,
-  { at }: EventDeliveryMetadata,
+  delivery: EventDeliveryMetadata,
 ): ActionResult<KubeProxyContext> {
   const { rules, writtenRules, syncs, nodeIP } = context
   const ports = listHealthCheckPorts(rules)
@@ -127,8 +129,9 @@ function writeRules(
   ]
   if (syncs === 0 || ports.join() !== listHealthCheckPorts(writtenRules).join())
     events.push({ type: 'socket.bound', ip: nodeIP, ports, anyPort: false })
+  const tokens = finishProxySync(context.tokens, delivery.at, getFeatures(delivery))
   return [
-    { syncs: syncs + 1, syncedAt: at, writtenRules: rules },
+    { syncs: syncs + 1, syncedAt: delivery.at, writtenRules: rules, tokens },
     events.map((event) => send(getNetfilterAddress(context), event)),
   ]
 }
@@ -258,7 +261,7 @@ export const kubeProxyMachine = setup({
       always: [{ guard: 'services or endpoints changed', target: 'dirty' }],
     },
     dirty: {
-      description: 'The rate limiter allows a burst of two syncs, then one per minSyncPeriod.',
+      description: 'The rate limiter allows one sync per minSyncPeriod, and before 1.34 a burst of two.',
       always: { guard: 'rate limit allows sync', target: 'syncing' },
       after: { 'remaining minSyncPeriod': 'syncing' },
     },

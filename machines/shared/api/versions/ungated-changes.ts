@@ -23,6 +23,8 @@ export const UNGATED_CHANGES = {
   ExactAvailabilityCheck: '1.34',
   /** The garbage collector deletes only the version of an object whose owners it has checked (kubernetes#132632). */
   GarbageCollectorVersionPrecondition: '1.34',
+  /** kube-proxy waits a whole `minSyncPeriod` after every sync, and no longer allows a burst (kubernetes#131615). */
+  ProxySyncWithoutBurst: '1.34',
   /** Pods have `metadata.generation`. */
   PodGeneration: '1.33',
   /** A resize may lower a memory limit without restarting the container. */

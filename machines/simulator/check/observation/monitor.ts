@@ -3,6 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import { asMeasurement, startTraffic, type Traffic, type TrafficOptions } from '#cluster/traffic'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'
+import { PROXY_MIN_SYNC_PERIOD_MS } from '#node/kube-proxy/runner'
 import type { TrafficOutage } from '#node/workload/network/outages'
 import { isTerminating, type Pod } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/options/duration'
@@ -22,10 +23,17 @@ import type { TimeSeries } from './types.ts'
 /** Requests per second to the Services of the affected workloads, and to all others. */
 const REQUESTS_PER_SECOND = { voluntary: 2, involuntary: 0.5, unaffected: 0.1 }
 /**
- * How long a node may take to learn that an endpoint has changed. Requests through the Service would meet that race
- * only by luck, so each pod is also sent a request directly, this long after it became ready or was deleted.
+ * How long a node may go on sending requests to a deleted pod: kube-proxy may have to finish one sync, wait for
+ * `minSyncPeriod`, and write the next. Requests through the Service would meet that race only by luck, so each pod is
+ * also sent a request directly, this long after it was deleted.
  */
-export const ENDPOINT_LAG_MS = 250
+export const ENDPOINT_REMOVAL_LAG_MS = PROXY_MIN_SYNC_PERIOD_MS + 100
+/** For a pod that becomes ready, the worst case is the opposite: an idle kube-proxy syncs without waiting. */
+const ENDPOINT_ADDITION_LAG_MS = 250
+
+function getEndpointLagMs({ isStart }: PodChange): number {
+  return isStart ? ENDPOINT_ADDITION_LAG_MS : ENDPOINT_REMOVAL_LAG_MS
+}
 
 /** A request that is sent directly to a pod just after it becomes ready or is deleted. */
 interface DirectPodRequest {
@@ -94,7 +102,7 @@ export interface WorkloadHistory {
 /** Enough requests to reach every backend of a Service, with near certainty. */
 const RECOVERY_CHECK_REQUESTS = 10
 /** The kubelet gives a container two more seconds after a preStop hook that outlasts the grace period. */
-const KILL_DELAY_MS = 2_000 + ENDPOINT_LAG_MS
+const KILL_DELAY_MS = 2_000 + ENDPOINT_REMOVAL_LAG_MS
 
 function getLossKind(pod: Pod, isLeaving: boolean): LastPodLoss['kind'] {
   if (!isLeaving) return 'unready'
@@ -210,7 +218,7 @@ export class Monitor {
     const steady = this.traffic.get(request)
     const direct = this.directRequests.filter((each) => each.request === request)
     const directFailures = direct.flatMap(({ workload, change, traffic: { last } }): FailedRequests[] => {
-      const startMs = Math.round(change.atMs + ENDPOINT_LAG_MS)
+      const startMs = Math.round(change.atMs + getEndpointLagMs(change))
       const period = { startMs, endMs: startMs, durationMs: 0 }
       return last?.failure ? [{ ...last.failure, ...period, failed: 1, workload, change }] : []
     })
@@ -280,7 +288,7 @@ export class Monitor {
     outage: TrafficOutage,
     directFailures: readonly FailedRequests[],
   ): FailedRequests {
-    const directFailure = directFailures.findLast(({ startMs }) => startMs - ENDPOINT_LAG_MS <= outage.startMs)
+    const directFailure = directFailures.findLast(({ change }) => change !== undefined && change.atMs <= outage.startMs)
     const backends = this.histories.filter(({ workload }) => request.backends.includes(workload.id))
     const changes = backends.flatMap(({ workload, log }) => log.map((change) => ({ workload, change })))
     // An outage starts when its first request is sent, which may be long before a deletion cuts that request off.
@@ -290,7 +298,7 @@ export class Monitor {
     )
     if (outage.error === 'reset' && deletion !== undefined) return { ...outage, ...deletion }
     const last = changes
-      .filter(({ change }) => change.atMs <= outage.startMs + ENDPOINT_LAG_MS)
+      .filter(({ change }) => change.atMs <= outage.startMs + ENDPOINT_ADDITION_LAG_MS)
       .sort((a, b) => a.change.atMs - b.change.atMs)
       .at(-1)
     const { workload = backends[0]?.workload, change } = directFailure ?? last ?? {}
@@ -346,8 +354,8 @@ export class Monitor {
       const isChecked = !isInformational(request) && request.backends.includes(workload.id)
       const endpoint = isChecked ? this.findEndpoint(request, pod) : undefined
       if (endpoint === undefined || this.isSenderDisturbed(request)) continue
-      // The first request is sent immediately and is ignored. The second one follows after `ENDPOINT_LAG_MS`.
-      const options = { ...request.options, requests: 2, perSecond: 1_000 / ENDPOINT_LAG_MS }
+      // The first request is sent immediately and is ignored. The second one follows after the lag.
+      const options = { ...request.options, requests: 2, perSecond: 1_000 / getEndpointLagMs(change) }
       const traffic = this.startRequests(request, `${request.url.split(':')[0]}://${endpoint}`, options, 1)
       this.directRequests.push({ request, workload, change, traffic })
     }

@@ -4,7 +4,12 @@ import type { Workload } from '#cluster-core/queries/workloads'
 import { closesListenerOnTerm } from '#node/workload/behaviour'
 import type { Deployment, Pod, StatefulSet } from '#protocol/objects'
 import type { Harm } from '../observation/harm.ts'
-import { ENDPOINT_LAG_MS, formatChanges, type LastPodLoss, type WorkloadHistory } from '../observation/monitor.ts'
+import {
+  ENDPOINT_REMOVAL_LAG_MS,
+  formatChanges,
+  type LastPodLoss,
+  type WorkloadHistory,
+} from '../observation/monitor.ts'
 import { getInput, listRequestsTo } from '../observation/observation.ts'
 import { listWarningEvents } from '../observation/symptoms.ts'
 import {
@@ -295,7 +300,7 @@ function adviseOnDroppedRequests({ request, first }: Harm<'failed-requests'>, is
   if (isStart)
     return { assumption, fix: `Make the readinessProbe pass only once port ${request.targetPort} is served.` }
   if (first.error !== 'reset')
-    return { assumption: `${assumption} Nodes learn of a deleted pod within ${ENDPOINT_LAG_MS}ms.` }
+    return { assumption: `${assumption} Nodes learn of a deleted pod within ${ENDPOINT_REMOVAL_LAG_MS / 1_000}s.` }
   return {
     assumption,
     fix: 'Let requests in progress finish: with a preStop sleep or on SIGTERM, and within the grace period.',

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import { type KubeProxyInput, kubeProxyMachine } from '#node/kube-proxy/kube-proxy'
 import type { ApiObject } from '#protocol/objects'
 import { createPacket } from '#protocol/packet'
@@ -101,6 +102,19 @@ test('syncs a change immediately and limits a burst to one sync per second', () 
   const sliceDeleted = dirty.on(cacheChangedEvent(SLICES, 'a/web-1', slice('10.244.1.4'), undefined))
   const last = sliceDeleted.after('remaining minSyncPeriod', { at: at + 1_000 }).after('rule write time')
   expect(last.context.rules.byService.get('a/web')).toMatchObject([{ hasAnyEndpoints: false }])
+})
+
+test.each([
+  ['1.33', 1, 'syncing', 30],
+  ['1.34', 0, 'dirty', 1_000],
+  ['1.34', 500, 'dirty', 500],
+  ['1.34', 1_000, 'syncing', 30],
+] as const)('in %s, a change %i ms after a sync leaves it %s for %i ms', (kubernetesVersion, gapMs, state, waitMs) => {
+  const actor = startWithSyncedCaches()
+    .after('rule write time', { at: at + 30, environment: resolveFeatures({ kubernetesVersion }) })
+    .on(cacheChangedEvent('services', 'a/web', web, undefined), { at: at + 30 + gapMs })
+  expect(actor.state).toBe(state)
+  expect(actor.effectsOfType('setTimer').at(-1)?.afterMs).toBe(waitMs)
 })
 
 test('removes the rules of a deleted Service', () => {
