@@ -42,8 +42,12 @@ export function calculateStatefulSetStatus(
     : status
 }
 
-const isRolledOut = ({ spec }: StatefulSet, { updatedReplicas, readyReplicas, replicas }: Status): boolean =>
-  spec.updateStrategy?.type !== 'OnDelete' && updatedReplicas === replicas && readyReplicas === replicas
+/** A missing pod counts as not updated, because below the partition it must return with the current revision. */
+function isRolledOut(set: StatefulSet, { replicas, updatedReplicas, readyReplicas }: Status): boolean {
+  if (set.spec.updateStrategy?.type === 'OnDelete') return false
+  const desired = getSpecReplicas(set)
+  return replicas === desired && updatedReplicas === desired && readyReplicas === desired
+}
 
 const COMPARED_FIELDS = [
   'replicas',

@@ -43,6 +43,10 @@ test('the update revision becomes current once all pods are updated and ready', 
   expect(status(updatedPods, 0, onDelete).currentRevision).toBe(FIRST_REVISION.metadata.name)
 })
 
+test.each([0, 2, 4])('the current revision stays while there are %i updated pods for 3 replicas', (count) => {
+  expect(status(makePods(count, { revision: SECOND_REVISION })).currentRevision).toBe(FIRST_REVISION.metadata.name)
+})
+
 test('the status is written only when a compared field changes', () => {
   const current = status(makePods(3))
   expect(isStatefulSetStatusUpToDate(makeStatefulSet({}, current), current)).toBe(true)
