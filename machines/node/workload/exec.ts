@@ -41,9 +41,10 @@ export function execInContainer(
   const [name = ''] = command
   if (!faults.isPaused && isExecutionDenied(context.shell, name, config.workingDir))
     return [{}, respond(caller.from, caller.call, createExecError(formatRuncExecError(name, true), seed + caller.call))]
+  const assumedStatus = getAssumedExitCode(context, probe, clock)
   // In a paused container, every command waits in the shell.
   if (!faults.isPaused && !runsInShell(command, program.behaviour, context.shell.files, config.workingDir)) {
-    const reply = simulateUnknownCommand(context, { name, isUserCommand }, clock, seed + caller.call)
+    const reply = simulateUnknownCommand(context, { name, isUserCommand }, assumedStatus, seed + caller.call)
     const assumptions = reply.type === 'cri.failed' ? [] : [{ feature: classifyUnsimulatedProgram(name), detail: name }]
     return [
       {},
@@ -57,7 +58,7 @@ export function execInContainer(
     ...getProcessEnvironment(context),
     argv: command,
     isUserCommand,
-    assumedStatus: getAssumedExitCode(context, clock),
+    assumedStatus,
     stdin,
     terminal: tty === true,
     isStdinOpen,
@@ -131,18 +132,14 @@ export function handleExecTimeout(
 
 export const createCriError = (code: string, error: string): CriErrorResponse => ({ type: 'cri.failed', code, error })
 
-/**
- * A program that is not simulated is assumed to succeed while the container is healthy. In a base image it is not
- * found.
- */
+/** A program that is not simulated ends with the assumed exit code. In a base image it is not found. */
 function simulateUnknownCommand(
   context: ContainerContext,
   { name, isUserCommand }: { readonly name: string; readonly isUserCommand: boolean },
-  clock: HostClock,
+  exitCode: number,
   seed: number,
 ): CriResponse | CriErrorResponse {
   if (!context.shell.hasOtherPrograms) return createExecError(formatRuncExecError(name, false), seed)
-  const exitCode = getAssumedExitCode(context, clock)
   return {
     type: 'cri.response',
     reply: { exitCode, stdout: '', stderr: '', ...(isUserCommand && { unsimulated: name }) },
@@ -155,5 +152,8 @@ function createExecError(runcError: string, seed: number): CriErrorResponse {
   return createCriError('Unknown', `failed to exec in container: failed to start exec "${id}": ${reason}`)
 }
 
-const getAssumedExitCode = (context: ContainerContext, clock: HostClock): number =>
-  getContainerHealth(context.program.behaviour, getContainerAgeMs(context, clock)) === 'healthy' ? 0 : 1
+/** Only a probe is known to test the container's health. A postStart hook, for one, runs before the container is healthy. */
+function getAssumedExitCode(context: ContainerContext, probe: ContainerExecRequest['probe'], clock: HostClock): number {
+  if (probe === undefined) return 0
+  return getContainerHealth(context.program.behaviour, getContainerAgeMs(context, clock)) === 'healthy' ? 0 : 1
+}

@@ -14,6 +14,7 @@ const once = (container: string, behaviour = '') => pod(container, 'restartPolic
 const sh = (image: string, script: string) => `image: ${image}, command: [sh, -c, '${script}']`
 const probe = (port: number) => `readinessProbe: {httpGet: {port: ${port}}, periodSeconds: 1}`
 const execProbe = (script: string) => `readinessProbe: {exec: {command: [sh, -c, '${script}']}, periodSeconds: 1}`
+const postStart = (command: string) => `image: app, lifecycle: {postStart: {exec: {command: ${command}}}}`
 const PORT = 'ports: [{containerPort: 8080}]'
 const LOOPBACK_PROBED = `image: app, ${PORT}, readinessProbe: {httpGet: {host: 127.0.0.1, port: 81}}`
 const NON_ROOT = 'securityContext: {runAsNonRoot: true}'
@@ -40,6 +41,8 @@ function getOutcome(cluster: Cluster): string {
 test.each([
   ['an unknown program in a run-once pod', once('image: app'), 'exit 0', 'unknown-image'],
   ['a client on a server image', once('image: redis, args: [redis-cli, ping]'), 'exit 0', 'unknown-program'],
+  ['an unknown program in postStart', pod(postStart('[/opt/register.sh]')), 'ready', 'unknown-program'],
+  ['an unknown program in a postStart script', pod(postStart('[sh, -ec, register]')), 'ready', 'unknown-program'],
   ['a server in a run-once pod', once('image: redis'), 'ready', ''],
   ['exitAfter: never', once('image: app', 'exitAfter: never'), 'ready', ''],
   ['cat with an open stdin', once('image: busybox, args: [cat], stdin: true'), 'exit 0', 'main-process-stdin'],
