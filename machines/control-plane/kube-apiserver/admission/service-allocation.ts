@@ -38,7 +38,12 @@ export const allocateServiceIpsAndPorts: MutatingAdmissionPlugin = (attempt, obj
     ? service.spec
     : allocateClusterIp(attempt, service, previous as Service | undefined, allocations)
   if ('actionType' in ipResult) return ipResult
-  const portResult = allocateServiceNodePorts(attempt, { ...service, spec: ipResult }, allocations)
+  const portResult = allocateServiceNodePorts(
+    attempt,
+    { ...service, spec: ipResult },
+    allocations,
+    previous === undefined,
+  )
   return 'actionType' in portResult ? portResult : { ...service, spec: portResult }
 }
 
@@ -47,13 +52,13 @@ function collectOtherAllocations(attempt: RegistryWriteAttempt, service: Service
   const { cache, request } = attempt
   const serviceKey = `${request.namespace}/${service.metadata.name}`
   const addresses = new Set(listReservedAddresses(attempt))
-  const ports = new Set<string>()
+  const ports = new Set<number>()
   getResourceCache(cache, 'services').objects.forEach((object: ApiObject) => {
     if (objectKey(object) === serviceKey) return
     const { clusterIPs, ports: servicePorts, healthCheckNodePort } = (object as Service).spec
     for (const address of clusterIPs ?? []) addresses.add(address)
-    if (healthCheckNodePort) ports.add(`${healthCheckNodePort}/TCP`)
-    for (const { nodePort, protocol } of servicePorts ?? []) ports.add(`${nodePort}/${protocol ?? 'TCP'}`)
+    if (healthCheckNodePort) ports.add(healthCheckNodePort)
+    for (const { nodePort } of servicePorts ?? []) if (nodePort) ports.add(nodePort)
   })
   return { addresses, ports }
 }

@@ -21,7 +21,7 @@ export const normalizeServiceSpecUpdate = (next: ServiceSpec, previous: ServiceS
   dropTypeDependentFields(normalizeClusterIps(patchAllocatedValues(next, previous), previous), previous)
 
 const needsClusterIp = ({ type }: ServiceSpec): boolean => type !== 'ExternalName'
-const hasNodePorts = ({ type }: ServiceSpec): boolean => type === 'NodePort' || type === 'LoadBalancer'
+export const hasNodePorts = ({ type }: ServiceSpec): boolean => type === 'NodePort' || type === 'LoadBalancer'
 const isLoadBalancer = ({ type }: ServiceSpec): boolean => type === 'LoadBalancer'
 export const needsHealthCheckNodePort = (spec: ServiceSpec): boolean =>
   isLoadBalancer(spec) && spec.externalTrafficPolicy === 'Local'
@@ -61,7 +61,6 @@ function preserveNodePorts(next: Ports, previous: Ports): Ports {
     if (port.nodePort) return port
     const oldNodePort = previous.findLast(({ name = '' }) => name === (port.name ?? ''))?.nodePort
     if (oldNodePort === undefined || used.has(oldNodePort)) return port
-    used.add(oldNodePort)
     return { ...port, nodePort: oldNodePort }
   })
 }

@@ -1,24 +1,28 @@
+import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { allocateServiceNodePorts } from '#control-plane/kube-apiserver/admission/node-ports'
 import type { Service } from '#protocol/objects'
+import { RECORDING, writeServices } from '#test/reference/api/node-ports'
 import { getRejectionMessage, makeApiObject, makeWriteAttempt } from '../fixtures.ts'
+import { ApiserverHarness } from '../harness.ts'
 
-const allocate = (spec: object, taken: readonly string[] = []) =>
+const allocate = (spec: object, taken: readonly number[] = []) =>
   allocateServiceNodePorts(
     makeWriteAttempt({ verb: 'create', resource: 'services' }),
     makeApiObject('Service', { spec: { ports: [{ port: 80 }], ...spec } }) as Service,
     { addresses: new Set(), ports: new Set(taken) },
+    true,
   )
 const getNodePorts = (result: ReturnType<typeof allocate>) =>
   ((result as Service['spec']).ports ?? []).map(({ nodePort }) => nodePort)
 
 test('two Services never share a node port', () => {
-  const [firstPort] = getNodePorts(allocate({ type: 'NodePort' }))
-  const [secondPort] = getNodePorts(allocate({ type: 'NodePort' }, [`${firstPort}/TCP`]))
+  const [firstPort = 0] = getNodePorts(allocate({ type: 'NodePort' }))
+  const [secondPort] = getNodePorts(allocate({ type: 'NodePort' }, [firstPort]))
   expect(secondPort).not.toBe(firstPort)
   const explicitSpec = { type: 'NodePort', ports: [{ port: 80, nodePort: 30_000 }] }
   expect(getNodePorts(allocate(explicitSpec))).toEqual([30_000])
-  expect(getRejectionMessage(allocate(explicitSpec, ['30000/TCP']) as unknown as { actionType: string })).toMatch(
+  expect(getRejectionMessage(allocate(explicitSpec, [30_000]) as unknown as { actionType: string })).toMatch(
     /provided port is already allocated$/,
   )
 })
@@ -33,4 +37,18 @@ test('a LoadBalancer Service with externalTrafficPolicy Local gets a healthCheck
   }
   const { healthCheckNodePort = 0 } = allocate(loadBalancerSpec) as Service['spec']
   expect(healthCheckNodePort).toBeGreaterThanOrEqual(30_000)
+})
+test('node ports are shared and refused as by the real API server', async () => {
+  const server = new ApiserverHarness()
+  const results = await writeServices(async (verb, body) => {
+    const { object, status } = server.request({
+      verb,
+      resource: 'services',
+      namespace: 'default',
+      name: body.metadata.name,
+      body,
+    })
+    return status?.message ?? (object as Service)
+  })
+  expect(results).toEqual(JSON.parse(readFileSync(RECORDING, 'utf8')))
 })
