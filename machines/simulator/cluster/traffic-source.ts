@@ -1,8 +1,8 @@
 /** Finds where the requests of `cluster.traffic` enter the network. */
 
-import { HTTP_ROUTES, type HttpRoute, matchesHostname } from '#addons/ingress/gateway-api'
+import { HTTP_ROUTES } from '#addons/ingress/gateway-api'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '#addons/ingress/manifests'
-import { INGRESSES, type Ingress } from '#addons/ingress/routing'
+import { INGRESSES } from '#addons/ingress/routing'
 import { findResourceByName } from '#api/schema/schema'
 import { parseIpv4 } from '#base/net/ipv4'
 import type { ParsedUrl } from '#base/net/url'
@@ -11,8 +11,9 @@ import { PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { isReady } from '#cluster-core/queries/views'
-import { listWorkers } from '#cluster-core/topology/node-membership'
+import { listHostsWithNetwork, listTrafficSources } from '#cluster-core/topology/node-membership'
 import { getControlPlaneEndpoint } from '#cluster-core/topology/topology'
+import { OUTSIDE_SOURCE } from '#cluster-core/topology/traffic-nodes'
 import { createClusterResolverConfig, readResolverConfig } from '#node/workload/network/resolver'
 import { isSenderPod, toSenderPod } from '#node/workload/network/sender-finder'
 import type { TrafficInput } from '#node/workload/network/traffic'
@@ -36,16 +37,12 @@ export interface TrafficCluster {
   get(resource: string, namespace?: string): readonly ApiObject[]
 }
 type Destination = Pick<ParsedUrl, 'host' | 'port'>
-interface TrafficSource extends Pick<TrafficInput, 'sources' | 'sender' | 'workload'> {
+interface TrafficSource extends Pick<TrafficInput, 'sources' | 'nodeRole' | 'sender' | 'workload'> {
   /** The host of the traffic actor. It is not a node, so that the counts survive a node failure. */
   readonly clientHost: string
   readonly resolver: ResolverConfig
   readonly destination?: Destination
 }
-
-/** The last address of the pod network, and one reserved for documentation (RFC 5737). */
-const DEFAULT_CLIENT_IP = '10.244.255.254'
-const OUTSIDE_CLIENT_IP = '198.51.100.1'
 
 const getNodeIp = (node: Node | undefined): string | undefined =>
   node?.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address
@@ -64,12 +61,14 @@ export function resolveTrafficSource(
     return {
       clientHost: OUTSIDE_CLIENT_HOST,
       resolver: { ...resolver, servers: [] },
-      sources: [{ ip: OUTSIDE_CLIENT_IP, firstHop: ROUTER_ADDRESS }],
-      destination: resolveOutsideDestination(cluster, url, namespace),
+      sources: [OUTSIDE_SOURCE],
+      ...resolveOutsideDestination(cluster, url, namespace),
     }
   const inside = { clientHost: getAddressHost(ROUTER_ADDRESS), resolver }
   if (from === undefined) {
-    return { ...inside, sources: listFirstHops(cluster).map((firstHop) => ({ ip: DEFAULT_CLIENT_IP, firstHop })) }
+    if (listHostsWithNetwork(cluster.system).length === 0)
+      throw new PreconditionError('no node is running to send requests from; fake nodes have no network')
+    return { ...inside, nodeRole: 'client', sources: listTrafficSources(cluster, 'client') }
   }
   const [, resource, name] = /^([^/]+)\/([^/]+)$/.exec(typeof from === 'string' ? from : '') ?? []
   if (resource === undefined || name === undefined)
@@ -89,29 +88,25 @@ export function resolveTrafficSource(
   throw new PreconditionError(`cannot send requests from ${from}: no container is running; call waitForReady first`)
 }
 
-/** Inside the cluster, a public name that an Ingress or HTTPRoute declares would be taken for an external host. */
-function isIngressHost({ reader }: TrafficCluster, host: string): boolean {
+/**
+ * Inside the cluster, a public name is taken for an external host, which always responds. Beside an Ingress or an
+ * HTTPRoute, that would hide a rule that is missing or misspelt.
+ */
+function isIngressHost({ reader, options }: TrafficCluster, host: string): boolean {
   if (!isPublicName(host) || !reader.isReadable) return false
-  // The cluster's DNS answers first, as for `api.internal` if the namespace `internal` has the Service `api`.
-  if (reader.list('services').some(({ metadata }) => `${metadata.name}.${metadata.namespace}` === host)) return false
-  const ingresses = reader.list(INGRESSES) as Ingress[]
-  const routes: HttpRoute[] = findResourceByName(reader.profile, HTTP_ROUTES) ? reader.list(HTTP_ROUTES) : []
-  const patterns = [
-    ...ingresses.flatMap(({ spec }) => spec?.rules ?? []).map((rule) => rule.host),
-    ...routes.flatMap(({ spec }) => spec?.hostnames),
-  ]
-  return patterns.some((pattern) => typeof pattern === 'string' && pattern !== '' && matchesHostname(pattern, host))
+  if ((reader.list('services') as Service[]).some((service) => isNameOfService(service, host))) return false
+  const ingresses = reader.list(INGRESSES)
+  const routes = findResourceByName(reader.profile, HTTP_ROUTES) ? reader.list(HTTP_ROUTES) : []
+  const hasIngress = Boolean(options.ingress) || ingresses.length > 0 || routes.length > 0
+  return hasIngress && !options.externalHosts.includes(host)
 }
 
-/** Lists the nodes' networks, running ones first. A node that is down now may be the only one that is up later. */
-function listFirstHops(cluster: TrafficCluster) {
-  const { system } = cluster
-  const running = system.hosts.filter((host) => system.snapshot(nodeNetworkActor.at(host)) !== undefined)
-  if (running.length === 0)
-    throw new PreconditionError('no node is running to send requests from; fake nodes have no network')
-  const workers = listWorkers(cluster).map(({ name }) => name)
-  return [...new Set([...running, ...workers])].map((host) => nodeNetworkActor.at(host))
-}
+/** The cluster's DNS answers first, as for `api.internal` if the namespace `internal` has the Service `api`. */
+const isNameOfService = (service: Service, host: string): boolean =>
+  `.${host}`.endsWith(`.${service.metadata.name}.${service.metadata.namespace}`) || isLoadBalancerName(service, host)
+
+const isLoadBalancerName = ({ status }: Service, host: string): boolean =>
+  status?.loadBalancer?.ingress?.some(({ hostname }) => hostname === host) === true
 
 function findSenderPod(system: ActorSystem, pod: Pod): SenderPod | undefined {
   const node = pod.spec.nodeName ?? ''
@@ -123,14 +118,16 @@ function findSenderPod(system: ActorSystem, pod: Pod): SenderPod | undefined {
 }
 
 /** Stands in for public DNS: the name of a node or Service means its address, and any other the ingress controller. */
-function resolveOutsideDestination(cluster: TrafficCluster, { host, port }: ParsedUrl, namespace: string): Destination {
+function resolveOutsideDestination(
+  cluster: TrafficCluster,
+  { host, port }: ParsedUrl,
+  namespace: string,
+): Partial<TrafficSource> {
   const services = cluster.get('services') as readonly Service[]
-  const isLoadBalancer = services.some(({ status }) =>
-    status?.loadBalancer?.ingress?.some(({ hostname }) => hostname === host),
-  )
-  if (isLoadBalancer || parseIpv4(host) !== undefined) return { host, port }
+  const isLoadBalancer = services.some((service) => isLoadBalancerName(service, host))
+  if (isLoadBalancer || parseIpv4(host) !== undefined) return { destination: { host, port } }
   const nodeIp = getNodeIp(findByName(listNodes(cluster), host))
-  if (nodeIp !== undefined) return { host: nodeIp, port }
+  if (nodeIp !== undefined) return { destination: { host: nodeIp, port } }
   const findService = (name: string) =>
     services.find(({ metadata }) => `${metadata.name}.${metadata.namespace}` === name)
   const service =
@@ -139,10 +136,10 @@ function resolveOutsideDestination(cluster: TrafficCluster, { host, port }: Pars
     findService(`${INGRESS_CONTROLLER_NAME}.${INGRESS_NAMESPACE}`)
   if (service === undefined)
     throw new UsageError(
-      `"${host}" is not a node, a Service or a load balancer; for the host of an Ingress, set the cluster option ingress`,
+      `"${host}" is not a node, a Service or a load balancer; for the host of an Ingress, set the cluster option ingress, and for a host outside the cluster, externalHosts`,
     )
   const [address] = service.status?.loadBalancer?.ingress ?? []
-  if (address !== undefined) return { host: address.ip ?? address.hostname ?? '', port }
+  if (address !== undefined) return { destination: { host: address.ip ?? address.hostname ?? '', port } }
   if (service.spec.type === 'LoadBalancer' && cluster.system.hosts.includes(getAddressHost(CLOUD_API_ADDRESS)))
     throw new PreconditionError(
       `the load balancer of Service ${service.metadata.name} is pending; advance time until it has an address, or check the Service's Events`,
@@ -153,5 +150,11 @@ function resolveOutsideDestination(cluster: TrafficCluster, { host, port }: Pars
       `Service ${service.metadata.name} does not expose port ${port} outside the cluster; use a port of a NodePort or LoadBalancer Service`,
     )
   const nodes = listNodes(cluster)
-  return { host: getNodeIp(nodes.find(isReady) ?? nodes[0]) ?? host, port: nodePort }
+  const firstIp = getNodeIp(nodes.find(isReady) ?? nodes[0]) ?? host
+  const others = listTrafficSources(cluster, 'node-port').filter((source) => source.nodeIp !== firstIp)
+  return {
+    destination: { host: firstIp, port: nodePort },
+    nodeRole: 'node-port',
+    sources: [{ ...OUTSIDE_SOURCE, nodeIp: firstIp }, ...others],
+  }
 }

@@ -31,7 +31,8 @@ export interface RequestOptions {
    * The sender: `pod/NAME`, a running pod of a workload such as `deployment/NAME`, `node/NAME` or `outside`. Default: a
    * client in the pod network that no NetworkPolicy selects, and that moves to another node if its own fails. Traffic
    * from a workload moves to its next pod; if there is none at the end of a test, the test is inconclusive.
-   * For a public host that an Ingress or HTTPRoute declares, the default is `outside`.
+   * In a cluster with an ingress controller, an Ingress or an HTTPRoute, the default for a public host is `outside`,
+   * unless the cluster option `externalHosts` lists it.
    */
   readonly from?: 'outside' | `${string}/${string}`
   /** The namespace of `from` and of short Service names. Default `default`. */

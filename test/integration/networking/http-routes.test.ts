@@ -78,7 +78,7 @@ test.each([
   expect(get(fork(), url)).toBe(expected)
 })
 
-test('a request without a sender goes through the ingress controller if its host is declared', () => {
+test('a request without a sender goes through the ingress controller if its host is public', () => {
   const cluster = fork()
   const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'b', port: { number: 80 } } } }]
   const rules = ['shop.example.com', 'a', undefined].map((host) => ({ ...(host && { host }), http: { paths } }))
@@ -90,8 +90,21 @@ test('a request without a sender goes through the ingress controller if its host
     'default/a',
     'default/b',
     'default/a',
-    '192.0.2.1',
+    'default/b',
   ])
+})
+
+test('a public host that no rule matches gets a 404', () => {
+  expect(fork().request('http://opne.example.com')).toMatchObject({ status: 404, failure: { hop: 'ingress' } })
+})
+
+test('beside an Ingress without a controller, a public host is refused unless it is listed as external', () => {
+  const cluster = createCluster({ nodes: 1, externalHosts: ['example.org'] })
+  expect(cluster.request('http://example.com').status).toBe(200)
+  const spec = { defaultBackend: { service: { name: 'a', port: { number: 80 } } } }
+  cluster.apply({ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'shop' }, spec })
+  expect(() => cluster.request('http://example.com')).toThrow('set the cluster option ingress')
+  expect(cluster.request('http://example.org').status).toBe(200)
 })
 
 test('a named sender is kept for a declared host', () => {

@@ -89,3 +89,46 @@ test.each([
   })
   expect(warnings.map(({ message }) => message)).toEqual(messages)
 })
+
+test.each([{}, { from: 'outside' }] as const)('traffic with the options %j outlives the original nodes', (options) => {
+  const cluster = base.fork()
+  cluster.kubectl('expose deployment client --port=80 --type=NodePort')
+  cluster.kubectl.delete('deployment/web')
+  const traffic = cluster.traffic('http://client', { ...options, perSecond: 1 })
+  const added = cluster.addNode()
+  cluster.runUntil((c) => c.node(added).ready)
+  cluster.removeNode('node-1')
+  cluster.removeNode('node-2')
+  cluster.waitForReady()
+  const { failed, succeeded } = traffic
+  cluster.run('10s')
+  expect([traffic.failed, traffic.succeeded]).toEqual([failed, succeeded + 10])
+})
+
+test('outside traffic leaves a dead node, unless its URL names that node', () => {
+  const cluster = base.fork()
+  cluster.kubectl('expose deployment client --port=80 --type=NodePort')
+  cluster.run('3s')
+  const service = cluster.get('services').find(({ metadata }) => metadata.name === 'client')
+  const toService = cluster.traffic('http://client', { from: 'outside' })
+  const toNode = cluster.traffic(`http://node-1:${service?.spec.ports?.[0]?.nodePort}`, { from: 'outside' })
+  cluster.faults.powerOff('node-1')
+  cluster.run('5s')
+  expect(toService.succeeded).toBeGreaterThan(40)
+  expect([toService.failed, toNode.succeeded]).toEqual([0, 0])
+})
+
+test('every rollout without a preStop hook loses requests, as on a real 1.34.3', () => {
+  const cluster = base.fork()
+  const readinessProbe = { httpGet: { port: 80 }, initialDelaySeconds: 4, periodSeconds: 2 }
+  const patch = { spec: { template: { spec: { containers: [{ name: 'app', readinessProbe }] } } } }
+  cluster.kubectl(['patch', 'deployment/web', '-p', JSON.stringify(patch)])
+  cluster.waitForReady()
+  const traffic = cluster.traffic('http://web')
+  for (const release of [1, 2, 3]) {
+    const { failed } = traffic
+    cluster.kubectl(`set env deployment/web RELEASE=${release}`)
+    cluster.run('15s')
+    expect(traffic.failed - failed).toBeGreaterThan(5)
+  }
+})

@@ -51,11 +51,21 @@ export interface TrafficMeasurement {
   readonly warmUpRequests: number
 }
 
+export type TrafficNodeRole = 'client' | 'node-port'
+
+/** A node has joined or left the cluster. */
+interface SourcesChanged {
+  readonly type: 'traffic.sourcesChanged'
+  readonly sources: readonly RequestSource[]
+}
+
 export interface TrafficInput {
   readonly measurement?: TrafficMeasurement
   readonly request: NetworkRequest
   /** The first source is used until its node stops responding, then the next. */
   readonly sources: readonly RequestSource[]
+  /** Set if any node will do, as the client's own or for its node port. The sources then follow the cluster's nodes. */
+  readonly nodeRole?: TrafficNodeRole
   /** The pod that sends the requests, if any. */
   readonly sender?: Pick<SenderPod, 'pod' | 'sandbox'>
   /** The traffic moves to this workload's next pod. Without it, the traffic ends with `sender`. */
@@ -77,6 +87,7 @@ export interface TrafficProtocol {
   readonly events:
     | RequestFinished
     | SenderFound
+    | SourcesChanged
     /** From now on, successful requests may be skipped as idle time. */
     | { readonly type: 'traffic.lookAhead' }
     | { readonly type: 'traffic.stop' }
@@ -120,12 +131,26 @@ const { effect, update, updateWithEffects, when, delay } = createActionHelpers<
   TrafficProtocol
 >()
 
-const createRequest = ({ sources, request }: TrafficInput, sourceIndex: number, id: number): RequestStarted => ({
-  type: 'request.start',
-  id,
-  source: sources[sourceIndex] as RequestSource,
-  request,
-})
+function createRequest({ sources, request }: TrafficInput, sourceIndex: number, id: number): RequestStarted {
+  const source = sources[sourceIndex] as RequestSource
+  if (source.nodeIp === undefined) return { type: 'request.start', id, source, request }
+  return { type: 'request.start', id, source, request: { ...request, host: source.nodeIp } }
+}
+
+const usesSameNode = (source: RequestSource, other: RequestSource | undefined): boolean =>
+  source.firstHop === other?.firstHop && source.nodeIp === other.nodeIp
+
+/** Whether a request got no further than the node at which it should have entered the cluster's network. */
+function isNodeSilent({ nodeIp }: RequestSource, { failure, hops }: RequestResult): boolean {
+  if (nodeIp !== undefined) return failure?.hop === 'route' && hops.length === 0
+  return failure?.hop === 'client'
+}
+
+/** The traffic stays on its node, unless that has left. */
+function replaceSources({ input, sourceIndex }: TrafficContext, { sources }: SourcesChanged): Partial<TrafficContext> {
+  const index = sources.findIndex((source) => usesSameNode(source, input.sources[sourceIndex]))
+  return { input: { ...input, sources }, sourceIndex: Math.max(0, index), failovers: 0 }
+}
 
 /** Returns the time on the scale of `cluster.now`, to the microsecond. */
 const getVirtualTimeMs = ({ input, startedAt }: TrafficContext, clock: HostClock): number =>
@@ -166,7 +191,7 @@ function failOver(
   { from }: EventDeliveryMetadata,
 ): ActionResult<TrafficContext> {
   const { input } = context
-  const step = source.firstHop === input.sources[context.sourceIndex]?.firstHop ? 1 : 0
+  const step = usesSameNode(source, input.sources[context.sourceIndex]) ? 1 : 0
   const sourceIndex = (context.sourceIndex + step) % input.sources.length
   return [
     { sourceIndex, failovers: context.failovers + step },
@@ -214,7 +239,7 @@ function recordResult(
 
 function countResult(
   context: TrafficContext,
-  { id, result, isStateful, delayReason }: RequestFinished,
+  { id, source, result, isStateful, delayReason }: RequestFinished,
 ): ActionResult<TrafficContext> {
   const { input, servers } = context
   const { failure, server = '' } = result
@@ -226,8 +251,8 @@ function countResult(
       context.history?.get(toHistoryKey(id))?.startMs ?? input.startMs + (id - input.firstId) * input.intervalMs,
       input.intervalMs,
     )
-    const source = failure.hop === 'client' ? { sourceIndex: id % input.sources.length } : { failovers: 0 }
-    return [{ last: result, latency, failed: context.failed + 1, outages, ...source }, reportGap(context, result)]
+    const failover = isNodeSilent(source, result) ? { sourceIndex: id % input.sources.length } : { failovers: 0 }
+    return [{ last: result, latency, failed: context.failed + 1, outages, ...failover }, reportGap(context, result)]
   }
   return [
     {
@@ -291,10 +316,11 @@ export const trafficMachine = setup({
     // An operation is never repeated, because the silent node may have passed it on.
     'source node is down and others remain': when(
       'request.finished',
-      ({ input: { sources, operations }, failovers }, { result }) =>
+      ({ input: { sources, operations, sender }, failovers }, { source, result }) =>
         operations === undefined &&
-        result.failure?.hop === 'client' &&
-        sources.length > 1 &&
+        sender === undefined &&
+        isNodeSilent(source, result) &&
+        sources.some((other) => !usesSameNode(source, other)) &&
         failovers < sources.length,
     ),
   },
@@ -314,6 +340,7 @@ export const trafficMachine = setup({
       return { sent: context.sent + skipped, succeeded: context.succeeded + skipped }
     }),
     'move to sender': updateWithEffects('sender.found', moveToSender),
+    'replace sources': update('traffic.sourcesChanged', replaceSources),
     'release client': updateWithEffects('request.finished', releaseClient),
     'send request': updateWithEffects(sendRequest),
     'repeat request from next node': updateWithEffects('request.finished', failOver),
@@ -348,6 +375,7 @@ export const trafficMachine = setup({
   entry: 'monitor source pod',
   on: {
     'traffic.lookAhead': { actions: 'begin look-ahead' },
+    'traffic.sourcesChanged': { actions: 'replace sources' },
     'request.finished': [
       { guard: 'source node is down and others remain', actions: 'repeat request from next node' },
       { actions: ['count result', 'add result to history', 'release client'] },

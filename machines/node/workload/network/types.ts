@@ -16,6 +16,8 @@ import { type ActorAddress, type Address, defineActor, type Recipient } from '#r
 export interface RequestSource {
   readonly ip: string
   readonly firstHop: Recipient<Packet>
+  /** The node whose node port an outside client uses. It replaces the host of the traffic's request. */
+  readonly nodeIp?: string
   /** Where access reviews and the requests of kubectl go. */
   readonly apiserver?: ApiServerAddress | undefined
 }

@@ -1,6 +1,9 @@
 /** Adds and removes workers during a run. The membership is kept in the actor system, so it forks and replays. */
 
 import { CLOUD_CONTROL_ADDRESS, type CloudCommand } from '#cloud/provider/messages'
+import type { TrafficNodeRole } from '#node/workload/network/traffic'
+import type { RequestSource } from '#node/workload/network/types'
+import { nodeNetworkActor } from '#protocol/cni'
 import { type HostInput, hostActor } from '#protocol/host'
 import type { ActorSystem } from '#runtime/actor-system'
 import { describeActor } from '#runtime/contract'
@@ -9,10 +12,12 @@ import { listZones } from '../options/cloud-options.ts'
 import { findNodeCountProblem, type NodePool } from '../options/node-options.ts'
 import type { ClusterOptions } from '../options/options.ts'
 import { PreconditionError } from '../precondition.ts'
+import { readContext } from '../queries/actor-context.ts'
 import { getNodesFromClusterDump } from './dump.ts'
 import { getCloudInstance, getNodePlacement, listNodePools, type NodePlacement } from './node-placement.ts'
 import { createProcessInputFactories } from './processes.ts'
 import { type HostBootPlan, listWorkerHosts, planClusterHosts } from './topology.ts'
+import { createNodeSource } from './traffic-nodes.ts'
 
 export interface ClusterHosts {
   readonly system: ActorSystem
@@ -114,6 +119,7 @@ export function addWorker(cluster: ClusterHosts, request: AddNodeOptions): strin
       type: 'cloud.createInstance',
       instance: { ...getCloudInstance(grown, name), state: 'pending' },
     })
+  updateTrafficSources(cluster)
   return name
 }
 
@@ -121,4 +127,27 @@ export function addWorker(cluster: ClusterHosts, request: AddNodeOptions): strin
 export function destroyWorker(cluster: ClusterHosts, name: string): void {
   cluster.system.operate({ op: 'removeHost', host: name })
   sendCloudCommand(cluster, { type: 'cloud.controlInstance', name, command: 'instance.delete' })
+  updateTrafficSources(cluster)
+}
+
+export const listHostsWithNetwork = (system: ActorSystem): string[] =>
+  system.hosts.filter((host) => system.snapshot(nodeNetworkActor.at(host)) !== undefined)
+
+/** Lists one source for each node, running ones first. A node that is down now may be the only one that is up later. */
+export function listTrafficSources(cluster: ClusterHosts, role: TrafficNodeRole): RequestSource[] {
+  const workers = listWorkers(cluster).map(({ name }) => name)
+  const hosts = new Set([...listHostsWithNetwork(cluster.system), ...workers])
+  return [...hosts].map((host) => createNodeSource(cluster.options, host, role))
+}
+
+/** Traffic cannot watch the Nodes instead, because it must also work while the API server is down. */
+function updateTrafficSources(cluster: ClusterHosts): void {
+  const { system } = cluster
+  for (const address of system.addresses.filter((each) => system.machineId(each) === 'traffic')) {
+    const role = readContext<'traffic'>(system, address)?.input.nodeRole
+    if (role === undefined) continue
+    const sources = listTrafficSources(cluster, role)
+    // Without any node, the requests go on failing at the last one.
+    if (sources.length > 0) system.send(address, { type: 'traffic.sourcesChanged', sources })
+  }
 }

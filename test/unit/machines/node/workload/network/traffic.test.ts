@@ -34,6 +34,12 @@ test('a request fails at the client only when every node is down', () => {
   expect([moved.context.failed, findSentEvent(moved, 'request.start')]).toMatchObject([0, { source: sources[1] }])
   expect(moved.on(failed(0, 'client', sources[1])).on(failed(0, 'client')).context.failed).toBe(1)
 })
+test('traffic stays on its node until that leaves, and then repeats the request in flight', () => {
+  const reordered = start().on({ type: 'traffic.sourcesChanged', sources: sources.toReversed() })
+  expect(reordered.context.sourceIndex).toBe(1)
+  const moved = reordered.on({ type: 'traffic.sourcesChanged', sources: sources.slice(1) }).on(failed(0, 'client'))
+  expect([moved.context.failed, findSentEvent(moved, 'request.start')]).toMatchObject([0, { source: sources[1] }])
+})
 test('an operation is not repeated from another node, because it may have arrived', () => {
   const operations = { seed: 1, choices: [{ event: { type: 'add' } }] }
   const finished = failed(0, 'client')
