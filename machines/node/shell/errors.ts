@@ -20,3 +20,8 @@ export const SIGPIPE_EXIT_CODE = 141
 export class InputPendingError extends Error {
   override name = 'InputPendingError'
 }
+
+/** A tool is given an argument that the real one rejects too. The tool fails, and the script goes on. */
+export class InvalidArgumentError extends Error {
+  override name = 'InvalidArgumentError'
+}

@@ -192,8 +192,10 @@ export interface ShellProcess {
   readonly isExec: boolean
   /** Whether the exec came from `kubectl exec`, which sees only the files that the simulator has. */
   readonly isUserCommand: boolean
-  /** The exit code of unknown programs in an exec. It follows the container's health. */
+  /** The exit code of unknown programs in an exec. In a probe, it follows the container's health. */
   readonly assumedStatus: number
+  /** The last variable that was expanded although it had neither a value nor a default. */
+  readonly unsetVariable?: string
   readonly frames: readonly ShellStackFrame[]
   readonly blocked: ProcessBlockReason | undefined
   readonly status: number

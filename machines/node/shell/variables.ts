@@ -102,8 +102,9 @@ export function failSpecialBuiltin({ dialect }: ShellProcess, message: string): 
   throw dialect === 'bash' ? new UnsupportedScriptError(`${message} in bash`) : new FatalShellError(message)
 }
 
-/** Enforces `set -u` for a variable without a value. */
-export function checkUnsetVariable(run: ShellRunContext, process: ShellProcess, name: string): void {
+/** Notes the use of a variable without a value, and enforces `set -u`. */
+export function checkUnsetVariable(run: ShellRunContext, process: Mutable<ShellProcess>, name: string): void {
+  if (isVariableName(name)) process.unsetVariable = name
   if (!process.options.includes('nounset')) return
   rejectImageVariable(run, name)
   throw new FatalShellError(`${name}: parameter not set`)

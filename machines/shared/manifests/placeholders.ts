@@ -13,6 +13,7 @@ import { getManifestId } from './source-position.ts'
  * that is `encrypted` is applied like any other. All but the first are reported as assumptions.
  */
 export const PLACEHOLDER_ANNOTATION = 'orrery.dev/placeholder'
+export const PLACEHOLDER_VALUE = 'placeholder'
 /** The StorageClass of the placeholders for claims. */
 const PLACEHOLDER_CLASS = 'orrery-placeholder'
 const MAX_CLAIMS_PER_TEMPLATE = 1_000
@@ -86,7 +87,7 @@ export const getKeys = ({ data, binaryData, stringData }: WithData) =>
 
 /** Gives a ConfigMap or Secret those of the keys that it lacks, with the value `placeholder`. */
 export function addKeys({ resource, object }: ManifestObject, keys: readonly string[]): ManifestObject {
-  const added = keys.filter((key) => !getKeys(object).includes(key)).map((key) => [key, 'placeholder'])
+  const added = keys.filter((key) => !getKeys(object).includes(key)).map((key) => [key, PLACEHOLDER_VALUE])
   const field = object.kind === 'Secret' ? 'stringData' : 'data'
   const entries = { ...(object as WithData)[field], ...Object.fromEntries(added) }
   return { resource, object: added.length > 0 ? { ...object, [field]: entries } : object }

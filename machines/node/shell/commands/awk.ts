@@ -12,7 +12,7 @@ export const awkTool = defineTool({
   options: { separator: stringOption('-F') },
   optionPosition: 'first',
   minOperands: 1,
-  maxOperands: 2,
+  maxSimulatedOperands: 2,
   syntax: '`{print …}` with fields and strings, optionally after `/PATTERN/`, `NR==N` or `NR>N`',
   streams: ({ operands }) => (operands.length > 1 || operands[0]?.includes('NR') ? undefined : 'lines'),
   run(invocation) {

@@ -3,7 +3,7 @@ import { findFileWriteError, getFileEntry, getFileMode, listDirectory } from '#n
 import { setContainerFile } from '../process.ts'
 import { assumeFileExists, assumeWritePermission } from '../unknown-files.ts'
 import { failShellCommand, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
-import { booleanOption, defineTool, refuse } from './tool.ts'
+import { booleanOption, defineTool, failArgument, refuse } from './tool.ts'
 
 const OCTAL_MODE = /^0*[0-7]{1,4}$/
 const SYMBOLIC_CLAUSE = /^[ugoa]*(?:[-+=][rwxXst]*)+$/
@@ -27,11 +27,18 @@ export const chmodTool = defineTool({
   run(invocation) {
     const isRecursive = invocation.options.recursive === true
     const [mode = '', ...names] = invocation.operands
-    const isKnownMode = OCTAL_MODE.test(mode) || mode.split(',').every((clause) => SYMBOLIC_CLAUSE.test(clause))
-    if (!isKnownMode) refuse(invocation, mode)
+    checkMode(invocation, mode)
     return Math.max(...names.map((name) => changeMode(invocation, name, mode, isRecursive)))
   },
 })
+
+/** Fails for an invalid mode, and refuses one that is not simulated, such as `g=u`. */
+export function checkMode(invocation: ShellCommandInvocation, mode: string): void {
+  const clauses = mode.split(',')
+  if (OCTAL_MODE.test(mode) || clauses.every((clause) => SYMBOLIC_CLAUSE.test(clause))) return
+  if (clauses.every((clause) => /^(?:[ugoa]*[-+=][-+=rwxXstugo0-7]*)?$/.test(clause))) refuse(invocation, mode)
+  failArgument(invocation, `invalid mode '${mode}'`)
+}
 
 function changeMode(invocation: ShellCommandInvocation, name: string, mode: string, isRecursive: boolean): number {
   const { run } = invocation

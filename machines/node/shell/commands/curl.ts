@@ -11,6 +11,7 @@ import {
   writeStdout,
 } from './command.ts'
 import {
+  findInvalidUrlPart,
   formatHeaderLines,
   getFileName,
   type HttpCall,
@@ -24,8 +25,16 @@ import {
 } from './http-clients.ts'
 import { awaitRequest, parseTimeLimit } from './network.ts'
 import { decodeEscape } from './print.ts'
-import { booleanOption, defineTool, listOption, refuse, stringOption, type ToolInvocation } from './tool.ts'
-import { parseCount, writeStderr } from './tool-io.ts'
+import {
+  booleanOption,
+  defineTool,
+  listOption,
+  refuse,
+  requireKnownArguments,
+  stringOption,
+  type ToolInvocation,
+} from './tool.ts'
+import { parsePlainCount, writeStderr } from './tool-io.ts'
 
 const CURL_OPTIONS = {
   silent: booleanOption('-s', '--silent'),
@@ -67,7 +76,7 @@ type CurlError = readonly [exitCode: number, message: string]
 export const curlTool = defineTool({
   options: CURL_OPTIONS,
   minOperands: 1,
-  maxOperands: 1,
+  maxSimulatedOperands: 1,
   failureStatus: 2,
   syntax: 'One URL; no redirects. `-w` has `http_code`, `response_code`, `time_total` and `remote_ip`.',
   run: runCurl,
@@ -118,6 +127,11 @@ function describeCall(invocation: CurlInvocation): HttpCall {
 
 function runCurl(invocation: CurlInvocation): ShellCommandOutcome {
   const { options, run } = invocation
+  const retries = parsePlainCount(invocation, options.retries ?? '0')
+  const retryDelayMs = parseTimeLimit(invocation, options.retryDelay)
+  const invalidPart = findInvalidUrlPart(invocation.operands[0] ?? '')
+  if (invalidPart === 'scheme') return failBeforeRequest(invocation, 1, 'Protocol not supported or disabled in libcurl')
+  if (invalidPart !== undefined) return failBeforeRequest(invocation, 3, 'URL using bad/illegal format or missing URL')
   const call = describeCall(invocation)
   const results = listAttempts(invocation, call)
   if ('on' in results) return results
@@ -141,10 +155,18 @@ function runCurl(invocation: CurlInvocation): ShellCommandOutcome {
   const error = (showsResponse ? printResponse(invocation, result, call.url) : undefined) ?? failure
   if (error !== undefined && (!options.silent || options.showError))
     failShellCommand(invocation, `(${error[0]}) ${error[1]}`)
-  if (results.length <= parseCount(invocation, options.retries ?? '0') && isRetriable(invocation, result, failure))
-    return send(parseTimeLimit(invocation, options.retryDelay) ?? Math.min(500 * 2 ** results.length, 600_000))
+  if (results.length <= retries && isRetriable(invocation, result, failure))
+    return send(retryDelayMs ?? Math.min(500 * 2 ** results.length, 600_000))
   if (options.writeOut) writeStdout(invocation, formatWriteOut(invocation, options.writeOut, result))
   return error?.[0] ?? 0
+}
+
+function failBeforeRequest(invocation: CurlInvocation, code: number, message: string): number {
+  requireKnownArguments(invocation)
+  const { silent, showError, writeOut } = invocation.options
+  if (!silent || showError) failShellCommand(invocation, `(${code}) ${message}`)
+  if (writeOut) writeStdout(invocation, formatWriteOut(invocation, writeOut, { ip: '', durationMs: 0 }))
+  return code
 }
 
 function isRetriable(
@@ -200,7 +222,7 @@ function printResponse(invocation: CurlInvocation, result: RequestResult, url: P
 function formatWriteOut(
   invocation: ShellCommandInvocation,
   format: string,
-  { status = 0, durationMs, ip }: RequestResult,
+  { status = 0, durationMs, ip }: Pick<RequestResult, 'status' | 'durationMs' | 'ip'>,
 ): string {
   return format.replace(/^@|\\[nrt]|%%|%\w*\{\w*\}?/g, (token) => {
     if (token.startsWith('\\')) return decodeEscape(invocation, token)

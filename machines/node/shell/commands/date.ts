@@ -3,7 +3,7 @@ import { formatRfc3339 } from '#base/time/time'
 import { isBusyBoxImage } from '../dialect.ts'
 import { getWallClockTime, recordShellSimulationGap } from '../process.ts'
 import { assumeBusyBox, type ShellCommandInvocation } from './command.ts'
-import { booleanOption, defineTool, refuse, stringOption } from './tool.ts'
+import { booleanOption, defineTool, failArgument, failInBusyBox, refuse, stringOption } from './tool.ts'
 import { printLines } from './tool-io.ts'
 
 const ISO_FORMATS = new Map([
@@ -33,14 +33,25 @@ export const dateTool = defineTool({
     const { iso, time } = options
     const formats = [options.rfc2822, iso, ...operands].filter((given) => given !== undefined)
     if (formats.length > 1) assumeBusyBox(invocation, 'accepts several formats')
+    if (iso === 'ns') refuse(invocation, '-Ins')
     if (iso !== undefined)
-      format = [...ISO_FORMATS].find(([name]) => name.startsWith(iso))?.[1] ?? refuse(invocation, `-I${iso}`)
-    for (const operand of operands) format = operand.startsWith('+') ? operand.slice(1) : refuse(invocation, operand)
+      format =
+        [...ISO_FORMATS].find(([name]) => name.startsWith(iso))?.[1] ??
+        failArgument(invocation, `invalid argument '${iso}' for -I`)
+    for (const operand of operands)
+      format = operand.startsWith('+') ? operand.slice(1) : rejectDate(invocation, operand)
     if (time === undefined) return printLines(invocation, [formatCurrentTime(invocation, format)])
-    if (!/^@\d{1,11}$/.test(time)) refuse(invocation, `-d ${time}`)
+    if (!/^@\d{1,11}$/.test(time)) rejectDate(invocation, time)
     return printLines(invocation, [formatTime(invocation, format, Number(time.slice(1)) * 1_000)])
   },
 })
+
+/** BusyBox reads only numeric dates and those that start with a month. GNU also reads `yesterday` and `1 day ago`. */
+function rejectDate(invocation: ShellCommandInvocation, text: string): never {
+  if (/^(?:%|@\D*$)/.test(text)) failArgument(invocation, `invalid date '${text}'`)
+  if (/^(?:@|[a-z]{3,9} )?[-+\d:. ]+Z?$/i.test(text)) refuse(invocation, `with the date '${text}'`)
+  failInBusyBox(invocation, `invalid date '${text}'`)
+}
 
 export function formatCurrentTime(invocation: ShellCommandInvocation, format: string): string {
   invocation.run.hasReadClock = true

@@ -6,7 +6,7 @@ import type { DnsRecord, DnsRecordType } from '#protocol/network'
 import { stubUnsimulatedProgram } from '../unknown.ts'
 import { assumeBusyBox, type ShellCommandOutcome, writeStdout } from './command.ts'
 import { awaitRequest } from './network.ts'
-import { defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
+import { defineTool, failInBusyBox, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
 import { isOutputRead } from './tool-io.ts'
 
 const NSLOOKUP_OPTIONS = { type: stringOption('-type', '-querytype', '-query', '-q') }
@@ -20,7 +20,13 @@ export const dnsTools: Tools = {
     syntax: 'A, AAAA, CNAME, PTR, SRV and TXT records',
     run: runNslookup,
   }),
-  getent: defineTool({ options: {}, maxOperands: 2, syntax: '`hosts`, `ahosts` and `ahostsv4`', run: runGetent }),
+  getent: defineTool({
+    options: {},
+    minOperands: 1,
+    maxSimulatedOperands: 2,
+    syntax: '`hosts`, `ahosts` and `ahostsv4`',
+    run: runGetent,
+  }),
 }
 
 const RECORD_LABELS: Readonly<Record<DnsRecordType, string>> = {
@@ -52,6 +58,8 @@ function runNslookup(invocation: ToolInvocation<typeof NSLOOKUP_OPTIONS>): Shell
   const { run, argv, options, results = [] } = invocation
   const [host = '', server] = invocation.operands
   const type = options.type?.toUpperCase() ?? (parseIpv4(host) === undefined ? 'A' : 'PTR')
+  if (!Object.hasOwn(RECORD_LABELS, type) && !['ANY', 'MX', 'NS', 'SOA'].includes(type))
+    failInBusyBox(invocation, `invalid query type "${options.type}"`)
   if (host === '' || !Object.hasOwn(RECORD_LABELS, type) || (server !== undefined && parseIpv4(server) === undefined))
     refuse(invocation, argv.slice(1).join(' '))
   if (isOutputRead(invocation.process)) assumeBusyBox(invocation, 'has the output of BusyBox')

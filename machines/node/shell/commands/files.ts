@@ -11,6 +11,7 @@ import {
 import { checkShellLimit } from '../limits.ts'
 import { recordShellSimulationGap, setContainerFile } from '../process.ts'
 import { assumeFileExists, assumeWritePermission, recordUnknownWrites } from '../unknown-files.ts'
+import { checkMode } from './chmod.ts'
 import {
   assumeBusyBox,
   failShellCommand,
@@ -18,7 +19,15 @@ import {
   type ShellCommandInvocation,
   type ShellCommandOutcome,
 } from './command.ts'
-import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
+import {
+  booleanOption,
+  defineTool,
+  failArgument,
+  refuse,
+  stringOption,
+  type ToolInvocation,
+  type Tools,
+} from './tool.ts'
 import {
   describeOpenFailure,
   findFile,
@@ -70,6 +79,7 @@ const mkdir = defineTool({
   run(invocation) {
     const { run, options } = invocation
     const { mode, parents } = options
+    if (mode !== undefined) checkMode(invocation, mode)
     if (mode !== undefined && !/^0?[0-7]{3}$/.test(mode)) refuse(invocation, `-m ${mode}`)
     function create(name: string, entry: FileEntry): string | undefined {
       const path = resolveCommandPath(invocation, name)
@@ -262,6 +272,8 @@ const mv = defineTool({
 function runDd(invocation: ToolInvocation): ShellCommandOutcome {
   const settings = new Map<string, string>()
   for (const operand of invocation.operands) {
+    if (!/^(?:[io]f|[ioc]?bs|count|skip|[io]?seek|status|conv|[io]flag)=/.test(operand))
+      failArgument(invocation, `unrecognized operand '${operand}'`)
     if (!/^(?:if|of|bs|count)=|^(?:status=none|conv=fsync|oflag=direct)$/.test(operand)) refuse(invocation, operand)
     settings.set(operand.slice(0, operand.indexOf('=')), operand.slice(operand.indexOf('=') + 1))
   }
@@ -269,7 +281,8 @@ function runDd(invocation: ToolInvocation): ShellCommandOutcome {
   const target = settings.get('of') ?? '/dev/stdout'
   if (source === target) refuse(invocation, 'from a file to itself')
   const count = settings.get('count')
-  const blockSize = parseCount(invocation, settings.get('bs') ?? '512') || refuse(invocation, 'bs=0')
+  const blockSize =
+    parseCount(invocation, settings.get('bs') ?? '512') || failArgument(invocation, "invalid number '0'")
   let input: FileEntry = { kind: 'file', content: '', size: Infinity }
   if (!isEndlessDevice(source)) {
     if (source.startsWith('/dev/') && source !== '/dev/null') refuse(invocation, `from ${source}`)

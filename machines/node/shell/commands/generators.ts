@@ -4,7 +4,7 @@ import { consumeShellStepBudgetForText, SHELL_LIMITS } from '../limits.ts'
 import { recordShellSimulationGap } from '../process.ts'
 import { isShellOutputCaptured } from '../unknown.ts'
 import { type ShellCommandInvocation, writeStdout } from './command.ts'
-import { booleanOption, defineTool, refuse, stringOption, type Tools } from './tool.ts'
+import { booleanOption, defineTool, failArgument, refuse, stringOption, type Tools } from './tool.ts'
 
 const PIPE_BUFFER_SIZE = 65_536
 
@@ -18,6 +18,8 @@ export const generatorTools: Tools = {
     run(invocation) {
       const { options, operands } = invocation
       const { separator = '\n' } = options
+      const invalid = operands.find((word) => Number.isNaN(Number(word)) && !/^[-+]?(?:inf|nan|0x)/i.test(word))
+      if (invalid !== undefined) failArgument(invocation, `invalid number '${invalid}'`)
       const integer = options.equalWidth ? /^\d{1,15}$/ : /^-?\d{1,15}$/
       const numbers = operands.map((word) => (integer.test(word) ? Number(word) : refuse(invocation, `'${word}'`)))
       const last = numbers.pop() as number

@@ -10,7 +10,7 @@ import {
 import { assumeBusyBox, failShellCommand, type ShellCommandInvocation, splitLines } from './command.ts'
 import { readDirectory } from './listing.ts'
 import { booleanOption, defineTool, listOption, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
-import { findFile, forEachInput, getText, joinPath, parseCount, printLines } from './tool-io.ts'
+import { findFile, forEachInput, getText, joinPath, parsePlainCount, printLines } from './tool-io.ts'
 
 const GREP_OPTIONS = {
   patterns: listOption('-e'),
@@ -110,9 +110,9 @@ function runGrep(invocation: GrepInvocation, syntax: ShellPatternSyntax): number
   const names = options.recursive ? operands.flatMap((name) => listFilesBelow(invocation, name)) : operands
   if (names.length === 0 && operands.length > 0) return 1
   const showsNames = !options.noNames && (options.withNames || operands.length > 1 || names[0] !== operands[0])
-  const maxCount = options.maxCount === undefined ? Infinity : parseCount(invocation, options.maxCount)
-  const before = parseCount(invocation, options.before ?? options.context ?? '0')
-  const after = parseCount(invocation, options.after ?? options.context ?? '0')
+  const maxCount = options.maxCount === undefined ? Infinity : parsePlainCount(invocation, options.maxCount)
+  const before = parsePlainCount(invocation, options.before ?? options.context ?? '0')
+  const after = parsePlainCount(invocation, options.after ?? options.context ?? '0')
   if (before + after > 0 && (options.onlyMatching || options.maxCount || names.length > 1))
     refuse(invocation, 'with context and -o, -m or several files')
   const hasContextOption = (options.before ?? options.after ?? options.context) !== undefined
@@ -123,9 +123,11 @@ function runGrep(invocation: GrepInvocation, syntax: ShellPatternSyntax): number
     const lines = splitLines(getText(invocation, file))
     if (!options.asText && file.content.includes('\0')) assumeBusyBox(invocation, 'of a binary file')
     const matches = lines.map(search)
-    const selected = [...lines.keys()]
-      .filter((i) => (matches[i]?.length === 0) === (options.invert === true))
-      .slice(0, maxCount)
+    const isSelected = (i: number): boolean => {
+      const isMatch = (matches[i] ?? []).length > 0
+      return options.invert ? !isMatch : isMatch
+    }
+    const selected = [...lines.keys()].filter(isSelected).slice(0, maxCount)
     hasMatch ||= selected.length > 0
     if (options.quiet) return 0
     if (options.onlyNames) return printLines(invocation, selected.length > 0 ? [name] : [])

@@ -7,8 +7,8 @@ import { UnsupportedScriptError } from '../limits.ts'
 import { type ProcessBlockReason, recordShellSimulationGap, writeToShellOutputSink } from '../process.ts'
 import { ANONYMOUS_USER, awaitAccessReview, parseHttpAccess, readTokenUser, recordDenial } from './api-access.ts'
 import { readFileContent, type ShellCommandInvocation } from './command.ts'
-import { printResponseBody, reportUnknownBody } from './network.ts'
-import { refuse, type ToolInvocation } from './tool.ts'
+import { isPortNumber, printResponseBody, reportUnknownBody } from './network.ts'
+import { refuse, requireKnownArguments, type ToolInvocation } from './tool.ts'
 import { isOutputRead, openOutput } from './tool-io.ts'
 
 /** The request that a command line describes. */
@@ -54,10 +54,34 @@ export function reportOmittedHeaders({ run, argv }: ShellCommandInvocation, { he
     recordShellSimulationGap(run, 'unknown-response', `headers such as Content-Length, which ${argv[0]} would show`)
 }
 
+/** For curl and GNU's wget, a colon without a port means the default port. */
+export const EMPTY_PORT = /^(https?:\/\/[\w.-]+):(?=\/|$)/
+
+/** The other schemes that curl supports. */
+const OTHER_SCHEME = /^(?:dict|file|[st]?ftp|gopher|imap|ldap|mqtt|pop3|rtmp|rtsp|scp|smb|smtp|telnet|ws)s?:/i
+
+/** Returns the part of a URL that no client accepts, as after a variable that is unset or was not expanded. */
+export function findInvalidUrlPart(text: string): 'scheme' | 'address' | 'port' | undefined {
+  const [, scheme = 'http', authority = ''] = /^(?:([a-z]+):\/\/)?([^/?#]*)/i.exec(text) ?? []
+  if (OTHER_SCHEME.test(`${scheme}:`) || text.startsWith('file:')) return undefined
+  if (!/^https?$/i.test(scheme)) return 'scheme'
+  const address = authority.slice(authority.lastIndexOf('@') + 1)
+  // Brackets and braces enclose an IPv6 address or a pattern of curl.
+  if (/[[{]/.test(address)) return undefined
+  const [host = '', ...ports] = address.split(':')
+  if (host === '' || /[\s$"'<>]/.test(host)) return 'address'
+  const port = ports.join(':')
+  return port === '' || isPortNumber(port) ? undefined : 'port'
+}
+
 export function requireUrl(invocation: ToolInvocation): ParsedUrl {
   const [text = ''] = invocation.operands
+  if (EMPTY_PORT.test(text)) requireKnownArguments(invocation)
   // What precedes an `@` may be a password.
-  return parseUrl(text) ?? refuse(invocation, `with the URL '${text.slice(text.lastIndexOf('@') + 1)}'`)
+  return (
+    parseUrl(text.replace(EMPTY_PORT, '$1')) ??
+    refuse(invocation, `with the URL '${text.slice(text.lastIndexOf('@') + 1)}'`)
+  )
 }
 
 export const readRequestFile = (invocation: ShellCommandInvocation, name: string): string =>

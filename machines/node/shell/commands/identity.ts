@@ -17,7 +17,7 @@ export const identityTools: Tools = {
       name: booleanOption('-n'),
       real: booleanOption('-r'),
     },
-    maxOperands: 0,
+    maxSimulatedOperands: 0,
     run(invocation) {
       const { options } = invocation
       const kinds = ID_KINDS.filter((kind) => options[kind])
@@ -34,7 +34,7 @@ export const identityTools: Tools = {
       full: booleanOption('-f', '--fqdn'),
       address: booleanOption('-i', '-I'),
     },
-    maxOperands: 0,
+    maxSimulatedOperands: 0,
     run(invocation) {
       const { hostname } = invocation.run
       const { options } = invocation
@@ -67,7 +67,7 @@ export const identityTools: Tools = {
   }),
   nproc: defineTool({
     options: {},
-    maxOperands: 0,
+    maxSimulatedOperands: 0,
     // A CPU limit is a quota, which hides no processors.
     run: (invocation) => printLine(invocation, String(Math.ceil(invocation.run.settings.cpuCount ?? 1))),
   }),

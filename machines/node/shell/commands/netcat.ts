@@ -2,8 +2,16 @@
 import { recordShellSimulationGap, writeToShellOutputSink } from '../process.ts'
 import { isShellOutputCaptured } from '../unknown.ts'
 import { assumeBusyBox, failShellCommand, readStdin, type ShellCommandOutcome } from './command.ts'
-import { awaitRequest, formatSocketError, parseTimeLimit, printResponseBody } from './network.ts'
-import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation } from './tool.ts'
+import { awaitRequest, formatSocketError, isPortNumber, parseWholeTimeLimit, printResponseBody } from './network.ts'
+import {
+  booleanOption,
+  defineTool,
+  failArgument,
+  failInBusyBox,
+  refuse,
+  stringOption,
+  type ToolInvocation,
+} from './tool.ts'
 
 const NC_OPTIONS = {
   listen: booleanOption('-l'),
@@ -21,10 +29,23 @@ export const ncTool = defineTool({
   run: (invocation) => (invocation.options.listen ? listen(invocation) : connect(invocation)),
 })
 
+/** Common names from /etc/services, which the image may have. */
+const SERVICE_NAME =
+  /^(?:amqps?|domain|echo|ftps?|git|https?|http-alt|imap[2s]?|kerberos|ldaps?|memcache|mongodb|mqtt|ms-sql-s|mysql|nfs|ntp|pop3s?|postgres(?:ql)?|redis|rsync|smtps?|ssh|submission|syslog|telnet|www)$/
+
+function checkPort(invocation: NetcatInvocation, port: string): void {
+  if (isPortNumber(port)) return
+  if (SERVICE_NAME.test(port)) refuse(invocation, `with the port '${port}'`)
+  // Other implementations take a range, or ignore what follows the digits.
+  if (/^\d/.test(port)) failInBusyBox(invocation, `bad port '${port}'`)
+  failArgument(invocation, `bad port '${port}'`)
+}
+
 function listen(invocation: NetcatInvocation): ShellCommandOutcome {
   const { run, process, argv, options, operands } = invocation
   const { port = operands.at(-1) ?? '', program = [] } = options
-  if (!/^\d+$/.test(port) || options.timeout !== undefined || argv.some((word) => word.startsWith('-ll')))
+  if (options.port !== undefined) checkPort(invocation, options.port)
+  if (!isPortNumber(port) || options.timeout !== undefined || argv.some((word) => word.startsWith('-ll')))
     refuse(invocation, argv.slice(1).join(' '))
   if (isShellOutputCaptured(process) || process.out.to === 'file') refuse(invocation, '-l whose output is used')
   // OpenBSD's nc has no -e, and the traditional one passes no arguments.
@@ -41,8 +62,10 @@ function listen(invocation: NetcatInvocation): ShellCommandOutcome {
 
 function connect(invocation: NetcatInvocation): ShellCommandOutcome {
   const { argv, run, process, options, operands, results: [result] = [] } = invocation
-  const [, host, port] = /^(\S+)[ :](\d+)$/.exec(operands.join(' ')) ?? []
-  if (host === undefined || options.program || options.port) refuse(invocation, argv.slice(1).join(' '))
+  if (operands.length > 2 || options.program || options.port) refuse(invocation, argv.slice(1).join(' '))
+  const [host = '', port = ''] = operands.length === 1 ? (operands[0] as string).split(/:(?=\d+$)/) : operands
+  if (host === '') failArgument(invocation, "bad address ''")
+  checkPort(invocation, port)
   if (result === undefined && !options.scan && readStdin(invocation).trim() !== '')
     recordShellSimulationGap(run, 'network-client', 'the input of nc')
   if (result === undefined)
@@ -50,7 +73,7 @@ function connect(invocation: NetcatInvocation): ShellCommandOutcome {
       host,
       port: Number(port),
       payload: { kind: 'connect' },
-      connectTimeoutMs: parseTimeLimit(invocation, options.timeout),
+      connectTimeoutMs: parseWholeTimeLimit(invocation, options.timeout),
     })
   const { failure, ip } = result
   const peer = `${host} (${ip}:${port})`

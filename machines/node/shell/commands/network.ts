@@ -7,8 +7,8 @@ import type { NetworkRequest, RequestFailure, RequestResult } from '#node/worklo
 import { UnsupportedScriptError } from '../limits.ts'
 import { type ProcessBlockReason, recordShellSimulationGap } from '../process.ts'
 import { isShellOutputCaptured } from '../unknown.ts'
-import type { ShellCommandInvocation } from './command.ts'
-import { refuse } from './tool.ts'
+import { assumeBusyBox, type ShellCommandInvocation } from './command.ts'
+import { failArgument, failInBusyBox } from './tool.ts'
 import { isOutputRead, printText, writeStderr } from './tool-io.ts'
 
 /** The cost of a request in interpreter steps. It limits a loop without `sleep` to about 50 requests per second. */
@@ -27,11 +27,24 @@ export function awaitRequest(
   return { on: 'network', id: ++run.requestCount, argv, results, request }
 }
 
-/** Converts the value of an option from seconds to milliseconds. Zero means no limit. */
+export const isPortNumber = (text: string): boolean => /^\d+$/.test(text) && Number(text) <= 65_535
+
+/** Converts curl's number of seconds to milliseconds. Zero means no limit. */
 export function parseTimeLimit(invocation: ShellCommandInvocation, seconds: string | undefined): number | undefined {
   if (seconds === undefined) return undefined
-  if (!/^\d{0,9}\.?\d+$/.test(seconds)) refuse(invocation, `with the time '${seconds}'`)
+  if (!/^\d{0,9}\.?\d+$/.test(seconds)) failArgument(invocation, `invalid number '${seconds}'`)
   return Number(seconds) * 1_000 || undefined
+}
+
+/** As `parseTimeLimit`, for the clients of BusyBox. Only other implementations take a fraction or a unit. */
+export function parseWholeTimeLimit(
+  invocation: ShellCommandInvocation,
+  seconds: string | undefined,
+): number | undefined {
+  if (seconds === undefined || /^\d+$/.test(seconds)) return parseTimeLimit(invocation, seconds)
+  if (/^[\d.]+[a-z]*$/.test(seconds)) failInBusyBox(invocation, `invalid number '${seconds}'`)
+  assumeBusyBox(invocation, 'exits with 1 for an invalid number')
+  failArgument(invocation, `invalid number '${seconds}'`)
 }
 
 /** @throws {UnsupportedScriptError} When the script reads a response whose content is unknown. */

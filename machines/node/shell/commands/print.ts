@@ -2,7 +2,7 @@
 import { encodeUtf8 } from '#base/encoding/base64'
 import { consumeShellStepBudgetForText } from '../limits.ts'
 import { assumeBusyBox, failShellCommand, findBuiltinDialect, type ShellCommandInvocation } from './command.ts'
-import { defineTool, refuse, type ToolInvocation, type Tools } from './tool.ts'
+import { defineTool, failInBusyBox, refuse, type ToolInvocation, type Tools } from './tool.ts'
 import { printLines, printText, sliceBytes } from './tool-io.ts'
 
 export const printTools: Tools = {
@@ -35,8 +35,8 @@ export const printTools: Tools = {
   dirname: defineTool({
     options: {},
     minOperands: 1,
-    maxOperands: 1,
     run(invocation) {
+      if (invocation.operands.length > 1) failInBusyBox(invocation, `extra operand '${invocation.operands[1]}'`)
       const [path = ''] = invocation.operands
       const segments = path.split('/')
       const parents = segments.slice(0, segments.findLastIndex(Boolean))
@@ -108,6 +108,9 @@ interface Conversion {
 
 const FORMAT_TOKEN = /\\(?:[0-7]{1,3}|x[\da-fA-F]{1,2}|[^%]?)|%([-+ 0]*)(\*|\d*)(?:\.(\d*))?l*(.?)|[^\\%]+/gs
 
+/** What may not follow a `%` in any implementation, such as the end of the line in `100%\n`. */
+const INVALID_CONVERSION = /^[\\\nkprvwyBDHJKM-PRT-WYZ]?$/
+
 function runPrintf(invocation: ToolInvocation): number {
   const { operands, run } = invocation
   // bash has `printf -v`.
@@ -142,6 +145,11 @@ function runPrintf(invocation: ToolInvocation): number {
           width: Number(width === '*' ? values[next++] : width),
           precision: precision === undefined ? undefined : Number(precision),
           kind,
+        }
+        if (INVALID_CONVERSION.test(kind)) {
+          assumeBusyBox(invocation, 'exits with 1 for an invalid format')
+          status = failShellCommand(invocation, `${token}: invalid format`)
+          return finish()
         }
         if (!/[scdiuoxXf]/.test(kind) || !(conversion.width >= 0)) refuse(invocation, token)
         if (token.includes('l')) assumeBusyBox(invocation, 'with the length modifier l')
@@ -198,7 +206,12 @@ function formatInteger(
   return (sign === '-' ? '-' : '') + (kind === 'X' ? text.toUpperCase() : text)
 }
 
-function formatFraction(invocation: ShellCommandInvocation, { precision = 6 }: Conversion, value: string): string {
+function formatFraction(
+  invocation: ShellCommandInvocation,
+  { precision = 6 }: Conversion,
+  value: string,
+): string | undefined {
+  if (!/^(?:[-+]?(?:[\d.]|inf|nan)|['"])/i.test(value)) return undefined
   if (!/^[-+]?(?:\d{1,18}(?:\.\d*)?|\.\d+)$/.test(value) || precision > 20) refuse(invocation, `%f of '${value}'`)
   if (Object.is(Number(value), -0)) return `-${(0).toFixed(precision)}`
   const isTie = Math.abs(Number(value) * (2 << precision)) % 2 === 1

@@ -10,7 +10,7 @@ import { compileShellPattern, findPatternMatches, hasBareCharacterClass, transla
 import { type ShellRunContext, setContainerFile } from '../process.ts'
 import { assumeBusyBox, failShellCommand, resolveCommandPath, splitLines } from './command.ts'
 import { streamInput } from './streaming.ts'
-import { booleanOption, defineTool, listOption, refuse, type ToolInvocation } from './tool.ts'
+import { booleanOption, defineTool, failArgument, listOption, refuse, type ToolInvocation } from './tool.ts'
 import { findWriteError, forEachInput, getText, printText } from './tool-io.ts'
 
 const SED_OPTIONS = {
@@ -38,10 +38,6 @@ interface SedCommand {
   readonly substitution?: Substitution
 }
 
-class SedSyntaxError extends Error {
-  override readonly name = 'SedSyntaxError'
-}
-
 export const sedTool = defineTool({
   options: SED_OPTIONS,
   syntax: '`s d p q =` and one-line `a i c`, with line numbers, `$`, patterns, ranges and `!`',
@@ -54,14 +50,9 @@ export const sedTool = defineTool({
     const scripts = options.scripts ?? names.splice(0, 1)
     if (scripts.length === 0 || (options.inPlace && names.length === 0))
       return failShellCommand(invocation, 'missing operand')
-    try {
-      const commands = parseScript(invocation, scripts.join('\n'))
-      if (names.length > 0 || commands.some(dependsOnPosition)) return editFiles(invocation, commands, names)
-      return streamInput(invocation, 'lines', 1, (chunk) => editFiles({ ...invocation, chunk }, commands, names))
-    } catch (error) {
-      if (error instanceof SedSyntaxError) return failShellCommand(invocation, error.message)
-      throw error
-    }
+    const commands = parseScript(invocation, scripts.join('\n'))
+    if (names.length > 0 || commands.some(dependsOnPosition)) return editFiles(invocation, commands, names)
+    return streamInput(invocation, 'lines', 1, (chunk) => editFiles({ ...invocation, chunk }, commands, names))
   },
 })
 
@@ -95,6 +86,7 @@ function editFiles(invocation: SedInvocation, commands: readonly SedCommand[], n
 
 function parseScript(invocation: SedInvocation, script: string): readonly SedCommand[] {
   let rest = script
+  let hasPattern = false
   function take(token: RegExp): string {
     const text = token.exec(rest)?.[0] ?? ''
     rest = rest.slice(text.length)
@@ -103,7 +95,7 @@ function parseScript(invocation: SedInvocation, script: string): readonly SedCom
   function takeUntil(delimiter: string, token: RegExp): string {
     let text = ''
     for (let next = take(token); next !== delimiter; next = take(token)) {
-      if (next === '') throw new SedSyntaxError(`unmatched '${delimiter}'`)
+      if (next === '') failArgument(invocation, `unmatched '${delimiter}'`)
       text += next
     }
     return text
@@ -111,18 +103,20 @@ function parseScript(invocation: SedInvocation, script: string): readonly SedCom
   // A delimiter in a bracket expression does not end the pattern.
   const takePattern = (delimiter: string) => takeUntil(delimiter, /^(?:\[\^?\]?[^\]\n]{0,256}\]|\\[^]|.)/)
   function compile(source: string, ignoreCase = false): Pattern {
+    if (source === '' && !hasPattern) failArgument(invocation, 'no previous regexp')
     if (source === '') refuse(invocation, 'with an empty pattern')
+    hasPattern = true
     if (hasBareCharacterClass(source)) assumeBusyBox(invocation, 'accepts a class outside brackets')
     const operators = source.replace(/\\.|\[\^?\]?[^\]]{0,256}\]/g, '.')
     // Unlike grep, sed takes every brace of an extended expression for a count, as in a template's `{{name}}`.
     if (invocation.options.extended && /\{(?![\d,]{1,9}\})/.test(operators))
-      throw new SedSyntaxError(`bad regex '${source}'`)
+      failArgument(invocation, `bad regex '${source}'`)
     const translated = translateShellPattern(
       source.replace(/\\./g, (escape) => CONTROL_ESCAPES[escape] ?? escape),
       invocation.options.extended ? 'extended' : 'basic',
     )
     const pattern = compileShellPattern(invocation.run, translated, ignoreCase)
-    if (pattern === undefined) throw new SedSyntaxError(`bad regex '${source}'`)
+    if (pattern === undefined) failArgument(invocation, `bad regex '${source}'`)
     return pattern
   }
   function takeAddress(): Address | undefined {
@@ -131,11 +125,11 @@ function parseScript(invocation: SedInvocation, script: string): readonly SedCom
     return Number(take(/^[1-9]\d*/)) || undefined
   }
   function takeSubstitution(): Substitution {
-    const delimiter = take(/^./) || refuse(invocation, 's without a pattern')
+    const delimiter = take(/^./) || failArgument(invocation, 'bad format in substitution expression')
     const source = takePattern(delimiter)
     const replacement = takeUntil(delimiter, /^(?:\\[^]|.)/)
     const flags = take(/^[^;\n#}]*/).trim()
-    if (/^[gpiI\d]*[^gpiI\dwemM\s]/.test(flags)) throw new SedSyntaxError('bad option in substitution expression')
+    if (/^[gpiI\d]*[^gpiI\dwemM\s]/.test(flags)) failArgument(invocation, 'bad option in substitution expression')
     if (!/^(?:[gpiI]*|[1-9]\d*[piI]*)$/.test(flags)) refuse(invocation, `s with the flags ${flags}`)
     if (/\\[ULul]/.test(replacement)) refuse(invocation, 's with case conversion')
     const pattern = compile(source, /i/i.test(flags))
@@ -148,9 +142,12 @@ function parseScript(invocation: SedInvocation, script: string): readonly SedCom
   const commands: SedCommand[] = []
   for (take(/^[\s;]*/); rest !== ''; take(/^[\s;]*/)) {
     const first = takeAddress()
+    if (/^,(?:[a-z]|$)/.test(rest)) failArgument(invocation, 'no address after comma')
     const last = take(/^,/) ? (takeAddress() ?? refuse(invocation, 'with this range')) : undefined
     const isNegated = take(/^ *!? */).includes('!')
     const command = { first, last, isNegated, name: take(/^./) }
+    if (command.name === '') failArgument(invocation, 'missing command')
+    if (/[fjkmouA-CEJKOSUVX-Z]/.test(command.name)) failArgument(invocation, `unsupported command ${command.name}`)
     if (command.name === 's') commands.push({ ...command, substitution: takeSubstitution() })
     else if (/[dpq=]/.test(command.name) && /^ *(?:[;\n]|$)/.test(rest)) commands.push(command)
     else if (/[aic]/.test(command.name) && last === undefined) {

@@ -3,7 +3,7 @@ import { compareStrings } from '#base/collections/compare'
 import type { FileEntry } from '#node/workload/files'
 import { consumeShellStepBudgetForText } from '../limits.ts'
 import { assumeBusyBox, type ShellCommandInvocation } from './command.ts'
-import { booleanOption, defineTool, listOption, refuse, stringOption } from './tool.ts'
+import { booleanOption, defineTool, failArgument, failInBusyBox, listOption, refuse, stringOption } from './tool.ts'
 import { forEachInput, getLines, printLines } from './tool-io.ts'
 
 interface Ordering {
@@ -32,7 +32,8 @@ export const sortTool = defineTool({
   run(invocation) {
     const { options } = invocation
     const { separator } = options
-    if (separator !== undefined && separator.length !== 1) refuse(invocation, `-t '${separator}'`)
+    if (separator === '\\0') failInBusyBox(invocation, 'bad -t parameter')
+    if (separator !== undefined && separator.length !== 1) failArgument(invocation, 'bad -t parameter')
     const keys = (options.keys ?? ['1']).map((key) => parseKey(invocation, key, options))
     const files: FileEntry[] = []
     if (forEachInput(invocation, invocation.operands, (file) => files.push(file)) > 0) return 2
@@ -65,6 +66,7 @@ export const sortTool = defineTool({
 
 /** A key with letters of its own ignores the global options. */
 function parseKey(invocation: ShellCommandInvocation, text: string, global: Ordering): SortKey {
+  if (!/^\+?0*[1-9]/.test(text)) failArgument(invocation, 'bad field specification')
   const [, first, last] = /^([1-9]\d*)[nr]*(?:,([1-9]\d*)[nr]*)?$/.exec(text) ?? refuse(invocation, `-k ${text}`)
   const ordering = /[nr]/.test(text) ? { numeric: text.includes('n'), reverse: text.includes('r') } : global
   return { ...ordering, firstField: Number(first), lastField: Number(last ?? Infinity) }

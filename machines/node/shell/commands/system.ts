@@ -17,7 +17,16 @@ import {
   type ShellCommandOutcome,
   writeStdout,
 } from './command.ts'
-import { booleanOption, defineTool, refuse, stringOption, type ToolInvocation, type Tools } from './tool.ts'
+import { isPortNumber } from './network.ts'
+import {
+  booleanOption,
+  defineTool,
+  failArgument,
+  refuse,
+  stringOption,
+  type ToolInvocation,
+  type Tools,
+} from './tool.ts'
 import { findFile, recordAssumedOutput } from './tool-io.ts'
 
 const SIGNAL_SENDER = {
@@ -29,9 +38,13 @@ const SIGNAL_SENDER = {
 const KILL_OPTIONS = { signal: stringOption('-s', '--signal') }
 type KillInvocation = ToolInvocation<typeof KILL_OPTIONS>
 
+/** Makes a negative duration an invalid operand instead of an unknown option. */
+const keepNegativeNumber = (words: readonly string[]) => (/^-\d/.test(words[0] ?? '') ? ['--', ...words] : words)
+
 export const systemTools: Tools = {
   sleep: defineTool({
     options: {},
+    normalizeArguments: keepNegativeNumber,
     minOperands: 1,
     run(invocation) {
       const { operands } = invocation
@@ -45,8 +58,9 @@ export const systemTools: Tools = {
   }),
   usleep: defineTool({
     options: {},
+    normalizeArguments: keepNegativeNumber,
     minOperands: 1,
-    maxOperands: 1,
+    maxSimulatedOperands: 1,
     run(invocation) {
       const [micros = ''] = invocation.operands
       if (!/^\d+$/.test(micros)) return failShellCommand(invocation, `invalid number '${micros}'`)
@@ -101,11 +115,14 @@ export const systemTools: Tools = {
   }),
   httpd: defineTool({
     options: { foreground: booleanOption('-f'), address: stringOption('-p'), home: stringOption('-h') },
-    maxOperands: 0,
+    maxSimulatedOperands: 0,
     run(invocation) {
       const { run } = invocation
       const { foreground, address = '80', home = '.' } = invocation.options
-      const [, ip = '0.0.0.0', digits] = /^(?:([\d.]+):)?(\d+)$/.exec(address) ?? refuse(invocation, `-p ${address}`)
+      // An address without a port is valid, and so is one with a host name or IPv6.
+      if (/^(?:|\[.*|localhost|[\w-]*\.[\w.-]*|[a-z][\w.-]*:\d+)$/i.test(address)) refuse(invocation, `-p ${address}`)
+      const [, ip = '0.0.0.0', digits = ''] = /^(?:([\d.]+):)?(\d+)$/.exec(address) ?? []
+      if (!isPortNumber(digits)) failArgument(invocation, `bad address '${address}'`)
       if (ip !== '0.0.0.0')
         recordShellSimulationGap(run, 'bind-address', `httpd listens on every address, not only ${ip}`)
       const port = Number(digits)
@@ -131,7 +148,19 @@ function sleepFor({ run }: ShellCommandInvocation, ms: number): ShellCommandOutc
 function getSignal(invocation: KillInvocation): SignalName | '0' {
   const { signal = 'TERM' } = invocation.options
   if (signal === '0') return signal
-  return parseSignalName(signal.toUpperCase()) ?? refuse(invocation, `-${signal}`)
+  return requireSignal(invocation, signal)
+}
+
+/** The signals of Linux that are not simulated. */
+const OTHER_SIGNAL =
+  /^(?:SIG)?(?:[0-5]?\d|6[0-4]|EXIT|ILL|TRAP|ABRT|IOT?|BUS|FPE|SEGV|PIPE|(?:VT)?ALRM|STKFLT|CH?LD|TSTP|TTIN|TTOU|URG|XCPU|XFSZ|PROF|WINCH|POLL|PWR|SYS|RTM.*)$/
+
+export function requireSignal(invocation: ShellCommandInvocation, text: string): SignalName {
+  const signal = parseSignalName(text.toUpperCase())
+  if (signal !== undefined) return signal
+  if (OTHER_SIGNAL.test(text.toUpperCase())) refuse(invocation, `with the signal ${text}`)
+  assumeBusyBox(invocation, 'exits with 1 for an unknown signal')
+  failArgument(invocation, `bad signal name '${text}'`)
 }
 
 /** Only PID 1 can be found by name, and only of a well-known server is it known that it starts no other program. */

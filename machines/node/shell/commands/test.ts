@@ -1,6 +1,7 @@
 /** Tools that evaluate their arguments as an expression: `test`, `[` and `expr`. */
 import { compareStrings } from '#base/collections/compare'
 import { findFileWriteError } from '#node/workload/files'
+import { InvalidArgumentError } from '../errors.ts'
 import { mayExecute } from '../permissions.ts'
 import { rejectUnknownFile } from '../unknown-files.ts'
 import {
@@ -10,19 +11,21 @@ import {
   resolveCommandPath,
   type ShellCommandInvocation,
 } from './command.ts'
-import { defineTool, refuse, type ToolInvocation, type Tools } from './tool.ts'
+import { defineTool, failArgument, failInBusyBox, refuse, type ToolInvocation, type Tools } from './tool.ts'
 import { findFile, printLines } from './tool-io.ts'
 
 export const expressionTools: Tools = {
   test: defineTool({
     options: {},
     optionPosition: 'nowhere',
+    failureStatus: 2,
     syntax: 'Comparisons of strings and integers, `-n -z -e -f -d -s -r -w -x`, `! -a -o` and parentheses',
     run: (invocation) => runTest(invocation, invocation.operands),
   }),
   '[': defineTool({
     options: {},
     optionPosition: 'nowhere',
+    failureStatus: 2,
     syntax: 'As `test`',
     run(invocation) {
       if (invocation.operands.at(-1) !== ']') return failShellCommand(invocation, 'missing ]', 2)
@@ -32,29 +35,18 @@ export const expressionTools: Tools = {
   expr: defineTool({
     options: {},
     optionPosition: 'nowhere',
+    failureStatus: 2,
     syntax: 'Integers with `+ - * / %`',
-    run: (invocation) => reportInvalidExpression(invocation, () => runExpr(invocation)),
+    run: (invocation) => toExitCode(runExpr(invocation)),
   }),
 }
 
-class InvalidExpressionError extends Error {
-  override readonly name = 'InvalidExpressionError'
-}
-
-/** Returns 0 for true, 1 for false and 2 for an invalid expression. */
-function reportInvalidExpression(invocation: ShellCommandInvocation, evaluate: () => boolean): number {
-  try {
-    return evaluate() ? 0 : 1
-  } catch (error) {
-    if (error instanceof InvalidExpressionError) return failShellCommand(invocation, error.message, 2)
-    throw error
-  }
-}
+const toExitCode = (isTrue: boolean): number => (isTrue ? 0 : 1)
 
 function parseInteger(text: string): bigint {
-  if (!/^[-+]?\d{1,19}$/.test(text.trim())) throw new InvalidExpressionError(`${text}: bad number`)
+  if (!/^[-+]?\d{1,19}$/.test(text.trim())) throw new InvalidArgumentError(`${text}: bad number`)
   const value = BigInt(text)
-  if (BigInt.asIntN(64, value) !== value) throw new InvalidExpressionError(`${text}: out of range`)
+  if (BigInt.asIntN(64, value) !== value) throw new InvalidArgumentError(`${text}: out of range`)
   return value
 }
 
@@ -82,7 +74,7 @@ function runTest(invocation: ShellCommandInvocation, args: readonly string[]): n
   const accept = (word: string): boolean => words[0] === word && words.shift() !== undefined
   const take = (): string => {
     const word = words.shift()
-    if (word === undefined) throw new InvalidExpressionError('argument expected')
+    if (word === undefined) throw new InvalidArgumentError('argument expected')
     return word
   }
   function readOr(): boolean {
@@ -100,7 +92,7 @@ function runTest(invocation: ShellCommandInvocation, args: readonly string[]): n
     if (['-nt', '-ot', '-ef', '=~'].includes(operator)) refuse(invocation, operator)
     if (operator === '==') {
       const dialect = findBuiltinDialect(invocation)
-      if (dialect === 'dash') throw new InvalidExpressionError(`${word}: unexpected operator`)
+      if (dialect === 'dash') throw new InvalidArgumentError(`${word}: unexpected operator`)
       if (dialect === 'ash') assumeBusyBox(invocation, 'with ==')
     }
     const orders = COMPARISONS.get(operator)
@@ -115,14 +107,12 @@ function runTest(invocation: ShellCommandInvocation, args: readonly string[]): n
     if (/^-[a-zA-Z]$/.test(word)) return evaluateUnary(invocation, word, take())
     if (word !== '(') return word !== ''
     const result = readOr()
-    if (!accept(')')) throw new InvalidExpressionError('closing paren expected')
+    if (!accept(')')) throw new InvalidArgumentError('closing paren expected')
     return result
   }
-  return reportInvalidExpression(invocation, () => {
-    const result = words.length > 0 && readOr()
-    if (words.length > 0) throw new InvalidExpressionError(`${words[0]}: unknown operand`)
-    return result
-  })
+  const result = words.length > 0 && readOr()
+  if (words.length > 0) throw new InvalidArgumentError(`${words[0]}: unknown operand`)
+  return toExitCode(result)
 }
 
 function evaluateUnary(invocation: ShellCommandInvocation, operator: string, word: string): boolean {
@@ -153,8 +143,23 @@ function evaluateUnary(invocation: ShellCommandInvocation, operator: string, wor
   }
 }
 
+/** Fails for what an unset or non-numeric variable makes of an arithmetic expression. */
+function checkArithmetic(invocation: ToolInvocation): void {
+  const { operands } = invocation
+  const hasOtherOperator = operands.some((word) => /^(?:[|&:()<>=!]+|match|substr|index|length|quote|--.*)$/.test(word))
+  if (hasOtherOperator || operands.length === 1) return
+  const values = operands.filter((_, i) => i % 2 === 0)
+  const operators = operands.filter((_, i) => i % 2 === 1)
+  // For GNU, a plus sign in place of a value quotes the next word.
+  if (values.includes('+')) failInBusyBox(invocation, 'syntax error')
+  if (values.length === operators.length || operators.some((word) => !/^[-+*/%]$/.test(word)))
+    failArgument(invocation, 'syntax error')
+  if (values.some((word) => !/^\s*[-+]?\d+$/.test(word))) failArgument(invocation, 'non-numeric argument')
+}
+
 function runExpr(invocation: ToolInvocation): boolean {
   const { operands } = invocation
+  checkArithmetic(invocation)
   const isArithmetic =
     operands.length % 2 === 1 && operands.every((word, i) => (i % 2 === 0 ? /^-?\d{1,18}$/ : /^[-+*/%]$/).test(word))
   if (!isArithmetic || operands.length === 1) refuse(invocation, 'other than integer arithmetic')
@@ -167,7 +172,7 @@ function runExpr(invocation: ToolInvocation): boolean {
       sum += term
       term = operator === '+' ? value : -value
     } else if (operator === '*') term = BigInt.asIntN(64, term * value)
-    else if (value === 0n) throw new InvalidExpressionError('division by zero')
+    else if (value === 0n) failArgument(invocation, 'division by zero')
     else term = operator === '/' ? term / value : term % value
   }
   const result = BigInt.asIntN(64, sum + term)

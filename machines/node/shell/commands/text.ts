@@ -5,7 +5,7 @@ import { checkShellLimit, consumeShellStepBudgetForText } from '../limits.ts'
 import { isAscii } from '../locale.ts'
 import { assumeBusyBox, failShellCommand, readStdin, type ShellCommandInvocation } from './command.ts'
 import { decodeEscape } from './print.ts'
-import { booleanOption, defineTool, refuse, stringOption, type Tools } from './tool.ts'
+import { booleanOption, defineTool, failArgument, refuse, stringOption, type Tools } from './tool.ts'
 import {
   decodeBytes,
   describeOpenFailure,
@@ -15,7 +15,7 @@ import {
   getLines,
   getText,
   openOutput,
-  parseCount,
+  parsePlainCount,
   printLines,
   printText,
   writeFileToSink,
@@ -90,7 +90,8 @@ const wc = defineTool({
 
 const uniq = defineTool({
   options: { count: booleanOption('-c'), repeated: booleanOption('-d'), unique: booleanOption('-u') },
-  maxOperands: 1,
+  maxOperands: 2,
+  maxSimulatedOperands: 1,
   run: (invocation) =>
     forEachInput(
       invocation,
@@ -131,6 +132,7 @@ const cut = defineTool({
     const list = fields ?? bytes
     if (list === undefined) return failShellCommand(invocation, 'expected a list of bytes, characters, or fields')
     if (!/^[\t -~]$/.test(delimiter)) refuse(invocation, `-d '${delimiter}'`)
+    if (!/^[-\d,\s]+$/.test(list)) failArgument(invocation, `invalid list '${list}'`)
     const ranges = list.split(',').map((range) => {
       if (!/^(?:[1-9]\d*)?(?:-(?:[1-9]\d*)?)?$/.test(range) || !/\d/.test(range))
         refuse(invocation, `with the list '${list}'`)
@@ -139,7 +141,8 @@ const cut = defineTool({
     })
     checkShellLimit('characters in a pattern', list.length)
     const overlap = ranges.some((a) => ranges.some((b) => a !== b && a.first <= b.first && b.first <= a.last))
-    if (overlap || ranges.some(({ first, last }) => first > last)) refuse(invocation, `with the list '${list}'`)
+    if (ranges.some(({ first, last }) => first > last)) failArgument(invocation, 'invalid decreasing range')
+    if (overlap) refuse(invocation, `with the list '${list}'`)
     const isSelected = (_: unknown, i: number) => ranges.some(({ first, last }) => first <= i + 1 && i + 1 <= last)
     const cutLine = (line: string): string[] => {
       if (fields === undefined) return [decodeBytes(invocation, encodeUtf8(line).filter(isSelected))]
@@ -190,7 +193,7 @@ const tr = defineTool({
   options: { complement: booleanOption('-c'), delete: booleanOption('-d'), squeeze: booleanOption('-s') },
   optionPosition: 'first',
   minOperands: 1,
-  maxOperands: 2,
+  maxSimulatedOperands: 2,
   syntax: 'ASCII characters, ranges and common classes',
   streams: ({ options }) => (options.squeeze ? undefined : 'text'),
   run(invocation) {
@@ -232,7 +235,7 @@ const base64 = defineTool({
         if (text.includes('\r')) assumeBusyBox(invocation, '-d ignores carriage returns')
         return printText(invocation, decodeBytes(invocation, bytes))
       }
-      const width = parseCount(invocation, invocation.options.width ?? '76')
+      const width = parsePlainCount(invocation, invocation.options.width ?? '76')
       if (width === 0) return printText(invocation, encodeBase64(text))
       return printLines(invocation, encodeBase64(text).match(new RegExp(`.{1,${width}}`, 'g')) ?? [])
     }),

@@ -14,7 +14,7 @@ import {
 import { deliverSignal } from '../signals.ts'
 import { isRunningUnsimulatedProgram } from '../unknown.ts'
 import { failShellCommand } from './command.ts'
-import { parseSignalName, parseSleepDurationMs } from './system.ts'
+import { parseSleepDurationMs, requireSignal } from './system.ts'
 import { defineTool, refuse, stringOption } from './tool.ts'
 
 export const timeoutTool = defineTool({
@@ -24,7 +24,7 @@ export const timeoutTool = defineTool({
   run(invocation) {
     const { run, process, options } = invocation
     const [duration = '', ...argv] = invocation.operands
-    const signal = parseSignalName(options.signal ?? 'TERM') ?? refuse(invocation, `-s ${options.signal}`)
+    const signal = requireSignal(invocation, options.signal ?? 'TERM')
     const at = run.now + parseSleepDurationMs(duration)
     if (Number.isNaN(at)) return failShellCommand(invocation, `invalid number '${duration}'`)
     // BusyBox signals after a second, and GNU never.

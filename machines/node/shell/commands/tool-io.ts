@@ -27,7 +27,7 @@ import {
   splitLines,
   writeStdout,
 } from './command.ts'
-import { refuse } from './tool.ts'
+import { failArgument, failInBusyBox, refuse } from './tool.ts'
 
 /** Writes to stdout, and returns the exit code for success. */
 export function printText(invocation: ShellCommandInvocation, text: string): 0 {
@@ -186,10 +186,19 @@ const SIZE_UNITS: Readonly<Record<string, number>> = {
   GB: 1e9,
 }
 
-/** Parses a count such as `3` or `10M`, and refuses anything else. */
+/** Parses a count such as `3` or `10M`. */
 export function parseCount(invocation: ShellCommandInvocation, text: string): number {
   const [, digits, unit = ''] = /^(\d+)(\D{0,2})$/.exec(text) ?? []
   const factor = SIZE_UNITS[unit]
-  if (digits === undefined || factor === undefined) refuse(invocation, `with the number '${text}'`)
-  return Number(digits) * factor
+  if (digits !== undefined && factor !== undefined) return Number(digits) * factor
+  if (/^\d+(?:[cw]|[kKMG](?:D|iB))$/.test(text)) refuse(invocation, `with the number '${text}'`)
+  // GNU's tools also take signs, products and more units.
+  if (/^\s*[-+]?\d+(?:x\d\w*|[bBkKmMGTPE](?:i?B)?)?$/.test(text)) failInBusyBox(invocation, `invalid number '${text}'`)
+  failArgument(invocation, `invalid number '${text}'`)
+}
+
+/** Parses a count that takes no unit. */
+export function parsePlainCount(invocation: ShellCommandInvocation, text: string): number {
+  if (/\D$/.test(text)) failArgument(invocation, `invalid number '${text}'`)
+  return parseCount(invocation, text)
 }

@@ -1,5 +1,8 @@
 /** A tool of the shell is one record that declares its options. One parser reads them, and refuses any other. */
 
+import { PLACEHOLDER_VALUE } from '#manifests/placeholders'
+import { isBusyBoxImage } from '../dialect.ts'
+import { InvalidArgumentError } from '../errors.ts'
 import { checkShellLimit, UnsupportedScriptError } from '../limits.ts'
 import { hasWriter, peekPipe } from '../pipes.ts'
 import { failShellCommand, type ShellCommandInvocation, type ShellCommandOutcome } from './command.ts'
@@ -43,9 +46,11 @@ export interface Tool<Options extends ToolOptions = ToolOptions> {
   readonly conflicts?: readonly (readonly [string, string])[]
   /** Fewer operands are an error of the script. Default 0. */
   readonly minOperands?: number
-  /** More operands are not simulated. */
+  /** More operands are an error of the script. */
   readonly maxOperands?: number
-  /** The exit code for a missing operand or value. Default 1. */
+  /** More operands are not simulated. */
+  readonly maxSimulatedOperands?: number
+  /** The exit code for a missing or invalid argument. Default 1. */
   readonly failureStatus?: number
   /** The operands and formats that the tool understands, as Markdown for the reference. */
   readonly syntax?: string
@@ -62,7 +67,34 @@ export type Tools = Readonly<Record<string, Tool>>
 
 export const defineTool = <const Options extends ToolOptions>(tool: Tool<Options>): Tool => tool as Tool
 
-/** Reports a use of a tool as not simulated. `usage` follows the tool's name in the message. */
+/**
+ * A script must not fail for a value that only the simulator lacks: that of a placeholder for a missing ConfigMap or
+ * Secret, or of a variable that such an object or the image may set.
+ */
+export function requireKnownArguments(invocation: ShellCommandInvocation): void {
+  const { run, process, argv } = invocation
+  if (argv.some((word) => word.includes(PLACEHOLDER_VALUE))) refuse(invocation, 'with the value of a placeholder')
+  const mayLackVariables = run.hasOtherPrograms || run.isClusterPartial
+  if (mayLackVariables && process.unsetVariable !== undefined)
+    refuse(invocation, `while the value of $${process.unsetVariable} is unknown`)
+}
+
+/** Fails the tool with its `failureStatus`, for an argument that no implementation accepts. */
+export function failArgument(invocation: ShellCommandInvocation, message: string): never {
+  requireKnownArguments(invocation)
+  throw new InvalidArgumentError(message)
+}
+
+/** Fails for an argument that BusyBox rejects. Other implementations may accept it, so elsewhere it is not simulated. */
+export function failInBusyBox(invocation: ShellCommandInvocation, message: string): never {
+  if (isBusyBoxImage(invocation.run.image)) failArgument(invocation, message)
+  refuse(invocation, `with what BusyBox rejects (${message})`)
+}
+
+/**
+ * Reports a use of a tool as not simulated. The script is then assumed to work, so this is wrong for an invalid
+ * argument. `usage` follows the tool's name in the message.
+ */
 export function refuse({ argv }: Pick<ShellCommandInvocation, 'argv'>, usage: string): never {
   throw new UnsupportedScriptError(`${argv[0]} ${usage}`)
 }
@@ -70,11 +102,13 @@ export function refuse({ argv }: Pick<ShellCommandInvocation, 'argv'>, usage: st
 /** @throws {UnsupportedScriptError} For an option or operand that the tool does not declare. */
 export function runTool(tool: Tool, invocation: ShellCommandInvocation): ShellCommandOutcome {
   const { options, operands, incomplete } = parseToolArguments(tool, invocation.argv)
-  const { minOperands = 0, maxOperands = Infinity, failureStatus } = tool
+  const { minOperands = 0, maxOperands = Infinity, maxSimulatedOperands = Infinity, failureStatus } = tool
   if (incomplete !== undefined)
     return failShellCommand(invocation, `option requires an argument: ${incomplete}`, failureStatus)
   if (operands.length < minOperands) return failShellCommand(invocation, 'missing operand', failureStatus)
-  if (operands.length > maxOperands) refuse(invocation, `with the operand ${operands[maxOperands]}`)
+  if (operands.length > maxOperands)
+    return failShellCommand(invocation, `extra operand '${operands[maxOperands]}'`, failureStatus)
+  if (operands.length > maxSimulatedOperands) refuse(invocation, `with the operand ${operands[maxSimulatedOperands]}`)
   const conflict = tool.conflicts?.find((names) => names.every((name) => name in options))
   if (conflict !== undefined)
     refuse(invocation, conflict.map((name) => tool.options[name]?.spellings[0]).join(' with '))
@@ -90,8 +124,13 @@ export function runTool(tool: Tool, invocation: ShellCommandInvocation): ShellCo
 
 function runOnInput(tool: Tool, invocation: ToolInvocation): ShellCommandOutcome {
   const mode = tool.streams?.(invocation)
-  if (mode === undefined) return tool.run(invocation)
-  return streamInput(invocation, mode, tool.failureStatus ?? 1, (chunk) => tool.run({ ...invocation, chunk }))
+  try {
+    if (mode === undefined) return tool.run(invocation)
+    return streamInput(invocation, mode, tool.failureStatus ?? 1, (chunk) => tool.run({ ...invocation, chunk }))
+  } catch (error) {
+    if (error instanceof InvalidArgumentError) return failShellCommand(invocation, error.message, tool.failureStatus)
+    throw error
+  }
 }
 
 /** Reads the arguments as `getopt_long` does. `incomplete` is a last option that lacks its value. */

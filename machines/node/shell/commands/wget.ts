@@ -3,6 +3,8 @@ import type { RequestFailure, RequestResult } from '#node/workload/network/types
 import { isBusyBoxImage } from '../dialect.ts'
 import { assumeBusyBox, failShellCommand, type ShellCommandOutcome } from './command.ts'
 import {
+  EMPTY_PORT,
+  findInvalidUrlPart,
   formatHeaderLines,
   formatStatusLine,
   getFileName,
@@ -15,8 +17,16 @@ import {
   saveBody,
   toRequest,
 } from './http-clients.ts'
-import { awaitRequest, formatSocketError, parseTimeLimit } from './network.ts'
-import { booleanOption, defineTool, listOption, refuse, stringOption, type ToolInvocation } from './tool.ts'
+import { awaitRequest, formatSocketError, parseWholeTimeLimit } from './network.ts'
+import {
+  booleanOption,
+  defineTool,
+  failArgument,
+  listOption,
+  refuse,
+  stringOption,
+  type ToolInvocation,
+} from './tool.ts'
 import { findFile, isOutputRead, joinPath, writeStderr } from './tool-io.ts'
 
 const WGET_OPTIONS = {
@@ -40,13 +50,24 @@ export const wgetTool = defineTool({
   options: WGET_OPTIONS,
   normalizeArguments: (words) => words.map((word) => (word === '-nv' ? '--no-verbose' : word)),
   minOperands: 1,
-  maxOperands: 1,
+  maxSimulatedOperands: 1,
   syntax: 'One URL; no redirects',
   run: runWget,
 })
 
+function checkUrl(invocation: ToolInvocation): void {
+  const [text = ''] = invocation.operands
+  if (EMPTY_PORT.test(text) && isBusyBoxImage(invocation.run.image)) failArgument(invocation, "bad port ''")
+  const part = findInvalidUrlPart(text)
+  if (part === undefined) return
+  assumeBusyBox(invocation, 'exits with 1 for an invalid URL')
+  // What precedes an `@` may be a password.
+  failArgument(invocation, `bad ${part} in '${text.slice(text.lastIndexOf('@') + 1)}'`)
+}
+
 function runWget(invocation: ToolInvocation<typeof WGET_OPTIONS>): ShellCommandOutcome {
   const { options, run } = invocation
+  checkUrl(invocation)
   const url = requireUrl(invocation)
   const body = options.dataFile === undefined ? options.data : readRequestFile(invocation, options.dataFile)
   const call: HttpCall = {
@@ -63,7 +84,7 @@ function runWget(invocation: ToolInvocation<typeof WGET_OPTIONS>): ShellCommandO
   if ('on' in attempts) return attempts
   const [result] = attempts
   if (result === undefined)
-    return awaitRequest(invocation, toRequest(call), parseTimeLimit(invocation, options.timeout))
+    return awaitRequest(invocation, toRequest(call), parseWholeTimeLimit(invocation, options.timeout))
   refuseRedirect(invocation, result)
   const { failure, ip, status } = result
   const report = (line: string) => options.quiet || writeStderr(invocation, `${line}\n`)

@@ -22,6 +22,7 @@ const network = { ...useLoopbackServers(), setup }
 const SUITES: Readonly<Record<string, ComparisonOptions>> = {
   text: { setup },
   'edge-cases': { setup },
+  'invalid-arguments': { setup },
   files: { setup },
   processes: { setup },
   'assumed-output': { setup, assumes: 'process-environment' },
@@ -41,7 +42,9 @@ describe.each(['dash', 'bash'] as const)('%s in Debian', (shell) =>
 describe("in an unknown image, a script has the result of GNU's tools or raises an assumption", () => {
   const gnu = { image: 'app', mayReportDifference: true } as const
   describe.each(Object.entries(SUITES))('%s in dash', (name, options) => {
-    const clients = name === 'network' && { programs: { nc: 'nc.traditional', wget: 'wget' } }
+    const clients = ['network', 'invalid-arguments'].includes(name) && {
+      programs: { nc: 'nc.traditional', wget: 'wget' },
+    }
     testAgainstBusyBox(readScripts(name), { ...options, ...clients, ...gnu, shell: 'dash' })
   })
   // These suites have the tools that Bash replaces with builtins.
