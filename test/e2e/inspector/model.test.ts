@@ -88,7 +88,7 @@ test("a path that is clicked together in the README's model runs in vitest", { t
 
   const path = getRegion(page, 'Paths').getByRole('button', { name: 'stop → start' })
   await path.click()
-  await poll(() => listEvents(page)).toEqual(['setup', 'stop', 'start'])
+  await poll(() => listEvents(page)).toEqual(['setup', 'deployBadImage', 'rollBack', 'stop', 'start'])
   await path.getByLabel('passed').waitFor()
   await click(page, 'Summary')
   await expectText(getRegion(page, 'Steps')).toMatch(/stop → stopped.*scale.*start → serving/)
@@ -105,7 +105,7 @@ test('a report shows the failing path with its cause, and cannot run events', as
   await waitForState(page, 'serving')
   await expectText(getRegion(page, 'Cause')).toContain('registry.invalid')
   expect(await getRegion(page, 'Cause').textContent()).not.toMatch(/Steps and|Statechart/)
-  await expectText(getRegion(page, 'Paths')).toContain('1 failed, 1 passed')
+  await expectText(getRegion(page, 'Paths')).toContain('1 failed, 2 passed')
   expect(await page.locator('.enabled, .model-event, .go-back, .model-paths button').count()).toBe(0)
   await getRegion(page, 'Current path').getByText('deployBadImage').click()
   await poll(() => listMarkedStates(page, 'active')).toEqual(['stalled'])

@@ -59,6 +59,7 @@ function releaseModel(
           UPGRADE: ({ cluster }) => cluster.kubectl.setImage('deployment/web', { web: 'nginx:1.27' }),
           ROLL_BACK: ({ cluster }) => cluster.kubectl.rolloutUndo('deployment/web'),
         },
+        paths: [[{ type: 'UPGRADE' }, { type: 'ROLL_BACK' }]],
         states: { old: rolledOut, new: rolledOut, restored: rolledOut },
         always: checksRequests ? { 'no request fails': ({ requests }) => requests.failed === 0 } : {},
       }),

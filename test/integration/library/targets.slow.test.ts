@@ -178,6 +178,8 @@ test("an actor that a model's step spawns is paused", async () => {
     machine: createMachine({ initial: 'a', states: { a: { on: { spawn: 'b' } }, b: { on: { wait: 'c' } }, c: {} } }),
     setup: () => booted.fork(),
     events: { spawn: (c: Cluster) => void c.spawn(createMachine({ id: 'idle' })), wait: () => undefined },
+    paths: [[{ type: 'spawn' }, { type: 'wait' }]],
+    allowUnseen: ['spawn', 'wait'],
     states: { a: () => true, b: () => true, c: () => true },
     faults: ['pause'],
     seeds: 1,

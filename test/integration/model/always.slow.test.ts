@@ -19,7 +19,7 @@ const isGood = (cluster: Cluster): boolean | undefined => {
   return note && note.data?.['value'] === 'good'
 }
 
-/** The paths `create → left` and `create → right` share a step. The path `skip` has no ConfigMap. */
+/** The path `skip` has no ConfigMap. */
 const machine = createMachine({
   initial: 'absent',
   states: {
@@ -28,15 +28,17 @@ const machine = createMachine({
     end: {},
   },
 })
+const CREATE_RIGHT = [{ type: 'create' }, { type: 'right' }]
 const createModel = (events = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
   setup: () => booted.fork(),
   events: { create: write('good'), skip: () => undefined, left: () => undefined, right: () => undefined, ...events },
-  states: { '*': (c: Cluster) => c.now > 0 },
+  states: { '*': { condition: (c: Cluster) => c.now > 0, stableFor: '2s' } },
   always: { good: isGood },
+  paths: [[{ type: 'skip' }], [{ type: 'create' }, { type: 'left' }], CREATE_RIGHT],
+  allowUnseen: ['create', 'skip', 'left', 'right'],
   stableFor: '2s',
 })
-const CREATE_RIGHT = [{ type: 'create' }, { type: 'right' }]
 
 test('must be true on some path, not on each', async () => {
   expect(await runModel(createModel())).toMatchObject({ status: 'passed', warnings: [] })
@@ -49,7 +51,7 @@ test('must be true on some path, not on each', async () => {
   })
 })
 
-test('sees a violation within an action, on the fork of a shared step, and is replayed', async () => {
+test('sees a violation within an action, and is replayed', async () => {
   const right = (cluster: Cluster): void => {
     write('bad')(cluster)
     write('good')(cluster)
@@ -65,7 +67,7 @@ test('sees a violation within an action, on the fork of a shared step, and is re
   expect((await new ModelRunner(plan).replayPath(path)).verdict.failures).toMatchObject(expected)
 })
 
-test('must not become undefined on a fork after it was true on a shared step', async () => {
+test('must not become undefined after it was true in an earlier step', async () => {
   const right = (cluster: Cluster) => cluster.kubectl.delete('configmap/note')
   expect((await runModel(createModel({ right }))).failures).toMatchObject([
     { message: expect.stringContaining('became undefined'), events: CREATE_RIGHT },
@@ -127,17 +129,19 @@ test('the CLI warns about what the chosen paths of a model leave untested', () =
 })
 
 test.each([
-  ['an event', { on: { wait: 'b' } }, { wait() {} }],
-  ['a timer', { after: { 3600000: 'b' } }, {}],
-])('idle time is skipped while the state after %s is awaited', async (_, a, events) => {
+  ['an event', { on: { wait: 'b' } }, { wait() {} }, 'wait'],
+  ['a timer', { after: { 3600000: 'b' } }, {}, 'xstate.after.3600000.nap.a'],
+])('idle time is skipped while the state after %s is awaited', async (_, a, events, type) => {
   const cluster = booted.fork()
   cluster.kubectl('create job nap --image=busybox -- sleep 3600')
   const { status } = await runModel({
-    machine: createMachine({ initial: 'a', states: { a, b: {} } }),
+    machine: createMachine({ id: 'nap', initial: 'a', states: { a, b: {} } }),
     setup: () => cluster,
     events,
     states: { a: (c) => c.job('nap').active === 1, b: (c) => c.job('nap').succeeded === 1 },
+    paths: [[{ type }]],
     within: '2h',
+    lookAhead: 0,
   })
   expect(status).toBe('passed')
   expect(cluster.system.idle.skippedMs).toBeGreaterThan(3_000_000)

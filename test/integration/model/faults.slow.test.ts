@@ -34,11 +34,19 @@ const model = {
   setup: () => booted.fork(),
   events: { create: publish('v1'), upgrade: publish('v2'), wait: () => undefined },
   states: { absent: hasOnly(), idle: hasOnly(), v1: hasOnly('v1'), v2: hasOnly('v2') },
+  paths: [[{ type: 'wait' }], [{ type: 'create' }, { type: 'upgrade' }]],
+  allowUnseen: ['wait'],
   within: '2m',
   stableFor: '2s',
 } as const
 const search = { faults: ['crash'], depth: 1 } as const
-const creationSearch = { ...model, ...search, systematic: true, traversal: { maxDepth: 1 }, allowUnreached: ['v2'] }
+const creationSearch = {
+  ...model,
+  ...search,
+  systematic: true,
+  paths: [[{ type: 'create' }], [{ type: 'wait' }]],
+  allowUnreached: ['v2'],
+}
 
 test('finds a bug that neither the model nor the faults find alone', async () => {
   const creation = scenario('create', options, ({ cluster, eventually }) => {
@@ -92,7 +100,8 @@ test('random faults overlap the actions of late steps, and are shrunk', async ()
   expect(failures).toMatchObject([{ property: 'v2', faults: [{ kind: 'delay' }] }])
 })
 
-test('rejects an async action', async () => {
-  const events = { ...model.events, wait: async () => undefined }
-  await expect(runModel({ ...model, events, faults: ['crash'] })).rejects.toThrow('must not be async')
+test('awaits an async action', async () => {
+  const create = async (cluster: Cluster) => publish(await Promise.resolve('v1'))(cluster)
+  const verdict = await runModel({ ...creationSearch, events: { ...model.events, create } })
+  expect(verdict).toMatchObject({ status: 'passed', coverage: { faults: 2 } })
 })

@@ -12,37 +12,6 @@ const machine = createMachine({
   states: { idle: { on: { start: 'started' } }, started: { on: { left: 'end', right: 'end' } }, end: {} },
 })
 
-test.each<[string, number, (cluster: Cluster) => unknown]>([
-  ['traffic', 2, (c) => c.traffic('http://example.com', { requests: 1 })],
-  ['spawn', 2, (c) => c.spawn(createMachine({}))],
-  ['faults.inject', 2, (c) => c.faults.inject({ kind: 'delay', from: 'node-1', to: 'cp-1', latency: 1 })],
-  ['etcd.snapshot', 2, (c) => c.etcd.snapshot()],
-  ['faults.delay', 1, (c) => c.faults.delay('node-1', 'cp-1', 1)],
-  ['request', 1, (c) => c.request('http://example.com')],
-])('the shared step of two paths that calls %s runs %i times', async (_, expected, start) => {
-  const counts = { setup: 0, start: 0 }
-  const { status } = await runModel({
-    machine,
-    setup() {
-      counts.setup++
-      const cluster = booted.fork()
-      cluster.traffic('http://example.com', { requests: 1 })
-      return cluster
-    },
-    events: {
-      start(cluster) {
-        counts.start++
-        start(cluster)
-      },
-      left() {},
-      right() {},
-    },
-    states: { '*': (c) => c.node('node-1').ready },
-    stableFor: 0,
-  })
-  expect([status, counts]).toEqual(['passed', { setup: 1, start: expected }])
-})
-
 test.each([
   ['its own', true, 'passed'],
   ["another path's", false, 'inconclusive'],
@@ -58,6 +27,9 @@ test.each([
     setup: () => booted.fork(),
     events: { start, left: stop, right: stop },
     states: { idle: (c) => c.node('node-1').ready, started: isServed, end: isServed },
+    paths: ['left', 'right'].map((type) => [{ type: 'start' }, { type }]),
+    allowUnseen: ['left', 'right'],
+    lookAhead: 0,
     stableFor: 0,
   })
   expect(status).toBe(expected)

@@ -26,6 +26,7 @@ for (const [value, controllers] of [['right', []], ['${value}', [controller]]])
   testModel({
     test,
     machine,
+    paths: [[{ type: 'create' }]],
     setup: () => createCluster({ nodes: 0, seed: 5, controllers }),
     events: { create: (c) => c.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'note' }, data: { value } }) },
     states: { absent: (c) => c.object('configmaps', '${absent}') === undefined },

@@ -6,17 +6,22 @@ import {
   createNodeFailureModel,
   createPodLifecycleModel,
   createRolloutModel,
+  formatDiagnostics,
   type ModelVerdict,
   runModel,
-  testModel,
 } from '#machines/testing'
 import { createActionHelpers } from '#runtime/contract'
 import { IS_SOAK } from '#test/support/soak'
 
-testModel({ test, ...createPodLifecycleModel() })
-testModel({ test, ...createRolloutModel() })
-testModel({ test, ...createNodeFailureModel() })
-testModel({ test, ...createLeaderElectionModel() })
+test.each([
+  ['pod lifecycle', () => runModel(createPodLifecycleModel())],
+  ['rollout', () => runModel(createRolloutModel())],
+  ['node failure', () => runModel(createNodeFailureModel())],
+  ['leader election', () => runModel(createLeaderElectionModel())],
+])('the %s model passes without warnings', async (_, run) => {
+  const verdict = await run()
+  expect(verdict, formatDiagnostics(verdict)).toMatchObject({ status: 'passed', warnings: [] })
+})
 
 /** Returns cluster options in which one guard of a built-in machine has a constant result. */
 function plantBug(id: string, guard: string, result: boolean) {

@@ -22,6 +22,8 @@ async function run(
       states: { absent: { on: { create: 'running' } }, running, complete: {} },
     }),
     setup: () => origin.fork(),
+    paths: [[{ type: 'create' }, { type: timerOf(claimed) }]],
+    lookAhead: 0,
     ...changes,
     events: {
       create: (c: Cluster) => c.kubectl(`create job work --image=busybox -- sleep ${actual}`),
@@ -77,10 +79,11 @@ test.each([
   expect(await run(30, actual, { states: { complete: { condition: complete, within } } })).toMatch(expected)
 })
 
-test('a path that resumes from a checkpoint keeps the timer', async () => {
+test('a tour that enters the state again restarts its timer', async () => {
   const events = { cancel: (c: Cluster) => c.kubectl('delete job work') }
-  expect(await run(120, 120, { events }, { cancel: 'absent' })).toBe('passed: ')
-  expect(await run(120, 150, { events }, { cancel: 'absent' })).toMatch(/^failed: .*became true after 2m3\ds/s)
+  const runTours = (actual: number) => run(120, actual, { events, paths: 'transitions' }, { cancel: 'absent' })
+  expect(await runTours(120)).toBe('passed: ')
+  expect(await runTours(150)).toMatch(/^failed: .*became true after 2m3\ds/s)
 })
 
 test('another step does not restart the timer, and is not checked if it overruns the timer', async () => {
@@ -113,7 +116,7 @@ test('an assertion that advances time does not hide an early end', async () => {
 
 test('an early target gets a warning if the condition of the state never turns false', async () => {
   const states = { running: (c: Cluster) => c.exists('jobs', 'work') }
-  expect(await run(30, 5, { states })).toMatch(/^passed: WARN .*"running" \(30s\) was not confirmed/)
+  expect(await run(30, 5, { states })).toMatch(/^passed: WARN .*"running" was not confirmed/)
   expect(await run(30, 30, { states })).toBe('passed: ')
 })
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { createSimulatedTarget, type ModelTest, runModel } from '#machines/testing'
+import { type ModelTest, runModel } from '#machines/testing'
 import { buildObject, buildPod } from '#testing/graph/manifests'
 
 const booted = createCluster({ nodes: 1, seed: 7 })
@@ -13,6 +13,8 @@ const podModel: ModelTest<typeof machine, Cluster> = {
   setup: () => booted.fork(),
   events: { create: (cluster) => cluster.apply(buildPod('web')) },
   states: { absent: (c) => c.object('pods', 'web') === undefined, ready: (c) => c.pod('web').ready },
+  paths: [[{ type: 'create' }]],
+  lookAhead: 0,
   within: '10s',
   stableFor: '8s',
 }
@@ -62,6 +64,7 @@ describe('conditions', () => {
       events: { create: ({ cluster }) => cluster.apply(buildPod('web')) },
       states: { '*': ({ cluster }, { value }) => cluster.pod('web').ready === (value === 'ready') },
       stableFor: '1s',
+      lookAhead: 0,
     })
     expect(verdict.status).toBe('passed')
   })
@@ -88,7 +91,7 @@ test('assertions run after the conditions, and fail by throwing', async () => {
   ])
 })
 
-describe('paths that share a prefix', () => {
+describe('paths that branch', () => {
   const branches = createMachine({
     initial: 'start',
     states: { start: { on: { prepare: 'fork' } }, fork: { on: { left: 'left', right: 'right' } }, left: {}, right: {} },
@@ -100,6 +103,9 @@ describe('paths that share a prefix', () => {
     setup: () => booted.fork(),
     events: { prepare: () => undefined, left: () => undefined, right: () => undefined, ...events },
     states: { '*': () => true, right },
+    paths: ['left', 'right'].map((type) => [{ type: 'prepare' }, { type }]),
+    allowUnseen: ['prepare', 'left', 'right'],
+    lookAhead: 0,
     within: '3s',
     stableFor: '1s',
   })
@@ -115,7 +121,7 @@ describe('paths that share a prefix', () => {
     })
   })
 
-  test('match a name from the prefix after etcd has compacted it', async () => {
+  test('match a name from an earlier step after etcd has compacted it', async () => {
     const prepare = (cluster: Cluster): void => {
       cluster.apply(note)
       cluster.kubectl.delete('configmap/note')
@@ -125,14 +131,6 @@ describe('paths that share a prefix', () => {
       expect(cluster.reader.store?.compactRevision).toBeGreaterThan(revision)
     }
     expect((await runModel(createModel({ prepare }, isAbsent('note')))).status).toBe('passed')
-  })
-
-  test('fail on a fork exactly as they do from the setup', async () => {
-    const model = createModel({ right: (c: Cluster) => c.apply(note) }, isAbsent('note'))
-    const forked = await runModel(model)
-    const unforked = await runModel({ ...model, setup: () => Object.assign(booted.fork(), { fork: undefined }) })
-    expect(forked.failures).toHaveLength(1)
-    expect(forked.failures).toEqual(unforked.failures)
   })
 })
 
@@ -148,10 +146,7 @@ test('a fork is observed at the same moments as its original', () => {
   expect(actual).toEqual(expected)
 })
 
-test('a fork method that shares the cluster is rejected', async () => {
-  const target = createSimulatedTarget(booted.fork())
-  const setup = () => ({ ...target, fork: () => target })
-  await expect(
-    runModel({ machine, setup, events: { create: () => undefined }, assertions: { '*': () => undefined } }),
-  ).rejects.toThrow('cluster: cluster.fork()')
+test('a setup that returns the same cluster twice is rejected', async () => {
+  const cluster = booted.fork()
+  await expect(runModel({ ...podModel, setup: () => cluster, paths: 'transitions' })).rejects.toThrow('base.fork()')
 })

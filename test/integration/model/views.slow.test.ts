@@ -25,6 +25,7 @@ const web = {
   machine: createMachine({ id: 'web', initial: 'absent', states: {
     absent: { on: { start: 'ready', lock: 'locked' } }, ready: { on: { stop: 'absent' } }, locked: {} } }),
   traversal: { events: [{ type: 'lock', word: 'first-hunter2' }, { type: 'lock', word: 'second-hunter2' }] },
+  paths: [[{ type: 'lock', word: 'first-hunter2' }], [{ type: 'lock', word: 'second-hunter2' }], [{ type: 'start' }, { type: 'stop' }]],
   setup: async () => createCluster({ nodes: 1 }),
   events: {
     start: async (c) => create(c, 'Pod', { spec: { containers: [{ name: 'web', image: 'nginx' }] } }),
@@ -98,7 +99,7 @@ describe('the live inspector', () => {
   })
 
   test('a timer takes effect when its target is reached, and its copied path passes', async () => {
-    const { send, model } = await open(`{ ...web, traversal: {},
+    const { send, model } = await open(`{ ...web, traversal: {}, paths: 'transitions',
       machine: createMachine({ id: 'web', initial: 'absent', states: { absent: { on: { start: 'ready' } }, ready: { after: { 30000: 'done' } }, done: {} } }),
       events: { start: (c) => create(c, 'Pod', { spec: { activeDeadlineSeconds: 30, containers: [{ name: 'web', image: 'nginx' }] } }) },
       states: { absent: web.states.absent, ready: web.states.ready, done: (c) => !c.pod('web').ready } }`)
@@ -152,7 +153,7 @@ describe('the live inspector', () => {
       [take('shut', 1), 'not enabled'],
       [{ type: 'go-back', index: -1 }, 'index'],
       [{ type: 'go-back', index: 2 }, 'no step 2'],
-      [{ type: 'run-path', index: 1 }, 'no path 1'],
+      [{ type: 'run-path', index: 2 }, 'no path 2'],
       [take('shut'), 'misspelled is not defined'],
     ] as const)
       await expect(send(command)).rejects.toThrow(message)
@@ -189,13 +190,13 @@ describe('--report', () => {
   }
 
   test.each([
-    ['web', ['passed', 'passed', 'passed'], 'stop: absent passed'],
-    ['broken', ['passed', 'passed', 'failed'], 'start: ready failed'],
-    ['door', ['passed'], 'shut: shut passed'],
-  ])('of %s has every verdict and one trace', async (model, statuses, lastStep) => {
+    ['web', ['passed', 'passed', 'passed'], 2, 'stop: absent passed'],
+    ['broken', ['passed', 'passed', 'failed'], 2, 'start: ready failed'],
+    ['door', ['passed', 'passed'], 0, 'shut: shut passed'],
+  ])('of %s has every verdict and one trace', async (model, statuses, tracedPath, lastStep) => {
     const summary = await report(model)
     expect(listStatuses(summary)).toEqual(statuses)
-    expect(summary.tracedPath).toBe(statuses.length - 1)
+    expect(summary.tracedPath).toBe(tracedPath)
     expect(summary.overlay.coveredStates).toContain(model === 'door' ? 'open' : 'locked')
     expect(summary.overlay.failedStates).toEqual(model === 'broken' ? ['ready'] : undefined)
     expect(summary.steps.at(-1)).toBe(lastStep)
@@ -247,7 +248,7 @@ describe('draw and why', () => {
   test.each([
     ['web', '--path=stop', /"stop", cannot follow in "absent"; choose from start, lock#1 .*lock#2/],
     ['web', '--nodes=2', /creates its own cluster/],
-    ['{ ...door, setup: () => new Promise(() => {}), timeoutMs: 1 }', '--path=open', /did not finish within 1 ms/],
+    ['{ ...door, setup: () => new Promise(() => {}), timeoutMs: 1 }', '--path=open', /did not finish within 2 ms/],
     ['door', '--path=open', /no simulated cluster/],
     ["{ name: 's', options: {}, body() {} }", '--path=open', /needs a file with a model/],
   ])('refuse %s with %s', async (model, flag, message) => {

@@ -165,6 +165,8 @@ describe('the random search', () => {
       machine: createMachine({ initial: 'new', states: { new: { on: { order: 'ordered' } }, ordered: {} } }),
       setup: () => deployed.fork(),
       events: { order: (c: Cluster) => void call(c, LEDGER, '/new-key') },
+      paths: [[{ type: 'order' }]],
+      allowUnseen: ['order'],
       states: { new: () => true, ordered: () => true },
       assertions: { ordered: (c: Cluster) => expect(countCharges(c)).toBeLessThan(2) },
       faults: 'default',

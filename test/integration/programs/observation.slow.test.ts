@@ -200,6 +200,9 @@ describe('a verdict', () => {
         }),
         setup: () => createCluster({ nodes: 1, images: [{ image: 'api', program }] }),
         events: { first, second: () => {} },
+        paths: [[{ type: 'first' }], [{ type: 'second' }]],
+        allowUnseen: ['first', 'second'],
+        lookAhead: 0,
         states: { '*': (target) => target.node('node-1').ready },
         stableFor: 0,
       })

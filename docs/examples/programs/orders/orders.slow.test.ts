@@ -5,13 +5,14 @@ import { runModel } from 'kube-orrery/testing'
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 
+// The order has no state while its pod restarts, so a crash leaves each state and reenters it.
 const machine = createMachine({
   id: 'checkout',
   initial: 'open',
   states: {
-    open: { on: { submit: 'charging', crash: 'open' } },
-    charging: { on: { confirm: 'paid', crash: 'charging' } },
-    paid: { on: { crash: 'paid' } },
+    open: { on: { submit: 'charging', crash: { target: 'open', reenter: true } } },
+    charging: { on: { confirm: 'paid', crash: { target: 'charging', reenter: true } } },
+    paid: { on: { crash: { target: 'paid', reenter: true } } },
   },
 })
 
@@ -59,5 +60,5 @@ test('with a random idempotency key, a crash during the charge charges twice', a
 })
 
 test("with the order's ID as the key, every path charges once", async () => {
-  expect(await runCheckout('repaired.mjs')).toMatchObject({ status: 'passed' })
+  expect(await runCheckout('repaired.mjs')).toMatchObject({ status: 'passed', warnings: [] })
 })

@@ -22,7 +22,7 @@ const VITEST = `import { operatorTest, scenarioTest, testModel } from 'kube-orre
 import { beforeAll, describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 const machine = createMachine({ id: 'door', initial: 'shut', states: { shut: { on: { open: 'ajar' } }, ajar: {}, lost: {} } })
-const door = { machine, setup: async () => ({}), events: { open() {} }, states: { '*': () => true } }
+const door = { machine, setup: async () => ({}), events: { open() {} }, states: { '*': () => true }, allowUnseen: ['open'] }
 `
 
 test('vitest collects the suites, and runs neither hooks nor tests', async () => {
@@ -130,7 +130,7 @@ test('each model is one outcome, with its coverage', async () => {
   const { code, out } = await runTests(text, '--junit', junit)
   expect(code).toBe(2)
   expect(out.match(/^(PASS|INCONCLUSIVE) +door( \(\d\))?/gm)).toEqual(['PASS  door', 'INCONCLUSIVE  door (2)'])
-  expect(out).toMatch(/1 path, 2\/3 states, 1\/1 transitions\n +Not reached: +lost/)
+  expect(out).toMatch(/2 paths, 2\/3 states, 1\/1 transitions\n +Not reached: +lost/)
   expect(readFileSync(junit, 'utf8')).toContain('door (2)')
 })
 

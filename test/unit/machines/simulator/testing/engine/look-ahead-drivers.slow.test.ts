@@ -68,6 +68,7 @@ describe('a model', () => {
       setup: () => deployed.fork(),
       events: { add: (cluster: Cluster) => cluster.apply(CRASHING) },
       states: { empty: (c: Cluster) => !c.exists('pod', 'db'), added: (c: Cluster) => c.pod('db').ready },
+      paths: [[{ type: 'add' }]],
       ...options,
     })
 
@@ -77,7 +78,7 @@ describe('a model', () => {
     expect((await run({ always: { hasNotFailed }, lookAhead: '1h' })).status).toBe('passed')
   })
 
-  test("gives a state's condition only its window", async () => {
+  test("does not watch a state's condition through the whole look-ahead", async () => {
     const verdict = await run({ always: { up: (c: Cluster) => c.deployment('web').available } })
     expect(verdict).toMatchObject({ status: 'passed', warnings: [], coverage: { pending: [] } })
   })

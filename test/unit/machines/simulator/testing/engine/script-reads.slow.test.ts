@@ -297,6 +297,8 @@ describe('a model', () => {
         machine,
         setup: () => healthy.fork(),
         events: { grow: (c: Cluster) => scale(c, 2) },
+        paths: [[{ type: 'grow' }]],
+        allowUnseen: ['grow'],
         lookAhead: 0,
         ...options,
       }),
@@ -338,6 +340,7 @@ describe('a model', () => {
       machine,
       setup: () => ({ size: 1 }),
       events: { grow: (system) => system.size++ },
+      allowUnseen: ['grow'],
       states: { '*': async ({ size }) => expect(size).toBeGreaterThan(0) },
       always: { small: async ({ size }) => expect(size).toBeLessThanOrEqual(limit) },
     })

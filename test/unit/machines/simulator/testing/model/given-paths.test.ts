@@ -39,6 +39,7 @@ async function run(machine: AnyStateMachine, options: object) {
     teardown: (log) => runs.push(log.join(' ')),
     events: Object.fromEntries(machine.events.map((type) => [type, record])),
     states: { '*': () => true },
+    allowUnseen: machine.events,
     ...options,
   })
   return { ...verdict, runs }
@@ -49,18 +50,18 @@ describe.each([
   ['xstate/graph', bundledGraph as unknown as typeof graph],
 ])('paths from %s', (_, { getShortestPaths, getSimplePaths, getPathsFromEvents, createTestModel }) => {
   it.each([
-    [getShortestPaths(order), ['add cancel', 'add pay ship']],
+    [getShortestPaths(order), ['', 'add', 'add pay', 'add cancel', 'add pay ship']],
     [getSimplePaths(order, { toState: isIn('paid') }), ['add pay']],
-    [getShortestPaths(order, { fromState: paid }), ['ship']],
+    [getShortestPaths(order, { fromState: paid }), ['', 'ship']],
     [getPathsFromEvents(order, toEvents('add edit add')), ['add edit add']],
-    [createTestModel(order).getShortestPaths(), ['add cancel', 'add edit', 'add pay ship']],
+    [createTestModel(order).getShortestPaths(), ['add pay ship', 'add cancel', 'add edit']],
   ])('run as they are (%#)', async (paths, runs) => {
     expect(await run(order, { paths })).toMatchObject({ status: 'passed', runs })
   })
 
   it('bring their input', async () => {
     const paths = getShortestPaths(counter, { input: { count: 1 }, stopWhen: ({ context }) => context.count !== 1 })
-    expect(await run(counter, { paths })).toMatchObject({ status: 'passed', runs: ['add', 'reset'] })
+    expect(await run(counter, { paths })).toMatchObject({ status: 'passed', runs: ['', 'add', 'reset'] })
   })
 
   it('may have an event that a guard refuses', async () => {
@@ -117,16 +118,19 @@ describe('written paths', () => {
 })
 
 describe('fromState', () => {
-  it.each([['transitions'], ['shortest'], ['simple'], ['random'], [[toEvents('ship')]]])(
-    'starts the paths %j, and warns about the earlier states',
-    async (paths) => {
-      expect(await run(order, { paths, fromState: paid })).toMatchObject({
-        status: 'passed',
-        runs: ['ship'],
-        warnings: [{ details: ['state browsing', 'state cart', 'state cancelled'] }],
-      })
-    },
-  )
+  it.each([
+    ['transitions', ['ship', '']],
+    ['shortest', ['ship', '']],
+    ['simple', ['ship', '']],
+    ['random', ['ship']],
+    [[toEvents('ship')], ['ship']],
+  ])('starts the paths %j, and warns about the earlier states', async (paths, runs) => {
+    expect(await run(order, { paths, fromState: paid })).toMatchObject({
+      status: 'passed',
+      runs,
+      warnings: [{ details: ['state browsing', 'state cart', 'state cancelled'] }],
+    })
+  })
 
   it('may come from a model, or from a variant of the machine', async () => {
     const { logic, options } = createMachineModel(order.provide({}))
@@ -164,10 +168,10 @@ describe('fromState', () => {
 describe('the other traversal options', () => {
   const filterEvents = (_: unknown, { type }: EventObject) => type === 'add' || type === 'cancel'
   it.each([
-    [{ traversal: { toState: isIn('paid') } }, ['add pay']],
+    [{ traversal: { toState: isIn('paid') } }, ['add edit add pay']],
     [{ traversal: { toState: isIn('paid') }, paths: 'random', length: 3 }, ['add pay']],
-    [{ traversal: { stopWhen: isIn('paid') } }, ['add cancel', 'add edit', 'add pay']],
-    [{ traversal: { filterEvents } }, ['add cancel']],
+    [{ traversal: { stopWhen: isIn('paid') } }, ['add edit add pay', 'add cancel', '', 'add']],
+    [{ traversal: { filterEvents } }, ['add cancel', '', 'add']],
   ])('select paths, and warn about the rest (%#)', async (options, runs) => {
     const verdict = await run(order, options)
     expect(verdict).toMatchObject({ status: 'passed', runs })
@@ -181,13 +185,20 @@ describe('the other traversal options', () => {
         context.count === (log.includes('reset') ? 0 : log.length),
     }
     const verdict = await run(counter, { traversal: { input: { count: 0 }, serializeState }, states })
-    expect(verdict).toMatchObject({ status: 'passed', runs: ['add add', 'add reset'] })
+    expect(verdict).toMatchObject({ status: 'passed', runs: ['add add reset'] })
   })
 
   it('serializeEvent merges samples', async () => {
     const events = [1, 2].map((amount) => ({ type: 'pay', amount }))
-    const count = async (options: object) => (await run(order, { traversal: { events, ...options } })).coverage.paths
-    expect([await count({}), await count({ serializeEvent: ({ type }: EventObject) => type })]).toEqual([4, 3])
+    const listAmounts = async (options: object) => {
+      const amounts = new Set<number>()
+      const pay = (_: unknown, { amount }: { amount: number }) => amounts.add(amount)
+      const actions = Object.fromEntries(order.events.map((type) => [type, () => undefined]))
+      await run(order, { events: { ...actions, pay }, traversal: { events, ...options } })
+      return [...amounts]
+    }
+    expect(await listAmounts({})).toEqual([1, 2])
+    expect(await listAmounts({ serializeEvent: ({ type }: EventObject) => type })).toHaveLength(1)
   })
 
   it('limit is the most snapshots', async () => {

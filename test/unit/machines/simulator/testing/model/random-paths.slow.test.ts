@@ -44,6 +44,7 @@ const createTest = (limit = Infinity): ModelTest<typeof machine, { balance: numb
     thaw: ignore,
   },
   states: { '*': ({ balance }, { context }) => balance === context.balance && balance >= 0 },
+  allowUnseen: ['freeze', 'thaw'],
 })
 
 describe('walks', () => {
@@ -242,7 +243,9 @@ describe.each(['transitions', 'random'] as const)('with %s paths, values that pr
       states: { '*': () => true, used: (_, { context }) => context['value'] !== bad },
     })
     expect(failures.map(({ events }) => events)).toEqual([[{ type: 'set', value: bad }, { type: 'use' }]])
-    const keys = plan().paths.map((path) => path.slice(1).map(({ key }) => ({ key })))
+    const keys = plan()
+      .paths.filter((path) => path.length > 1)
+      .map((path) => path.slice(1).map(({ key }) => ({ key })))
     const values = keys.map((each) => followEvents(plan(), each).at(-1)?.state.context.value)
     expect(new Set(values)).toEqual(new Set([good, bad]))
   })

@@ -13,7 +13,6 @@ const machine = createMachine({
 })
 interface Door {
   state: string
-  fork?(): Door
 }
 const moveTo = (state: string) => vi.fn(async (door: Door) => Object.assign(door, { state }))
 const createTest = (overrides = {}): ModelTest<typeof machine, Door> => ({
@@ -30,23 +29,13 @@ const createTest = (overrides = {}): ModelTest<typeof machine, Door> => ({
 })
 
 describe('model tests', () => {
-  it('runs a shared prefix once if the system can fork', async () => {
-    const close = moveTo('closed')
-    const setup = (): Door => ({
-      state: 'open',
-      fork() {
-        return { ...this }
-      },
-    })
-    expect(await runModel({ ...createTest({ close }), setup })).toMatchObject({ ok: true, coverage: { paths: 2 } })
-    expect(close).toHaveBeenCalledTimes(1)
-  })
-
-  it('otherwise sets up and tears down each path, and counts only steps that passed', async () => {
-    const [close, teardown] = [moveTo('closed'), vi.fn()]
-    const report = await runModel({ ...createTest({ close, lock: moveTo('jammed') }), teardown })
+  it('sets up and tears down each run, and counts only steps that passed', async () => {
+    const setup = vi.fn(() => ({ state: 'open' }))
+    const teardown = vi.fn()
+    const report = await runModel({ ...createTest({ lock: moveTo('jammed') }), setup, teardown })
     expect(report).toMatchObject({ ok: false, coverage: { states: { unreached: ['locked'] } } })
-    expect([close.mock.calls.length, teardown.mock.calls.length]).toEqual([2, 2])
+    // There are three paths, and one attempt at shrinking.
+    expect([setup.mock.calls.length, teardown.mock.calls.length]).toEqual([4, 4])
   })
 
   it('names the summary of a single path in the singular', () => {
@@ -55,19 +44,21 @@ describe('model tests', () => {
     expect(names).toEqual([expect.stringContaining('1 random path (seed 1) covers')])
   })
 
-  it('registers a case per path, and a summary with the shortest failure', async () => {
+  it('registers a case per path, and a summary with the shrunk failure', async () => {
     const cases = new Map<string, () => Promise<void>>()
     testModel({
-      ...createTest({ open: moveTo('jammed'), unlock: moveTo('jammed') }),
+      ...createTest({ open: moveTo('jammed') }),
       test: (name, body) => cases.set(name, body),
     })
     expect([...cases.keys()]).toEqual([
-      'door: close → open',
-      'door: close → lock → unlock',
-      'door: 2 paths cover 3/3 states, 4/4 transitions',
+      'door: close → lock → unlock → open',
+      'door: close',
+      'door: close → lock',
+      'door: 3 paths cover 3/3 states, 4/4 transitions',
     ])
-    const [, longer, summary] = cases.values()
-    await expect(longer?.()).rejects.toThrow('3. unlock: closed')
+    const [tour, passing, , summary] = cases.values()
+    await expect(tour?.()).rejects.toThrow('2. open: open')
+    await expect(passing?.()).resolves.toBeUndefined()
     await expect(summary?.()).rejects.toThrow(
       /^FAIL {2}states: the condition for "\*" is not true\n.*\n.*\n.*\n +2\. open: open\n/,
     )
@@ -211,7 +202,13 @@ describe('a model does not pass with less checked', () => {
       initial: 'a',
       states: { a: { on: { go: 'b' } }, b: { on: { go: { guard: () => false, target: 'a' } } } },
     })
-    const test = { machine: guarded, setup: () => ({}), events: { go: () => undefined }, states: { '*': () => true } }
+    const test = {
+      machine: guarded,
+      setup: () => ({}),
+      events: { go: () => undefined },
+      states: { '*': () => true },
+      allowUnseen: ['go'],
+    }
     expect(await runModel(test)).toMatchObject({
       status: 'passed',
       warnings: [{ property: 'transitions' }, { property: 'refused events' }],
