@@ -38,7 +38,7 @@ const readStarterFile = (name: string): string =>
 
 /** The example's files in docs/examples/starter. The tests load the manifest, so all are added or none. */
 const EXAMPLE_MANIFEST = 'k8s/web.yaml'
-const EXAMPLE_FILES = [EXAMPLE_MANIFEST, 'web.test.ts']
+const EXAMPLE_FILES = [EXAMPLE_MANIFEST, 'web.test.ts', 'upgrade.test.ts']
 
 /**
  * Vitest matches these against absolute paths. A leading `**` would miss a project below a hidden folder, and would

@@ -32,10 +32,10 @@ const isServing = (cluster: Cluster) => cluster.deployment('web').availableRepli
 const runs = (image: string) => (cluster: Cluster) =>
   cluster.deployment('web').rolledOut && cluster.deployment('web').pods[0]?.spec.containers[0]?.image === image
 const toPaths = (...paths: string[]) => paths.map((path) => path.split(' ').map((type) => ({ type })))
-const summarize = ({ status, warnings }: ModelVerdict): string[] => [
-  status,
-  ...warnings.map(({ property }) => property).filter((property) => !['paths', 'transitions'].includes(property)),
-]
+/** No test uses all profiles, and some choose their paths, so those warnings are left out. */
+const listWarnings = ({ warnings }: ModelVerdict) =>
+  warnings.filter(({ property }) => !/^(paths|transitions|profile)/.test(property))
+const summarize = (verdict: ModelVerdict) => [verdict.status, ...listWarnings(verdict).map(({ property }) => property)]
 const listFailedEvents = ({ failures }: ModelVerdict) =>
   failures.map(({ events }) => events.map(({ type }) => type).join(' '))
 
@@ -176,7 +176,7 @@ describe('a step whose target holds throughout', () => {
   const requireNote = (cluster: Cluster) => expect(cluster.exists('configmaps', 'note')).toBe(true)
 
   test('warns', async () => {
-    const { warnings } = await runModel(model)
+    const warnings = listWarnings(await runModel(model))
     expect(warnings).toMatchObject([
       { message: expect.stringMatching(/passes even if `label` does nothing.*allowUnseen/) },
     ])
@@ -208,7 +208,7 @@ describe('a parent state that is false during a step between its children', () =
   })
 
   test('warns, with the length of the lapse', async () => {
-    const { warnings } = await runModel(create(false, isServing))
+    const warnings = listWarnings(await runModel(create(false, isServing)))
     expect(warnings).toMatchObject([
       { message: expect.stringMatching(/"serving".* false for [45]\d.*"always".*reenter/) },
     ])
