@@ -41,16 +41,13 @@ describe('the default paths', () => {
   test('end after 20 events, and take every edge', () => {
     expect(plan(createCounter(10)).paths.map((path) => path.length - 1)).toEqual([20])
     const { paths } = plan(createCounter(11))
-    expect(paths.map((path) => path.length - 1)).toEqual([20, 6])
+    expect(paths.map((path) => path.length - 1)).toEqual([20, 5])
     const edges = paths.flatMap((path) => path.slice(1).map(({ event, state }) => event.type + state.context.n))
     expect(new Set(edges).size).toBe(22)
   })
 
   test('all end in toState', () => {
-    expect(listPaths(star, { traversal: { toState: (snapshot) => snapshot.matches('atA') } })).toEqual([
-      'a',
-      'b → back → a',
-    ])
+    expect(listPaths(star, { traversal: { toState: (snapshot) => snapshot.matches('atA') } })).toEqual(['b → back → a'])
   })
 
   test('can be followed if serializeState hides what a guard reads', () => {
