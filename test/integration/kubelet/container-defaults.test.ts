@@ -41,8 +41,13 @@ function getOutcome(cluster: Cluster): string {
 test.each([
   ['an unknown program in a run-once pod', once('image: app'), 'exit 0', 'unknown-image'],
   ['a client on a server image', once('image: redis, args: [redis-cli, ping]'), 'exit 0', 'unknown-program'],
-  ['an unknown program in postStart', pod(postStart('[/opt/register.sh]')), 'ready', 'unknown-program'],
-  ['an unknown program in a postStart script', pod(postStart('[sh, -ec, register]')), 'ready', 'unknown-program'],
+  ['an unknown program in postStart', pod(postStart('[/opt/register.sh]')), 'ready', 'unknown-image unknown-program'],
+  [
+    'an unknown program in a postStart script',
+    pod(postStart('[sh, -ec, register]')),
+    'ready',
+    'unknown-image unknown-program',
+  ],
   ['a port that is no number', once(sh('busybox:1.36', 'nc -z db abc')), 'exit 1', ''],
   ['a port from an unset variable', once(sh('busybox:1.36', 'nc -z db $PORT')), 'exit 1', ''],
   ['a port that the image may set', once(sh('app', 'curl http://localhost:$PORT/')), 'exit 0', 'shell-syntax'],

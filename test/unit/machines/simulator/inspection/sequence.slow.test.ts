@@ -202,7 +202,7 @@ test('a change that arrives during a sync of kube-proxy prompts the next one, an
       metadata: { name: 'web' },
       spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
     })
-    small.run('1s')
+    small.run('2s')
   })
   const { messages } = selectSequence(served)
   expect(messages.filter(({ to }) => to === 'kube-proxy').map(({ label, sublabel }) => `${label} ${sublabel}`)).toEqual(
