@@ -5,7 +5,6 @@ export default {
   inPlace: true,
   // The default would add a comment to every source file.
   disableTypeChecks: false,
-  tempDirName: 'coverage/stryker',
   reporters: ['clear-text', 'progress'],
   clearTextReporter: { logTests: false, reportTests: false },
 }

@@ -25,7 +25,8 @@ export const createConfig = ({ base, description, sidebar }) => ({
       { text: 'API', link: '/docs/reference/api/', activeMatch: '/reference/api/' },
       { text: 'Statecharts', link: '/docs/reference/statecharts/', activeMatch: '/reference/statecharts/' },
       { text: 'Playground', link: '/playground.html', target: '_blank' },
-      { text: 'Licences', link: `/${SITE_NOTICES_FILE}`, target: '_blank' },
+      // VitePress adds the base only to the links of pages.
+      { text: 'Licences', link: `${base}${SITE_NOTICES_FILE}`, target: '_blank' },
     ],
     outline: [2, 3],
     search: { provider: 'local' },

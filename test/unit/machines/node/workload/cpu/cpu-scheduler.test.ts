@@ -89,6 +89,13 @@ test('an interval lasts until the first job ends, at the speed of its own thread
   expect(planInterval(cpu).durationMs).toBe(30)
 })
 
+test('a container that is paused in the middle of a job leaves its share to the others', () => {
+  const [cpu] = runQueues(createNode(1, [{ jobsMs: [10] }, { jobsMs: [10] }]), 0)
+  const queues = cpu.queues.map((queue, i) => ({ ...queue, isPaused: i === 0 }))
+  const [, finished] = runQueues({ ...cpu, queues }, 10)
+  expect(finished.map(({ id }) => id)).toEqual([1])
+})
+
 test.each<[Container[], string | undefined]>([
   [[{ jobsMs: [5_000] }], undefined],
   [[{ limitMillis: 100, jobsMs: [900] }], '1 request needs CPU, and its limit is 100m'],
