@@ -37,6 +37,8 @@ export const isApiRequest = ({ kind, topic }: SequenceEvent): boolean => kind ==
 export function findWatchedWrite(trace: ClusterTrace, change: SequenceEvent): Change | undefined {
   const cause = listChanges(trace)[change.cause]
   if (cause?.kind !== 'write' || [cause.component, API_SERVER, 'kubectl'].includes(change.component)) return undefined
+  // kube-proxy writes rules only for a watch event, even if it has to wait for `minSyncPeriod` first.
+  if (change.topic === 'rules') return cause
   return change.atMs - cause.atMs <= MAX_GAP_MS ? cause : undefined
 }
 

@@ -51,8 +51,8 @@ export const KUBECTL_PLACE = 'kubectl'
 export const CLIENT_PLACE = 'client'
 
 const MAX_WATCHERS = 6
-/** How far after a write its reactions are looked for. */
-const REACTION_WINDOW = { ms: 1_000, steps: 5_000 }
+/** How far after a write its reactions are looked for. kube-proxy may wait a second before it starts a sync. */
+const REACTION_WINDOW = { ms: 1_100, steps: 5_000 }
 /** Messages with which a watcher acts outside the API. They are not changes, so they are drawn with their cause. */
 const SIDE_EFFECT_LABELS = new Map([
   ['rules.written', 'write rules'],

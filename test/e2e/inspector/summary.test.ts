@@ -171,7 +171,7 @@ test('failed requests, a fallback transition and a large apply are explained', a
   const body = [
     "apply(['a', 'b', 'c', 'd'].map((name) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })))",
     "kubectl('expose deployment web --port 80')",
-    'waitForReady({ stableFor: 0 })',
+    "waitForReady({ stableFor: '2s' })",
     "cluster.traffic('http://web', { perSecond: 4 })",
     "run('5s')",
     "faults.powerOff('node-2')",
