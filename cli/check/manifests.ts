@@ -78,8 +78,15 @@ async function runCheck(paths: readonly string[], input: ManifestInput, flags: F
 }
 
 /** Checks the manifests loaded from `paths`, prints the result and sets the exit code. */
-export const checkManifestInput = async (paths: readonly string[], input: ManifestInput, flags: Flags): Promise<void> =>
-  reportCheck(await runCheck(paths, input, flags))
+export async function checkManifestInput(
+  paths: readonly string[],
+  input: ManifestInput,
+  unreadFiles: readonly string[],
+  flags: Flags,
+): Promise<void> {
+  const check = await runCheck(paths, input, flags)
+  await reportCheck({ ...check, report: addUntestedChanges(check, unreadFiles) })
+}
 
 /** The objects have not been validated, so their images are found in their JSON text. */
 const usesImage = (manifests: ManifestInput['manifests'], program: ImageProgram): boolean =>
@@ -123,7 +130,10 @@ export async function checkRepositoryChange(
     environment === undefined ? [] : `${environment}: ${report.status} (${formatCounts(report)})`,
   )
   const [worst = createUnchangedResult(paths, flags), ...others] = checks
-  const report = { ...addUntestedChanges(worst, change), repository: { ...scope, environments: lines } }
+  const report = {
+    ...addUntestedChanges(worst, scope.untestedFiles, change.broken),
+    repository: { ...scope, environments: lines },
+  }
   await reportCheck({ ...worst, report }, others)
 }
 
@@ -131,18 +141,19 @@ const STATUSES_WORST_FIRST = ['failed', 'inconclusive', 'passed']
 
 function addUntestedChanges(
   { report, settings }: FinishedCheck,
-  { scope, broken }: RepositoryChange,
+  untestedFiles: readonly string[],
+  broken: RepositoryChange['broken'] = [],
 ): ManifestCheckReport {
   const createGap = (target: string, reason: string, detail: string) => {
     const message = `the change to ${target} was not tested: ${reason}`
     return createDiagnostic({ kind: 'coverage', property: 'deploy', message, details: [detail] })
   }
   const advice =
-    'Check the chart with the --values that you deploy, or the rendered manifests. Or pass --allow-untested.'
+    'List a manifest in its kustomization, or check it by its path. Check a chart with the --values that you deploy. Or pass --allow-untested.'
   const describe = ({ name, problem }: (typeof broken)[number]) =>
     createGap(name, 'it fails in the same way in the base', problem)
   const gaps = [
-    ...scope.untestedFiles.map((file) => createGap(file, 'no rendered object shows its effect', advice)),
+    ...untestedFiles.map((file) => createGap(file, 'no rendered object shows its effect', advice)),
     ...broken.filter(({ hasAlternative }) => !hasAlternative).map(describe),
   ]
   const warnings = [...report.warnings, ...broken.filter(({ hasAlternative }) => hasAlternative).map(describe)]

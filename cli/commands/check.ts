@@ -6,7 +6,7 @@ import { listExperimentNames } from '#cluster/options/check-settings'
 import { createCheckFlags } from '../check/flags.ts'
 import { checkManifestInput, checkRepositoryChange } from '../check/manifests.ts'
 import { getGivenFlags, recordFlags } from '../check/rerun.ts'
-import { loadChange, loadRepositoryChange } from '../input/base.ts'
+import { listUnreadChanges, loadChange, loadRepositoryChange } from '../input/base.ts'
 import { getConfiguredProfile } from '../input/config.ts'
 import { toRelativePath } from '../input/confine.ts'
 import { loadManifestPaths } from '../input/manifests.ts'
@@ -34,5 +34,6 @@ export const checkCommand = () =>
       if (repository !== undefined) return checkRepositoryChange(paths, repository, { ...flags, given })
       const input = loadManifestPaths(paths, profile, flags)
       const change = loadChange(paths, profile, flags, input)
-      return checkManifestInput(paths, { ...input, ...change }, { ...flags, given })
+      const unreadFiles = listUnreadChanges(paths, profile, flags)
+      return checkManifestInput(paths, { ...input, ...change }, unreadFiles, { ...flags, given })
     })

@@ -25,10 +25,12 @@ import {
   isStandardInput,
   loadExpandedPaths,
   type ManifestInput,
+  readApplicationTree,
   readTextFile,
 } from './manifests.ts'
-import { loadParts } from './repository/parts.ts'
+import { loadParts, omitDisabledParts } from './repository/parts.ts'
 import { type RepositoryChange, selectChange } from './repository/select.ts'
+import { listUnreadManifests } from './repository/untested-files.ts'
 import { renameRevisionJob, tryRenderingUpgrade } from './upgrade.ts'
 
 interface BaseFlags {
@@ -178,6 +180,8 @@ function copyChartDependencies(root: string, copy: string): void {
   }
 }
 
+const canBeReadAgain = (path: string): boolean => !isStandardInput(path) && !statSync(path).isFIFO()
+
 /** Loads the manifests before the change, and renders the current charts as an upgrade. @throws As `loadBase`. */
 export function loadChange(
   paths: readonly string[],
@@ -186,8 +190,7 @@ export function loadChange(
   { manifests }: ManifestInput,
 ): Pick<ManifestInput, 'base' | 'upgraded'> {
   const base = loadBase(paths, profile, flags)
-  const canBeReadAgain = paths.every((path) => !isStandardInput(path) && !statSync(path).isFIFO())
-  const roots = base === undefined || !canBeReadAgain ? undefined : expandInputPaths(paths)
+  const roots = base === undefined || !paths.every(canBeReadAgain) ? undefined : expandInputPaths(paths)
   if (roots === undefined || !manifests.some(({ source }) => source?.chart !== undefined)) return { base }
   const render = () => loadExpandedPaths(roots, profile, { ...flags, isUpgrade: true }).manifests
   return { base, upgraded: tryRenderingUpgrade(render) }
@@ -209,6 +212,39 @@ function listChangedFiles(root: string, { base: [baseRoot = root] = [], baseRef 
   return [...new Set([...now, ...then])].filter((file) => !isSame(file))
 }
 
+/** Leaves out results, and a checkout of the base that lies inside the folder. */
+function listChangedInputs(root: string, flags: BaseFlags): string[] {
+  const innerBases = (flags.base ?? []).filter((base) => isInside(root, base))
+  const files = listChangedFiles(root, flags)
+    .filter((file) => !file.split(sep).includes('orrery-results'))
+    .filter((file) => !innerBases.some((base) => isInside(base, join(root, file))))
+  registerUntrustedText(files)
+  return files
+}
+
+const isFolder = (path: string) => statSync(path, { throwIfNoEntry: false })?.isDirectory() && !isChart(path)
+
+/** For an input that is checked as a whole, lists the changed manifests in its folders that it does not read. */
+export function listUnreadChanges(
+  paths: readonly string[],
+  profile: ApiProfile,
+  flags: InputFlags & BaseFlags,
+): string[] {
+  const { base = [], baseRef } = flags
+  return paths.flatMap((root, i) => {
+    const counterpart = base.slice(i, i + 1)
+    const hasBase = baseRef !== undefined || base.length === paths.length
+    if (!hasBase || ![root, ...counterpart].every(isFolder)) return []
+    const roots = expandInputPaths(paths.filter(canBeReadAgain))
+    const changed = listChangedInputs(root, { ...flags, base: counterpart })
+    const candidates = listUnreadManifests(root, changed, [...roots.keys(), ...(flags.values ?? [])])
+    if (candidates.length === 0) return []
+    // Only rendering shows what Flux and Argo CD applications read.
+    const inputs = readApplicationTree(roots, profile, flags).parts.flatMap((part) => part.paths)
+    return listUnreadManifests(root, candidates, inputs).map((file) => join(root, file))
+  })
+}
+
 /**
  * Loads only the applications that a change affects, if the input is a folder with several applications or with one in
  * a subfolder. Returns undefined for any other input, which is checked as a whole.
@@ -221,7 +257,6 @@ export function loadRepositoryChange(
   given: InputFlags & BaseFlags,
 ): RepositoryChange | undefined {
   const { base = [], baseRef, values, set, release } = given
-  const isFolder = (path: string) => statSync(path, { throwIfNoEntry: false })?.isDirectory() && !isChart(path)
   const hasBase = baseRef !== undefined || base.length === 1
   const [root, ...others] = paths
   if (root === undefined || others.length > 0 || !hasBase || ![root, ...base].every(isFolder)) return undefined
@@ -229,12 +264,12 @@ export function loadRepositoryChange(
   const renderedCharts = new Map<string, string>()
   const load = ([folder]: readonly string[], flags: InputFlags) =>
     folder === undefined ? [] : loadParts(folder, profile, { ...flags, renderedCharts })
-  const before = baseRef === undefined ? load(base, given) : withRevision(baseRef, paths, given, load)
-  const after = load(paths, given)
+  const previous = baseRef === undefined ? load(base, given) : withRevision(baseRef, paths, given, load)
+  const current = load(paths, given)
+  const before = omitDisabledParts(previous, current)
+  const after = omitDisabledParts(current, previous)
   const hasSeveral = [before, after].some((parts) => parts.some(({ name }) => name !== parts[0]?.name))
   const hasSubfolder = after.some(({ origin }) => origin !== '.')
   if (!(hasSeveral || hasSubfolder) || before.length === 0) return undefined
-  const files = listChangedFiles(root, given).filter((file) => !file.split(sep).includes('orrery-results'))
-  registerUntrustedText(files)
-  return selectChange(root, before, after, files)
+  return selectChange(root, before, after, listChangedInputs(root, given))
 }

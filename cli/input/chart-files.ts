@@ -1,8 +1,9 @@
 /** Reads the sources of a chart and its subcharts, packed or not. */
-import { readFileSync } from 'node:fs'
+
 import { posix, relative, sep } from 'node:path'
 import { visitArchive } from './chart-schemas.ts'
 import { listFolder } from './confine.ts'
+import { readDecodedFile } from './encoding.ts'
 
 const SOURCE_FILE = /\.(ya?ml|tpl)$/
 
@@ -15,7 +16,7 @@ export function readChartFiles(chart: string, root: string): ReadonlyMap<string,
   const texts = new Map<string, string>()
   for (const file of listFolder(chart, root).files) {
     const path = relative(chart, file).split(sep).join('/')
-    if (SOURCE_FILE.test(path)) texts.set(path, readFileSync(file, 'utf8'))
+    if (SOURCE_FILE.test(path)) texts.set(path, readDecodedFile(file))
     if (!file.endsWith('.tgz')) continue
     visitArchive(file, (content, entry) => {
       // An archive has one folder, which is named after its chart.

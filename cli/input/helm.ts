@@ -11,6 +11,7 @@ import { getYamlNodeOffset, getYamlString } from '#manifests/problems'
 import { InvalidInputError } from '../errors.ts'
 import { hasExternalSchemaReference } from './chart-schemas.ts'
 import { isFile, isInside, listFolder, reportSkipped } from './confine.ts'
+import { readDecodedFile } from './encoding.ts'
 import { reportUnservedVersions } from './helm-capabilities.ts'
 import { type InputPermissions, runTool, withTemporaryFolder } from './run-tool.ts'
 
@@ -37,7 +38,7 @@ export const isChart = (path: string): boolean => path.endsWith('.tgz') || exist
 
 /** Whether the folder is a library chart, which cannot be installed by itself. */
 export const isLibraryChart = (folder: string): boolean =>
-  isFile(join(folder, 'Chart.yaml')) && /^type: *["']?library/m.test(readFileSync(join(folder, 'Chart.yaml'), 'utf8'))
+  isFile(join(folder, 'Chart.yaml')) && /^type: *["']?library/m.test(readDecodedFile(join(folder, 'Chart.yaml')))
 
 export const getReleaseName = (chart: string): string =>
   (
@@ -169,7 +170,7 @@ export function listMissingDependencies(chart: string): string[] {
 /** Reads the dependencies of a `Chart.yaml`, with their lines. */
 function listDependencies(file: string) {
   const lineCounter = new LineCounter()
-  const list = isFile(file) && parseDocument(readFileSync(file, 'utf8'), { lineCounter }).get('dependencies')
+  const list = isFile(file) && parseDocument(readDecodedFile(file), { lineCounter }).get('dependencies')
   return (isSeq(list) ? list.items : []).filter(isMap).map((node) => ({
     name: getYamlString(node, 'name'),
     alias: getYamlString(node, 'alias'),
@@ -182,7 +183,7 @@ function listDependencies(file: string) {
 function findTemplateLine(file: string, output: string): number {
   const rendered = new Set(output.split(/\r?\n/))
   let [best, start] = [{ line: 1, shared: 0 }, 1]
-  for (const document of readFileSync(file, 'utf8').split(/^---/m)) {
+  for (const document of readDecodedFile(file).split(/^---/m)) {
     const lines = document.split(/\r?\n/)
     const index = lines.findIndex((line) => line.startsWith('kind:') && (rendered.has(line) || line.includes('{{')))
     const shared = lines.filter((line) => rendered.has(line)).length

@@ -8,6 +8,7 @@ import { setKubectlFileReader } from '#cluster/kubectl-line'
 import { CommandLineError } from '#machines/kubectl/command-line'
 import { MANIFEST_EXTENSION } from '#machines/kubectl/selection'
 import { InvalidInputError } from '../errors.ts'
+import { decodeText, detectEncoding } from './encoding.ts'
 import { renderKustomization } from './kustomize.ts'
 import { findKustomization } from './kustomize-audit.ts'
 
@@ -17,12 +18,12 @@ export function enableKubectlFiles(): void {
     // `statSync` would quote a path that is too long, and such a path may be the content of a Secret.
     if (!existsSync(path)) return undefined
     if (use === 'kustomization') return buildKustomization(path)
-    if (!statSync(path).isDirectory()) return readText(path)
+    if (!statSync(path).isDirectory()) return readText(path, use)
     // A recording holds what is read, so it must not get the other files of a directory.
     const selectsName = (name: string) => use === 'data' || MANIFEST_EXTENSION.test(name)
     const isFile = (name: string) => statSync(join(path, name), { throwIfNoEntry: false })?.isFile()
     const names = readdirSync(path).filter(selectsName).filter(isFile).sort()
-    return Object.fromEntries(names.map((name) => [name, readText(join(path, name))]))
+    return Object.fromEntries(names.map((name) => [name, readText(join(path, name), use)]))
   })
 }
 
@@ -38,8 +39,10 @@ function buildKustomization(folder: string): string {
   }
 }
 
-function readText(path: string): string {
+function readText(path: string, use: 'data' | 'manifests'): string {
   const bytes = readFileSync(path)
+  // The data of a ConfigMap or Secret keeps its bytes, so only manifests are decoded.
+  if (use === 'manifests' && (isUtf8(bytes) || detectEncoding(bytes) !== 'utf-8')) return decodeText(bytes)
   if (isUtf8(bytes)) return bytes.toString()
   throw new CommandLineError(`"${path}" is not UTF-8 text; put binary data into a manifest, in base64`)
 }

@@ -2,7 +2,7 @@
  * Checks a kustomization, and all that it includes, before kustomize sees it. kustomize has no switch that stops it
  * from fetching URLs or from following a link to a folder. See docs/SECURITY.md.
  */
-import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { existsSync, realpathSync, statSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { type Document, isAlias, isMap, isScalar, isSeq, parseAllDocuments } from 'yaml'
 import { QUIET_YAML_OPTIONS, requireValidYaml } from '#base/encoding/syntax-errors'
@@ -12,6 +12,7 @@ import { InvalidInputError } from '../errors.ts'
 import { registerManifestWithFilter, registerUntrustedText } from '../output/filter.ts'
 import { hasExternalSchemaReference } from './chart-schemas.ts'
 import { findUnsafeReason, isInside, listFolder } from './confine.ts'
+import { readDecodedFile } from './encoding.ts'
 import { type InputPermissions, UnavailableSourceError } from './run-tool.ts'
 
 export const KUSTOMIZATION_FILES = ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
@@ -104,18 +105,38 @@ function parseFields(text: string, file: string): Field[] {
   }
 }
 
-/** Returns the paths of a kustomization's resources, bases and components. */
-export function listBases(folder: string): string[] {
-  const file = findKustomization(folder)
+/** Reads a kustomization or the configuration of a plugin. Any problem is reported later, when it is built. */
+function tryReadingFields(file: string | undefined, folder: string): Field[] {
   if (file === undefined || findUnsafeReason(file, folder) !== undefined || !statSync(file).isFile()) return []
   try {
-    return parseFields(readFileSync(file, 'utf8'), file)
-      .filter(({ keys, key }) => keys.length === 1 && BASE_FIELDS.includes(key))
-      .map(({ value }) => resolve(folder, value))
+    return parseFields(readDecodedFile(file), file)
   } catch {
-    // The syntax error is reported later, when the kustomization is built.
     return []
   }
+}
+
+/** A generator's file may have a key: `key=path`. */
+const getLocation = ({ key, value }: Field): string => (key === 'files' ? value.replace(/^[^=]*=/, '') : value)
+
+/** Returns the paths of a kustomization's resources, bases and components. */
+export const listBases = (folder: string): string[] =>
+  tryReadingFields(findKustomization(folder), folder)
+    .filter(({ keys, key }) => keys.length === 1 && BASE_FIELDS.includes(key))
+    .map(({ value }) => resolve(folder, value))
+
+/** Returns the paths that a kustomization reads: its own file, its bases, patches, plugins, charts and so on. */
+export function listReferencedPaths(folder: string): string[] {
+  const file = findKustomization(folder)
+  if (file === undefined) return []
+  const own = tryReadingFields(file, folder)
+  const plugins = own.filter(({ key }) => PLUGIN_FIELDS.includes(key))
+  const fields = [...own, ...plugins.flatMap(({ value }) => tryReadingFields(resolve(folder, value), folder))]
+  const locations = fields.filter(({ key }) => LOCATION_FIELDS.has(key)).map(getLocation)
+  const chartHome = fields.find(({ key }) => key === 'charthome')?.value ?? 'charts'
+  const charts = fields
+    .filter(({ keys }) => keys.join() === 'helmcharts,name')
+    .map(({ value }) => join(chartHome, value))
+  return [file, ...[...locations, ...charts].map((location) => resolve(folder, location))]
 }
 
 export class KustomizationAudit {
@@ -148,7 +169,7 @@ export class KustomizationAudit {
     this.folders.set(folder, 'checking')
     const reason = findUnsafeReason(found, folder)
     if (reason !== undefined) throw new InvalidInputError(`${file}: is ${reason}`)
-    const fields = parseFields(readFileSync(found, 'utf8'), file)
+    const fields = parseFields(readDecodedFile(found), file)
     const helmFields = fields.filter(({ keys }) => keys[0]?.startsWith('helm'))
     if (helmFields.length > 0) this.checkHelm(helmFields, folder, file)
     this.checkLocations(fields, folder, file)
@@ -158,8 +179,7 @@ export class KustomizationAudit {
   private checkLocations(fields: readonly Field[], folder: string, file: string): void {
     registerUntrustedText(fields.map(({ value }) => value))
     for (const { keys, key, value } of fields.filter((field) => LOCATION_FIELDS.has(field.key))) {
-      // A generator's file may have a key: `key=path`.
-      const location = key === 'files' ? value.replace(/^[^=]*=/, '') : value
+      const location = getLocation({ keys, key, value })
       const path = resolve(folder, location)
       // Even a missing path is rejected, because kustomize may resolve it differently, for example under /proc/self.
       const isFieldPath = key === 'path' && keys.at(-2)?.endsWith('fieldspecs')
@@ -181,7 +201,7 @@ export class KustomizationAudit {
     if (isFolder && mayBeKustomization(key)) this.checkFolder(path)
     // A folder can generate the configuration of plugins, so it is built and its output is audited.
     if (PLUGIN_FIELDS.includes(key))
-      this.checkPlugins(isFolder ? this.build(path) : readFileSync(path, 'utf8'), folder, file)
+      this.checkPlugins(isFolder ? this.build(path) : readDecodedFile(path), folder, file)
   }
 
   private checkPlugins(text: string, folder: string, file: string): void {

@@ -1,28 +1,39 @@
 /** Builds kustomizations, and traces each object to the file that defines it. */
 
-import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
+import { existsSync, realpathSync, writeFileSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { parseDocument } from 'yaml'
 import type { ApiProfile } from '#api/schema/schema'
 import type { ManifestText } from '#manifests/manifests'
 import { InvalidInputError } from '../errors.ts'
 import { isFile } from './confine.ts'
+import { readDecodedFile } from './encoding.ts'
 import { getHelmCapabilities } from './helm.ts'
-import { findKustomization, KustomizationAudit, listBases } from './kustomize-audit.ts'
+import { findKustomization, KustomizationAudit, listBases, listReferencedPaths } from './kustomize-audit.ts'
 import { type InputPermissions, runTool, withTemporaryFolder } from './run-tool.ts'
 
 /** The annotation in kustomize's output, whose formatting is fixed. */
 const ORIGIN_PATTERN = /^ {4}config\.kubernetes\.io\/origin: \|\n((?: {6}.*\n)+)/m
 
-const readRegularFile = (file: string): string => (isFile(file) ? readFileSync(file, 'utf8') : '')
+const readRegularFile = (file: string): string => (isFile(file) ? readDecodedFile(file) : '')
 
-/** Adds the real paths that a kustomization includes, directly or not. */
-export function collectIncludedPaths(folder: string, included = new Set<string>()): ReadonlySet<string> {
-  const paths = listBases(folder).filter((path) => existsSync(path))
+function collectPaths(
+  start: readonly string[],
+  listNext: (path: string) => string[],
+  found = new Set<string>(),
+): ReadonlySet<string> {
+  const paths = start.flatMap((path) => listNext(path)).filter((path) => existsSync(path))
   for (const path of paths.map((each) => realpathSync(each)))
-    if (!included.has(path)) collectIncludedPaths(path, included.add(path))
-  return included
+    if (!found.has(path)) collectPaths([path], listNext, found.add(path))
+  return found
 }
+
+/** Returns the real paths of the resources, bases and components that a kustomization includes, directly or not. */
+export const collectIncludedPaths = (folder: string): ReadonlySet<string> => collectPaths([folder], listBases)
+
+/** Returns the real paths of all that the kustomizations among `paths` read, directly or not. */
+export const collectReferencedPaths = (paths: readonly string[]): ReadonlySet<string> =>
+  collectPaths(paths, listReferencedPaths)
 
 export function isComponent(folder: string): boolean {
   const file = findKustomization(folder)
@@ -81,7 +92,7 @@ export function renderKustomization(
   return withTemporaryFolder((wrapper) => {
     let output: string
     try {
-      const sortOptions = parseDocument(readFileSync(kustomization, 'utf8')).get('sortOptions')
+      const sortOptions = parseDocument(readDecodedFile(kustomization)).get('sortOptions')
       writeWrapperKustomization(wrapper, { resources: [relative(wrapper, target)], sortOptions })
       output = build(folder, wrapper, profile, permissions)
     } catch {

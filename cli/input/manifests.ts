@@ -1,5 +1,5 @@
 /** Loads manifests from files, folders, standard input, kustomizations and Helm charts. */
-import { existsSync, readdirSync, readFileSync, readSync, realpathSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, extname, join } from 'node:path'
 import { isatty } from 'node:tty'
 import type { ApiProfile } from '#api/schema/schema'
@@ -13,9 +13,10 @@ import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../errors.ts'
 import { registerManifestWithFilter, registerUntrustedText } from '../output/filter.ts'
 import { findUnsafeReason, reportSkipped } from './confine.ts'
+import { decodeText, readDecodedFile } from './encoding.ts'
 import { ApplicationTree, addRenderingAnnotations, type Input } from './gitops/applications.ts'
 import { type HelmOptions, isChart, isLibraryChart, renderChart } from './helm.ts'
-import { collectIncludedPaths, omitKustomizeBases, renderKustomization } from './kustomize.ts'
+import { collectIncludedPaths, collectReferencedPaths, omitKustomizeBases, renderKustomization } from './kustomize.ts'
 import { findKustomization, KUSTOMIZATION_FILES } from './kustomize-audit.ts'
 
 export interface InputFlags extends HelmOptions {
@@ -172,7 +173,7 @@ function readStandardInput(): string {
     const buffer = Buffer.alloc(65_536)
     try {
       const length = readSync(0, buffer)
-      if (length === 0) return Buffer.concat(chunks).toString('utf8')
+      if (length === 0) return decodeText(Buffer.concat(chunks))
       chunks.push(buffer.subarray(0, length))
     } catch (error) {
       // A non-blocking pipe is empty until a slow producer writes to it.
@@ -185,13 +186,14 @@ function readStandardInput(): string {
 /**
  * Returns a file itself, or the manifests, kustomizations and charts in a folder and its subfolders, sorted by path.
  *
- * @param options.isRepository Accepts several overlays of one base, and skips other files without a message.
+ * @param options.isRepository Accepts several overlays of one base, skips other files without a message, and also
+ * searches below kustomizations.
  */
 export function expandInputPath(path: string, { isRepository = false } = {}): string[] {
   if (isStandardInput(path)) return ['-']
   if (!existsSync(path)) throw new InvalidInputError(`${path}: no such file or folder`)
   if (isChartOrKustomizationFile(path)) return [dirname(path)]
-  if (!statSync(path).isDirectory() || isChartOrKustomization(path)) return [path]
+  if (!statSync(path).isDirectory() || (isChartOrKustomization(path) && !isRepository)) return [path]
   const inputs = omitKustomizeBases(path, listInputs(path, path, new Set(), isRepository), isRepository)
   if (inputs.length === 0 && !isRepository)
     throw new InvalidInputError(`${path}: no manifests in this folder (*.yaml, *.yml, *.json)`)
@@ -208,7 +210,7 @@ const TOOL_CONFIG_API_VERSION =
   /^apiVersion: *["']?(builtin|v1alpha1|(skaffold|([\w.]+\.)?backstage\.io|kind\.x-k8s\.io|k3d\.io|eksctl\.io|kpt\.dev|viaduct\.ai|(cli|chainsaw)\.kyverno\.io)\/\w+)["']?\s*$/gm
 const SKIPPED_NAME = /^(\..*|node_modules|orrery-results|orrery\.config\..*)$/
 
-function hasKubernetesObjects(text: string, isRepository: boolean): boolean {
+export function hasKubernetesObjects(text: string, isRepository: boolean): boolean {
   const isOnlyForTools = text.match(TOOL_CONFIG_API_VERSION)?.length === (text.match(/^apiVersion:/gm)?.length ?? 0)
   if (isOnlyForTools) return false
   if (!isRepository) return MANIFEST_CONTENT.test(text)
@@ -216,6 +218,17 @@ function hasKubernetesObjects(text: string, isRepository: boolean): boolean {
 }
 
 function listInputs(folder: string, root: string, visited: Set<string>, isRepository: boolean): string[] {
+  if (!isChartOrKustomization(folder)) return listChildInputs(folder, root, visited, isRepository)
+  if (isChart(folder) || !isRepository) return [folder]
+  // What a kustomization leaves out may be deployed in another way, as by an ApplicationSet. A plain file is no input,
+  // because it may as well be a patch, or a resource that someone forgot to list.
+  const nested = listChildInputs(folder, root, visited, isRepository).filter(isChartOrKustomization)
+  if (nested.length === 0) return [folder]
+  const referenced = collectReferencedPaths([folder])
+  return [folder, ...nested.filter((path) => !referenced.has(realpathSync(path)))]
+}
+
+function listChildInputs(folder: string, root: string, visited: Set<string>, isRepository: boolean): string[] {
   if (visited.has(realpathSync(folder))) return []
   visited.add(realpathSync(folder))
   return readdirSync(folder)
@@ -226,8 +239,7 @@ function listInputs(folder: string, root: string, visited: Set<string>, isReposi
       if (!isFolder && !isManifestFile(path)) return []
       const reason = findUnsafeReason(path, root)
       if (reason === undefined && isLibraryChart(path)) return []
-      if (reason === undefined && isFolder)
-        return isChartOrKustomization(path) ? path : listInputs(path, root, visited, isRepository)
+      if (reason === undefined && isFolder) return listInputs(path, root, visited, isRepository)
       if (reason === undefined && hasKubernetesObjects(readTextFile(path), isRepository)) return path
       if (reason !== undefined || !isRepository) reportSkipped(path, reason ?? 'not a Kubernetes manifest')
       return []
@@ -239,7 +251,7 @@ function listInputs(folder: string, root: string, visited: Set<string>, isReposi
 export function readTextFile(file: string): string {
   requireReadableFile(file)
   try {
-    return readFileSync(file, 'utf8')
+    return readDecodedFile(file)
   } catch (error) {
     throw new InvalidInputError(`${file}: cannot be read: ${getErrorMessage(error)}`)
   }

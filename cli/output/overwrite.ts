@@ -12,6 +12,7 @@ import {
 } from 'node:fs'
 import { resolve } from 'node:path'
 import { InvalidInputError } from '../errors.ts'
+import { decodeText } from '../input/encoding.ts'
 import { resolveOutputPath } from './links.ts'
 
 const OUTPUT_EXTENSION = /\.(html?|svg|png|mmd|dot|puml|log|jsonl|ndjson|txt|out|sarif)$/i
@@ -81,7 +82,7 @@ function describeProtectedFile(file: string, flag: string): string | undefined {
 function readFileHead(file: string): string {
   const [descriptor, buffer] = [openSync(file, 'r'), Buffer.alloc(FILE_HEAD_BYTES)]
   try {
-    return buffer.toString('utf8', 0, readSync(descriptor, buffer))
+    return decodeText(buffer.subarray(0, readSync(descriptor, buffer)))
   } finally {
     closeSync(descriptor)
   }

@@ -1,5 +1,6 @@
 /** `--fix` and `--diff`: writes verified patches into the files that define their objects. */
 
+import { isUtf8 } from 'node:buffer'
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import type { ApiProfile } from '#api/schema/schema'
@@ -106,6 +107,7 @@ function fixFile(file: string, targets: readonly PatchTarget[], options: FixOpti
   const bytes = sources.get(file) ?? Buffer.alloc(0)
   const original = bytes.toString()
   const refuse = (id: string, error: unknown) => ({ object: id, reason: `${file}: ${getErrorMessage(error)}` })
+  if (!isUtf8(bytes)) return { files: [], refused: targets.map(({ id }) => refuse(id, 'it is not valid UTF-8')) }
   const refused: FixResult['refused'][number][] = []
   let text = original
   for (const target of targets)
@@ -120,7 +122,6 @@ function fixFile(file: string, targets: readonly PatchTarget[], options: FixOpti
   try {
     if (!isRegularFile(file) || !readFileSync(file).equals(bytes))
       throw new Error('the file has changed during the check')
-    if (!bytes.equals(Buffer.from(original))) throw new Error('it is not valid UTF-8')
     // The MAC of a SOPS file also covers its unencrypted values, so any edit invalidates the file.
     if (parseYamlDocuments(original).some((document) => document.has('sops')))
       throw new Error('an edit would invalidate the SOPS signature of the file')

@@ -6,6 +6,7 @@ import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { MANIFEST_CONTENT, type ManifestText } from '#manifests/manifests'
 import { InvalidInputError } from '../../errors.ts'
 import { findUnsafeReason, isInside, listFolder } from '../confine.ts'
+import { readDecodedFile } from '../encoding.ts'
 import { UnavailableSourceError } from '../run-tool.ts'
 import { UNKNOWN_VALUE } from './substitute.ts'
 
@@ -81,13 +82,13 @@ export const resolveInRepository = (root: string, folder: string, path: string):
   requireInRepository(root, join(path.startsWith('/') ? root : folder, path))
 
 export const readRepositoryFile = (root: string, file: string): string =>
-  readFileSync(requireInRepository(root, file), 'utf8')
+  readDecodedFile(requireInRepository(root, file))
 
 /** Reads the files that hold Kubernetes objects, as opposed to values or settings. */
 export const readManifestFiles = (root: string, files: readonly string[]): ManifestText[] =>
   files
     .filter((file) => statSync(requireInRepository(root, file)).isFile())
-    .map((file) => ({ file, text: readFileSync(file, 'utf8') }))
+    .map((file) => ({ file, text: readDecodedFile(file) }))
     .filter(({ text }) => MANIFEST_CONTENT.test(text))
 
 export const hasRepositoryPath = (file: string, path: string): boolean =>

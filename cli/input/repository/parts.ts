@@ -9,7 +9,9 @@ import { InvalidInputError } from '../../errors.ts'
 import { registerManifestWithFilter, registerUntrustedText } from '../../output/filter.ts'
 import { toRelativePath } from '../confine.ts'
 import { addRenderingAnnotations, type InputPart, toRealPath } from '../gitops/applications.ts'
+import { findKustomization } from '../kustomize-audit.ts'
 import { expandInputPath, type InputFlags, isManifestFile, readApplicationTree } from '../manifests.ts'
+import { listParents } from './untested-files.ts'
 
 /** A file, kustomization, chart, or Flux or Argo CD application. Its paths are relative to the repository's root. */
 export interface LoadedPart extends Pick<InputPart, 'origin' | 'paths' | 'namespaces'> {
@@ -20,6 +22,8 @@ export interface LoadedPart extends Pick<InputPart, 'origin' | 'paths' | 'namesp
   readonly manifests: readonly LocatedManifest[]
   /** For a Flux or Argo CD application, the files that contain its definition. */
   readonly files: readonly string[]
+  /** Whether the part was found below a kustomization that does not include it. */
+  readonly isUnlisted: boolean
   readonly problem: string | undefined
   /** The load error without file positions, for comparing the failures of two versions. */
   readonly failure: unknown
@@ -70,6 +74,7 @@ export function loadParts(root: string, profile: ApiProfile, flags: InputFlags):
       namespaces: [...namespaces, flags.namespace ?? 'default'],
       files: definitions.flatMap(({ source }) => (source ? toRelative(source.file) : [])),
       manifests: [...definitions, ...manifests],
+      isUnlisted: listParents(origin).some((folder) => findKustomization(join(root, folder)) !== undefined),
       problem,
       failure: [
         invalidFields,
@@ -78,4 +83,14 @@ export function loadParts(root: string, profile: ApiProfile, flags: InputFlags):
       renderUpgrade,
     }
   })
+}
+
+/**
+ * Omits the folders that a kustomization includes only in the other version. The change switches them on or off, so in
+ * this version they are not deployed.
+ */
+export function omitDisabledParts(parts: readonly LoadedPart[], otherVersion: readonly LoadedPart[]): LoadedPart[] {
+  const isIncludedThere = (folder: string) =>
+    otherVersion.some(({ paths }) => paths.includes(folder)) && !otherVersion.some(({ origin }) => origin === folder)
+  return parts.filter(({ isUnlisted, origin }) => !(isUnlisted && isIncludedThere(origin)))
 }

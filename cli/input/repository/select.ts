@@ -1,4 +1,5 @@
 /** Selects the applications that a change affects. See docs/reference/manifest-check.md#a-whole-repository. */
+import { join } from 'node:path'
 import { deepEqual } from '#base/collections/equality'
 import { groupBy } from '#base/collections/group-by'
 import { describeMissingReference, listMissingReferences } from '#check/change/base-evidence'
@@ -12,7 +13,7 @@ import type { ManifestInput } from '../manifests.ts'
 import { renameRevisionJob, tryRenderingUpgrade } from '../upgrade.ts'
 import type { LoadedPart } from './parts.ts'
 import { collectRelatedObjects } from './references.ts'
-import { differsOnlyInVersion, isUntestedSource } from './untested-files.ts'
+import { differsOnlyInVersion, isUntestedSource, listUnreadManifests } from './untested-files.ts'
 
 /** What a check of a repository has selected. */
 export interface RepositoryScope {
@@ -24,7 +25,7 @@ export interface RepositoryScope {
   readonly notLoaded: readonly string[]
   /** The changed files that are in none of the changed applications. */
   readonly otherFiles: readonly string[]
-  /** The changed values files, templates and components whose effect no rendered object shows. */
+  /** The changed manifests, values files, templates and components whose effect no rendered object shows. */
   readonly untestedFiles: readonly string[]
 }
 
@@ -221,6 +222,8 @@ export function selectChange(
   const applications = listNames(after.filter(({ manifests, problem }) => manifests.length > 0 || problem))
   const isOutside = (parts: readonly LoadedPart[], file: string) => !parts.some((part) => isBuiltFrom(part, file))
   const altered = changed.filter((part) => !differsOnlyInVersion(part, findOther(part)))
+  const inputs = after.flatMap(({ paths }) => paths).map((path) => join(root, path))
+  const unread = listUnreadManifests(root, files, inputs)
   const scope = {
     changed: listNames(changed),
     leftOut: applications.filter((name) => !simulated.has(name)).length,
@@ -228,7 +231,9 @@ export function selectChange(
       isChanged ? [] : prefixWithApplication(part, problem),
     ),
     otherFiles: files.filter((file) => isOutside(changed, file)),
-    untestedFiles: files.filter((file) => isUntestedSource(root, file, after, isOutside(altered, file))),
+    untestedFiles: files.filter(
+      (file) => unread.includes(file) || isUntestedSource(root, file, after, isOutside(altered, file)),
+    ),
   }
   return {
     scope,

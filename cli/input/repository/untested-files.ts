@@ -1,15 +1,19 @@
 /** Finds changed files, such as unused values files, that may affect a deployment that the check did not render. */
 import { existsSync } from 'node:fs'
 import { dirname, join, sep } from 'node:path'
-import { isInside } from '../confine.ts'
+import { findUnsafeReason, isFile, isInside } from '../confine.ts'
+import { toRealPath } from '../gitops/applications.ts'
 import { isChart } from '../helm.ts'
-import { isComponent } from '../kustomize.ts'
+import { collectReferencedPaths, isComponent } from '../kustomize.ts'
+import { hasKubernetesObjects, readTextFile } from '../manifests.ts'
 import type { LoadedPart } from './parts.ts'
 
 /** Hidden folders, documentation, tests, and whatever is outside the root. */
 const NON_DEPLOYED_PATH = /(^|\/)(\.[^/]*|ci|tests?|docs?|examples?)\/|\.(md|txt)$/
 const VALUES_FILE = /(^|[/._-])values([/._-].*)?\.ya?ml$/
 const UNSUPPORTED_FILE = /\.(jsonnet|libsonnet|cue|ya?ml\.gotmpl)$|(^|\/)helmfile\.ya?ml$/
+/** A manifest, or a template of one. */
+const MANIFEST_FILE = /\.(ya?ml|json)(\.(j2|tm?pl|template|envsubst))?$/i
 
 /** The labels that repeat a chart's version, and the checksums of the objects that have them. */
 const VERSION_FIELD = /^((helm\.sh\/)?chart|app\.kubernetes\.io\/version|checksum\/.*)$/
@@ -23,7 +27,8 @@ export function differsOnlyInVersion(part: LoadedPart, other: LoadedPart | undef
   return other !== undefined && part.problem === undefined && serialize(part) === serialize(other)
 }
 
-const listParents = (file: string): string[] => (file === '.' ? [] : [dirname(file), ...listParents(dirname(file))])
+export const listParents = (file: string): string[] =>
+  file === '.' ? [] : [dirname(file), ...listParents(dirname(file))]
 
 /**
  * Whether a changed file may affect a deployment in a way that the rendered objects do not show.
@@ -41,5 +46,31 @@ export function isUntestedSource(root: string, file: string, parts: readonly Loa
   if (charts.some((chart) => isInside(join(chart, 'templates'), file))) return hasNoEffect
   if (VALUES_FILE.test(name) && !paths.includes(file))
     return charts.length > 0 ? !charts.some((chart) => file === join(chart, 'values.yaml')) : !isIncluded
+  // A template may read any file of its chart, so only the effect shows whether one does.
+  if (charts.length > 0 && isManifest(root, file)) return hasNoEffect
   return !isIncluded && (UNSUPPORTED_FILE.test(name) || listParents(file).some((each) => isComponent(join(root, each))))
+}
+
+function isManifest(root: string, file: string): boolean {
+  const path = join(root, file)
+  if (!MANIFEST_FILE.test(file)) return false
+  // A link that leaves the input is never read, so only its name can tell.
+  return findUnsafeReason(path, root) !== undefined || (isFile(path) && hasKubernetesObjects(readTextFile(path), true))
+}
+
+/**
+ * Lists the changed manifests, and files of kustomizations, that no input reads. Files of charts are left out.
+ *
+ * @param files The changed files, from `root`.
+ * @param inputs The files, kustomizations and charts that were loaded.
+ */
+export function listUnreadManifests(root: string, files: readonly string[], inputs: readonly string[]): string[] {
+  const read = new Set([...inputs.map(toRealPath), ...collectReferencedPaths(inputs)])
+  return files.filter((file) => {
+    const path = join(root, file)
+    if (!isInside(root, path) || !isFile(path) || file.split(sep).includes('node_modules')) return false
+    const folders = listParents(file).map((folder) => join(root, folder))
+    if (read.has(toRealPath(path)) || folders.some(isChart)) return false
+    return isManifest(root, file) || collectReferencedPaths(folders).has(toRealPath(path))
+  })
 }

@@ -382,6 +382,48 @@ describe('overlays of one base', () => {
   })
 })
 
+describe('below a kustomization', () => {
+  const files = {
+    'apps/kustomization.yaml': 'resources: [a.yaml]\npatches: [{ path: patches/a.yaml }]',
+    'apps/a.yaml': deployment('a'),
+    'apps/patches/a.yaml': deployment('a'),
+    'apps/wiki/kustomization.yaml': 'resources: [a.yaml]',
+    'apps/wiki/a.yaml': deployment('wiki'),
+  }
+  const wiki = { 'apps/wiki/a.yaml': deployment('wiki', { image: 'a:2' }) }
+
+  test('a kustomization or chart that it does not include is an application', () => {
+    const changed = ['apps/db', 'apps/wiki']
+    expect(load(files, { ...wiki, ...chart('apps/db') })).toMatchObject({ changed, untestedFiles: [] })
+  })
+
+  test('a patch is read, even if its change has no effect', () => {
+    const edits = { 'apps/patches/a.yaml': `${deployment('a')}# A comment` }
+    expect(load(files, edits)).toMatchObject({ changed: [], untestedFiles: [] })
+  })
+
+  test('a folder that the change removes from the resources is deleted', () => {
+    const before = { ...files, 'apps/kustomization.yaml': 'resources: [a.yaml, wiki]' }
+    expect(load(before, files)).toMatchObject({ changed: ['apps'], objects: [['Deployment/a']] })
+  })
+
+  test.each(['apps/forgotten.yaml', 'apps/docs/a.json', '.deploy/a.yaml', 'web/a.yaml.j2'])(
+    'a change to %s, which nothing reads, is untested',
+    (file) => expect(load(files, { [file]: deployment('b') }).untestedFiles).toEqual([file]),
+  )
+
+  test('a folder that a Flux object leaves out is untested', () => {
+    const edits = { 'apps/wiki/kustomization.yaml': 'resources: [a.yaml]\nnamePrefix: a-' }
+    const { untestedFiles } = load({ ...files, 'cluster/a.yaml': kustomization('apps', 'apps') }, edits)
+    expect(untestedFiles).toEqual(Object.keys(edits))
+  })
+
+  test('an input that is checked as a whole is inconclusive if it does not read a changed manifest', async () => {
+    const inconclusive = [{ message: expect.stringContaining('apps/wiki/a.yaml was not tested') }]
+    expect(await check(files, wiki, '--fail-on-existing')).toMatchObject({ code: 2, inconclusive })
+  })
+})
+
 test('of a folder of charts, only the changed one is selected and rendered for an upgrade', () => {
   const files = { ...chart('charts/a'), ...chart('charts/b'), ...chart('charts/common', 'library') }
   expect(load(files, { 'charts/a/values.yaml': 'a: 1' })).toMatchObject({
