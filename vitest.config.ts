@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestUserConfig } from 'vitest/config'
-import { isTestedVersion, TESTED_VERSIONS } from './cli/programs/node-versions.ts'
+import { describeUnsupportedHost, isTestedVersion, TESTED_VERSIONS } from './cli/programs/node-versions.ts'
 import tsconfig from './tsconfig.json' with { type: 'json' }
 
 /** Vite identifies modules by paths with forward slashes. */
@@ -15,9 +15,11 @@ const END_TO_END = 'test/e2e/**/*.test.ts'
 const MOCKED = 'test/**/*.mocked.test.ts'
 
 /** Only programs in pods depend on Node's internals, so everything else is tested on any version. */
-const skipsPrograms = !isTestedVersion(process.versions.node) && !process.env.ORRERY_REQUIRE_TOOLS
+const runsPrograms = isTestedVersion(process.versions.node) && describeUnsupportedHost(process) === undefined
+const skipsPrograms = !runsPrograms && !process.env.ORRERY_REQUIRE_TOOLS
 const PROGRAMS = skipsPrograms ? ['**/programs/**', '**/programs.slow.test.ts'] : []
-if (skipsPrograms) console.warn(`The tests of programs in pods are skipped, because they run on ${TESTED_VERSIONS}.`)
+if (skipsPrograms)
+  console.warn(`The tests of programs in pods are skipped, because they need a POSIX host and ${TESTED_VERSIONS}.`)
 
 /** Lets Node load the product code itself, which runs much faster than through Vitest's module runner. */
 const nativeModules = {

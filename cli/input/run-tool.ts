@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { InvalidInputError } from '../errors.ts'
 import { toRelativePath } from './confine.ts'
 
@@ -43,8 +43,19 @@ const OFFLINE_ENVIRONMENT = {
 const KUSTOMIZE_ERROR_PREFIX =
   /(?<=^Error: )accumulating .*(recursed accumulation of path '[^']*': |evalsymlink failure on '[^']*' : )/m
 
-/** Captures the first two segments, which tell a file on this machine from a JSON pointer or a container's path. */
-const ABSOLUTE_PATH = /(?<=[\s'"(])(\/[^\s'":/]+\/[^\s'":/]+)[^\s'":]*/g
+/** The first two segments of a path, which tell a file on this machine from a JSON pointer or a container's path. */
+const PATH_START = /(?:[A-Za-z]:)?(?:[\\/][^\s'":\\/]+){2}/
+
+/** Makes the paths in a tool's message relative, because reports are read on other machines. */
+function toRelativePaths(message: string): string {
+  // A space or a quote ends a path, unless it is in the working directory or a folder above it.
+  const starts: string[] = []
+  for (let folder = process.cwd(); /[\s'"]/.test(folder); folder = dirname(folder))
+    starts.push(folder.replaceAll(/\W/g, '\\$&'))
+  starts.push(PATH_START.source)
+  const absolutePath = new RegExp(`(?<=[\\s'"(])(${starts.join('|')})[^\\s'":]*`, 'g')
+  return message.replaceAll(absolutePath, (path, start) => (existsSync(start) ? toRelativePath(path) : path))
+}
 
 /**
  * Returns a program's output, or undefined if it is not on the PATH.
@@ -64,9 +75,8 @@ export function runTool(
   if (error !== undefined && 'code' in error && error.code === 'ENOENT') return undefined
   if (status === 0) return stdout
   // Each line is marked as a quotation, because an untrusted template controls the text of its errors.
-  const message = (error?.message ?? stderr.trim())
+  const message = toRelativePaths(error?.message ?? stderr.trim())
     .replace(KUSTOMIZE_ERROR_PREFIX, '')
-    .replaceAll(ABSOLUTE_PATH, (path, start) => (existsSync(start) ? toRelativePath(path) : path))
     .replaceAll(/^/gm, '  | ')
   throw new InvalidInputError(`${input}: ${program} ${args[0]} failed:\n${message}`)
 }

@@ -6,3 +6,21 @@ export const TESTED_VERSIONS = 'Node.js 20 (from 20.19), 22 (from 22.12), 24 and
 /** @param version Such as `24.11.0`. */
 export const isTestedVersion = (version: string): boolean =>
   TESTED_MAJOR_VERSIONS.includes(Number.parseInt(version, 10))
+
+interface Host {
+  readonly platform: string
+  readonly versions: Readonly<Record<string, string | undefined>>
+}
+
+/** Returns why programs cannot run on a host, whatever its version, and what to do. */
+export function describeUnsupportedHost({ platform, versions }: Host): string | undefined {
+  if (platform === 'win32')
+    return 'Programs cannot run on Windows, because they need POSIX paths. Use WSL or a Linux container.'
+  if ('bun' in versions)
+    return "Programs cannot run on Bun, because they need Node's internals. Use Node.js, as with `npx vitest` or `npx orrery`."
+  if ('deno' in versions)
+    return "Programs cannot run on Deno, because they need Node's internals. Use Node.js, as with `npx vitest` or `npx orrery`."
+  if ('pnp' in versions)
+    return "Programs cannot run under Yarn Plug'n'Play (PnP), because they read packages from node_modules. Set `nodeLinker: node-modules` in .yarnrc.yml, and run `yarn install`."
+  return undefined
+}

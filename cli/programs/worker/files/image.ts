@@ -35,6 +35,7 @@ const namedPaths = new Set<string>()
 /** The container's paths of what the host has, but the program may not see. */
 export const withheldPaths = new Set<string>()
 const searchFoldersCache = new Map<string, readonly string[]>()
+const hostNamesCache = new Map<string, ReadonlySet<string>>()
 let linkedPackageCount = 0
 
 // A start splits thousands of normalized paths, for which `node:path` is several times slower.
@@ -61,6 +62,15 @@ function findContainerPath(hostPath: string): string | undefined {
 function readEntry(hostPath: string) {
   const status = statOnHost(hostPath)
   return status && { ...status, hostPath }
+}
+
+/** Whether the last name of a path is spelt as on the disk. macOS finds a file in any case, but a container does not. */
+function hasExactName(hostPath: string): boolean {
+  const folder = dirname(hostPath)
+  // Some of macOS's file systems store accents as separate characters.
+  const names = hostNamesCache.get(folder) ?? new Set(listOnHost(folder).map((name) => name.normalize()))
+  hostNamesCache.set(folder, names)
+  return names.has(basename(hostPath).normalize())
 }
 
 const createLink = (target: string): ImageEntry => ({ kind: 'link', size: target.length, target })
@@ -104,7 +114,7 @@ function isInstalled(hostPath: string): boolean {
 
 function findDependency(path: string, searchFolders: readonly string[]): ImageEntry | undefined {
   const name = getName(path)
-  const candidates = searchFolders.map((folder) => folder + sep + name)
+  const candidates = searchFolders.map((folder) => folder + sep + name).filter(hasExactName)
   if (name.startsWith('@')) return mergeFolders(resolveFolders(candidates))
   const nearest = candidates.map(readEntry).find((entry) => entry !== undefined)
   const hostPath = nearest?.kind === 'link' ? resolveOnHost(nearest.hostPath) : nearest?.hostPath
@@ -133,7 +143,7 @@ function findChild(path: string, hostFolder: string): ImageEntry | undefined {
   if (name === MODULES) return findModulesFolder(hostFolder)
   const hostPath = hostFolder + sep + name
   const entry = readEntry(hostPath)
-  if (entry === undefined) return undefined
+  if (entry === undefined || !hasExactName(hostPath)) return undefined
   if (!isWithheld(hostPath)) {
     if (entry.kind !== 'link') return entry
     const hostTarget = resolveOnHost(hostPath)
@@ -193,7 +203,11 @@ export function findOutsideImport(specifier: string, importer: string): string |
   if (staysInside) return undefined
   // Only a module opens its folder to the program. What the host lacks may be on a volume.
   const candidates = [...listSourceCandidates(hostPath), join(hostPath, 'package.json')]
-  const isModule = candidates.some((path) => statOnHost(resolveOnHost(path) ?? path)?.kind === 'file')
+  const isSpeltExactly = (path: string) =>
+    listAncestors(path).every((each) => hostImporter.startsWith(join(each, sep)) || hasExactName(each))
+  const isModule = candidates
+    .filter(isSpeltExactly)
+    .some((path) => statOnHost(resolveOnHost(path) ?? path)?.kind === 'file')
   return isModule ? exposeHostFile(hostPath) : undefined
 }
 

@@ -148,6 +148,7 @@ test.each([
 })
 
 test('a file with the name of an inline plugin configuration does not hide it', () => {
+  skipOnWindows('file names with colons and quotes')
   const root = createInput({ 'kustomization.yaml': `transformers: ['${PATCH_PLUGIN}']`, [PATCH_PLUGIN]: '' })
   expect(() => loadNames(root)).toThrow('pass --allow-remote')
 })
