@@ -1,4 +1,4 @@
-import { resolve } from 'node:path'
+import { normalize, resolve } from 'node:path'
 import { afterEach, describe, expect, test } from 'vitest'
 import { formatCounts } from '#cli/check/format'
 import { formatJunit } from '#cli/check/junit'
@@ -8,6 +8,7 @@ import { formatSarif } from '#cli/check/sarif'
 import { formatFullReport, formatSummary } from '#cli/check/text'
 import type { ReportedCheck, ReportedFinding } from '#cli/check/types'
 import { registerManifestWithFilter, resetFilter } from '#cli/output/filter'
+import { quoteForShell } from '#cli/output/shell'
 import { EXPERIMENT_NAMES } from '#cluster/options/check-settings'
 import { toSimulatorAssumption } from '#cluster-core/queries/assumptions'
 import type { ApiObject } from '#protocol/objects'
@@ -261,7 +262,9 @@ describe('the command that repeats a finding', () => {
       ['--seed', '1'],
       ['--values', '$(a) b'],
     ]
-    expect(format(given)).toBe(`orrery check 'it'\\''s here' --nodes 5 --values '$(a) b' --experiment drain --seed 7`)
+    expect(format(given)).toBe(
+      `orrery check ${quoteForShell("it's here")} --nodes 5 --values '$(a) b' --experiment drain --seed 7`,
+    )
   })
 
   test('has relative paths', () => {
@@ -272,19 +275,19 @@ describe('the command that repeats a finding', () => {
       ['--set', 'path=/data'],
     ]
     expect(format(given, [{ ...createSecret('/data'), kind: 'ConfigMap' }])).toContain(
-      '--values a.yaml --program web=../web.ts --from /dev/fd/63 --set path=/data',
+      `--values a.yaml --program ${quoteForShell(`web=${normalize('../web.ts')}`)} --from /dev/fd/63 --set path=/data`,
     )
   })
 
   test.each([
     ['copies=2,debug=true,mode=cluster', 'copies=2,debug=true,mode=cluster'],
-    ['pin=123,copies=1', "'pin=<redacted>,copies=1'"],
-    ['hashed=a\\,b,list={cluster,other}', "'hashed=<redacted>,list=<redacted>'"],
-    ['secrets.db=cluster', "'secrets.db=<redacted>'"],
-    ['db=redis://:pw@db', "'db=<redacted>'"],
-    ['db.password=cluster', "'db.password=<redacted>'"],
+    ['pin=123,copies=1', 'pin=<redacted>,copies=1'],
+    ['hashed=a\\,b,list={cluster,other}', 'hashed=<redacted>,list=<redacted>'],
+    ['secrets.db=cluster', 'secrets.db=<redacted>'],
+    ['db=redis://:pw@db', 'db=<redacted>'],
+    ['db.password=cluster', 'db.password=<redacted>'],
   ])('shows --set %s as %s', (value, expected) => {
-    expect(format([['--set', value]], [createSecret('123')])).toContain(`--set ${expected} --experiment`)
+    expect(format([['--set', value]], [createSecret('123')])).toContain(`--set ${quoteForShell(expected)} --experiment`)
   })
 })
 
