@@ -11,7 +11,6 @@ import { toRelativePath } from '../confine.ts'
 import { addRenderingAnnotations, type InputPart, toRealPath } from '../gitops/applications.ts'
 import { findKustomization } from '../kustomize-audit.ts'
 import { expandInputPath, type InputFlags, isManifestFile, readApplicationTree } from '../manifests.ts'
-import { listParents } from './untested-files.ts'
 
 /** A file, kustomization, chart, or Flux or Argo CD application. Its paths are relative to the repository's root. */
 export interface LoadedPart extends Pick<InputPart, 'origin' | 'paths' | 'namespaces'> {
@@ -30,6 +29,10 @@ export interface LoadedPart extends Pick<InputPart, 'origin' | 'paths' | 'namesp
   /** Renders the part again as `helm upgrade` would, if it has a chart. */
   renderUpgrade(): readonly LocatedManifest[]
 }
+
+/** Lists the folders above a path that is relative to the root, ending with `.`. */
+export const listParents = (file: string): string[] =>
+  file === '.' ? [] : [dirname(file), ...listParents(dirname(file))]
 
 export function loadParts(root: string, profile: ApiProfile, flags: InputFlags): LoadedPart[] {
   const toRelative = (path: string) => relative(toRealPath(root), toRealPath(path)) || '.'

@@ -1,12 +1,12 @@
 /** Finds changed files, such as unused values files, that may affect a deployment that the check did not render. */
 import { existsSync } from 'node:fs'
-import { dirname, join, sep } from 'node:path'
+import { join, sep } from 'node:path'
 import { findUnsafeReason, isFile, isInside } from '../confine.ts'
 import { toRealPath } from '../gitops/applications.ts'
 import { isChart } from '../helm.ts'
 import { collectReferencedPaths, isComponent } from '../kustomize.ts'
 import { hasKubernetesObjects, readTextFile } from '../manifests.ts'
-import type { LoadedPart } from './parts.ts'
+import { type LoadedPart, listParents } from './parts.ts'
 
 /** Hidden folders, documentation, tests, and whatever is outside the root. */
 const NON_DEPLOYED_PATH = /(^|\/)(\.[^/]*|ci|tests?|docs?|examples?)\/|\.(md|txt)$/
@@ -26,9 +26,6 @@ export function differsOnlyInVersion(part: LoadedPart, other: LoadedPart | undef
     manifests.map(({ object }) => JSON.stringify(object, omitVersion)).join()
   return other !== undefined && part.problem === undefined && serialize(part) === serialize(other)
 }
-
-export const listParents = (file: string): string[] =>
-  file === '.' ? [] : [dirname(file), ...listParents(dirname(file))]
 
 /**
  * Whether a changed file may affect a deployment in a way that the rendered objects do not show.
