@@ -60,7 +60,13 @@ export { KubectlError, type KubectlResult } from './simulator/cluster/kubectl-re
 export { defineConfig, type OrreryConfig } from './simulator/cluster/options/config.ts'
 export type { ContainerOptions, ExecResult, LogOptions } from './simulator/cluster/pod-commands.ts'
 export { InvalidManifestError } from './simulator/cluster/read-manifests.ts'
-export type { RequestOptions, Traffic, TrafficOperation, TrafficOptions } from './simulator/cluster/traffic.ts'
+export type {
+  RecentTraffic,
+  RequestOptions,
+  Traffic,
+  TrafficOperation,
+  TrafficOptions,
+} from './simulator/cluster/traffic.ts'
 export type { WaitOptions } from './simulator/cluster/waiting.ts'
 export { defineExternalSystem } from './simulator/cluster-core/external-systems/define-external-system.ts'
 export * from './simulator/cluster-core/external-systems/types.ts'

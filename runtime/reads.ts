@@ -33,8 +33,12 @@ export interface ReadListener {
   onSystemRead(system: object): void
   onFieldRead(read: FieldRead): void
   onObjectRead(read: ObjectRead): void
-  /** Something else was read, such as the counters of some traffic. `describe` returns one line for a report. */
-  onOtherRead?(id: string, describe: () => string): void
+  /**
+   * Something else was read, such as the counters of some traffic. `describe` returns one line for a report.
+   *
+   * @param cumulativeSinceMs For a total that can hide a present failure, the virtual time at which its count began.
+   */
+  onOtherRead?(id: string, describe: () => string, cumulativeSinceMs?: number): void
 }
 
 /** A call that took virtual time and gave the script a result, such as a request or `kubectl get`. */
@@ -117,8 +121,8 @@ export function reportRead<System extends object>(system: System): System {
 
 export const reportObjectRead = (system: object, read: ObjectRead): void => findListener(system)?.onObjectRead(read)
 
-export const reportOtherRead = (system: object, id: string, describe: () => string): void =>
-  findListener(system)?.onOtherRead?.(id, describe)
+export const reportOtherRead = (system: object, id: string, describe: () => string, cumulativeSinceMs?: number): void =>
+  findListener(system)?.onOtherRead?.(id, describe, cumulativeSinceMs)
 
 /** `every` is true only because the list is empty, so it is reported as a read of a count of 0. */
 function createEmptyList(read: FieldRead): unknown[] {

@@ -34,7 +34,7 @@ export function sendRequest(
   const deadline = new Deadline(cluster, limit)
   if (hasOwnLimit || !mayHaveGeneratedFaults(cluster.system) || isObserving(cluster)) {
     const traffic = startRequest(cluster, url, options)
-    deadline.advance(() => traffic.last !== undefined, { every: 'step' })
+    deadline.advance(() => traffic.lastResult !== undefined, { every: 'step' })
     return takeResult(cluster, traffic)
   }
   const timeout = new Deadline(cluster, DEFAULT_LIMIT, () => listDisturbingFaults(cluster))
@@ -51,14 +51,14 @@ function sendWithDefaultTimeout(cluster: RequestCluster, url: string, options: R
   // If its own node does not respond, the traffic starts over on another, where the timeout applies again.
   while (cluster.clock.now < deadline.atMs) {
     const timeout = new Deadline(cluster, DEFAULT_LIMIT, listFaults)
-    if (timeout.advance(() => traffic.last !== undefined, { every: 'step' })) break
+    if (timeout.advance(() => traffic.lastResult !== undefined, { every: 'step' })) break
     for (const client of listClients(cluster, traffic)) cluster.system.send(client, { type: 'request.abort' })
   }
   return takeResult(cluster, traffic)
 }
 
 function takeResult(cluster: RequestCluster, traffic: Traffic): RequestResult | undefined {
-  const result = traffic.last
+  const result = traffic.lastResult
   cluster.system.send(traffic.address, { type: 'traffic.delete' })
   return result
 }

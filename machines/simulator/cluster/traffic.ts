@@ -6,8 +6,14 @@ import { readContext } from '#cluster-core/queries/actor-context'
 import { describeFault } from '#faults/kinds'
 import { listScheduledFaults, nameChosenPods } from '#faults/schedule'
 import type { HistoryEntry, PlannedOperation } from '#node/workload/network/history'
-import { type LatencyHistogram, summarizeLatency, type TrafficLatency } from '#node/workload/network/latency'
+import {
+  type LatencyHistogram,
+  summarizeLatency,
+  type TrafficLatency,
+  toHistogram,
+} from '#node/workload/network/latency'
 import type { TrafficOutage } from '#node/workload/network/outages'
+import { listResultsSince, RECENT_PERIOD_MS } from '#node/workload/network/recent-results'
 import {
   type TrafficContext,
   type TrafficInput,
@@ -19,10 +25,11 @@ import type { RequestResult } from '#node/workload/network/types'
 import { type PacketPayload, toHttpHeaders } from '#protocol/packet'
 import { type ActorSystem } from '#runtime/actor-system'
 import { type ActorAddress, type Address, deriveRandom, describeActor } from '#runtime/contract'
-import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { isJsonData, isPlainData } from '#runtime/plain-data'
 import { findScriptListener, reportOtherRead, type TrafficCounter } from '#runtime/reads'
+import { SortedMap } from '#runtime/sorted-map'
 import { announceTrafficChange } from './load-changes.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
 
@@ -89,6 +96,23 @@ const counterReads = new WeakMap<ActorSystem, Map<Address, CounterRead>>()
 export const getCounterRead = (system: ActorSystem, address: Address): CounterRead | undefined =>
   counterReads.get(system)?.get(address)
 
+function noteCounterRead(system: ActorSystem, address: Address, { last }: TrafficContext, kind: CounterRead): void {
+  const reads = counterReads.get(system) ?? new Map<Address, CounterRead>()
+  counterReads.set(system, reads)
+  if (last === undefined) reads.set(address, 'too early')
+  else if (reads.get(address) !== 'read') reads.set(address, kind)
+}
+
+/** The requests that have finished in a recent period. It is a snapshot, so make it inside a condition. */
+export interface RecentTraffic {
+  /** The sum of `succeeded` and `failed`. Requests in flight are not included. */
+  readonly sent: number
+  readonly succeeded: number
+  readonly failed: number
+  /** Failed requests count too. All values are 0 if no request has finished in the period. */
+  readonly latencyMs: TrafficLatency
+}
+
 /** A condition reads the latency far more often than a request finishes. */
 const latencySummaries = new WeakMap<LatencyHistogram, TrafficLatency>()
 
@@ -127,8 +151,8 @@ export class Traffic<Event extends EventObject = EventObject> {
     return this.context.servers
   }
   /**
-   * How long all requests since the start took, in milliseconds and with DNS. To measure a later period, start new
-   * traffic. Failed requests count too, so one that timed out counts with its timeout.
+   * How long all requests since the start took, in milliseconds and with DNS. For a recent period, use `last`.
+   * Failed requests count too, so one that timed out counts with its timeout.
    * All values are 0 until a request has finished. No time is skipped while a condition reads it.
    *
    * @example
@@ -137,16 +161,34 @@ export class Traffic<Event extends EventObject = EventObject> {
   get latencyMs(): TrafficLatency {
     const system = this.#getSystem()
     system.idle.noteTimeRead()
-    const context = this.read(getCounterRead(system, this.address) === 'read' ? 'read' : 'only latency')
+    const context = this.read('only latency', { isCumulative: true })
     // A request that hangs is in no percentile yet, so an assertion has come too early if that request then fails.
     findScriptListener(system)?.onCounterRead(this.address, 'failed')
     const summary = latencySummaries.get(context.latency) ?? summarizeLatency(context.latency)
     latencySummaries.set(context.latency, summary)
-    reportOtherRead(system, `${this.address} latency`, () => describeLatency(context, summary))
+    reportOtherRead(system, `${this.address} latency`, () => describeLatency(context, summary), context.input.startMs)
     return summary
   }
+  /**
+   * Returns the counts and latencies of the requests that have finished within `period` before now. No time is skipped
+   * while a condition reads them, unless it reads only a `failed` of 0.
+   *
+   * @param period Milliseconds, or text such as `'30s'`.
+   * @throws {UsageError} When the period is 0, or longer than ten minutes.
+   * @example
+   * eventually('web has recovered', () => requests.last('30s').failed === 0)
+   */
+  last(period: Duration): RecentTraffic {
+    const periodMs = toMilliseconds(period)
+    if (!(periodMs > 0 && periodMs <= RECENT_PERIOD_MS))
+      throw new UsageError(
+        `last: the period must be above 0 and at most 10m, not ${period}. For longer, start new traffic.`,
+      )
+    // The counts are noted as read only when their fields are.
+    return measureRecentTraffic(this.#getSystem(), this.address, this.read('only latency'), periodMs)
+  }
   /** The result of the request that finished last. */
-  get last(): RequestResult | undefined {
+  get lastResult(): RequestResult | undefined {
     return this.context.last
   }
   /**
@@ -174,7 +216,7 @@ export class Traffic<Event extends EventObject = EventObject> {
   }
 
   private readCounter<Name extends TrafficCounter>(name: Name): TrafficContext[Name] {
-    const { context } = this
+    const context = this.read('read', { isCumulative: name === 'succeeded' })
     findScriptListener(this.#getSystem())?.onCounterRead(this.address, name)
     return context[name]
   }
@@ -183,17 +225,62 @@ export class Traffic<Event extends EventObject = EventObject> {
     return this.read('read')
   }
 
-  private read(kind: CounterRead): TrafficContext {
+  private read(kind: CounterRead, { isCumulative = false } = {}): TrafficContext {
     const system = this.#getSystem()
     const context = readContext(system, this.address)
     if (context === undefined)
       throw new UsageError(
         `${this.address} does not exist in this cluster; start the traffic before the fork or the time that you rewind to`,
       )
-    const reads = counterReads.get(system) ?? new Map<Address, CounterRead>()
-    counterReads.set(system, reads.set(this.address, context.last === undefined ? 'too early' : kind))
-    reportOtherRead(system, this.address, () => describeCounters(context, system))
+    noteCounterRead(system, this.address, context, kind)
+    const cumulativeSinceMs = isCumulative ? context.input.startMs : undefined
+    reportOtherRead(system, this.address, () => describeCounters(context, system), cumulativeSinceMs)
     return context
+  }
+}
+
+function measureRecentTraffic(
+  system: ActorSystem,
+  address: Address,
+  context: TrafficContext,
+  periodMs: number,
+): RecentTraffic {
+  const { recent = SortedMap.of(), input } = context
+  const sinceMs = system.internals.now - periodMs
+  const [first] = listResultsSince(recent, sinceMs, 1)
+  const [, succeededBefore, failedBefore] = first ?? [0, context.succeeded, context.failed]
+  const succeeded = context.succeeded - succeededBefore
+  const failed = context.failed - failedBefore
+  const measureLatency = (): TrafficLatency =>
+    summarizeLatency(toHistogram(listResultsSince(recent, sinceMs).map(([durationMs]) => durationMs)))
+  reportOtherRead(system, `${address} last ${periodMs}`, () => {
+    const { p50, p99, max } = measureLatency()
+    const subject = `the last ${formatElapsedTime(periodMs)} of the traffic to ${input.request.host}:${input.request.port}`
+    return `${subject}: ${failed} of ${succeeded + failed} requests failed; p50 ${p50}ms, p99 ${p99}ms, max ${max}ms`
+  })
+  const noteRead = (kind: CounterRead, { changesWithTime = true } = {}): void => {
+    if (changesWithTime) system.idle.noteTimeRead()
+    noteCounterRead(system, address, context, kind)
+  }
+  return {
+    get sent() {
+      noteRead('read')
+      return succeeded + failed
+    },
+    get succeeded() {
+      noteRead('read')
+      return succeeded
+    },
+    get failed() {
+      // Only successful requests are skipped as idle time, so 0 stays 0.
+      noteRead('read', { changesWithTime: failed > 0 })
+      findScriptListener(system)?.onCounterRead(address, 'failed')
+      return failed
+    },
+    get latencyMs() {
+      noteRead('only latency')
+      return measureLatency()
+    },
   }
 }
 

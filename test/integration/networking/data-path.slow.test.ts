@@ -139,7 +139,7 @@ describe('requests and traffic', () => {
     const interrupted = cluster.traffic(url, { requests: 1, timeout: '6s' })
     cluster.kubectl.delete('pod/slow')
     cluster.run('1s')
-    expect(interrupted.last?.failure).toMatchObject({
+    expect(interrupted.lastResult?.failure).toMatchObject({
       error: 'reset',
       reason: 'default/slow (app) exited before it responded',
     })
@@ -174,7 +174,7 @@ describe('requests and traffic', () => {
     const fork = cluster.fork()
     for (const each of [cluster, fork]) each.run('70s')
     expect(traffic.outages).toMatchObject([{ hop: 'route', failed: traffic.failed }])
-    expect(traffic.last?.status).toBe(200)
+    expect(traffic.lastResult?.status).toBe(200)
     const replay = createCluster(cluster.recording.setting)
     replayRecording(replay.system, JSON.parse(JSON.stringify(cluster.recording)))
     for (const other of [fork, replay]) expect(traffic.in(other).toJSON()).toEqual(traffic.toJSON())

@@ -136,7 +136,7 @@ describe('a binary response to a client that takes text', () => {
     const cluster = base.fork()
     const traffic = cluster.traffic('http://server/gzip')
     cluster.run('2s')
-    expect([traffic.last?.status, isReported(cluster)]).toEqual([200, false])
+    expect([traffic.lastResult?.status, isReported(cluster)]).toEqual([200, false])
     expect(cluster.request('http://server/gzip')).toMatchObject({ status: 200, body: undefined, hasBinaryBody: true })
     expect(isReported(cluster)).toBe(true)
   })

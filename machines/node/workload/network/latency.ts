@@ -18,9 +18,22 @@ export interface LatencyHistogram {
 
 export const EMPTY_HISTOGRAM: LatencyHistogram = { counts: SortedMap.of(), maxMs: 0 }
 
+const toBucketKey = (durationMs: number): string => durationMs.toPrecision(3)
+
 export function addLatency(histogram: LatencyHistogram, durationMs: number, reason?: string): LatencyHistogram {
-  const counts = histogram.counts.update(durationMs.toPrecision(3), (count = 0) => count + 1)
+  const counts = histogram.counts.update(toBucketKey(durationMs), (count = 0) => count + 1)
   return durationMs > histogram.maxMs ? { counts, maxMs: durationMs, maxReason: reason } : { ...histogram, counts }
+}
+
+export function toHistogram(durationsMs: readonly number[]): LatencyHistogram {
+  const counts = new Map<string, number>()
+  let maxMs = 0
+  for (const durationMs of durationsMs) {
+    const key = toBucketKey(durationMs)
+    counts.set(key, (counts.get(key) ?? 0) + 1)
+    maxMs = Math.max(maxMs, durationMs)
+  }
+  return { counts: SortedMap.of(counts), maxMs }
 }
 
 export function summarizeLatency({ counts, maxMs }: LatencyHistogram): TrafficLatency {

@@ -30,6 +30,7 @@ import {
 } from './history.ts'
 import { addLatency, EMPTY_HISTOGRAM, type LatencyHistogram } from './latency.ts'
 import { addFailureToOutages, type TrafficOutage } from './outages.ts'
+import { addRecentResult, type RecentResults } from './recent-results.ts'
 import type { SenderFinderProtocol, SenderWorkload } from './sender-finder.ts'
 import type {
   NetworkClientAddress,
@@ -113,6 +114,8 @@ export interface TrafficContext {
   readonly outages: readonly TrafficOutage[]
   readonly servers: Readonly<Record<string, number>>
   readonly latency: LatencyHistogram
+  /** Absent in a manifest check, which does not read it. */
+  readonly recent?: RecentResults
   readonly last: RequestResult | undefined
   readonly idleClients: readonly NetworkClientAddress[]
   readonly sourceIndex: number
@@ -240,10 +243,14 @@ function recordResult(
 function countResult(
   context: TrafficContext,
   { id, source, result, isStateful, delayReason }: RequestFinished,
+  clock: HostClock,
 ): ActionResult<TrafficContext> {
   const { input, servers } = context
   const { failure, server = '' } = result
   const latency = addLatency(context.latency, result.durationMs, failure?.reason ?? delayReason)
+  const entry = [result.durationMs, context.succeeded, context.failed] as const
+  const recent = context.recent && addRecentResult(context.recent, getVirtualTimeMs(context, clock), entry)
+  const measured = { last: result, latency, ...(recent && { recent }) }
   if (failure !== undefined) {
     const outages = addFailureToOutages(
       context.outages,
@@ -252,12 +259,11 @@ function countResult(
       input.intervalMs,
     )
     const failover = isNodeSilent(source, result) ? { sourceIndex: id % input.sources.length } : { failovers: 0 }
-    return [{ last: result, latency, failed: context.failed + 1, outages, ...failover }, reportGap(context, result)]
+    return [{ ...measured, failed: context.failed + 1, outages, ...failover }, reportGap(context, result)]
   }
   return [
     {
-      last: result,
-      latency,
+      ...measured,
       ...(isStateful && { isStateful }),
       failovers: 0,
       succeeded: context.succeeded + 1,
@@ -363,6 +369,7 @@ export const trafficMachine = setup({
       outages: [],
       servers: {},
       latency: EMPTY_HISTOGRAM,
+      ...(input.measurement === undefined && { recent: SortedMap.of() }),
       last: undefined,
       idleClients: [],
       sourceIndex: 0,

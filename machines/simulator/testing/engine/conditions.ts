@@ -39,6 +39,8 @@ export class Conditions {
   /** When the last settle period ended. If time advances or a condition is added, the run must settle again. */
   private settledAtMs: number | undefined
   private firstActionMs: number | undefined
+  private lastActionMs = -Infinity
+  /** The last action, until a condition has covered it. */
   private lastAction: Action | undefined
   private hasCheckAtEnd = false
   private isFinished = false
@@ -281,7 +283,9 @@ export class Conditions {
     const { name, predicate } = definition
     this.requireValidCondition('eventually', name, predicate)
     const wait = resolveWait(`eventually: ${name}`, options, this.run.options)
-    const goal = new Goal(this.run, this.run.names, { ...definition, wait })
+    // A generated fault delays the first attempt, so the condition may have needed that time.
+    const actionMs = this.run.generatedFaults.fired.length === 0 ? this.lastActionMs : undefined
+    const goal = new Goal(this.run, this.run.names, { ...definition, wait, actionMs })
     this.conditions.push(goal.condition)
     return goal
   }
@@ -292,6 +296,7 @@ export class Conditions {
     this.dropGoals()
     if (this.firstActionMs === undefined) this.run.generatedFaults.extend()
     this.firstActionMs ??= this.run.cluster.now
+    this.lastActionMs = this.run.cluster.now
     this.lastAction = {
       kind,
       atMs: this.run.cluster.now,

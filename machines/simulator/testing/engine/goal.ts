@@ -35,6 +35,8 @@ export interface GoalDefinition {
   readonly onAttempt?: (isTrue: boolean) => void
   /** While this returns true, the condition counts as true, and is not called. @internal */
   readonly isWaived?: () => boolean
+  /** The virtual time of the action whose effect the condition checks. @internal */
+  readonly actionMs?: number | undefined
   readonly wait: ResolvedWait
   readonly explain?: ExplainFailure | undefined
   /** The virtual time from which the condition is expected to turn false. Its stability window ends there. */
@@ -80,6 +82,7 @@ export class Goal {
   private window: StabilityWindow | undefined
   private nextConfirmationMs = -Infinity
   private nextPollMs = -Infinity
+  private isFirstAttempt = true
   private lastAttempt: Attempt = { value: false }
 
   constructor(run: GoalContext, names: NameTracker, definition: GoalDefinition) {
@@ -239,10 +242,17 @@ export class Goal {
       this.lastAttempt = this.interpreter.attempt(() => predicate(cluster))
       const { value } = this.lastAttempt
       if (onAttempt !== undefined) withoutReportingReads(() => onAttempt(value === true))
+      if (this.isFirstAttempt && value === true && cluster.clock.now === now) this.warnOfCumulativeReads()
+      this.isFirstAttempt = false
       return value
     } finally {
       this.advancesTime ||= cluster.clock.now > now
     }
+  }
+
+  private warnOfCumulativeReads(): void {
+    const warning = this.condition.findCumulativeReads(this.definition.actionMs ?? -Infinity)
+    if (warning !== undefined) withoutReportingReads(() => this.run.warn(warning))
   }
 
   private isStale(freshness: StatusFreshness): boolean {

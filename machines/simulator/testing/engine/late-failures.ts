@@ -151,7 +151,8 @@ function findDisruption(pod: Pod) {
   return condition?.status === 'True' && condition.reason !== 'EvictionByEvictionAPI' ? condition : undefined
 }
 
-function listExits(pod: Pod, events: readonly Event[]): WorkloadFailure[] {
+/** Lists the latest exit of each container. `events` are the pod's Events with the reason `Killing`. */
+export function listExits(pod: Pod, events: readonly Event[]): (WorkloadFailure & { readonly container: string })[] {
   const { uid: id, name } = pod.metadata
   return getContainerStatuses(pod).flatMap(({ name: container, state, lastState, restartCount }) => {
     const hasFailed = pod.spec.restartPolicy === 'Never' && Boolean(state?.terminated?.exitCode)
@@ -162,6 +163,6 @@ function listExits(pod: Pod, events: readonly Event[]): WorkloadFailure[] {
     // A container that the kubelet kills, as after a failed liveness probe, may exit with 0 too.
     const wasKilled = events.some(({ involvedObject }) => involvedObject.fieldPath?.endsWith(`{${container}}`))
     const isCleanExit = exitCode === 0 && !wasKilled
-    return { id: `${id} ${container} ${containerID}`, reason: exitReason, description, isCleanExit }
+    return { id: `${id} ${container} ${containerID}`, container, reason: exitReason, description, isCleanExit }
   })
 }

@@ -39,6 +39,8 @@ export interface LookAheadOptions {
   readonly minMs?: number
   /** Selects the smaller budget. Default false. */
   readonly hasGeneratedFaults?: boolean
+  /** Replaces the default budget of steps. */
+  readonly maxSteps?: number
   /** What an earlier look-ahead of the run has used, which counts towards the budget. */
   readonly spent?: Spending | undefined
   /** Selects the timers to wait for. The look-ahead then ends after the last of them, even before its `limit`. */
@@ -114,7 +116,8 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
   return isOutOfSteps()
 }
 
-function getMaxSteps(elapsedMs: number, { limit, hasGeneratedFaults }: LookAheadOptions): number {
+function getMaxSteps(elapsedMs: number, { limit, hasGeneratedFaults, maxSteps }: LookAheadOptions): number {
+  if (maxSteps !== undefined) return maxSteps
   if (limit !== undefined) return Infinity
   if (elapsedMs < FIRST_PERIOD.durationMs) return FIRST_PERIOD.maxSteps
   return hasGeneratedFaults ? MAX_STEPS_WITH_FAULTS : MAX_STEPS

@@ -53,6 +53,8 @@ export class Reads extends ReadLog {
   private earlierView: ViewTarget | undefined
   /** The boolean fields read so far, by `getFieldKey`. A read of current data replaces a read of an older snapshot. */
   private readonly flags = new Map<string, FieldRead>()
+  /** When the newest of the cumulative values that were read began. Any other such read counts as Infinity. */
+  private cumulativeSinceMs: number | undefined
   private hasReadItems = false
   /** The namespaced lists that were empty when they were read. */
   private readonly emptyLists = new Map<string, { readonly resource: ResourceInfo; readonly namespace: string }>()
@@ -103,6 +105,11 @@ export class Reads extends ReadLog {
     if (info !== undefined) this.emptyLists.set(`${resource}/${namespace}`, { resource: info, namespace })
   }
 
+  override onOtherRead(id: string, describe: () => string, cumulativeSinceMs = Infinity): void {
+    super.onOtherRead(id, describe)
+    this.cumulativeSinceMs = Math.max(this.cumulativeSinceMs ?? 0, cumulativeSinceMs)
+  }
+
   override onFieldRead(read: FieldRead): void {
     super.onFieldRead(read)
     this.fields.push(read)
@@ -147,6 +154,15 @@ export class Reads extends ReadLog {
     if (this.readsTestedCluster || this.results.size !== 1) return undefined
     const remark =
       'the condition read nothing from the cluster, and its result never changed. Objects, lists and snapshots do not update, so fetch them inside the condition'
+    return { ...this.describe(remark), kind: 'coverage' }
+  }
+
+  /** Returns a warning if the condition has read only totals of traffic that is older than the action at `actionMs`. */
+  findCumulativeReads(actionMs: number): DiagnosticInput | undefined {
+    const { cumulativeSinceMs = Infinity } = this
+    if (this.readsObjects || cumulativeSinceMs >= actionMs) return undefined
+    const remark =
+      "the condition was true at once, and read only the traffic's succeeded or latencyMs, which include the requests from before the last command or fault. Read the recent ones, as in requests.last('30s').succeeded"
     return { ...this.describe(remark), kind: 'coverage' }
   }
 

@@ -13,7 +13,7 @@ export interface CommonRunOptions extends WaitOptions {
   /**
    * How far to advance virtual time after the test script, so that pending timers fire while the `always` conditions
    * and the invariants are still checked. It is followed in full, and 0 disables it. By default, a run with an active
-   * `always` looks ahead for 24 hours, within a budget of steps, and other runs do not look ahead.
+   * `always` looks ahead for 24 hours, within a budget of steps, and a scenario without one only looks for a crash.
    */
   readonly lookAhead?: Duration | undefined
   /** Also checks that every etcd key is linearizable and every watch is complete and ordered. Default false. */

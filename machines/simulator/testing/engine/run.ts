@@ -12,6 +12,7 @@ import { Conditions } from './conditions.ts'
 import { Diagnostics } from './diagnostics.ts'
 import { classifyError, isAuthoringError, isClusterError, RunEndedError } from './errors.ts'
 import { type FaultGenerator, GeneratedFaults } from './generated-faults.ts'
+import { watchForLateCrash } from './late-crashes.ts'
 import { describeLateFailure } from './late-failures.ts'
 import { awaitRequeues, canLookAhead, lookAhead, type Spending } from './look-ahead.ts'
 import { type Monitor, startMonitors } from './monitors.ts'
@@ -270,6 +271,7 @@ export class TestRun {
     if (!isTurnedOff && canLookAhead(cluster)) {
       prepareTrafficForLookAhead(cluster, hasActiveAlways || minMs > 0)
       this.lookAheadStartMs = cluster.now
+      if (this.options.scope !== 'matcher') watchForLateCrash(this)
     }
     const startedFaults = countStartedFaults(cluster)
     const hasGeneratedFaults = this.generatedFaults.fired.length > 0

@@ -146,7 +146,7 @@ function addProgramWarnings(result: RunResult): RunResult {
   return { ...result, warnings: [...result.warnings, ...warnings] }
 }
 
-export const listUnsupportedCalls = ({ assumptions }: RunResult): SimulatorAssumption[] =>
+export const listUnsupportedCalls = ({ assumptions }: Pick<RunResult, 'assumptions'>): SimulatorAssumption[] =>
   assumptions.filter(({ feature }) => feature === 'unsupported-call' || feature === 'unrepeatable-program')
 
 /**

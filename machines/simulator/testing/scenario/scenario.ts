@@ -14,6 +14,7 @@ import { isAssertionError } from '#runtime/assertion'
 import { UsageError } from '#runtime/options/usage-error'
 import { warnOfEarlyAssertion } from '../engine/early-assertion.ts'
 import { explainVerdict } from '../engine/explain.ts'
+import { lookForLateCrash } from '../engine/late-crashes.ts'
 import type { AlwaysHandle } from '../engine/properties.ts'
 import { type FinishedRun, runTest, type TestRun } from '../engine/run.ts'
 import type { RunOptions } from '../engine/run-options.ts'
@@ -80,11 +81,12 @@ export interface RunScenarioOptions extends Omit<RunOptions, 'isBuiltIn'> {
    */
   readonly beforeScript?: ((run: TestRun) => void) | undefined
   /**
-   * Whether to find out in a fork if the last assertion came too early. Default: only without `faults`.
+   * Whether to find out in forks if the last assertion came too early, and if a container crashes later.
+   * Default: only without `faults`.
    *
    * @internal
    */
-  readonly checksEarlyAssertion?: boolean | undefined
+  readonly checksInForks?: boolean | undefined
   /** Called after the settle period, with the `always` conditions still in force. It may add conditions. */
   readonly after?: ((run: TestRun) => void) | undefined
 }
@@ -155,8 +157,11 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
   if (run.assertions.count > 0) run.diagnostics.countCheck('assertions')
   if (run.hasEnded) return
   stopOperations(cluster)
-  const { checksEarlyAssertion = typeof faults !== 'function' && faults.length === 0 } = options
-  if (checksEarlyAssertion) warnOfEarlyAssertion(run, reads.lastAction, reads.listForFinalAssertion())
+  const { checksInForks = typeof faults !== 'function' && faults.length === 0 } = options
+  if (checksInForks) {
+    warnOfEarlyAssertion(run, reads.lastAction, reads.listForFinalAssertion())
+    run.onFinish(() => lookForLateCrash(run))
+  }
   reads.stop()
   run.conditions.settle()
   after?.(run)

@@ -142,7 +142,7 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
         seed,
         faults: given ?? ((cluster) => generateFaults(cluster, seed)),
         // One fork is enough to find a mistake in the script.
-        checksEarlyAssertion: seed === firstSeed && given === undefined,
+        checksInForks: seed === firstSeed && given === undefined,
       })
       if (!hasFaults) return finished
       const result = requireHit(finished.cluster, finished.result, listKinds(finished.cluster))

@@ -96,5 +96,5 @@ test('traffic can move to a node that was down when it began', () => {
   cluster.run('1m')
   cluster.faults.powerOff('node-2')
   cluster.run('10s')
-  expect(traffic.last?.failure?.hop).not.toBe('client')
+  expect(traffic.lastResult?.failure?.hop).not.toBe('client')
 })

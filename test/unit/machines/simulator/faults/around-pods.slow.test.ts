@@ -183,7 +183,7 @@ describe('a partition between pods', () => {
     runFaultCommand(cluster, { fault: 'partition', args: ['deployment/web', 'deployment/db', 'duration=3s'] })
     cluster.run('6s')
     expect(traffic.outages).toMatchObject([{ hop: 'fault' }])
-    expect(traffic.last?.failure).toBeUndefined()
+    expect(traffic.lastResult?.failure).toBeUndefined()
   })
 
   test('has shorthands, and heal without a peer ends it whatever its peer', () => {

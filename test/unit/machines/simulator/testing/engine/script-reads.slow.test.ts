@@ -227,7 +227,7 @@ describe('the warning of an early assertion', () => {
   test('ignores what a generated fault would do', () => {
     const body: Body = (t) => [scale(t, 2), t.assert(t.node('node-1').ready)]
     const faults = [{ kind: 'power', host: 'node-1', start: healthy.now + 1_000 }] as const
-    expect(report(body, healthy, { faults, checksEarlyAssertion: true })).toBe('')
+    expect(report(body, healthy, { faults, checksInForks: true })).toBe('')
   })
 
   test('costs a search one fork', () => {
