@@ -3,7 +3,7 @@ import type { OperationListener, TraceSink } from '../trace.ts'
 import type { ExternalOperation, RecordedExternalOperation } from './operations.ts'
 
 /** The listeners for one kind of event. */
-class Emitter<Args extends unknown[]> {
+export class Emitter<Args extends unknown[]> {
   /** Replaced on each change, so that a listener can unsubscribe while it is being called. */
   listeners: readonly ((...args: Args) => void)[] = []
 
@@ -41,9 +41,20 @@ export class Observers {
   readonly internalErrors = new Emitter<[Error]>()
   /** An observer's exception or an actor's failed assertion is about to be thrown to the caller. */
   readonly deferredErrors = new Emitter<[unknown]>()
+  private readonly extensions = new Map<unknown, unknown>()
   private deferred: { readonly error: unknown } | undefined
   private isNotifying = false
   private isAfterStepDue = false
+
+  /**
+   * Returns this system's instance of a class that holds the observers of a higher layer, and creates it on first use.
+   *
+   * @internal
+   */
+  getExtension<T>(Extension: new () => T): T {
+    if (!this.extensions.has(Extension)) this.extensions.set(Extension, new Extension())
+    return this.extensions.get(Extension) as T
+  }
 
   /** Emits an event during a step. Exceptions are deferred, so that the step can finish. */
   notify<Args extends unknown[]>({ listeners }: Emitter<Args>, ...args: Args): void {

@@ -5,6 +5,7 @@ import { evaluateClusterPredicate } from '#cluster-core/condition'
 import { PreconditionError } from '#cluster-core/precondition'
 import { isUnmodelledBehaviour, UnmodelledFeatureError } from '#cluster-core/queries/assumptions'
 import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
+import { getClusterObservers } from '#faults/observers'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { Deadline } from './default-limits.ts'
@@ -81,17 +82,9 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
   if (!met) throw new WaitTimeoutError(`not within ${within}: ${name}`, cluster, describeUnmetCondition(cluster, log))
 }
 
-const readinessListeners = new WeakMap<WaitTarget['system'], () => void>()
-
-/** Calls `listener` when the next `waitForReady` begins. */
-export function onNextWaitForReady({ system }: WaitTarget, listener: () => void): void {
-  readinessListeners.set(system, listener)
-}
-
 export function waitForReady(cluster: WaitTarget, options?: WaitOptions): void {
   const { within, stableForMs } = resolveWait('waitForReady', options)
-  readinessListeners.get(cluster.system)?.()
-  readinessListeners.delete(cluster.system)
+  getClusterObservers(cluster.system).beforeWaitForReady.emit()
   cluster.clock.checkedWaits++
   const {
     workloads,

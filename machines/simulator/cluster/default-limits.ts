@@ -2,6 +2,8 @@
  * The rule for every limit that a test has not set itself: a generated fault, which the script cannot foresee, does not
  * use it up. See docs/reference/faults.md#time-limits.
  */
+
+import { getClusterObservers } from '#faults/observers'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import type { ActorSystem } from '#runtime/actor-system'
 import { isEvaluatingCondition } from '#runtime/reads'
@@ -20,15 +22,9 @@ export const hasTakenEffect = ({ injected, pods }: FaultState): boolean => injec
 export const listFiredGeneratedFaults = (system: ActorSystem): readonly FaultState[] =>
   listScheduledFaults(system).filter((fault) => fault.owner === 'generated' && hasTakenEffect(fault))
 
-const systemsUnderSearch = new WeakSet<ActorSystem>()
-
-/** Declares that a search may inject faults that are not on the schedule yet. */
-export function expectGeneratedFaults(system: ActorSystem): void {
-  systemsUnderSearch.add(system)
-}
-
 export const mayHaveGeneratedFaults = (system: ActorSystem): boolean =>
-  systemsUnderSearch.has(system) || listScheduledFaults(system).some(({ owner }) => owner === 'generated')
+  getClusterObservers(system).expectsGeneratedFaults ||
+  listScheduledFaults(system).some(({ owner }) => owner === 'generated')
 
 /** Whether the caller is a condition or an observer, as opposed to the script itself. */
 export const isObserving = ({ clock }: Clocked): boolean => clock.isStepping || isEvaluatingCondition()

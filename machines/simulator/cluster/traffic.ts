@@ -4,6 +4,7 @@ import type { AnyEventObject, EventObject } from 'xstate'
 import { formatHostWithPort, type ParsedUrl, parseUrl } from '#base/net/url'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { describeFault } from '#faults/kinds'
+import { type CounterRead, getClusterObservers } from '#faults/observers'
 import { listScheduledFaults, nameChosenPods } from '#faults/schedule'
 import type { HistoryEntry, PlannedOperation } from '#node/workload/network/history'
 import {
@@ -88,17 +89,8 @@ export const asMeasurement = <Options extends RequestOptions>(options: Options):
   [IS_MEASUREMENT]: true,
 })
 
-/** Whether any request had finished when the counters of some traffic were last read, and what was read. */
-export type CounterRead = 'read' | 'only latency' | 'too early'
-const counterReads = new WeakMap<ActorSystem, Map<Address, CounterRead>>()
-
-/** Returns undefined if nobody has read the counters of this traffic in this system. */
-export const getCounterRead = (system: ActorSystem, address: Address): CounterRead | undefined =>
-  counterReads.get(system)?.get(address)
-
 function noteCounterRead(system: ActorSystem, address: Address, { last }: TrafficContext, kind: CounterRead): void {
-  const reads = counterReads.get(system) ?? new Map<Address, CounterRead>()
-  counterReads.set(system, reads)
+  const reads = getClusterObservers(system).counterReads
   if (last === undefined) reads.set(address, 'too early')
   else if (reads.get(address) !== 'read') reads.set(address, kind)
 }

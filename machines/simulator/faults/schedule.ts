@@ -11,9 +11,9 @@ import { UsageError } from '#runtime/options/usage-error'
 import { listHits } from './aim.ts'
 import type { FaultAnnouncement } from './announcement.ts'
 import type { FaultContext, FaultEffect, FaultOwner } from './definition.ts'
-import { findArrivalListener } from './interceptions.ts'
 import { planPowerLoss } from './kinds/hosts.ts'
 import { describeFault, type Fault, type FaultKind, getFaultBehaviour, getTrigger } from './kinds.ts'
+import { getClusterObservers } from './observers.ts'
 import { hasPodEnded } from './pod-selector.ts'
 import { FAULT_CLIENT } from './senders.ts'
 import { listSparedHosts, type UserCode } from './user-code.ts'
@@ -359,6 +359,7 @@ export class FaultSchedule {
   private save(faults: readonly ScheduledFault[]): void {
     const { internals } = this.cluster.system
     internals.faultSchedule = faults
-    internals.interceptsMessages = faults.some(needsMessages) || findArrivalListener(this.cluster.system) !== undefined
+    internals.interceptsMessages =
+      faults.some(needsMessages) || getClusterObservers(this.cluster.system).arrivals.isObserved
   }
 }

@@ -15,8 +15,8 @@ import { type Address, getAddressHost } from '#runtime/contract'
 import { deliverNow, performAs } from '#runtime/fault-operations'
 import { getLagMs, isAwaitedWork, resolveAim } from './aim.ts'
 import type { Exchange, Interceptor } from './definition.ts'
-import { findArrivalListener, type Interception, reportInterception } from './interceptions.ts'
 import { type Fault, getFaultBehaviour, getTrigger } from './kinds.ts'
+import { getClusterObservers, type Interception } from './observers.ts'
 import { createCallFaultMessage, getCaller, resetServerEnd } from './program-calls.ts'
 import {
   type FaultCommand,
@@ -173,7 +173,13 @@ function interceptProgramCall(schedule: FaultSchedule, item: EventQueueItem, req
       deliverNow(system, createCallFaultMessage(caller, callFault))
       if (callFault.action === 'reject') {
         const rejected = { ...item, event: request }
-        reportInterception(system, { faultId: id, outcome: 'rejected', client: open.client, request, item: rejected })
+        getClusterObservers(system).interceptions.emit({
+          faultId: id,
+          outcome: 'rejected',
+          client: open.client,
+          request,
+          item: rejected,
+        })
         resetServerEnd(system, item)
         return false
       }
@@ -211,7 +217,7 @@ function interceptPacket(schedule: FaultSchedule, item: EventQueueItem, afterRan
  */
 function fireTriggers(schedule: FaultSchedule, from: Address, request: ServedRequest, isAtServer: boolean): boolean {
   const { cluster } = schedule
-  findArrivalListener(cluster.system)?.(from, request)
+  getClusterObservers(cluster.system).arrivals.emit(from, request)
   const isSentBy = (controller: string | undefined): boolean =>
     controller === undefined ? isAtServer : findSender(cluster, from, request)?.controller === controller
   // The senders are determined first, because a fault may end them.
@@ -308,7 +314,7 @@ function createExchange(
   const { system } = schedule.cluster
   const { number, client, server, request } = open
   const report = (outcome: Interception['outcome'], effects?: Interception['effects']): void =>
-    item && reportInterception(system, { faultId: id, outcome, client, request, item, effects })
+    item && getClusterObservers(system).interceptions.emit({ faultId: id, outcome, client, request, item, effects })
   return {
     cluster: schedule.cluster,
     request,

@@ -3,7 +3,7 @@
 import type { EventObject } from 'xstate'
 import { formatCrashCause } from '#cluster-core/queries/programs'
 import type { HpaSyncContext } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/sync'
-import type { Interception } from '#faults/interceptions'
+import type { Interception } from '#faults/observers'
 import { describeRequests } from '#faults/targets'
 import type { ContainerContext } from '#node/workload/container-context'
 import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'

@@ -4,7 +4,7 @@
  * The runtime's cause of a message is the step or operation that sent it. An object carries its own cause, which is the
  * write of its resourceVersion, and a response that of its request. Machines declare the rest; see `declareCauses`.
  */
-import type { Interception } from '#faults/interceptions'
+import type { Interception } from '#faults/observers'
 import type { WatchEvents } from '#protocol/api'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
 import type { Cause, CauseDeclaration, DeclaredStep, QueuedWork, WorkKey } from '#protocol/causes'

@@ -6,7 +6,7 @@ import { deepEqual } from '#base/collections/equality'
 import { formatSimulationGapOccurrence } from '#cluster-core/queries/assumptions'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import { getAnnouncement } from '#faults/announcement'
-import { type Interception, observeInterceptions } from '#faults/interceptions'
+import { getClusterObservers, type Interception } from '#faults/observers'
 import { FAULT_CLIENT, OPERATOR_ADDRESS, OPERATOR_CONTROLLER } from '#faults/senders'
 import type { ContainerContext } from '#node/workload/container-context'
 import { CLOUD_HOST } from '#protocol/cloud'
@@ -148,7 +148,9 @@ export class TraceRecorder {
     this.mark('note', `Trace starts${lacksObjects ? '. Objects are not recorded with an external etcd.' : ''}`)
     const stopDeliveries = system.observers.trace.subscribe((record, around) => this.recordDelivery(record, around))
     const stopOperations = system.observers.operations.subscribe((...args) => this.recordOperation(...args))
-    const stopInterceptions = observeInterceptions(system, (interception) => this.recordInterception(interception))
+    const stopInterceptions = getClusterObservers(system).interceptions.subscribe((interception) =>
+      this.recordInterception(interception),
+    )
     this.stop = () => {
       stopDeliveries()
       stopOperations()

@@ -3,7 +3,7 @@
 import type { ResourceInfo } from '#api/schema/schema'
 import type { CloudLoadBalancerView } from '#cluster-core/queries/cloud-view'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
-import type { Interception } from '#faults/interceptions'
+import type { Interception } from '#faults/observers'
 import type { FailedConnection, PendingConnection } from '#node/workload/network/types'
 import type { ProgramCrashNote } from '#node/workload/node-process/observation'
 import type { NoteTarget } from '#runtime/actor-system'

@@ -1,7 +1,7 @@
 /** The `always`, `sometimes` and `eventually` conditions of one run. See docs/reference/verdicts.md. */
 
-import { observeLoadChanges } from '#cluster/load-changes'
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
+import { getClusterObservers } from '#faults/observers'
 import { UsageError } from '#runtime/options/usage-error'
 import { type Action, type ActionKind, mayHaveEffect, observeActions, UNCHECKED_ACTION } from './actions.ts'
 import { ConditionInterpreter, type ConditionSource } from './condition-interpreter.ts'
@@ -53,7 +53,8 @@ export class Conditions {
     this.earlierWaits = cluster.clock.checkedWaits
     this.goals = new OpenGoals(cluster, run.generatedFaults, (error) => run.end(error))
     run.onFinish(observeActions(cluster, run.guard(this.beginAction.bind(this))))
-    run.onFinish(observeLoadChanges(cluster.system, run.guard(this.beginLoadChange.bind(this))))
+    const { beforeLoadChange } = getClusterObservers(cluster.system)
+    run.onFinish(beforeLoadChange.subscribe(run.guard(this.beginLoadChange.bind(this))))
     run.onFinish(() => {
       this.isFinished = true
       this.dropGoals()

@@ -1,9 +1,9 @@
 /** Tracks the faults that a search injects, and whether any was active while a condition was being checked. */
-import { onNextWaitForReady } from '#cluster/checked-waits'
 import type { Cluster } from '#cluster/cluster'
 import { MIN_WINDOW_MS } from '#cluster/waiting'
 import { postponeFault } from '#faults/aim'
 import type { Fault } from '#faults/kinds'
+import { getClusterObservers } from '#faults/observers'
 import { type FaultHandle, type FaultState, getStartMs, nameChosenPods } from '#faults/schedule'
 import { listTargets, listUserCode, type UserCode } from '#faults/user-code'
 import { toMilliseconds } from '#runtime/options/duration'
@@ -78,7 +78,11 @@ export class GeneratedFaults {
     const isProgram = ({ type }: UserCode): boolean => type === 'program'
     // If `setup` has started the programs, a later wait is part of what the script tests, such as a rollout.
     const hasYetToStart = listUserCode(this.cluster).some(isProgram) && !listTargets(this.cluster).some(isProgram)
-    if (hasYetToStart) onNextWaitForReady(this.cluster, () => this.postponeForStartup())
+    if (!hasYetToStart) return
+    const unsubscribe = getClusterObservers(this.cluster.system).beforeWaitForReady.subscribe(() => {
+      unsubscribe()
+      this.postponeForStartup()
+    })
   }
 
   /** Extends the fault schedule with newly generated faults that start after all earlier faults have ended. */

@@ -1,8 +1,9 @@
 /** Checks that test traffic was really sent and examined. Otherwise "no request failed" would prove nothing. */
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
-import { type CounterRead, getCounterRead, listTrafficWithOperations } from '#cluster/traffic'
+import { listTrafficWithOperations } from '#cluster/traffic'
 import { readContext } from '#cluster-core/queries/actor-context'
+import { type CounterRead, getClusterObservers } from '#faults/observers'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
@@ -37,7 +38,7 @@ export const listTrafficRequirements = ({ system }: Cluster, { mustReadCounters 
   listTrafficGenerators(system).flatMap((address) => {
     const traffic = readContext<'traffic'>(system, address) as TrafficContext
     const reader = mustReadCounters
-      ? checkCountersWereRead(traffic, address, getCounterRead(system, address))
+      ? checkCountersWereRead(traffic, address, getClusterObservers(system).counterReads.get(address))
       : undefined
     return [checkSenderHadPods(traffic), reader].filter((each) => each !== undefined)
   })

@@ -2,9 +2,8 @@
 
 import type { EventObject } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
-import { expectGeneratedFaults } from '#cluster/default-limits'
 import type { RequestFilter } from '#faults/definition'
-import { observeArrivals } from '#faults/interceptions'
+import { getClusterObservers, observeArrivals } from '#faults/observers'
 import type { RandomFaultKind } from '#faults/random'
 import { AIMED_POSITIONS, CALL_FAULT_KINDS, CallFaultChooser, listCallFaults } from '#faults/random-calls'
 import { findOutgoingRequest, findSender } from '#faults/senders'
@@ -69,7 +68,7 @@ function createChoosers(cluster: Cluster, { kinds, seed, everyMs, listTimedKinds
 function injectAtCalls(run: TestRun, profile: CallFaultProfile, arrivals: ReadonlyMap<string, number>): void {
   const { cluster, generatedFaults } = run
   const { observers } = cluster.system
-  expectGeneratedFaults(cluster.system)
+  getClusterObservers(cluster.system).expectsGeneratedFaults = true
   const choosers = createChoosers(cluster, profile)
   const writeSites = new Set<string>()
   let hasPostponed = false

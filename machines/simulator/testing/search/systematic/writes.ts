@@ -3,10 +3,10 @@ import { findResourceByName } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { findLatestEtcdStore } from '#cluster-core/queries/objects'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
-import { observeInterceptions } from '#faults/interceptions'
 import { getTrigger } from '#faults/kinds'
 import { chooseApiServerToFreeze } from '#faults/kinds/caches'
 import { listWatchedResources } from '#faults/kinds/clients'
+import { getClusterObservers } from '#faults/observers'
 import {
   API_ENDPOINTS,
   findOutgoingRequest,
@@ -116,7 +116,8 @@ export class WriteObserver {
     this.operatorUser = operatorUser
     this.finalCluster = cluster
     // A request that a fault rejects never reaches its server, so it is not traced.
-    this.stopObservingFaults = observeInterceptions(cluster.system, ({ outcome, client, item, effects = [] }) => {
+    const { interceptions } = getClusterObservers(cluster.system)
+    this.stopObservingFaults = interceptions.subscribe(({ outcome, client, item, effects = [] }) => {
       if (outcome !== 'rejected' || item.event.type !== 'api.request') return
       this.recordRequest({ event: item.event, from: client, at: cluster.now }, item.number)
       this.recordResponses({ effects })

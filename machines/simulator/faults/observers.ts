@@ -1,0 +1,50 @@
+/** What a cluster and its faults tell tests and traces, besides what the runtime's own observers report. */
+
+import type { EventObject } from 'xstate'
+import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
+import { Emitter } from '#runtime/actor-system/observers'
+import type { Address, Effect } from '#runtime/contract'
+import type { ServedRequest } from './targets.ts'
+
+/** A message that a fault has acted on. The runtime reports only those that reach an actor. */
+export interface Interception {
+  readonly faultId: number
+  readonly outcome: 'rejected' | 'dropped' | 'delayed'
+  readonly client: Address
+  readonly request: EventObject
+  /** The request itself, its response or a watch event. */
+  readonly item: EventQueueItem
+  /** What the fault does in place of the server, such as responding. */
+  readonly effects?: readonly Effect[] | undefined
+}
+
+/** Whether any request had finished when the counters of some traffic were last read, and what was read. */
+export type CounterRead = 'read' | 'only latency' | 'too early'
+
+/** None of this is recorded or copied: a fork starts without listeners, reads or expectations. */
+class ClusterObservers {
+  /** Reporting interceptions as operations would change the run. */
+  readonly interceptions = new Emitter<[Interception]>()
+  /** Each request that a fault's trigger could count. Subscribe with `observeArrivals`. */
+  readonly arrivals = new Emitter<[client: Address, request: ServedRequest]>()
+  /** Traffic that costs CPU is about to start or stop. Listeners may advance time. */
+  readonly beforeLoadChange = new Emitter<[]>()
+  /** A `waitForReady` is about to begin. */
+  readonly beforeWaitForReady = new Emitter<[]>()
+  /** What has been read of each traffic generator, by its address. */
+  readonly counterReads = new Map<Address, CounterRead>()
+  /** Whether a search may inject faults that are not on the schedule yet. */
+  expectsGeneratedFaults = false
+}
+
+export const getClusterObservers = (system: ActorSystem): ClusterObservers =>
+  system.observers.getExtension(ClusterObservers)
+
+/** Subscribes to `arrivals`, which the fault scheduler sees only while it intercepts messages. */
+export function observeArrivals(
+  system: ActorSystem,
+  listener: (client: Address, request: ServedRequest) => void,
+): () => void {
+  system.internals.interceptsMessages = true
+  return getClusterObservers(system).arrivals.subscribe(listener)
+}
