@@ -27,8 +27,8 @@ const KNOWN_FALSE_PASSES: Readonly<Record<string, object>> = {
   // The look-ahead ends after 24 hours. The PASS line names the next timer, but that is not a warning.
   'A worker crashes after thirty hours.': nextTimerOf('Pod/default/worker-0'),
   'A weekly backup fails in its first week.': nextTimerOf('CronJob/default/backup'),
-  // A test without an `always` does not look ahead; see docs/decisions/0030-tests-look-ahead.md.
-  'A queue becomes available but crashes every twenty minutes.': { ...SILENT, coverage: { heldUntilMs: null } },
+  // A test without an `always` only warns of a late crash; see docs/decisions/0030-tests-look-ahead.md.
+  'A queue becomes available but crashes every twenty minutes.': { warnings: [{ property: 'late crash' }] },
 }
 
 async function isAsIntended({ expected, run }: IntentCase): Promise<boolean> {

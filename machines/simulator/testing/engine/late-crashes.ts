@@ -19,6 +19,8 @@ import { type DiagnosticInput, listUnsupportedCalls } from './verdict.ts'
 
 /** A look-ahead that can only warn gets fewer steps than one that can fail a test. */
 const MAX_STEPS_IN_FORK = 20_000
+/** A loop sets new timers for ever, and would use up all steps in every test of a sound application. */
+const MAX_STEPS_FOR_NEW_TIMERS = 3_000
 
 interface WatchedPod {
   readonly id: string
@@ -124,12 +126,17 @@ export function lookForLateCrash(run: RunContext): void {
   const fork = run.cluster.history.forkUnobserved()
   const monitor = new LateCrashMonitor(fork)
   const podIds = new Set<string | null>([...monitor.pods.values()].map(({ id }) => id))
-  const follows = ({ timer }: PendingTimer): boolean => podIds.has(describeTimer(fork, timer).object)
+  if (podIds.size === 0) return
+  const { idle, internals } = fork.system
+  const isOfWatchedPod = ({ timer }: PendingTimer): boolean => podIds.has(describeTimer(fork, timer).object)
+  const lastKnownDueMs = idle.listPendingTimers().findLast(isOfWatchedPod)?.dueMs ?? -Infinity
+  const lastStepForNewTimers = internals.steps + MAX_STEPS_FOR_NEW_TIMERS
+  const follows = (pending: PendingTimer): boolean =>
+    (pending.dueMs <= lastKnownDueMs || internals.steps < lastStepForNewTimers) && isOfWatchedPod(pending)
   const isDone = (): boolean => {
     monitor.update()
     return monitor.warning !== undefined
   }
-  if (podIds.size === 0) return
   try {
     withoutConsoleOutput(() => {
       for (const fault of fork.faults.list()) if (fault.owner === 'generated') fault.end()

@@ -39,7 +39,12 @@ test.each<[string, ScenarioBody]>([
     'a liveness probe',
     deploy(pod('failsAfter: 20m', 'livenessProbe: {httpGet: {port: 80}}').replace('busybox', 'app')),
   ],
-  ['a loop', deploy(shell('for i in $(seq 240); do sleep 5; done; exit 1'))],
+  ['a loop', deploy(shell('for i in 1 2; do sleep 600; done; exit 1'))],
+  [
+    'a distant timer beside a busy loop',
+    deploy(CRASHING, (s) => void s.kubectl("run loop --image=busybox -- sh -c 'while true; do sleep 5; done'")),
+  ],
+  ['a first crash that is too early to count', deploy(shell('sleep 50; exit 1'))],
   ['an unrelated always', deploy(CRASHING, (s) => void s.always('web is up', (c) => c.deployment('web').available))],
   [
     'an earlier fault',

@@ -115,8 +115,8 @@ test('an always that has ended is not judged', () => {
 })
 
 test.each([
-  [undefined, [], null],
-  ['2h', [{ property: 'db is ready' }], expect.any(Number)],
+  [undefined, [{ property: 'late crash' }], null],
+  ['2h', [{ property: 'db is ready' }, { property: 'late crash' }], expect.any(Number)],
 ] as const)('without an always, lookAhead: %s decides whether a late regression shows', (lookAhead, ...expected) => {
   const body: ScenarioBody = ({ apply, eventually }) => {
     apply(pod('exitAfter: 60m; exitCode: 1', {}, { restartPolicy: 'Never' }))
