@@ -108,21 +108,29 @@ function listCrashedContainers({ system }: Cluster, pod: Pod): string[] {
     .map(({ name }) => name)
 }
 
-/** Watches the look-ahead that the run is about to begin. */
-export function watchForLateCrash(run: RunContext): void {
+/**
+ * Watches the look-ahead that the run is about to begin.
+ *
+ * @param options.continuesInFork Set if that look-ahead leaves timers pending by design, as the hold of a model's state does.
+ */
+export function watchForLateCrash(run: RunContext, { continuesInFork = false }): void {
   const monitor = new LateCrashMonitor(run.cluster)
   run.monitor(() => monitor.update())
   run.onFinish(() => {
-    if (!run.hasEnded && monitor.warning !== undefined) run.warn(monitor.warning)
+    if (run.hasEnded) return
+    if (monitor.warning !== undefined) run.warn(monitor.warning)
+    else if (continuesInFork) lookAheadInFork(run)
   })
 }
 
-/**
- * Looks ahead in a fork, if the finished run has passed without a look-ahead of its own. Only the timers of the watched
- * pods are followed, so this costs nothing where none of them has one.
- */
+/** Looks ahead in a fork, if the finished run has passed without a look-ahead of its own. */
 export function lookForLateCrash(run: RunContext): void {
   if (run.hasEnded || run.isLookingAhead || run.options.lookAhead !== undefined || !canLookAhead(run.cluster)) return
+  lookAheadInFork(run)
+}
+
+/** Only the timers of the watched pods are followed, so no time passes if none of them has one. */
+function lookAheadInFork(run: RunContext): void {
   const fork = run.cluster.history.forkUnobserved()
   const monitor = new LateCrashMonitor(fork)
   const podIds = new Set<string | null>([...monitor.pods.values()].map(({ id }) => id))

@@ -271,7 +271,7 @@ export class TestRun {
     if (!isTurnedOff && canLookAhead(cluster)) {
       prepareTrafficForLookAhead(cluster, hasActiveAlways || minMs > 0)
       this.lookAheadStartMs = cluster.now
-      if (this.options.scope !== 'matcher') watchForLateCrash(this)
+      if (this.options.scope !== 'matcher') watchForLateCrash(this, { continuesInFork: isOnlyMonitored })
     }
     const startedFaults = countStartedFaults(cluster)
     const hasGeneratedFaults = this.generatedFaults.fired.length > 0

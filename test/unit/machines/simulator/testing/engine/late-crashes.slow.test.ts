@@ -99,7 +99,6 @@ test("a model's look-ahead warns too", async () => {
     setup: () => deployed.fork(),
     events: { create: (c: Cluster) => c.apply(CRASHING) },
     states: { absent: (c) => !c.exists('pod', 'db'), present: (c) => c.exists('pod', 'db') },
-    lookAhead: '30m',
   })
   expect(listCrashes(verdict)).toHaveLength(1)
 })
