@@ -217,10 +217,10 @@ export class Monitor {
   summarizeRequests(request: TestRequest): Omit<RequestSummary, 'isOngoing'> {
     const steady = this.traffic.get(request)
     const direct = this.directRequests.filter((each) => each.request === request)
-    const directFailures = direct.flatMap(({ workload, change, traffic: { last } }): FailedRequests[] => {
+    const directFailures = direct.flatMap(({ workload, change, traffic: { lastResult } }): FailedRequests[] => {
       const startMs = Math.round(change.atMs + getEndpointLagMs(change))
       const period = { startMs, endMs: startMs, durationMs: 0 }
-      return last?.failure ? [{ ...last.failure, ...period, failed: 1, workload, change }] : []
+      return lastResult?.failure ? [{ ...lastResult.failure, ...period, failed: 1, workload, change }] : []
     })
     const others = (steady?.outages ?? []).map((outage) => this.attribute(request, outage, directFailures))
     // A request that could not leave its own node says nothing about the Service.
