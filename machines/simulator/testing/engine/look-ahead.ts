@@ -77,7 +77,7 @@ export function awaitRequeues(cluster: Cluster, fromMs: number): Spending {
   return { virtualMs: internals.now - startMs, steps: internals.steps - startSteps }
 }
 
-/** @returns Whether the budget of steps was used up. */
+/** @returns Whether the budget of steps has ended the look-ahead early. */
 function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAheadOptions): boolean {
   const { system, clock } = cluster
   const { follows = () => true, isDone = () => false, spent = { virtualMs: 0, steps: 0 } } = options
@@ -87,33 +87,40 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
   const runsToLimit = options.limit !== undefined && options.follows === undefined
   // The script's last action may have effects too, but a wait for certain timers ends at once if there is none.
   let lastTimerSeenMs = options.follows === undefined ? startMs : -Infinity
+  const earliestEndMs = startMs + (options.minMs ?? 0)
+  let areTimersDone = false
   let nextPollMs = startMs
   let wakeAtMs = runsToLimit ? Infinity : startMs
 
   const reportProgress = (): void => {
     if (options.limit !== undefined) reportLookAheadProgress(clock.now - startMs, limitMs)
   }
-  const areTimersDone = (): boolean => {
+  const pollTimers = (): void => {
     // A control loop that is waiting for a response has not set its next timer yet.
-    if (clock.now < nextPollMs || system.idle.hasMessagesInFlight) return false
+    if (clock.now < nextPollMs || system.idle.hasMessagesInFlight) return
     nextPollMs = clock.now + POLL_INTERVAL_MS
     reportProgress()
-    if (runsToLimit) return false
-    wakeAtMs = startMs + (options.minMs ?? 0)
-    if (clock.now < wakeAtMs) return false
+    if (runsToLimit) return
     const next = system.idle.listPendingTimers().find(follows)
+    if (next !== undefined) lastTimerSeenMs = clock.now
+    areTimersDone = next === undefined && haveEffectsShown(cluster, clock.now - lastTimerSeenMs)
     // No time is skipped after the last timer, so that the look-ahead ends as soon as the cluster is idle.
     wakeAtMs = next?.dueMs ?? clock.now
-    if (next !== undefined) lastTimerSeenMs = clock.now
-    return next === undefined && haveEffectsShown(cluster, clock.now - lastTimerSeenMs)
+    if (clock.now < earliestEndMs) wakeAtMs = areTimersDone ? earliestEndMs : Math.min(wakeAtMs, earliestEndMs)
   }
   const isOutOfSteps = (): boolean =>
     system.internals.steps - startSteps >= getMaxSteps(spent.virtualMs + clock.now - startMs, options)
 
   reportProgress()
-  const shouldEnd = (): boolean => isDone() || isOutOfSteps() || areTimersDone()
+  let isComplete = false
+  const shouldEnd = (): boolean => {
+    pollTimers()
+    isComplete = isDone() || (areTimersDone && clock.now >= earliestEndMs)
+    return isComplete || isOutOfSteps()
+  }
   clock.advance(shouldEnd, { withinMs: limitMs, every: 'step', wakeAtMs: () => wakeAtMs })
-  return isOutOfSteps()
+  // The budget drops after the first period, which must not count against a look-ahead that is complete by then.
+  return !isComplete && isOutOfSteps()
 }
 
 function getMaxSteps(elapsedMs: number, { limit, hasGeneratedFaults, maxSteps }: LookAheadOptions): number {

@@ -23,6 +23,7 @@ import type { ModelClock } from './target.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
 const POLL_INTERVAL_MS = 500
+const OVERLAP_NEEDS_CLUSTER = 'overlap: setup must return a simulated cluster, or an object with a "cluster" field'
 
 interface Invariant {
   readonly name: string
@@ -71,7 +72,7 @@ export class ExternalRun implements PathRun {
 
   start(): void {
     // This is refused now, and not only once the other paths have run.
-    if (this.test.overlap) this.skipState()
+    if (this.test.overlap) throw new UsageError(OVERLAP_NEEDS_CLUSTER)
     for (const [name, condition] of Object.entries(this.test.always)) {
       const interpreter = new ConditionInterpreter(this, 'always', name, condition)
       const attempt = () => interpreter.attemptAsync(() => condition(this.system))
@@ -121,7 +122,7 @@ export class ExternalRun implements PathRun {
   }
 
   skipState(): never {
-    throw new UsageError('overlap: setup must return a simulated cluster, or an object with a "cluster" field')
+    throw new UsageError(OVERLAP_NEEDS_CLUSTER)
   }
 
   *assert(assertion: () => unknown): Task<unknown> {

@@ -27,6 +27,10 @@ class LapseWatch {
     this.goal = new Goal(run, run.names, { ...request, wait: resolveWait(request.name) })
   }
 
+  get advancesTime(): boolean {
+    return this.goal.advancesTime
+  }
+
   /** Evaluates the condition, and returns its value. See `Goal.sample`. */
   sample(pauseMs?: number): boolean | undefined {
     const isTrue = this.trySample(pauseMs)
@@ -56,6 +60,7 @@ export class StepWatch {
   private readonly targets: readonly LapseWatch[]
   /** For each state that the step does not leave, its condition with the snapshot from before the step. */
   private readonly kept = new Map<LapseWatch, LapseWatch>()
+  private isBeforeAction = true
 
   /** @param keptSources The conditions, in the previous snapshot, of the states that the step does not leave. */
   constructor(run: TestRun, targets: readonly GoalRequest[], keptSources: readonly GoalRequest[]) {
@@ -66,6 +71,7 @@ export class StepWatch {
       if (source !== undefined) this.kept.set(target, new LapseWatch(run, source))
     }
     this.stop = run.monitor(() => this.update())
+    this.isBeforeAction = false
   }
 
   /** Whether some condition has been false, so that the state's being true says something about the action. */
@@ -98,8 +104,11 @@ export class StepWatch {
     for (const target of this.targets) {
       const source = this.kept.get(target)
       if (source === undefined && this.hasSeenChange) continue
+      if (target.sample() !== false) continue
+      // If an evaluation takes time, two results may differ only because the system has recovered between them.
+      const areComparable = this.isBeforeAction || !target.advancesTime
       // A condition that tells the two snapshots apart is meant to be false until the action has had its effect.
-      if (target.sample() === false && source?.sample() === true) this.kept.delete(target)
+      if (areComparable && source?.sample() === true) this.kept.delete(target)
     }
   }
 }

@@ -47,7 +47,8 @@ export function* runPath(test: ParsedModelTest, path: PlannedPath, options: Path
       } catch (error) {
         run.end(error)
       }
-      if (run.hasEnded) break
+      // After a refused command, the system is not in the state from which the later steps start.
+      if (run.hasEnded || run.log.steps.at(-1)?.status === 'refused') break
     }
     return { ...run.finish(taken), path: taken, steps: run.log.steps }
   })

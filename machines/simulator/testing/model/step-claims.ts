@@ -24,6 +24,8 @@ export function getStepClaims(machine: AnyStateMachine, from: PlannedStep, step:
     return { isChange: true, keptStates: [] }
   const transitions = listStepTransitions(machine, from, step)
   const isKept = (state: AnyStateNode): boolean => {
+    // A transition of an ancestor reenters the state, even if an eventless transition inside it follows.
+    if (transitions.some(({ source, target }) => target?.length && isWithin(state.parent, source))) return false
     const inner = transitions.filter(({ source }) => isWithin(source, state))
     // A state without an inner transition is in another parallel region, about which the step says nothing.
     return step.isIgnored || (inner.length > 0 && inner.every((transition) => staysIn(state, transition)))
@@ -67,7 +69,13 @@ export function listLastingStates(
   { _nodes }: AnyMachineSnapshot,
 ): string[] {
   const getKey = (state: AnyStateNode): string => (state.parent ? formatStatePath(state) : '*')
-  const temporary = _nodes.filter((state) => state.after.length > 0 || states[getKey(state)]?.stableFor !== undefined)
+  const timers = _nodes.flatMap(({ after }) => after) as AnyTransitionDefinition[]
+  const isTemporary = (state: AnyStateNode): boolean => {
+    if (state.after.length > 0 || states[getKey(state)]?.stableFor !== undefined) return true
+    // A timer that leaves a parallel state ends the other regions too.
+    return timers.some((timer) => isWithin(timer.source, state) && !staysIn(state, timer))
+  }
+  const temporary = _nodes.filter(isTemporary)
   const mayEnd = (state: AnyStateNode): boolean =>
     temporary.some((other) => isWithin(state, other) || isWithin(other, state))
   return _nodes.filter((state) => !mayEnd(state)).map(getKey)

@@ -19,7 +19,6 @@ export interface ModelTarget {
   delete(object: string): void | PromiseLike<void>
   /** Lists the objects of a resource. It is synchronous, so that one condition serves both kinds of cluster. */
   get<T extends ApiObject>(resource: string): readonly T[]
-  fork?(): ModelTarget
   /** Deletes what was created in a real cluster. */
   close(): void | PromiseLike<void>
   /** The simulated cluster. Absent for a real cluster. */
@@ -34,6 +33,5 @@ export const createSimulatedTarget = (cluster: Cluster): ModelTarget => ({
   apply: (manifest) => cluster.apply(manifest),
   delete: (object) => void cluster.kubectl.delete(object, { namespace: 'default', wait: false }),
   get: <T extends ApiObject>(resource: string) => cluster.get<T>(resource, 'default'),
-  fork: () => createSimulatedTarget(cluster.fork()),
   close: () => undefined,
 })

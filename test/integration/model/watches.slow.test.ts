@@ -1,0 +1,77 @@
+/** The corners of watching a model's states during a step, and after the last one. */
+import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import { runModel } from '#machines/testing'
+
+const booted = createCluster({ nodes: 0 })
+booted.kubectl('create configmap note')
+const hasNote = (c: Cluster) => c.exists('configmaps', 'note')
+const options = { setup: () => booted.fork(), events: {}, stableFor: '1s' } as const
+
+test('a hold within the budget of the first ten minutes does not use up the look-ahead', async () => {
+  const cluster = booted.fork()
+  cluster.spawn(createMachine({ initial: 'a', states: { a: { after: { 18: 'b' } }, b: { after: { 18: 'a' } } } }))
+  const machine = createMachine({})
+  const verdict = await runModel({ ...options, machine, setup: () => cluster, states: { '*': hasNote } })
+  expect(cluster.system.internals.steps - booted.system.internals.steps).toBeGreaterThan(30_000)
+  expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
+})
+
+test.each([
+  ['the state itself', { up: { restart: '.choosing' } }, ['lapse of up during restart']],
+  ['its parent', { root: { restart: '.up' } }, []],
+])('a transition of %s that an eventless one follows', async (_, on: { up?: object; root?: object }, expected) => {
+  const up = { initial: 'choosing', on: { ...on.up }, states: { choosing: { always: 'chosen' }, chosen: {} } }
+  const restart = (c: Cluster): void => {
+    c.kubectl('delete configmap note')
+    c.run('1s')
+    c.kubectl('create configmap note')
+  }
+  const machine = createMachine({ initial: 'up', on: { ...on.root }, states: { up } })
+  const { warnings } = await runModel({
+    ...options,
+    machine,
+    events: { restart },
+    states: { up: hasNote },
+    lookAhead: 0,
+  })
+  expect(warnings.map(({ property }) => property)).toEqual(expected)
+})
+
+test('a condition that takes time has lapsed even if its next evaluation succeeds', async () => {
+  const { warnings } = await runModel({
+    ...options,
+    machine: createMachine({ initial: 'up', states: { up: { on: { restart: {} } } } }),
+    setup: () => ({ cluster: booted.fork(), failuresLeft: 0 }),
+    events: {
+      restart(system) {
+        system.failuresLeft = 1
+        system.cluster.run('3s')
+      },
+    },
+    states: { up: (system) => system.cluster.kubectl('get configmap note') !== '' && system.failuresLeft-- <= 0 },
+    lookAhead: 0,
+  })
+  expect(warnings).toMatchObject([{ property: 'lapse of up during restart' }])
+})
+
+test.each([
+  ['#job.done', false],
+  ['finished', true],
+])('a timer with the target %s leaves the other region held: %s', async (target, isHeld) => {
+  const work = { initial: 'running', states: { running: { after: { 30000: target } }, finished: {} } }
+  const { warnings } = await runModel({
+    ...options,
+    machine: createMachine({
+      id: 'job',
+      initial: 'active',
+      states: { active: { type: 'parallel', states: { work, lock: {} } }, done: {} },
+    }),
+    paths: [[]],
+    states: { 'active.lock': (c) => c.now < 30_000 },
+    lookAhead: '1m',
+  })
+  expect(warnings.some(({ property }) => property === 'hold of active.lock')).toBe(isHeld)
+})
