@@ -1,5 +1,6 @@
 /** Finds the steps of a model that were planned, but that nothing has checked. */
 import { groupBy } from '#base/collections/group-by'
+import { formatStateValue } from '#runtime/inspect/state'
 import type { TestRun } from '../engine/run.ts'
 import { createDiagnostic, type Diagnostic } from '../engine/verdict.ts'
 import {
@@ -62,17 +63,27 @@ export function describeUnseenStep({ path, index, cause }: UnseenStep): Diagnost
 /** Returns a warning that lists the planned steps which no run has got to, if there are any. */
 export function warnOfStepsNotRun(planned: readonly PlannedPath[], taken: readonly PlannedPath[]): Diagnostic[] {
   if (planned.every((path, i) => path.length === taken[i]?.length)) return []
-  const describeSteps = (path: PlannedPath): string[] =>
-    path
-      .slice(1)
-      .map(({ event }, i) => `${formatModelEvent(event)} in ${formatSnapshot((path[i] as PlannedStep).state)}`)
-  const tried = new Set(taken.flatMap(describeSteps))
-  const missed = [...new Set(planned.flatMap(describeSteps))].filter((step) => !tried.has(step))
+  const tried = new Set(taken.flatMap(listEdges).map(({ id }) => id))
+  const untried = planned.flatMap(listEdges).filter(({ id }) => !tried.has(id))
+  const missed = [...new Set(untried.map(({ label }) => label))]
   if (missed.length === 0) return []
   const details = missed.slice(0, MAX_LISTED_STEPS)
   if (missed.length > details.length) details.push(`and ${missed.length - details.length} more`)
   const message = 'these steps were not checked, because their paths ended at an earlier step that did not pass.'
   return [createDiagnostic({ kind: 'coverage', property: 'steps not run', message, details })]
+}
+
+/** A label has neither payload nor context, because a secret in them is redacted only once an action has stored it. */
+function listEdges(path: PlannedPath): { readonly id: string; readonly label: string }[] {
+  return path.slice(1).map(({ event }, i) => {
+    const { state } = path[i] as PlannedStep
+    const name = Object.keys(event).length > 1 ? `${event.type} {…}` : event.type
+    const source = formatStateValue(state.value)
+    return {
+      id: `${formatModelEvent(event)} in ${formatSnapshot(state)}`,
+      label: source === '' ? name : `${name} in "${source}"`,
+    }
+  })
 }
 
 /** Warns of each state that a run with faults could not check. */
