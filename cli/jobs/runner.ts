@@ -21,6 +21,11 @@ export interface RunnerFlags extends ConfigFlag, ProgramFlag {
   readonly jobTimeout?: number | undefined
 }
 
+interface RunnerOptions extends RunnerFlags {
+  /** Whether the threads after the first start only when a job waits for them. Default: all start at once. */
+  readonly startsThreadsOnDemand?: boolean
+}
+
 const DEFAULT_TIMEOUTS_MS = { manifests: 600_000, search: 120_000, model: 120_000, operator: 600_000 }
 const INTERRUPT_SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
@@ -39,6 +44,11 @@ export class JobRunner {
   /** The number of local threads, or 1 for a queue. */
   get threads(): number {
     return this.flags.queue === undefined ? this.executor.concurrency : 1
+  }
+
+  /** Whether several jobs can run at once, on threads or on a queue. */
+  get isParallel(): boolean {
+    return this.executor.concurrency > 1
   }
 
   /**
@@ -142,16 +152,25 @@ export class JobRunner {
   }
 }
 
-async function createExecutor({ workers, queue, jobTimeout }: RunnerFlags): Promise<JobExecutor> {
+async function createExecutor({
+  workers,
+  queue,
+  jobTimeout,
+  startsThreadsOnDemand,
+}: RunnerOptions): Promise<JobExecutor> {
   if (jobTimeout === 0) throw new InvalidInputError('--job-timeout must be greater than zero')
   if (queue !== undefined) return (await import('./queue-client.ts')).connectToQueue(queue)
-  if (workers !== 0) return new (await import('./thread-pool.ts')).ThreadPool(resolveThreadCount(workers))
+  if (workers !== 0) {
+    const { ThreadPool } = await import('./thread-pool.ts')
+    const threads = resolveThreadCount(workers)
+    return new ThreadPool(threads, startsThreadsOnDemand ? 1 : threads)
+  }
   if (jobTimeout !== undefined) throw new InvalidInputError('--job-timeout needs at least one worker thread')
   return new JobHost()
 }
 
 /** Starts the threads or connects to the queue for the duration of `use`. */
-export async function withJobRunner<T>(flags: RunnerFlags, use: (runner: JobRunner) => Promise<T>): Promise<T> {
+export async function withJobRunner<T>(flags: RunnerOptions, use: (runner: JobRunner) => Promise<T>): Promise<T> {
   const executor = await createExecutor(flags)
   const runner = new JobRunner(executor, flags)
   const interrupt = () => runner.interrupt()

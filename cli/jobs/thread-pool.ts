@@ -19,12 +19,14 @@ export class ThreadPool implements JobExecutor {
   private readonly pool: Piscina<ThreadTask, JobOutcome>
   private readonly serialized = new WeakMap<JobContext, Uint8Array>()
 
-  constructor(threads: number) {
+  /** @param minThreads How many threads start at once. The others start when a job waits, and then stay. */
+  constructor(threads: number, minThreads = threads) {
     this.concurrency = threads
     this.pool = new Piscina({
       filename: join(PACKAGE_ROOT, THREAD_ENTRY_POINT),
-      minThreads: threads,
+      minThreads,
       maxThreads: threads,
+      idleTimeout: Infinity,
       execArgv: [],
       atomics: 'disabled',
       closeTimeout: MAX_TIMER_MS,

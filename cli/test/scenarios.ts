@@ -5,6 +5,7 @@ import type { ClusterOptions } from '#cluster-core/options/options'
 import { runTaskAsync } from '#testing/engine/task'
 import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
 import { formatModelCoverage } from '#testing/graph/coverage'
+import { listRunResults } from '#testing/model/path-results'
 import type { ModelTestCoverage } from '#testing/model/run-model'
 import { driveSearch, getHarmKey, type SearchPacer } from '#testing/search/search'
 import { warnOfUnusedAcceptedFindings } from '#testing/search/systematic/accepted'
@@ -30,6 +31,7 @@ import {
 import { formatModelTestCoverage, type SearchSetup, withOmissions, withTestOptions } from './declared-tests.ts'
 import { announceFailure } from './first-failure.ts'
 import type { LoadedScenario } from './load.ts'
+import { driveModelJobs } from './model-jobs.ts'
 import { readRecording } from './recording.ts'
 import type { RecordedModelRun, RunRecording, ScenarioSetup } from './recording-setup.ts'
 import { createScenarioSetup } from './run-scenario.ts'
@@ -65,7 +67,8 @@ export async function checkScenarios(
   const outcomes: ScenarioOutcome[] = []
   const exitCodes: number[] = []
   const timer = new SearchTimer(parseBudget(flags.budget).timeMs)
-  await withJobRunner(flags, async (runner) => {
+  const startsThreadsOnDemand = scenarios.every(({ model }) => model !== undefined)
+  await withJobRunner({ ...flags, startsThreadsOnDemand }, async (runner) => {
     for (const scenario of scenarios) {
       const setup = createScenarioSetup(scenario, overrides, withTestOptions(strategy, scenario))
       const searchesLeft = scenarios.length - outcomes.length
@@ -127,13 +130,16 @@ async function judgeModel(
   { report, loadedConfig }: ScenarioCheckFlags,
 ): Promise<ScenarioOutcome> {
   const overrides = { ...options, ...(kind === 'systematic' && { systematic: true }) }
-  const batch = runner.open('model', overrides, model, (failure) => announceFailure(model.name, failure, loadedConfig))
-  const verdict = await runTaskAsync(batch.run('judge', report !== undefined, model.name))
-  return {
-    scenario: model.name,
-    complete: verdict !== undefined,
-    ...(verdict ?? judgeIncompleteSearch([], 'the test was interrupted')),
-  }
+  let hasAnnounced = false
+  const batch = runner.open('model', overrides, model, (failure) => {
+    if (!hasAnnounced) announceFailure(model.name, failure, loadedConfig)
+    hasAnnounced = true
+  })
+  const job = { needsRun: report !== undefined, isParallel: runner.isParallel }
+  const { verdict, results } = await runTaskAsync(driveModelJobs(batch, model.name, job))
+  if (verdict !== undefined) return { scenario: model.name, complete: true, ...verdict }
+  const finished = results.flatMap(listRunResults).map((result) => ({ result }))
+  return { scenario: model.name, complete: false, ...judgeIncompleteSearch(finished, 'the test was interrupted') }
 }
 
 async function searchScenario(
@@ -185,7 +191,10 @@ async function searchScenario(
 }
 
 /** Returns the verdict of a search that ended early. Each failure has the faults and token of the first run that showed it. */
-function judgeIncompleteSearch(results: readonly RecordedJobResult[], message: string): Verdict {
+function judgeIncompleteSearch(
+  results: readonly Pick<RecordedJobResult, 'result' | 'token'>[],
+  message: string,
+): Verdict {
   const runs = results.map(({ result, token }) => ({
     ...result,
     requirements: [],

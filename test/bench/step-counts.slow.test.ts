@@ -14,9 +14,9 @@ import { countComputedSteps } from '#test/support/step-count'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 import { measureFaultRuns } from './fault-search.ts'
 import { generateApplication } from './manifest-check.ts'
+import { measureRandomPaths } from './models.ts'
 import { measurePodFaults } from './pod-faults.ts'
 import { measureProgramForks, measureProgramStarts, measureRequests, measureShutdown } from './programs.ts'
-import { measureRandomPaths } from './random-paths.ts'
 import { type StepBaseline, updateBaseline } from './step-baseline.ts'
 import {
   createLargeCluster,
@@ -83,6 +83,11 @@ const UNCOUNTED = [
   'operator-go',
   'check-50-services-base',
   'check-repository-50',
+  'model-200-threads-1',
+  'model-200-threads-2',
+  'model-readme',
+  'model-shipped',
+  'model-64-snapshots',
   'scenario-tests-1',
   'program-fork-10000',
   'program-pods-50',

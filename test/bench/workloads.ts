@@ -17,6 +17,13 @@ import {
   measureManifestCheck,
   measureRepositoryCheck,
 } from './manifest-check.ts'
+import {
+  measureManySnapshots,
+  measureRandomPaths,
+  measureRandomPathsOnThreads,
+  measureReadmeModel,
+  measureShippedModels,
+} from './models.ts'
 import { measureOperatorSearch } from './operator-search.ts'
 import { measurePodFaults } from './pod-faults.ts'
 import {
@@ -27,7 +34,6 @@ import {
   measureRolloutSeeds,
   measureShutdown,
 } from './programs.ts'
-import { measureRandomPaths } from './random-paths.ts'
 import { measureScenarioTests } from './scenario-tests.ts'
 import { measureServeStartup } from './serve-startup.ts'
 
@@ -76,6 +82,11 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['program-fork-10000', () => measureProgramForks(10_000)],
   ['operator-go', measureOperatorSearch],
   ['model-200', () => measureRandomPaths(200, 10)],
+  ['model-200-threads-1', () => measureRandomPathsOnThreads(1)],
+  ['model-200-threads-2', () => measureRandomPathsOnThreads(2)],
+  ['model-readme', measureReadmeModel],
+  ['model-shipped', measureShippedModels],
+  ['model-64-snapshots', measureManySnapshots],
   ['check-shop', () => measureManifestCheck('docs/examples/shop')],
   ['check-12-services-base', () => measureChangeCheck(12)],
   ['check-50-services-base', () => measureChangeCheck(50)],
@@ -88,7 +99,13 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
 ])
 
 /** Rows that run only when `--only` names them. */
-export const OPTIONAL_WORKLOADS: readonly string[] = ['operator-go', 'pods-150000', 'program-seeds-200']
+export const OPTIONAL_WORKLOADS: readonly string[] = [
+  'model-200-threads-1',
+  'model-200-threads-2',
+  'operator-go',
+  'pods-150000',
+  'program-seeds-200',
+]
 
 function measure(work: () => unknown): number {
   const startedAt = performance.now()

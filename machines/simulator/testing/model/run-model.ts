@@ -35,6 +35,13 @@ import {
   PathSearch,
   type PathSearchResult,
 } from './path-faults.ts'
+import {
+  deserializeOutcome,
+  listRunResults,
+  type PathResult,
+  type SerializedOutcome,
+  serializeOutcome,
+} from './path-results.ts'
 import type { PathOutcome } from './path-run.ts'
 import { addPathToDiagnostics, type PathOptions, runPath } from './run-path.ts'
 import { shrinkPath } from './shrink-path.ts'
@@ -96,6 +103,11 @@ export async function runModel<M extends AnyStateMachine, S>(test: ModelTest<M, 
 const MAX_SHRINK_CANDIDATES = 5_000
 const MAX_ALTERNATIVE_ROUTES = { withoutFaults: 200, withFaults: 20 }
 
+interface ModelRunnerHooks extends Pick<PathOptions, 'onExternalStep'> {
+  /** Called with each failed run of a fault search, before it is shrunk. */
+  readonly onFailure?: (outcome: PathOutcome) => void
+}
+
 /** Runs each path of a model once without faults, and then with faults. Its methods must not be called concurrently. */
 export class ModelRunner {
   readonly plan: ModelPlan
@@ -107,12 +119,48 @@ export class ModelRunner {
   /** The attempts at shrinking without faults, by path and failure. The value is undefined if that failure was absent. */
   private readonly attempts = new Map<string, PathOutcome | undefined>()
   private clusterAfterSetup: Cluster | undefined
-  private readonly onFailure: ((outcome: PathOutcome) => void) | undefined
+  /** The outcomes from other threads, which lack their cluster, and the planned path of each. */
+  private readonly imported = new Map<PathOutcome, PlannedPath>()
+  private readonly hooks: ModelRunnerHooks
 
-  /** @param onFailure Called with each failed run of a fault search, before it is shrunk. */
-  constructor(plan: ModelPlan, onFailure?: (outcome: PathOutcome) => void) {
-    this.onFailure = onFailure
+  constructor(plan: ModelPlan, hooks: ModelRunnerHooks = {}) {
+    this.hooks = hooks
     this.plan = plan
+  }
+
+  /** Runs a path without faults, and returns the result for another runner's `importResults`. */
+  async exportRun(path: PlannedPath): Promise<PathResult> {
+    return { key: getPathKey(path), outcome: serializeOutcome(await this.run(path)) }
+  }
+
+  /** Like `exportRun`, for the path's fault search. */
+  async exportSearch(path: PlannedPath): Promise<PathResult> {
+    const search = await this.search(path)
+    return { key: getPathKey(path), search: { ...search, failed: search.failed.map(serializeOutcome) } }
+  }
+
+  /**
+   * Takes over the results of other runners, which are then judged like this runner's own.
+   *
+   * @throws {UsageError} When a path that did not pass is not in this runner's plan.
+   */
+  importResults(results: readonly PathResult[]): void {
+    const planned = new Map(this.plan.paths.map((path) => [getPathKey(path), path]))
+    for (const result of results) {
+      const { key, outcome, search } = result
+      const path = planned.get(key)
+      if (path === undefined) {
+        requireUnplannedPathPassed(result)
+        continue
+      }
+      const importOutcome = (serialized: SerializedOutcome): PathOutcome => {
+        const imported = deserializeOutcome(serialized, path)
+        this.imported.set(imported, path)
+        return imported
+      }
+      if (outcome) this.outcomes.set(key, importOutcome(outcome))
+      if (search) this.searches.set(key, { ...search, failed: search.failed.map(importOutcome) })
+    }
   }
 
   /** Runs the paths that have not run yet, and judges the whole model. */
@@ -229,8 +277,11 @@ export class ModelRunner {
     const all = [...outcomes.filter(hasFailed), ...searches.flatMap(({ failed }) => failed)].sort(byLength)
     // Many paths fail for one reason, so only the shortest is shrunk.
     const originals = plan.test.paths === 'random' ? uniqueBy(all, getFailureKey) : uniqueBy(all, getFailureKeyWithStep)
-    for (const outcome of originals)
-      if (!this.shrunk.has(outcome)) this.shrunk.set(outcome, await withoutConsoleOutput(() => this.shrink(outcome)))
+    for (const outcome of originals) {
+      if (this.shrunk.has(outcome)) continue
+      const shrunk = await withoutConsoleOutput(async () => this.restoreCluster(await this.shrink(outcome)))
+      this.shrunk.set(outcome, shrunk)
+    }
     const smallest = originals.map((outcome) => this.shrunk.get(outcome) as PathOutcome)
     const failed = uniqueBy(smallest.sort(byLength), (each) => getKeyWithoutPayloads(each.path) + getFailureKey(each))
     const covered = this.getCoverage(outcomes)
@@ -275,14 +326,14 @@ export class ModelRunner {
     return searches
   }
 
-  /** Faults delay a step until they have ended, which would undo an overlap. */
-  private needsSearch(path: PlannedPath): boolean {
+  /** Whether a path gets a fault search. Faults delay a step until they have ended, which would undo an overlap. */
+  needsSearch(path: PlannedPath): boolean {
     return hasFaults(this.plan.test) && getLastStep(path).overlap === undefined
   }
 
   private async search(path: PlannedPath): Promise<PathSearchResult> {
     const search = new PathSearch(this.plan.test, path, await this.getClusterAfterSetup())
-    return runTaskAsync(search.search(this.onFailure))
+    return runTaskAsync(search.search(this.hooks.onFailure))
   }
 
   private async runWithFaults(path: PlannedPath, faults: readonly Fault[]): Promise<PathOutcome> {
@@ -319,7 +370,8 @@ export class ModelRunner {
   }
 
   private execute(path: PlannedPath, options: PathOptions = {}, test = this.plan.test): Promise<PathOutcome> {
-    return runTaskAsync(runPath(test, path, { holds: test.paths !== 'random', ...options }))
+    const { onExternalStep } = this.hooks
+    return runTaskAsync(runPath(test, path, { holds: test.paths !== 'random', onExternalStep, ...options }))
   }
 
   /** Warns of the steps that no condition has seen, unless their path fails without their action. */
@@ -352,6 +404,18 @@ export class ModelRunner {
       next = shrinking.next(attempts.get(key)?.path)
     }
     return smallest
+  }
+
+  /** Repeats a failed run of another thread, because a report needs its cluster. The failure stands in any case. */
+  private async restoreCluster(failed: PathOutcome): Promise<PathOutcome> {
+    const path = this.imported.get(failed)
+    if (path === undefined) return failed
+    const { result } = failed
+    const repeating = failed.faults === undefined ? this.execute(path) : this.runWithFaults(path, result.faults)
+    const repeated = await repeating.catch(ignoreAuthoringError)
+    if (repeated?.cluster && isSameFailure(repeated.result, result)) return { ...failed, cluster: repeated.cluster }
+    const failures = result.failures.map((each) => ({ ...each, details: [...each.details, UNREPEATED_FAILURE_HINT] }))
+    return { ...failed, result: { ...result, failures } }
   }
 
   /** Returns a run of `path` that fails in the same way as `failed`, if there is one. */
@@ -414,6 +478,18 @@ const FAULT_NOT_FIRED_DIAGNOSTIC = createDiagnostic({
   message:
     'a recorded fault did not fire, so the failure was not tried again. Run the whole test instead of the replay.',
 })
+
+const UNREPEATED_FAILURE_HINT =
+  'The failure did not recur when its path ran again, so it has no replay. A model must not use the real clock, Math.random or state from other runs.'
+
+/** Threads plan different paths if a payload is random. A pass can then be ignored, but a problem must be reported. */
+function requireUnplannedPathPassed(result: PathResult): void {
+  const [problem] = listRunResults(result).flatMap(({ failures, inconclusive }) => [...failures, ...inconclusive])
+  if (problem === undefined) return
+  throw new UsageError(
+    `the model has different paths on each thread, and one did not pass: ${problem.message}\nMake the events and payloads constant, or use --workers 1.`,
+  )
+}
 
 function ignoreAuthoringError(error: unknown): undefined {
   if (!isAuthoringError(error)) throw error

@@ -22,6 +22,8 @@ import type { ParsedModelTest } from './test-options.ts'
 export interface PathOptions extends SimulatedRunOptions {
   /** The index of a step whose action is left out, to find out whether any check notices that. */
   readonly omittedAction?: number
+  /** Called before each step on a system without a simulated cluster, where a step may wait in real time. */
+  readonly onExternalStep?: (() => void) | undefined
 }
 
 /**
@@ -38,6 +40,7 @@ export function* runPath(test: ParsedModelTest, path: PlannedPath, options: Path
       : new ExternalRun(test, system)
     let taken: PlannedPath = []
     for (const [i, step] of path.entries()) {
+      if (cluster === undefined) options.onExternalStep?.()
       taken = [...taken, step]
       run.log.begin(step, { onlyWaits: isTimerEvent(step.event) && !Object.hasOwn(test.events, step.event.type) })
       try {

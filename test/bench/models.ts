@@ -1,0 +1,117 @@
+/** The `model-*` rows. They use only the public API, so that older commits can run them too. */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { type AnyStateMachine, assign, createMachine } from 'xstate'
+import { createCluster } from '#cluster/create'
+import {
+  createLeaderElectionModel,
+  createNodeFailureModel,
+  createPodLifecycleModel,
+  createRolloutModel,
+  formatDiagnostics,
+  type ModelTest,
+  runModel,
+} from '#machines/testing'
+import { runOrrery } from './manifest-check.ts'
+
+/** Returns milliseconds of CPU time over all threads, which is the time on one core. */
+async function measureModel<M extends AnyStateMachine, S>(model: ModelTest<M, S>): Promise<number> {
+  const start = process.cpuUsage()
+  const verdict = await runModel(model)
+  if (!verdict.ok) throw new Error(formatDiagnostics(verdict))
+  if (verdict.coverage.runs < (model.count ?? 1)) throw new Error(`only ${verdict.coverage.runs} paths ran`)
+  const { user, system } = process.cpuUsage(start)
+  return (user + system) / 1_000
+}
+
+export const measureRandomPaths = (count: number, length: number, allowUnreached: readonly string[] = []) =>
+  measureModel({ ...createRolloutModel(), paths: 'random', count, length, allowUnreached })
+
+const RANDOM_PATHS_TEST = `
+import { createRolloutModel } from 'kube-orrery/testing'
+import { testModel } from 'kube-orrery/vitest'
+
+testModel({ ...createRolloutModel(), paths: 'random', count: 200, length: 10 })
+`
+
+/** Times the whole `orrery test` process. */
+export function measureRandomPathsOnThreads(threads: number): [elapsedMs: number, peakMb: number] {
+  const file = 'random-paths.test.js'
+  writeFileSync(file, RANDOM_PATHS_TEST)
+  try {
+    const { elapsedMs, peakMb } = runOrrery(['test', file, `--workers=${threads}`], {})
+    return [elapsedMs, peakMb]
+  } finally {
+    rmSync(file)
+  }
+}
+
+export const measureShippedModels = async (): Promise<number> =>
+  (await measureModel(createRolloutModel())) +
+  (await measureModel(createPodLifecycleModel())) +
+  (await measureModel(createNodeFailureModel())) +
+  (await measureModel(createLeaderElectionModel()))
+
+function deployStarter() {
+  const cluster = createCluster({ nodes: 2 })
+  cluster.apply(readFileSync('docs/examples/starter/k8s/web.yaml', 'utf8'))
+  return cluster
+}
+
+export const measureReadmeModel = (): Promise<number> =>
+  measureModel({
+    machine: createMachine({
+      id: 'release',
+      initial: 'serving',
+      states: {
+        serving: { on: { deployBadImage: 'stalled', stop: 'stopped' } },
+        stalled: { on: { rollBack: 'serving' } },
+        stopped: { on: { start: 'serving' } },
+      },
+    }),
+    setup: deployStarter,
+    events: {
+      deployBadImage: (c) => c.kubectl.setImage('deployment/web', { web: 'registry.invalid/web:2' }),
+      rollBack: (c) => c.kubectl.rolloutUndo('deployment/web'),
+      stop: (c) => c.kubectl.scale('deployment/web', 0),
+      start: (c) => c.kubectl.scale('deployment/web', 3),
+    },
+    states: {
+      serving: (c) => c.deployment('web').rolledOut && c.deployment('web').availableReplicas === 3,
+      stalled: (c) => !c.deployment('web').rolledOut && c.deployment('web').availableReplicas === 3,
+      stopped: (c) => c.deployment('web').pods.length === 0,
+    },
+  })
+
+/** Two states, four sizes and eight versions make 64 snapshots. */
+const versionsMachine = createMachine({
+  id: 'versions',
+  context: { replicas: 3, version: 0 },
+  initial: 'serving',
+  states: {
+    serving: {
+      on: {
+        scale: { actions: assign({ replicas: ({ context }) => (context.replicas % 4) + 1 }) },
+        release: { actions: assign({ version: ({ context }) => (context.version + 1) % 8 }) },
+        stop: 'stopped',
+      },
+    },
+    stopped: { on: { start: 'serving' } },
+  },
+})
+
+export const measureManySnapshots = (): Promise<number> =>
+  measureModel({
+    machine: versionsMachine,
+    setup: deployStarter,
+    events: {
+      scale: (c, _, { context }) => c.kubectl.scale('deployment/web', context.replicas),
+      release: (c, _, { context }) => c.kubectl.setImage('deployment/web', { web: `nginx:1.${context.version}` }),
+      stop: (c) => c.kubectl.scale('deployment/web', 0),
+      start: (c, _, { context }) => c.kubectl.scale('deployment/web', context.replicas),
+    },
+    states: {
+      serving: (c, { context }) =>
+        c.deployment('web').rolledOut && c.deployment('web').availableReplicas === context.replicas,
+      stopped: (c) => c.deployment('web').pods.length === 0,
+    },
+  })
