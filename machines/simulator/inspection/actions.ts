@@ -76,6 +76,11 @@ export function findAction(
       const label = formatKubectlCommand(command)
       return { type: 'kubectl', key: `pods/${container.pod}`, container: container.name, label }
     }
+    case 'kube-apiserver': {
+      // A request that is not authorized gets no handler.
+      const isForbidden = findSentEvent<ApiResponse>(record, 'api.response')?.code === 403
+      return isForbidden ? findRejection(record, record.event as ApiRequest) : undefined
+    }
     case 'api-request':
       return findRejection(record, (context as { request: ApiRequest }).request)
     default:

@@ -70,14 +70,19 @@ const AUTOSCALER = object(
   'name: web',
   'spec: { minReplicas: 2, maxReplicas: 3, scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: web } }',
 )
-const BROKEN_WEBHOOK = object(
-  'admissionregistration.k8s.io/v1',
-  'ValidatingWebhookConfiguration',
-  'name: policy',
-  `webhooks: [{ name: policy.example.com, admissionReviewVersions: [v1], sideEffects: None,
-    clientConfig: { service: { name: missing, namespace: default } },
-    rules: [{ operations: [CREATE], apiGroups: [''], apiVersions: [v1], resources: [pods] }] }]`,
-)
+/** A webhook that calls the Service `policy`, and so rejects every write unless `POLICY_SERVER` runs. */
+const webhook = (resources: string): string =>
+  object(
+    'admissionregistration.k8s.io/v1',
+    'ValidatingWebhookConfiguration',
+    'name: policy',
+    `webhooks: [{ name: policy.example.com, admissionReviewVersions: [v1], sideEffects: None,
+    clientConfig: { service: { name: policy, namespace: default, port: 80 } },
+    rules: [{ operations: ['*'], apiGroups: ['*'], apiVersions: [v1], resources: [${resources}] }] }]`,
+  )
+const POLICY_SERVER =
+  web({ name: 'policy' }) +
+  object('v1', 'Service', 'name: policy', 'spec: { selector: { app: policy }, ports: [{ port: 80 }] }')
 
 const findPod = (cluster: Cluster) => cluster.get('pods', 'default')[0] as Pod
 const podOf = (cluster: Cluster): string => `pod/${findPod(cluster).metadata.name}`
@@ -330,9 +335,72 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
     lines: [/^kubectl set image/, /^replicaset-controller could not create Pod .*exceeded quota: small/],
   },
   'a webhook that is down': {
-    script: (c) => askAbout('deployment/web', web())(deploy(c, BROKEN_WEBHOOK)),
+    script: (c) => askAbout('deployment/web', web())(deploy(c, webhook('pods'))),
     question: /0\/1 available/,
     lines: [/^kubectl apply Deployment/, /could not create Pod .*failed calling webhook "policy.example.com"/],
+  },
+  'writes that a webhook has admitted': {
+    script: after(POLICY_SERVER, (c) => deploy(c, webhook('deployments, pods')).apply(web()), 'deployment/web'),
+    question: /1\/1 ready/,
+    lines: [/^kubectl created the Deployment/, /^replicaset-controller created Pod/],
+    never: /containerd/,
+  },
+  'a webhook that times out': {
+    script: after(
+      POLICY_SERVER,
+      (c) => [c.faults.powerOff(nodeOf(c)), c.apply(webhook('pods') + web())],
+      'deployment/web',
+    ),
+    question: /0\/1 available/,
+    lines: [/^replicaset-controller could not create Pod .*deadline exceeded/],
+  },
+  'a webhook that blocks its own endpoints': {
+    script: after(
+      POLICY_SERVER,
+      (c) => deploy(c, webhook('endpoints, endpointslices')).kubectl('delete pod -l app=policy'),
+      'service/policy',
+    ),
+    question: /no ready endpoints/,
+    lines: [/^endpointslice-controller could not update EndpointSlice .*webhook "policy.example.com"/],
+  },
+  'a rejected deletion of a pod': {
+    script: after(
+      web({ replicas: 2 }),
+      (c) => deploy(c, webhook('pods')).kubectl.scale('deployment/web', 1),
+      'deployment/web',
+    ),
+    question: /scale to 1/,
+    lines: [/^replicaset-controller could not delete Pod .*webhook/],
+  },
+  'a rejected deletion of an object without an owner': {
+    script: after(
+      object('v1', 'Namespace', 'name: shop'),
+      (c) => remove('namespace/shop')(deploy(c, webhook('configmaps'))),
+      'namespace/shop',
+    ),
+    question: /deleted/,
+    lines: [/^namespace-controller could not delete ConfigMap .*webhook/],
+  },
+  'a rollout whose rejected writes have since succeeded': {
+    script: after(webhook('pods/status') + web(), remove('validatingwebhookconfiguration/policy'), 'deployment/web'),
+    question: /1\/1 ready/,
+    lines: [/Ready=True/],
+    never: /could not/,
+  },
+  'a rollout beside the rejected writes of its Service': {
+    script: askAbout('deployment/web', webhook('endpoints, endpointslices') + service() + web()),
+    question: /1\/1 ready/,
+    lines: [/Ready=True/],
+    never: /could not/,
+  },
+  'restarts that leave a workload ready': {
+    script: after(
+      web({ behaviour: 'serves: 80', container: 'livenessProbe: { httpGet: { port: 81 } },' }),
+      () => undefined,
+      'deployment/web',
+    ),
+    question: /1\/1 ready/,
+    lines: [/reported the Deployment as 1\/1 ready/, /liveness probe failed/, /started container/],
   },
   'a paused rollout': {
     script: after(

@@ -224,3 +224,11 @@ describe('reports', () => {
     )
   })
 })
+
+test('a write that is not authorized counts as rejected', () => {
+  const cluster = forkCluster()
+  const trace = recordTrace(cluster, () => cluster.kubectl.attempt('create configmap settings --as=nobody'))
+  expect(listChanges(trace).filter(({ topic }) => topic === 'rejection')).toMatchObject([
+    { sentence: 'kubectl could not create ConfigMap default/settings', reason: expect.stringContaining('forbidden') },
+  ])
+})

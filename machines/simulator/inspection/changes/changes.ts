@@ -13,6 +13,8 @@ type UnlinkedChange = Omit<Change, 'id' | 'cause'>
 /** Actors that carry out or pass on a request that another one decided on. */
 const RELAY_COMPONENTS = new Set(['etcd', 'kube-apiserver', 'load-balancer'])
 const RELAY_MACHINES = new Set(['api-client', 'status-manager'])
+/** The API server starts one of these for each request that writes. */
+const HANDLER_MACHINES = new Set(['api-request', 'api-collection-deletion', 'api-converting-read'])
 const BACKGROUND_RESOURCES = new Set(['leases.coordination.k8s.io', 'events'])
 const READINESS_TAINTS = new Set(['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'])
 const OUT_OF_SERVICE_TAINT = 'node.kubernetes.io/out-of-service'
@@ -368,8 +370,23 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
   }
 }
 
+/**
+ * Yields a step and then its causes, without what the API server's handler of a request has waited for. The answer of
+ * a webhook, or its timeout, lets a write go on, but the write still belongs to the sender of the request.
+ */
+function* walkRequest(trace: ClusterTrace, lastStep: number): Generator<number> {
+  let step = lastStep
+  while (step >= 0) {
+    yield step
+    const { actor = -1, cause = -1 } = trace.steps[step] ?? {}
+    const { machine = '', firstStep = step } = trace.actors[actor] ?? {}
+    const isInsideHandler = HANDLER_MACHINES.has(machine) && firstStep < step
+    step = isInsideHandler ? firstStep : cause
+  }
+}
+
 function isEvictionRequest(trace: ClusterTrace, writeStep: number, decisionStep: number): boolean {
-  for (const step of trace.walkCauses(writeStep)) {
+  for (const step of walkRequest(trace, writeStep)) {
     if (step <= decisionStep) break
     const request = trace.getDetails(step).event as Partial<ApiRequest> | undefined
     if (request?.subresource === 'eviction') return true
@@ -380,7 +397,7 @@ function isEvictionRequest(trace: ClusterTrace, writeStep: number, decisionStep:
 /** Returns the step that sent the request or, for a client outside the simulation, the step that received it. */
 function findDecisionStep(trace: ClusterTrace, writeStep: number): number {
   let earliest = writeStep
-  for (const step of trace.walkCauses(writeStep)) {
+  for (const step of walkRequest(trace, writeStep)) {
     const { actor: id = -1, sender = -1, isRequest } = trace.steps[step] ?? {}
     const actor = trace.actors[id]
     // An interception has no actor.
@@ -388,7 +405,7 @@ function findDecisionStep(trace: ClusterTrace, writeStep: number): number {
     if (!RELAY_COMPONENTS.has(actor.component) && !RELAY_MACHINES.has(actor.machine)) return step
     earliest = step
     // The API server also writes on its own, for example its Endpoints.
-    const isOwnTimer = sender === id && actor.machine !== 'api-request' && actor.component === 'kube-apiserver'
+    const isOwnTimer = sender === id && actor.component === 'kube-apiserver'
     if (isOwnTimer || (isRequest && sender < 0)) break
   }
   return earliest

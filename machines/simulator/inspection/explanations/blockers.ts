@@ -6,6 +6,7 @@ import { WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
 import { type ApiObject, isTerminating, type Node, type Pod } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
 import { attachHistory } from './history.ts'
+import { findRejectedWrite } from './rejections.ts'
 import {
   CONTROLLER_MANAGER,
   type Diagnosis,
@@ -31,7 +32,8 @@ export function diagnoseWithHistory(snapshot: TraceSnapshot, object: ApiObject):
   const changes = diagnosis.changes.filter((change) => change !== undefined)
   const request = snapshot.findInterception(snapshot.getKey(object), changes)
   const heldEvent = findHeldWatchEvent(snapshot, diagnosis.awaited ?? [])
-  return { ...diagnosis, changes: [...changes, request, heldEvent], isAboutPresent: true }
+  const rejection = findRejectedWrite(snapshot, snapshot.getKey(object), changes)
+  return { ...diagnosis, changes: [...changes, request, heldEvent, rejection], isAboutPresent: true }
 }
 
 function diagnoseByResource(snapshot: TraceSnapshot, object: ApiObject): Diagnosis | undefined {

@@ -10,7 +10,8 @@ import { diagnoseWithHistory } from './blockers.ts'
 import { findCauseBeforeDelay } from './delays.ts'
 import { addEtcdCauses, blameEtcdAlarm, blameStaleCaches, findRestoredVersion } from './etcd.ts'
 import { resolveObjectKey } from './object-reference.ts'
-import { listOverloads } from './pods.ts'
+import { findLastRestart, listOverloads } from './pods.ts'
+import { findRejectedWrite } from './rejections.ts'
 import { type Diagnosis, isWatchEvent, TraceSnapshot } from './trace-snapshot.ts'
 
 const MAX_LINES = 12
@@ -90,14 +91,16 @@ function describeHistory(snapshot: TraceSnapshot, key: string): Diagnosis {
   const overloads = object === undefined ? [] : listOverloads(snapshot, object)
   if (overloads.length > 0) return { question: `Why is ${name} slow?`, changes: overloads, notes: [] }
   const result = object === undefined ? findEnd(snapshot, key) : findResult(snapshot, key)
+  // A quick restart and a rejected write may leave the object's status as it was.
+  const setbacks = object ? [findLastRestart(snapshot, object, result), findRejectedWrite(snapshot, key)] : []
   if (result !== undefined)
     return {
       question: askAbout({ ...result, objectName: name }),
-      changes: [result, findLastEffect(snapshot, result), findLaterRestart(snapshot, result)],
+      changes: [result, findLastEffect(snapshot, result), ...setbacks],
       notes: object && key.startsWith('services/') ? describeUndeclaredPorts(snapshot, object as Service) : [],
     }
   const note = describeRoutineHistory(snapshot, key)
-  return { question: `What happened to ${name}?`, changes: [], notes: [`${name} ${note}`] }
+  return { question: `What happened to ${name}?`, changes: setbacks, notes: [`${name} ${note}`] }
 }
 
 /** Says what happened to an object that has no change worth explaining. Writes that are left out are still counted. */
@@ -119,10 +122,6 @@ function findLastEffect(snapshot: TraceSnapshot, change: Change): Change | undef
     .listEffects([change])
     .findLast((each) => !each.isBackground && !isWatchEvent(each) && rankLink(each, snapshot.changes) > 1)
 }
-
-/** A container can restart so quickly that the readiness of its pod never changes. */
-const findLaterRestart = (snapshot: TraceSnapshot, { key, id }: Change): Change | undefined =>
-  snapshot.findChange(key, (change) => change.topic === 'start' && change.id > id)
 
 const findEnd = (snapshot: TraceSnapshot, key: string): Change | undefined =>
   snapshot.findDeletion(key) ?? snapshot.findChange(key, ({ topic }) => topic === 'removal')

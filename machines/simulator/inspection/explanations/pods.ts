@@ -158,6 +158,17 @@ function isServedBy(snapshot: TraceSnapshot, object: ApiObject, pod: Pod): boole
   return owners.some((owner) => owner?.metadata.uid === object.metadata.uid)
 }
 
+/** Finds the last restart of a container in the present pods of an object, after `since` if that is given. */
+export function findLastRestart(snapshot: TraceSnapshot, object: ApiObject, since?: Change): Change | undefined {
+  return snapshot.changes.slice(since?.id).findLast(({ id, topic, key, container }) => {
+    if (topic !== 'start') return false
+    const pod = snapshot.read(key) as Pod | undefined
+    if (pod === undefined || !isServedBy(snapshot, object, pod)) return false
+    const isEarlierRun = (each: Change): boolean => each.container === container && each.id < id
+    return snapshot.findChange(pod, isEarlierRun) !== undefined
+  })
+}
+
 const MAX_OVERLOADS = 3
 
 /** Lists the first of the overloads that still last in the pods of an object. */
