@@ -16,6 +16,7 @@ export const createChunkLists = (): ChunkLists => ({
   actions: [],
   activities: [],
   requests: [],
+  trafficResults: [],
   logLines: [],
   modelSteps: [],
   topologies: [],

@@ -54,6 +54,7 @@ import {
   type TraceStepDetails,
 } from './trace.ts'
 import { addOpenStreams, endsActor, getComponentName } from './traced-actors.ts'
+import { findTrafficResult } from './traffic-results.ts'
 
 /** The part of a `Cluster` that a recorder reads. */
 export type RecordedCluster = ClusterWithProfile & { readonly assumptions: readonly SimulatorAssumption[] }
@@ -244,6 +245,7 @@ export class TraceRecorder {
       if (action !== undefined) this.addAction({ ...action, step, ...(faultId && { faultId }) })
       if (this.hasPayloads) this.recordActivities(record, snapshots, step)
       this.recordProgramActivity(record, snapshots, step)
+      this.recordTrafficResult(record, snapshots, step)
       if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
       for (const marker of this.etcdMarkers.list(record, after?.context)) this.addMarker({ ...marker, step })
       for (const marker of listCommandMarkers(record)) this.addMarker({ ...marker, step })
@@ -258,6 +260,12 @@ export class TraceRecorder {
     for (const { lane, text } of this.hasPayloads ? [] : this.requests.listOutput(record, snapshots))
       for (const line of this.redactor.redactText(text).match(/.+/g) ?? [])
         this.pending.logLines.push({ step, lane, text: line })
+  }
+
+  private recordTrafficResult(record: TraceRecord, snapshots: ActorStepSnapshots, step: number): void {
+    const result = findTrafficResult(record, snapshots)
+    if (result === undefined) return
+    this.pending.trafficResults.push({ ...result, step, target: this.redactor.redactText(result.target) })
   }
 
   private recordInterception(interception: Interception): void {

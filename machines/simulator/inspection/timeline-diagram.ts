@@ -1,7 +1,6 @@
 /** Selects what the timeline diagram of a run shows: a model's states, nodes, workloads, requests, commands and faults. */
 import { groupBy } from '#base/collections/group-by'
 import { addLatency, EMPTY_HISTOGRAM, summarizeLatency } from '#node/workload/network/latency'
-import type { TrafficContext } from '#node/workload/network/traffic'
 import type {
   TimelineDiagram,
   TimelineLane,
@@ -17,7 +16,7 @@ import { listNotes } from './notes.ts'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
 import { getPartitionKey } from './outages.ts'
 import { applyRunFilter, type RunFilter } from './run-filter.ts'
-import type { ActorContextPatch, ClusterTrace, TimelineMarker } from './trace.ts'
+import type { ClusterTrace, TimelineMarker, TracedTrafficResult } from './trace.ts'
 
 export interface TimelineFilter extends RunFilter {
   /** Shows the pods of one namespace. Default: all but the pods of the cluster's own components. */
@@ -241,40 +240,16 @@ function countLanes(label: string, lanes: readonly TimelineLane[], tones: readon
 
 const COUNTERS = ['failed', 'succeeded'] as const
 
-interface CountedRequest {
-  readonly target: string
-  readonly step: number
+interface CountedRequest extends TracedTrafficResult {
   readonly atMs: number
-  readonly counter: (typeof COUNTERS)[number]
-  readonly durationMs: number
 }
 
-/** A trace has the first result of a traffic generator whole, and of each later one the fields that differ. */
-function findChangedDurationMs(patches: readonly ActorContextPatch[]): number | undefined {
-  for (const [[name, field], value] of patches) {
-    if (name === 'last' && field === undefined) return (value as TrafficContext['last'])?.durationMs
-    if (name === 'last' && field === 'durationMs') return value as number
-  }
-  return undefined
-}
-
+/** Lists the results of one traffic generator after the other, so that the plots are in the order of their starts. */
 function listRequestResults(trace: ClusterTrace): CountedRequest[] {
-  const generators = trace.actors.filter(({ machine }) => machine === 'traffic')
-  return generators.flatMap(({ steps }) => {
-    const context = trace.getDetails(steps[0] ?? -1).patches?.[0]?.[1] as Partial<TrafficContext> | undefined
-    const { request, limit, measurement } = context?.input ?? {}
-    // A single request, such as a test of connectivity, has no rate.
-    if (limit === 1) return []
-    const target = measurement?.label ?? request?.host ?? ''
-    let durationMs = 0
-    const results = steps.flatMap((step) => {
-      const { patches = [] } = trace.getDetails(step)
-      const counter = COUNTERS.find((name) => patches.some(([path]) => path[0] === name))
-      durationMs = findChangedDurationMs(patches) ?? durationMs
-      return counter === undefined ? [] : { target, step, atMs: trace.getTimeMs(step), counter, durationMs }
-    })
-    return results.slice(measurement?.warmUpRequests)
-  })
+  const getGenerator = ({ step }: TracedTrafficResult): number => trace.steps[step]?.actor ?? -1
+  return trace.trafficResults
+    .map((result) => ({ ...result, atMs: trace.getTimeMs(result.step) }))
+    .sort((a, b) => getGenerator(a) - getGenerator(b))
 }
 
 /** Plots the failed and successful requests of `cluster.traffic` to each host, at the time of their result. */

@@ -172,6 +172,15 @@ export interface TracedActivity extends Pick<TracedAction, 'step' | 'key' | 'lab
 /** A request or response between two pods, of which one runs a Node.js program. `from` and `to` are lanes. */
 export type TracedRequest = Pick<SequenceMessage, 'step' | 'from' | 'to' | 'label' | 'sublabel' | 'isFailure'>
 
+/** A request of `cluster.traffic`, at the step that counted its result. */
+export interface TracedTrafficResult {
+  readonly step: number
+  /** The requested host or, in a manifest check, the Service and port. */
+  readonly target: string
+  readonly counter: 'failed' | 'succeeded'
+  readonly durationMs: number
+}
+
 /** A line that a Node.js program has logged. */
 export interface TracedLogLine {
   readonly step: number
@@ -251,6 +260,7 @@ export interface TraceChunk {
   readonly actions: readonly TracedAction[]
   readonly activities: readonly TracedActivity[]
   readonly requests: readonly TracedRequest[]
+  readonly trafficResults: readonly TracedTrafficResult[]
   /** Empty in a trace with payloads, in which the contexts of the containers hold the logs. */
   readonly logLines: readonly TracedLogLine[]
   readonly modelSteps: readonly TracedModelStep[]
@@ -292,6 +302,7 @@ export class ClusterTrace {
   readonly actions: TracedAction[] = []
   readonly activities: TracedActivity[] = []
   readonly requests: TracedRequest[] = []
+  readonly trafficResults: TracedTrafficResult[] = []
   readonly logLines: TracedLogLine[] = []
   readonly modelSteps: TracedModelStep[] = []
   readonly topologies: TopologySnapshot[] = []
@@ -328,6 +339,7 @@ export class ClusterTrace {
     for (const action of chunk.actions) this.actions.push(action)
     for (const activity of chunk.activities) this.activities.push(activity)
     for (const request of chunk.requests) this.requests.push(request)
+    for (const result of chunk.trafficResults) this.trafficResults.push(result)
     for (const line of chunk.logLines) this.logLines.push(line)
     for (const modelStep of chunk.modelSteps) this.modelSteps.push(modelStep)
     for (const topology of chunk.topologies) this.topologies.push(topology)
