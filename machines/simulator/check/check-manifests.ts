@@ -92,54 +92,17 @@ export class ManifestCheck {
   constructor(
     manifests: Manifests,
     { cluster, file, namespace, assumeMissing, base, ...settings }: CheckManifestsOptions = {},
-    { baseProblems, needs, upgraded }: LoadedChange = {},
+    loaded: LoadedChange = {},
   ) {
     this.settings = resolveCheckSettings(settings)
     requireCheckableOptions(cluster)
-    const parser = createCluster({ ...cluster, ready: false })
-    const located = readApplication(manifests, parser, { file, namespace })
-    const applied = upgraded ? readApplication(upgraded, parser, { file, namespace }) : located
-    const previous = baseProblems ? { manifests: [], problems: baseProblems } : readBase(base, parser, namespace)
-    const has = (kind: string) =>
-      [...located, ...(previous?.manifests ?? [])].some(({ object }) => object.kind === kind)
-    const options: ClusterOptionsInput = {
-      ...(getNodesFromClusterDump(parser.options.objects).size === 0 && { zones: 3 }),
-      metricsServer: has('HorizontalPodAutoscaler'),
-      ...(has('NetworkPolicy') && { cni: 'calico' }),
-      ...cluster,
-      images: [BROKEN_IMAGE, ...parser.options.images, FALLBACK_PROFILE],
-    }
-    const plain = bootForCheck(options)
-    const supplies =
-      previous && (previous.problems.length === 0 || needs)
-        ? planPlaceholders({ ...previous, needs }, upgraded ? [...located, ...applied] : located, plain, assumeMissing)
-        : undefined
-    let clusterOptions = { ...options, ...supplies?.nodeOptions }
-    this.assumptions = supplies?.assumptions ?? []
-    let empty = supplies?.nodeOptions ? bootForCheck(clusterOptions) : plain
-    this.absentNodes = describeAbsentNodes(empty, previous?.manifests, located)
-    const prepare = (input: readonly LocatedManifest[]) =>
-      (supplies?.addKeys(input) ?? input).filter((each) => !isAbsentNode(empty, each))
-    const deploy = (
-      input: readonly LocatedManifest[],
-      supplied: SuppliedPlaceholders = { assumeMissing },
-      shouldStopWaiting?: ShouldStopWaiting,
-    ): DeployedApplication => ({
-      ...deployApplication(empty.fork(), prepare(input), this.settings, supplied, shouldStopWaiting),
-      redeploy: (other) => deploy(other, supplied),
-    })
-    const deployedBase =
-      previous &&
-      deployWithExternalHosts(previous.manifests, (hosts, shouldStopWaiting) => {
-        if (hosts.length > 0) {
-          clusterOptions = { ...clusterOptions, externalHosts: [...parser.options.externalHosts, ...hosts] }
-          empty = bootForCheck(clusterOptions)
-        }
-        return deployBase((input) => deploy(input, supplies?.base, shouldStopWaiting), previous)
-      })
+    const input = readInput(manifests, { cluster, file, namespace, base }, loaded)
+    const environment = prepareEnvironment(input, assumeMissing)
+    const { deployed, clusterOptions } = deployVersions(input, environment, this.settings)
+    this.assumptions = environment.supplies?.assumptions ?? []
+    this.absentNodes = describeAbsentNodes(environment.empty, input.base?.manifests, input.installed)
     this.clusterOptions = clusterOptions
-    const deployed = deploy(located, supplies?.target)
-    this.deployed = { ...deployed, change: deployedBase && describeChange(deployed, prepare(applied), deployedBase) }
+    this.deployed = deployed
   }
 
   /** Lists the selected experiments. They are independent, and may run in any order or process. */
@@ -224,6 +187,104 @@ export class ManifestCheck {
     return { ...deployed, change: describeChange(deployed, deployed.manifests, unpatched) }
   }
 }
+
+interface CheckInput {
+  readonly installed: readonly LocatedManifest[]
+  /** What an upgrade applies, if that is rendered separately. */
+  readonly upgraded: readonly LocatedManifest[] | undefined
+  readonly base: BaseInput | undefined
+  /** The user's options, with the defaults that the manifests call for. */
+  readonly clusterOptions: ClusterOptionsInput
+}
+
+/** The first stage: parses every version of the manifests, and chooses a cluster for them. */
+function readInput(
+  manifests: Manifests,
+  { cluster, file, namespace, base }: { [Key in keyof CheckManifestsOptions]: CheckManifestsOptions[Key] | undefined },
+  loaded: LoadedChange,
+): CheckInput {
+  const parser = createCluster({ ...cluster, ready: false })
+  const installed = readApplication(manifests, parser, { file, namespace })
+  const upgraded = loaded.upgraded ? readApplication(loaded.upgraded, parser, { file, namespace }) : undefined
+  const { baseProblems, needs } = loaded
+  const previous = baseProblems ? { manifests: [], problems: baseProblems } : readBase(base, parser, namespace)
+  const kinds = new Set([...installed, ...(previous?.manifests ?? [])].map(({ object }) => object.kind))
+  const clusterOptions: ClusterOptionsInput = {
+    ...(getNodesFromClusterDump(parser.options.objects).size === 0 && { zones: 3 }),
+    metricsServer: kinds.has('HorizontalPodAutoscaler'),
+    ...(kinds.has('NetworkPolicy') && { cni: 'calico' }),
+    ...cluster,
+    images: [BROKEN_IMAGE, ...parser.options.images, FALLBACK_PROFILE],
+  }
+  return { installed, upgraded, base: previous && { ...previous, needs }, clusterOptions }
+}
+
+/** What both versions are deployed to. */
+interface Environment {
+  /** A booted cluster without the application. Only its forks run. */
+  readonly empty: Cluster
+  readonly clusterOptions: ClusterOptionsInput
+  readonly assumeMissing: boolean | undefined
+  /** What the base needs and lacks. */
+  readonly supplies?: ReturnType<typeof planPlaceholders>
+}
+
+/** The second stage: boots the cluster, and plans the objects, keys and node labels that are supplied. */
+function prepareEnvironment(input: CheckInput, assumeMissing: boolean | undefined): Environment {
+  const { installed, upgraded = [], base, clusterOptions } = input
+  const plain = { empty: bootForCheck(clusterOptions), clusterOptions, assumeMissing }
+  const areNeedsKnown = base !== undefined && (base.problems.length === 0 || base.needs !== undefined)
+  if (!areNeedsKnown) return plain
+  const supplies = planPlaceholders(base, [...installed, ...upgraded], plain.empty, assumeMissing)
+  const environment = { ...plain, supplies }
+  return supplies.nodeOptions ? rebootWith(environment, supplies.nodeOptions) : environment
+}
+
+function rebootWith(environment: Environment, options: ClusterOptionsInput): Environment {
+  const clusterOptions = { ...environment.clusterOptions, ...options }
+  return { ...environment, clusterOptions, empty: bootForCheck(clusterOptions) }
+}
+
+/** The third stage: deploys the base, which reveals the external hosts that both versions get, and then the input. */
+function deployVersions(
+  { installed, upgraded = installed, base }: CheckInput,
+  initial: Environment,
+  settings: ResolvedCheckSettings,
+): { deployed: DeployedApplication; clusterOptions: ClusterOptionsInput } {
+  const baseAttempt =
+    base &&
+    deployWithExternalHosts(base.manifests, (hosts, shouldStopWaiting) => {
+      const externalHosts = [...initial.empty.options.externalHosts, ...hosts]
+      const environment = hosts.length > 0 ? rebootWith(initial, { externalHosts }) : initial
+      const deploy = createDeployer(environment, settings, initial.supplies?.base)
+      return { ...deployBase((manifests) => deploy(manifests, shouldStopWaiting), base), environment }
+    })
+  const environment = baseAttempt?.environment ?? initial
+  const deploy = createDeployer(environment, settings, initial.supplies?.target)
+  const deployed = deploy(installed)
+  const change = baseAttempt && describeChange(deployed, adaptManifests(environment, upgraded), baseAttempt)
+  return { deployed: { ...deployed, change }, clusterOptions: environment.clusterOptions }
+}
+
+/** Returns a function that deploys manifests to a new fork of the empty cluster. */
+function createDeployer(
+  environment: Environment,
+  settings: ResolvedCheckSettings,
+  supplied: SuppliedPlaceholders = { assumeMissing: environment.assumeMissing },
+) {
+  return function deploy(
+    manifests: readonly LocatedManifest[],
+    shouldStopWaiting?: ShouldStopWaiting,
+  ): DeployedApplication {
+    const adapted = adaptManifests(environment, manifests)
+    const deployed = deployApplication(environment.empty.fork(), adapted, settings, supplied, shouldStopWaiting)
+    return { ...deployed, redeploy: deploy }
+  }
+}
+
+/** Adds the supplied keys, and leaves out the Nodes that have no machine. */
+const adaptManifests = ({ supplies, empty }: Environment, manifests: readonly LocatedManifest[]): LocatedManifest[] =>
+  (supplies?.addKeys(manifests) ?? manifests).filter((each) => !isAbsentNode(empty, each))
 
 function addSourceLocation(manifests: readonly LocatedManifest[], violation: Violation): Violation {
   const source =
