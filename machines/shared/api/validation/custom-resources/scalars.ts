@@ -48,10 +48,21 @@ function validateMultipleOf(errors: ErrorList, path: string, value: number | Lar
   const factor = Number.isInteger(Number(value)) ? Math.trunc(multipleOf) : multipleOf
   if (factor <= 0)
     errors.push(fieldInvalid(path, factor, `factor MultipleOf declared for ${path} must be positive: ${factor}`))
-  else if (
-    isLargeInteger(value)
-      ? BigInt(value) % BigInt(factor) !== 0n
-      : !Number.isInteger(factor < 1 ? (1 / factor) * value : value / factor)
-  )
+  else if (!isMultipleOf(value, factor))
     errors.push(fieldInvalid(path, value, `${path} in body should be a multiple of ${factor}`))
+}
+
+const RELATIVE_TOLERANCE = 1e-9
+
+/**
+ * Upstream compares a quotient with its unsigned integer part (`IsFloat64AJSONInteger`), so it tolerates only a positive
+ * quotient that was rounded up: 0.07 is a multiple of 0.01, but 0.29 and -0.07 are not.
+ */
+function isMultipleOf(value: number | LargeInteger, factor: number): boolean {
+  if (isLargeInteger(value)) return BigInt(value) % BigInt(factor) === 0n
+  if (Number.isInteger(value)) return value % factor === 0
+  const quotient = factor < 1 ? (1 / factor) * value : value / factor
+  if (Number.isInteger(quotient)) return true
+  const whole = Math.trunc(quotient)
+  return whole > 0 && (quotient - whole) / (quotient + whole) < RELATIVE_TOLERANCE
 }

@@ -36,12 +36,14 @@ describe('a strategic merge patch', () => {
     expect(applyPatch(patch).value).toMatchObject({ spec: { containers: [{ name: 'three' }, { name: 'two' }] } })
   })
   test('replaces a list or map, and deletes the whole document', () => {
-    expect(applyPatch({ spec: { containers: [{ $patch: 'replace' }, { name: 'x' }] } }).value).toMatchObject({
-      spec: { containers: [{ name: 'x' }] },
-    })
-    expect(applyPatch({ spec: { nodeSelector: { $patch: 'replace', q: 'r' } } }).value).toMatchObject({
-      spec: { nodeSelector: { q: 'r' } },
-    })
+    expect(applyPatch({ spec: { containers: [{ $patch: 'replace' }, { name: 'x' }] } }).value).toHaveProperty(
+      'spec.containers',
+      [{ name: 'x' }],
+    )
+    expect(applyPatch({ spec: { nodeSelector: { $patch: 'replace', q: 'r' } } }).value).toHaveProperty(
+      'spec.nodeSelector',
+      { q: 'r' },
+    )
     expect(applyPatch({ $patch: 'delete' }).value).toEqual({})
   })
   test('reorders a list with $setElementOrder', () => {
@@ -49,23 +51,26 @@ describe('a strategic merge patch', () => {
     expect(applyPatch(patch).value).toMatchObject({ spec: { containers: [{ name: 'two' }, { name: 'one' }] } })
   })
   test('keeps only the keys in $retainKeys', () => {
-    expect(applyPatch({ spec: { $retainKeys: ['nodeSelector'] } }).value).toMatchObject({
-      spec: { nodeSelector: { z: 'y' } },
+    expect(applyPatch({ spec: { $retainKeys: ['nodeSelector'] } }).value).toHaveProperty('spec.nodeSelector', {
+      z: 'y',
     })
     expect(applyPatch({ spec: { $retainKeys: ['nodeSelector'] } }).value).not.toHaveProperty('spec.containers')
   })
   test('merges and shrinks lists of scalars', () => {
-    expect(applyPatch({ metadata: { finalizers: ['x/3'] } }).value).toMatchObject({
-      metadata: { finalizers: ['x/3', 'x/1', 'x/2'] },
-    })
+    expect(applyPatch({ metadata: { finalizers: ['x/3'] } }).value).toHaveProperty('metadata.finalizers', [
+      'x/3',
+      'x/1',
+      'x/2',
+    ])
     const patch = { metadata: { '$deleteFromPrimitiveList/finalizers': ['x/1'] } }
     expect(applyPatch(patch).value).toMatchObject({ metadata: { finalizers: ['x/2'] } })
   })
   test('deletes keys set to null', () => {
     expect(applyPatch({ metadata: { labels: null } }).value).not.toHaveProperty('metadata.labels')
-    expect(applyPatch({ metadata: { annotations: { a: null, b: 'c' } } }).value).toMatchObject({
-      metadata: { annotations: { b: 'c' } },
-    })
+    expect(applyPatch({ metadata: { annotations: { a: null, b: 'c' } } }).value).toHaveProperty(
+      'metadata.annotations',
+      { b: 'c' },
+    )
   })
   test.each([
     [{ $patch: 'frob' }, 500, 'unknown patch type: frob in map: map[$patch:frob]'],

@@ -19,3 +19,16 @@ test('multipleOf is truncated for integer values', () => {
   expect(multiple(3, 2)).toEqual(['a: Invalid value: 3: a in body should be a multiple of 2'])
   expect(multiple(1, 0.5)[0]).toContain('must be positive: 0')
 })
+// These are the answers of kube-apiserver 1.34.3.
+test.each([
+  [0.07, 0.01, true],
+  [0.0700000001, 0.01, true],
+  [0.0700000002, 0.01, false],
+  [0.29, 0.01, false],
+  [-0.07, 0.01, false],
+  [-0.25, 0.01, true],
+  [3_000_000_001, 3, false],
+])('%d counts as a multiple of %d: %s', (value, multipleOf, isAccepted) => {
+  const messages = collectValidationErrors((errors) => validateNumberAgainstSchema(errors, 'a', { multipleOf }, value))
+  expect(messages.length === 0).toBe(isAccepted)
+})
