@@ -6,6 +6,7 @@
 
 import { SIMULATION_SIGNING_KEY } from '#api/authentication/service-account-token'
 import { toRequestResourceFields } from '#api/conversion/index'
+import { API_SERVICE_RESOURCE, listUnavailableGroupVersions } from '#api/meta/api-service'
 import type { ApiProfile } from '#api/schema/schema'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiRequest, ApiRouteRequest, ApiRouteResponse, Status, Subresource, UserInfo } from '#protocol/api'
@@ -38,6 +39,7 @@ import { serveVersionInfo } from './http/version.ts'
 import { listFieldReleaseHints, listKindReleaseHints } from './http/version-hints.ts'
 import { findUnmodelledPath } from './request-assumptions.ts'
 import { newMethodNotAllowed, newResourceNotFound } from './statuses.ts'
+import { getResourceCache } from './watch-cache/watch-cache.ts'
 
 export { formatPodLog, type PodLogOptions } from '#api/printers/pod-log'
 export { ANONYMOUS_USER } from './http/authentication.ts'
@@ -86,6 +88,7 @@ export function routeHttpRequest(
     return respondWith(withWarnings(statusToHttpResponse(newResourceNotFound()), listKindReleaseHints(profile, path)))
   if (!authorize(cache, user, { verb: request.method.toLowerCase(), path }).allowed)
     return rejectWith(newForbiddenPath(user, request.method, path))
+  if (isOfUnavailableApiService(server, path)) return respondWith(SERVICE_UNAVAILABLE)
   return routeNonResourceRequest(profile, request, path, query, resourcePath === 'noSuchGroup')
 }
 
@@ -143,6 +146,14 @@ const PAGE_NOT_FOUND: HttpResponse = {
   code: 404,
   headers: { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' },
   body: '404 page not found\n',
+}
+
+const SERVICE_UNAVAILABLE: HttpResponse = { ...PAGE_NOT_FOUND, code: 503, body: 'service unavailable\n' }
+
+function isOfUnavailableApiService({ cache, profile }: HttpRoutingContext, path: string): boolean {
+  if (isBuiltInGroupPath(profile, path)) return false
+  const unavailable = listUnavailableGroupVersions(getResourceCache(cache, API_SERVICE_RESOURCE).objects.values())
+  return unavailable.some((groupVersion) => `${path}/`.startsWith(`/apis/${groupVersion}/`))
 }
 
 /**

@@ -2,45 +2,23 @@
  * Runs an API server, its request handlers and a fake etcd together. Messages are delivered synchronously and in order.
  */
 
-import type { AnyStateMachine, EventObject } from 'xstate'
+import type { EventObject } from 'xstate'
 import type { ApiProfile } from '#api/schema/schema'
 import type { Features } from '#api/versions/features'
-import { reflectorMachine } from '#client/cache/reflector'
-import { crdControllers, spawnCrdControllers } from '#control-plane/apiextensions/index'
+import { spawnCrdControllers } from '#control-plane/apiextensions/index'
 import { kubeApiserverMachine } from '#control-plane/kube-apiserver/apiserver'
-import { apiserverBootstrapMachine } from '#control-plane/kube-apiserver/bootstrap'
-import { apiCollectionDeletionMachine } from '#control-plane/kube-apiserver/handlers/collection-deletion'
-import { disruptionClaimMachine } from '#control-plane/kube-apiserver/handlers/disruption-claim'
-import { apiReadMachine } from '#control-plane/kube-apiserver/handlers/read'
-import { apiLogReaderMachine } from '#control-plane/kube-apiserver/pod-subresources/log-handler'
-import { quotaEvaluatorMachine } from '#control-plane/kube-apiserver/quota/evaluator'
-import { apiRequestMachine } from '#control-plane/kube-apiserver/request'
 import { CRD_PROPAGATION_DELAY_MS } from '#control-plane/kube-apiserver/request/context'
 import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
 import type { ApiserverContext } from '#control-plane/kube-apiserver/setup'
-import { etcdCompactorMachine } from '#control-plane/kube-apiserver/storage/compactor'
 import type { WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+import { builtInMachines } from '#machines/catalogue'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
-import type { Effect } from '#runtime/contract'
+import type { CallLostEvent, Effect } from '#runtime/contract'
 import { type MachineHarness, startMachine } from '#test/support/machine-harness'
 import { features as recordedFeatures } from '#test/support/profile'
 import { FakeEtcd } from './fake-etcd.ts'
 
-const CHILD_MACHINES: readonly AnyStateMachine[] = [
-  apiRequestMachine,
-  apiReadMachine,
-  apiLogReaderMachine,
-  apiCollectionDeletionMachine,
-  disruptionClaimMachine,
-  quotaEvaluatorMachine,
-  apiserverBootstrapMachine,
-  etcdCompactorMachine,
-  reflectorMachine,
-  ...crdControllers.flatMap(({ machines }) => machines),
-]
-const MACHINES_BY_ID: Readonly<Record<string, AnyStateMachine>> = Object.fromEntries(
-  CHILD_MACHINES.map((machine) => [machine.id, machine]),
-)
+const MACHINES_BY_ID = new Map(builtInMachines.map((machine) => [machine.id, machine]))
 const SERVER = 'kube-apiserver/cp-1'
 const ADMIN = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
 
@@ -170,12 +148,16 @@ export class ApiserverHarness {
   private call(from: string, to: string, event: EventObject, channel: string): number {
     const callId = ++this.calls
     this.callRecords.set(callId, { from, channel })
-    if (!to.startsWith('etcd/')) this.deliver(to, event, { from, call: callId })
-    else {
+    if (to.startsWith('etcd/')) {
       this.enqueue(() => {
         this.deliver(from, this.etcd.handle(event as never), { from: to, channel })
         this.deliverEtcdEvents()
       })
+    } else if (this.actors.has(to)) this.deliver(to, event, { from, call: callId })
+    else {
+      // There are no nodes, aggregated API servers or gateway to webhooks here.
+      const lost: CallLostEvent = { type: 'call.lost', channel, reason: 'refused' }
+      this.deliver(from, lost, { from: to, channel })
     }
     return callId
   }
@@ -201,7 +183,8 @@ export class ApiserverHarness {
       this.actorWatches.set(++this.calls, { from, channel: effect.channel })
       this.deliver(effect.to, effect.event, { from, call: this.calls })
     } else if (effect.do === 'spawn') {
-      const machine = MACHINES_BY_ID[effect.machine] as AnyStateMachine
+      const machine = MACHINES_BY_ID.get(effect.machine)
+      if (machine === undefined) throw new Error(`${from} spawns ${effect.machine}, which is not in the catalogue`)
       this.starts++
       this.commitStep(
         effect.address,
