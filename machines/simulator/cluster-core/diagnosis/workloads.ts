@@ -14,7 +14,7 @@ import {
 } from '#protocol/objects'
 import { toContainerAddress } from '../queries/programs.ts'
 import type { ResourceTypes } from '../queries/resource-types.ts'
-import { isReady, toDeploymentView } from '../queries/views.ts'
+import { isDeploymentRolledOut, isReady } from '../queries/views.ts'
 import { countReplicas, findPodProblem, type Workload } from '../queries/workloads.ts'
 import {
   type Blocker,
@@ -33,7 +33,7 @@ export function diagnoseWorkload(reader: DiagnosisReader, workload: Workload, de
   const { object, problem, members, pods } = workload
   if (object.kind === 'Pod') return diagnosePod(reader, object as Pod, dependents)
   const name = formatName(object)
-  const isPaused = (object as Deployment).spec.paused && !toDeploymentView(object as Deployment).rolledOut
+  const isPaused = (object as Deployment).spec.paused && !isDeploymentRolledOut(object as Deployment)
   const paused: Blocker[] = isPaused ? [{ reason: 'Paused', object, message: `${name} is paused` }] : []
   if (problem === undefined) return [...paused, ...diagnoseIdleWorkload(object)]
   const cycle = findCycle(object, dependents)

@@ -21,8 +21,12 @@ export interface TimerDescription {
   readonly description: string
 }
 
-/** What a delayed requeue means for its object, by controller. */
-const REQUEUES: Readonly<Record<string, string>> = {
+/**
+ * What a delayed requeue means for its object, by controller.
+ *
+ * @internal A test checks that each controller exists.
+ */
+export const REQUEUES: Readonly<Record<string, string>> = {
   cronjob: 'runs',
   deployment: 'reaches its progress deadline',
   job: 'retries or reaches its activeDeadlineSeconds',
@@ -33,8 +37,10 @@ const REQUEUES: Readonly<Record<string, string>> = {
 /**
  * What a timer means for its pod, or else for its actor, by machine and name of the delay or event. An unlisted timer is
  * shown by its name.
+ *
+ * @internal A test checks that each machine has the delay or event.
  */
-const TIMERS: Readonly<Record<string, string>> = {
+export const TIMERS: Readonly<Record<string, string>> = {
   'pod-eviction toleration seconds': 'is evicted',
   'pod-worker deadline.passed': 'reaches its activeDeadlineSeconds',
   'pod-worker sync retry delay': 'ends a back-off',

@@ -21,32 +21,20 @@ export function getObjectCondition(object: ApiObject | undefined, type: string):
 export const hasTrueCondition = (object: ApiObject | undefined, type: string): boolean =>
   getObjectCondition(object, type)?.status === 'True'
 
-/** A Deployment and a summary of its status. `object` is undefined if it does not exist. */
-export interface DeploymentView {
-  readonly object: Deployment | undefined
-  /**
-   * Whether the latest generation was observed, the Available condition is True and all desired replicas are available.
-   */
-  readonly available: boolean
-  /** Whether every replica is updated and available and no old replica remains, as in `kubectl rollout status`. */
-  readonly rolledOut: boolean
-  /** The image of the first container in the pod template. */
-  readonly image: string | undefined
+const isObserved = ({ metadata, status }: Deployment): boolean =>
+  (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0)
+
+/** Whether the latest generation was observed, the Available condition is True and all desired replicas are available. */
+export function isDeploymentAvailable(deployment: Deployment): boolean {
+  const hasAllReplicas = (deployment.status?.availableReplicas ?? 0) >= (deployment.spec.replicas ?? 1)
+  return isObserved(deployment) && hasTrueCondition(deployment, 'Available') && hasAllReplicas
 }
 
-export function toDeploymentView(object: Deployment | undefined): DeploymentView {
-  if (object === undefined) return { object, available: false, rolledOut: false, image: undefined }
-  const { spec, status = {}, metadata } = object
-  const observed = (status.observedGeneration ?? 0) >= (metadata.generation ?? 0)
-  const { replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status
-  const desired = spec.replicas ?? 1
-  return {
-    object,
-    available: observed && hasTrueCondition(object, 'Available') && availableReplicas >= desired,
-    rolledOut:
-      observed && updatedReplicas >= desired && replicas <= updatedReplicas && availableReplicas >= updatedReplicas,
-    image: spec.template.spec?.containers[0]?.image,
-  }
+/** Whether every replica is updated and available and no old replica remains, as in `kubectl rollout status`. */
+export function isDeploymentRolledOut(deployment: Deployment): boolean {
+  const { replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = deployment.status ?? {}
+  const isUpdated = updatedReplicas >= (deployment.spec.replicas ?? 1) && replicas <= updatedReplicas
+  return isObserved(deployment) && isUpdated && availableReplicas >= updatedReplicas
 }
 
 /** Whether a Pod or Node exists and its Ready condition is True. */

@@ -26,7 +26,7 @@ import { followObjectActor } from './actors.ts'
 import { ObjectReader } from './object-reader.ts'
 import { findRemovedObject } from './objects.ts'
 import { findProgramActor, type ProgramActorSnapshot } from './programs.ts'
-import { hasTrueCondition, isReady, toDeploymentView } from './views.ts'
+import { hasTrueCondition, isDeploymentAvailable, isDeploymentRolledOut, isReady } from './views.ts'
 import { findExpiredJob } from './workload-coverage.ts'
 import { countReplicas, getContainerStatuses, getController } from './workloads.ts'
 
@@ -170,18 +170,18 @@ export function createReplicatedView<
   const { desired = 0, reported = 0, rolledOut = false } = object === undefined ? {} : countReplicas(object)
   const available = (status.observedGeneration ?? 0) >= (object?.metadata.generation ?? 1) && reported >= desired
   const replicas = status.replicas ?? status.currentNumberScheduled ?? 0
-  const summary = {
+  const deployment = kind === 'deployment' ? (object as Deployment | undefined) : undefined
+  const summary: Omit<ReplicatedView<T, M>, keyof typeof view> = {
     desiredReplicas: desired,
     replicas,
     readyReplicas: status.readyReplicas ?? status.numberReady ?? 0,
     availableReplicas: reported,
     updatedReplicas: kind === 'replicaset' ? replicas : (status.updatedReplicas ?? status.updatedNumberScheduled ?? 0),
-    available,
-    rolledOut: available && rolledOut,
+    available: deployment ? isDeploymentAvailable(deployment) : available,
+    rolledOut: deployment ? isDeploymentRolledOut(deployment) : available && rolledOut,
     image: object?.spec.template?.spec?.containers[0]?.image,
   }
-  const ofDeployment = kind === 'deployment' ? toDeploymentView(object as Deployment) : {}
-  return trackView(source, Object.assign(view, summary, ofDeployment), kind, name, namespace)
+  return trackView(source, Object.assign(view, summary), kind, name, namespace)
 }
 
 export function createJobView(source: ViewSource, name: string, namespace: string): JobView {

@@ -1,7 +1,7 @@
 /** Whether each workload is ready at this instant, and why not. `readiness.ts` adds the stability window. */
 import { parseTime } from '#base/time/time'
 import type { ApiObject, DaemonSet, Deployment, Job, Pod, ReplicaSet, StatefulSet } from '#protocol/objects'
-import { compareByCreationTime, getObjectCondition, hasTrueCondition, isReady, toDeploymentView } from './views.ts'
+import { compareByCreationTime, getObjectCondition, hasTrueCondition, isDeploymentRolledOut, isReady } from './views.ts'
 
 export const WORKLOAD_RESOURCES: readonly string[] = [
   'deployments.apps',
@@ -93,7 +93,7 @@ export function countReplicas(object: ApiObject): { desired: number; reported: n
   const counts = { desired: spec.replicas ?? 1, reported: status?.availableReplicas ?? 0 }
   if (object.kind === 'Deployment') {
     const deployment = object as Deployment
-    return { ...counts, rolledOut: deployment.spec.paused === true || toDeploymentView(deployment).rolledOut }
+    return { ...counts, rolledOut: deployment.spec.paused === true || isDeploymentRolledOut(deployment) }
   }
   const updated =
     spec.updateStrategy?.type !== 'RollingUpdate' ||

@@ -3,8 +3,9 @@ import {
   compareByCreationTime,
   getObjectCondition,
   hasTrueCondition,
+  isDeploymentAvailable,
+  isDeploymentRolledOut,
   isReady,
-  toDeploymentView,
 } from '#cluster-core/queries/views'
 import type { Deployment, Pod } from '#protocol/objects'
 
@@ -25,17 +26,8 @@ const COMPLETE_STATUS = {
 }
 
 test('a Deployment with a complete, current status is available and rolled out', () => {
-  expect(toDeploymentView(deployment(COMPLETE_STATUS))).toMatchObject({
-    available: true,
-    rolledOut: true,
-    image: 'web:2',
-  })
-  expect(toDeploymentView(undefined)).toEqual({
-    object: undefined,
-    available: false,
-    rolledOut: false,
-    image: undefined,
-  })
+  expect(isDeploymentAvailable(deployment(COMPLETE_STATUS))).toBe(true)
+  expect(isDeploymentRolledOut(deployment(COMPLETE_STATUS))).toBe(true)
 })
 
 test.each([
@@ -51,7 +43,8 @@ test.each([
   ],
   ['without a status', {}, false, false],
 ])('a Deployment %s is unavailable or not rolled out', (_, status, available, rolledOut) => {
-  expect(toDeploymentView(deployment(status))).toMatchObject({ available, rolledOut })
+  expect(isDeploymentAvailable(deployment(status))).toBe(available)
+  expect(isDeploymentRolledOut(deployment(status))).toBe(rolledOut)
 })
 
 test('conditions are found by their type', () => {
