@@ -12,7 +12,6 @@ import { ActorSystem } from '#runtime/actor-system'
 import { getRecordingsDir, readJsonLines } from '#test/reference/recording-files'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { getInstalledEtcdVersion, type RealEtcd, startEtcd } from '#test/support/real-etcd'
-import { IS_SOAK } from '#test/support/soak'
 import { findFirstEtcdDifference, RealEtcdClient, SimulatedEtcdClient, shiftRevisions } from './etcd.ts'
 import { generateEtcdRequests } from './operations.ts'
 import {
@@ -91,37 +90,33 @@ test('admin requests, size limits and non-positive lease TTLs match a real etcd,
   expect(differing).toEqual(version?.startsWith('3.4.') === true ? Object.keys(ETCD_3_4_DIFFERENCES) : [])
 }, 60_000)
 
-test.runIf(IS_SOAK)(
-  'splits past watch events into the same fragments as a real etcd',
-  async (context) => {
-    skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)
-    const simulated = new SimulatedEtcdClient()
-    const real = await RealEtcdClient.createEmpty((realEtcd as RealEtcd).store)
-    for (let i = 0; i < 24; i++) {
-      const put = {
-        type: 'etcd.Put',
-        key: `fragment/${i}`,
-        value: 'x'.repeat(40_000 + ((i * 7_919) % 9) * 50_000),
-      } as const
-      expect(await real.request(put)).toEqual(simulated.request(put))
-    }
-    const request = { type: 'etcd.Watch', key: 'fragment/', rangeEnd: 'fragment0', startRevision: 2 } as const
-    const describeFragments = (responses: readonly EtcdWatchResponse[]) =>
-      responses
-        .filter(({ created }) => created !== true)
-        .map(({ events, fragment }) => [events.length, fragment === true])
-    for (const fragment of [true, false]) {
-      const { responses, end } = real.watch({ ...request, fragment })
-      const simulatedResponses = simulated.watch({ ...request, fragment })
-      const count = (): number => responses.reduce((sum, { events }) => sum + events.length, 0)
-      await expect.poll(count, { timeout: 10_000 }).toBe(24)
-      end()
-      expect(describeFragments(responses)).toEqual(describeFragments(simulatedResponses))
-      expect(describeFragments(simulatedResponses).length > 1).toBe(fragment)
-    }
-  },
-  60_000,
-)
+test('splits past watch events into the same fragments as a real etcd', async (context) => {
+  skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)
+  const simulated = new SimulatedEtcdClient()
+  const real = await RealEtcdClient.createEmpty((realEtcd as RealEtcd).store)
+  for (let i = 0; i < 24; i++) {
+    const put = {
+      type: 'etcd.Put',
+      key: `fragment/${i}`,
+      value: 'x'.repeat(40_000 + ((i * 7_919) % 9) * 50_000),
+    } as const
+    expect(await real.request(put)).toEqual(simulated.request(put))
+  }
+  const request = { type: 'etcd.Watch', key: 'fragment/', rangeEnd: 'fragment0', startRevision: 2 } as const
+  const describeFragments = (responses: readonly EtcdWatchResponse[]) =>
+    responses
+      .filter(({ created }) => created !== true)
+      .map(({ events, fragment }) => [events.length, fragment === true])
+  for (const fragment of [true, false]) {
+    const { responses, end } = real.watch({ ...request, fragment })
+    const simulatedResponses = simulated.watch({ ...request, fragment })
+    const count = (): number => responses.reduce((sum, { events }) => sum + events.length, 0)
+    await expect.poll(count, { timeout: 10_000 }).toBe(24)
+    end()
+    expect(describeFragments(responses)).toEqual(describeFragments(simulatedResponses))
+    expect(describeFragments(simulatedResponses).length > 1).toBe(fragment)
+  }
+}, 60_000)
 
 test('a real etcd can join an actor system, which records its responses as operations', async (context) => {
   skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)

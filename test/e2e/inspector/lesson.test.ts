@@ -6,7 +6,6 @@ import { afterAll, expect, test } from 'vitest'
 import { inspectCommand } from '#cli/commands/inspect'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { expectFileMode } from '#test/support/prerequisites'
-import { IS_SOAK } from '#test/support/soak'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
 
@@ -54,18 +53,15 @@ test("a student steps through a scenario's notes, and goes on by hand", async (c
   await poll(() => page.locator('.pod.good').count()).toBe(3)
 })
 
-test.runIf(IS_SOAK)(
-  'the lesson of manifests has their explanation as captions, and the Actor view opens on who acts',
-  async (context) => {
-    expect(await writeLesson('web.yaml', createSampleManifest(1))).toMatchObject({ code: 0, err: '' })
-    const page = await openPage(context, pathToFileURL(file).href)
-    await expectText(getRegion(page, 'Lessons')).toMatch(/^web\.yaml · 1 of \d+kubectl apply/)
-    while (await page.getByRole('button', { name: 'Next', exact: true }).isVisible()) await click(page, 'Next')
-    await click(page, 'Actor')
-    await expectText(page.locator('main .toolbar b')).toContain('deployment-controller')
-    await page.locator('.tree [aria-current=true]').waitFor()
-  },
-)
+test('the lesson of manifests has their explanation as captions, and the Actor view opens on who acts', async (context) => {
+  expect(await writeLesson('web.yaml', createSampleManifest(1))).toMatchObject({ code: 0, err: '' })
+  const page = await openPage(context, pathToFileURL(file).href)
+  await expectText(getRegion(page, 'Lessons')).toMatch(/^web\.yaml · 1 of \d+kubectl apply/)
+  while (await page.getByRole('button', { name: 'Next', exact: true }).isVisible()) await click(page, 'Next')
+  await click(page, 'Actor')
+  await expectText(page.locator('main .toolbar b')).toContain('deployment-controller')
+  await page.locator('.tree [aria-current=true]').waitFor()
+})
 
 test('a scenario with code in its options is rejected', async () => {
   const options = "{ nodes: 1, schedulerPlugins: [{ name: 'Any', filter: () => undefined }] }"

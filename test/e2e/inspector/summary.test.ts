@@ -69,7 +69,7 @@ test('a passing run opens where it was worst', async (context) => {
   await expectText(getRegion(page, 'Steps').locator('[aria-current=true]')).toContain("run('70s')")
 })
 
-test.runIf(IS_SOAK)('a month-long run has readable times, and shows its skips', async (context) => {
+test('a month-long run has readable times, and shows its skips', async (context) => {
   const body = ["run('30d')", "kubectl.scale('deployment/web', 3)", 'waitForReady({ stableFor: 0 })']
   const page = await openPage(context, await createReport('month', { ...NODE_LOSS, body }))
   await expectText(page.getByRole('timer')).toMatch(/^30d/)

@@ -76,7 +76,7 @@ describe('a search', { timeout: 600_000 }, () => {
     expect(failures[0]?.details.join('\n')).toMatch(/missing ConfigMap.*reconciling a.*killed.*reconciling a/s)
   })
 
-  test.runIf(IS_SOAK)('finds what a deletion leaves behind, which a recreated resource would adopt', () => {
+  test('finds what a deletion leaves behind, which a recreated resource would adopt', () => {
     expect(search(deletion, getCommand('leak')).failures).toMatchObject([{ object: 'ConfigMap/default/unowned' }])
   })
 
@@ -87,7 +87,7 @@ describe('a search', { timeout: 600_000 }, () => {
     )
   })
 
-  test.runIf(IS_SOAK)('keeps the operator down during a write of the script, unless that needs its webhook', () => {
+  test('keeps the operator down during a write of the script, unless that needs its webhook', () => {
     const { coverage } = search({ ...deletion, initialManifests: read(CRD, WEBHOOK, WIDGET) }, getCommand('webhook'), {
       faults: ['downtime'],
     })
@@ -125,7 +125,7 @@ describe('a search', { timeout: 600_000 }, () => {
     },
   )
 
-  test.runIf(IS_SOAK)('learns which fields are random, and starts the operator after the CRDs of the body', () => {
+  test('learns which fields are random, and starts the operator after the CRDs of the body', () => {
     const verdict = search(provisioning, getCommand('random'))
     expectPass(verdict, 3)
     expect(verdict.coverage.varying).toEqual(['Secret/default/a data.password'])
@@ -155,7 +155,7 @@ describe('a search', { timeout: 600_000 }, () => {
     expectPass(search(provisioning, getCommand(behaviour), { faults: ['crash'] }, PATIENT), 3)
   })
 
-  test.runIf(IS_SOAK)('shows the log around a stale restart, not around the earlier freeze', () => {
+  test('shows the log around a stale restart, not around the earlier freeze', () => {
     const { failures } = search(provisioning, getCommand('restart-harm', 'informer'), {
       faults: ['stale-restart'],
       budget: 1,
@@ -179,7 +179,7 @@ describe('a search', { timeout: 600_000 }, () => {
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
   })
 
-  test.runIf(IS_SOAK)('restarts an operator that exits after a fault, with a warning', () => {
+  test('restarts an operator that exits after a fault, with a warning', () => {
     const verdict = search(provisioning, getCommand('exit-on-error'), { faults: ['lose-response'] }, PATIENT)
     expectPass(verdict, 3)
     expect(verdict.warnings).toMatchObject([{ message: expect.stringContaining('exited with code 1') }])
@@ -225,7 +225,7 @@ describe('a search', { timeout: 600_000 }, () => {
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
   })
 
-  test.runIf(IS_SOAK)('is inconclusive if the operator needs a stream to a pod', () => {
+  test('is inconclusive if the operator needs a stream to a pod', () => {
     const verdict = searchWithExecs(['web/exec?command=cat&stdin=true'], [expect.stringContaining('400')])
     expect(verdict.inconclusive).toMatchObject([{ message: expect.stringContaining('exec with input') }])
   })
@@ -344,21 +344,17 @@ describe('an operator that cannot be tested', () => {
   })
 })
 
-test.runIf(IS_SOAK)(
-  'a failed operatorTest shows the fault and the log, and saves a report and a recording',
-  async () => {
-    const loaded = { ...recreation, operatorCommand: getCommand('bug') }
-    const operator = parseOperatorSettings({ requeueTime: '200ms' })
-    const options = { faults: ['crash'] } as const
-    const message = await assertOperator(loaded, { kind: 'systematic', options, operator }).then(String, String)
-    expect(message).toMatch(/FAIL.*missing ConfigMap.*killed.*3 of 3 repeats of\s+crash the client/s)
-    const [, recording = '', report = ''] = /orrery replay (\S+) --operator .*\n +Inspect: (.*)/.exec(message) ?? []
-    expect(readFileSync(report, 'utf8')).toContain('<html')
-    const replay = (command: string) => runCliCommand(replayCommand(), recording, '--operator', command)
-    expect((await replay(getCommand('bug'))).out).toContain('missing ConfigMap')
-    expect((await replay(getCommand())).out).toContain('PASS')
-  },
-  600_000,
-)
+test('a failed operatorTest shows the fault and the log, and saves a report and a recording', async () => {
+  const loaded = { ...recreation, operatorCommand: getCommand('bug') }
+  const operator = parseOperatorSettings({ requeueTime: '200ms' })
+  const options = { faults: ['crash'] } as const
+  const message = await assertOperator(loaded, { kind: 'systematic', options, operator }).then(String, String)
+  expect(message).toMatch(/FAIL.*missing ConfigMap.*killed.*3 of 3 repeats of\s+crash the client/s)
+  const [, recording = '', report = ''] = /orrery replay (\S+) --operator .*\n +Inspect: (.*)/.exec(message) ?? []
+  expect(readFileSync(report, 'utf8')).toContain('<html')
+  const replay = (command: string) => runCliCommand(replayCommand(), recording, '--operator', command)
+  expect((await replay(getCommand('bug'))).out).toContain('missing ConfigMap')
+  expect((await replay(getCommand())).out).toContain('PASS')
+}, 600_000)
 
 operatorTest({ command: getCommand(), scenario: provisioning, faults: ['crash'], requeueTime: '200ms' })

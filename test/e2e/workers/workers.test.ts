@@ -98,7 +98,7 @@ test("a config file's experiment runs on threads, and its replay needs that file
   expect(await orrery(`replay ${recording}`).result).toMatchObject(inputError('needs the experiment "mine"'))
 })
 
-test.runIf(IS_SOAK)('two threads give the result of the main thread', async () => {
+test('two threads give the result of the main thread', async () => {
   expect(await orrery(`${MANIFESTS} --workers=2`).result).toEqual({
     ...(await checkInProcess(MANIFESTS)),
     code: 1,
@@ -224,7 +224,7 @@ describe('on a queue', () => {
     redis.disconnect()
   })
 
-  test.runIf(IS_SOAK)('a check says that it has no worker, and ends when Redis does', async () => {
+  test('a check says that it has no worker, and ends when Redis does', async () => {
     skipOnWindows('POSIX signals')
     worker.child.kill('SIGINT')
     expect(await worker.result).toMatchObject({ code: 0 })

@@ -25,7 +25,7 @@ test('the size of the time steps does not affect the log', () => {
   expect(hashShopScenarioLog({ timeSlices: 97 })).toBe(baselineHash)
 })
 
-test.runIf(IS_SOAK)('the XState engine produces the same log', () => {
+test('the XState engine produces the same log', () => {
   expect(hashShopScenarioLog({ options: { engine: 'xstate' } })).toBe(baselineHash)
 })
 

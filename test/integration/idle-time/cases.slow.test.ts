@@ -14,7 +14,7 @@ test.each(sampleRows(NUMBERS, 1))('case %i agrees with and without skipping', (n
   expect(assertSkippingAgrees(number).skipping.milestones.size).toBeGreaterThan(0)
 })
 
-test.runIf(IS_SOAK)('a generated case skips a good part of its time', () => {
+test('a generated case skips a good part of its time', () => {
   expect(assertSkippingAgrees(7).skipping.skippedShare).toBeGreaterThan(0.2)
 })
 

@@ -58,7 +58,7 @@ describe('a host for which pods wait', () => {
   }
   const known = ['nc -z broker.queues.svc.cluster.local 5672', 'nslookup db', 'wget -qO- http://nas.home.lan']
 
-  test.runIf(IS_SOAK)('responds in both versions if the base needs it, and is listed', () => {
+  test('responds in both versions if the base needs it, and is listed', () => {
     const report = check([waitingFor('nginx:1', ...known)], [waitingFor('nginx:2', ...known)])
     expect([report.status, listFindings(report)]).toEqual(['passed', []])
     expect(JSON.stringify(report.assumptions.filter(({ feature }) => feature === 'external-host'))).toContain('broker')
@@ -128,13 +128,13 @@ test.runIf(IS_SOAK)('a pod that needs a supplied hostname can have a volume of t
   expect(check(manifests, manifests).coverage.workloads).toBe(1)
 })
 
-test.runIf(IS_SOAK)('a node that joins has the supplied labels', () => {
+test('a node that joins has the supplied labels', () => {
   const manifests = crowded({ nodeSelector: { disk: 'ssd' } })
   const report = check(manifests, manifests, { experiments: ['new-node'], failOnExisting: true })
   expect(listFindings(report)).toEqual(['existing warning crowded-out'])
 })
 
-test.runIf(IS_SOAK)('what a hook of the upgrade needs is supplied too', () => {
+test('what a hook of the upgrade needs is supplied too', () => {
   const containers = [{ name: 'c', image: 'busybox', command: ['true'], env: [fromSecret('admin')] }]
   const migration = { ...hook('pre-upgrade', ''), spec: { template: { spec: { restartPolicy: 'Never', containers } } } }
   const report = check([web(), migration], [web({ replicas: 3 }), migration], { experiments: ['upgrade'] })
@@ -148,7 +148,7 @@ test.runIf(IS_SOAK)('a placeholder for a claim does not draw the replicas to one
 })
 
 describe('a finding of the base is not fixed', () => {
-  test.runIf(IS_SOAK)('if its workload no longer starts', () => {
+  test('if its workload no longer starts', () => {
     const queue = { name: 'QUEUE', value: 'queue.messaging.svc.cluster.local:5672' }
     const createInput = (key: string) => [reading(queue, fromSecret('db', key)), secret('db', DATA)]
     expect(check(createInput('a'), createInput('b')).fixed).toEqual([])
@@ -169,7 +169,7 @@ describe('the requests that old pods without a preStop hook drop in the upgrade'
     expect([listFindings(report), report.fixed.map(({ cause }) => cause)]).toEqual([[], ['dropped-requests']])
   })
 
-  test.runIf(IS_SOAK)('are not new, although no rollout was asked for', () => {
+  test('are not new, although no rollout was asked for', () => {
     expect(listFindings(checkHook(['upgrade']))).toEqual([expect.stringMatching(/^existing \w+ dropped-requests$/)])
   })
 })

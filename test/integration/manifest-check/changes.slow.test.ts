@@ -53,7 +53,7 @@ describe('the coverage of a change', () => {
   ]
   const getReport = once(() => check(createInput(1), createInput(2), { experiments: ['upgrade'] }))
 
-  test.runIf(IS_SOAK).each([
+  test.each([
     ['Deployment/default/web', 'tested', 'its pods started'],
     ['ConfigMap/default/web', 'tested', 'no program read its content'],
     ['Service/default/web', 'tested', 'it got requests'],
@@ -225,7 +225,7 @@ describe('what a container receives', () => {
     expect(listFindings(getReport(), 99)).toEqual(['empty-disk /data'])
   })
 
-  test.runIf(IS_SOAK)('is reported without secrets', () => {
+  test('is reported without secrets', () => {
     expect(JSON.stringify(getReport())).not.toMatch(/hush|\/ab\d|to ab\d/)
   })
 })
@@ -255,7 +255,7 @@ describe('debris of a template', () => {
     ),
   )
 
-  test.runIf(IS_SOAK).each(values)('is looked for in %s', (value) => {
+  test.each(values)('is looked for in %s', (value) => {
     expect(listFindings(getReport(), values.indexOf(value))).toEqual(SOUND.includes(value) ? [] : ['template-debris A'])
   })
 

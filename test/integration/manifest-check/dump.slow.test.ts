@@ -55,7 +55,7 @@ test.runIf(IS_SOAK)('the other workloads take up room', () => {
   ])
 })
 
-test.runIf(IS_SOAK)('a Service of the dump is checked if the input changes its pods', () => {
+test('a Service of the dump is checked if the input changes its pods', () => {
   const { findings } = check(deployment('web', { port: 81 }))
   expect(findings).toMatchObject([{ object: 'Service/default/web', severity: 'error' }])
 })

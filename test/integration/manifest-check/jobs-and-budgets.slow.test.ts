@@ -33,7 +33,7 @@ test.runIf(IS_SOAK)('neither idle time nor scheduled runs keep a Job from being 
   expect(findings).toMatchObject([{ cause: 'crash', ...saying('has not succeeded after 20h') }])
 })
 
-test.runIf(IS_SOAK)('the check says that it does not disrupt Jobs', () => {
+test('the check says that it does not disrupt Jobs', () => {
   expect(check([object('batch/v1', 'Job', job('true'))], 'drain')).toMatchObject({
     measurements: [{ object: 'Job/default/web', ...saying('no experiment targets running Jobs') }],
     inconclusive: [saying('other than a Job or CronJob')],

@@ -24,7 +24,7 @@ describe('a container calls the API with its token', () => {
   }
   const run = (script: string, cluster = fork(), name = 'client') => cluster.exec(`pod/${name}`, ['sh', '-c', script])
 
-  test.runIf(IS_SOAK).each([
+  test.each([
     ['kubectl get pods', 0],
     ['kubectl get po client -o jsonpath={.items[0]}', 0],
     ['kubectl get pods -n ""', 0],
@@ -47,12 +47,10 @@ describe('a container calls the API with its token', () => {
     expect(run(script)).toMatchObject({ exitCode })
   })
 
-  test
-    .runIf(IS_SOAK)
-    .each([
-      'mkdir -p $HOME/.kube; echo x > $HOME/.kube/config; kubectl get secrets',
-      'kubectl --kubeconfig /admin.conf get secrets',
-    ])('%s is not denied, so its result is unknown', (script) => {
+  test.each([
+    'mkdir -p $HOME/.kube; echo x > $HOME/.kube/config; kubectl get secrets',
+    'kubectl --kubeconfig /admin.conf get secrets',
+  ])('%s is not denied, so its result is unknown', (script) => {
     expect(() => run(script)).toThrow('not simulated: kubectl')
   })
 
@@ -62,7 +60,7 @@ describe('a container calls the API with its token', () => {
     )
   })
 
-  test.runIf(IS_SOAK)('kubectl fails without a token', () => {
+  test('kubectl fails without a token', () => {
     expect(run('kubectl get pods', fork(), 'tokenless').stderr).toContain('localhost:8080')
   })
 
@@ -81,27 +79,24 @@ describe('a container calls the API with its token', () => {
 
 const options: CheckManifestsOptions = { experiments: ['deploy'], timeout: '30s', cluster: { nodes: 1, zones: 1 } }
 
-test.runIf(IS_SOAK)(
-  'a subject is not missing if it is a deleted hook, part of the platform, or in another installation',
-  () => {
-    const [account, role, binding] = access('default')
-    const annotations = { 'helm.sh/hook': 'pre-install', 'helm.sh/hook-delete-policy': 'hook-succeeded' }
-    const subjects = [
-      { kind: 'ServiceAccount', name: 'web', namespace: 'default' },
-      { kind: 'ServiceAccount', name: 'web', namespace: 'staging' },
-      { kind: 'ServiceAccount', name: 'cloud-agent', namespace: 'kube-system' },
-    ]
-    const manifests = [
-      { ...account, metadata: { name: 'web', annotations } },
-      { ...role, metadata: { name: 'web', namespace: 'kube-system' } },
-      { ...binding, metadata: { name: 'web', namespace: 'kube-system' }, subjects },
-      web(),
-    ] as Manifest[]
-    const { findings, measurements } = checkManifests(manifests, options)
-    expect(findings).toEqual([])
-    expect(measurements.filter(({ object }) => object === 'RoleBinding/kube-system/web')).toHaveLength(2)
-  },
-)
+test('a subject is not missing if it is a deleted hook, part of the platform, or in another installation', () => {
+  const [account, role, binding] = access('default')
+  const annotations = { 'helm.sh/hook': 'pre-install', 'helm.sh/hook-delete-policy': 'hook-succeeded' }
+  const subjects = [
+    { kind: 'ServiceAccount', name: 'web', namespace: 'default' },
+    { kind: 'ServiceAccount', name: 'web', namespace: 'staging' },
+    { kind: 'ServiceAccount', name: 'cloud-agent', namespace: 'kube-system' },
+  ]
+  const manifests = [
+    { ...account, metadata: { name: 'web', annotations } },
+    { ...role, metadata: { name: 'web', namespace: 'kube-system' } },
+    { ...binding, metadata: { name: 'web', namespace: 'kube-system' }, subjects },
+    web(),
+  ] as Manifest[]
+  const { findings, measurements } = checkManifests(manifests, options)
+  expect(findings).toEqual([])
+  expect(measurements.filter(({ object }) => object === 'RoleBinding/kube-system/web')).toHaveLength(2)
+})
 
 describe('a denied call', () => {
   test.runIf(IS_SOAK)('is a warning if the ServiceAccount belongs to the platform, which may grant more', () => {
@@ -117,7 +112,7 @@ describe('a denied call', () => {
     ])
   })
 
-  test.runIf(IS_SOAK)('is a warning if the input leaves the permissions to somebody else', () => {
+  test('is a warning if the input leaves the permissions to somebody else', () => {
     expect(checkManifests([calling('kubectl get pods', 'default')], options).findings).toMatchObject([
       {
         cause: 'forbidden',

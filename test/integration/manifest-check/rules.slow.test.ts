@@ -83,12 +83,12 @@ describe('a Deployment that is a Helm hook', () => {
     expect(listCauses(check(release('shop/web:2', {}), 'upgrade', { base: release('shop/web:1', {}) }))).toEqual([])
   })
 
-  test.runIf(IS_SOAK)('is not blamed on the placement of its pods', () => {
+  test('is not blamed on the placement of its pods', () => {
     expect(listCauses(check(release('shop/web:1', hook), 'reapply'))).toEqual(['error recreated'])
   })
 })
 
-test.runIf(IS_SOAK)('downtime in the upgrade is new, unless a restart of the base has it too', () => {
+test('downtime in the upgrade is new, unless a restart of the base has it too', () => {
   const release = (image: string, spec = {}) => [web(spec, {}, { image }), service()]
   const recreate = { strategy: { type: 'Recreate' } }
   const upgrade = (base: Manifest[]) => check(release('shop/web:2', recreate), 'upgrade', { base })
@@ -113,7 +113,7 @@ function withVolume(set: ReturnType<typeof statefulSet>) {
   return { ...set, spec: { ...set.spec, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec }] } }
 }
 
-test.runIf(IS_SOAK).each([
+test.each([
   ['nothing more', [], {}, []],
   ['a budget', [budget()], {}, ['warning single-replica']],
   ['an autoscaler', [autoscaler('web')], {}, ['warning single-replica']],
@@ -143,7 +143,7 @@ test.runIf(IS_SOAK)('a missing key is reported with the nearest one', () => {
   expect(finding?.evidence[0]).toBe('There is no key password of Secret db; the nearest name is db-password')
 })
 
-test.runIf(IS_SOAK)('changes to probes and to paths on the node are listed as not tested', () => {
+test('changes to probes and to paths on the node are listed as not tested', () => {
   const release = (path: string, failureThreshold: number) => [
     web(
       {},
@@ -160,7 +160,7 @@ test.runIf(IS_SOAK)('changes to probes and to paths on the node are listed as no
   ])
 })
 
-test.runIf(IS_SOAK).each([
+test.each([
   ['OrderedReady', ['warning ordered-start']],
   ['Parallel', []],
 ])('members that find each other and keep data, with %s', (podManagementPolicy, causes) => {
@@ -199,13 +199,13 @@ test.each([
   expect(listMeasurements(report)).toContain(text)
 })
 
-test.runIf(IS_SOAK)("lost capacity is a warning on the user's nodes", () => {
+test("lost capacity is a warning on the user's nodes", () => {
   const large = web({}, {}, { resources: { requests: { cpu: '2500m' } } })
   const report = check([large], 'node-loss', { cluster: { nodes: 0, nodePools: [{ name: 'a', size: 2 }] } })
   expect(listCauses(report)).toEqual(['warning capacity'])
 })
 
-test.runIf(IS_SOAK)('the advice names the lost zone to which a selector pins the replicas', () => {
+test('the advice names the lost zone to which a selector pins the replicas', () => {
   const pinned = web({}, { nodeSelector: { 'topology.kubernetes.io/zone': 'zone-a' } })
   expect(check([pinned], 'zone-loss', TWO_NODES).findings).toMatchObject([
     { cause: 'node-selection', fix: expect.stringContaining('pins all replicas to zone-a') },

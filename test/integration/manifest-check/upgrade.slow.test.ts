@@ -52,7 +52,7 @@ test.runIf(IS_SOAK)('a new policy may deny all but the clients in the input', ()
   expect(listNew(checkUpgrade(base, [...base, policy]))).toEqual([])
 })
 
-test.runIf(IS_SOAK)('pruning is no assumption for a chart', () => {
+test('pruning is no assumption for a chart', () => {
   const source = { file: 'templates/web.yaml', line: 1, column: 1, renderedBy: 'helm' }
   const base = [
     attachManifestSource({
@@ -67,7 +67,7 @@ test.runIf(IS_SOAK)('pruning is no assumption for a chart', () => {
   ])
 })
 
-test.runIf(IS_SOAK).each([
+test.each([
   [true, []],
   [false, ['error rejected Job/default/web']],
 ])('a Flux Kustomization with force: %s', (force, findings) => {
@@ -96,19 +96,19 @@ test.runIf(IS_SOAK)('the advice for a hook that lacks a ConfigMap depends on whe
   expect(getAdvice([createHook('pre-upgrade'), configMap()], 'upgrade')).toContain('Make that a pre-upgrade hook')
 })
 
-test.runIf(IS_SOAK)('the upgrade applies what a chart renders for upgrades', () => {
+test('the upgrade applies what a chart renders for upgrades', () => {
   const upgraded = [web(), hook('pre-upgrade', 'false')]
   const check = new ManifestCheck([web()], { ...SMALL, base: [web()] }, { upgraded })
   expect(check.run({ experiment: 'upgrade' }).violations).toMatchObject([{ cause: 'hook-failed' }])
 })
 
-test.runIf(IS_SOAK)('an application that only the base can render makes the check inconclusive', () => {
+test('an application that only the base can render makes the check inconclusive', () => {
   const unrendered = rename(release, 'db', { annotations: { [NOT_RENDERED_ANNOTATION]: 'its source is unknown' } })
   const check = (before: Manifest) => checkUpgrade([web(), before], [web(), unrendered], { experiments: ['deploy'] })
   expect([check(release).status, check(unrendered).status]).toEqual(['inconclusive', 'passed'])
 })
 
-test.runIf(IS_SOAK)('an object that is exempt from pruning stays', () => {
+test('an object that is exempt from pruning stays', () => {
   const kept = rename(configMap(), 'web', KEEP)
   expect(listNew(checkUpgrade([reading('web'), kept], [reading('next'), rename(configMap(), 'next')]))).toEqual([])
 })
@@ -140,7 +140,7 @@ describe('the findings of the base', () => {
     expect(listNew(report)).toEqual(['error quota Deployment/default/web'])
   })
 
-  test.runIf(IS_SOAK)('fail the check only on request', () => {
+  test('fail the check only on request', () => {
     expect(check([web(), broken('b')]).status).toBe('passed')
     expect(check([web(), broken('b')], { failOnExisting: true }).status).toBe('failed')
   })
@@ -154,7 +154,7 @@ describe('the findings of the base', () => {
   })
 })
 
-test.runIf(IS_SOAK).each([
+test.each([
   ['rejected', [web({ replicas: -1 })], /spec\.replicas/],
   ['invalid', [{ ...web(), kind: 'Deploymnet' }], /Deploymnet/],
   ['stopped by a hook', [web(), hook('pre-install', 'false')], /pre-install hook failed/],
@@ -196,7 +196,7 @@ describe('workloads are skipped', () => {
     )
   })
 
-  test.runIf(IS_SOAK).each([
+  test.each([
     ['a ConfigMap, which also reaches the client', base.with(1, { ...settings, data: { a: 'c' } }), ['other']],
     ['a budget', [...base, budget({ selector: { matchLabels: { app: 'other' } } })], ['client', 'web']],
     ['an autoscaler', [...base, autoscaler('client')], ['other', 'web']],

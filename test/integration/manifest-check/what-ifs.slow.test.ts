@@ -104,7 +104,7 @@ describe('the what-if', () => {
   })
 
   const nginx = web({}, {}, { readinessProbe: undefined })
-  test.runIf(IS_SOAK).each([
+  test.each([
     ['a built-in profile', nginx, ['not checked: what happens if the program needs 10s to start']],
     ["the user's profile", profiled(nginx, 'readyAfter: 10ms'), []],
     ['a probe', web(), []],
@@ -112,7 +112,7 @@ describe('the what-if', () => {
     expect(check([workload, service()], 'rollout').assumptions.map(({ detail }) => detail)).toEqual(details)
   })
 
-  test.runIf(IS_SOAK)('has a patch that is verified, although the what-if then no longer runs', () => {
+  test('has a patch that is verified, although the what-if then no longer runs', () => {
     const { findings } = check([peers('--join=web-0.web:80'), headless()], 'deploy', { verify: true })
     expect(findings).toMatchObject([{ verified: true, patch: { patch: { spec: { publishNotReadyAddresses: true } } } }])
   })
@@ -161,7 +161,7 @@ describe('a selector that needs one more label', () => {
       subjects: [{ kind: 'ServiceAccount', name: 'default' }],
     },
   ]
-  test.runIf(IS_SOAK).each<[string, Manifest[], string[]]>([
+  test.each<[string, Manifest[], string[]]>([
     ['may not patch pods', [web()], ['error']],
     ['may patch pods', [web(), ...mayPatch], ['warning']],
     ['sets it', [profiled(web(), 'labels: role=leader'), ...mayPatch], []],
@@ -171,15 +171,12 @@ describe('a selector that needs one more label', () => {
   })
 })
 
-test.runIf(IS_SOAK)(
-  'a workload that is unready because of an assumption is a warning, and does not count as tested',
-  () => {
-    expect(check([web({}, { nodeSelector: { pool: 'gpu' } })])).toMatchObject({
-      status: 'inconclusive',
-      findings: [{ severity: 'warning' }],
-    })
-  },
-)
+test('a workload that is unready because of an assumption is a warning, and does not count as tested', () => {
+  expect(check([web({}, { nodeSelector: { pool: 'gpu' } })])).toMatchObject({
+    status: 'inconclusive',
+    findings: [{ severity: 'warning' }],
+  })
+})
 
 test.runIf(IS_SOAK)('a crash that follows from an unknown program in a script is a warning', () => {
   const unknownProgram = pod(
@@ -209,7 +206,7 @@ test.runIf(IS_SOAK).each([
   expect(check([web(), service({ ports: [{ port: 8080, targetPort: 80 }] }), caller]).findings).toMatchObject(findings)
 })
 
-test.runIf(IS_SOAK)('an autoscaler that allows one replica gets the patch, whatever the Deployment says', () => {
+test('an autoscaler that allows one replica gets the patch, whatever the Deployment says', () => {
   const scaled = web({}, {}, { resources: { requests: { cpu: '100m' } } })
   const job = { experiment: 'pod-loss', variant: 'all', target: 'Deployment/default/web' } as const
   expect(new ManifestCheck([scaled, service(), autoscaler('web')], SMALL).run(job).violations).toMatchObject([
@@ -224,7 +221,7 @@ describe('a StatefulSet pod on a dead node', () => {
   const loseNode = (manifests: Manifest[], options: CheckManifestsOptions) =>
     new ManifestCheck(manifests, { ...SMALL, ...options }).run({ experiment: 'node-loss', target: 'node-1' })
 
-  test.runIf(IS_SOAK)('is measured, with advice that was tried', () => {
+  test('is measured, with advice that was tried', () => {
     const { violations, measurements } = loseNode([statefulSet(), service()], TWO_NODES)
     expect(violations).toEqual([])
     expect(measurements[0]?.message).toContain('out-of-service (tried: it recovers)')

@@ -7,7 +7,6 @@ import { replayCommand } from '#cli/commands/replay'
 import { runInputAndRecordTrace } from '#cli/inspector/run-input'
 import { testModel } from '#cli/library/testing'
 import { loadTestFile } from '#cli/test/test-file'
-import { IS_SOAK } from '#test/support/soak'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 
 const file = join(createTempDirectory(), 'note.test.ts')
@@ -137,7 +136,7 @@ test('a random path under faults is shrunk, and replayed with its payloads and f
   expect(await replay()).toMatchObject({ code: 0 })
 })
 
-test.runIf(IS_SOAK)('a written path from a later state is shrunk under faults, and replayed', async () => {
+test('a written path from a later state is shrunk under faults, and replayed', async () => {
   writeRandomModel(false)
   const paths = `paths: [[1, 5, 0].map((size) => ({ type: 'write', size }))],
   fromState: createMachine({}).resolveState({ value: {}, context: { size: '0' } }),`

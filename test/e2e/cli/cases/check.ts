@@ -57,7 +57,6 @@ const RECREATED = { 'web.yaml': toYaml(createDeployment({ replicas: 2, strategy:
 const MANIFESTS: readonly Case[] = [
   {
     command: `${CHECK_WEB} --nodes=1 --experiment=rollout --fail-on=never`,
-    soak: true,
     files: RECREATED,
     flags: { '--fix': ({ workspace }) => expect(workspace.read('web.yaml')).toContain('RollingUpdate') },
   },
@@ -102,7 +101,6 @@ const MANIFESTS: readonly Case[] = [
   },
   {
     command: `${CHECK_WEB} --nodes=1 --experiment=rollout --no-verify --fail-on=never --json`,
-    soak: true,
     files: { 'web.yaml': toYaml(createDeployment({ replicas: 2 }), SERVICE) },
     flags: {
       '--max-failed-requests=100000': (invocation) =>
@@ -112,7 +110,6 @@ const MANIFESTS: readonly Case[] = [
   },
   {
     command: `${CHECK_WEB} --nodes=2 --experiment=node-loss --no-verify --fail-on=never --json`,
-    soak: true,
     files: WEB,
     flags: {
       '--max-outage=7s': (invocation) => expect(JSON.stringify(listFindings(invocation))).toMatch(/\b7(\.0)?s/),
@@ -133,7 +130,6 @@ const MANIFESTS: readonly Case[] = [
   },
   {
     command: `${CHECK_WEB} --nodes=2 --experiment=drain --no-verify --fail-on=never`,
-    soak: true,
     files: { 'web.yaml': toYaml(createDeployment(), createDeployment({}, {}, 'api'), SERVICE, API_SERVICE, BUDGET) },
     flags: { '--verbose': ({ stdout }) => expect(stdout.match(/^ +Seen in:/gm)).toHaveLength(2) },
   },
@@ -273,13 +269,12 @@ const SYSTEMATIC: readonly Case[] = [
   },
   {
     command: `${SYSTEMATIC_TEST} --systematic --controllers=kube-scheduler --faults=lose-response --budget=3`,
-    soak: true,
     files: DEPLOYING,
     flags: { '--depth=1': (invocation) => expect(Math.max(...countFaultsPerRun(invocation))).toBe(1) },
     control: ['--depth=1'],
   },
   { command: ONE_FAULT, files: DIVERGING, flags: { '--no-final-state': passes }, control: ['--no-final-state'] },
-  { command: ONE_FAULT, files: DIVERGING, flags: { '--ignore-fields labels annotations': passes }, soak: true },
+  { command: ONE_FAULT, files: DIVERGING, flags: { '--ignore-fields labels annotations': passes } },
   {
     command: ONE_FAULT,
     files: {

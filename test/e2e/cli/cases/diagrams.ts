@@ -71,8 +71,7 @@ const DRAW: readonly Case[] = [
     flags: { '--all': ({ workspace }) => expect(workspace.read('all/replicaset.mmd')).toContain('stateDiagram') },
   },
   {
-    command: 'draw --all --out=all',
-    soak: true,
+    command: 'draw replicaset traffic --out=all',
     flags: {
       '--pages': ({ workspace }) => expect(workspace.read('all/replicaset.md')).toMatch(/\]\(replicaset.*\.svg\)/),
     },
@@ -84,7 +83,6 @@ const DRAW: readonly Case[] = [
   },
   {
     command: 'draw web.yaml --nodes=1 --format=json --sequence',
-    soak: true,
     files: { 'web.yaml': toYaml(createConfigMap('settings'), createDeployment()) },
     flags: {
       '--object=configmap/settings': ({ stdout }) =>
@@ -94,7 +92,6 @@ const DRAW: readonly Case[] = [
   },
   {
     command: 'draw web.yaml --nodes=1 --format=json --sequence',
-    soak: true,
     files: WEB,
     flags: {
       '--background': ({ stdout }) => expect(stdout).toContain('leases'),
@@ -104,19 +101,16 @@ const DRAW: readonly Case[] = [
   },
   {
     command: 'draw web.yaml --nodes=1 --format=json',
-    soak: true,
     files: WEB,
     flags: { '--timeline': ({ json }) => expect(json.sections[1].title).toBe('Deployment default/web') },
   },
   {
     command: 'draw web.yaml --nodes=1 --format=json --sequence',
-    soak: true,
     files: WEB,
     flags: { '--messages': ({ stdout }) => expect(stdout).toContain('create pods/binding') },
   },
   {
     command: 'draw web.yaml --nodes=1 --format=json --sequence',
-    soak: true,
     files: WEB,
     flags: {
       '--actors=kube-scheduler': ({ json }) => expect(json.lanes).toEqual(['kube-apiserver', 'kube-scheduler']),

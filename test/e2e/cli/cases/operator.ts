@@ -83,7 +83,6 @@ export const OPERATOR_CASES: readonly Case[] = [
   },
   {
     command: `${TEST} --workers=0 --budget=1 --operator=$OPERATOR`,
-    soak: true,
     files: { 'widgets.yaml': toYaml(CRD, WEBHOOK, ...createAccount(['widgets', 'secrets']), WIDGET) },
     async prepare(workspace) {
       const port = String(await findFreePort())
@@ -98,7 +97,6 @@ export const OPERATOR_CASES: readonly Case[] = [
   },
   {
     command: `${TEST} --workers=0 --quiet-time=5s --operator=$OPERATOR`,
-    soak: true,
     files,
     prepare: withOperator('loop'),
     exitCode: 2,
@@ -138,7 +136,6 @@ export const OPERATOR_CASES: readonly Case[] = [
   { ...interruptsWith('SIGKILL', ({ output }) => expect(output).not.toContain('PASS')), soak: true },
   {
     command: 'tools worker --queue=$REDIS --workers=1',
-    soak: true,
     needs: ['redis-server'],
     files,
     async prepare(workspace) {

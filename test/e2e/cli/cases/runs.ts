@@ -70,7 +70,7 @@ const RUN: readonly Case[] = [
     files: WEB,
     flags: { '--stable-for=3m': ({ json }) => expect(toMinutes(json.virtualMs)).toBe(3) },
   },
-  { command: `${RUN_WEB} --json`, files: CRASHING_LATE, flags: { '--look-ahead=1h': leavesExitPending }, soak: true },
+  { command: `${RUN_WEB} --json`, files: CRASHING_LATE, flags: { '--look-ahead=1h': leavesExitPending } },
   {
     command: 'run example.ts web.yaml --json',
     soak: true,

@@ -405,7 +405,7 @@ describe('why leads to the fault', () => {
     expect(text).toContain('fault: delete configmap/settings')
     expect(text).not.toContain('create no API objects')
   })
-  test.runIf(IS_SOAK)('a restart that was too quick to change the readiness', () => {
+  test('a restart that was too quick to change the readiness', () => {
     const livenessProbe = { exec: { command: ['wget', '-qO-', 'http://web'] }, periodSeconds: 2 }
     const cluster = forkApp(toPod('front', { livenessProbe }))
     cluster.faults.inject({ kind: 'slow-http', ...WEB, count: 'all', latency: '3s', duration: '8s' })
@@ -419,14 +419,14 @@ describe('why leads to the fault', () => {
     const text = explain(cluster, 'pod/once', { kind: 'fail-http', ...WEB, count: 'all' }, '15s')
     expect(text).toContain('fault: fail HTTP requests to all pods of deployment/web')
   })
-  test.runIf(IS_SOAK)('memory without a limit, which causes an eviction', () => {
+  test('memory without a limit, which causes an eviction', () => {
     const cluster = forkApp(toPod('hog'))
     const quantity = cluster.node('node-1').object?.status?.capacity?.['memory'] ?? ''
     const text = explain(cluster, 'pod/hog', { kind: 'consume-memory', pods: 'pod/hog', quantity }, '30s')
     expect(text).toMatch(/^fault: consume .* of memory in pod\/hog/)
     expect(text).toContain('it was evicted')
   })
-  test.runIf(IS_SOAK)('CPU up to the limit, which scales a Deployment', () => {
+  test('CPU up to the limit, which scales a Deployment', () => {
     const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' }
     const spec = { scaleTargetRef, minReplicas: 2, maxReplicas: 3, targetCPUUtilizationPercentage: 80 }
     const cluster = forkApp({
@@ -488,7 +488,7 @@ describe('a fault that cannot act', () => {
   })
 })
 
-test.runIf(IS_SOAK)('skipping idle time and sleeping probes change nothing', () => {
+test('skipping idle time and sleeping probes change nothing', () => {
   const runWith = (skipIdle: boolean) => {
     const cluster = createCluster({
       nodes: 1,
@@ -541,7 +541,7 @@ describe('random faults', () => {
     const { inconclusive } = checkScenario(empty, { faults: 'pods', every: '5s', seeds: 1 })
     expect(inconclusive[0]?.message).toContain('need a running workload')
   })
-  test.runIf(IS_SOAK)('are shrunk, and the report names the pod', () => {
+  test('are shrunk, and the report names the pod', () => {
     const stable = scenario('stable', { nodes: 1 }, ({ apply, waitForReady, always, run }) => {
       apply(APP)
       waitForReady()

@@ -211,7 +211,7 @@ describe('the budget of steps', () => {
     ])
   })
 
-  test.runIf(IS_SOAK)('is smaller with generated faults, but still covers ten minutes', () => {
+  test('is smaller with generated faults, but still covers ten minutes', () => {
     const faults = [{ kind: 'crash', process: 'kube-scheduler/cp-1', duration: '1s' }] as const
     const { coverage, warnings } = runBody(forEver, { faults })
     const startMs = runBody(forEver, { faults, lookAhead: 0 }).cluster.now

@@ -152,7 +152,7 @@ describe('downtime', () => {
     run('1s')
   }
 
-  test.runIf(IS_SOAK)('passes a controller with a finalizer, which is started again while the deletion waits', () => {
+  test('passes a controller with a finalizer, which is started again while the deletion waits', () => {
     const reconcile: Reconcile = (task, { client }) => {
       const setFinalizers = (finalizers: string[]) =>
         client.update({ ...task, metadata: { ...task.metadata, finalizers } })
@@ -249,7 +249,7 @@ describe('the run without faults', () => {
     setPhase(task, context, 'Ready')
   }
 
-  test.runIf(IS_SOAK)('is questioned in a report if it has such a flaw', () => {
+  test('is questioned in a report if it has such a flaw', () => {
     expect(formatDiagnostics(search(deployAfterProbe, ONE_FAULT))).toContain(
       'The run without faults may be the wrong one: Deployment/default/web is not ready',
     )
