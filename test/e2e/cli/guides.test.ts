@@ -108,8 +108,7 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
   ],
   'check-manifests.md': [
     () => runCli(checkCommand(), 'docs/examples/shop'),
-    () =>
-      runCli(checkCommand(), 'docs/examples/shop', '--verbose', '--experiment=rollout,drain,node-loss', '--no-verify'),
+    () => runCli(checkCommand(), 'docs/examples/shop', '--verbose', '--experiment=drain,node-loss', '--no-verify'),
   ],
   'external-systems.md': [() => runExample('find-leak.ts')],
   'faults.md': [() => runCli(runCommand(), 'docs/examples/fault-recipes/variants.ts')],
