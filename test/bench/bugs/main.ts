@@ -1,6 +1,7 @@
 /** `npm run bench:bugs`: searches each bug of the catalogue, and prints a table in Markdown. */
 import { Command, Option } from '@commander-js/extra-typings'
 import { median } from '../median.ts'
+import { printHeader, printRow } from '../table.ts'
 import { BUGS, type Bug, hasRightCause } from './catalogue.ts'
 import { searchBug, VERSIONS } from './search.ts'
 
@@ -54,15 +55,6 @@ async function searchRepairedVersions(bugs: readonly Bug[]): Promise<void> {
 
 function printProblems({ name }: Bug, problems: readonly { readonly seed: number; readonly message: string }[]): void {
   for (const { seed, message } of problems) console.error(`${name}, seed ${seed}: ${message}`)
-}
-
-function printHeader(...titles: string[]): void {
-  printRow(...titles)
-  console.log(`|${'---|'.repeat(titles.length)}`)
-}
-
-function printRow(...cells: (string | number)[]): void {
-  console.log(`| ${cells.join(' | ')} |`)
 }
 
 function formatSeconds(seconds: number): string {

@@ -1,0 +1,23 @@
+/** Decides whether a model catches a mistake. */
+import { WaitTimeoutError } from 'kube-orrery'
+import type { Application, Mistake } from './application.ts'
+
+type Outcome = 'fails' | 'fails in setup' | 'warns' | 'missed'
+
+/** Runs the model with the mistake. A failure or a warning counts only if it shows the mistake's symptom. */
+export async function runMistake(application: Application, mistake: Mistake): Promise<Outcome> {
+  const { symptom } = mistake
+  try {
+    const { failures, warnings } = await application.run(mistake)
+    for (const { message, events } of failures) {
+      const lastEvent = events.at(-1)?.type ?? 'setup'
+      if (symptom.test(`${message} after ${lastEvent}`)) return 'fails'
+    }
+    if (warnings.some(({ message }) => symptom.test(message))) return 'warns'
+    return 'missed'
+  } catch (error) {
+    // `runModel` gives no verdict if `waitForReady` times out in `setup`.
+    if (!(error instanceof WaitTimeoutError)) throw error
+    return symptom.test(error.message) ? 'fails in setup' : 'missed'
+  }
+}
