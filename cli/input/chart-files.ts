@@ -5,7 +5,7 @@ import { visitArchive } from './chart-schemas.ts'
 import { listFolder } from './confine.ts'
 import { readDecodedFile } from './encoding.ts'
 
-const SOURCE_FILE = /\.(ya?ml|tpl)$/
+export const CHART_SOURCE_FILE = /\.(ya?ml|tpl)$/
 
 /**
  * Maps paths such as `charts/web/values.yaml` to their texts.
@@ -16,12 +16,12 @@ export function readChartFiles(chart: string, root: string): ReadonlyMap<string,
   const texts = new Map<string, string>()
   for (const file of listFolder(chart, root).files) {
     const path = relative(chart, file).split(sep).join('/')
-    if (SOURCE_FILE.test(path)) texts.set(path, readDecodedFile(file))
+    if (CHART_SOURCE_FILE.test(path)) texts.set(path, readDecodedFile(file))
     if (!file.endsWith('.tgz')) continue
     visitArchive(file, (content, entry) => {
       // An archive has one folder, which is named after its chart.
       const unpacked = file === chart ? entry.replace(/^[^/]*\//, '') : posix.join(posix.dirname(path), entry)
-      if (SOURCE_FILE.test(entry)) texts.set(unpacked, content.toString())
+      if (CHART_SOURCE_FILE.test(entry)) texts.set(unpacked, content.toString())
     })
   }
   return texts

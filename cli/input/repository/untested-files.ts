@@ -1,9 +1,10 @@
 /** Finds changed files, such as unused values files, that may affect a deployment that the check did not render. */
 import { existsSync } from 'node:fs'
 import { join, sep } from 'node:path'
+import { CHART_SOURCE_FILE } from '../chart-files.ts'
 import { findUnsafeReason, isFile, isInside } from '../confine.ts'
 import { toRealPath } from '../gitops/applications.ts'
-import { isChart } from '../helm.ts'
+import { isChart, isLibraryChart } from '../helm.ts'
 import { collectReferencedPaths, isComponent } from '../kustomize.ts'
 import { hasKubernetesObjects, readTextFile } from '../manifests.ts'
 import { type LoadedPart, listParents } from './parts.ts'
@@ -56,18 +57,23 @@ function isManifest(root: string, file: string): boolean {
 }
 
 /**
- * Lists the changed manifests, and files of kustomizations, that no input reads. Files of charts are left out.
+ * Lists the changed manifests, and files of kustomizations and charts, that no input reads. All files of a loaded chart
+ * count as read.
  *
  * @param files The changed files, from `root`.
  * @param inputs The files, kustomizations and charts that were loaded.
  */
 export function listUnreadManifests(root: string, files: readonly string[], inputs: readonly string[]): string[] {
   const read = new Set([...inputs.map(toRealPath), ...collectReferencedPaths(inputs)])
+  // A library chart is never an input, but is read through the charts that depend on it.
+  const isChartRead = (chart: string) => read.has(toRealPath(chart)) || isLibraryChart(chart)
   return files.filter((file) => {
     const path = join(root, file)
     if (!isInside(root, path) || !isFile(path) || file.split(sep).includes('node_modules')) return false
     const folders = listParents(file).map((folder) => join(root, folder))
-    if (read.has(toRealPath(path)) || folders.some(isChart)) return false
+    if (read.has(toRealPath(path))) return false
+    const charts = folders.filter(isChart)
+    if (charts.length > 0) return CHART_SOURCE_FILE.test(file) && !charts.some(isChartRead)
     return isManifest(root, file) || collectReferencedPaths(folders).has(toRealPath(path))
   })
 }

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { stringify } from 'yaml'
 import { checkCommand } from '#cli/commands/check'
-import { loadRepositoryChange } from '#cli/input/base'
+import { listUnreadChanges, loadRepositoryChange } from '#cli/input/base'
 import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
@@ -411,6 +411,24 @@ describe('below a kustomization', () => {
     'a change to %s, which nothing reads, is untested',
     (file) => expect(load(files, { [file]: deployment('b') }).untestedFiles).toEqual([file]),
   )
+
+  test.each([
+    ['.helm/templates/all.yaml', true],
+    ['.helm/values.yaml', true],
+    ['.helm/README.md', false],
+  ])('a change to %s, of a chart that nothing reads, is untested: %s', (file, isUntested) => {
+    const { untestedFiles } = load({ ...files, ...chart('.helm') }, { [file]: 'a: 1' })
+    expect(untestedFiles).toEqual(isUntested ? [file] : [])
+  })
+
+  test.each([
+    ['apps/db', 1],
+    ['charts/db', 0],
+  ])('in an input that is checked as a whole, the changed chart %s has %i unread files', (folder, count) => {
+    const before = { ...files, ...chart(folder) }
+    const root = createRoot({ ...before, [`${folder}/values.yaml`]: 'a: 1' })
+    expect(listUnreadChanges([root], profile, { base: [createRoot(before)] })).toHaveLength(count)
+  })
 
   test('a folder that a Flux object leaves out is untested', () => {
     const edits = { 'apps/wiki/kustomization.yaml': 'resources: [a.yaml]\nnamePrefix: a-' }
