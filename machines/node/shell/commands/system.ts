@@ -49,7 +49,7 @@ export const systemTools: Tools = {
     run(invocation) {
       const { operands } = invocation
       const invalid = operands.find((word) => Number.isNaN(parseSleepDurationMs(word)))
-      if (invalid !== undefined) return failShellCommand(invocation, `invalid number '${invalid}'`)
+      if (invalid !== undefined) failArgument(invocation, `invalid number '${invalid}'`)
       return sleepFor(
         invocation,
         operands.reduce((sum, word) => sum + parseSleepDurationMs(word), 0),
@@ -63,7 +63,7 @@ export const systemTools: Tools = {
     maxSimulatedOperands: 1,
     run(invocation) {
       const [micros = ''] = invocation.operands
-      if (!/^\d+$/.test(micros)) return failShellCommand(invocation, `invalid number '${micros}'`)
+      if (!/^\d+$/.test(micros)) failArgument(invocation, `invalid number '${micros}'`)
       return sleepFor(invocation, Math.round(Number(micros) / 1_000))
     },
   }),

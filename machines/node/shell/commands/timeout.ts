@@ -13,9 +13,8 @@ import {
 } from '../process.ts'
 import { deliverSignal } from '../signals.ts'
 import { isRunningUnsimulatedProgram } from '../unknown.ts'
-import { failShellCommand } from './command.ts'
 import { parseSleepDurationMs, requireSignal } from './system.ts'
-import { defineTool, refuse, stringOption } from './tool.ts'
+import { defineTool, failArgument, refuse, stringOption } from './tool.ts'
 
 export const timeoutTool = defineTool({
   options: { signal: stringOption('-s') },
@@ -26,7 +25,7 @@ export const timeoutTool = defineTool({
     const [duration = '', ...argv] = invocation.operands
     const signal = requireSignal(invocation, options.signal ?? 'TERM')
     const at = run.now + parseSleepDurationMs(duration)
-    if (Number.isNaN(at)) return failShellCommand(invocation, `invalid number '${duration}'`)
+    if (Number.isNaN(at)) failArgument(invocation, `invalid number '${duration}'`)
     // BusyBox signals after a second, and GNU never.
     if (at === run.now) refuse(invocation, duration)
     const child = forkProcess(run, process, { title: argv.join(' '), isShell: false })
