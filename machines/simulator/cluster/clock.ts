@@ -83,11 +83,6 @@ export class ClusterClock {
     return this.system.internals.now
   }
 
-  /** The number of operations so far, for the engine's own use inside a condition. */
-  get operationCount(): number {
-    return this.system.recordedOperations.length
-  }
-
   /** Gives a fork the observation schedule of its original, so that waits end at the same times in both. */
   continueFrom(original: ClusterClock): void {
     this.scheduledObservations = original.scheduledObservations
