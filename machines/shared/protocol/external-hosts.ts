@@ -12,8 +12,14 @@ const PUBLIC_NAME =
 
 export const isPublicName = (name: string): boolean => PUBLIC_NAME.test(name)
 
+const normalizeName = (name: string): string => name.toLowerCase().replace(/\.$/, '')
+
+/** Compares names as DNS does, without regard to case or a final dot. */
+export const isListedHost = (hosts: readonly string[], name: string): boolean =>
+  hosts.map(normalizeName).includes(normalizeName(name))
+
 export function resolvePublicName({ name, record }: DnsQuery, externalHosts: readonly string[] = []): DnsResponse {
-  const isListed = externalHosts.some((host) => host.replace(/\.$/, '') === name.replace(/\.$/, ''))
+  const isListed = isListedHost(externalHosts, name)
   if (!isListed && !isPublicName(name)) return { type: 'dns.response', code: 'NXDOMAIN', answers: [] }
   const answer = { name: name.replace(/\.?$/, '.'), record, ttlSeconds: 30, value: EXTERNAL_HOST_IP }
   return { type: 'dns.response', code: 'NOERROR', answers: record === 'A' ? [answer] : [] }

@@ -20,7 +20,7 @@ import type { TrafficInput } from '#node/workload/network/traffic'
 import type { SenderPod } from '#node/workload/network/types'
 import { CLOUD_API_ADDRESS } from '#protocol/cloud'
 import { nodeNetworkActor } from '#protocol/cni'
-import { isPublicName } from '#protocol/external-hosts'
+import { isListedHost, isPublicName } from '#protocol/external-hosts'
 import type { ResolverConfig } from '#protocol/network'
 import { type ApiObject, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
 import { OUTSIDE_CLIENT_HOST, ROUTER_ADDRESS } from '#protocol/packet'
@@ -98,7 +98,7 @@ function isIngressHost({ reader, options }: TrafficCluster, host: string): boole
   const ingresses = reader.list(INGRESSES)
   const routes = findResourceByName(reader.profile, HTTP_ROUTES) ? reader.list(HTTP_ROUTES) : []
   const hasIngress = Boolean(options.ingress) || ingresses.length > 0 || routes.length > 0
-  return hasIngress && !options.externalHosts.includes(host)
+  return hasIngress && !isListedHost(options.externalHosts, host)
 }
 
 /** The cluster's DNS answers first, as for `api.internal` if the namespace `internal` has the Service `api`. */

@@ -99,7 +99,7 @@ test('a public host that no rule matches gets a 404', () => {
 })
 
 test('beside an Ingress without a controller, a public host is refused unless it is listed as external', () => {
-  const cluster = createCluster({ nodes: 1, externalHosts: ['example.org'] })
+  const cluster = createCluster({ nodes: 1, externalHosts: ['Example.org.'] })
   expect(cluster.request('http://example.com').status).toBe(200)
   const spec = { defaultBackend: { service: { name: 'a', port: { number: 80 } } } }
   cluster.apply({ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'shop' }, spec })
