@@ -133,8 +133,8 @@ export function createModelJobs(overrides: ModelOverrides, { model, name, file }
     runModelCode(file, () => {
       plan ??= planModelTest(applyModelOverrides(model, overrides))
       let runs = 0
-      // Reporting progress restarts the job's timeout, which therefore applies per run, or per step in real time.
-      const onExternalStep = (): void => onProgress(`${label}: run ${runs + 1}`)
+      // Reporting progress restarts the job's timeout, which therefore applies to each step, or under faults to each run.
+      const onStepProgress = (): void => onProgress(`${label}: run ${runs + 1}`)
       const teardown = (system: unknown): unknown => {
         onProgress(`${label}: run ${++runs}`)
         return model.teardown?.(system)
@@ -147,7 +147,7 @@ export function createModelJobs(overrides: ModelOverrides, { model, name, file }
         const message = filterText(outcome.result.failures[0]?.message ?? '')
         onProgress({ message, token: createToken(outcome, describeModelRun(runner, outcome)) })
       }
-      const runner = new ModelRunner({ ...plan, test: { ...plan.test, teardown } }, { onFailure, onExternalStep })
+      const runner = new ModelRunner({ ...plan, test: { ...plan.test, teardown } }, { onFailure, onStepProgress })
       return use(runner)
     })
   const createPathHandler = (method: 'exportRun' | 'exportSearch') => (job: PathJob, onProgress: ReportProgress) =>

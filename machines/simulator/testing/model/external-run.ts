@@ -37,6 +37,7 @@ export class ExternalRun implements PathRun {
   private readonly test: ParsedModelTest
   private readonly system: unknown
   private readonly clock: ModelClock | undefined
+  private readonly onPoll: (() => void) | undefined
   private readonly startMs: number
   private readonly checks = new Set<string>()
   private readonly warnings: Diagnostic[] = []
@@ -45,7 +46,8 @@ export class ExternalRun implements PathRun {
   private conditions = 0
   private ending: { readonly error: unknown } | undefined
 
-  constructor(test: ParsedModelTest, system: unknown) {
+  constructor(test: ParsedModelTest, system: unknown, onPoll?: () => void) {
+    this.onPoll = onPoll
     this.test = test
     this.system = system
     this.clock = findRealClock(system)
@@ -190,6 +192,7 @@ export class ExternalRun implements PathRun {
         open = waits
       }
       if (open.length === 0) return
+      this.onPoll?.()
       await clock.sleep(POLL_INTERVAL_MS)
     }
   }

@@ -103,7 +103,7 @@ export async function runModel<M extends AnyStateMachine, S>(test: ModelTest<M, 
 const MAX_SHRINK_CANDIDATES = 5_000
 const MAX_ALTERNATIVE_ROUTES = { withoutFaults: 200, withFaults: 20 }
 
-interface ModelRunnerHooks extends Pick<PathOptions, 'onExternalStep'> {
+interface ModelRunnerHooks extends Pick<PathOptions, 'onStepProgress'> {
   /** Called with each failed run of a fault search, before it is shrunk. */
   readonly onFailure?: (outcome: PathOutcome) => void
 }
@@ -370,8 +370,8 @@ export class ModelRunner {
   }
 
   private execute(path: PlannedPath, options: PathOptions = {}, test = this.plan.test): Promise<PathOutcome> {
-    const { onExternalStep } = this.hooks
-    return runTaskAsync(runPath(test, path, { holds: test.paths !== 'random', onExternalStep, ...options }))
+    const { onStepProgress } = this.hooks
+    return runTaskAsync(runPath(test, path, { holds: test.paths !== 'random', onStepProgress, ...options }))
   }
 
   /** Warns of the steps that no condition has seen, unless their path fails without their action. */

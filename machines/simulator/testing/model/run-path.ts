@@ -22,8 +22,8 @@ import type { ParsedModelTest } from './test-options.ts'
 export interface PathOptions extends SimulatedRunOptions {
   /** The index of a step whose action is left out, to find out whether any check notices that. */
   readonly omittedAction?: number
-  /** Called before each step on a system without a simulated cluster, where a step may wait in real time. */
-  readonly onExternalStep?: (() => void) | undefined
+  /** Called before each step, and at each poll in real time, so that a caller can tell a long run from a hung one. */
+  readonly onStepProgress?: (() => void) | undefined
 }
 
 /**
@@ -37,10 +37,10 @@ export function* runPath(test: ParsedModelTest, path: PlannedPath, options: Path
     const cluster = findCluster(system)
     const run: PathRun = cluster
       ? new SimulatedRun(test, system, cluster, path, options)
-      : new ExternalRun(test, system)
+      : new ExternalRun(test, system, options.onStepProgress)
     let taken: PlannedPath = []
     for (const [i, step] of path.entries()) {
-      if (cluster === undefined) options.onExternalStep?.()
+      options.onStepProgress?.()
       taken = [...taken, step]
       run.log.begin(step, { onlyWaits: isTimerEvent(step.event) && !Object.hasOwn(test.events, step.event.type) })
       try {
