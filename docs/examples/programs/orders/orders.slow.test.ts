@@ -47,7 +47,12 @@ const runCheckout = (file: string) =>
       confirm: (cluster) => cluster.request('http://payments/confirm', { method: 'POST' }),
       crash,
     },
-    states: { open: isOrder('open'), charging: isOrder('charging'), paid: isOrder('paid') },
+    states: {
+      open: isOrder('open'),
+      // This state ends by itself: without a confirmation, the order is declined after five minutes.
+      charging: { condition: isOrder('charging'), stableFor: '2s' },
+      paid: isOrder('paid'),
+    },
     assertions: { open: expectCharges(0), charging: expectCharges(1), paid: expectCharges(1) },
     stableFor: '2s',
   })

@@ -80,7 +80,8 @@ describe('a model', () => {
 
   test("does not watch a state's condition through the whole look-ahead", async () => {
     const verdict = await run({ always: { up: (c: Cluster) => c.deployment('web').available } })
-    expect(verdict).toMatchObject({ status: 'passed', warnings: [], coverage: { pending: [] } })
+    const warnings = [{ property: 'late crash' }]
+    expect(verdict).toMatchObject({ status: 'passed', warnings, coverage: { pending: [] } })
   })
 })
 
