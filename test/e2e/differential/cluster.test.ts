@@ -144,6 +144,10 @@ test.runIf(IS_SOAK)(
     skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)
     const here = await served((realEtcd as RealEtcd).url)
     const { cluster, kubeconfig, close } = here
+    // An earlier test leaves the Deployment in etcd, unless this one runs alone.
+    if (!cluster.exists('deployments', 'web'))
+      await postToControlApi(kubeconfig, '/apis/apps/v1/namespaces/default/deployments', WEB, 201)
+    await expect.poll(() => cluster.deployment('web').available, { timeout: 30_000 }).toBe(true)
     const { virtualMs } = await postToControlApi<VirtualTimeStatus>(kubeconfig, '/orrery/time', { speed: 'paused' })
     await postToControlApi(kubeconfig, '/orrery/fault', { fault: 'power', args: ['off', 'node-2'] })
     const after = await postToControlApi<VirtualTimeStatus>(kubeconfig, '/orrery/time', { advanceMs: 600_000 })
