@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url'
-import { defineConfig, type TestUserConfig } from 'vitest/config'
+import { defineConfig, type TestUserConfig, type ViteUserConfig } from 'vitest/config'
 import { describeUnsupportedHost, isTestedVersion, TESTED_VERSIONS } from './cli/programs/node-versions.ts'
 import tsconfig from './tsconfig.json' with { type: 'json' }
 
@@ -36,7 +36,7 @@ const alias = Object.entries(tsconfig.compilerOptions.paths).map(([name, [file =
 }))
 
 /** A project that extended the root would also inherit `maxWorkers`, and ignore `--maxWorkers`. */
-export const defineProject = (name: string, options: TestUserConfig) => ({
+export const defineProject = (name: string, options: TestUserConfig): ViteUserConfig => ({
   resolve: { alias },
   test: { name, testTimeout: 120_000, hookTimeout: 120_000, setupFiles: ['test/support/setup.ts'], ...options },
 })

@@ -88,11 +88,18 @@ function describeCleanExit({ now }: Cluster, { id }: Workload, description: stri
 }
 
 /** Returns the notes for a failure in a look-ahead that began at the virtual time `startMs`. */
-export function describeLateFailure(cluster: Cluster, startMs: number, kind: DiagnosticInput['kind']): string[] {
+export function describeLateFailure(
+  cluster: Cluster,
+  startMs: number,
+  kind: DiagnosticInput['kind'],
+  { isModel = false },
+): string[] {
   const timing = `The failure happened after the script had ended, ${formatVirtualTime(cluster.now - startMs)} into the look-ahead.`
   if (kind !== 'always') return [timing]
-  const advice =
-    'If the condition need not hold that long, call end() on the result of always(), or set "lookAhead" in the fourth argument of scenario().'
+  const remedy = isModel
+    ? 'set "lookAhead" in the options of the model'
+    : 'call end() on the result of always(), or set "lookAhead" in the fourth argument of scenario()'
+  const advice = `If the condition need not hold that long, ${remedy}.`
   return [`${timing} ${advice}`, ...describeEndedSleep(cluster)]
 }
 

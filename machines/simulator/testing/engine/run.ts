@@ -131,7 +131,9 @@ export class TestRun {
     if (!this.isTestOutcome(error)) return
     const { outcome, diagnostic } = classifyError(error, this.cluster)
     const startMs = this.lookAheadStartMs
-    const remarks = startMs === undefined ? [] : describeLateFailure(this.cluster, startMs, diagnostic.kind)
+    const isModel = this.options.scope === 'path'
+    const remarks =
+      startMs === undefined ? [] : describeLateFailure(this.cluster, startMs, diagnostic.kind, { isModel })
     // An exception from a controller or a subscriber has nothing to do with what the script has read.
     const isFromScript = diagnostic.kind === 'assertion' && !this.cluster.clock.isStepping
     const cause = isFromScript ? this.scriptReads?.describe() : undefined
