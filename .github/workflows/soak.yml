@@ -26,6 +26,7 @@ jobs:
           - convergence,machine-models
           - fuzz,causes
           - oracle
+          - model-oracle
           - idle-time,idle-week
     steps:
       - uses: actions/checkout@v5

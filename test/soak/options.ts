@@ -12,6 +12,7 @@ const DEFAULTS = {
   cases: { full: 100_000, quick: 100 },
   'real-cases': { full: 50_000, quick: 200 },
   'oracle-cases': { full: 5_000, quick: 4 },
+  'oracle-models': { full: 500, quick: 2 },
   'cause-cases': { full: 300, quick: 2 },
   'idle-cases': { full: 1_000, quick: 1 },
   kills: { full: 200, quick: 2 },

@@ -1,4 +1,4 @@
-/** Runs the oracle test at full size, and a round of its cases as `scenarioTest`s in a vitest process of their own. */
+/** Runs the oracle tests at full size, and a round of scenarios as `scenarioTest`s in a vitest process of their own. */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,21 +11,33 @@ import { CYCLE_LENGTH, generateCase, THEME_COUNT } from '../integration/oracle/g
 import type { SoakTotals } from './outcome.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-/** Each batch gets a new process, because the CLI keeps every scenario module that it has loaded. */
-const BATCH_SIZE = CYCLE_LENGTH
+
+/** A test file whose generated cases an environment variable selects. */
+interface Suite {
+  readonly file: string
+  readonly variable: string
+  /** Each batch gets a new process, because the CLI keeps every module that it has loaded. */
+  readonly batchSize: number
+}
+const SCENARIOS: Suite = { file: 'oracle.slow.test.ts', variable: 'ORRERY_ORACLE_CASES', batchSize: CYCLE_LENGTH }
+const MODELS: Suite = { file: 'models/models.slow.test.ts', variable: 'ORRERY_ORACLE_MODELS', batchSize: 100 }
 
 export function compareWithOracle(outcome: SoakTotals, folder: string, first: number, caseCount: number): void {
-  const last = first + caseCount - 1
   compareScenarioTests(outcome, folder, first, Math.min(caseCount, THEME_COUNT))
-  for (let from = first; from <= last; from += BATCH_SIZE) {
-    const to = Math.min(from + BATCH_SIZE - 1, last)
-    const env = { ORRERY_ORACLE_CASES: `${from}-${to}` }
-    for (const { title, status, failureMessages } of runVitest(
-      'test/integration/oracle/oracle.slow.test.ts',
-      folder,
-      env,
-    ))
-      if (status !== 'skipped') count(outcome, status === 'passed', `${title}: ${failureMessages?.join('\n')}`)
+  runBatches(SCENARIOS, outcome, folder, first, caseCount)
+}
+
+export function compareModelsWithOracle(outcome: SoakTotals, folder: string, first: number, modelCount: number): void {
+  runBatches(MODELS, outcome, folder, first, modelCount)
+}
+
+function runBatches(suite: Suite, outcome: SoakTotals, folder: string, first: number, caseCount: number): void {
+  const last = first + caseCount - 1
+  for (let from = first; from <= last; from += suite.batchSize) {
+    const to = Math.min(from + suite.batchSize - 1, last)
+    const results = runVitest(`test/integration/oracle/${suite.file}`, folder, { [suite.variable]: `${from}-${to}` })
+    for (const { fullName, status, failureMessages } of results)
+      if (status !== 'skipped') count(outcome, status === 'passed', `${fullName}: ${failureMessages?.join('\n')}`)
     console.log(`oracle: cases ${first} to ${to}, ${outcome.failed} failed`)
   }
 }

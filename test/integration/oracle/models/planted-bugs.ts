@@ -1,0 +1,79 @@
+/** Bugs of the runner that the generated models must expose. `vi.restoreAllMocks` removes them. */
+import { vi } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
+import { Conditions } from '#testing/engine/conditions'
+import { Goal } from '#testing/engine/goal'
+import { OpenGoals } from '#testing/engine/open-goals'
+import { TestRun } from '#testing/engine/run'
+import { listTrafficGenerators } from '#testing/engine/traffic'
+import { ModelRunner } from '#testing/model/run-model'
+
+interface PlantedBug {
+  readonly name: string
+  /** The number of a model in which the bug changes the status of a path. Any other such model would do. */
+  readonly model: number
+  readonly plant: () => void
+}
+
+export const PLANTED_BUGS: readonly PlantedBug[] = [
+  {
+    name: 'paths run on forks of one setup',
+    model: 2,
+    plant: () =>
+      runBefore(ModelRunner.prototype, 'judgeModel', ({ plan }) => {
+        const base = plan.test.setup() as Cluster
+        Object.assign(plan.test, { setup: () => base.fork() })
+      }),
+  },
+  {
+    name: 'the conditions of a state need not hold together',
+    model: 16,
+    plant() {
+      const { add } = OpenGoals.prototype
+      vi.spyOn(OpenGoals.prototype, 'add').mockImplementation(function (this: OpenGoals, ...lists) {
+        add.apply(
+          this,
+          lists.flat().map((goal) => [goal]),
+        )
+      })
+    },
+  },
+  {
+    name: 'a condition need not stay true',
+    model: 17,
+    plant: () => vi.spyOn(Goal.prototype, 'hasHeld').mockReturnValue(true),
+  },
+  {
+    name: 'the conditions of parent states are ignored',
+    model: 17,
+    plant() {
+      const { awaitGoals } = Conditions.prototype
+      vi.spyOn(Conditions.prototype, 'awaitGoals').mockImplementation(function (this: Conditions, ...goals) {
+        const leaves = goals.filter((goal) => !goals.some(({ name }) => name.startsWith(`${goal.name}.`)))
+        awaitGoals.apply(this, leaves)
+      })
+    },
+  },
+  {
+    name: 'there is no look-ahead',
+    model: 14,
+    plant: () => runBefore(TestRun.prototype, 'finish', ({ options }) => Object.assign(options, { lookAhead: 0 })),
+  },
+  {
+    name: 'traffic stops after the last step',
+    model: 33,
+    plant: () =>
+      runBefore(TestRun.prototype, 'finish', ({ cluster: { system } }) => {
+        for (const address of listTrafficGenerators(system)) system.send(address, { type: 'traffic.stop' })
+      }),
+  },
+]
+
+function runBefore<T>(prototype: T, name: keyof T & string, prepare: (instance: T) => void): void {
+  const methods = prototype as Record<string, (...args: unknown[]) => unknown>
+  const original = methods[name]
+  vi.spyOn(methods, name as string).mockImplementation(function (this: T, ...args) {
+    prepare(this)
+    return original?.apply(this, args)
+  })
+}
