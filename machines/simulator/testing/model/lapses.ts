@@ -81,14 +81,13 @@ export class StepWatch {
 
   /** Warns of each state that the last step of `path` does not leave, and that has been false. */
   reportLapses(path: PlannedPath): void {
-    const { event, isIgnored } = getLastStep(path)
+    const { event } = getLastStep(path)
     for (const { name, first, durationMs } of this.kept.keys()) {
       if (first === undefined) continue
-      const waiver = isIgnored ? 'add a transition with reenter: true' : 'set reenter: true on the transition'
       const message =
         `"${event.type}" does not leave the state "${name}", but its condition was false for ` +
         `${formatRoundedDuration(durationMs)}, from ${formatVirtualTime(first.atMs)}. ` +
-        `To forbid that, add the condition to "always". If it is expected, ${waiver}.`
+        `To forbid that, add the condition to "always". If it is expected, declare the transition on "${name}", with reenter: true.`
       const details = [`Path: ${formatPath(path)}`, ...first.reads]
       this.run.warn({
         kind: 'coverage',
