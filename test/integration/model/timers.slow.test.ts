@@ -2,6 +2,9 @@ import { expect, test } from 'vitest'
 import { type AnyStateMachine, createMachine } from 'xstate'
 import { type Cluster, createCluster } from '#machines/index'
 import { formatDiagnostics, type ModelTest, runModel } from '#machines/testing'
+import { runTaskAsync } from '#testing/engine/task'
+import { runPath } from '#testing/model/run-path'
+import { planModelTest } from '#testing/model/test-plan'
 
 const origin = createCluster({ nodes: 1 })
 const complete = (c: Cluster) => c.job('work').complete
@@ -180,4 +183,26 @@ test('a target with only an assertion gets a warning unless the state is seen to
   }
   expect(await listWarnings((c) => c.now > 0)).toContain('was not confirmed')
   expect(await listWarnings((c) => c.now < 60_000)).toBe('')
+})
+
+test.each([
+  ['5s', 'passed', []],
+  ['2m', 'missed', ['state running under faults']],
+] as const)('after a generated fault of %s, a state that lasts 30 s has %s', async (duration, status, warnings) => {
+  let hasAsserted = false
+  const { test: model, paths } = planModelTest({
+    machine: createMachine({
+      initial: 'absent',
+      states: { absent: { on: { create: 'running' } }, running: { after: { 30000: 'complete' } }, complete: {} },
+    }),
+    setup: () => origin.fork(),
+    events: { create: (c) => c.kubectl('create job work --image=busybox -- sleep 30') },
+    states: { absent: (c) => !c.exists('jobs', 'work'), running: (c) => c.job('work').active === 1, complete },
+    assertions: { running: () => (hasAsserted = true) },
+  })
+  const faults = [{ kind: 'pause', process: 'kube-proxy/node-1', start: origin.now + 1, duration }] as const
+  const { steps, result } = await runTaskAsync(runPath(model, paths[0] ?? [], { search: { faults } }))
+  expect(steps.map((step) => step.status)).toEqual(['passed', status, 'passed'])
+  expect(hasAsserted).toBe(status === 'passed')
+  expect(result.warnings.map(({ property }) => property)).toEqual(warnings)
 })
