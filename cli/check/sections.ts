@@ -48,7 +48,7 @@ export function listSections(
 /** Counts the changed objects and applications. Returns an empty string if there is no base. */
 export function formatChangeCounts({ base, changes, repository }: ReportedCheck): string {
   if (repository?.changed.length === 0) return 'No application has changed, so nothing was simulated'
-  if (changes.length === 0) return base === undefined ? '' : 'Nothing has changed'
+  if (changes.length === 0) return base === undefined ? '' : 'No object that was read has changed'
   const scope = repository === undefined ? '' : ` in ${pluralize(repository.changed.length, 'application')}`
   return `${pluralize(changes.length, 'object')} changed${scope}, ${changes.filter(({ tested }) => tested).length} tested`
 }

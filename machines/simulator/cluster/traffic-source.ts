@@ -1,8 +1,8 @@
 /** Finds where the requests of `cluster.traffic` enter the network. */
 
-import { HTTP_ROUTES } from '#addons/ingress/gateway-api'
+import { HTTP_ROUTES, type HttpRoute, matchesHostname } from '#addons/ingress/gateway-api'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '#addons/ingress/manifests'
-import { INGRESSES } from '#addons/ingress/routing'
+import { INGRESSES, type Ingress } from '#addons/ingress/routing'
 import { findResourceByName } from '#api/schema/schema'
 import { parseIpv4 } from '#base/net/ipv4'
 import type { ParsedUrl } from '#base/net/url'
@@ -73,6 +73,10 @@ export function resolveTrafficSource(
   const [, resource, name] = /^([^/]+)\/([^/]+)$/.exec(typeof from === 'string' ? from : '') ?? []
   if (resource === undefined || name === undefined)
     throw new UsageError(`invalid source ${JSON.stringify(from)}; use pod/NAME, deployment/NAME, node/NAME or outside`)
+  if (isIngressHost(cluster, url.host) && isDeclaredHost(cluster.reader, url.host))
+    throw new UsageError(
+      `cannot send requests from ${from} to ${url.host}: the way from inside the cluster to the public host of an Ingress or HTTPRoute is not simulated. Omit "from", use the Service's name, or list the host in externalHosts`,
+    )
   const object = findByName(resource === 'node' ? listNodes(cluster) : cluster.get(resource, namespace), name)
   if (object === undefined)
     throw new PreconditionError(`cannot send requests from ${from}: not found; check the name and the namespace option`)
@@ -95,11 +99,19 @@ export function resolveTrafficSource(
 function isIngressHost({ reader, options }: TrafficCluster, host: string): boolean {
   if (!isPublicName(host) || !reader.isReadable) return false
   if ((reader.list('services') as Service[]).some((service) => isNameOfService(service, host))) return false
-  const ingresses = reader.list(INGRESSES)
-  const routes = findResourceByName(reader.profile, HTTP_ROUTES) ? reader.list(HTTP_ROUTES) : []
-  const hasIngress = Boolean(options.ingress) || ingresses.length > 0 || routes.length > 0
+  const hasIngress = Boolean(options.ingress) || reader.list(INGRESSES).length > 0 || listHttpRoutes(reader).length > 0
   return hasIngress && !isListedHost(options.externalHosts, host)
 }
+
+/** Whether a rule of an Ingress or an HTTPRoute names the host. A pod may rightly call any other public host. */
+function isDeclaredHost(reader: ObjectReader, host: string): boolean {
+  const rules = (reader.list(INGRESSES) as Ingress[]).flatMap(({ spec }) => spec?.rules ?? [])
+  const patterns = [...rules.map((rule) => rule.host), ...listHttpRoutes(reader).flatMap(({ spec }) => spec?.hostnames)]
+  return patterns.some((pattern) => typeof pattern === 'string' && pattern !== '' && matchesHostname(pattern, host))
+}
+
+const listHttpRoutes = (reader: ObjectReader): readonly HttpRoute[] =>
+  findResourceByName(reader.profile, HTTP_ROUTES) ? reader.list(HTTP_ROUTES) : []
 
 /** The cluster's DNS answers first, as for `api.internal` if the namespace `internal` has the Service `api`. */
 const isNameOfService = (service: Service, host: string): boolean =>

@@ -107,8 +107,9 @@ test('beside an Ingress without a controller, a public host is refused unless it
   expect(cluster.request('http://example.org').status).toBe(200)
 })
 
-test('a named sender is kept for a declared host', () => {
-  expect(fork().request('http://open.example.com', { from: 'pod/b' }).server).toBe('192.0.2.1')
+test('a named sender is refused for a declared host, and reaches any other as an external host', () => {
+  expect(() => fork().request('http://open.example.com', { from: 'pod/b' })).toThrow('Omit "from"')
+  expect(fork().request('http://example.net', { from: 'pod/b' }).server).toBe('192.0.2.1')
 })
 
 test('the name of a Service stays inside the cluster, even if it looks public and a route matches it', () => {

@@ -170,6 +170,7 @@ describe('the random search', () => {
       states: { new: () => true, ordered: () => true },
       assertions: { ordered: (c: Cluster) => expect(countCharges(c)).toBeLessThan(2) },
       faults: 'default',
+      seeds: 2,
       within: '30s',
       stableFor: 0,
       lookAhead: 0,

@@ -76,10 +76,13 @@ class LateCrashMonitor {
     for (const { id } of exits) this.seenExits.add(id)
     const crash = exits.find(({ container, isCleanExit }) => !isCleanExit && watched.containers.includes(container))
     if (crash === undefined || now < this.findUndisturbedFromMs()) return undefined
+    // A container that the kubelet stops may exit with 0, which alone would not look like a crash.
+    const kill = kills.findLast(({ involvedObject }) => involvedObject.fieldPath?.endsWith(`{${crash.container}}`))
+    const details = kill ? [`Its last Killing Event: ${kill.message}`] : []
     const message =
       `${watched.workloadId}: ${crash.description} at ${formatVirtualTime(now)}, after the script had ended. ` +
       'To fail on that, add an always on its restarts. If it is expected, set "lookAhead" to a shorter time, or to 0.'
-    return { kind: 'coverage', property: 'late crash', object: watched.workloadId, atMs: now, message }
+    return { kind: 'coverage', property: 'late crash', object: watched.workloadId, atMs: now, message, details }
   }
 
   /** Returns the virtual time from which neither a fault nor the script's last command explains a crash. */

@@ -24,7 +24,10 @@ export class Condition extends Reads {
 
   /** Evaluates the predicate on each state since the previous call, oldest first. */
   evaluate(cluster: Cluster, names: NameTracker, onResult: (result: boolean | undefined) => void): void {
-    if (names.reads === this) throw new UsageError(`${this.kind}: ${this.name}: a condition must not advance time`)
+    if (names.reads === this)
+      throw new UsageError(
+        `${this.kind}: ${this.name}: a condition must not advance time. Read objects with queries such as cluster.get in place of kubectl, and send requests with traffic`,
+      )
     const evaluate = () => evaluateClusterPredicate(this.predicate, cluster, `${this.kind}: ${this.name}`)
     const evaluateOnce = (): void => {
       const value = cluster.system.idle.evaluateCondition(() => names.track(this, cluster, evaluate))

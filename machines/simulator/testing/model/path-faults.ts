@@ -1,7 +1,6 @@
 /** Runs a fault search on one path of a model. */
 import type { Cluster } from '#cluster/cluster'
 import type { Fault } from '#faults/kinds'
-import { deriveRandom } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
 import { parseRunOptions } from '../engine/run-options.ts'
 import { type Task, toTaskFunction } from '../engine/task.ts'
@@ -18,7 +17,7 @@ import { type CheckScenarioOptions, createRandomFaultStrategy } from '../search/
 import { type FaultCount, type FaultCoverage, UNTRIED_FAULTS } from '../search/systematic/coverage.ts'
 import { createWriteFaultStrategy, type ExploreFaultsOptions } from '../search/systematic/explore-faults.ts'
 import { createClusterUnderTest } from '../search/systematic/system-under-test.ts'
-import { getPathKey, type PlannedPath } from './path.ts'
+import type { PlannedPath } from './path.ts'
 import { findCluster, type PathOutcome } from './path-run.ts'
 import { addPathToDiagnostics, runPath, withSystem } from './run-path.ts'
 import { FAULT_SLOT_MS } from './step-faults.ts'
@@ -38,7 +37,6 @@ export interface PathSearchResult extends TestDiagnostics {
 }
 
 const DEFAULT_SEED_COUNT = 10
-const MAX_SEED_OFFSET = 100_000
 
 /** The random or systematic fault search for one path of a model. */
 export class PathSearch {
@@ -64,9 +62,8 @@ export class PathSearch {
         { ...cluster.options, isModel: true },
       )
     } else {
-      // Each path gets other faults, which depend on its own events, and not on its place among the other paths.
-      const offset = deriveRandom(0, getPathKey(path)) % MAX_SEED_OFFSET
-      const options = { faults, every, until, seeds, seed: seed + offset }
+      // Every path gets the same seeds, so that its faults do not depend on its place among the other paths.
+      const options = { faults, every, until, seeds, seed }
       this.strategy = createRandomFaultStrategy(play, options as CheckScenarioOptions)
     }
   }

@@ -161,7 +161,7 @@ describe('with a base', () => {
     const text = format({ ...report, changes })
     expect(text).toMatch(/200 objects changed, 199 tested\W+Job\/shop\/j199.*added/s)
     expect(text).not.toContain('j20')
-    expect(format(report)).toContain('Nothing has changed')
+    expect(format(report)).toContain('No object that was read has changed')
   })
 
   describe('a pass without new findings in a large repository', () => {

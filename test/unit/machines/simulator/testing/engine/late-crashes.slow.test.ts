@@ -35,10 +35,6 @@ test('a scenario without an always warns of a late crash, and its cluster stays 
 
 test.each<[string, ScenarioBody]>([
   ['a profile', deploy(pod('exitAfter: 3h; exitCode: 1').replace('busybox', 'app'))],
-  [
-    'a liveness probe',
-    deploy(pod('failsAfter: 20m', 'livenessProbe: {httpGet: {port: 80}}').replace('busybox', 'app')),
-  ],
   ['a loop', deploy(shell('for i in 1 2; do sleep 600; done; exit 1'))],
   [
     'a distant timer beside a busy loop',
@@ -87,6 +83,13 @@ test.each([
   ['21m', 1],
 ] as const)('a lookAhead of %s gives %d warnings', (lookAhead, count) => {
   expect(listCrashes(runBody(deploy(CRASHING), { lookAhead }))).toHaveLength(count)
+})
+
+test('the warning names a liveness probe', () => {
+  const manifest = pod('failsAfter: 20m', 'livenessProbe: {httpGet: {port: 80}}').replace('busybox', 'app')
+  expect(listCrashes(runBody(deploy(manifest)))).toMatchObject([
+    { details: [expect.stringContaining('failed liveness probe')] },
+  ])
 })
 
 test('a search warns once', () => {
