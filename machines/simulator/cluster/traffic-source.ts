@@ -57,7 +57,7 @@ export function resolveTrafficSource(
   namespace: string,
 ): TrafficSource {
   const resolver = createClusterResolverConfig(namespace)
-  if (from === 'outside' || (from === undefined && isIngressHost(cluster, url.host)))
+  if (from === 'outside' || (from === undefined && isIngressHost(cluster, url)))
     return {
       clientHost: OUTSIDE_CLIENT_HOST,
       resolver: { ...resolver, servers: [] },
@@ -73,7 +73,7 @@ export function resolveTrafficSource(
   const [, resource, name] = /^([^/]+)\/([^/]+)$/.exec(typeof from === 'string' ? from : '') ?? []
   if (resource === undefined || name === undefined)
     throw new UsageError(`invalid source ${JSON.stringify(from)}; use pod/NAME, deployment/NAME, node/NAME or outside`)
-  if (isIngressHost(cluster, url.host) && isDeclaredHost(cluster.reader, url.host))
+  if (isIngressHost(cluster, url) && isDeclaredHost(cluster.reader, url.host))
     throw new UsageError(
       `cannot send requests from ${from} to ${url.host}: the way from inside the cluster to the public host of an Ingress or HTTPRoute is not simulated. Omit "from", use the Service's name, or list the host in externalHosts`,
     )
@@ -96,9 +96,11 @@ export function resolveTrafficSource(
  * Inside the cluster, a public name is taken for an external host, which always responds. Beside an Ingress or an
  * HTTPRoute, that would hide a rule that is missing or misspelt.
  */
-function isIngressHost({ reader, options }: TrafficCluster, host: string): boolean {
+function isIngressHost({ reader, options }: TrafficCluster, { scheme, host }: ParsedUrl): boolean {
   if (!isPublicName(host) || !reader.isReadable) return false
   if ((reader.list('services') as Service[]).some((service) => isNameOfService(service, host))) return false
+  // An Ingress routes only HTTP, so a plain connection to a host that it does not name is meant for another server.
+  if (scheme === 'tcp' && !isDeclaredHost(reader, host)) return false
   const hasIngress = Boolean(options.ingress) || reader.list(INGRESSES).length > 0 || listHttpRoutes(reader).length > 0
   return hasIngress && !isListedHost(options.externalHosts, host)
 }

@@ -104,6 +104,7 @@ test('beside an Ingress without a controller, a public host is refused unless it
   const spec = { defaultBackend: { service: { name: 'a', port: { number: 80 } } } }
   cluster.apply({ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'shop' }, spec })
   expect(() => cluster.request('http://example.com')).toThrow('set the cluster option ingress')
+  expect(cluster.request('tcp://db.example.com:5432').failure).toBeUndefined()
   expect(cluster.request('http://example.org').status).toBe(200)
 })
 

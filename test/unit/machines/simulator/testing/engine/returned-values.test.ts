@@ -11,6 +11,8 @@ test.each([
   '(c) => { assert(c); if (!c.mode) return; return c.mode === "on" }',
   '(c) => { assert(c); if (c.old) return c.old.ready; assert(c.ready) }',
   '(c) => requirePod(c).status?.conditions.some(isReady)',
+  '(c) => (assert(c), c.a ? c.a.ready : c.ready)',
+  '(c) => { if (!c.pod) return void 0; assert(c.pod.ready) }',
 ])('returns a value: %s', (source) => {
   expect(returnsValue(source)).toBe(true)
 })
@@ -28,6 +30,9 @@ test.each([
   '(c) => { if (!c.pod) return !1; assert(c.pod.ready) }',
   '(c) => { assert(c.pods.every((pod) => { return pod.ready })) }',
   'function () { [native code] }',
+  '(c) => (log(c), assert(c))',
+  '(c) => { log(c); if (c.old) return c.n > 1; assert(c.ready) }',
+  '(c) => {}',
 ])('only asserts: %s', (source) => {
   expect(returnsValue(source)).toBe(false)
 })

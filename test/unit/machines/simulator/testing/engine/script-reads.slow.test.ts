@@ -230,17 +230,18 @@ describe('the warning of an early assertion', () => {
     expect(report(body, healthy, { faults, checksInForks: true })).toBe('')
   })
 
-  test('costs a search one fork', () => {
+  test('costs a search forks only for its first seed', () => {
     const fork = vi.spyOn(RunHistory.prototype, 'forkUnobserved')
     const tested = scenario('test', { nodes: 1 }, (t) => {
       t.apply(webDeployment())
       t.assert(!t.deployment('web').available)
     })
-    const verdict = checkScenario(tested, { seeds: 2, faults: 'none' })
+    const verdict = checkScenario(tested, { seeds: 3, faults: 'none' })
     const forks = fork.mock.calls.length
     fork.mockRestore()
     expect(verdict).toMatchObject({ status: 'passed', warnings: [{ property: 'early assertion' }] })
-    expect(forks).toBe(1)
+    // The other fork looks for a late crash.
+    expect(forks).toBe(2)
   })
 })
 

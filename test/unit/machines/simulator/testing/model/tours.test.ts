@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type AnyStateMachine, assign, createMachine } from 'xstate'
+import { type AnyMachineSnapshot, type AnyStateMachine, assign, createMachine } from 'xstate'
 import { followEvents, formatPath, getLastStep, type PlannedPath, type PlannedStep } from '#testing/model/path'
 import { getStepClaims, listLastingStates } from '#testing/model/step-claims'
 import type { ModelTest } from '#testing/model/test-options'
@@ -76,6 +76,24 @@ describe('the default paths', () => {
   })
 })
 
+test('a tour may enter a state with a timer again, and go on after a timer that restarts', () => {
+  const busy = { on: { a: 'idle', b: 'idle' }, after: { 1000: { target: 'busy', reenter: true } } }
+  const machine = createMachine({ initial: 'idle', states: { idle: { on: { start: 'busy' } }, busy } })
+  expect(listPaths(machine)).toEqual(['start → a → start → b → start → 1000', 'initial state'])
+  const toState = (snapshot: AnyMachineSnapshot) => snapshot.matches('idle')
+  expect(listPaths(machine, { traversal: { toState, stopWhen: () => false } })).toEqual([
+    'start → a → start → b → start → 1000 → a',
+  ])
+})
+
+test('shortest paths take the direct way, omit prefixes in the same state, and end in toState', () => {
+  const states = { a: { on: { toB: 'b', toC: 'c' } }, b: { on: { onward: 'c' } }, c: {} }
+  const machine = createMachine({ initial: 'a', states })
+  expect(listPaths(machine, { paths: 'shortest' })).toEqual(['toB', 'toC', 'initial state'])
+  expect(listPaths(machine, { paths: 'shortest', traversal: { toState: (s) => s.matches('c') } })).toEqual(['toC'])
+  expect(listPaths(createCounter(3), { paths: 'shortest' })).toEqual(['up → up → up'])
+})
+
 test('a listed path runs even if another begins with it', () => {
   const paths = [[{ type: 'a' }, { type: 'back' }], [{ type: 'a' }]]
   expect(listPaths(star, { paths })).toEqual(['a → back', 'a'])
@@ -130,6 +148,12 @@ describe('overlap', () => {
     expect(added).toEqual(['a → back (at once)', 'a → back → a (at once)'])
   })
 
+  test('takes the shortest listed way to a pair', () => {
+    const paths = [['b', 'back', 'a', 'back'], ['a', 'back'], ['quit']].map((path) => path.map((type) => ({ type })))
+    const added = listPaths(star, { paths, overlap: true }).filter((name) => name.endsWith('a → back (at once)'))
+    expect(added).toEqual(['a → back (at once)'])
+  })
+
   test('is refused if only timers follow events', () => {
     const states = { idle: { on: { start: 'busy' } }, busy: { after: { 1000: 'idle' } } }
     expect(() => plan(createMachine({ initial: 'idle', states }), { overlap: true })).toThrow('no two events')
@@ -159,6 +183,7 @@ describe('the claims of a statechart', () => {
                   toParent: '#up',
                   count: { actions: assign({ n: 1 }) },
                   viaTransient: '#transient',
+                  both: 'v2',
                   refused: { guard: () => false, target: 'v2' },
                 },
               },
@@ -168,7 +193,7 @@ describe('the claims of a statechart', () => {
           transient: { id: 'transient', always: 'up' },
         },
       },
-      other: {},
+      other: { on: { both: { actions: () => undefined } } },
     },
   })
   const follow = (type: string) => plan(machine, { paths: [[{ type }]] }).paths[0] as PlannedPath
@@ -183,6 +208,7 @@ describe('the claims of a statechart', () => {
     ['toParent', false, ['app']],
     ['viaTransient', false, ['app']],
     ['count', true, []],
+    ['both', true, ['app', 'app.up', 'other']],
     ['refused', false, ['app', 'app.up', 'app.up.v1', 'other']],
   ])('%s', (type, isChange, keptStates) => {
     const claims = getStepClaims(machine, ...(follow(type) as [PlannedStep, PlannedStep]))
