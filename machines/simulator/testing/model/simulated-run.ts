@@ -20,7 +20,7 @@ import { warnOfMissedStates } from './unchecked.ts'
 
 export interface SimulatedRunOptions {
   /** The faults and hooks of a fault search, if the run belongs to one. */
-  readonly search?: Pick<RunScenarioOptions, 'faults' | 'before' | 'beforeScript' | 'after'>
+  readonly search?: RunScenarioOptions
   /** Whether the last state is watched in the look-ahead. Default false. */
   readonly holds?: boolean
 }

@@ -71,7 +71,8 @@ const DRAW: readonly Case[] = [
     flags: { '--all': ({ workspace }) => expect(workspace.read('all/replicaset.mmd')).toContain('stateDiagram') },
   },
   {
-    command: 'draw replicaset traffic --out=all',
+    command: 'draw --all --out=all',
+    soak: true,
     flags: {
       '--pages': ({ workspace }) => expect(workspace.read('all/replicaset.md')).toMatch(/\]\(replicaset.*\.svg\)/),
     },
