@@ -1,7 +1,7 @@
 /** Bugs of the runner that the generated models must expose. `vi.restoreAllMocks` removes them. */
 import { vi } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
-import { Conditions } from '#testing/engine/conditions'
+import { Conditions, type GoalRequest } from '#testing/engine/conditions'
 import { Goal } from '#testing/engine/goal'
 import { OpenGoals } from '#testing/engine/open-goals'
 import { TestRun } from '#testing/engine/run'
@@ -30,7 +30,10 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     model: 16,
     plant() {
       const { add } = OpenGoals.prototype
-      vi.spyOn(OpenGoals.prototype, 'add').mockImplementation(function (this: OpenGoals, ...lists) {
+      vi.spyOn(OpenGoals.prototype, 'add').mockImplementation(function (
+        this: OpenGoals,
+        ...lists: (readonly Goal[])[]
+      ) {
         add.apply(
           this,
           lists.flat().map((goal) => [goal]),
@@ -48,7 +51,10 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     model: 17,
     plant() {
       const { awaitGoals } = Conditions.prototype
-      vi.spyOn(Conditions.prototype, 'awaitGoals').mockImplementation(function (this: Conditions, ...goals) {
+      vi.spyOn(Conditions.prototype, 'awaitGoals').mockImplementation(function (
+        this: Conditions,
+        ...goals: GoalRequest[]
+      ) {
         const leaves = goals.filter((goal) => !goals.some(({ name }) => name.startsWith(`${goal.name}.`)))
         awaitGoals.apply(this, leaves)
       })
