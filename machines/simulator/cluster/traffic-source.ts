@@ -96,11 +96,13 @@ export function resolveTrafficSource(
  * Inside the cluster, a public name is taken for an external host, which always responds. Beside an Ingress or an
  * HTTPRoute, that would hide a rule that is missing or misspelt.
  */
-function isIngressHost({ reader, options }: TrafficCluster, { scheme, host }: ParsedUrl): boolean {
+function isIngressHost({ reader, options }: TrafficCluster, { scheme, host, port }: ParsedUrl): boolean {
   if (!isPublicName(host) || !reader.isReadable) return false
   if ((reader.list('services') as Service[]).some((service) => isNameOfService(service, host))) return false
-  // An Ingress routes only HTTP, so a plain connection to a host that it does not name is meant for another server.
-  if (scheme === 'tcp' && !isDeclaredHost(reader, host)) return false
+  // An Ingress routes only HTTP, so a plain connection to another port, or to a host that it does not name, is meant
+  // for another server.
+  const isWebPort = port === 80 || port === 443
+  if (scheme === 'tcp' && !(isWebPort && isDeclaredHost(reader, host))) return false
   const hasIngress = Boolean(options.ingress) || reader.list(INGRESSES).length > 0 || listHttpRoutes(reader).length > 0
   return hasIngress && !isListedHost(options.externalHosts, host)
 }

@@ -112,9 +112,9 @@ describe('a state that a tour leaves in time', () => {
   test('fails an always in the look-ahead', async () => {
     const hasNoRestart = (cluster: Cluster) =>
       cluster.deployment('web').pods.every((pod) => !pod.status?.containerStatuses?.[0]?.restartCount)
-    expect(listFailedEvents(await runModel({ ...createRelease('crash-3m'), always: { hasNoRestart } }))).toEqual([
-      'upgrade',
-    ])
+    const verdict = await runModel({ ...createRelease('crash-3m'), always: { hasNoRestart } })
+    expect(listFailedEvents(verdict)).toEqual(['upgrade'])
+    expect(verdict.failures[0]?.details.join()).toContain('"lookAhead" in the options of the model')
   })
 
   test.each<[string, Partial<Model>, string[]]>([

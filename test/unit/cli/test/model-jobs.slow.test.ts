@@ -86,6 +86,15 @@ test('a system without a simulated cluster is one job, whose timeout restarts wi
   expect(progress.filter((text) => text === 'flag: run 1')).toHaveLength(4)
 })
 
+test('in real time, the timeout also restarts with each poll', async () => {
+  let nowMs = 0
+  const clock = { now: () => nowMs, sleep: async (durationMs: number) => (nowMs += durationMs) }
+  const setup = () => ({ clock }) as unknown as Cluster
+  const { progress } = await runJobs(true, () => ({ ...BROKEN, setup, states: { '*': () => true }, stableFor: '1s' }))
+  // Each of the three steps sleeps twice.
+  expect(progress.filter((text) => text === 'flag: run 1')).toHaveLength(4 + 3 * 2)
+})
+
 test.each<[string, Overrides, Overrides]>([
   ['run', BROKEN, {}],
   ['search', FRAGILE, FAULTS],
