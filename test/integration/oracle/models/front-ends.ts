@@ -83,6 +83,9 @@ export async function expectSameInCli(file: string, expected: readonly EngineRes
   for (const { token, property, atMs } of reports.flatMap(({ failures }) => failures)) {
     const replay = await runCliCommand(replayCommand(), token, file, '--json')
     expect(replay.code, replay.err).toBe(1)
-    expect(JSON.parse(replay.out)).toMatchObject({ failures: [{ property, atMs }] })
+    // A thread and this process load the model in different ways, and so number an assertion's line differently.
+    const withoutLine = (name: string): string => name.replace(/:\d+$/, '')
+    const { failures } = JSON.parse(replay.out) as Report
+    expect(failures.map((each) => [withoutLine(each.property), each.atMs])).toEqual([[withoutLine(property), atMs]])
   }
 }
