@@ -21,12 +21,14 @@ const PROGRAMS = skipsPrograms ? ['**/programs/**', '**/programs.slow.test.ts'] 
 if (skipsPrograms)
   console.warn(`The tests of programs in pods are skipped, because they need a POSIX host and ${TESTED_VERSIONS}.`)
 
+/** Vitest maps coverage through its own transform of a file, so it names wrong lines in a file that Node has loaded. */
+const measuresCoverage = process.argv.some((argument) => argument.startsWith('--coverage'))
+const PRODUCT_CODE = new RegExp(`^${resolvePath('.').replaceAll(/\W/g, '\\$&')}(machines|runtime|cli)/`)
+
 /** Lets Node load the product code itself, which runs much faster than through Vitest's module runner. */
 const nativeModules = {
   execArgv: ['--import', new URL('test/support/strip-types.js', import.meta.url).href],
-  server: {
-    deps: { external: [new RegExp(`^${resolvePath('.').replaceAll(/\W/g, '\\$&')}(machines|runtime|cli)/`)] },
-  },
+  server: { deps: { external: measuresCoverage ? [] : [PRODUCT_CODE] } },
 }
 
 // The examples import the package by name, as users do.

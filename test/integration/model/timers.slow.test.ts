@@ -206,3 +206,13 @@ test.each([
   expect(hasAsserted).toBe(status === 'passed')
   expect(result.warnings.map(({ property }) => property)).toEqual(warnings)
 })
+
+test('an event can overlap the step that starts a timer', async () => {
+  const changes = {
+    paths: [[{ type: 'create' }, { type: 'cancel' }]],
+    events: { cancel: (c: Cluster) => c.kubectl('delete job work') },
+    allowUnreached: ['complete'],
+    overlap: true,
+  }
+  expect(await run(5, 5, changes, { cancel: 'absent' })).toBe('passed: ')
+})
