@@ -1,5 +1,5 @@
 /**
- * Statecharts of machines, and the lifecycles, sequence diagrams, timelines and architecture of runs.
+ * Components, statecharts of machines, and the lifecycles, sequence diagrams, timelines and architecture of runs.
  *
  * Each function is a view. It takes a source, and the options of a filter and of a page.
  *
@@ -9,6 +9,7 @@ export { type DrawStatechartOptions, drawStatechart } from '#runtime/diagrams/st
 export type { SlideMeta } from '#runtime/diagrams/statechart/model'
 export type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 export type { Drawing, PageOptions } from '#runtime/diagrams/steps'
+export { type DrawComponentOptions, drawComponent } from './simulator/cluster/draw-component.ts'
 export {
   createStatechartRunOverlay,
   type DrawArchitectureOptions,

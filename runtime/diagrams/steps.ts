@@ -13,6 +13,7 @@ export type DiagramView = keyof typeof VIEWS
 const GRAPH_LANGUAGES = ['mermaid', 'dot', 'plantuml'] as const
 const VIEWS = {
   statechart: { noun: 'a statechart', formats: ['svg', ...GRAPH_LANGUAGES, 'json'] },
+  component: { noun: 'a component', formats: ['svg', ...GRAPH_LANGUAGES, 'json'] },
   lifecycle: { noun: 'a lifecycle', formats: ['svg', ...GRAPH_LANGUAGES, 'json'] },
   sequence: { noun: 'a sequence diagram', formats: ['svg', 'mermaid', 'json'] },
   timeline: { noun: 'a timeline', formats: ['svg', 'json'] },
@@ -106,7 +107,7 @@ export function checkDiagramOptions(
   }
   if (Number(options.fromMs) > Number(options.toMs)) reject('fromMs', `must not be later than ${nameOption('toMs')}`)
   // Only the languages for statecharts can express a slide, by its direction and its steps.
-  const isStatechart = view === 'statechart' || view === 'lifecycle'
+  const isStatechart = view === 'statechart' || view === 'component' || view === 'lifecycle'
   const slideFormats = ['svg', 'html', ...(isStatechart ? GRAPH_LANGUAGES : [])]
   const allowed = [...new Set([...(slide ? slideFormats : formats), ...ownFormats])]
   if (!allowed.includes(format))

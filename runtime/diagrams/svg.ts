@@ -112,10 +112,11 @@ export function renderText(
   anchor: 'start' | 'middle' = 'start',
 ): string {
   const attributes = `${className && ` class="${className}"`}${anchor === 'middle' ? ' text-anchor="middle"' : ''}`
+  const style = className === 'heading' || className === 'name' ? className : 'body'
   return lines
     .map(
       (line, i) =>
-        `<text${attributes} x="${round(top.x)}" y="${round(top.y + FONT_SIZE_PX + i * LINE_HEIGHT_PX)}" textLength="${measureText(line, className === 'heading' ? 'heading' : 'body')}" lengthAdjust="spacingAndGlyphs">${escapeXml(line)}</text>`,
+        `<text${attributes} x="${round(top.x)}" y="${round(top.y + FONT_SIZE_PX + i * LINE_HEIGHT_PX)}" textLength="${measureText(line, style)}" lengthAdjust="spacingAndGlyphs">${escapeXml(line)}</text>`,
     )
     .join('')
 }

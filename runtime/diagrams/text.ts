@@ -18,10 +18,11 @@ const CHARACTER_WIDTHS: readonly (readonly [characters: RegExp, em: number])[] =
 ]
 const BOLD_FACTOR = 1.1
 
-/** Estimates the width of one line in px. Headings are bold and larger. */
-export function measureText(text: string, style: 'body' | 'heading' = 'body'): number {
+/** Estimates the width of one line in px. Names are bold, and headings are bold and larger. */
+export function measureText(text: string, style: 'body' | 'name' | 'heading' = 'body'): number {
   let em = 0
   for (const character of text) em += CHARACTER_WIDTHS.find(([pattern]) => pattern.test(character))?.[1] ?? 1
+  if (style === 'name') em *= BOLD_FACTOR
   return Math.ceil(em * (style === 'heading' ? HEADING_SIZE_PX * BOLD_FACTOR : FONT_SIZE_PX))
 }
 

@@ -213,7 +213,23 @@ export const kubeProxyMachine = setup({
 }).createMachine({
   id: 'kube-proxy',
   description: 'Makes services reachable on one node.',
-  meta: SYNC_CAUSES,
+  meta: {
+    ...SYNC_CAUSES,
+    slide: {
+      title: 'How kube-proxy keeps the rules of a node current',
+      states: {
+        waitingForCaches: 'List: Services and their EndpointSlices',
+        syncing: 'Write rules: from each Service IP to the IPs of its ready pods',
+        synced: 'Watch: the rules are up to date',
+        dirty: 'Collect changes: to limit the rate of writes',
+      },
+      arrows: {
+        'waitingForCaches > syncing > synced': '',
+        'synced > dirty': 'a Service or an endpoint changes',
+        'dirty > syncing': 'within minSyncPeriod',
+      },
+    },
+  },
   context: initialContext((input: KubeProxyInput, { at }) => ({
     ...input,
     tracker: EMPTY_PROXY_CHANGE_TRACKER,

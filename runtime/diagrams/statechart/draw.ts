@@ -5,7 +5,7 @@ import { layoutStatechart, type StatechartLayout } from './layout.ts'
 import { toMachineConfig } from './machine-config.ts'
 import { describeStatechart, type Statechart } from './model.ts'
 import { renderStatechartSvg, type StatechartSvgOptions, toStatechartFigure } from './render-svg.ts'
-import { renderStatechartDot, renderStatechartMermaid, renderStatechartPlantUml } from './render-text.ts'
+import { TEXT_RENDERERS } from './render-text.ts'
 import { createTextSlideView, layoutStatechartSlides } from './slide-layout.ts'
 import { createStatechartView, type StatechartView, type StatechartViewOptions } from './view.ts'
 
@@ -17,12 +17,6 @@ export interface DrawStatechartOptions<Slide = boolean | undefined>
   readonly format?: 'svg' | 'mermaid' | 'dot' | 'plantuml' | 'json' | 'html' | undefined
   /** Called with the dotted paths of the states that are drawn without their children, if there are any. */
   readonly onCollapsed?: ((paths: readonly string[]) => void) | undefined
-}
-
-const TEXT_RENDERERS = {
-  mermaid: renderStatechartMermaid,
-  dot: renderStatechartDot,
-  plantuml: renderStatechartPlantUml,
 }
 
 /**

@@ -118,3 +118,9 @@ export function renderStatechartDot(view: StatechartView): string {
   ]
   return [`digraph ${quote([view.title])} {`, ...indent(body), '}', ''].join('\n')
 }
+
+export const TEXT_RENDERERS = {
+  mermaid: renderStatechartMermaid,
+  dot: renderStatechartDot,
+  plantuml: renderStatechartPlantUml,
+}

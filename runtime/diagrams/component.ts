@@ -1,0 +1,242 @@
+/** Draws a tree of actors as one picture: the flow of its main machine, and a box for each other machine. */
+import { type Figure, getSlideScale, MAX_FIGURE_SIZE } from './slides.ts'
+import { layoutStatechartView, SPACIOUS, type StatechartLayout } from './statechart/layout.ts'
+import type { Statechart } from './statechart/model.ts'
+import { type StatechartOverlay, toStatechartFigure } from './statechart/render-svg.ts'
+import { createTextSlideView } from './statechart/slide-layout.ts'
+import type { StatechartView, StatechartViewNode } from './statechart/view.ts'
+import { type DiagramTheme, type ExtraRules, renderRect, renderSvgDocument, renderText, round } from './svg.ts'
+import { escapeXml, LINE_HEIGHT_PX, measureText, wrapText } from './text.ts'
+
+/** One machine of a component. It is drawn as `<g data-machine="ID">`. */
+export interface ComponentBox {
+  readonly machine: string
+  /** Default: the machine's id. */
+  readonly title?: string | undefined
+  readonly purpose: string
+  /** How many actors run the machine, such as `one for each pod`. */
+  readonly count: string
+  /** The heading above the box. */
+  readonly group?: string | undefined
+  /** A further line about its actors, such as `3 running, 1 mounting`. */
+  readonly status?: string | undefined
+  readonly isTroubled?: boolean | undefined
+  readonly href?: string | undefined
+}
+
+export interface ComponentPicture {
+  readonly title: string
+  readonly purpose: string
+  /** The main machine. Its `flow` comes from `layoutComponentFlow`. */
+  readonly main?: MainBox | undefined
+  readonly boxes: readonly ComponentBox[]
+  readonly note?: string | undefined
+}
+
+interface MainBox extends ComponentBox {
+  readonly flow: StatechartLayout
+  readonly overlay?: StatechartOverlay | undefined
+}
+
+/** SVG elements whose top left corner is the origin. */
+interface Block {
+  readonly height: number
+  readonly svg: string
+}
+
+interface Grid {
+  readonly widthPx: number
+  readonly columns: number
+  /** The space between boxes, and above and below the text in each. */
+  readonly spacingPx: number
+}
+
+const MARGIN_PX = 14
+const PADDING_PX = 8
+const GAP_PX = 10
+const MIN_COLUMN_WIDTH_PX = 270
+const DEFAULT_WIDTH_PX = MAX_FIGURE_SIZE.width + 2 * MARGIN_PX
+const TITLE_SCALE = 1.6
+const PURPOSE_SCALE = 1.2
+const FLOW_STYLES = [
+  ...[130, 110, 90].map((textWidthPx) => ({ ...SPACIOUS, direction: 'RIGHT', textWidthPx })),
+  { ...SPACIOUS, direction: 'RIGHT', textWidthPx: 80, isCompact: true },
+  { ...SPACIOUS, textWidthPx: 240, isCompact: true },
+]
+const NARROWEST_FLOW_STYLE = { ...SPACIOUS, textWidthPx: 110, isCompact: true }
+/** A narrow figure is magnified more, and a dense one holds more boxes. */
+const SLIDE_GRIDS: readonly Grid[] = [
+  { widthPx: 700, columns: 2, spacingPx: 5 },
+  { widthPx: 860, columns: 3, spacingPx: 5 },
+  { widthPx: MAX_FIGURE_SIZE.width, columns: 3, spacingPx: 3 },
+  { widthPx: MAX_FIGURE_SIZE.width, columns: 3, spacingPx: 2 },
+  { widthPx: MAX_FIGURE_SIZE.width, columns: 4, spacingPx: 0 },
+]
+
+const listBoxRules: ExtraRules = (colors) => [
+  '.name{font-weight:700}',
+  `.part{fill:${colors.paper};stroke:${colors.line};stroke-opacity:.55}`,
+  `a .name{fill:${colors.link}}`,
+  `.troubled>.part{fill:${colors.badFill};stroke:${colors.bad};stroke-opacity:1;stroke-width:2}`,
+  `.troubled>g>.muted{fill:${colors.bad}}`,
+]
+
+/** Lays out a machine's main flow from left to right, or downwards if a picture of `widthPx` is too narrow for that. */
+export async function layoutComponentFlow(
+  statechart: Statechart,
+  widthPx = DEFAULT_WIDTH_PX,
+): Promise<StatechartLayout> {
+  const view = createTextSlideView(statechart, {})
+  for (const style of FLOW_STYLES) {
+    const layout = await layoutStatechartView(view, style)
+    if (layout.width <= widthPx - 2 * MARGIN_PX) return layout
+  }
+  return layoutStatechartView(view, NARROWEST_FLOW_STYLE)
+}
+
+/** @param options.widthPx Decides the number of columns. The picture is wider only if its flow is. Default 1,078. */
+export function renderComponentSvg(
+  picture: ComponentPicture,
+  options: { readonly theme?: DiagramTheme | undefined; readonly widthPx?: number | undefined } = {},
+): string {
+  const widthPx = Math.max((options.widthPx ?? DEFAULT_WIDTH_PX) - 2 * MARGIN_PX, picture.main?.flow.width ?? 0)
+  const columns = Math.max(1, Math.floor(widthPx / MIN_COLUMN_WIDTH_PX))
+  const blocks = [
+    magnify(renderLines([picture.title], 'heading'), TITLE_SCALE),
+    magnify(renderLines(wrapText(picture.purpose, widthPx / PURPOSE_SCALE)), PURPOSE_SCALE),
+    renderBody(picture, { widthPx, columns, spacingPx: 5 }),
+    renderLines(wrapText(picture.note ?? '', widthPx), 'muted'),
+  ]
+  const { height, svg } = stack(blocks, GAP_PX)
+  const size = { width: widthPx + 2 * MARGIN_PX, height: height + 2 * MARGIN_PX }
+  return renderSvgDocument(picture.title, size, [move(MARGIN_PX, MARGIN_PX, svg)], options.theme, listBoxRules)
+}
+
+/** Returns the figure for one slide, in the first grid that gives the largest text. */
+export function toComponentFigure(picture: ComponentPicture): Figure {
+  const { title, purpose, main, note } = picture
+  const notes = note === undefined ? [] : [{ text: note }]
+  const figures = SLIDE_GRIDS.map((grid): Figure => {
+    const width = Math.max(grid.widthPx, main?.flow.width ?? 0)
+    const { height, svg } = renderBody(picture, { ...grid, widthPx: width })
+    return { title, subtitle: purpose, notes, width, height, elements: [svg], listExtraRules: listBoxRules }
+  })
+  // A slide drops its subtitle if the figure leaves no room, but the purpose is its most important line.
+  const getScale = (figure: Figure) => getSlideScale({ ...figure, height: figure.height + 1.5 * LINE_HEIGHT_PX })
+  return figures.reduce((best, figure) => (getScale(figure) > getScale(best) ? figure : best))
+}
+
+/** Returns the picture as nested boxes, for the languages of other diagram tools. */
+export function toComponentView({ title, purpose, main, boxes }: ComponentPicture): StatechartView {
+  const nodes: StatechartViewNode[] = [{ id: 'component', kind: 'group', parent: undefined, title, body: [] }]
+  if (main !== undefined) {
+    nodes.push({ id: 'main', kind: 'group', parent: 'component', title: `${main.machine} (${main.count})`, body: [] })
+    nodes.push(...main.flow.nodes.map((node) => ({ ...node, parent: node.parent ?? 'main' })))
+  }
+  for (const [heading, members] of groupBoxes(boxes)) {
+    const parent = `group:${heading}`
+    nodes.push({ id: parent, kind: 'group', parent: 'component', title: heading, body: [] })
+    for (const box of members) {
+      const body = [box.purpose, box.count, box.status ?? ''].filter(Boolean)
+      nodes.push({ id: `box:${nodes.length}`, kind: 'state', parent, title: box.title ?? box.machine, body })
+    }
+  }
+  // The layout has wrapped each label into lines, which these languages would read as alternatives.
+  const edges = (main?.flow.edges ?? []).map((edge) => ({ ...edge, labels: [edge.labels.join(' ')] }))
+  return { title, focus: '', isSlide: true, nodes, edges, notes: [{ text: purpose, transitions: [] }] }
+}
+
+function groupBoxes(boxes: readonly ComponentBox[]): [heading: string, members: ComponentBox[]][] {
+  const headings = new Set(boxes.map(({ group = '' }) => group))
+  return [...headings].map((heading) => [heading, boxes.filter(({ group = '' }) => group === heading)])
+}
+
+function renderBody({ main, boxes }: ComponentPicture, grid: Grid): Block {
+  const groups = renderGroups(boxes, grid)
+  if (main === undefined) return groups
+  const { flow, overlay } = main
+  const steps = toStatechartFigure(flow, { overlay }).elements.join('\n')
+  const centred = { height: flow.height, svg: move((grid.widthPx - flow.width) / 2 - PADDING_PX, 0, steps) }
+  return stack([renderBox(main, grid.widthPx, grid.spacingPx, centred), groups], GAP_PX)
+}
+
+/** Each group stays in one column, unless it is the only group, whose boxes then share all columns. */
+function renderGroups(boxes: readonly ComponentBox[], grid: Grid): Block {
+  const { spacingPx } = grid
+  const groups = groupBoxes(boxes)
+  const items = groups.length === 1 ? boxes.length : groups.length
+  const rows = Math.ceil(items / grid.columns)
+  const columns = Math.ceil(items / rows)
+  const widthPx = (grid.widthPx + GAP_PX) / columns - GAP_PX
+  const blocks = groups.map(([heading, members]) => {
+    const rendered = members.map((box) => renderBox(box, widthPx, spacingPx))
+    const body = arrangeInColumns(rendered, groups.length === 1 ? columns : 1, widthPx, spacingPx)
+    return stack([renderLines([heading].filter(Boolean), 'heading'), body], 4)
+  })
+  return arrangeInColumns(blocks, columns, widthPx, GAP_PX)
+}
+
+function arrangeInColumns(blocks: readonly Block[], count: number, widthPx: number, gapPx: number): Block {
+  let best = stack(blocks, gapPx)
+  if (count === 1) return best
+  // The blocks keep their order, and break where the tallest column is shortest.
+  for (let end = 1; end < blocks.length; end++) {
+    const first = stack(blocks.slice(0, end), gapPx)
+    const rest = arrangeInColumns(blocks.slice(end), count - 1, widthPx, gapPx)
+    const height = Math.max(first.height, rest.height)
+    if (height < best.height) best = { height, svg: first.svg + move(widthPx + GAP_PX, 0, rest.svg) }
+  }
+  return best
+}
+
+function renderBox(box: ComponentBox, width: number, spacingPx: number, flow?: Block): Block {
+  const textWidthPx = width - 2 * PADDING_PX
+  const lines = [
+    renderNameAndCount(box, textWidthPx),
+    renderLines(wrapText(box.purpose, textWidthPx)),
+    renderLines(wrapText(box.status ?? '', textWidthPx), 'muted'),
+  ]
+  const content = stack(flow === undefined ? lines : [...lines, flow], 0, PADDING_PX, spacingPx)
+  const height = content.height + 2 * spacingPx
+  const frame = renderRect({ x: 0, y: 0, width, height }, 'part', spacingPx)
+  const className = box.isTroubled ? ' class="troubled"' : ''
+  const svg = `<g data-machine="${escapeXml(box.machine)}"${className}>${frame}${content.svg}</g>\n`
+  return { height, svg: box.href === undefined ? svg : `<a href="${escapeXml(box.href)}">${svg}</a>` }
+}
+
+/** The count is at the right end of the name's line, or below the name if the line is too short for both. */
+function renderNameAndCount({ machine, title = machine, count }: ComponentBox, widthPx: number): Block {
+  const name = renderLines([title], 'name')
+  const number = renderLines([count].filter(Boolean), 'muted')
+  const left = widthPx - measureText(count)
+  if (measureText(title, 'name') + PADDING_PX > left) return stack([name, number], 0)
+  return { height: name.height, svg: name.svg + move(left, 0, number.svg) }
+}
+
+const renderLines = (lines: readonly string[], className = ''): Block => ({
+  height: lines.length * LINE_HEIGHT_PX,
+  svg: renderText(lines, { x: 0, y: 0 }, className),
+})
+
+/** Puts blocks below each other. An empty block takes no gap. */
+function stack(blocks: readonly Block[], gapPx: number, left = 0, top = 0): Block {
+  let height = 0
+  let svg = ''
+  for (const block of blocks) {
+    if (block.height === 0) continue
+    if (height > 0) height += gapPx
+    svg += move(left, top + height, block.svg)
+    height += block.height
+  }
+  return { height, svg }
+}
+
+function move(x: number, y: number, svg: string): string {
+  if (x === 0 && y === 0) return svg
+  return `<g transform="translate(${round(x)} ${round(y)})">${svg}</g>`
+}
+
+const magnify = ({ height, svg }: Block, scale: number): Block => ({
+  height: height * scale,
+  svg: `<g transform="scale(${scale})">${svg}</g>`,
+})
