@@ -2,6 +2,7 @@
 
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition, StateValue } from 'xstate'
 import { getFixedDelayMs } from '../../timer-class.ts'
+import { isAlwaysTransient } from '../../transient.ts'
 import { readGuardCondition } from './inline-guard.ts'
 
 export interface Statechart {
@@ -27,6 +28,8 @@ export interface StatechartState {
   /** The names of the actors that the state invokes. */
   readonly invoke: readonly string[]
   readonly tags: readonly string[]
+  /** Whether the state is always left in the step that enters it, so that no snapshot shows it. */
+  readonly isTransient: boolean
   /** The state's `meta.slide`. */
   readonly slide: SlideMeta | undefined
 }
@@ -141,6 +144,7 @@ function describeState(node: AnyStateNode): StatechartState {
     exit: formatActions(node.config.exit),
     invoke: node.invoke.map((invocation) => formatInvocation(node, invocation)),
     tags: node.tags,
+    isTransient: isAlwaysTransient(node),
     slide: node.meta?.slide,
   }
 }

@@ -4,6 +4,7 @@ import { escapeXml, LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
 import type { PositionedStatechartEdge, PositionedStatechartNode, StatechartLayout } from './layout.ts'
 import { listMarkRules, renderStateMark } from './marks.ts'
 import { isWithinState } from './model.ts'
+import { isTransientNode } from './view.ts'
 
 /** The parts of a statechart to highlight for a run. */
 export interface StatechartOverlay {
@@ -105,8 +106,9 @@ function renderNode(node: PositionedStatechartNode, { overlay, linkTo }: Statech
   const { classes, marks } = highlightState(node, overlay)
   const className = [kind === 'collapsed' ? 'state collapsed' : 'state', ...classes].join(' ')
   const innerBorder = { x: node.x + 3, y: node.y + 3, width: node.width - 6, height: node.height - 6 }
+  const fontStyle = isTransientNode(node) ? ' font-style="italic"' : ''
   const element = [
-    `<g class="${className}" data-state="${escapeXml(path)}">`,
+    `<g class="${className}" data-state="${escapeXml(path)}"${fontStyle}>`,
     state?.description === undefined ? '' : `<title>${escapeXml(state.description)}</title>`,
     renderRect(
       node,

@@ -1,5 +1,5 @@
 /** Renders a statechart view in the languages of other diagram tools. */
-import type { StatechartView, StatechartViewEdge, StatechartViewNode } from './view.ts'
+import { isTransientNode, type StatechartView, type StatechartViewEdge, type StatechartViewNode } from './view.ts'
 
 const indent = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`)
 const getAlias = (view: StatechartView, id: string): string => `s${view.nodes.findIndex((node) => node.id === id)}`
@@ -48,7 +48,8 @@ function renderStateDiagram(view: StatechartView, escape: (text: string) => stri
   const edges = view.edges.flatMap((edge) => liftEdge(view, edge))
   const renderNode = (node: StatechartViewNode): string[] => {
     const alias = getAlias(view, node.id)
-    const declaration = `state "${[node.title, ...node.body].map(escape).join(lineBreak)}" as ${alias}`
+    const title = isTransientNode(node) ? `<i>${escape(node.title)}</i>` : escape(node.title)
+    const declaration = `state "${[title, ...node.body.map(escape)].join(lineBreak)}" as ${alias}`
     if (node.kind === 'group') return [`${declaration} {`, ...indent(renderLevel(node)), '}']
     return node.kind === 'final' ? [declaration, `${alias} --> [*]`] : [declaration]
   }
@@ -93,12 +94,14 @@ const DOT_SHAPES: Partial<Record<StatechartViewNode['kind'], string>> = {
 
 export function renderStatechartDot(view: StatechartView): string {
   const quote = (lines: readonly string[]) => JSON.stringify(lines.join('\n'))
-  const renderNode = ({ id, kind, title, body, isRegion }: StatechartViewNode): string[] => {
+  const renderNode = (node: StatechartViewNode): string[] => {
+    const { id, kind, title, body, isRegion } = node
+    const font = isTransientNode(node) ? ' fontname="Helvetica-Oblique"' : ''
     const alias = getAlias(view, id)
-    if (kind !== 'group') return [`${alias} [label=${quote([title, ...body])}${DOT_SHAPES[kind] ?? ''}]`]
+    if (kind !== 'group') return [`${alias} [label=${quote([title, ...body])}${DOT_SHAPES[kind] ?? ''}${font}]`]
     // Graphviz connects only nodes, so each cluster has an invisible one for its own edges.
     const header = [
-      `label=${quote([title])} style="rounded${isRegion ? ',dashed' : ''}"`,
+      `label=${quote([title])} style="rounded${isRegion ? ',dashed' : ''}"${font}`,
       `${alias} [shape=point style=invis]`,
     ]
     return [`subgraph cluster_${alias} {`, ...indent([...header, ...listChildren(view, id).flatMap(renderNode)]), '}']

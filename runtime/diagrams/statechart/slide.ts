@@ -9,6 +9,7 @@ import {
   type StatechartTransition,
 } from './model.ts'
 import {
+  listLegendNotes,
   resolveFocusState,
   resolveState,
   type StatechartView,
@@ -79,7 +80,10 @@ export function createSelectedStepsView(
     isSlide: true,
     nodes: [...nodes, START],
     edges,
-    notes: [{ text: describeHidden(inner, steps, allArrows.size - arrows.length), transitions: [] }],
+    notes: [
+      { text: describeHidden(inner, steps, allArrows.size - arrows.length), transitions: [] },
+      ...listLegendNotes(nodes),
+    ],
   }
 }
 

@@ -199,9 +199,21 @@ export function createStatechartView(
         transitions: group.map(({ transition }) => transition.id),
         nodes: group.map(({ source }) => source.id),
       })),
+      ...listLegendNotes(states),
       ...listParentNotes(statechart, focus, states, detail),
     ],
   }
+}
+
+/** Returns whether a node is the box of a transient state, whose name every format sets in italics. */
+export const isTransientNode = ({ kind, state }: StatechartViewNode): boolean =>
+  kind !== 'reference' && state?.isTransient === true
+
+/** Returns the footnote that explains the italics, if a node has them. */
+export function listLegendNotes(nodes: readonly StatechartViewNode[]): StatechartView['notes'] {
+  const ids = nodes.filter(isTransientNode).map(({ id }) => id)
+  if (ids.length === 0) return []
+  return [{ text: 'States in italics are transient, so no snapshot shows them.', transitions: [], nodes: ids }]
 }
 
 /** Beside an event, a guard on its own would read as the guard of that event, so it becomes `always [guard]`. */

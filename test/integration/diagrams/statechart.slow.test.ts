@@ -111,6 +111,7 @@ test('createMachine rebuilds every machine from its JSON', async () => {
   for (const machine of allMachines) {
     const rebuilt = createMachine(JSON.parse(await drawStatechart(machine, { format: 'json' })), {
       delays: machine.implementations.delays,
+      actions: machine.implementations.actions,
     })
     expect(describeStatechart(rebuilt)).toEqual(describeStatechart(machine))
   }
