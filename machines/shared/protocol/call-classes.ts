@@ -1,22 +1,15 @@
 /** Tells a program's calls apart, so that a random search tries those that do its real work first. */
-import type { EventObject } from 'xstate'
-import type { ExternalRequest } from './external-system.ts'
-import { OTHER_PROTOCOL_CALL } from './packet.ts'
-import type { Segment } from './segment.ts'
+import { listPostgresCommands, listRedisCommands, type PreparedStatements } from './database-commands.ts'
+import { type CallClass, OTHER_PROTOCOL_CALL, type ProgramCall } from './packet.ts'
+import { HELLO_PREFIX } from './program.ts'
+import type { DatabaseCommand } from './sql-statements.ts'
 
-export interface CallClass {
-  /** Equal for calls that probably come from the same place in the code. */
-  readonly site: string
-  readonly isRead: boolean
-  /** Whether the call seems only to prepare for the real work, as a handshake or a leader election does. */
-  readonly isAuxiliary: boolean
-}
+export type { CallClass }
 
-/** @param packet The packet in which `findOutgoingRequest` has found the call. */
-export function classifyOutgoingCall({ system, call }: ExternalRequest, packet: EventObject): CallClass {
-  if (call !== OTHER_PROTOCOL_CALL) return classifyHttpCall(system, call)
-  return classifyWrite(system, String(Reflect.get((packet as Segment).payload.message, 'bytes')))
-}
+export const HTTP_REQUEST_LINE = /^[A-Z]+ \S+ HTTP\/1\.[01]\r\n/
+
+/** Whether the name of a call is a method and a request target (RFC 9112, section 3.2). No other name has these signs. */
+export const isHttpCall = (call: string): boolean => /[/:*]/.test(call)
 
 const ID_SEGMENT = /\/[^/]*\d[^/]*/g
 
@@ -29,14 +22,6 @@ export function classifyHttpCall(server: string, call: string): CallClass {
   return { site: `${server} ${call.replace(ID_SEGMENT, '/*')}`, isRead, isAuxiliary: false }
 }
 
-const REDIS_COMMAND = /^\*\d+\r\n\$\d+\r\n(\w+)/
-/** The messages Query and Parse. */
-const POSTGRES_STATEMENT = /^(?:Q\0.{3}|P\0.{3}[^\0]*\0)\s*(\w+)/s
-const READ_COMMANDS = new Set(['EXISTS', 'GET', 'HGET', 'HGETALL', 'LRANGE', 'MGET', 'SELECT', 'SMEMBERS'])
-const AUXILIARY_COMMANDS = new Set(['AUTH', 'BEGIN', 'CLIENT', 'CREATE', 'HELLO', 'INFO', 'PING', 'QUIT'])
-
-/** The messages StartupMessage, PasswordMessage and Terminate. */
-const POSTGRES_SESSION_MESSAGE = /^(?:\0.{7}user\0|[pX]\0\0)/s
 const TLS_HANDSHAKE_PREFIX = '\x16\x03'
 const HTTP2_PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
 const HTTP2_FRAME_HEADER_BYTES = 9
@@ -48,17 +33,57 @@ function isHttp2Control(bytes: string): boolean {
   return rest === ''
 }
 
-/** Classifies a write in a protocol other than HTTP/1. In an unknown protocol, only its rough size distinguishes it. */
-export function classifyWrite(server: string, bytes: string): CallClass {
-  const command = (REDIS_COMMAND.exec(bytes) ?? POSTGRES_STATEMENT.exec(bytes))?.[1]?.toUpperCase()
-  if (command !== undefined)
-    return {
-      site: `${server} ${command}`,
-      isRead: READ_COMMANDS.has(command),
-      isAuxiliary: AUXILIARY_COMMANDS.has(command),
-    }
-  const isAuxiliary =
-    bytes.startsWith(TLS_HANDSHAKE_PREFIX) || POSTGRES_SESSION_MESSAGE.test(bytes) || isHttp2Control(bytes)
-  const name = isAuxiliary ? 'session' : bytes.length.toString(2).length
-  return { site: `${server} ${name}`, isRead: false, isAuxiliary }
+/** The first request can share a segment with the TLS hello. */
+export const skipTlsHello = (bytes: string): string =>
+  bytes.startsWith(HELLO_PREFIX) ? bytes.slice(bytes.indexOf('\n') + 1) : bytes
+
+const MAX_NAMED_COMMANDS = 6
+
+/** Each command is named once, so that pipelines of different lengths come from one site. */
+function describeCommands(system: string, commands: readonly DatabaseCommand[]): ProgramCall {
+  const names = [...new Set(commands.map(({ name }) => name))]
+  if (names.length > MAX_NAMED_COMMANDS) names.splice(MAX_NAMED_COMMANDS, names.length, '...')
+  const call = names.join(', ')
+  const isAuxiliary = commands.every(({ access }) => access === 'auxiliary')
+  const isRead = !isAuxiliary && commands.every(({ access }) => access !== 'write')
+  return { system, call, callClass: { site: `${system} ${call}`, isRead, isAuxiliary } }
 }
+
+/** In an unknown protocol, only its rough size distinguishes a write. */
+function describeUnknownWrite(system: string, bytes: string): ProgramCall {
+  const isAuxiliary = bytes.startsWith(TLS_HANDSHAKE_PREFIX) || isHttp2Control(bytes)
+  const site = `${system} ${isAuxiliary ? 'session' : bytes.length.toString(2).length}`
+  return { system, call: OTHER_PROTOCOL_CALL, callClass: { site, isRead: false, isAuxiliary } }
+}
+
+export function describeHttpCall(system: string, method: string, path: string): ProgramCall {
+  const call = `${method} ${path}`
+  return { system, call, callClass: classifyHttpCall(system, call) }
+}
+
+/** Names the call that a client's write begins. Pass the returned `prepared` with the next write of the connection. */
+export function describeWrite(
+  system: string,
+  bytes: string,
+  known?: PreparedStatements,
+): { readonly request: ProgramCall; readonly prepared?: PreparedStatements | undefined } {
+  if (HTTP_REQUEST_LINE.test(bytes)) {
+    const [method = '', path = ''] = bytes.split(/[ ?]/, 2)
+    return { request: describeHttpCall(system, method, path) }
+  }
+  const content = skipTlsHello(bytes)
+  const postgres = listPostgresCommands(content, known)
+  const commands = [...postgres.commands, ...listRedisCommands(content)]
+  const request = commands.length > 0 ? describeCommands(system, commands) : describeUnknownWrite(system, bytes)
+  return { request, prepared: postgres.prepared }
+}
+
+/** Describes a call as its server sees it, whose own address is only a port. */
+export function toServedCall({ system, call, callClass }: ProgramCall, port: number): ProgramCall {
+  const address = `:${port}`
+  return { system: address, call, callClass: { ...callClass, site: callClass.site.replace(system, address) } }
+}
+
+/** Returns the class of a call that `findOutgoingRequest` or `findProgramResponse` has found. */
+export const classifyOutgoingCall = (request: { readonly callClass?: CallClass }, _packet?: unknown): CallClass =>
+  request.callClass as CallClass

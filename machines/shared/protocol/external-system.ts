@@ -2,6 +2,7 @@
 import type { EventObject } from 'xstate'
 import type { ActorAddress, Exchange } from '#runtime/contract'
 import type { UserInfo } from './api.ts'
+import type { CallClass } from './packet.ts'
 
 /** The host that runs every external system. */
 export const EXTERNAL_SYSTEMS_HOST = 'external'
@@ -15,6 +16,8 @@ export interface ExternalRequest {
   readonly system: string
   readonly call: string
   readonly args: readonly unknown[]
+  /** Set if the request stands for a call that a program makes or answers. */
+  readonly callClass?: CallClass
 }
 export const isExternalRequest = (event: EventObject): event is ExternalRequest => event.type === 'external.request'
 

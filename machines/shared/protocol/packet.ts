@@ -44,8 +44,25 @@ export interface SocketPeer {
   readonly isProxy?: true
 }
 
-/** The name of a program's call in a protocol other than HTTP/1. */
+/** The name of a program's call in a protocol other than those of HTTP/1, Redis and PostgreSQL. */
 export const OTHER_PROTOCOL_CALL = 'write'
+
+export interface CallClass {
+  /** Equal for calls that probably come from the same place in the code. */
+  readonly site: string
+  readonly isRead: boolean
+  /** Whether the call seems only to prepare for the real work, as a handshake or a leader election does. */
+  readonly isAuxiliary: boolean
+}
+
+/** A call that a program makes or answers. */
+export interface ProgramCall {
+  /** The `host:port` that the program calls, or the `:port` on which it answers. */
+  readonly system: string
+  /** Such as `POST /charges`, `SET`, `INSERT INTO orders` or `write`. */
+  readonly call: string
+  readonly callClass: CallClass
+}
 
 /** What the client sends. `connect` only opens a connection, as `nc -z` does. */
 export type PacketPayload =
@@ -67,8 +84,8 @@ export type PacketPayload =
       readonly sequence: number
       /** A `SocketMessage`, `tcp.ack` or `tcp.probe`, with the ID of the receiver's socket. */
       readonly message: { readonly type: string; readonly socket: number }
-      /** Set on the data with which a client starts a call. `call` is the HTTP method and path, or `write`. */
-      readonly request?: { readonly host: string; readonly call: string } | undefined
+      /** Set on the data with which a client starts a call, and on that with which its server starts the response. */
+      readonly request?: ProgramCall | undefined
       /** The container fault that has delayed or written the message. */
       readonly faultId?: number | undefined
     }

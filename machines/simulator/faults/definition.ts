@@ -99,7 +99,9 @@ export interface Interceptor<F, Request = ApiRequest> {
   onRequest(fault: F, exchange: Exchange<Request>): boolean
   onResponse?(fault: F, exchange: Exchange<Request>, response: EventObject): boolean
   /** Takes the place of both handlers for a program's outgoing request. Without it, the fault spares those. */
-  onProgramCall?(fault: F, request: ExternalRequest): CallFault
+  onProgramCall?(fault: F, request: ExternalRequest, owner: FaultOwner): CallFault
+  /** Returns whether programs cannot connect to `system`, which is a `host:port`. */
+  refusesConnection?(fault: F, system: string): boolean
   /** Calls `onRequest` for the streams that are open at the start, and applies in addition to other faults. */
   readonly includesOpenStreams?: true
 }
@@ -258,7 +260,7 @@ export const REQUEST_FILTER_FIELDS = {
   subresource: describedField(v.string(), 'match a subresource, such as status; "" is the resource itself'),
   name: describedField(nameSchema, 'match an object name'),
 }
-/** With `system`, a filter selects the calls to an external system, or those of programs to `host:port`, instead of API requests. */
+/** With `system`, a filter selects the calls to an external system, or those that programs make to `host:port` or answer on `:port`, instead of API requests. */
 export const CALL_FILTER_FIELDS = { system: v.optional(nameSchema), call: v.optional(nameSchema) }
 export const requestFilterSchema = closedObject({ ...REQUEST_FILTER_FIELDS, ...CALL_FILTER_FIELDS })
 /** Selects API requests or external calls. A request must match every field that is set. */

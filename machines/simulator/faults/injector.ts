@@ -249,9 +249,9 @@ export class FaultInjector {
   heal(from: string, to: string): void {
     this.repair({ kind: 'partition', ...toSender(from), to })
   }
-  /** Resets the open connections between two hosts. New connections are not affected. */
+  /** Resets the open connections between two hosts, or from the programs of a pod to `host:port`. New connections are not affected. */
   reset(from: string, to: string): void {
-    this.injectForScript({ kind: 'reset', from, to })
+    this.injectForScript({ kind: 'reset', ...toSender(from), to })
   }
   /** Sets the extra network latency from one host to another, or adds to that of pods. Pass 0 to remove it. */
   delay(from: string, to: string, latency: Duration): void {

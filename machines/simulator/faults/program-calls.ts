@@ -1,11 +1,14 @@
 /** Passes faults to the sockets on which the user's programs make their calls. */
 import type { EventObject } from 'xstate'
-import type { CallFault, CallFaultEvent } from '#node/workload/node-process/types'
+import type { ClusterHosts } from '#cluster-core/topology/node-membership'
+import { formatSystem } from '#node/workload/node-process/socket-table'
+import type { CallFault, CallFaultEvent, NodeProcessContext, Socket } from '#node/workload/node-process/types'
 import type { InClusterRequestInput } from '#protocol/in-cluster-request'
-import type { Packet, SocketPeer } from '#protocol/packet'
+import type { Packet, PacketReply, SocketPeer } from '#protocol/packet'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
 import { deliverNow } from '#runtime/fault-operations'
+import type { FaultEffect } from './definition.ts'
 
 type Caller = Pick<SocketPeer, 'process' | 'socket'>
 
@@ -41,12 +44,66 @@ export function createCallFaultMessage({ process, socket }: Caller, fault: CallF
   return { from: process, to: process, event, number: 0, receiverStartSeq: 0 }
 }
 
-/** Gives the server a reset in place of a rejected segment, so that no retransmission of it is executed either. */
-export function resetServerEnd(system: ActorSystem, item: EventQueueItem): void {
+/** Gives the receiver a reset in place of a rejected segment, so that no retransmission of it is executed either. */
+export function replaceSegmentWithReset(system: ActorSystem, item: EventQueueItem): void {
   const packet = item.event as Packet
   const { payload } = packet
   if (payload.kind !== 'segment') return
   const message = { type: 'socket.reset', socket: payload.message.socket }
   const event: Packet = { ...packet, payload: { ...payload, message, request: undefined } }
   deliverNow(system, { ...item, event })
+}
+
+/** Gives the client a reset in place of a program's response. */
+export function replaceResponseWithReset(system: ActorSystem, item: EventQueueItem, faultId?: number): void {
+  if (item.event.type === 'packet') {
+    deliverNow(system, createCallFaultMessage(getCaller(item.event as Packet), { action: 'disconnect' }))
+    return replaceSegmentWithReset(system, item)
+  }
+  const reason = 'a fault reset the connection in place of the response'
+  const outcome = { kind: 'reset', hop: 'fault', reason, ...(faultId !== undefined && { faultId }) } as const
+  const event: PacketReply = { ...(item.event as PacketReply), outcome }
+  deliverNow(system, { ...item, event })
+}
+
+/** A connection that a program has opened, or is opening. */
+interface ProgramConnection extends Caller {
+  readonly podUid: string
+  /** The `host:port`, as the program names it. */
+  readonly destination: string
+}
+
+function findConnection(system: ActorSystem, { process, socket: id }: Caller): ProgramConnection | undefined {
+  if (system.machineId(process) !== 'node-process') return undefined
+  const { sockets, podUid } = system.snapshot(process)?.context as NodeProcessContext
+  const socket: Socket | undefined = sockets.get(String(id))
+  if (socket?.kind === 'incoming' || socket?.destination === undefined || 'isClosed' in socket) return undefined
+  return { process, socket: id, podUid, destination: formatSystem(socket.destination) }
+}
+
+/** Returns the connection that a packet opens, as the packet leaves its program. */
+export function findNewConnection(system: ActorSystem, { from, event }: EventQueueItem): ProgramConnection | undefined {
+  if (event.type !== 'packet') return undefined
+  const { client, payload } = event as Packet
+  if (client !== from || payload.kind !== 'connect' || payload.peer === undefined) return undefined
+  return findConnection(system, payload.peer)
+}
+
+export function listProgramConnections({ system }: ClusterHosts): ProgramConnection[] {
+  const processes = system.addresses.filter((address) => system.machineId(address) === 'node-process')
+  return processes.flatMap((process) => {
+    const { sockets } = system.snapshot(process)?.context as NodeProcessContext
+    return sockets.keys().flatMap((id) => findConnection(system, { process, socket: Number(id) }) ?? [])
+  })
+}
+
+/** Returns an effect that resets the connections, at both ends. */
+export function planDisconnection(connections: readonly ProgramConnection[]): FaultEffect {
+  const messages = connections.map((connection) => createCallFaultMessage(connection, { action: 'disconnect' }))
+  return {
+    target: 'connections of programs',
+    apply({ system }) {
+      for (const message of messages) deliverNow(system, message)
+    },
+  }
 }

@@ -4,11 +4,12 @@ import type { EventObject } from 'xstate'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { getHostIp } from '#cluster-core/topology/addresses'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
+import type { CallFault } from '#node/workload/node-process/types'
 import type { ApiRequest } from '#protocol/api'
 import { nodeNetworkActor } from '#protocol/cni'
 import { type ExternalRequest, isExternalRequest } from '#protocol/external-system'
 import { API_SERVER_PORT } from '#protocol/in-cluster-request'
-import type { Packet } from '#protocol/packet'
+import { type Packet, replyToPacket } from '#protocol/packet'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { FaultScheduler } from '#runtime/actor-system/fault-scheduler'
 import { type Address, getAddressHost } from '#runtime/contract'
@@ -17,7 +18,13 @@ import { getLagMs, isAwaitedWork, resolveAim } from './aim.ts'
 import type { Exchange, Interceptor } from './definition.ts'
 import { type Fault, getFaultBehaviour, getTrigger } from './kinds.ts'
 import { getClusterObservers, type Interception } from './observers.ts'
-import { createCallFaultMessage, getCaller, resetServerEnd } from './program-calls.ts'
+import {
+  createCallFaultMessage,
+  findNewConnection,
+  getCaller,
+  replaceResponseWithReset,
+  replaceSegmentWithReset,
+} from './program-calls.ts'
 import {
   type FaultCommand,
   FaultSchedule,
@@ -26,7 +33,7 @@ import {
   type OpenExchange,
   type ScheduledFault,
 } from './schedule.ts'
-import { API_ENDPOINTS, findOutgoingRequest, findSender } from './senders.ts'
+import { API_ENDPOINTS, findOutgoingRequest, findProgramResponse, findSender } from './senders.ts'
 import { matchesRequest, type ServedRequest } from './targets.ts'
 import { findWork, type Work } from './work.ts'
 
@@ -60,8 +67,7 @@ export function createFaultScheduler(options: ClusterOptions): FaultScheduler<Ac
     intercept(system, item) {
       noteShownEffects({ system, options }, item)
       startAimedFaults(new FaultSchedule({ system, options }), item)
-      const outgoing = findOutgoingRequest({ system, options }, item.from, item.event)
-      if (outgoing && !interceptProgramCall(new FaultSchedule({ system, options }), item, outgoing)) return false
+      if (!interceptProgramMessage(new FaultSchedule({ system, options }), item)) return false
       if (isOnLastHop(item)) return interceptPacket(new FaultSchedule({ system, options }), item)
       if (item.number === 0) return true
       const schedule = new FaultSchedule({ system, options })
@@ -160,38 +166,94 @@ function interceptRequest(schedule: FaultSchedule, item: EventQueueItem): boolea
   return true
 }
 
-/** Applies the oldest fault that matches a program's outgoing request. Returns whether its packet travels on. */
+/** Applies the faults of a call, a response or a new connection that leaves a program. Returns whether it travels on. */
+function interceptProgramMessage(schedule: FaultSchedule, item: EventQueueItem): boolean {
+  const { cluster } = schedule
+  const call = findOutgoingRequest(cluster, item.from, item.event)
+  if (call !== undefined) return interceptProgramCall(schedule, item, call)
+  const answered = findProgramResponse(cluster, item.from, item.event)
+  if (answered !== undefined) return interceptProgramResponse(schedule, item, answered)
+  const connection = findNewConnection(cluster.system, item)
+  return connection === undefined || interceptNewConnection(schedule, item, connection.destination)
+}
+
+/** Applies the oldest fault that matches a program's outgoing request. */
 function interceptProgramCall(schedule: FaultSchedule, item: EventQueueItem, request: ExternalRequest): boolean {
   if (!fireTriggers(schedule, item.from, request, true)) return false
-  const { system } = schedule.cluster
-  const caller = getCaller(item.event as Packet)
-  const open = { number: 0, client: caller.process, server: item.to, request }
-  for (const { id, fault } of schedule.active) {
-    const callFault = getInterceptor(fault)?.onProgramCall?.(fault, request)
+  const open = { number: 0, client: getCaller(item.event as Packet).process, server: item.to, request }
+  for (const { id, fault, owner } of schedule.active) {
+    const callFault = getInterceptor(fault)?.onProgramCall?.(fault, request, owner)
     if (callFault === undefined) continue
-    const isDelivered = applyIfMatching(schedule, id, open, () => {
-      deliverNow(system, createCallFaultMessage(caller, callFault))
-      if (callFault.action === 'reject') {
-        const rejected = { ...item, event: request }
-        getClusterObservers(system).interceptions.emit({
-          faultId: id,
-          outcome: 'rejected',
-          client: open.client,
-          request,
-          item: rejected,
-        })
-        resetServerEnd(system, item)
-        return false
-      }
-      if (callFault.action === 'hold') {
-        const releaseItem = { ...item, ...createCallFaultMessage(caller, { action: 'release' }) }
-        createExchange(schedule, id, open, releaseItem).withhold(callFault.delayMs)
-      } else createExchange(schedule, id, open, item).reportLoss()
-      return true
-    })
+    const isDelivered = applyIfMatching(schedule, id, open, () => applyToCall(schedule, id, open, item, callFault))
     if (isDelivered !== undefined) return isDelivered
   }
   return true
+}
+
+function applyToCall(
+  schedule: FaultSchedule,
+  id: number,
+  open: OpenExchange,
+  item: EventQueueItem,
+  fault: CallFault,
+): boolean {
+  const { system } = schedule.cluster
+  const { client, request } = open
+  const packet = item.event as Packet
+  const caller = getCaller(packet)
+  deliverNow(system, createCallFaultMessage(caller, fault))
+  if (fault.action === 'reject') {
+    const rejected = { ...item, event: request }
+    getClusterObservers(system).interceptions.emit({
+      faultId: id,
+      outcome: 'rejected',
+      client,
+      request,
+      item: rejected,
+    })
+    replaceSegmentWithReset(system, item)
+    return false
+  }
+  if (fault.action === 'hold') {
+    const releaseItem = { ...item, ...createCallFaultMessage(caller, { action: 'release' }) }
+    createExchange(schedule, id, open, releaseItem).withhold(fault.delayMs)
+    return true
+  }
+  createExchange(schedule, id, open, item).reportLoss()
+  const silencesHttp = 'isHttp' in fault && fault.isHttp
+  if (!silencesHttp || packet.payload.kind !== 'segment') return true
+  // The server may close the connection as it responds, so the request must arrive after the fault.
+  const server = { process: item.to, socket: packet.payload.message.socket }
+  deliverNow(system, createCallFaultMessage(server, { action: 'hang' }))
+  if (interceptPacket(schedule, item)) deliverNow(system, item)
+  return false
+}
+
+function interceptProgramResponse(schedule: FaultSchedule, item: EventQueueItem, request: ExternalRequest): boolean {
+  const { system } = schedule.cluster
+  if (!fireTriggers(schedule, item.from, request, true)) {
+    replaceResponseWithReset(system, item)
+    return false
+  }
+  const open = { number: 0, client: item.from, server: item.to, request }
+  for (const { id, fault } of schedule.active) {
+    if (fault.kind !== 'lose-response' || !applyIfMatching(schedule, id, open, () => true)) continue
+    createExchange(schedule, id, open, item).reportLoss()
+    noteHit(schedule, id, item)
+    replaceResponseWithReset(system, item, id)
+    return false
+  }
+  return true
+}
+
+function interceptNewConnection(schedule: FaultSchedule, item: EventQueueItem, destination: string): boolean {
+  const outage = schedule.active.find(({ fault }) => getInterceptor(fault)?.refusesConnection?.(fault, destination))
+  if (outage === undefined) return true
+  schedule.update(outage.id, { injected: outage.injected + 1 })
+  const reason = `a fault has taken ${destination} down`
+  const refusal = replyToPacket(item.event as Packet, { kind: 'refused', hop: 'fault', reason, faultId: outage.id })
+  performAs(schedule.cluster.system, item.to, [refusal], item.cause)
+  return false
 }
 
 /** When a packet leaves the tables of the last node, its destination is a pod instead of a Service. A segment has one hop. */

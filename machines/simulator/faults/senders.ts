@@ -5,9 +5,11 @@ import { listClusterControllers } from '#cluster-core/topology/controllers'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import type { ContainerContext } from '#node/workload/container-context'
 import type { NetworkClientContext } from '#node/workload/network/client-context'
+import { describeHttpCall } from '#protocol/call-classes'
 import type { ExternalRequest } from '#protocol/external-system'
 import { unitActor } from '#protocol/host'
-import type { Packet } from '#protocol/packet'
+import type { Packet, PacketReply, ProgramCall } from '#protocol/packet'
+import { isSegment, type Segment } from '#protocol/segment'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { getRole, type ServedRequest } from './targets.ts'
 
@@ -55,6 +57,25 @@ function findProgram({ system }: ClusterHosts, process: Address): RequestSender 
   return { process, controller: shell.nodeProgram.name, target, ...(program.behaviour.standIn && { isStandIn: true }) }
 }
 
+type ProgramRequest = ExternalRequest & ProgramCall
+
+const toRequest = (call: ProgramCall): ProgramRequest => ({
+  type: 'external.request',
+  user: { name: '', groups: [] },
+  args: [],
+  ...call,
+})
+
+function findCallOfSegment(
+  { system }: Pick<ClusterHosts, 'system'>,
+  { id, client, payload }: Segment,
+): ProgramRequest | undefined {
+  // A segment's ID counts its retransmissions.
+  if (payload.request === undefined || id > 0) return undefined
+  const leavesContainer = system.incarnation(payload.to)?.process !== system.incarnation(client)?.process
+  return leavesContainer ? toRequest(payload.request) : undefined
+}
+
 /**
  * Returns the request with which a packet leaves the user's own program for another container or host. It counts as a
  * call, such as `POST /charges`, to the external system `host:port`.
@@ -63,26 +84,32 @@ export function findOutgoingRequest(
   { system }: ClusterHosts,
   from: Address,
   event: EventObject,
-): ExternalRequest | undefined {
+): ProgramRequest | undefined {
   const packet = event as Packet
   if (event.type !== 'packet' || packet.client !== from) return undefined
-  const { payload } = packet
-  const toRequest = (host: string, call: string): ExternalRequest => ({
-    type: 'external.request',
-    user: { name: '', groups: [] },
-    system: host,
-    call,
-    args: [],
-  })
-  if (payload.kind === 'segment') {
-    // A segment's ID counts its retransmissions.
-    const isFirstToLeave =
-      packet.id === 0 && system.incarnation(payload.to)?.process !== system.incarnation(from)?.process
-    return isFirstToLeave && payload.request ? toRequest(payload.request.host, payload.request.call) : undefined
-  }
+  const { payload, port } = packet
+  // The sockets that a program opens have positive IDs.
+  if (isSegment(packet)) return packet.connection > 0 ? findCallOfSegment({ system }, packet) : undefined
   const { owner = '' } = (system.snapshot(from)?.context ?? {}) as Partial<NetworkClientContext>
   if (payload.kind !== 'http' || system.machineId(owner) !== 'node-process') return undefined
-  return toRequest(`${payload.host}:${packet.port}`, `${payload.method} ${payload.path}`)
+  return toRequest(describeHttpCall(`${payload.host}:${port}`, payload.method ?? 'GET', payload.path))
+}
+
+/** Returns the call whose response leaves the user's own program with a message. Its `system` is the `:port` of the program. */
+export function findProgramResponse(
+  cluster: ClusterHosts,
+  from: Address,
+  event: EventObject,
+): ProgramRequest | undefined {
+  if (event.type === 'packet') {
+    const packet = event as Packet
+    return isSegment(packet) && packet.connection < 0 ? findCallOfSegment(cluster, packet) : undefined
+  }
+  if (event.type !== 'packet.reply' || cluster.system.machineId(from) !== 'node-process') return undefined
+  const { packet, outcome } = event as PacketReply
+  const { payload } = packet
+  if (outcome.kind !== 'response' || payload.kind !== 'http' || payload.isProbe) return undefined
+  return toRequest(describeHttpCall(`:${packet.port}`, payload.method ?? 'GET', payload.path))
 }
 
 /** Several controllers can share a ServiceAccount, so the sending actor takes precedence over the user. */

@@ -128,6 +128,9 @@ export function checkRequestFilter(filter: RequestFilter, cluster: ClusterHosts)
 /** Whether `system` names the destination of a program's outgoing requests instead of an external system. */
 export const isHostAndPort = (system: string): boolean => /:\d+$/.test(system)
 
+/** Whether `system` selects the responses that programs send from a port, as `:8080` does. */
+export const isListeningPort = (system: string): boolean => /^:\d+$/.test(system)
+
 function checkCallFilter(filter: RequestFilter, { options: { externalSystems, images } }: ClusterHosts): void {
   const { system, call } = filter
   if (system === undefined) throw new UsageError('call needs system, the name of an external system')
@@ -174,6 +177,8 @@ export function matchesRequest(filter: RequestFilter, request: ServedRequest): b
 
 /** Describes the matching requests, such as `create pods/binding in shop by system:kube-scheduler`. */
 export function describeRequests(filter: RequestFilter): string {
+  if (filter.system !== undefined && isListeningPort(filter.system))
+    return `${filter.call ?? 'any request'} answered on ${filter.system}`
   if (filter.system !== undefined && isHostAndPort(filter.system))
     return `${filter.call ?? 'any request'} to ${filter.system}`
   if (filter.system !== undefined) return `call ${filter.system}.${filter.call ?? '*'}`

@@ -1,13 +1,9 @@
 /** Recognizes the messages which show that the user's code is in the middle of its work. */
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import type { NodeProcessContext } from '#node/workload/node-process/types'
 import type { ApiRequest } from '#protocol/api'
-import { classifyOutgoingCall } from '#protocol/call-classes'
 import { isExternalRequest } from '#protocol/external-system'
-import type { Packet, PacketReply } from '#protocol/packet'
 import type { EventQueueItem } from '#runtime/actor-system'
-import type { Address } from '#runtime/contract'
-import { findOutgoingRequest, findSender } from './senders.ts'
+import { findOutgoingRequest, findProgramResponse, findSender } from './senders.ts'
 import type { ServedRequest } from './targets.ts'
 import { findProgramTarget, listTargets, type Target } from './user-code.ts'
 
@@ -53,30 +49,11 @@ function findCall(cluster: ClusterHosts, { from, event }: EventQueueItem): Activ
   if (isExternalRequest(event)) return { type: 'call', isRead: READ_PATTERN.test(event.call), request: event }
   const request = findOutgoingRequest(cluster, from, event)
   if (request === undefined) return undefined
-  const { isRead, isAuxiliary } = classifyOutgoingCall(request, event)
+  const { isRead, isAuxiliary } = request.callClass
   return { type: 'call', isRead: isRead || isAuxiliary, request }
 }
 
-/** Returns whether the latest request on a client's socket seems to change no data. An unknown request may. */
-function isReading({ system }: ClusterHosts, client: Address, socketId: number): boolean {
-  if (system.machineId(client) !== 'node-process') return false
-  const context = system.snapshot(client)?.context as NodeProcessContext | undefined
-  const socket = context?.sockets.get(String(socketId))
-  return socket?.kind === 'stream' && socket.isReading === true
-}
-
-function findResponse(cluster: ClusterHosts, { event }: EventQueueItem): Activity | undefined {
-  if (event.type === 'packet') {
-    const { payload } = event as Packet
-    if (payload.kind !== 'segment') return undefined
-    const { socket, type } = payload.message
-    // The sockets that a program opens have positive IDs.
-    const isResponse = socket > 0 && (type === 'socket.data' || type === 'http.response')
-    return isResponse ? { type: 'response', isRead: isReading(cluster, payload.to, socket) } : undefined
-  }
-  if (event.type !== 'packet.reply') return undefined
-  const { packet, outcome } = event as PacketReply
-  const { payload } = packet
-  if (outcome.kind !== 'response' || payload.kind !== 'http' || payload.isProbe) return undefined
-  return { type: 'response', isRead: READ_PATTERN.test(payload.method ?? 'GET') }
+function findResponse(cluster: ClusterHosts, { from, event }: EventQueueItem): Activity | undefined {
+  const callClass = findProgramResponse(cluster, from, event)?.callClass
+  return callClass && { type: 'response', isRead: callClass.isRead || callClass.isAuxiliary }
 }

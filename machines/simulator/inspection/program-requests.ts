@@ -4,7 +4,7 @@ import { groupBy } from '#base/collections/group-by'
 import type { ContainerContext } from '#node/workload/container-context'
 import type { CallFault, CallFaultEvent } from '#node/workload/node-process/types'
 import type { InClusterResponse } from '#protocol/in-cluster-request'
-import type { Packet, PacketReply } from '#protocol/packet'
+import { OTHER_PROTOCOL_CALL, type Packet, type PacketReply } from '#protocol/packet'
 import type { SocketMessage } from '#protocol/program'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import type { ActorStepSnapshots, TraceRecord } from '#runtime/trace'
@@ -15,10 +15,13 @@ const HTTP_START_LINE = /^(?:(?<request>[A-Z]+ [^\s?]+)\S* HTTP\/1\.[01]\r\n|HTT
 /** With more rows than this, a diagram shows only the first of those that are alike. */
 const MAX_UNFOLDED_ROWS = 60
 
-const CALL_FAULT_LABELS: Readonly<Record<CallFault['action'], string>> = {
+const CALL_FAULT_LABELS: Readonly<Record<Exclude<CallFault['action'], 'hang'>, string>> = {
   reject: 'a fault fails the call',
   reset: 'a reset replaces the next response',
   silence: 'the next response is silently lost',
+  stall: 'the next response stalls halfway',
+  expire: 'a reset ends the silence',
+  disconnect: 'a fault resets a connection',
   hold: 'the next response is delayed',
   release: 'the delay of the response ends',
 }
@@ -35,8 +38,8 @@ const describeStatus = (status: number) => ({ label: `HTTP ${status}`, ...(statu
 export class RequestTracker {
   /** By the address of a container. */
   private readonly containers = new Map<string, { readonly lane: string; readonly hasProgram: boolean }>()
-  /** The connections that have carried HTTP, whose other data is part of a message that is already shown. */
-  private readonly httpConnections = new Set<string>()
+  /** The connections that have carried a known protocol, whose other data is part of a message that is already shown. */
+  private readonly namedConnections = new Set<string>()
   /** The segments that are shown. A slow network delivers their retransmissions too. */
   private readonly segments = new Set<string>()
   private readonly getProcess: (address: string) => string | undefined
@@ -104,6 +107,8 @@ export class RequestTracker {
     const lane = this.findContainer(to)?.lane
     if (lane === undefined) return undefined
     const { action } = (event as CallFaultEvent).fault
+    // The client's lane already shows the silence.
+    if (action === 'hang') return undefined
     return { from: lane, to: lane, label: `${lane}: ${CALL_FAULT_LABELS[action]}`, isFailure: true }
   }
 
@@ -118,7 +123,7 @@ export class RequestTracker {
     if (payload.kind === 'segment') {
       const key = `${to} ${payload.message.socket} ${payload.sequence} ${payload.message.type}`
       if (this.segments.has(key)) return undefined
-      const description = this.describeSegment(to, payload.message as SocketMessage)
+      const description = this.describeSegment(to, payload.message as SocketMessage, payload.request?.call)
       if (description !== undefined) this.segments.add(key)
       return description && { ...ends, ...description }
     }
@@ -127,15 +132,17 @@ export class RequestTracker {
     return { ...ends, label: `${payload.method ?? 'GET'} ${payload.path}` }
   }
 
-  private describeSegment(receiver: string, message: SocketMessage) {
+  private describeSegment(receiver: string, message: SocketMessage, call = OTHER_PROTOCOL_CALL) {
     if (message.type === 'socket.reset') return { label: 'connection reset', isFailure: true }
     if (message.type !== 'socket.data') return undefined
     const connection = `${receiver} ${message.socket}`
     const { request, status } = HTTP_START_LINE.exec(message.bytes)?.groups ?? {}
-    if (request === undefined && status === undefined)
-      return this.httpConnections.has(connection) ? undefined : { label: 'data' }
-    this.httpConnections.add(connection)
-    return request === undefined ? describeStatus(Number(status)) : { label: request }
+    if (request === undefined && status === undefined && call === OTHER_PROTOCOL_CALL)
+      return this.namedConnections.has(connection) ? undefined : { label: 'data' }
+    this.namedConnections.add(connection)
+    if (status !== undefined) return describeStatus(Number(status))
+    // The sockets that a program opens have positive IDs.
+    return { label: message.socket > 0 ? 'reply' : (request ?? call) }
   }
 
   private findResponse({ from, to }: TraceRecord, { packet, outcome }: PacketReply): Request | undefined {

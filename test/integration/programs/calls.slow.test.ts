@@ -35,7 +35,7 @@ function deploy(cluster: Cluster): void {
 }
 
 const call = (cluster: Cluster, to: string, path = '/once') =>
-  cluster.request(`http://caller${path}`, { headers: { to }, timeout: '1m' }).body
+  cluster.request(`http://caller${path}`, { headers: { to }, timeout: '2m' }).body
 const countCharges = (cluster: Cluster) => Number(cluster.request(LEDGER).body)
 
 describe('a script', () => {
@@ -74,7 +74,120 @@ describe('a script', () => {
       cluster.run('1s')
       expect(countCharges(cluster) - before).toBe(added)
     }
-    if (to === 'tcp') expect(cluster.logs('ledger').match(/ECONNRESET/g)).toHaveLength(3)
+    if (to === 'tcp') expect(cluster.logs('ledger').match(/ECONNRESET/g)).toHaveLength(2)
+  })
+
+  const DESTINATIONS = [
+    [LEDGER, 'ledger:80', 'pod/ledger'],
+    ['tcp', 'ledger:7000', 'pod/ledger'],
+    ['http://profile/', 'profile:80', 'pod/profile'],
+  ] as const
+
+  test.for(DESTINATIONS)('resets a silent connection to %s when its server ends', ([to, system, pods]) => {
+    const endings = [
+      [
+        (fork: Cluster) => fork.faults.inject({ kind: 'crash', pods, start: { after: '80s' } }),
+        /^ECONNRESET after 80s/,
+      ],
+      [
+        (fork: Cluster) => fork.faults.inject({ kind: 'delete', pods, start: { after: '10s' } }),
+        /^ECONNRESET after [14]\ds/,
+      ],
+    ] as const
+    for (const [end, outcome] of endings) {
+      const fork = cluster.fork()
+      fork.faults.inject({ kind: 'lose-response', silent: true, system, times: 1 })
+      end(fork)
+      expect(call(fork, to)).toMatch(outcome)
+    }
+  })
+
+  test('keeps a connection silent that its HTTP server closes after the response', () => {
+    cluster.faults.inject({ kind: 'lose-response', silent: true, system: 'ledger:80', times: 1 })
+    expect(call(cluster, LEDGER, '/close')).toBe('ABORT_ERR after 20s')
+  })
+
+  test.for([
+    ['tcp', 'ledger:7000', '/once', 'ECONNRESET after 60s', true],
+    ['tcp', 'ledger:7000', '/patient', 'ABORT_ERR after 20s', false],
+    [LEDGER, 'ledger:80', '/once', undefined, false],
+  ] as const)('limits a generated silence only outside HTTP/1: %s %s %s', ([to, system, path, outcome, isAssumed]) => {
+    const fork = cluster.fork()
+    fork.faults.inject({ kind: 'lose-response', silent: true, system, times: 1 }, { owner: 'generated' })
+    expect(call(fork, to, path)).toBe(outcome)
+    fork.run('1m')
+    expect(fork.assumptions.some(({ feature }) => feature === 'missing-timeout')).toBe(isAssumed)
+  })
+
+  test.for([
+    [LEDGER, { system: 'ledger:80' }],
+    [`http://${ingress}/`, { system: `${ingress}:80` }],
+    [API, { verb: 'get', resource: 'services' }],
+  ] as const)('stalls the response from %s after its head', ([to, filter]) => {
+    cluster.faults.inject({ kind: 'lose-response', stall: true, ...filter, times: 1 })
+    expect(call(cluster, to, '/body')).toMatch(/^200 and (Timeout|Abort)Error after 20s/)
+  })
+
+  test.for([...DESTINATIONS, ['http://example.com/', 'example.com:80']] as const)(
+    'takes only %s down',
+    ([to, system]) => {
+      const start = { request: { system }, nth: 2 }
+      cluster.faults.inject({ kind: 'fail-request', system, refuse: true, start, duration: '45s' })
+      expect(call(cluster, to)).toBe('200 after 0s')
+      const before = countCharges(cluster)
+      expect(call(cluster, to)).toBe('ECONNRESET after 0s')
+      cluster.run('44s')
+      expect([call(cluster, to), countCharges(cluster)]).toEqual(['ECONNREFUSED after 0s', before])
+      expect(call(cluster, 'http2')).toBe('200 after 0s')
+      cluster.run('1s')
+      expect(call(cluster, to)).toBe('200 after 0s')
+    },
+  )
+
+  test.for([
+    [{ kind: 'reset', pods: 'pod/caller', to: 'ledger:7000' }, 1],
+    [{ kind: 'reset', pods: 'pod/caller' }, 1],
+    [{ kind: 'reset', pods: 'pod/caller', to: 'ledger:1' }, 0],
+    [{ kind: 'fail-request', system: 'ledger:7000', refuse: true, duration: '1s' }, 1],
+  ] as const)('resets both ends of an idle connection with %j', ([fields, resets]) => {
+    const countResets = () => ['caller', 'ledger'].map((pod) => cluster.logs(pod).split('ECONNRESET').length)
+    expect(call(cluster, 'tcp')).toBe('200 after 0s')
+    const before = countResets()
+    const fault = cluster.faults.inject(fields)
+    cluster.run('2s')
+    expect([fault.injected, countResets()]).toEqual([resets, before.map((count) => count + resets)])
+  })
+
+  test("loses a program's own response, or crashes the program at it", () => {
+    const request = { system: ':80', call: 'POST /charges' }
+    const post = (each: Cluster) => each.request(LEDGER, { method: 'POST', headers: { key: 'own' } }).failure?.error
+    const charges = countCharges(cluster)
+    cluster.faults.inject({ kind: 'lose-response', ...request, times: 2 })
+    expect([post(cluster), call(cluster, LEDGER)]).toEqual(['reset', 'ECONNRESET after 0s'])
+    expect(countCharges(cluster)).toBe(charges + 2)
+    for (const [before, send, outcome] of [
+      [false, post, undefined],
+      [true, post, 'reset'],
+      [false, (each: Cluster) => call(each, LEDGER), '200 after 0s'],
+      [true, (each: Cluster) => call(each, LEDGER), 'ECONNRESET after 0s'],
+    ] as const) {
+      const fork = cluster.fork()
+      fork.faults.inject({ kind: 'crash', pods: 'pod/ledger', start: { request, before } })
+      expect(send(fork)).toBe(outcome)
+      fork.run('20s')
+      expect(countCharges(fork)).toBe(0)
+    }
+  })
+
+  test.for([
+    [{ kind: 'fail-request', refuse: true }, 'refuse needs system'],
+    [{ kind: 'fail-request', refuse: true, system: 'ledger:80', times: 1 }, 'omit times'],
+    [{ kind: 'lose-response', silent: true, stall: true }, 'not both'],
+    [{ kind: 'lose-response', silent: true, system: ':80' }, "a program's responses"],
+    [{ kind: 'delay-response', delay: 1, system: ':80' }, "a program's responses"],
+    [{ kind: 'reset', pods: 'pod/caller', to: 'ledger' }, 'a host and a port'],
+  ] as const)('rejects %j', ([fault, message]) => {
+    expect(() => cluster.faults.inject(fault)).toThrow(message)
   })
 
   test('leaves fetch to its own limit on a silent connection, and reports so long a wait', () => {

@@ -229,7 +229,7 @@ function describeEndpoint(
   server: Address,
 ): Pick<RequestFinished, 'endpoint'> {
   if (payload.kind !== 'connect' || payload.peer === undefined) return {}
-  return { endpoint: { host: getAddressHost(server), ip: destinationIp, port } }
+  return { endpoint: { server, ip: destinationIp, port } }
 }
 
 /** Reports what the last reply implies, and closes the connection unless it is kept alive. */

@@ -124,7 +124,7 @@ export interface RequestFinished {
   /** See `delayReason` in `PacketOutcome`. */
   readonly delayReason?: string
   /** Where a program's new connection ends, after NAT. */
-  readonly endpoint?: { readonly host: string; readonly ip: string; readonly port: number }
+  readonly endpoint?: { readonly server: Address; readonly ip: string; readonly port: number }
 }
 
 /** A pod from which traffic is sent. */

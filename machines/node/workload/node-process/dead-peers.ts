@@ -4,6 +4,7 @@
  */
 import type { SocketId } from '#protocol/program'
 import { type Address, monitor, type PeerLostEvent } from '#runtime/contract'
+import { isSilent } from './call-faults.ts'
 import { closeClientConnection } from './incoming.ts'
 import { findPeer, receiveAnswerOfHost, restartKeepAlive, sendProbe } from './keep-alive.ts'
 import { failSocket, getSocket, hasUnacknowledgedData, listSockets, setSocket } from './socket-table.ts'
@@ -43,13 +44,15 @@ function awaitsAnswer({ context }: ProcessStep, id: SocketId, socket: Socket): b
 }
 
 function findMonitoredActor(socket: Socket): Address | undefined {
-  if (socket.kind === 'silent') return undefined
   if (socket.kind === 'stream') return socket.peer?.process
   return socket.kind === 'incoming' ? socket.packet.client : socket.monitored
 }
 
 export function handlePeerLoss(step: ProcessStep, { address, reason, cause }: PeerLostEvent): void {
   for (const [id, socket] of listSockets(step)) {
+    // After its response, no client of a request is left to report the exit of such a server.
+    const hasServerExited = socket.kind === 'outgoing' && socket.server === address && reason !== 'unreachable'
+    if (hasServerExited && isSilent(step, id)) failSocket(step, id, 'ECONNRESET')
     if (findMonitoredActor(socket) !== address) continue
     if (reason !== 'unreachable') handlePeerExit(step, id, socket, reason === 'crashed')
     else if (cause === 'reset') failSocket(step, id, 'ECONNRESET')

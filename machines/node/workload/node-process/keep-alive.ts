@@ -20,7 +20,6 @@ const MAX_SKIPPED_PERIOD_MS = 10_000
 
 /** Returns who answers probes. For a peer that is not a program, that is its node. */
 export function findPeer(socket: Socket): SocketPeer | undefined {
-  if (socket.kind === 'silent') return undefined
   if (socket.kind !== 'incoming') return socket.peer
   const { client, sourceIp, port } = socket.packet
   return { process: nodeNetworkActor.at(getAddressHost(client)), socket: 1, ip: sourceIp, port }

@@ -118,12 +118,13 @@ function finishConnecting(
 /** The API server is not on the data path, so its connections depend on the host to which its requests go. */
 function watchServerHost(
   step: ProcessStep,
-  { host, ip, port }: NonNullable<RequestFinished['endpoint']>,
+  { server, ip, port }: NonNullable<RequestFinished['endpoint']>,
   isApi: boolean,
 ) {
-  const monitored = (isApi && step.context.source.apiserver) || nodeNetworkActor.at(host)
+  const monitored = (isApi && step.context.source.apiserver) || nodeNetworkActor.at(getAddressHost(server))
   step.effects.push(monitor(monitored))
-  return { monitored, peer: { process: nodeNetworkActor.at(getAddressHost(monitored)), socket: -1, ip, port } }
+  const peer = { process: nodeNetworkActor.at(getAddressHost(monitored)), socket: -1, ip, port }
+  return { monitored, peer, server: isApi ? monitored : server }
 }
 
 /** Handles what the program writes to a server that takes only whole requests. */

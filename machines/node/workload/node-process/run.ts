@@ -15,7 +15,7 @@ import {
   setTimer,
 } from '#runtime/contract'
 import { withContainerFile } from '../files.ts'
-import { clearResponseFault, filterInput, reportLongWait } from './call-faults.ts'
+import { endResponseFault, filterInput, isHung } from './call-faults.ts'
 import { removeOldestWork } from './cpu.ts'
 import { acknowledgeAfterWork, acknowledgeRequest, receivePacket, writeToClient } from './incoming.ts'
 import { InputLog } from './input-log.ts'
@@ -167,14 +167,14 @@ function sendOnSocket(step: ProcessStep, message: SocketMessage): void {
   const socket = getSocket(step, message.socket)
   if (socket?.kind === 'incoming') writeToClient(step, socket, message)
   else if (socket?.kind === 'outgoing') writeToServer(step, socket, message)
-  else writeToStream(step, message)
+  else if (message.type === 'socket.data' || !isHung(step, message.socket)) writeToStream(step, message)
 }
 
 function closeSocket(step: ProcessStep, id: number): void {
-  clearResponseFault(step, id)
+  if (isHung(step, id)) return
+  endResponseFault(step, id)
   const socket = getSocket(step, id)
   if (socket?.kind === 'incoming') writeToClient(step, socket, { type: 'socket.reset', socket: id })
-  if (socket?.kind === 'silent') reportLongWait(step, socket)
   if (socket?.kind === 'stream') closeStream(step, id)
   else removeSocket(step, id)
 }

@@ -3,7 +3,7 @@ import type { InClusterRequestProtocol } from '#protocol/in-cluster-request'
 import type { SocketId } from '#protocol/program'
 import { cancelTimer, defineChildActor, send, stop } from '#runtime/contract'
 import type { NetworkClientProtocol } from '../network/types.ts'
-import type { OutgoingHttpSocket, ProcessStep, Socket } from './types.ts'
+import type { Destination, OutgoingHttpSocket, ProcessStep, Socket } from './types.ts'
 
 const clientActor = defineChildActor<NetworkClientProtocol>()
 
@@ -31,6 +31,9 @@ export const getOwnEnd = ({ context, delivery }: ProcessStep, socket: SocketId) 
   ip: context.source.ip,
 })
 
+/** Returns the `system` by which faults select the calls to a destination. */
+export const formatSystem = ({ host, ip, port }: Destination): string => `${host || ip}:${port}`
+
 export function hasUnacknowledgedData(socket: Socket): boolean {
   if (socket.kind === 'stream') return socket.acknowledgedCount < socket.sentCount
   return socket.kind === 'outgoing' && socket.isAwaitingResponse && !socket.isAcknowledged
@@ -55,9 +58,7 @@ export function removeSocket(step: ProcessStep, id: SocketId): void {
   if (socket.kind !== 'incoming') step.effects.push(cancelTimer(`retransmission ${id}`))
   if (socket.kind === 'outgoing' && socket.apiRequest) step.effects.push(stop(getApiRequestAddress(step, id, socket)))
   const isConnecting = socket.kind === 'stream' && socket.peer === undefined
-  const hasClient = id > 0 && socket.kind !== 'silent'
-  if (hasClient && !isConnecting)
-    step.effects.push(send(getClientAddress(step, 'socket', id), { type: 'client.close' }))
+  if (id > 0 && !isConnecting) step.effects.push(send(getClientAddress(step, 'socket', id), { type: 'client.close' }))
 }
 
 export function failSocket(step: ProcessStep, id: SocketId, code: string): void {

@@ -2,25 +2,25 @@
  * Connections between two programs. Once the data path has opened one, its segments go directly from process to
  * process, where partitions and the faults of the pod network still apply to them.
  */
-import { classifyHttpCall, classifyWrite } from '#protocol/call-classes'
-import {
-  getRetransmissionTimeoutMs,
-  OTHER_PROTOCOL_CALL,
-  type Packet,
-  type PacketReply,
-  type SocketPeer,
-} from '#protocol/packet'
-import { HELLO_PREFIX, type SocketId, type SocketMessage } from '#protocol/program'
+import { describeWrite, HTTP_REQUEST_LINE, isHttpCall, skipTlsHello, toServedCall } from '#protocol/call-classes'
+import { getRetransmissionTimeoutMs, type Packet, type PacketReply, type SocketPeer } from '#protocol/packet'
+import type { SocketId, SocketMessage } from '#protocol/program'
 import { answerForClosedSocket, answerSegment, createSegment, type Segment, UNORDERED } from '#protocol/segment'
 import { type Address, cancelTimer, getMonotonicTime, housekeeping, monitor, send, setTimer } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { FAULT_BODY } from '../responses.ts'
 import { queueRequestWork, reportUncountedRequests } from './cpu.ts'
 import { receiveAnswerOfHost, restartKeepAlive } from './keep-alive.ts'
-import { getOwnEnd, getSocket, hasUnacknowledgedData, removeSocket, setSocket, stopKeepAlive } from './socket-table.ts'
+import {
+  formatSystem,
+  getOwnEnd,
+  getSocket,
+  hasUnacknowledgedData,
+  removeSocket,
+  setSocket,
+  stopKeepAlive,
+} from './socket-table.ts'
 import type { ProcessStep, QueuedSegment, SendDue, SocketTimerDue, StreamSocket } from './types.ts'
-
-const HTTP_REQUEST_LINE = /^[A-Z]+ \S+ HTTP\/1\.[01]\r\n/
 
 export const NEW_STREAM: StreamSocket = {
   kind: 'stream',
@@ -39,17 +39,12 @@ export function sendAfter(step: ProcessStep, delayMs: number, to: Address, messa
   step.effects.push(setTimer<SendDue>(key, delayMs, { type: 'send.due', to, message }))
 }
 
-/** Describes the request that a message starts, if any. A fault can be triggered by it. */
-function describeRequest(step: ProcessStep, message: SocketMessage) {
-  const { destination, isRequesting } = (getSocket(step, message.socket) ?? {}) as Partial<StreamSocket>
-  if (message.type !== 'socket.data' || destination === undefined || isRequesting) return undefined
-  const call = HTTP_REQUEST_LINE.test(message.bytes) ? message.bytes.split(/[ ?]/, 2).join(' ') : OTHER_PROTOCOL_CALL
-  return { host: `${destination.host || destination.ip}:${destination.port}`, call }
-}
-
-function changesNoData(call: string, bytes: string): boolean {
-  const { isRead, isAuxiliary } = call === OTHER_PROTOCOL_CALL ? classifyWrite('', bytes) : classifyHttpCall('', call)
-  return isRead || isAuxiliary
+/** Describes the call that a message starts or begins to answer, if any. A fault can be triggered by it. */
+function describeRequest(socket: StreamSocket, message: SocketMessage): Partial<ReturnType<typeof describeWrite>> {
+  if (message.type !== 'socket.data' || socket.isRequesting) return {}
+  if (socket.destination !== undefined)
+    return describeWrite(formatSystem(socket.destination), message.bytes, socket.prepared)
+  return socket.unanswered === undefined ? {} : { request: socket.unanswered }
 }
 
 export function sendControlSegment(
@@ -74,7 +69,7 @@ export function writeToStream(step: ProcessStep, message: SocketMessage, faultId
   if (socket?.kind !== 'stream' || socket.peer === undefined || socket.isClosed) return
   const { faults, faultOrigins } = step.context
   const delayMs = id < 0 ? (faults.requestMs ?? 0) : 0
-  const request = describeRequest(step, message)
+  const { request, prepared } = describeRequest(socket, message)
   if (delayMs > 0 && socket.receivedCount > 0) announceDelay(step, id, socket.peer, socket.receivedCount)
   const segment = createSegment(getOwnEnd(step, id), socket.peer, {
     message,
@@ -88,10 +83,9 @@ export function writeToStream(step: ProcessStep, message: SocketMessage, faultId
   setSocket(step, id, {
     ...socket,
     ...(message.type !== 'socket.data' && { hasEnded: true }),
-    unacknowledged: socket.unacknowledged.set(String(socket.sentCount), { message, dueMs }),
+    unacknowledged: socket.unacknowledged.set(String(socket.sentCount), { message, request, dueMs }),
     sentCount: socket.sentCount + 1,
-    ...(request && { isRequesting: request.call !== OTHER_PROTOCOL_CALL }),
-    ...(request && message.type === 'socket.data' && { isReading: changesNoData(request.call, message.bytes) }),
+    ...(request && { isRequesting: id > 0 && isHttpCall(request.call), prepared, unanswered: undefined }),
   })
 }
 
@@ -140,7 +134,8 @@ function resendSegment(
   attempt: number,
 ): void {
   const peer = socket.peer as SocketPeer
-  const segment = createSegment(getOwnEnd(step, message.socket), peer, { message, sequence })
+  const request = socket.unacknowledged.get(String(sequence))?.request
+  const segment = createSegment(getOwnEnd(step, message.socket), peer, { message, sequence, request })
   step.effects.push(send(peer.process, { ...segment, id: attempt }))
 }
 
@@ -171,7 +166,6 @@ export function receiveSegment(step: ProcessStep, segment: Segment): void {
   const id = message.socket
   const socket = getSocket(step, id)
   if (socket === undefined) return void step.effects.push(...answerForClosedSocket(segment))
-  if (socket.kind === 'silent') return
   restartKeepAlive(step, id)
   if (socket.kind === 'stream') receiveOnStream(step, id, socket, segment)
   else if (sequence === UNORDERED) receiveAnswerOfHost(step, id, socket)
@@ -191,14 +185,15 @@ function receiveOnStream(step: ProcessStep, id: SocketId, socket: StreamSocket, 
     return
   }
   const earlySegments = { ...socket.earlySegments, [position]: message as SocketMessage }
-  deliverSegments(step, id, { ...socket, earlySegments, isRequesting: false })
+  const { request } = segment.payload
+  const served = id < 0 && request && { unanswered: toServedCall(request, segment.port) }
+  deliverSegments(step, id, { ...socket, ...served, earlySegments, isRequesting: false })
 }
 
-/** Returns what a client has sent to the program's server. The first request can share a segment with the TLS hello. */
+/** Returns what a client has sent to the program's server. */
 function getClientBytes(id: SocketId, message: SocketMessage): string {
   if (id >= 0 || message.type !== 'socket.data') return ''
-  const { bytes } = message
-  return bytes.startsWith(HELLO_PREFIX) ? bytes.slice(bytes.indexOf('\n') + 1) : bytes
+  return skipTlsHello(message.bytes)
 }
 
 /** Stores the socket, and acknowledges and passes to the program the segments that are next in order. */

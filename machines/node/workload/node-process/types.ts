@@ -1,9 +1,10 @@
 /** The messages and the context of the `node-process` machine. */
 
 import type { Mutable, NodeProcessOutput } from '#node/shell/process'
+import type { PreparedStatements } from '#protocol/database-commands'
 import type { InClusterRequestInput, InClusterResponse } from '#protocol/in-cluster-request'
 import type { ResolverConfig } from '#protocol/network'
-import type { ConnectionClosed, Packet, PacketReply, SocketPeer } from '#protocol/packet'
+import type { ConnectionClosed, Packet, PacketReply, ProgramCall, SocketPeer } from '#protocol/packet'
 import type {
   KeepAlive,
   ProgramCrash,
@@ -75,13 +76,17 @@ export interface StreamSocket {
   readonly destination?: Destination
   /** Whether the program has begun an HTTP request since it last received something. */
   readonly isRequesting?: boolean
-  /** Whether the program's latest request seems to change no data, which tells a search what a response answers. */
-  readonly isReading?: boolean
+  readonly prepared?: PreparedStatements | undefined
+  /** The latest call on an accepted connection, until the program begins its response. */
+  readonly unanswered?: ProgramCall | undefined
+  /** The program plays a hung server on this accepted connection, which therefore stays open while it runs. */
+  readonly isHung?: true
   /** Whether the client of an accepted connection has begun an HTTP/1 request. */
   readonly carriesHttp?: true
 }
 export interface QueuedSegment {
   readonly message: SocketMessage
+  readonly request?: ProgramCall | undefined
   /** The monotonic time until which the fault `slow-http` holds it. */
   readonly dueMs: number
 }
@@ -110,6 +115,8 @@ export interface OutgoingHttpSocket {
   readonly peer?: SocketPeer
   /** An actor on the server's host, whose loss shows an outage. */
   readonly monitored?: Address
+  /** The process that has accepted the connection. */
+  readonly server?: Address
   /** The outage in which the server has lost the connection. The program does not know of it yet. */
   readonly outage?: 'partition' | 'power loss'
   /** The segments of a streamed response that have overtaken its head. */
@@ -123,20 +130,30 @@ export interface OutgoingHttpSocket {
   /** Whether the program has sent FIN. */
   readonly hasEnded?: true
 }
-/** A connection to a server that a fault has hung. Its kernel acknowledges data and probes, so TCP never gives up. */
-export interface SilentSocket {
-  readonly kind: 'silent'
-  /** The monotonic time at which the response was lost. */
-  readonly sinceMs: number
+export type Socket = StreamSocket | IncomingHttpSocket | OutgoingHttpSocket
+
+/** The program hears nothing more from the response on, or with `stall` from its middle. */
+export interface Silence {
+  readonly action: 'silence' | 'stall'
+  /** Whether the call is an HTTP/1 request. */
+  readonly isHttp: boolean
+  /** The connection is reset after this long. By default, the silence lasts until one of its ends goes away. */
+  readonly limitMs?: number
 }
-export type Socket = StreamSocket | IncomingHttpSocket | OutgoingHttpSocket | SilentSocket
 
 /** What a fault does to a call of the program. */
 export type CallFault =
   /** The call has not reached its server. Without a status, the connection is reset. */
   | { readonly action: 'reject'; readonly status: number | undefined }
-  /** The connection is reset, or goes silent, when the response arrives. */
-  | { readonly action: 'reset' | 'silence' }
+  /** The connection is reset when the response arrives. */
+  | { readonly action: 'reset' }
+  /** The connection is reset at once, or refused if it is not open yet. */
+  | { readonly action: 'disconnect' }
+  | Silence
+  /** A silence has reached its limit. */
+  | { readonly action: 'expire' }
+  /** Sent to the server of an HTTP/1 connection that goes silent. */
+  | { readonly action: 'hang' }
   /** What arrives on the connection waits for `release`, which follows after `delayMs` or when the fault ends. */
   | { readonly action: 'hold'; readonly delayMs: number }
   | { readonly action: 'release' }
@@ -145,10 +162,12 @@ export interface CallFaultEvent {
   readonly socket: SocketId
   readonly fault: CallFault
 }
-export interface ResponseFault {
-  readonly action: 'reset' | 'silence' | 'hold'
-  readonly held: readonly ProgramInput[]
-}
+export type ResponseFault =
+  | { readonly action: 'reset' }
+  | { readonly action: 'hold'; readonly held: readonly ProgramInput[] }
+  | Silence
+  /** A silence has begun, at the monotonic time `sinceMs`. The kernel still acknowledges what arrives. */
+  | { readonly action: 'discard'; readonly isHttp: boolean; readonly sinceMs: number }
 
 /** `work` is the CPU time of a request, for which all later inputs wait. */
 export type PendingInput = ProgramInput | { readonly type: 'work' }

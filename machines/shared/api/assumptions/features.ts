@@ -329,8 +329,9 @@ export const SIMULATION_GAPS = {
   'missing-timeout': {
     category: 'assumed',
     assumed:
-      'It is acceptable that a program waited about five minutes or more for a hung server, as `fetch` does without a timeout.',
-    override: 'Give the call a timeout. To make such a wait fail the test, set a `within` well below five minutes.',
+      'It is acceptable that a program waited about five minutes or more for a hung server, as `fetch` does without a timeout, or outside HTTP/1 kept a silent connection until the search reset it after a minute.',
+    override:
+      'Give the call a timeout that closes its connection. To make such a wait fail the test, set a `within` well below it.',
   },
   'program-warning': {
     category: 'assumed',

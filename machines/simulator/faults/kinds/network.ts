@@ -13,7 +13,7 @@ import {
 import { UsageError } from '#runtime/options/usage-error'
 import { defineFault, type FaultEffect, operate, orInPods, toPreviousValue } from '../definition.ts'
 import { requireHost } from '../targets.ts'
-import { isHost, POD_DELAY, POD_PARTITION } from './pod-network.ts'
+import { isHost, POD_DELAY, POD_PARTITION, POD_RESET } from './pod-network.ts'
 
 /** @throws {UsageError} When `from` has pods at either end, or `pods` names a host. The message has the right fault. */
 export function checkLinkEnds(input: object): void {
@@ -58,19 +58,22 @@ export const NETWORK_FAULTS = {
     POD_PARTITION,
   ),
 
-  reset: defineFault(PAIR_FIELDS, {
-    summary: 'Resets the open connections between two hosts.',
-    positional: ['from', 'to'],
-    isInstant: true,
-    describe: ({ from, to }) => `reset ${from} and ${describePeer(to)}`,
-    check: checkPair,
-    plan: (fault, cluster) =>
-      listPeers(fault, cluster.system.hosts).map((to) => ({
-        target: `connections ${fault.from} ${to}`,
-        apply: operate({ op: 'reset', from: fault.from, to }),
-      })),
-    pickRandom: ({ host, peer }) => ({ from: host, to: peer }),
-  }),
+  reset: orInPods(
+    defineFault(PAIR_FIELDS, {
+      summary: 'Resets the open connections between two hosts.',
+      positional: ['from', 'to'],
+      isInstant: true,
+      describe: ({ from, to }) => `reset ${from} and ${describePeer(to)}`,
+      check: checkPair,
+      plan: (fault, cluster) =>
+        listPeers(fault, cluster.system.hosts).map((to) => ({
+          target: `connections ${fault.from} ${to}`,
+          apply: operate({ op: 'reset', from: fault.from, to }),
+        })),
+      pickRandom: ({ host, peer }) => ({ from: host, to: peer }),
+    }),
+    POD_RESET,
+  ),
 
   delay: orInPods(
     defineFault(DELAY_FIELDS, {

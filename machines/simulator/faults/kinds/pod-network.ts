@@ -36,6 +36,7 @@ import {
   type PodTarget,
   requirePods,
 } from '../pod-selector.ts'
+import { listProgramConnections, planDisconnection } from '../program-calls.ts'
 import { requireHost, requireRemainingHost } from '../targets.ts'
 
 /** One end of a fault: pods, a host with all its pods, or `*` for everything. */
@@ -187,6 +188,27 @@ export const POD_DELAY = defineFault<typeof DELAY_FIELDS, Packet>(DELAY_FIELDS, 
     },
   },
   pickRandomForPods: ({ pick, pods }) => ({ pods, latency: pick('latency', [300, 2_000]) }),
+})
+
+const RESET_FIELDS = {
+  ...POD_FIELDS,
+  /** The destination as the programs name it. Default `'*'`, which is every destination. */
+  to: v.optional(v.pipe(v.string(), v.regex(/^(\*|.+:\d+)$/, 'must be a host and a port, such as "redis:6379"'))),
+}
+export const POD_RESET = defineFault(RESET_FIELDS, {
+  summary: 'With `pods`, resets those that their programs have opened, or only those `to` one `host:port`.',
+  positional: ['pods', 'to'],
+  isInstant: true,
+  isAnnounced: true,
+  describe: (fault) => `reset the connections of ${describePods(fault)} to ${describeSide(fault.to ?? '*')}`,
+  check: (fault, cluster) => requirePods(fault, cluster, listLivePods(fault, cluster)),
+  plan(fault, context) {
+    const { to = '*' } = fault
+    const connections = listProgramConnections(context).filter(({ destination }) => to === '*' || to === destination)
+    const listOwn = ({ metadata }: Pod) => connections.filter(({ podUid }) => podUid === metadata.uid)
+    const connected = listLivePods(fault, context).filter((pod) => listOwn(pod).length > 0)
+    return choosePods(fault, connected, context).map((pod) => ({ ...planDisconnection(listOwn(pod)), pod }))
+  },
 })
 
 const DNS_FIELDS = {

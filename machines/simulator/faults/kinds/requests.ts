@@ -7,18 +7,23 @@ import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { listApiServers, listEtcdMembers } from '#cluster-core/topology/topology'
 import { rejectRequest } from '#control-plane/kube-apiserver/handlers/dispatch'
 import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
+import type { CallFault, CallFaultEvent } from '#node/workload/node-process/types'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
+import { isHttpCall } from '#protocol/call-classes'
 import { type ExternalFailure, isExternalRequest } from '#protocol/external-system'
-import { OTHER_PROTOCOL_CALL } from '#protocol/packet'
 import { reset, respond, type StreamEndedEvent } from '#runtime/contract'
 import { deliverNow } from '#runtime/fault-operations'
 import { formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema } from '#runtime/options/parse'
+import { UsageError } from '#runtime/options/usage-error'
 import {
   CALL_FILTER_FIELDS,
   defineFault,
   describedField,
   type Exchange,
+  type FaultEffect,
+  type FaultOwner,
+  type Input,
   injectNested,
   type RandomChoices,
   REQUEST_FILTER_FIELDS,
@@ -26,8 +31,15 @@ import {
   WATCH_FILTER_FIELDS,
   wholeNumberSchema,
 } from '../definition.ts'
-import { createCallFaultMessage, findApiCaller } from '../program-calls.ts'
-import { checkRequestFilter, describeRequests, isHostAndPort, matchesRequest, type ServedRequest } from '../targets.ts'
+import { createCallFaultMessage, findApiCaller, listProgramConnections, planDisconnection } from '../program-calls.ts'
+import {
+  checkRequestFilter,
+  describeRequests,
+  isHostAndPort,
+  isListeningPort,
+  matchesRequest,
+  type ServedRequest,
+} from '../targets.ts'
 
 export const COUNT_FIELDS = {
   skip: describedField(wholeNumberSchema(0), 'let this many matching requests pass first (default: 0)'),
@@ -36,9 +48,30 @@ export const COUNT_FIELDS = {
 const PER_REQUEST = { ...REQUEST_FILTER_FIELDS, ...CALL_FILTER_FIELDS, ...COUNT_FIELDS }
 const codeSchema = describedField(wholeNumberSchema(400, 599), 'the HTTP status of the error')
 const DELAYED = { ...PER_REQUEST, delay: v.pipe(durationSchema, v.description('the delay, in virtual time')) }
-const LOST = { ...PER_REQUEST, silent: v.optional(v.boolean()) }
+const LOST = { ...PER_REQUEST, silent: v.optional(v.boolean()), stall: v.optional(v.boolean()) }
+const FAILED = {
+  ...PER_REQUEST,
+  code: codeSchema,
+  /** After the first request, match only its identical retries. */
+  identical: v.optional(v.boolean()),
+  /** Takes `system` down: programs lose their connections to it and cannot open new ones, and controllers get 503. */
+  refuse: v.optional(v.boolean()),
+}
+type Loss = Input<typeof LOST>
+type Failure = Input<typeof FAILED>
 
-export const FILTERED = { positional: [], check: checkRequestFilter, isAnnounced: true } as const
+/** Most clients of databases have no timeout by default, so a search that kept them waiting forever would fail them all. */
+const GENERATED_SILENCE_MS = 60_000
+
+function checkAffectedRequests(filter: RequestFilter, cluster: ClusterHosts): void {
+  if (isListeningPort(filter.system ?? ''))
+    throw new UsageError(
+      `system "${filter.system}" selects a program's responses, for a trigger or a plain lose-response; select calls as in "ledger${filter.system}"`,
+    )
+  checkRequestFilter(filter, cluster)
+}
+
+export const FILTERED = { positional: [], check: checkAffectedRequests, isAnnounced: true } as const
 export const ANY_REQUEST = { types: ['api.request', 'external.request'], matches: matchesRequest } as const
 const WATCHES = {
   types: ['api.request'],
@@ -87,12 +120,63 @@ function resetConnection({ client, number, perform }: Exchange<ServedRequest>): 
 }
 
 /** A program's own socket discards the response, so that the whole connection stays silent. */
-function silenceConnection({ cluster: { system }, client, request, reportLoss }: Exchange<ServedRequest>): boolean {
+function silenceConnection(
+  { stall }: Loss,
+  { cluster: { system }, client, request, reportLoss }: Exchange<ServedRequest>,
+): boolean {
   reportLoss()
   const caller = findApiCaller(system, client, request)
   if (caller === undefined) return false
-  deliverNow(system, createCallFaultMessage(caller, { action: 'silence' }))
+  deliverNow(system, createCallFaultMessage(caller, { action: stall ? 'stall' : 'silence', isHttp: true }))
   return true
+}
+
+const keepsWaiting = ({ silent, stall }: Loss): boolean => silent === true || stall === true
+
+function checkLoss(fault: Loss, cluster: ClusterHosts): void {
+  if (fault.silent && fault.stall) throw new UsageError('lose-response: give either silent or stall, not both')
+  if (keepsWaiting(fault)) checkAffectedRequests(fault, cluster)
+  else checkRequestFilter(fault, cluster)
+}
+
+function describeLoss(fault: Loss): string {
+  if (fault.stall) return `stall halfway through the response to ${describeRequests(fault)}`
+  return `${fault.silent ? 'silently ' : ''}lose the response to ${describeRequests(fault)}`
+}
+
+function toCallFault(fault: Loss, call: string, owner: FaultOwner): CallFault {
+  if (!keepsWaiting(fault)) return { action: 'reset' }
+  // The response to HEAD is complete without the body that it announces.
+  const action = fault.stall && !call.startsWith('HEAD ') ? 'stall' : 'silence'
+  const isHttp = isHttpCall(call)
+  if (isHttp || owner === 'script') return { action, isHttp }
+  return { action, isHttp, limitMs: GENERATED_SILENCE_MS }
+}
+
+function checkFailure(fault: Failure, cluster: ClusterHosts): void {
+  checkAffectedRequests(fault, cluster)
+  if (!fault.refuse) return
+  if (fault.system === undefined) throw new UsageError('fail-request: refuse needs system, such as "redis:6379"')
+  const field = (['call', 'code', 'identical', 'skip', 'times'] as const).find((name) => fault[name] !== undefined)
+  if (field !== undefined)
+    throw new UsageError(`fail-request: refuse takes the whole system down; omit ${field}, and use start and duration`)
+}
+
+function describeFailure(fault: Failure): string {
+  const { system = '', call, code = 500 } = fault
+  if (fault.refuse) return `take ${system} down`
+  const hasNoStatus = isHostAndPort(system) && call !== undefined && !isHttpCall(call)
+  const scope = fault.identical ? ' (identical retries only)' : ''
+  return `fail ${describeRequests(fault)} with ${hasNoStatus ? 'a reset' : code}${scope}`
+}
+
+function planFailure({ refuse, system }: Failure, cluster: ClusterHosts): FaultEffect[] {
+  if (!refuse) return [{ target: 'requests', apply: () => undefined }]
+  const connections = listProgramConnections(cluster).filter(({ destination }) => destination === system)
+  // A program that never connects again has met the fault too.
+  const isShownBy: FaultEffect['isShownBy'] = ({ event }) =>
+    connections.length > 0 && event.type === 'call.fault' && (event as CallFaultEvent).fault.action === 'disconnect'
+  return [{ ...planDisconnection(connections), isShownBy }]
 }
 
 export function withhold(exchange: Exchange<ServedRequest>, delay?: number | string): false {
@@ -142,35 +226,27 @@ const pickDelay = (random: RandomChoices) => ({
 })
 
 export const REQUEST_FAULTS = {
-  'fail-request': defineFault(
-    {
-      ...PER_REQUEST,
-      code: codeSchema,
-      /** After the first request, match only its identical retries. */
-      identical: v.optional(v.boolean()),
+  'fail-request': defineFault(FAILED, {
+    ...FILTERED,
+    summary:
+      'Responds with the HTTP status `code`, by default 500, without executing the request. With `refuse`, takes `system` down.',
+    check: checkFailure,
+    describe: describeFailure,
+    plan: planFailure,
+    interceptor: {
+      types: ANY_REQUEST.types,
+      matches: (fault, request: ServedRequest, { firstRequest = request }) =>
+        matchesRequest(fault, request) &&
+        (!fault.identical || JSON.stringify(request) === JSON.stringify(firstRequest)),
+      onRequest: ({ refuse, code = refuse ? 503 : 500 }, exchange) => reject(exchange, 'fail-request', code),
+      refusesConnection: ({ refuse, system }, destination) => refuse === true && system === destination,
+      onProgramCall: ({ refuse, code = 500 }, { call }) => ({
+        action: 'reject',
+        status: isHttpCall(call) && !refuse ? code : undefined,
+      }),
     },
-    {
-      ...FILTERED,
-      summary: 'Responds with the HTTP status `code`, by default 500, without executing the request.',
-      describe(fault) {
-        const failure =
-          fault.call === OTHER_PROTOCOL_CALL && isHostAndPort(fault.system ?? '') ? 'a reset' : (fault.code ?? 500)
-        return `fail ${describeRequests(fault)} with ${failure}${fault.identical ? ' (identical retries only)' : ''}`
-      },
-      interceptor: {
-        types: ANY_REQUEST.types,
-        matches: (fault, request: ServedRequest, { firstRequest = request }) =>
-          matchesRequest(fault, request) &&
-          (!fault.identical || JSON.stringify(request) === JSON.stringify(firstRequest)),
-        onRequest: ({ code = 500 }, exchange) => reject(exchange, 'fail-request', code),
-        onProgramCall: ({ code = 500 }, { call }) => ({
-          action: 'reject',
-          status: call === OTHER_PROTOCOL_CALL ? undefined : code,
-        }),
-      },
-      pickRandom: (random) => ({ ...pickRequests(random), code: random.pick('code', [429, 500, 503]) }),
-    },
-  ),
+    pickRandom: (random) => ({ ...pickRequests(random), code: random.pick('code', [429, 500, 503]) }),
+  }),
 
   'delay-request': defineFault(DELAYED, {
     ...FILTERED,
@@ -196,14 +272,17 @@ export const REQUEST_FAULTS = {
 
   'lose-response': defineFault(LOST, {
     ...FILTERED,
-    summary: 'Executes the request, and then resets the connection. With `silent`, the client hears nothing more.',
-    describe: (fault) => `${fault.silent ? 'silently ' : ''}lose the response to ${describeRequests(fault)}`,
+    summary:
+      'Executes the request, and then resets the connection. With `silent`, the client hears nothing more, and with `stall` only half of the response.',
+    check: checkLoss,
+    describe: describeLoss,
     interceptor: {
       ...ANY_REQUEST,
       onRequest: (fault, exchange) =>
-        isWatch(exchange) && !fault.silent ? resetConnection(exchange) : followResponses(exchange),
-      onResponse: ({ silent }, exchange) => (silent ? silenceConnection(exchange) : resetConnection(exchange)),
-      onProgramCall: ({ silent }) => ({ action: silent ? 'silence' : 'reset' }),
+        isWatch(exchange) && !keepsWaiting(fault) ? resetConnection(exchange) : followResponses(exchange),
+      onResponse: (fault, exchange) =>
+        keepsWaiting(fault) ? silenceConnection(fault, exchange) : resetConnection(exchange),
+      onProgramCall: (fault, { call }, owner) => toCallFault(fault, call, owner),
     },
     pickRandom: pickRequests,
   }),

@@ -19,6 +19,7 @@ const destroyAndThrow = (connection) => (error) => {
 async function call(url, key, signal) {
   if (url === 'tcp') {
     if (socket?.destroyed !== false) socket = net.connect(7000, 'ledger').setKeepAlive(true, 1000)
+    socket.removeAllListeners('error').on('error', ({ code }) => console.log(code))
     socket.write(key)
     await once(socket, 'data', { signal }).catch(destroyAndThrow(socket))
     return 200
@@ -50,6 +51,11 @@ const handlers = {
   '/once': call,
   '/patient': (url, key) => call(url, key, AbortSignal.timeout(20_000)),
   '/fetch': (url) => fetch(url).catch(({ cause }) => cause.code),
+  '/body': async (url) => {
+    const response = await fetch(url, { headers: { authorization }, signal: AbortSignal.timeout(20_000) })
+    return `${response.status} and ${await response.text().catch(({ name }) => name)}`
+  },
+  '/close': (url) => once(http.get(url, { agent: false, signal: AbortSignal.timeout(20_000) }), 'response'),
   '/repaired': (url, key) => retry(() => call(url, key, limit())),
   '/new-key': (url) => retry(() => call(url, randomUUID(), limit())),
   '/ignored-error': (url, key) => retry(() => call(url, key, limit()).then(() => 200)),
