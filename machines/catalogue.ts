@@ -97,6 +97,7 @@ import type { ControllerRegistration } from './shared/client/controller/registra
 import { eventRecorderMachine } from './shared/client/events/event-recorder.ts'
 import { leadingProcessMachine } from './shared/client/leader-election/leader-elected-process.ts'
 import { leaderElectorMachine } from './shared/client/leader-election/leader-elector.ts'
+import { COMPONENTS, isPlumbing } from './simulator/inspection/components.ts'
 
 /** A built-in machine, the component that runs it and the file that defines it. */
 export interface MachineCatalogEntry {
@@ -107,6 +108,13 @@ export interface MachineCatalogEntry {
   readonly source: string
   /** If the machine reconciles one object for a controller: its resource, such as `deployments.apps`. */
   readonly resource?: string | undefined
+  /** `main` if its flow shows its component's work, and `plumbing` if it only connects others, as a reflector does. */
+  readonly role?: 'main' | 'plumbing' | undefined
+}
+
+function findRole(machineId: string): MachineCatalogEntry['role'] {
+  if (isPlumbing(machineId)) return 'plumbing'
+  return COMPONENTS.some(({ main }) => main?.machine === machineId) ? 'main' : undefined
 }
 
 type Machine = { readonly id: string }
@@ -115,6 +123,7 @@ const createEntries = (component: string, sources: Readonly<Record<string, Machi
     machine: machine as AnyStateMachine,
     component,
     source: `machines/${source}`,
+    role: findRole(machine.id),
   }))
 
 /** The source files of the controller machines that have a statechart of their own, by id. */

@@ -5,7 +5,9 @@ import { extname, join } from 'node:path'
 import { Argument, type CommandUnknownOpts, Option } from '@commander-js/extra-typings'
 import type { AnyStateMachine } from 'xstate'
 import { findResourceByAlias } from '#api/schema/schema'
+import { drawComponent } from '#cluster/draw-component'
 import { listChanges } from '#inspection/changes/changes'
+import { COMPONENTS, findComponent } from '#inspection/components'
 import { createStatechartRunOverlay, drawArchitecture, drawSequence, drawTimeline } from '#inspection/draw'
 import { findLifecycleMachine } from '#inspection/lifecycle/machines'
 import { findOpeningNote, isOverviewFilter, type SequenceDiagramFilter, selectSequence } from '#inspection/sequence'
@@ -37,7 +39,7 @@ import { renderLifecycleMachine } from '../output/lifecycle.ts'
 import { printMachineList } from '../output/machine-list.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { renderPng } from '../output/png.ts'
-import { renderStatechartHtml, renderStatechartReference } from '../output/statechart-pages.ts'
+import { renderComponentHtml, renderStatechartHtml, renderStatechartReference } from '../output/statechart-pages.ts'
 import { printDocument, printErrorLine } from '../output/terminal.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 import { loadLifecycle } from '../test/lifecycle.ts'
@@ -58,9 +60,13 @@ const EXTENSIONS_BY_FORMAT: Record<Format, string> = {
   png: '.png',
 }
 
-const RUN_VIEWS = ['lifecycle', 'sequence', 'timeline', 'architecture'] as const
+const VIEW_FLAGS = ['statechart', 'lifecycle', 'sequence', 'timeline', 'architecture'] as const
 /** The formats that only the CLI makes. */
-const CLI_FORMATS: Partial<Record<DiagramView, readonly Format[]>> = { statechart: ['html'], lifecycle: ['html', 'ts'] }
+const CLI_FORMATS: Partial<Record<DiagramView, readonly Format[]>> = {
+  component: ['html'],
+  statechart: ['html'],
+  lifecycle: ['html', 'ts'],
+}
 /** The flags whose options have another name in the library. */
 const FLAGS_BY_OPTION: Readonly<Record<string, string>> = { fromMs: 'since', toMs: 'until', namespace: 'pods-in' }
 const MAX_STATES_DRAWN_WHOLE = 30
@@ -72,13 +78,13 @@ const defineCommand = () =>
       withSuggestions(
         new Argument(
           '[inputs...]',
-          'a machine id (see --list), a kind, a component or FILE.ts[#name]; for a run: manifests, a scenario, a model or a recording',
+          'a component or a machine id (see --list), a kind or FILE.ts[#name]; for a run: manifests, a scenario, a model or a recording',
         ),
-        machines.map(({ id }) => id),
+        [...new Set([...COMPONENTS.map(({ name }) => name), ...machines.map(({ id }) => id)])],
       ),
     )
     .optionsGroup('Source:')
-    .option('--list', 'list the built-in machines, as text or with --format json')
+    .option('--list', 'list the components and the built-in machines; --format json lists the machines')
     .option('--all', 'every built-in machine')
     .option('--overlay <inputs...>', 'highlight the transitions taken in a run and the states active at its end')
     .addOption(createModelPathOption())
@@ -93,7 +99,11 @@ const defineCommand = () =>
     .option('--pods-in <namespace>', 'with --timeline: the pods of one namespace (default: all but system pods)')
     .option('--focus <state>', 'of a statechart: one compound state')
     .option('--depth <n>', 'of a statechart: how many levels of states to draw', parseWholeNumberFlag)
-    .optionsGroup('View (default: a statechart, or a sequence diagram for a filtered run):')
+    .optionsGroup("View (default: a component's work, a machine's statechart, or a filtered run's sequence):")
+    .option(
+      '--statechart',
+      "draw one machine even if a component has its name, such as the kubelet's own process; implied by --focus, --depth, --detail and --overlay",
+    )
     .option('--detail', 'add descriptions and actions to a statechart')
     .option(
       '--lifecycle <kind>',
@@ -113,7 +123,7 @@ const defineCommand = () =>
     .addOption(
       new Option(
         '--format <format>',
-        'default: from the extension of --out, else svg; html steps through slides, or links all views of a statechart; png needs the package @resvg/resvg-js',
+        'default: from the extension of --out, else svg; html steps through slides, or links all statecharts of a component or all views of one; png needs the package @resvg/resvg-js',
       ).choices(FORMATS),
     )
     .option('--out <path>', 'the output file, or with --all a folder (default: standard output)')
@@ -169,18 +179,22 @@ const toPage = ({ slide, theme }: DrawFlags, format: TextFormat) => ({
 const toTextFormat = (format: Format): TextFormat => (format === 'png' ? 'svg' : format)
 
 function chooseView(inputs: readonly string[], flags: DrawFlags): DiagramView {
-  const [view, other] = RUN_VIEWS.filter((name) => flags[name] !== undefined)
+  const [view, other] = VIEW_FLAGS.filter((flag) => flags[flag] !== undefined)
   if (other !== undefined) throw new InvalidInputError(`--${view} and --${other} are different views; choose one`)
   if (view !== undefined) return view
+  const needsStatechart = (flags.focus ?? flags.depth ?? flags.detail ?? flags.overlay ?? flags.all) !== undefined
+  const [name = ''] = inputs
+  const namesComponent = inputs.length === 1 && findComponent(name) !== undefined
   const { object, actors, since, until, messages, background, path } = flags
   const isAboutRun = (object ?? actors ?? since ?? until ?? messages ?? background ?? path) !== undefined
   const namesMachine = (input: string) => !existsSync(input) && !isRecordingArgument(input) && /^\w[\w-]*$/.test(input)
-  return isAboutRun && !flags.overlay && !flags.all && !inputs.some(namesMachine) ? 'sequence' : 'statechart'
+  if (isAboutRun && !flags.overlay && !flags.all && !inputs.some(namesMachine)) return 'sequence'
+  return namesComponent && !needsStatechart ? 'component' : 'statechart'
 }
 
 function findSource(inputs: readonly string[], view: DiagramView, { all, overlay }: DrawFlags): DiagramSource {
   if (all) return 'list of machines'
-  if (view === 'statechart') return overlay ? 'run' : 'machine'
+  if (view === 'statechart' || view === 'component') return overlay ? 'run' : 'machine'
   return view === 'lifecycle' && inputs.some(isWatchLog) ? 'watch log' : 'run'
 }
 
@@ -246,6 +260,11 @@ async function loadTrace(inputs: readonly string[], flags: DrawFlags): Promise<C
 async function drawView(view: DiagramView, inputs: readonly string[], format: TextFormat, flags: DrawFlags) {
   if (view === 'statechart') return drawMachine(await findMachine(inputs, flags), format, flags)
   const options = { ...toFilter(flags), ...toPage(flags, format) }
+  if (view === 'component') {
+    const [name = ''] = inputs
+    if (format === 'html' && !flags.slide) return renderComponentHtml(name, flags.theme)
+    return drawComponent(name, options)
+  }
   if (flags.lifecycle !== undefined) {
     const lifecycle = await loadLifecycle(flags.lifecycle, inputs, { ...flags, ...options }, () =>
       loadTrace(inputs, flags),
@@ -274,9 +293,9 @@ async function drawMachine(machine: AnyStateMachine, format: TextFormat, flags: 
   const { states } = describeStatechart(machine)
   const fullDepth = Math.max(...states.map(({ path }) => path.split('.').length))
   const isSmall = states.filter(({ path }) => path !== '').length <= MAX_STATES_DRAWN_WHOLE
-  // A component is drawn as it is in the statechart reference.
-  const isComponent = machines.some((each) => each === machine)
-  const drawsWhole = format === 'svg' && !flags.slide && isSmall && !isComponent
+  // A built-in machine is drawn as it is in the statechart reference.
+  const isBuiltIn = machines.some((each) => each === machine)
+  const drawsWhole = format === 'svg' && !flags.slide && isSmall && !isBuiltIn
   return drawStatechart(machine, {
     ...options,
     depth: flags.depth ?? (drawsWhole ? fullDepth : undefined),
@@ -338,6 +357,9 @@ async function findMachine([name, ...others]: readonly string[], flags: DrawFlag
     )
   const profile = getConfiguredProfile(toConfiguredOptions(flags))
   const machine = await loadMachine(name, { profile, isLenient: true })
+  const main = findComponent(name)?.main?.machine
+  if (main !== undefined && main !== machine.id)
+    printErrorLine(`The machine ${machine.id} runs the process. For the statechart of its main work, draw ${main}.`)
   const describesKind = (kind: string): boolean =>
     findResourceByAlias(profile, name.replaceAll('-', ''))?.kind === kind || machine === findLifecycleMachine(kind)
   const resource = profile.resources.find(({ kind }) => KINDS_WITH_PHASES.includes(kind) && describesKind(kind))

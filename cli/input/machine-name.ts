@@ -2,6 +2,7 @@
 import type { AnyStateMachine } from 'xstate'
 import { type ApiProfile, findResourceByAlias, type ResourceInfo } from '#api/schema/schema'
 import { findNearestName } from '#base/collections/nearest'
+import { COMPONENTS, findComponent } from '#inspection/components'
 import { findLifecycleMachine, lifecycleMachines } from '#inspection/lifecycle/machines'
 import { builtInMachines, machineCatalog } from '#machines/catalogue'
 import { InvalidInputError } from '../errors.ts'
@@ -27,7 +28,7 @@ export function findBuiltInMachine(
   const lifecycle = resource && findLifecycleMachine(resource.kind)
   const main = [
     prefersLifecycle ? lifecycle : undefined,
-    findById(name),
+    findById(name) ?? MACHINES.find(({ id }) => id === findComponent(name)?.process),
     ...(resource === undefined ? [findById(`${name}-controller`)] : listMachinesForResource(resource)),
   ].filter((machine) => machine !== undefined)
   const similar = resource === undefined ? MACHINES.filter(({ id }) => id.includes(name.toLowerCase())) : []
@@ -83,6 +84,7 @@ function describeUnknownName(name: string, resource: ResourceInfo | undefined, p
     ...MACHINES.map(({ id }) => id),
     ...kinds.flatMap(({ singular, shortNames }) => [singular, ...shortNames]),
     ...machineCatalog.map(({ component }) => component),
+    ...COMPONENTS.flatMap((component) => [component.name, ...component.aliases]),
   ]
   // Anagrams are suggested too, because edit distance ranks swapped letters poorly in short names.
   const swapped = known.filter((each) => sortLetters(each) === sortLetters(name))

@@ -1,4 +1,5 @@
-/** `orrery draw --list`: lists the state machines by component. */
+/** `orrery draw --list`: lists the components, and the state machines by component. */
+import { COMPONENTS } from '#inspection/components'
 import { type MachineCatalogEntry, machineCatalog } from '#machines/catalogue'
 import { listStateNodes, listTransitions } from '#runtime/coverage'
 import { wrapText } from '#runtime/diagrams/text'
@@ -7,7 +8,13 @@ import { colorize, printJson, printLine } from './terminal.ts'
 
 export function printMachineList(isJson: boolean): void {
   if (isJson) printJson(machineCatalog.map(summarizeMachine))
-  else printLine(groupMachines().map(formatComponent).join('\n\n'))
+  else printLine([formatComponentNames(), ...groupMachines().map(formatComponent)].join('\n\n'))
+}
+
+function formatComponentNames(): string {
+  const heading = 'Components, each drawn as one picture (for a machine of the same name, add --statechart)'
+  const rows = COMPONENTS.map(({ name, aliases }) => `  ${name.padEnd(34)}${aliases.join(', ')}`.trimEnd())
+  return [colorize('bold', heading), ...rows].join('\n')
 }
 
 /** A state machine with its number of states (excluding the root) and transitions. */
@@ -32,7 +39,8 @@ const MAX_LINE_WIDTH_PX = 640
 function formatMachine(entry: MachineCatalogEntry): string {
   const { id, states, transitions } = summarizeMachine(entry)
   const size = `${String(states).padStart(3)} states ${String(transitions).padStart(3)} transitions`
-  return `  ${id.padEnd(34)}${size}  ${colorize('dim', entry.machine.root.description ?? '')}`.trimEnd()
+  const role = entry.role === undefined ? '' : `(${entry.role}) `
+  return `  ${id.padEnd(34)}${size}  ${role}${colorize('dim', entry.machine.root.description ?? '')}`.trimEnd()
 }
 
 const formatComponent = ({ component, entries, instances }: ComponentMachines): string =>

@@ -1,9 +1,12 @@
 /** Pages that show all views of a statechart, with tables of its states and transitions. */
 import type { AnyStateMachine } from 'xstate'
+import { drawComponent, getComponentMachine } from '#cluster/draw-component'
+import { findComponent } from '#inspection/components'
 import type { MachineCatalogEntry } from '#machines/catalogue'
 import { type DrawStatechartOptions, layoutAllStatechartViews } from '#runtime/diagrams/statechart/draw'
 import { describeStatechart, type Statechart } from '#runtime/diagrams/statechart/model'
 import { renderStatechartSvg } from '#runtime/diagrams/statechart/render-svg'
+import type { DiagramTheme } from '#runtime/diagrams/svg'
 import { escapeXml } from '#runtime/diagrams/text'
 import { GENERIC_MACHINES, groupMachines, listInstances } from './machine-groups.ts'
 
@@ -39,25 +42,62 @@ export async function renderStatechartHtml(
   options: Omit<DrawStatechartOptions, 'format'>,
   preface?: string,
 ): Promise<string> {
+  return renderHtmlPage(machine.id, options.theme, await renderMachine(machine, options, 'view-', preface))
+}
+
+/** Renders one self-contained page with a component's picture, in which each box opens that machine's statechart. */
+export async function renderComponentHtml(name: string, theme: DiagramTheme | undefined): Promise<string> {
+  const linked = new Set<string>()
+  const linkTo = (id: string): string => {
+    linked.add(id)
+    return `#${id}`
+  }
+  const title = findComponent(name)?.name ?? name
+  const body = [
+    // The address selects what is shown, so the browser's Back button works without a script.
+    '<style>section:not(:target,:has(:target)),body:has(:target) main{display:none}</style>',
+    `<main>${await drawComponent(name, { theme, linkTo })}<p>Click a box to open its statechart.</p></main>`,
+  ]
+  for (const id of linked) {
+    const views = await renderMachine(getComponentMachine(id), { theme }, `${id}.`)
+    body.push(`<section id="${id}"><a href="#">Back to ${title}</a>`, ...views, '</section>')
+  }
+  return renderHtmlPage(title, theme, body)
+}
+
+function renderHtmlPage(title: string, theme: DiagramTheme | undefined, body: readonly string[]): string {
+  const scheme = theme === undefined || theme === 'auto' ? 'light dark' : theme
+  return [
+    `<!doctype html><html lang="en"><meta charset="utf-8"><title>${escapeXml(title)}</title>`,
+    `<style>html{color-scheme:${scheme};font:14px/1.5 system-ui,sans-serif;margin:1rem}table{border-collapse:collapse}td,th{border-bottom:1px solid #8884;padding:.2rem .6rem;text-align:left}</style>`,
+    ...body,
+    '</html>\n',
+  ].join('\n')
+}
+
+/** @param idPrefix Keeps the anchors of several machines on one page apart. */
+async function renderMachine(
+  machine: AnyStateMachine,
+  options: Omit<DrawStatechartOptions, 'format'>,
+  idPrefix: string,
+  preface?: string,
+): Promise<string[]> {
   const statechart = describeStatechart(machine)
-  const linkTo = (path: string) => `#view-${encodeURIComponent(path)}`
+  const linkTo = (path: string) => `#${idPrefix}${encodeURIComponent(path)}`
   const renderRow = (tag: string, cells: string[]) =>
     `<tr>${cells.map((cell) => `<${tag}>${escapeXml(cell)}</${tag}>`).join('')}</tr>`
-  const { theme = 'auto' } = options
   return [
-    `<!doctype html><html lang="en"><meta charset="utf-8"><title>${escapeXml(machine.id)}</title>`,
-    `<style>html{color-scheme:${theme === 'auto' ? 'light dark' : theme};font:14px/1.5 system-ui,sans-serif;margin:1rem}table{border-collapse:collapse}td,th{border-bottom:1px solid #8884;padding:.2rem .6rem;text-align:left}</style>`,
     `<h1>${escapeXml(machine.id)}</h1><p>${escapeXml(machine.root.description ?? '')}</p>`,
     ...(preface === undefined ? [] : [`<pre style="white-space:pre-wrap">${escapeXml(preface)}</pre>`]),
     ...(await layoutAllStatechartViews(statechart, options)).map(
-      (layout) => `<p id="view-${escapeXml(layout.focus)}">${renderStatechartSvg(layout, { ...options, linkTo })}</p>`,
+      (layout) =>
+        `<p id="${idPrefix}${escapeXml(layout.focus)}">${renderStatechartSvg(layout, { ...options, linkTo })}</p>`,
     ),
     ...createTables(statechart).map(
       ({ title, columns, rows }) =>
         `<h2>${title}</h2><table>${renderRow('th', columns)}${rows.map((row) => renderRow('td', row)).join('\n')}</table>`,
     ),
-    '</html>\n',
-  ].join('\n')
+  ]
 }
 
 /**
@@ -99,12 +139,13 @@ export async function renderStatechartReference(layOut = layoutAllStatechartView
       `[${instances.length} machines](README.md) are instances of it. ${formatSource(source)}`,
     ])
   }
+  for (const { component } of groups)
+    if (findComponent(component) !== undefined) files.set(toPictureFile(component), await drawComponent(component))
   const sections = groups.map(({ component, entries, instances }) =>
     [
       `\n## ${component}\n`,
-      ...entries.map(
-        ({ machine: { id, root } }) => `- [${id}](${id}.md)${root.description ? `: ${root.description}` : ''}`,
-      ),
+      ...introduceComponent(component),
+      ...entries.map(formatIndexEntry),
       ...instances.map(({ generic: { id }, ids }) => `- Instances of the generic [${id}](${id}.md): ${ids.join(', ')}`),
       '',
     ].join('\n'),
@@ -113,6 +154,21 @@ export async function renderStatechartReference(layOut = layoutAllStatechartView
     'README.md',
     `# Statecharts\n\nGenerated from the machines by \`npm run docs\`.\n${sections.join('')}`,
   )
+}
+
+const toPictureFile = (component: string): string => `component-${component}.svg`
+
+function introduceComponent(name: string): string[] {
+  const component = findComponent(name)
+  if (component === undefined) return []
+  return [`![${component.purpose}](${toPictureFile(name)})\n`]
+}
+
+function formatIndexEntry({ machine, component, role }: MachineCatalogEntry): string {
+  const part = findComponent(component)?.parts.find((each) => each.machine === machine.id)
+  const description = machine.root.description ?? (part && `${part.purpose}.`)
+  const link = `- [${machine.id}](${machine.id}.md)${role === undefined ? '' : ` (${role})`}`
+  return description === undefined ? link : `${link}: ${description}`
 }
 
 const formatSource = (source: string): string => `Source: [${source}](../../../${source}).`

@@ -66,8 +66,7 @@ const FLOW_STYLES = [
 const NARROWEST_FLOW_STYLE = { ...SPACIOUS, textWidthPx: 110, isCompact: true }
 /** A narrow figure is magnified more, and a dense one holds more boxes. */
 const SLIDE_GRIDS: readonly Grid[] = [
-  { widthPx: 700, columns: 2, spacingPx: 5 },
-  { widthPx: 860, columns: 3, spacingPx: 5 },
+  { widthPx: 780, columns: 3, spacingPx: 5 },
   { widthPx: MAX_FIGURE_SIZE.width, columns: 3, spacingPx: 3 },
   { widthPx: MAX_FIGURE_SIZE.width, columns: 3, spacingPx: 2 },
   { widthPx: MAX_FIGURE_SIZE.width, columns: 4, spacingPx: 0 },
@@ -76,6 +75,7 @@ const SLIDE_GRIDS: readonly Grid[] = [
 const listBoxRules: ExtraRules = (colors) => [
   '.name{font-weight:700}',
   `.part{fill:${colors.paper};stroke:${colors.line};stroke-opacity:.55}`,
+  `.unframed{fill:${colors.box};stroke:${colors.paper}}`,
   `a .name{fill:${colors.link}}`,
   `.troubled>.part{fill:${colors.badFill};stroke:${colors.bad};stroke-opacity:1;stroke-width:2}`,
   `.troubled>g>.muted{fill:${colors.bad}}`,
@@ -198,7 +198,8 @@ function renderBox(box: ComponentBox, width: number, spacingPx: number, flow?: B
   ]
   const content = stack(flow === undefined ? lines : [...lines, flow], 0, PADDING_PX, spacingPx)
   const height = content.height + 2 * spacingPx
-  const frame = renderRect({ x: 0, y: 0, width, height }, 'part', spacingPx)
+  // Without spacing, a border would touch the text.
+  const frame = renderRect({ x: 0, y: 0, width, height }, spacingPx === 0 ? 'unframed' : 'part', spacingPx)
   const className = box.isTroubled ? ' class="troubled"' : ''
   const svg = `<g data-machine="${escapeXml(box.machine)}"${className}>${frame}${content.svg}</g>\n`
   return { height, svg: box.href === undefined ? svg : `<a href="${escapeXml(box.href)}">${svg}</a>` }

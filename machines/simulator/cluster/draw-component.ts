@@ -58,27 +58,32 @@ export const getComponentMachine = (machineId: string): AnyStateMachine =>
 
 async function createPicture(component: Component, options: DrawComponentOptions): Promise<ComponentPicture> {
   const { name, purpose, process, main, parts, regions = {} } = component
-  const boxes = parts.map((part) => toBox(part, options))
-  const note = `Each box is a state machine. To see all of its states: orrery draw NAME --statechart. The machine that boots the process is ${process}.`
+  const boxes = parts.map((part) => toBox(component, part, options))
+  const note = `For all states of one of these machines: orrery draw MACHINE --statechart. For how the process boots: orrery draw ${process} --statechart.`
   const picture = { title: name, purpose, boxes, note: options.slide ? undefined : note }
   if (main === undefined) return picture
-  const mainBox = toBox(main, options)
+  const mainBox = toBox(component, main, options)
   for (const [path, work] of Object.entries(regions))
     boxes.push({
       ...mainBox,
       title: path.split('.').at(-1),
       purpose: work,
       count: '',
-      group: 'At the same time, in the same machine',
+      group: 'In parallel with this flow',
     })
   const flow = await layoutComponentFlow(describeStatechart(getComponentMachine(main.machine)))
   return { ...picture, main: { ...mainBox, flow } }
 }
 
-function toBox(part: ComponentPart, { slide, linkTo }: DrawComponentOptions): ComponentBox {
+function toBox(component: Component, part: ComponentPart, { slide, linkTo }: DrawComponentOptions): ComponentBox {
   const { machine, worker } = part
+  const status = worker && !slide ? `Runs ${worker.machine}, ${worker.count}` : undefined
   // Most controllers share the statechart of a work queue, so the worker's says more.
-  const box = { ...part, href: linkTo?.(worker?.machine ?? machine) }
-  if (slide) return { ...box, title: machine.replace(/-controller$/, '') }
-  return { ...box, status: worker && `with ${worker.machine}, ${worker.count}` }
+  const box = { ...part, status, href: linkTo?.(worker?.machine ?? machine) }
+  // The runtimes share the machine `containerd`, but each goes by its own name.
+  if (findComponent(machine)?.name === machine) return { ...box, title: component.name }
+  if (component.main !== undefined) return box
+  // Every controller of a manager runs once, so only the numbers of their workers differ.
+  if (slide) return { ...box, title: machine.replace(/-controller$/, ''), count: '' }
+  return { ...box, count: '', status: box.status ?? part.count }
 }

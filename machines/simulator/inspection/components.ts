@@ -10,7 +10,7 @@ export interface ComponentPart {
   readonly machine: string
   /** What it does, in a few words, such as `Sends the node's heartbeat`. */
   readonly purpose: string
-  /** How many run for one process: `one`, or a phrase such as `one for each pod`. */
+  /** How many actors run it: `one per process`, or a phrase such as `one for each pod`. */
   readonly count: string
   /** The heading under which it is shown, such as `Workloads`. */
   readonly group?: string
@@ -45,7 +45,7 @@ const PLUMBING: ReadonlySet<string> = new Set([
 
 /** @param unit What each actor stands for. Without it, the process has one actor of the machine. */
 function createPart(machine: string, purpose: string, unit?: string): ComponentPart {
-  return { machine, purpose, count: unit === undefined ? 'one' : `one for each ${unit}` }
+  return { machine, purpose, count: unit === undefined ? 'one per process' : `one for each ${unit}` }
 }
 
 function createController(name: string, purpose: string, worker?: [machine: string, unit: string]): ComponentPart {
@@ -69,8 +69,8 @@ const createRuntime = (name: ContainerRuntimeName, aliases: readonly string[], s
   aliases,
   purpose: `${subject} pulls images, sets up the network of pods, and starts and stops containers when the kubelet asks.`,
   process: 'containerd',
-  main: createPart('container', 'Runs a container', 'container'),
-  parts: inGroup('Before a container starts', [
+  main: createPart('container', "Starts a container's process, and follows it until it exits", 'container'),
+  parts: inGroup('Around the containers', [
     createPart('containerd', "Serves the kubelet's calls (CRI)"),
     createPart('pod-sandbox', "Holds the pod's network and IP address (CNI)", 'pod'),
     createPart('image-pull', 'Downloads an image from its registry', 'pull'),
@@ -224,7 +224,7 @@ export const COMPONENTS: readonly Component[] = [
           'volume',
         ]),
       ]),
-      ...inGroup('Storage add-ons (pods in a real cluster)', [
+      ...inGroup('Add-ons (pods in real clusters)', [
         createController('csi-provisioning', 'Creates CSI volumes', ['csi-claim', 'claim']),
         createController('csi-attacher', 'Attaches CSI volumes', ['csi-attachment', 'attachment']),
         createController('csi-resizer', 'Expands CSI volumes', ['csi-expansion', 'claim']),

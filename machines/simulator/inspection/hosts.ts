@@ -1,6 +1,6 @@
 /** Summarizes the hosts of a trace for the inspector's map. */
-import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import type { Pod } from '#protocol/objects'
+import { COMPONENTS } from './components.ts'
 import { getObjectTable, parseRevision } from './objects.ts'
 import type { ClusterTrace } from './trace.ts'
 
@@ -26,17 +26,7 @@ export interface HostSummary {
 }
 
 /** Programs have this order on every host, whichever started first. The others follow by name. */
-const PROGRAM_ORDER: readonly string[] = [
-  'etcd',
-  'kube-apiserver',
-  'kube-scheduler',
-  'kube-controller-manager',
-  'cloud-controller-manager',
-  'kubelet',
-  ...CONTAINER_RUNTIME_NAMES,
-  'kube-proxy',
-  'netfilter',
-]
+const PROGRAM_ORDER: readonly string[] = [...COMPONENTS.map(({ name }) => name), 'netfilter']
 const TRANSIENT_MACHINES = new Set(['host', 'container', 'pod-sandbox', 'traffic'])
 
 export const getProgram = (address: string): string => address.split('/')[0] ?? ''

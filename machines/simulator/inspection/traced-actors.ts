@@ -1,6 +1,7 @@
 /** What a trace says about an actor besides its steps. */
 import { groupBy } from '#base/collections/group-by'
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system'
+import { isPlumbing } from './components.ts'
 import { formatMessageLabel } from './labels.ts'
 import type { TracedActor } from './trace.ts'
 
@@ -28,6 +29,6 @@ export function getComponentName(address: string, process: string, parent: Trace
   if (program !== 'kube-controller-manager') return program
   const [role = '', , client = ''] = address.split('/')
   if (role === 'api-client') return client
-  if (address === process || ['reflector', 'leader-elector', 'event-recorder'].includes(role)) return program
+  if (address === process || role === 'leader-elector' || isPlumbing(role)) return program
   return parent === undefined || parent.component === program ? role : parent.component
 }

@@ -70,14 +70,14 @@ function renderStateDiagram(view: StatechartView, escape: (text: string) => stri
 
 const toOneLine = (text: string): string => text.replaceAll(/\s+/g, ' ')
 
-export function renderStatechartMermaid(view: StatechartView): string {
+function renderStatechartMermaid(view: StatechartView): string {
   const escape = (text: string) =>
     toOneLine(text).replaceAll(/[#;:"<>{}%]/g, (character) => `#${character.charCodeAt(0)};`)
   const direction = view.isSlide ? ['direction LR'] : []
   return ['stateDiagram-v2', ...indent([...direction, ...renderStateDiagram(view, escape, '<br>')]), ''].join('\n')
 }
 
-export function renderStatechartPlantUml(view: StatechartView): string {
+function renderStatechartPlantUml(view: StatechartView): string {
   const escape = (text: string) =>
     toOneLine(text).replaceAll(/["<>\\%!]/g, (character) => `&#${character.charCodeAt(0)};`)
   const header = ['@startuml', 'hide empty description', ...(view.isSlide ? ['left to right direction'] : [])]
@@ -92,7 +92,7 @@ const DOT_SHAPES: Partial<Record<StatechartViewNode['kind'], string>> = {
   reference: ' style="rounded,dashed"',
 }
 
-export function renderStatechartDot(view: StatechartView): string {
+function renderStatechartDot(view: StatechartView): string {
   const quote = (lines: readonly string[]) => JSON.stringify(lines.join('\n'))
   const renderNode = (node: StatechartViewNode): string[] => {
     const { id, kind, title, body, isRegion } = node

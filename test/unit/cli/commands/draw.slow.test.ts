@@ -12,6 +12,13 @@ const draw = (line: string) => runCliCommand(drawCommand(), ...line.split(' ').f
 
 test.each([
   ['unit', /^<svg/],
+  ['kubelet', /data-machine="pod-worker".*>one for each pod<.*orrery draw kubelet --statechart/s],
+  ['KCM --slide', /width="1280".*>Workloads</s],
+  ['crio --format json', /"name": "cri-o"/],
+  ['kubelet --statechart --format json', /"id": "kubelet"/],
+  ['ccm --statechart --format json', /"id": "leading-process"/],
+  ['docker --depth 1 --format dot', /^digraph "containerd"/],
+  ['kube-proxy --format html', /href="#netfilter".*<section id="netfilter">.*data-state=/s],
   ['unit --format plantuml', /^@startuml/],
   ['test/integration/diagrams/player.ts --format html --depth 1', /href="#view-on".*id="view-on".*<h2>Transitions/s],
   [`deployment --overlay ${MANIFEST}`, /active" data-state="idle".*class="taken"/s],
@@ -27,6 +34,9 @@ test.each([
   [`${MANIFEST} --lifecycle pdos`, 'did you mean pods?'],
   ['etcd --focus roles', 'did you mean serving.role?'],
   ['etcd --slide --format json', '--slide does not apply to the format json'],
+  ['kubelet --messages', 'applies to a sequence diagram, not to a component'],
+  ['kubelet --statechart --timeline', 'are different views'],
+  ['dokcer', 'did you mean docker'],
   ['etcd --nodes 2', '--nodes applies to a run, not to a machine'],
   [`${MANIFEST} --timeline --sequence`, '--sequence and --timeline are different views'],
   [`${MANIFEST} --timeline --messages`, '--messages applies to a sequence diagram, not to a timeline'],
