@@ -157,7 +157,11 @@ function renderBody({ main, boxes }: ComponentPicture, grid: Grid): Block {
   const { flow, overlay } = main
   const steps = toStatechartFigure(flow, { overlay }).elements.join('\n')
   const centred = { height: flow.height, svg: move((grid.widthPx - flow.width) / 2 - PADDING_PX, 0, steps) }
-  return stack([renderBox(main, grid.widthPx, grid.spacingPx, centred), groups], GAP_PX)
+  // The footnotes about particular steps explain their marks. The others only count what is hidden.
+  const notes = flow.notes.filter(({ nodes }) => nodes !== undefined)
+  const legend = notes.flatMap(({ text }) => wrapText(text, grid.widthPx - 2 * PADDING_PX))
+  const content = stack([centred, renderLines(legend, 'muted')], 0)
+  return stack([renderBox(main, grid.widthPx, grid.spacingPx, content), groups], GAP_PX)
 }
 
 /** Each group stays in one column, unless it is the only group, whose boxes then share all columns. */

@@ -10,7 +10,7 @@ export interface ComponentPart {
   readonly machine: string
   /** What it does, in a few words, such as `Sends the node's heartbeat`. */
   readonly purpose: string
-  /** How many actors run it: `one per process`, or a phrase such as `one for each pod`. */
+  /** How many actors run it while it has work: `one per process`, or a phrase such as `one for each pod`. */
   readonly count: string
   /** The heading under which it is shown, such as `Workloads`. */
   readonly group?: string
@@ -109,7 +109,7 @@ export const COMPONENTS: readonly Component[] = [
       ]),
       ...inGroup('Admission', [
         createPart('webhook-call', 'Asks an admission or conversion webhook', 'call'),
-        createPart('quota-evaluator', 'Charges new objects to ResourceQuotas', 'namespace'),
+        createPart('quota-evaluator', 'Charges new objects to ResourceQuotas', 'limited namespace'),
         createPart('disruption-claim', "Checks the pod's PodDisruptionBudget", 'eviction'),
       ]),
       ...inGroup('Requests to pods', [
@@ -127,9 +127,12 @@ export const COMPONENTS: readonly Component[] = [
         createPart('definition-naming-controller', 'Checks that the names of a CRD are free'),
         createController('definition-establishing', 'Marks a CRD as ready to serve', [
           'definition-establishment',
-          'CRD',
+          'new CRD',
         ]),
-        createController('definition-deletion', 'Deletes the objects of a deleted CRD', ['definition-deletion', 'CRD']),
+        createController('definition-deletion', 'Deletes the objects of a deleted CRD', [
+          'definition-deletion',
+          'deletion',
+        ]),
         createPart('api-converting-read', 'Converts custom resources between versions', 'read'),
         createController('api-service', 'Checks that aggregated APIs are available', [
           'api-service-availability',
@@ -149,7 +152,7 @@ export const COMPONENTS: readonly Component[] = [
       ...inGroup('Beside the cycle', [
         createPart('binding-cycle', "Binds the pod's volumes, then the pod to its node", 'pod being bound'),
         createPart('eviction', 'Deletes pods of lower priority to make room', 'preemption'),
-        createPart('extender-round', 'Asks scheduler extenders about the nodes', 'round of calls'),
+        createPart('extender-round', 'Asks scheduler extenders about the nodes, if any are configured'),
       ]),
       ...LEADER_ELECTION,
     ],
@@ -177,29 +180,32 @@ export const COMPONENTS: readonly Component[] = [
           'replicationcontroller',
           'object',
         ]),
-        createController('resource-claim', 'Creates the device claims of pods', ['pod-resource-claims', 'pod']),
+        createController('resource-claim', 'Creates the device claims of pods', [
+          'pod-resource-claims',
+          'pod with claims',
+        ]),
       ]),
       ...inGroup('Services', [
         createController('endpointslice', 'Lists the pods behind a Service', ['service-slices', 'Service']),
         createController('endpoints', 'Lists those pods as Endpoints (legacy)', ['service-endpoints', 'Service']),
         createController('endpointslice-mirroring', 'Copies custom Endpoints to slices', [
           'mirrored-endpoints',
-          'Endpoints',
+          'such object',
         ]),
       ]),
       ...inGroup('Nodes', [
         createController('node-lifecycle', 'Taints nodes whose heartbeat stops', ['node-health', 'node']),
-        createController('taint-eviction', 'Evicts pods from tainted nodes', ['pod-eviction', 'pod']),
-        createController('node-ipam', 'Gives each node a range of pod IPs', ['node-range', 'node']),
+        createController('taint-eviction', 'Evicts pods from tainted nodes', ['pod-eviction', 'pod to evict']),
+        createController('node-ipam', 'Gives each node a range of pod IPs', ['node-range', 'new node']),
         createController('ttl', 'Tells kubelets how long to cache', ['node-ttl', 'node']),
       ]),
       ...inGroup('Cleanup', [
         createController('garbage-collector', 'Deletes objects whose owners are gone', ['garbage-attempt', 'attempt']),
-        createController('namespace', 'Empties a deleted namespace', ['namespace-deletion', 'namespace']),
+        createController('namespace', 'Empties a deleted namespace', ['namespace-deletion', 'deletion']),
         createController('pod-garbage-collector', 'Deletes orphaned and excess ended pods'),
-        createController('ttl-after-finished', 'Deletes finished Jobs', ['finished-job', 'Job']),
-        createController('orphaned-job-pod', 'Releases the pods of deleted Jobs', ['orphaned-job-pod', 'pod']),
-        createController('pod-disruption', 'Resets stale disruption conditions', ['pod-disruption', 'pod']),
+        createController('ttl-after-finished', 'Deletes finished Jobs', ['finished-job', 'Job with a TTL']),
+        createController('orphaned-job-pod', 'Releases the pods of deleted Jobs', ['orphaned-job-pod', 'such pod']),
+        createController('pod-disruption', 'Resets stale disruption conditions', ['pod-disruption', 'disrupted pod']),
         createController('token-cleaner', 'Deletes expired bootstrap tokens', ['bootstrap-token', 'token']),
         createController('certificatesigningrequest-cleaner', 'Deletes old certificate requests', [
           'csr-cleanup',
@@ -212,9 +218,12 @@ export const COMPONENTS: readonly Component[] = [
         createController('attachdetach', 'Attaches volumes to nodes', ['attach-detach-operation', 'operation']),
         createController('persistentvolume-expander', "Hands a resize to the volume's driver", [
           'expanding-claim',
-          'claim',
+          'resized claim',
         ]),
-        createController('ephemeral-volume', 'Creates claims that end with their pod', ['ephemeral-volumes', 'pod']),
+        createController('ephemeral-volume', 'Creates claims that end with their pod', [
+          'ephemeral-volumes',
+          'such pod',
+        ]),
         createController('persistentvolumeclaim-protection', 'Keeps a claim while a pod uses it', [
           'protected-claim',
           'claim',
@@ -229,7 +238,7 @@ export const COMPONENTS: readonly Component[] = [
         createController('csi-attacher', 'Attaches CSI volumes', ['csi-attachment', 'attachment']),
         createController('csi-resizer', 'Expands CSI volumes', ['csi-expansion', 'claim']),
         createController('csi-deletion', 'Deletes CSI volumes', ['csi-volume', 'volume']),
-        createController('csi-node-registrar', 'Registers CSI drivers on nodes', ['csi-node', 'node']),
+        createController('csi-node-registrar', 'Registers CSI drivers on nodes', ['csi-node', 'node with a driver']),
         createController('local-path-provisioning', "Creates volumes on a node's disk", ['local-path-claim', 'claim']),
         createController('local-path-deletion', "Deletes volumes from a node's disk", ['local-path-volume', 'volume']),
       ]),
@@ -238,10 +247,10 @@ export const COMPONENTS: readonly Component[] = [
           'default-service-account',
           'namespace',
         ]),
-        createController('serviceaccount-token', 'Fills token Secrets', ['token-secret', 'Secret']),
+        createController('serviceaccount-token', 'Fills token Secrets', ['token-secret', 'such Secret']),
         createController('clusterrole-aggregation', 'Combines the rules of ClusterRoles', [
           'aggregated-clusterrole',
-          'role',
+          'such role',
         ]),
         createController('resourcequota', 'Counts what a namespace uses', ['resource-quota', 'quota']),
         createController('certificatesigningrequest-approving', 'Approves the certificates of kubelets', [
@@ -256,7 +265,10 @@ export const COMPONENTS: readonly Component[] = [
           'root-certificate',
           'namespace',
         ]),
-        createController('bootstrap-signer', 'Signs cluster-info for joining nodes', ['cluster-info', 'ConfigMap']),
+        createController('bootstrap-signer', 'Signs cluster-info for joining nodes', [
+          'cluster-info',
+          'such ConfigMap',
+        ]),
       ]),
       ...LEADER_ELECTION,
     ],
@@ -269,14 +281,17 @@ export const COMPONENTS: readonly Component[] = [
     process: 'leading-process',
     parts: [
       ...inGroup('Nodes', [
-        createController('cloud-node', 'Gives a new Node its provider ID, zone and addresses', ['cloud-node', 'node']),
+        createController('cloud-node', 'Gives a new Node its provider ID, zone and addresses', [
+          'cloud-node',
+          'new node',
+        ]),
         createController('cloud-node-address', 'Keeps the addresses of Nodes up to date'),
         createController('cloud-node-lifecycle', 'Deletes a Node when its instance is gone'),
       ]),
       ...inGroup('Networking', [
         createController('service-lb', 'Creates cloud load balancers for Services', [
           'service-load-balancer',
-          'Service',
+          'such Service',
         ]),
         createController('node-route', 'Creates a cloud route to the pods of each node'),
       ]),
@@ -310,7 +325,7 @@ export const COMPONENTS: readonly Component[] = [
         createPart('node-status', "Reports the node's conditions and capacity"),
         createPart('eviction-manager', 'Evicts pods when memory or disk runs short'),
         createPart('runtime-health', 'Checks that the runtime and its network are ready'),
-        createPart('shutdown-manager', 'Terminates pods before the node shuts down', 'shutdown'),
+        createPart('shutdown-manager', 'Terminates pods before the node shuts down'),
       ]),
     ],
   },

@@ -128,6 +128,7 @@ const DRAW: readonly Case[] = [
     files: WEB,
     flags: { '--pods-in=kube-system': ({ json }) => expect(json.sections[1].title).toContain('kube-system') },
   },
+  { command: 'draw kubelet --format=json', flags: { '--statechart': ({ json }) => expect(json.id).toBe('kubelet') } },
   {
     command: 'draw',
     flags: {
