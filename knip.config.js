@@ -18,7 +18,7 @@ export default {
     // Bundled for the threads of programs.
     'cli/programs/worker/main.ts!',
     // Run by hand or as child processes.
-    'test/integration/programs/{connections,libraries,oracle/libraries}/*.mjs',
+    'test/integration/programs/{connections,databases,libraries,oracle/libraries}/*.mjs',
     'test/integration/programs/{containment-host,print-run}.ts',
     'test/reference/releases/record.ts',
     'cli/jobs/{thread.ts,thread-from-source.js}!',

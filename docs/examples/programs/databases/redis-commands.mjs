@@ -51,11 +51,16 @@ function parseInteger(text) {
   return Number(text)
 }
 
-/** Versions of Redis print fractions differently. */
 function parseScore(text) {
-  if (!/^-?\d+$/.test(text)) throw new NotSimulatedError(`with ${text} in place of an integer score`)
-  return parseInteger(text)
+  if (/^[+-]?inf(inity)?$/i.test(text)) return text.startsWith('-') ? -Infinity : Infinity
+  if (/^[+-]?0x/i.test(text)) throw new NotSimulatedError('with a hexadecimal score')
+  const isDecimal = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text)
+  if (!isDecimal || !Number.isFinite(Number(text))) throw new ReplyError('ERR value is not a valid float')
+  return Number(text)
 }
+
+/** Uses the fewest digits, as Redis does since 7.2. Earlier versions print the same number with 17 digits. */
+const formatScore = (score) => (score === undefined ? null : String(score).replace('Infinity', 'inf'))
 
 /** Returns options by their upper-case name. `flags` stand alone, and `valued` ones take one argument. */
 function parseOptions(words, flags, valued = []) {
@@ -164,17 +169,94 @@ function move(source, destination, from, to) {
 
 const sortByScore = (key) => [...read(key, 'zset')].sort(([a, x], [b, y]) => x - y || (a < b ? -1 : 1))
 
-function selectByScore(key, min, max) {
-  // Scores are integers, so an exclusive bound is the next integer.
-  const parseBound = (text, step) => {
-    if (/^[+-]?inf$/i.test(text)) return text.startsWith('-') ? -Infinity : Infinity
-    return text.startsWith('(') ? parseScore(text.slice(1)) + step : parseScore(text)
-  }
-  return sortByScore(key).filter(([, score]) => score >= parseBound(min, 1) && score <= parseBound(max, -1))
+function addScores(key, ...words) {
+  const flags = []
+  while (/^(NX|XX|GT|LT|CH|INCR)$/i.test(words[0])) flags.push(words.shift())
+  const { NX, XX, GT, LT, CH, INCR } = parseOptions(flags, ['NX', 'XX', 'GT', 'LT', 'CH', 'INCR'])
+  const pairs = toPairs(words).map(([score, member]) => [member, parseScore(score)])
+  if ((NX && (XX || GT || LT)) || (GT && LT)) throw new ReplyError('ERR options at the same time are not compatible')
+  if (INCR && pairs.length > 1) throw new ReplyError('ERR INCR option supports a single increment-element pair')
+  return update(key, 'zset', (scores) => {
+    let count = 0
+    for (const [member, given] of pairs) {
+      const previous = scores.get(member)
+      const isNew = previous === undefined
+      if (isNew ? XX : NX) continue
+      const score = INCR && !isNew ? previous + given : given
+      if (Number.isNaN(score)) throw new ReplyError('ERR resulting score is not a number (NaN)')
+      if ((GT && score <= previous) || (LT && score >= previous)) continue
+      scores.set(member, score)
+      if (INCR) return formatScore(score)
+      if (isNew || (CH && score !== previous)) count++
+    }
+    return INCR ? null : count
+  })
 }
 
-function formatMembers(pairs, words = []) {
-  return parseOptions(words, ['WITHSCORES']).WITHSCORES ? pairs.flat().map(String) : pairs.map(([member]) => member)
+const parseScoreBound = (text) => ({ value: parseScore(text.replace(/^\(/, '')), isOpen: text.startsWith('(') })
+
+function parseLexBound(text) {
+  if (text === '-') return { value: '', isLowest: true }
+  // Members are bytes, so this character follows them all.
+  if (text === '+') return { value: '\u0100' }
+  if (!/^[([]/.test(text)) throw new ReplyError('ERR min or max not valid string range item')
+  return { value: text.slice(1), isOpen: text.startsWith('(') }
+}
+
+function isWithin(value, min, max) {
+  const isAboveMin = min.isOpen ? value > min.value : value >= min.value
+  const isBelowMax = max.isOpen || max.isLowest ? value < max.value : value <= max.value
+  return isAboveMin && isBelowMax
+}
+
+/** Returns the members and scores between two ranks, or with an option of ZRANGE between two scores or members. */
+function selectRange(key, start, stop, { BYSCORE, BYLEX, REV }) {
+  const list = () => (REV ? sortByScore(key).reverse() : sortByScore(key))
+  if (!BYSCORE && !BYLEX) {
+    // Redis checks the arguments before the type of the key.
+    const ranks = [start, stop].map(parseInteger)
+    return slice(list(), ...ranks)
+  }
+  const [min, max] = (REV ? [stop, start] : [start, stop]).map(BYSCORE ? parseScoreBound : parseLexBound)
+  if (BYLEX && new Set(read(key, 'zset').values()).size > 1)
+    throw new NotSimulatedError('by member in a set with different scores')
+  return list().filter(([member, score]) => isWithin(BYSCORE ? score : member, min, max))
+}
+
+const listMembers = (pairs) => pairs.map(([member]) => member)
+const listWithScores = (pairs) => pairs.flatMap(([member, score]) => [member, formatScore(score)])
+
+/** Returns ZRANGE, or one of the older commands that imply some of its options. */
+function defineRange(implied) {
+  const flags = implied ? ['WITHSCORES'] : ['WITHSCORES', 'BYSCORE', 'BYLEX', 'REV']
+  return variadic((key, start, stop, ...words) => {
+    const limitIndex = words.findIndex((word) => /^limit$/i.test(word))
+    const limit = limitIndex < 0 ? ['LIMIT', '0', '-1'] : words.splice(limitIndex, 3)
+    const offset = parseInteger(limit[1])
+    const count = parseInteger(limit[2])
+    const options = { ...implied, ...parseOptions(words, flags) }
+    const { BYSCORE, BYLEX, WITHSCORES } = options
+    const isByRank = !BYSCORE && !BYLEX
+    if ((isByRank && count !== -1) || (BYLEX && (BYSCORE || WITHSCORES))) throw new ReplyError('ERR syntax error')
+    let pairs = selectRange(key, start, stop, options)
+    if (!isByRank) pairs = offset < 0 ? [] : pairs.slice(offset, count < 0 ? undefined : offset + count)
+    return WITHSCORES ? listWithScores(pairs) : listMembers(pairs)
+  })
+}
+
+const removeRange = (key, ...range) => removeAll(key, 'zset', listMembers(selectRange(key, ...range)))
+
+function findRank(key, member, options) {
+  const rank = listMembers(selectRange(key, '0', '-1', options)).indexOf(member)
+  return rank < 0 ? null : rank
+}
+
+function popMembers(key, [count = '1', ...others], options) {
+  if (others.length > 0) throw new ReplyError('ERR syntax error')
+  if (parseInteger(count) < 0) throw new ReplyError('ERR value is out of range, must be positive')
+  const pairs = selectRange(key, '0', '-1', options).slice(0, parseInteger(count))
+  if (pairs.length > 0) removeAll(key, 'zset', listMembers(pairs))
+  return listWithScores(pairs)
 }
 
 /** Marks a command that takes more arguments than its function names. */
@@ -267,19 +349,25 @@ export const COMMANDS = {
   smembers: (key) => [...read(key, 'set').keys()],
   scard: (key) => read(key, 'set').size,
 
-  zadd: variadic((key, first, ...words) => {
-    // An option would come first, and must be reported before the arguments are counted.
-    parseScore(first)
-    const scores = toPairs([first, ...words]).map(([score, member]) => [member, parseScore(score)])
-    return addAll(key, 'zset', scores)
-  }),
-  zrem: variadic((key, member, ...members) => removeAll(key, 'zset', [member, ...members])),
-  zscore: (key, member) => read(key, 'zset').get(member)?.toString() ?? null,
+  zadd: variadic((key, first, second, ...words) => addScores(key, first, second, ...words)),
+  zincrby: (key, amount, member) => addScores(key, 'INCR', amount, member),
+  zscore: (key, member) => formatScore(read(key, 'zset').get(member)),
+  zmscore: variadic((key, member, ...members) => [member, ...members].map((each) => COMMANDS.zscore(key, each))),
   zcard: (key) => read(key, 'zset').size,
-  zrange: variadic((key, start, stop, ...words) => {
-    parseOptions(words, ['WITHSCORES'])
-    return formatMembers(slice(sortByScore(key), start, stop), words)
-  }),
-  zrangebyscore: variadic((key, min, max, ...words) => formatMembers(selectByScore(key, min, max), words)),
-  zremrangebyscore: (key, min, max) => removeAll(key, 'zset', formatMembers(selectByScore(key, min, max))),
+  zcount: (key, min, max) => selectRange(key, min, max, { BYSCORE: true }).length,
+  zlexcount: (key, min, max) => selectRange(key, min, max, { BYLEX: true }).length,
+  zrank: (key, member) => findRank(key, member, {}),
+  zrevrank: (key, member) => findRank(key, member, { REV: true }),
+  zrange: defineRange(),
+  zrevrange: defineRange({ REV: true }),
+  zrangebyscore: defineRange({ BYSCORE: true }),
+  zrevrangebyscore: defineRange({ BYSCORE: true, REV: true }),
+  zrangebylex: defineRange({ BYLEX: true }),
+  zrevrangebylex: defineRange({ BYLEX: true, REV: true }),
+  zpopmin: variadic((key, ...words) => popMembers(key, words, {})),
+  zpopmax: variadic((key, ...words) => popMembers(key, words, { REV: true })),
+  zrem: variadic((key, member, ...members) => removeAll(key, 'zset', [member, ...members])),
+  zremrangebyrank: (key, start, stop) => removeRange(key, start, stop, {}),
+  zremrangebyscore: (key, min, max) => removeRange(key, min, max, { BYSCORE: true }),
+  zremrangebylex: (key, min, max) => removeRange(key, min, max, { BYLEX: true }),
 }

@@ -41,11 +41,21 @@ let savedAtMs = Date.now()
 let unsavedChanges = 0
 let saveTimer
 
+/** JSON has neither maps nor infinite scores. */
+function encodeValue(_, value) {
+  if (value === Infinity || value === -Infinity) return { score: String(value) }
+  return value instanceof Map ? { map: [...value] } : value
+}
+
+function decodeValue(_, value) {
+  if (value?.score) return Number(value.score)
+  return Array.isArray(value?.map) ? new Map(value.map) : value
+}
+
 function writeKeys(write, keys) {
-  const encodeMap = (_, value) => (value instanceof Map ? { map: [...value] } : value)
   try {
     mkdirSync(dir, { recursive: true })
-    write(DATA_FILE, Array.from(keys, (key) => `${JSON.stringify([key, entries.get(key)], encodeMap)}\n`).join(''))
+    write(DATA_FILE, Array.from(keys, (key) => `${JSON.stringify([key, entries.get(key)], encodeValue)}\n`).join(''))
   } catch (error) {
     reportNotSimulated(`A Redis that loses its data because it cannot write to ${dir} (${error.code})`)
   }
@@ -68,7 +78,7 @@ function saveChanges() {
 }
 
 for (const line of existsSync(DATA_FILE) ? readFileSync(DATA_FILE, 'utf8').split('\n').slice(0, -1) : []) {
-  const [key, entry] = JSON.parse(line, (_, value) => (Array.isArray(value?.map) ? new Map(value.map) : value))
+  const [key, entry] = JSON.parse(line, decodeValue)
   if (entry === null) entries.delete(key)
   else entries.set(key, entry)
 }

@@ -66,7 +66,8 @@ function runInputs(step: ProcessStep): void {
     if ('leak' in result) return abandonProcess(step, result.leak)
     const { inputLog, effects, writes, unknownPaths } = result
     context.inputLog = inputLog
-    for (const detail of unknownPaths) step.report.assumptions.push({ feature: 'program-file', detail })
+    if (!context.isStandIn)
+      for (const detail of unknownPaths) step.report.assumptions.push({ feature: 'program-file', detail })
     for (const write of writes) {
       context.files = withContainerFile(context.files, write.path, write.file)[0]
       context.writeCount++

@@ -23,6 +23,7 @@ const VALUES = [
   'rpush k a',
   'sadd k a',
   'zadd k 2 a 1 c 1 b',
+  'zadd k inf a -inf b 1.5 c inf d',
 ]
 const STATES = ['ping', ...VALUES, ...VALUES.map((command) => `${command}, expire k 5000`)]
 const READ_STATE =
@@ -40,12 +41,27 @@ const COMMANDS = String.raw`
   lrange k 0 -9; ltrim k 1 2; lrem k 0 a; lrem k 1 a; lrem k -1 a; sadd k a b b; srem k a; sismember k a; smembers k; scard k
   zadd k 0 a 5 d; zadd k 1; zrem k a z; zscore k a; zcard k; zrange k 0 1; zrangebyscore k (1 +inf withscores
   zrangebyscore k -inf (2; zremrangebyscore k 0 1; multi, incr k, get k, exec; multi, del k, discard; multi, del k, get, exec
+  zadd k nx 5 a 5 z; zadd k XX ch 5 a 5 z; zadd k gt ch 1.5 a 1.5 b 0 z; zadd k lt 1.5 a 1.5 b; zadd k ch 2 a 3 z 4 z
+  zadd k incr .25 a; zadd k nx incr 1 a; zadd k xx incr 1 z; zadd k gt incr 0 a; zadd k incr 1 a 1 b; zadd k nx xx 1 a
+  zadd k gt lt 1 a; zadd k nx gt 1 a; zadd k nx ch; zadd k 1 z x a; zadd k nan a; zadd k 1e999 a; zadd k +1e3 a 1700000000123 b
+  zincrby k -0.5 a; zincrby k -inf a; zincrby k x a; zmscore k a z b; zcount k (1 2; zcount k (-inf (inf; zcount k x 1
+  zrank k c; zrank k z; zrevrank k b; zrange k -2 -1 rev withscores; zrange k 0 x; zrange k 1 2 byscore limit 1 1
+  zrange k +inf (1 BYSCORE REV; zrange k 0 -1 limit 0 1; zrange k 0 -1 limit 1 -1; zrevrange k 0 1 withscores; zrevrange k 2 1
+  zrangebyscore k -inf inf limit 1 -1 withscores; zrangebyscore k 0 9 limit -1 2; zrangebyscore k 0 9 limit 0 0
+  zrangebyscore k 0 9 limit 1; zrevrangebyscore k 2 1 withscores limit 0 2; zrevrangebyscore k 1 2; zpopmin k; zpopmin k 9
+  zpopmax k 2; zpopmin k 0; zpopmin k -1; zpopmax k 1 1; zremrangebyrank k 0 -2; zremrangebyrank k -9 -8; zremrangebyscore k (1 inf
   exec; multi, multi, exec; select 0; client setname a; auth wrong; auth default secret; evalsha 00 0
   script load return(1); eval return(redis.call('get',KEYS[1])) 1 k; eval return(redis.pcall('get','k')==false) 0
   eval return(tostring(tonumber(ARGV[1])/2)) 0 10; eval return{1.9,'a',false,{-2.5},nil,3} 0; eval error('x') 0; eval x=1 0
   eval return(redis.call('set','k',1/3)) 0; eval return(redis.error_reply('NO')) 2; eval ( 0`
   .trim()
   .split(/\s*[;\n]\s*/)
+
+/** Redis defines their results only for members with equal scores. */
+const LEXICAL_COMMANDS = `zrangebylex k - +; zrangebylex k (a [c limit 1 1; zrangebylex k a c; zrevrangebylex k (c [a
+  zrange k + [b bylex rev; zrange k - + bylex withscores; zlexcount k + -; zlexcount k [b +; zremrangebylex k - (b`.split(
+  /\s*[;\n]\s*/,
+)
 
 const REFUSED = [
   'watch k',
@@ -57,8 +73,9 @@ const REFUSED = [
   'set k v exat 1',
   'expire k 1 gt',
   'lpop k 2',
-  'zadd k nx 1 a',
-  'zadd k 0.5 a',
+  'bzpopmin k 1',
+  'zadd k 0x10 a',
+  'zrank k a withscore',
   'keys [k]',
   'incrby k 9007199254740993',
   'eval return(cjson.encode(1)) 0',
@@ -89,11 +106,18 @@ test('each command has the reply and the effect that it has in Redis', async (co
   skipUnlessInstalled(context, 'redis-server', spawnSync('redis-server', ['--version']).status === 0)
   const real = await connect('redis-server', '--bind', '127.0.0.1')
   const standIn = await connectToStandIn()
-  for (const state of STATES)
-    for (const command of COMMANDS) {
-      const script = `flushall, ${state}, ${command}, ${READ_STATE}`
-      expect.soft(await standIn.run(script), `${state}, ${command}`).toEqual(await real.run(script))
-    }
+  async function compare(state: string, command: string): Promise<void> {
+    const script = `flushall, ${state}, ${command}, ${READ_STATE}`
+    expect.soft(await standIn.run(script), `${state}, ${command}`).toEqual(await real.run(script))
+  }
+  for (const state of STATES) for (const command of COMMANDS) await compare(state, command)
+  for (const state of ['ping', 'set k 7', 'zadd k 0 c 0 a 0 b 0 \xff'])
+    for (const command of LEXICAL_COMMANDS) await compare(state, command)
+  // Versions of Redis print such fractions with different numbers of digits.
+  for (const amount of [0.1, 0.2, 1e-7, 1e30]) {
+    const add = async ({ client }: typeof real) => Number(await client.zincrby('sum', amount, 'a'))
+    expect(await add(standIn)).toBe(await add(real))
+  }
   for (const server of [real, standIn]) await server.run('set k v px 1')
   await setTimeout(20)
   expect(await standIn.run(READ_STATE)).toEqual(await real.run(READ_STATE))
@@ -110,7 +134,7 @@ test('each command has the reply and the effect that it has in Redis', async (co
 
 test('the comparison covers every command', async () => {
   const implemented = await import(pathToFileURL(`${STAND_IN_FOLDER}/redis-commands.mjs`).href)
-  const compared = new Set(COMMANDS.map((line) => line.split(' ')[0]))
+  const compared = new Set([...COMMANDS, ...LEXICAL_COMMANDS].map((line) => line.split(' ')[0]))
   expect(Object.keys(implemented.COMMANDS).filter((name) => !compared.has(name))).toEqual([])
 })
 
@@ -127,10 +151,11 @@ test('any other command or option is reported', async () => {
 test('with --appendonly, another process finds every write', async () => {
   const start = () => connect(process.execPath, `${STAND_IN_FOLDER}/redis.mjs`, '--appendonly', 'yes')
   const writer = await start()
-  await writer.run('hset k map \xff, expire k 5000, rpush d a b, set gone 1, del gone')
+  await writer.run('hset k map \xff, expire k 5000, rpush d a b, set gone 1, del gone, zadd z -inf a 0.5 b')
   const reader = await start()
   expect(await reader.run(READ_STATE)).toEqual(await writer.run(READ_STATE))
-  expect(await reader.run('dbsize')).toEqual(['2'])
+  expect(await reader.run('dbsize')).toEqual(['3'])
+  expect(await reader.client.zmscore('z', 'a', 'b')).toEqual(['-inf', '0.5'])
 })
 
 test('a client without the password is refused', async () => {
