@@ -77,13 +77,14 @@ async function createPicture(component: Component, options: DrawComponentOptions
 
 function toBox(component: Component, part: ComponentPart, { slide, linkTo }: DrawComponentOptions): ComponentBox {
   const { machine, worker } = part
+  const count = part.count === 'one' ? 'one instance' : part.count
   const status = worker && !slide ? `Runs ${worker.machine}, ${worker.count}` : undefined
   // Most controllers share the statechart of a work queue, so the worker's says more.
-  const box = { ...part, status, href: linkTo?.(worker?.machine ?? machine) }
+  const box = { ...part, count, status, href: linkTo?.(worker?.machine ?? machine) }
   // The runtimes share the machine `containerd`, but each goes by its own name.
   if (findComponent(machine)?.name === machine) return { ...box, title: component.name }
   if (component.main !== undefined) return box
   // Every controller of a manager runs once, so only the numbers of their workers differ.
   if (slide) return { ...box, title: machine.replace(/-controller$/, ''), count: '' }
-  return { ...box, count: '', status: box.status ?? part.count }
+  return { ...box, count: '', status: status ?? count }
 }

@@ -10,7 +10,7 @@ export interface ComponentPart {
   readonly machine: string
   /** What it does, in a few words, such as `Sends the node's heartbeat`. */
   readonly purpose: string
-  /** How many actors run it while it has work: `one instance`, or a phrase such as `one for each pod`. */
+  /** How many actors run it while it has work: `one`, or a phrase such as `one for each pod`. */
   readonly count: string
   /** The heading under which it is shown, such as `Workloads`. */
   readonly group?: string
@@ -45,7 +45,7 @@ const PLUMBING: ReadonlySet<string> = new Set([
 
 /** @param unit What each actor stands for. Without it, the process has one actor of the machine. */
 function createPart(machine: string, purpose: string, unit?: string): ComponentPart {
-  return { machine, purpose, count: unit === undefined ? 'one instance' : `one for each ${unit}` }
+  return { machine, purpose, count: unit === undefined ? 'one' : `one for each ${unit}` }
 }
 
 function createController(name: string, purpose: string, worker?: [machine: string, unit: string]): ComponentPart {

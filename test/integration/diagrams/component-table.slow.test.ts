@@ -50,7 +50,7 @@ test.each(COMPONENTS)('$name has one actor of a machine exactly where the table 
     // An address that ends with the host or the component has no key by which a second actor could differ.
     const hasKey = (address: string) => ![undefined, component.name].includes(address.split('/')[2])
     const isSingle = processes.every((addresses) => addresses.size === 1 && ![...addresses].some(hasKey))
-    return isSingle !== (count === 'one instance')
+    return isSingle !== (count === 'one')
   })
   expect(miscounted).toEqual([])
 })
