@@ -60,6 +60,7 @@ export { KubectlError, type KubectlResult } from './simulator/cluster/kubectl-re
 export { defineConfig, type OrreryConfig } from './simulator/cluster/options/config.ts'
 export type { ContainerOptions, ExecResult, LogOptions } from './simulator/cluster/pod-commands.ts'
 export { InvalidManifestError } from './simulator/cluster/read-manifests.ts'
+export { type RunKubectlInput, runKubectl } from './simulator/cluster/run-kubectl.ts'
 export type {
   RecentTraffic,
   RequestOptions,

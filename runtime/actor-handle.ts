@@ -10,16 +10,20 @@ import type {
   InteropSubscribable,
   Observer,
   SnapshotFrom,
+  StateValue,
   Subscribable,
   Subscription,
 } from 'xstate'
 import { isMachineSnapshot, toObserver } from 'xstate'
+import { readEntryCount, startCountingEntries } from './actor-system/entry-counts.ts'
+import type { ActorIncarnation } from './actor-system/state.ts'
 import type { ActorSystem } from './actor-system.ts'
 import {
   type ActorFollower,
   type ActorReading,
   type ActorSighting,
   findActor,
+  findSnapshotMachine,
   followActor,
   getFinalSnapshot,
   readActor,
@@ -27,7 +31,7 @@ import {
 } from './actor-watch.ts'
 import { type Address, getAddressHost } from './contract.ts'
 import { freezePayload } from './explore/freeze.ts'
-import { withCheckedMatches } from './inspect/checked-matches.ts'
+import { resolveStateNodes, withCheckedMatches } from './inspect/checked-matches.ts'
 import { formatStateValue } from './inspect/state.ts'
 import { UsageError } from './options/usage-error.ts'
 import { reportOtherRead } from './reads.ts'
@@ -44,17 +48,28 @@ export type HandleSnapshot<M extends AnyActorLogic> = AnyStateMachine extends M 
 /** The events that a machine emits. If the machine declares none, any event. */
 type HandleEmitted<M extends AnyActorLogic> = string extends EmittedFrom<M>['type'] ? AnyEventObject : EmittedFrom<M>
 
-let checksStateNames = false
+/** A condition of a test follows one run. A property of `exploreStateSpace` sees states that many runs share. */
+type CheckKind = 'condition' | 'property'
 
-/** Calls `read`, in which `matches` on the snapshot of any handle throws for a state that the machine lacks. */
-export function withCheckedStateNames<T>(read: () => T): T {
-  const previous = checksStateNames
-  checksStateNames = true
+let currentCheck: CheckKind | undefined
+
+/** Calls `read`, in which `matches` on the snapshot of any handle throws for an unknown or always transient state. */
+export function withCheckedStateNames<T>(read: () => T, kind: CheckKind = 'condition'): T {
+  const previous = currentCheck
+  currentCheck = kind
   try {
     return read()
   } finally {
-    checksStateNames = previous
+    currentCheck = previous
   }
+}
+
+const SEARCH_ADVICE =
+  'exploreStateSpace merges the paths to a state, so it cannot use handle.timesEntered(state). Record the entry in the context with assign.'
+
+function adviseOnTransientState(path: string): string {
+  if (currentCheck === 'property') return SEARCH_ADVICE
+  return `Count its entries with handle.timesEntered('${path}').`
 }
 
 /**
@@ -69,19 +84,27 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   readonly src: AnyActorLogic
   readonly #getSystem: () => ActorSystem
   readonly #locate: (system: ActorSystem) => Address
+  readonly #candidates: readonly Address[] | undefined
   readonly #firstSeen: ActorSighting | undefined
   readonly #lastSeen = new WeakMap<ActorSystem, ActorSighting>()
   readonly #lastShown = new WeakMap<ActorSystem, { readonly key: unknown[]; readonly snapshot: HandleSnapshot<M> }>()
 
   /**
    * @param locate Returns the current address, which changes for a handle that follows a leader.
+   * @param candidates All addresses that `locate` can return, if there are several.
    * @internal
    */
-  constructor(system: ActorSystem, machine: M, locate: (system: ActorSystem) => Address) {
+  constructor(
+    system: ActorSystem,
+    machine: M,
+    locate: (system: ActorSystem) => Address,
+    candidates?: readonly Address[],
+  ) {
     this.machine = getStatechart(machine) as this['machine']
     this.src = machine
     this.#getSystem = system.lineage.createResolver()
     this.#locate = locate
+    this.#candidates = candidates
     this.#firstSeen = findActor(system, locate(system))
   }
 
@@ -109,6 +132,8 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
    * Returns an XState snapshot with `value`, `context`, `matches` and `hasTag`: the same object until the actor changes.
    * Its `status` is `'done'` after a final state, and `'error'` after an exception. Otherwise, while no actor is running,
    * `status` is `'stopped'`, no state matches, and `context` is the last one.
+   *
+   * `children` has the handles of the live children in the actor's process, by id. A built-in actor's id is its address.
    */
   getSnapshot(): HandleSnapshot<M> {
     const system = this.#system
@@ -116,7 +141,37 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     const reading = this.#read(system) ?? NOT_STARTED
     reportOtherRead(system, `actor ${address}`, () => `actor ${address}: ${describeReading(reading)}`)
     const snapshot = this.#show(system, reading)
-    return checksStateNames && isMachineSnapshot(snapshot) ? withCheckedMatches(snapshot) : snapshot
+    if (currentCheck === undefined || !isMachineSnapshot(snapshot)) return snapshot
+    return withCheckedMatches(snapshot, adviseOnTransientState)
+  }
+
+  /**
+   * Returns how often the actor has entered a state, even a transient one that no snapshot shows. Counting begins with
+   * the first call for any state or actor of this machine, which returns 0. It goes on across restarts, and in forks.
+   *
+   * @param state A dotted path or a state value, as for `matches`.
+   * @throws {UsageError} Unless `state` names exactly one state of the machine, and in `exploreStateSpace`.
+   * @example
+   * always('scheduling never fails', () => scheduler.timesEntered('loop.scheduling.failed') === 0)
+   */
+  timesEntered(state: StateValue): number {
+    if (currentCheck === 'property') throw new UsageError(SEARCH_ADVICE)
+    const [node, ...others] = resolveStateNodes(this.machine, state, 'timesEntered')
+    if (node?.parent === undefined || others.length > 0)
+      throw new UsageError(`timesEntered takes one state, such as 'parent.child', but got ${JSON.stringify(state)}`)
+    const system = this.#system
+    const { internals, idle } = system
+    startCountingEntries(internals, this.machine)
+    let total = 0
+    for (const address of this.#candidates ?? [this.id]) {
+      const { count, lastAtMs } = readEntryCount(internals, address, node)
+      total += count
+      // If heartbeats alone enter the state, a skip of idle time would hide entries from a condition.
+      if (lastAtMs > idle.lastActivityMs) idle.noteTimeRead()
+    }
+    const label = `actor ${this.id}: timesEntered('${formatStateValue(state)}')`
+    reportOtherRead(system, label, () => `${label} = ${total}`)
+    return total
   }
 
   /**
@@ -300,21 +355,30 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   /** Returns the previous XState snapshot if nothing has changed, because React compares snapshots by identity. */
   #show(system: ActorSystem, reading: ActorReading): HandleSnapshot<M> {
     const { snapshot, status } = reading
-    const key = [status, snapshot.context, isXStateSnapshot(snapshot) ? snapshot.xstate : snapshot.value]
+    const spawned = status === 'active' ? listSpawnedChildren(system, this.#locate(system)) : []
+    const state = isXStateSnapshot(snapshot) ? snapshot.xstate : snapshot.value
+    const key = [status, snapshot.context, state, spawned.length, ...spawned]
     const last = this.#lastShown.get(system)
     if (last?.key.every((part, i) => part === key[i])) return last.snapshot
-    const shown = this.#toMachineSnapshot(system, reading) as HandleSnapshot<M>
+    const shown = this.#toMachineSnapshot(system, reading, spawned) as HandleSnapshot<M>
     this.#lastShown.set(system, { key, snapshot: shown })
     return shown
   }
 
-  #toMachineSnapshot(system: ActorSystem, { snapshot, status, error }: ActorReading): object {
+  #toMachineSnapshot(
+    system: ActorSystem,
+    { snapshot, status, error }: ActorReading,
+    spawned: readonly Address[],
+  ): object {
     if (status === 'stopped') {
       const resolved = this.machine.resolveState({ value: {}, context: snapshot.context ?? {} })
       return { ...resolved, status, value: {}, tags: new Set(), can: () => false }
     }
-    if (!isXStateSnapshot(snapshot))
-      return { ...this.machine.resolveState({ value: snapshot.value, context: snapshot.context ?? {} }), status, error }
+    const handles = Object.fromEntries(spawned.map((address) => [address, findActorHandle(system, address)]))
+    if (!isXStateSnapshot(snapshot)) {
+      const resolved = this.machine.resolveState({ value: snapshot.value, context: snapshot.context ?? {} })
+      return { ...resolved, children: handles, status, error }
+    }
     const { context, children } = snapshot.xstate
     const bound = mapActorReferences(
       { ...('context' in snapshot.xstate && { context }), ...(children && { children }) },
@@ -324,8 +388,18 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
         handlesBySystem.get(system)?.get(reference.id) ??
         reference,
     )
+    if (spawned.length > 0) Object.assign(bound, { children: { ...bound.children, ...handles } })
     return { ...snapshot.xstate, ...bound, status, error }
   }
+}
+
+/** Lists the running children that an actor has started with the `spawn` effect, of which XState knows nothing. */
+function listSpawnedChildren(system: ActorSystem, parent: Address): Address[] {
+  return [...(system.internals.actors.get(parent)?.children ?? [])].filter((address) => {
+    const snapshot = system.snapshot(address)
+    const isXStateChild = isXStateSnapshot(snapshot) && snapshot.identity.parent !== undefined
+    return snapshot !== undefined && !isXStateChild
+  })
 }
 
 const NOT_STARTED: ActorReading = { status: 'stopped', snapshot: { value: {}, context: {}, status: 'stopped' } }
@@ -339,15 +413,28 @@ function describeReading({ status, snapshot }: ActorReading): string {
 
 /** A user's actor has one handle in each system, so that tests can compare handles with `===`. */
 const handlesBySystem = new WeakMap<ActorSystem, Map<Address, ActorHandle>>()
+/** Built-in actors are too many to keep by address, so each has one handle only for as long as it runs. */
+const builtInHandlesBySystem = new WeakMap<ActorSystem, WeakMap<ActorIncarnation, ActorHandle>>()
 
 /** Returns a handle if an actor is running at the address. */
 export function findActorHandle(system: ActorSystem, address: Address): ActorHandle | undefined {
-  const machine = system.internals.actors.get(address)?.incarnation.logic.machine
-  if (machine === undefined) return undefined
-  const handles = handlesBySystem.get(system) ?? new Map<Address, ActorHandle>()
-  const known = handles.get(address)
+  const incarnation = system.incarnation(address)
+  if (incarnation === undefined) return undefined
+  const { machine, supportsChildren } = incarnation.logic
+  const known = builtInHandlesBySystem.get(system)?.get(incarnation) ?? handlesBySystem.get(system)?.get(address)
   if (known?.machine === machine) return known
   const handle = new ActorHandle(system, machine, () => address)
-  if (isXStateSnapshot(system.snapshot(address))) handlesBySystem.set(system, handles.set(address, handle))
+  if (supportsChildren) handlesBySystem.set(system, (handlesBySystem.get(system) ?? new Map()).set(address, handle))
+  else
+    builtInHandlesBySystem.set(system, (builtInHandlesBySystem.get(system) ?? new WeakMap()).set(incarnation, handle))
   return handle
+}
+
+/** Returns a handle if a process has ended at this `role/host` address. It shows the new actor after a restart. */
+export function findEndedProcessHandle(system: ActorSystem, address: Address): ActorHandle | undefined {
+  const final = system.finalSnapshot(address)
+  const machine = final && findSnapshotMachine(final)
+  if (machine === undefined) return undefined
+  const known = handlesBySystem.get(system)?.get(address)
+  return known?.machine === machine ? known : new ActorHandle(system, machine, () => address)
 }

@@ -1,11 +1,14 @@
 /** Reads and follows one actor from outside the simulation, up to its end. */
-import type { Subscription } from 'xstate'
+
+import type { AnyMachineSnapshot, AnyStateMachine, Subscription } from 'xstate'
 import { watchActor } from './actor-system/lifecycle.ts'
 import type { ActorIncarnation } from './actor-system/state.ts'
 import type { ActorSystem } from './actor-system.ts'
+import type { CompiledSnapshot } from './compile/compile.ts'
 import type { Address } from './contract.ts'
 import type { ActorSnapshot } from './logic.ts'
 import { withSynchronousErrors } from './observable.ts'
+import { getStatechart } from './xstate/actor-kind.ts'
 import { isXStateSnapshot } from './xstate/step.ts'
 
 /** An actor and its snapshot when it was seen. After a restart, the address has another incarnation. */
@@ -53,6 +56,13 @@ export const getFinalSnapshot = ({ internals }: ActorSystem, { incarnation, snap
 export function readEndedActor(final: ActorSnapshot): ActorReading {
   const reading = toReading(final)
   return reading.status === 'active' ? { ...reading, status: 'stopped' } : reading
+}
+
+/** Returns the statechart of a snapshot from any engine, or undefined if the actor threw while it started. */
+export function findSnapshotMachine(snapshot: ActorSnapshot): AnyStateMachine | undefined {
+  if (isXStateSnapshot(snapshot)) return getStatechart(snapshot.identity.logic ?? snapshot.xstate.machine)
+  if ('configuration' in snapshot) return (snapshot as CompiledSnapshot).configuration.nodes[0]?.machine
+  return (snapshot as AnyMachineSnapshot).machine
 }
 
 function toReading(snapshot: ActorSnapshot): ActorReading {

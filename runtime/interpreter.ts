@@ -2,8 +2,10 @@
  * Steps a machine with XState itself and returns its effects as data. The compiler in `compile/` is tested against this
  * reference.
  */
+
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import type { Effect, EmittedEffects } from './contract.ts'
+import type { TakenMicrostep } from './taken-microstep.ts'
 
 /**
  * The number of microsteps per event beyond which a machine is assumed to loop forever. XState has no default limit.
@@ -35,10 +37,12 @@ export function startInterpretedMachine(
   machine: AnyStateMachine,
   input: unknown,
   listener?: TransitionListener,
+  microsteps?: TakenMicrostep[],
 ): InterpretedStepResult {
   microstepCount = 0
   pendingEffects = []
   transitionListener = listener
+  takenMicrosteps = microsteps
   return toStepResult(machine.getInitialSnapshot(scope as never, input as never) as AnyMachineSnapshot)
 }
 
@@ -51,11 +55,13 @@ export function stepInterpretedMachine(
   snapshot: AnyMachineSnapshot,
   event: EventObject,
   listener?: TransitionListener,
+  microsteps?: TakenMicrostep[],
 ): InterpretedStepResult {
   if (snapshot.status !== 'active') return { snapshot, effects: NO_EFFECTS }
   microstepCount = 0
   pendingEffects = []
   transitionListener = listener
+  takenMicrosteps = microsteps
   return toStepResult(machine.transition(snapshot as never, event as never, scope as never) as AnyMachineSnapshot)
 }
 
@@ -64,6 +70,7 @@ export type TransitionListener = (machine: AnyStateMachine, transition: object, 
 
 /** The listener of the step in progress. Every step replaces it, like `pendingEffects`. */
 let transitionListener: TransitionListener | undefined
+let takenMicrosteps: TakenMicrostep[] | undefined
 const NO_EFFECTS: readonly Effect[] = []
 let pendingEffects: Effect[] = []
 let microstepCount = 0
@@ -109,13 +116,15 @@ const scope = {
 interface Microstep {
   readonly type: string
   readonly snapshot: AnyMachineSnapshot
-  readonly _transitions?: readonly object[]
+  readonly event: EventObject
+  readonly _transitions: TakenMicrostep['transitions']
 }
 
-function inspect({ type, snapshot, _transitions }: Microstep): void {
+function inspect({ type, event, snapshot, _transitions }: Microstep): void {
   if (type !== '@xstate.microstep') return
   assertMicrostepLimit(++microstepCount, snapshot.machine)
-  for (const transition of _transitions ?? []) transitionListener?.(snapshot.machine, transition, snapshot)
+  takenMicrosteps?.push({ event, transitions: _transitions, snapshot })
+  for (const transition of _transitions) transitionListener?.(snapshot.machine, transition, snapshot)
 }
 
 interface ExecutableAction {

@@ -1,8 +1,10 @@
 /** The two ways to run a machine: interpreted by XState, or compiled. Equivalence tests check that they agree. */
+
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject, StateValue } from 'xstate'
 import { type CompiledMachine, type CompiledSnapshot, compileMachine } from './compile/compile.ts'
 import type { Effect } from './contract.ts'
 import * as interpreter from './interpreter.ts'
+import type { TakenMicrostep } from './taken-microstep.ts'
 import type { ActorStubs } from './xstate/stub.ts'
 
 /** An actor's immutable state: its active states, context and XState status. */
@@ -24,6 +26,7 @@ export interface StepEnvironment {
     { readonly snapshot: ActorSnapshot; readonly incarnation: { readonly logic: MachineLogic } }
   >
   logics: ReadonlyMap<string, MachineLogic>
+  readonly options?: { readonly systemIds?: ReadonlyMap<string, string> }
 }
 /** The pure start and transition functions through which an actor system runs a machine. */
 export interface MachineLogic {
@@ -33,13 +36,19 @@ export interface MachineLogic {
   readonly supportsChildren?: true
   /** The stubs of an actor that is spawned with this logic, and of its descendants. */
   readonly stubs?: ActorStubs | undefined
-  /** `start` and `step` append the definitions of the transitions that they take to `transitions`. */
-  start(input: unknown, transitions?: object[], environment?: StepEnvironment): MachineStepResult
+  /** `start` and `step` append the definitions of the transitions that they take to `transitions`, and likewise `microsteps`. */
+  start(
+    input: unknown,
+    transitions?: object[],
+    environment?: StepEnvironment,
+    microsteps?: TakenMicrostep[],
+  ): MachineStepResult
   step(
     snapshot: ActorSnapshot,
     event: EventObject,
     transitions?: object[],
     environment?: StepEnvironment,
+    microsteps?: TakenMicrostep[],
   ): MachineStepResult
   /** Returns whether any state of the machine handles this event type. */
   handles(type: string): boolean
@@ -49,9 +58,16 @@ export interface MachineLogic {
 export const createInterpretedLogic = (machine: AnyStateMachine): MachineLogic => ({
   id: machine.id,
   machine,
-  start: (input, transitions) => interpreter.startInterpretedMachine(machine, input, appendTo(transitions)),
-  step: (snapshot, event, transitions) =>
-    interpreter.stepInterpretedMachine(machine, snapshot as AnyMachineSnapshot, event, appendTo(transitions)),
+  start: (input, transitions, _, microsteps) =>
+    interpreter.startInterpretedMachine(machine, input, appendTo(transitions), microsteps),
+  step: (snapshot, event, transitions, _, microsteps) =>
+    interpreter.stepInterpretedMachine(
+      machine,
+      snapshot as AnyMachineSnapshot,
+      event,
+      appendTo(transitions),
+      microsteps,
+    ),
   handles: createEventTypeMatcher(machine),
 })
 
@@ -82,12 +98,18 @@ class CompiledLogic implements MachineLogic {
     this.handles = createEventTypeMatcher(machine)
   }
 
-  start(input: unknown, transitions?: object[]): MachineStepResult {
-    return this.ensureCompiled().start(input, transitions)
+  start(input: unknown, transitions?: object[], _?: StepEnvironment, microsteps?: TakenMicrostep[]): MachineStepResult {
+    return this.ensureCompiled().start(input, transitions, microsteps)
   }
 
-  step(snapshot: ActorSnapshot, event: EventObject, transitions?: object[]): MachineStepResult {
-    return this.ensureCompiled().step(snapshot as CompiledSnapshot, event, transitions)
+  step(
+    snapshot: ActorSnapshot,
+    event: EventObject,
+    transitions?: object[],
+    _?: StepEnvironment,
+    microsteps?: TakenMicrostep[],
+  ): MachineStepResult {
+    return this.ensureCompiled().step(snapshot as CompiledSnapshot, event, transitions, microsteps)
   }
 
   private ensureCompiled(): CompiledMachine {

@@ -6,6 +6,7 @@ import { type EventQueueItem } from './actor-system/queue-item.ts'
 import type { ActorIncarnation } from './actor-system/state.ts'
 import type { Address, Effect } from './contract.ts'
 import type { ActorSnapshot } from './logic.ts'
+import type { TakenMicrostep } from './taken-microstep.ts'
 
 export interface TraceRecord {
   /** The delivery number. Deliveries and actor starts are counted together, from 1. A skip has -1. */
@@ -45,6 +46,8 @@ export interface ActorStepSnapshots {
   readonly incarnation?: ActorIncarnation
   /** XState's definitions of the transitions taken, in order. */
   readonly transitions?: readonly object[] | undefined
+  /** Set if `Observers.needsMicrosteps` is. @internal */
+  readonly microsteps?: readonly TakenMicrostep[] | undefined
 }
 /** A callback that receives every trace record. Register it with `ActorSystem.observe`. */
 export type TraceSink = (record: TraceRecord, snapshots: ActorStepSnapshots) => void

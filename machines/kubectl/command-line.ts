@@ -221,3 +221,9 @@ function parseFlagValue(name: FlagName, text: string): unknown {
   if (value === undefined) throw new FlagValueError(`${problem}; expected ${expected}`)
   return value
 }
+
+/** A container or an actor has no kustomize or kubeconfig, and gets a command's output only when it has ended. */
+export function needsWorkstation({ name, flags }: ParsedCommandLine): boolean {
+  const follows = flags.follow || (name === 'get' && (flags.watch || flags.watchOnly))
+  return follows || flags.kustomize !== undefined || name === 'config set-context'
+}

@@ -41,6 +41,8 @@ export class Observers {
   readonly internalErrors = new Emitter<[Error]>()
   /** An observer's exception or an actor's failed assertion is about to be thrown to the caller. */
   readonly deferredErrors = new Emitter<[unknown]>()
+  /** Whether the listeners of `trace` get the microsteps of each step too. */
+  needsMicrosteps = false
   private readonly extensions = new Map<unknown, unknown>()
   private deferred: { readonly error: unknown } | undefined
   private isNotifying = false

@@ -130,6 +130,12 @@ export interface QuietPeriod {
   readonly isIdle: boolean
 }
 
+/** How often an actor has entered a state, and the virtual time of the last entry. */
+export interface EntryCount {
+  readonly count: number
+  readonly lastAtMs: number
+}
+
 export interface ActorSystemOptions {
   /** The seed from which all randomness in the run is derived. Default 42. */
   readonly seed: number
@@ -151,6 +157,8 @@ export interface ActorSystemOptions {
   readonly recover?: ActorExceptionHandler
   /** Immutable settings that every actor receives with each event. Default: none. */
   readonly environment?: unknown
+  /** The addresses that every XState actor finds with `system.get`, by name. Default: none. */
+  readonly systemIds?: ReadonlyMap<string, Address>
 }
 
 export interface ActorSystemState {
@@ -180,6 +188,8 @@ export interface ActorSystemState {
   readonly finalSnapshots: Map<Address, ActorSnapshot>
   /** The actors that a handle has seen, each with its final snapshot once it has ended. Forks do not inherit them. */
   watchedActors: WeakMap<ActorIncarnation, ActorSnapshot | undefined> | undefined
+  /** By the id of each machine that is being counted, and then by address and state. Forks inherit the counts. */
+  entryCounts: SortedMap<SortedMap<EntryCount>> | undefined
   readonly hosts: Map<string, HostState>
   readonly streams: Map<number, OpenStream>
   /** The number of open channels to each address, so that termination can skip the search when there are none. */
@@ -237,6 +247,7 @@ export const createSystemState = (
   incarnations: new Map(),
   finalSnapshots: new Map(),
   watchedActors: undefined,
+  entryCounts: undefined,
   hosts: new Map(),
   streams: new Map(),
   inbound: new Map(),

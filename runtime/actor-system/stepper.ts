@@ -8,9 +8,11 @@ import { DiskFullError } from '../disk.ts'
 import { getErrorMessage } from '../error-message.ts'
 import type { ActorSnapshot, MachineStepResult } from '../logic.ts'
 import { formatVirtualTime } from '../options/duration.ts'
-import { LimitExceededError } from '../options/usage-error.ts'
+import { ActorUsageError } from '../options/usage-error.ts'
+import type { TakenMicrostep } from '../taken-microstep.ts'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '../trace.ts'
 import { applyEffect } from './apply-effects.ts'
+import { countEntries } from './entry-counts.ts'
 import { isOrdinaryTimer } from './idle.ts'
 import {
   createActorIncarnation,
@@ -70,16 +72,22 @@ export class ActorStepper {
     const { environment } = state.options
     const delivery = { self: item.to, at, skewMs, from: item.from, seed, call, channel, disk: undefined, environment }
     const transitions = this.observers.trace.isObserved ? [] : undefined
+    const microsteps = this.createMicrostepList(incarnation)
     let result: MachineStepResult
     try {
-      result = this.runStep({ logic: incarnation.logic, snapshot: actor.snapshot, event, delivery }, transitions)
+      result = this.runStep(
+        { logic: incarnation.logic, snapshot: actor.snapshot, event, delivery },
+        transitions,
+        microsteps,
+      )
     } catch (error) {
       // The delivery has consumed its timer or call, which must not be released again when the actor ends.
       Object.assign(getWritableActor(state, item.to, actor), { timers: resolved.timers, channels: resolved.channels })
       return this.handleCrash(item, actor, error)
     }
     const { snapshot, effects } = result
-    if (this.observers.trace.isObserved) this.emitTrace(item, actor, snapshot, effects, { call, channel, transitions })
+    if (this.observers.trace.isObserved)
+      this.emitTrace(item, actor, snapshot, effects, { call, channel, transitions, microsteps })
     const writableActor = getWritableActor(state, item.to, actor)
     writableActor.snapshot = snapshot
     writableActor.timers = resolved.timers
@@ -94,9 +102,10 @@ export class ActorStepper {
     state.started++
     state.cause = ++state.count
     const transitions = this.observers.trace.isObserved ? [] : undefined
+    const microsteps = this.createMicrostepList(incarnation)
     let result: MachineStepResult
     try {
-      result = this.runStep(createInitialStepInput(state, incarnation, request), transitions)
+      result = this.runStep(createInitialStepInput(state, incarnation, request), transitions, microsteps)
     } catch (error) {
       const parent = state.actors.get(request.parent ?? '')
       if (parent !== undefined)
@@ -109,6 +118,7 @@ export class ActorStepper {
     if (this.observers.trace.isObserved)
       this.emitTrace(createStartItem(request, state.now, cause), toUnstartedActor(incarnation), snapshot, effects, {
         transitions,
+        microsteps,
       })
     const actor = createActorRecord(state, incarnation, snapshot)
     state.actors.set(request.address, actor)
@@ -116,19 +126,36 @@ export class ActorStepper {
     state.cause = cause
   }
 
-  private runStep(input: StepInput, transitions: object[] | undefined): MachineStepResult {
+  /** Returns undefined unless something reads the microsteps of this actor. */
+  private createMicrostepList({ logic }: ActorIncarnation): TakenMicrostep[] | undefined {
+    const isNeeded = this.observers.needsMicrosteps || this.state.entryCounts?.has(logic.machine.id)
+    return isNeeded ? [] : undefined
+  }
+
+  private runStep(input: StepInput, transitions?: object[], microsteps?: TakenMicrostep[]): MachineStepResult {
     const { cachedSteps, state } = this
+    if (microsteps !== undefined) {
+      // The cache holds no microsteps, and a run that has computed one step by itself cannot use it any further.
+      this.cachedSteps = undefined
+      const result = this.computeStep(input, transitions, microsteps)
+      countEntries(state, input, result.snapshot, microsteps)
+      return result
+    }
     if (cachedSteps === undefined) return this.computeStep(input, transitions)
     return cachedSteps(state.count, input, (taken) => this.computeStep(input, taken), transitions)
   }
 
   /** Runs the machine. Its exceptions propagate. */
-  computeStep({ logic, snapshot, event, delivery }: StepInput, transitions?: object[]): MachineStepResult {
+  computeStep(
+    { logic, snapshot, event, delivery }: StepInput,
+    transitions?: object[],
+    microsteps?: TakenMicrostep[],
+  ): MachineStepResult {
     steppingSystem.id = this.#systemId
     return withEventDeliveryMetadata(delivery, () =>
       snapshot === undefined
-        ? logic.start(event, transitions, this.state)
-        : logic.step(snapshot, event as EventObject, transitions, this.state),
+        ? logic.start(event, transitions, this.state, microsteps)
+        : logic.step(snapshot, event as EventObject, transitions, this.state, microsteps),
     )
   }
 
@@ -174,12 +201,12 @@ export class ActorStepper {
 
   /**
    * Handles a step that threw. Strict mode rethrows; otherwise the process crashes unless it recovers. In either mode,
-   * a failed assertion or an exceeded limit is handled like a crash and then reaches the caller as it is.
+   * a failed assertion or an `ActorUsageError` is handled like a crash and then reaches the caller as it is.
    */
   private handleCrash(item: EventQueueItem, actor: ActorBeforeStep, error: unknown): void {
     const { process, logic } = actor.incarnation
     const { now, cause, options } = this.state
-    if (isAssertionError(error) || error instanceof LimitExceededError) this.observers.defer(error)
+    if (isAssertionError(error) || error instanceof ActorUsageError) this.observers.defer(error)
     else if (!(error instanceof DiskFullError)) {
       const location = `${item.to} (${logic.id}) at ${formatVirtualTime(now)}, delivery ${cause}, seed ${options.seed}`
       const message = `${location} crashed on ${item.event.type} from ${item.from}: ${getErrorMessage(error)}`
@@ -234,7 +261,9 @@ export class ActorStepper {
       call = 0,
       channel = '',
       transitions,
-    }: Pick<TraceRecord, 'crash'> & Pick<ActorStepSnapshots, 'call' | 'transitions'> & { channel?: string } = {},
+      microsteps,
+    }: Pick<TraceRecord, 'crash'> &
+      Pick<ActorStepSnapshots, 'call' | 'transitions' | 'microsteps'> & { channel?: string } = {},
   ): void {
     const { from, to, event, kind, key } = item
     const cause = Math.max(0, item.cause)
@@ -246,7 +275,18 @@ export class ActorStepper {
     const delivery = { kind, key, channel, seed: incarnation.seed }
     const ordinaryTimer = isOrdinaryTimer(item) ? item : undefined
     const { process } = incarnation
-    const snapshots = { before, after, call, delivery, operation, ordinaryTimer, process, incarnation, transitions }
+    const snapshots = {
+      before,
+      after,
+      call,
+      delivery,
+      operation,
+      ordinaryTimer,
+      process,
+      incarnation,
+      transitions,
+      microsteps,
+    }
     this.observers.notify(this.observers.trace, record, snapshots)
   }
 }

@@ -8,6 +8,7 @@ import type { AnyStateMachine, EventObject, StateValue } from 'xstate'
 import { assertEventType, flattenEffects, NO_EFFECTS } from '../action-results.ts'
 import { currentEventDeliveryMetadata, type Effect, type Effects } from '../contract.ts'
 import { MAX_MICROSTEPS } from '../interpreter.ts'
+import type { TakenMicrostep } from '../taken-microstep.ts'
 import { StateConfigurationCache } from './configurations.ts'
 import type { CompiledAction, UntypedMachineContext } from './operations.ts'
 import type { MicrostepPlan, StateConfiguration } from './plan.ts'
@@ -27,9 +28,14 @@ export interface CompiledStepResult {
 export interface CompiledMachine {
   readonly machine: AnyStateMachine
   /** Computes the initial snapshot and effects. Exceptions from guards, actions and the context factory propagate. */
-  start(input: unknown, transitions?: object[]): CompiledStepResult
+  start(input: unknown, transitions?: object[], microsteps?: TakenMicrostep[]): CompiledStepResult
   /** Applies one event, unless the machine is done. Exceptions from guards and actions propagate. */
-  step(snapshot: CompiledSnapshot, event: EventObject, transitions?: object[]): CompiledStepResult
+  step(
+    snapshot: CompiledSnapshot,
+    event: EventObject,
+    transitions?: object[],
+    microsteps?: TakenMicrostep[],
+  ): CompiledStepResult
 }
 
 const compileCache = new WeakMap<AnyStateMachine, CompiledMachine>()
@@ -61,21 +67,29 @@ class CompiledStepper implements CompiledMachine {
     this.context = (machine.config as { context?: unknown }).context ?? {}
   }
 
-  start(input: unknown, transitions?: object[]): CompiledStepResult {
+  start(input: unknown, transitions?: object[], microsteps?: TakenMicrostep[]): CompiledStepResult {
     const { initialPlan } = this.configurations
     const context = (
       typeof this.context === 'function' ? this.context({ input }) : this.context
     ) as UntypedMachineContext
     const event = { type: 'xstate.init', input }
-    return this.macrostep(initialPlan.to, initialPlan, context, event, transitions)
+    return this.macrostep(initialPlan.to, initialPlan, context, event, transitions, microsteps)
   }
 
-  step(snapshot: CompiledSnapshot, event: EventObject, transitions?: object[]): CompiledStepResult {
+  step(
+    snapshot: CompiledSnapshot,
+    event: EventObject,
+    transitions?: object[],
+    microsteps?: TakenMicrostep[],
+  ): CompiledStepResult {
     if (snapshot.status === 'done') return { snapshot, effects: NO_EFFECTS }
     const { configuration, context } = snapshot
     const plan = this.configurations.onEvent(configuration, context, event)
-    if (plan === undefined && configuration.always === undefined) return { snapshot, effects: NO_EFFECTS }
-    return this.macrostep(configuration, plan, context, event, transitions)
+    if (plan === undefined && configuration.always === undefined) {
+      microsteps?.push({ event, transitions: [], snapshot })
+      return { snapshot, effects: NO_EFFECTS }
+    }
+    return this.macrostep(configuration, plan, context, event, transitions, microsteps)
   }
 
   /** Runs the first plan, then `always` transitions and done events in XState's order until the machine is stable. */
@@ -85,6 +99,7 @@ class CompiledStepper implements CompiledMachine {
     before: UntypedMachineContext,
     trigger: EventObject,
     transitions: object[] | undefined,
+    microsteps: TakenMicrostep[] | undefined,
   ): CompiledStepResult {
     const { configurations } = this
     let configuration = from
@@ -94,15 +109,17 @@ class CompiledStepper implements CompiledMachine {
     let plan = first
     const effects: Effects[] = []
     let context = before
-    for (let microsteps = 0; ; microsteps++) {
+    for (let count = 0; ; count++) {
       if (plan !== undefined) {
         context = runOperations(plan.operations, context, event, effects)
         configuration = plan.to
         transitions?.push(...plan.transitions)
+        if (microsteps !== undefined && plan !== configurations.initialPlan)
+          microsteps.push(toTakenMicrostep(event, configuration, context, plan))
         if (plan.doneEvents.length > 0) queue = [...queue, ...plan.doneEvents]
         if (plan.done) return toStepResult(configuration, context, 'done', effects)
-      }
-      if (microsteps >= MAX_MICROSTEPS) this.throwInfiniteLoop(configuration)
+      } else microsteps?.push(toTakenMicrostep(event, configuration, context))
+      if (count >= MAX_MICROSTEPS) this.throwInfiniteLoop(configuration)
       plan = checkAlways ? configurations.always(configuration, context, event) : undefined
       if (plan !== undefined) {
         checkAlways = plan.changesState
@@ -125,6 +142,17 @@ class CompiledStepper implements CompiledMachine {
     )
   }
 }
+
+const toTakenMicrostep = (
+  event: EventObject,
+  { value }: StateConfiguration,
+  context: UntypedMachineContext,
+  plan?: MicrostepPlan,
+): TakenMicrostep => ({
+  event,
+  transitions: plan?.transitions ?? [],
+  snapshot: { value, context, status: plan?.done ? 'done' : 'active' },
+})
 
 type Status = CompiledSnapshot['status']
 const toStepResult = (

@@ -25,6 +25,7 @@ export interface Microstep {
   /** The exit, transition and entry actions in order, followed by all remaining exit actions if the machine is done. */
   readonly actions: readonly unknown[]
   readonly to: ActiveStates
+  readonly entered: ReadonlySet<AnyStateNode>
   /** Internal events, processed one at a time once no `always` transition is enabled. */
   readonly doneEvents: readonly EventObject[]
   readonly done: boolean
@@ -73,7 +74,7 @@ function enterStates(
   const unchanged = history === from.history && areSameNodes(from.nodes, active)
   const nodes = [...active]
   if (done) actions.push(...nodes.sort((a, b) => b.order - a.order).flatMap(({ exit }) => exit))
-  return { actions, to: unchanged ? from : { nodes, history }, doneEvents, done, moved: !unchanged }
+  return { actions, to: unchanged ? from : { nodes, history }, entered, doneEvents, done, moved: !unchanged }
 }
 
 interface Completion {

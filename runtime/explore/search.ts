@@ -320,7 +320,7 @@ const formatPath = (path: Path | undefined): string[] =>
 /** Only `true` satisfies a property. A mistake in the property itself is thrown. */
 function findFailureReason(evaluate: () => unknown): string | undefined {
   try {
-    const value = withCheckedStateNames(evaluate)
+    const value = withCheckedStateNames(evaluate, 'property')
     return value === true ? undefined : `returned ${String(value)}`
   } catch (error) {
     if (error instanceof UsageError) throw error

@@ -1,24 +1,72 @@
-/** Makes a misspelled state an error. XState's `matches` returns false for it, which satisfies many conditions. */
-import { type AnyMachineSnapshot, type AnyStateNode, matchesState, type StateValue } from 'xstate'
+/** Makes a misspelled or transient state an error. XState's `matches` is false for it, which satisfies many conditions. */
+import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, StateValue } from 'xstate'
 import { formatStatePath, listStateNodes } from '../coverage.ts'
 import { findNearestName } from '../nearest.ts'
 import { UsageError } from '../options/usage-error.ts'
+import { isAlwaysTransient } from '../transient.ts'
 import { formatStateValue } from './state.ts'
 
-/** Returns a copy of the snapshot whose `matches` throws a `UsageError` for a state that the machine lacks. */
-export function withCheckedMatches<S extends Pick<AnyMachineSnapshot, 'machine' | 'matches'>>(snapshot: S): S {
+const adviseOnSuccessor = (): string =>
+  'Check the state that follows it, or the context. Only an actor with a handle has handle.timesEntered(state).'
+
+/**
+ * Returns a copy of the snapshot whose `matches` throws a `UsageError` for a state that the machine lacks or that is
+ * always transient. Its `hasTag` throws for a tag that only such transient states have.
+ *
+ * @param advise Says how to check the transient state at a dotted path instead.
+ */
+export function withCheckedMatches<S extends Pick<AnyMachineSnapshot, 'machine' | 'matches' | 'hasTag'>>(
+  snapshot: S,
+  advise: (path: string) => string = adviseOnSuccessor,
+): S {
   const { machine } = snapshot
+  const createTransientError = (call: string, node: AnyStateNode): UsageError => {
+    const path = formatStatePath(node)
+    const problem = `the state "${path}" of the machine "${machine.id}" is transient, so no snapshot shows it`
+    return new UsageError(`${call}: ${problem}. ${advise(path)}`)
+  }
   const matches = (value: StateValue): boolean => {
     if (snapshot.matches(value)) return true
-    if (matchesState(value, toValueWithAllStates(machine.root))) return false
-    const name = formatStateValue(value)
-    const names = listStateNodes(machine).slice(1).map(formatStatePath)
-    const nearest = names.find((each) => each.endsWith(`.${name}`)) ?? findNearestName(name, names)
-    const advice = nearest === undefined ? 'It has no states at all.' : `Did you mean "${nearest}"?`
-    throw new UsageError(`matches: the machine "${machine.id}" has no state "${name}". ${advice}`)
+    const transient = resolveStateNodes(machine, value, 'matches').find(isAlwaysTransient)
+    if (transient !== undefined) throw createTransientError('matches', transient)
+    return false
   }
-  return { ...snapshot, matches }
+  const hasTag = (tag: string): boolean => {
+    if (snapshot.hasTag(tag)) return true
+    const tagged = listStateNodes(machine).filter(({ tags }) => tags.includes(tag))
+    const [first] = tagged
+    if (first !== undefined && tagged.every(isAlwaysTransient)) throw createTransientError(`hasTag("${tag}")`, first)
+    return false
+  }
+  return { ...snapshot, matches, hasTag }
 }
 
-const toValueWithAllStates = ({ states }: AnyStateNode): StateValue =>
-  Object.fromEntries(Object.entries(states).map(([key, child]) => [key, toValueWithAllStates(child)]))
+/**
+ * Returns the innermost states that a dotted path or a state value names.
+ *
+ * @throws {UsageError} When the machine lacks one of them. The message begins with `call`, and names the nearest state.
+ */
+export function resolveStateNodes(machine: AnyStateMachine, value: StateValue, call: string): AnyStateNode[] {
+  const nodes = findStateNodes(machine.root, value)
+  if (nodes.every((node) => node !== undefined)) return nodes
+  const name = formatStateValue(value)
+  const names = listStateNodes(machine).slice(1).map(formatStatePath)
+  const nearest = names.find((each) => each.endsWith(`.${name}`)) ?? findNearestName(name, names)
+  const advice = nearest === undefined ? 'It has no states at all.' : `Did you mean "${nearest}"?`
+  throw new UsageError(`${call}: the machine "${machine.id}" has no state "${name}". ${advice}`)
+}
+
+function findStateNodes(parent: AnyStateNode | undefined, value: StateValue = {}): (AnyStateNode | undefined)[] {
+  if (typeof value === 'string') {
+    // As in XState, a backslash escapes a dot inside a key.
+    const keys = value.split(/(?<!\\)\./).map((key) => key.replaceAll('\\.', '.'))
+    return [keys.reduce(findChild, parent)]
+  }
+  const regions = Object.entries(value)
+  if (regions.length === 0) return [parent]
+  return regions.flatMap(([key, inner]) => findStateNodes(findChild(parent, key), inner))
+}
+
+/** A history state is never active, so it does not count as a child. */
+const findChild = (parent: AnyStateNode | undefined, key: string): AnyStateNode | undefined =>
+  Object.values(parent?.states ?? {}).find((child) => child.key === key && child.type !== 'history')

@@ -3,7 +3,12 @@ export class UsageError extends Error {
   override name = 'UsageError'
 }
 
-/** Thrown by a machine when the run asks for more than the simulator can hold. It is not reported as a crash. */
-export class LimitExceededError extends UsageError {
+/** Thrown inside a step. It reaches the caller as it is: `onError` cannot handle it, and it is not reported as a crash. */
+export class ActorUsageError extends UsageError {
+  override name = 'ActorUsageError'
+}
+
+/** Thrown by a machine when the run asks for more than the simulator can hold. */
+export class LimitExceededError extends ActorUsageError {
   override name = 'LimitExceededError'
 }

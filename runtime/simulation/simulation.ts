@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import type { AnyActorLogic, AnyStateMachine, InputFrom } from 'xstate'
-import { type ActorHandle, findActorHandle } from '../actor-handle.ts'
+import { type ActorHandle, findActorHandle, findEndedProcessHandle } from '../actor-handle.ts'
 import { ActorSystem } from '../actor-system.ts'
 import type { Address } from '../address.ts'
 import {
@@ -86,9 +86,9 @@ export class Simulation {
     return spawnProcess(system, machine, parsed)
   }
 
-  /** @throws {UsageError} When no actor is running at the address. */
+  /** @throws {UsageError} When no actor is running at the address, and no process has ended there. */
   actor<M extends AnyActorLogic = AnyStateMachine>(address: Address): ActorHandle<M> {
-    const handle = findActorHandle(this.system, address)
+    const handle = findActorHandle(this.system, address) ?? findEndedProcessHandle(this.system, address)
     if (handle !== undefined) return handle as unknown as ActorHandle<M>
     throw new UsageError(`no actor is running at "${address}"; the actors are ${this.system.addresses.join(', ')}`)
   }

@@ -1,10 +1,12 @@
 /** Runs users' machines. Each invoked or spawned child is an actor of its own, so fork and replay cover it. */
 
 import type { AnyActorLogic, AnyActorScope, AnyEventObject, AnyMachineSnapshot, AnyStateMachine } from 'xstate'
+import { rethrowRefusal } from '../actor-system/reentry.ts'
 import { isAssertionError } from '../assertion.ts'
 import { currentEventDeliveryMetadata as delivery, send, stop } from '../contract.ts'
 import { findCompileProblems, usesActionHelpers } from '../lint.ts'
 import { createEventTypeMatcher, type MachineLogic, type MachineStepResult, type StepEnvironment } from '../logic.ts'
+import { ActorUsageError } from '../options/usage-error.ts'
 import { getStatechart, isMachine } from './actor-kind.ts'
 import { getAddressReference, toActorReferences } from './actor-reference.ts'
 import {
@@ -43,8 +45,8 @@ export function createMachineLogic(
   const note = noteAssumption('uncompiled-machine', machine.id, 'machine', problems.join(' '))
   return {
     ...logic,
-    start(input, transitions, environment) {
-      const { snapshot, effects } = logic.start(input, transitions, environment)
+    start(input, transitions, environment, microsteps) {
+      const { snapshot, effects } = logic.start(input, transitions, environment, microsteps)
       return { snapshot, effects: [note, ...effects] }
     },
   }
@@ -101,16 +103,17 @@ function createXStateLogic(
     supportsChildren: true,
     stubs: options.stubs,
     handles: createEventTypeMatcher(machine),
-    start(spawnInput, transitions, environment) {
+    start(spawnInput, transitions, environment, microsteps) {
       const { childIdentity: identity, input } = isChildInput(spawnInput)
         ? spawnInput
         : toRootInput(spawnInput, rootLogic, { ...options, id: options.id ?? id }, environment)
       const step = createStep({ identity }, environment)
       const result = runStep(step, machine, undefined, (scope) => startLogic(identity.logic ?? machine, scope, input))
       transitions?.push(...step.transitions)
+      microsteps?.push(...step.microsteps)
       return { ...result, effects: [...noteStubUse(identity), ...result.effects] }
     },
-    step(previous, event: AnyEventObject, transitions, environment) {
+    step(previous, event: AnyEventObject, transitions, environment, microsteps) {
       const snapshot = { ...(previous as XStateActorSnapshot), emitted: [] }
       const { xstate, identity } = snapshot
       if (event.type === STOP_EVENT) return { snapshot, effects: [stop(delivery.self)] }
@@ -121,6 +124,7 @@ function createXStateLogic(
       const logic: AnyActorLogic = identity.logic ?? machine
       const result = runStep(step, machine, xstate, (scope) => logic.transition(xstate, received, scope))
       transitions?.push(...step.transitions)
+      microsteps?.push(...step.microsteps)
       return result
     },
   }
@@ -172,9 +176,10 @@ function runStep(
   const { identity, effects, emitted, children: startedChildren } = step
   let xstate: AnyMachineSnapshot
   try {
-    xstate = step.run(compute)
+    xstate = rethrowRefusal(() => step.run(compute))
   } catch (error) {
-    if (identity.parent === undefined || error instanceof UnsupportedActorError || isAssertionError(error)) throw error
+    const isMisuse = error instanceof UnsupportedActorError || error instanceof ActorUsageError
+    if (identity.parent === undefined || isMisuse || isAssertionError(error)) throw error
     const empty = identity.logic === undefined ? { value: {}, children: {} } : {}
     xstate = { ...empty, ...before, status: 'error', error } as AnyMachineSnapshot
     effects.length = 0

@@ -2,10 +2,12 @@
  * One step of an ordinary XState machine. XState computes the transition, and everything that it would do to other
  * actors or to its clock becomes an effect.
  */
+
 import type { AnyActorLogic, AnyEventObject, AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import { type Address, cancelTimer, type Effect, send, setTimer, spawn, stop } from '../contract.ts'
 import { assertMicrostepLimit } from '../interpreter.ts'
 import type { ActorSnapshot, StepEnvironment } from '../logic.ts'
+import type { TakenMicrostep } from '../taken-microstep.ts'
 import { getAsyncKind, getStatechart } from './actor-kind.ts'
 import {
   ActorReference,
@@ -70,7 +72,8 @@ interface InspectionEvent {
   readonly type: string
   readonly actorRef: NewActor
   readonly snapshot: AnyMachineSnapshot
-  readonly _transitions?: object[]
+  readonly event: EventObject
+  readonly _transitions: TakenMicrostep['transitions']
 }
 type RegisterMachine = (machine: AnyStateMachine) => string
 
@@ -81,13 +84,13 @@ export class XStateStep implements ReferenceResolver {
   readonly effects: Effect[] = []
   readonly emitted: EventObject[] = []
   readonly transitions: object[] = []
+  readonly microsteps: TakenMicrostep[] = []
   readonly system = this.createSystem()
   readonly identity: ActorIdentity
   nameCount: number
   children: readonly ActorIdentity[]
   /** The actor's own snapshot. As in XState, the new one is visible to deferred actions. */
   private snapshot: AnyMachineSnapshot | undefined
-  private microstepCount = 0
   private readonly environment: StepEnvironment
   private readonly register: RegisterMachine
   private readonly deferred: (() => void)[] = []
@@ -154,16 +157,14 @@ export class XStateStep implements ReferenceResolver {
 
   private createSystem() {
     return {
-      get: (name: string) =>
-        this.listRegisteredActors().get(name) ?? (name.includes('/') ? this.getReference(name) : undefined),
+      get: (name: string) => this.listRegisteredActors().get(name) ?? this.findOutsideTree(name),
       getAll: () => Object.fromEntries(this.listRegisteredActors()),
       _set: () => undefined,
       _bookId: () => `x:${++this.nameCount}`,
       _relay: (_: unknown, to: ActorReference, event: EventObject) => this.send(getAddress(to), event),
       _sendInspectionEvent: (event: InspectionEvent) => {
         if (event.type === '@xstate.actor') this.spawnChild(event.actorRef)
-        if (event.type === '@xstate.microstep') assertMicrostepLimit(++this.microstepCount, event.snapshot.machine)
-        this.transitions.push(...(event._transitions ?? []))
+        if (event.type === '@xstate.microstep') this.recordMicrostep(event)
       },
       scheduler: {
         schedule: (from: ActorReference, to: ActorReference, event: EventObject, delayMs: number, id?: string) => {
@@ -173,6 +174,12 @@ export class XStateStep implements ReferenceResolver {
         cancel: (_: unknown, id: string) => this.effects.push(cancelTimer(id)),
       },
     }
+  }
+
+  private recordMicrostep({ event, snapshot, _transitions: transitions }: InspectionEvent): void {
+    this.microsteps.push({ event, transitions, snapshot })
+    this.transitions.push(...transitions)
+    assertMicrostepLimit(this.microsteps.length, snapshot.machine)
   }
 
   private execute({ type, info, params, exec }: ExecutableAction): void {
@@ -224,7 +231,9 @@ export class XStateStep implements ReferenceResolver {
     return registered
   }
 
-  private getReference(address: Address): ActorReference {
+  private findOutsideTree(name: string): ActorReference | undefined {
+    const address = this.environment.options?.systemIds?.get(name) ?? name
+    if (!address.includes('/')) return undefined
     return findOwnReference(this.environment, address) ?? getAddressReference(address)
   }
 

@@ -7,6 +7,11 @@ import type { ApiObject, ResourceName } from './objects.ts'
 /** The user that kubectl runs as. */
 export const ADMIN_USER = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
 
+/** The user of `runKubectl`. Its own name tells its requests from the script's, which generated faults spare. */
+export const ACTOR_USER = { ...ADMIN_USER, name: 'orrery:actor' }
+/** The `systemId` under which `runKubectl` finds the API server, or the load balancer in front of several. */
+export const CONTROL_PLANE_SYSTEM_ID = 'orrery.control-plane'
+
 /** The object that a kubectl command acts on, such as `deployments.apps web` in a namespace. */
 export interface KubectlTarget {
   readonly resource: ResourceName
@@ -172,6 +177,5 @@ export const getKubectlMachineId = ({ command }: KubectlCommand): KubectlProtoco
 export const kubectlActor = defineActor<KubectlProtocol, [host: string, commandId: number]>('kubectl')
 /** Returns the address of the flow that the command line at `command` is running. */
 export const getFlowAddress = (command: Address) => defineChildActor<KubectlProtocol>().under(command, 'flow')
-/** Returns the address of the command that a container runs through the network client at `client`. */
-export const getContainerCommandAddress = (client: Address) =>
-  defineChildActor<KubectlProtocol>().under(client, 'kubectl')
+/** Returns the address of the command that `client` runs, which is a container's network client or `runKubectl`. */
+export const getChildCommandAddress = (client: Address) => defineChildActor<KubectlProtocol>().under(client, 'kubectl')

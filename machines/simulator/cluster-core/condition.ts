@@ -27,7 +27,7 @@ export function assertSynchronousResult(result: unknown, label: string): void {
  * Calls a condition. `undefined`, as from optional chaining, means that the object it reads does not exist.
  *
  * @throws {UsageError} When the condition is not a function, returns any other non-boolean value, or calls `matches`
- *   with a state that an actor's machine lacks.
+ *   with a state that an actor's machine lacks or only passes through.
  */
 export function evaluateClusterPredicate<T>(
   condition: (argument: T) => unknown,

@@ -1,5 +1,7 @@
 /** Advances a cluster's virtual time. Every wait, in the cluster and in the test engine, is a call of `advance`. */
+
 import type { ActorSystem } from '#runtime/actor-system'
+import { assertOutsideMachine } from '#runtime/actor-system/reentry'
 import { pauseScriptReads } from '#runtime/reads'
 
 /** The interval between observations while there are no API writes. Actors can change state without writing. */
@@ -175,6 +177,7 @@ export class ClusterClock {
   }
 
   run(durationMs: number): void {
+    assertOutsideMachine()
     const endMs = this.system.now + durationMs
     const resumeReads = pauseScriptReads()
     try {
@@ -207,6 +210,7 @@ export class ClusterClock {
    * @returns False if the limit was reached or no event is left.
    */
   advance(isDone: () => boolean, options: AdvanceOptions = {}): boolean {
+    assertOutsideMachine()
     const resumeReads = pauseScriptReads()
     try {
       while (!this.advanceOnce(isDone, options)) if (!this.awaitLateWork()) return false

@@ -10,6 +10,7 @@ import { countExternalChanges, readExternalState, requireExternalSystem } from '
 import type { ExternalSystem } from '#cluster-core/external-systems/types'
 import { listZones } from '#cluster-core/options/cloud-options'
 import type { ClusterOptions } from '#cluster-core/options/options'
+import { PreconditionError } from '#cluster-core/precondition'
 import { type ActorFilter, getActor, listActors, spawnActor } from '#cluster-core/queries/actors'
 import {
   isModelledWithOptions,
@@ -48,7 +49,7 @@ import { explainObject } from '#inspection/explanations/explain'
 import type { RequestResult } from '#node/workload/network/types'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, DaemonSet, Deployment, Event, ReplicaSet, StatefulSet } from '#protocol/objects'
-import type { ActorHandle } from '#runtime/actor-handle'
+import { type ActorHandle, findEndedProcessHandle } from '#runtime/actor-handle'
 import type { ActorSystem, NoteTarget } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
 import { trace$ } from '#runtime/inspect/trace'
@@ -61,7 +62,7 @@ import type { TraceRecord } from '#runtime/trace'
 import type { SpawnOptions } from '#runtime/xstate/spawn-options'
 import { rejectUnmodelled, runUntil, WaitTimeoutError, waitForReady } from './checked-waits.ts'
 import { ClusterClock } from './clock.ts'
-import { awaitPrecondition } from './command-retry.ts'
+import { awaitPrecondition, DisruptedCallError } from './command-retry.ts'
 import { EtcdMaintenance } from './etcd.ts'
 import { RunHistory } from './history.ts'
 import { hasChangedSince, needsEveryTick } from './idle-time.ts'
@@ -448,12 +449,21 @@ export class Cluster {
   }
 
   /**
-   * Returns a handle to the actor at an address, such as `kubelet/node-1`.
+   * Returns a handle to the actor at an address, such as `kubelet/node-1`. The handle of a process that is down has
+   * the status `'stopped'`, and shows the new actor after a restart.
    *
-   * @throws {UsageError} When no actor is running there.
+   * @throws {UsageError} When no actor is running there, and no process has ended there.
    */
   actor<M extends AnyStateMachine = AnyStateMachine>(address: Address): ActorHandle<M> {
-    return awaitPrecondition(this, () => getActor(this.system, address))
+    try {
+      // The script does not expect a generated fault, so the lookup first waits for a process that one has ended.
+      return awaitPrecondition(this, () => getActor<M>(this.system, address))
+    } catch (error) {
+      const isDown = error instanceof PreconditionError || error instanceof DisruptedCallError
+      const ended = findEndedProcessHandle(this.system, address)
+      if (!isDown || ended === undefined) throw error
+      return ended as unknown as ActorHandle<M>
+    }
   }
 
   /**

@@ -26,6 +26,7 @@ import { getNodesFromClusterDump, toEtcdRestoreEntries } from '#cluster-core/top
 import { createProcessInputFactories } from '#cluster-core/topology/processes'
 import { restoreEtcdEntries } from '#cluster-core/topology/restore'
 import {
+  getControlPlaneEndpoint,
   listEtcdMembers,
   listFakeNodeNames,
   listWorkerHosts,
@@ -37,6 +38,7 @@ import { createWebhookCallMachine } from '#control-plane/kube-apiserver/webhooks
 import { emitInspectionEvents, type InspectionObserver } from '#inspection/xstate-events'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { hostActor } from '#protocol/host'
+import { CONTROL_PLANE_SYSTEM_ID } from '#protocol/kubectl'
 import { requireProgram } from '#protocol/program-registry'
 import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system'
 import { describeActor } from '#runtime/contract'
@@ -189,6 +191,7 @@ function powerOn(options: ClusterOptions, sink?: TraceSink, beforeBoot?: (system
     strict,
     skipIdle,
     environment: features,
+    systemIds: new Map([[CONTROL_PLANE_SYSTEM_ID, getControlPlaneEndpoint(options)]]),
   })
   if (sink !== undefined) system.observers.trace.subscribe(sink)
   // Placeholders for the adapter that forwards requests to the external etcd. A replay uses recorded responses instead.

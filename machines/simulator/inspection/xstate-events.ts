@@ -1,7 +1,16 @@
 /** Reports an actor system's activity in XState's inspection protocol. */
-import type { AnyActorRef, AnyMachineSnapshot, AnyStateMachine, InspectionEvent, Observer } from 'xstate'
+
+import type {
+  AnyActorRef,
+  AnyMachineSnapshot,
+  AnyStateMachine,
+  AnyTransitionDefinition,
+  InspectionEvent,
+  Observer,
+} from 'xstate'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { ActorSnapshot } from '#runtime/logic'
+import type { TakenMicrostep } from '#runtime/taken-microstep'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import { abbreviateValue } from './abbreviate.ts'
 
@@ -10,11 +19,32 @@ export type InspectionObserver = Observer<InspectionEvent> | ((event: Inspection
 
 const ROOT_ID = 'cluster'
 
-/** Announces every running actor, then reports each new actor, event and snapshot. */
+/** Announces every running actor, then reports each new actor, event, microstep and snapshot. */
 export function emitInspectionEvents(system: ActorSystem, observer: InspectionObserver): void {
   const notify = typeof observer === 'function' ? observer : (event: InspectionEvent) => observer.next?.(event)
   const actors = new Map<string, { readonly actorRef: AnyActorRef; snapshot: AnyMachineSnapshot }>()
-  const announce = (address: string, machine: AnyStateMachine, parent: string, initial: ActorSnapshot): void => {
+  const reportMicrosteps = (
+    actorRef: AnyActorRef,
+    machine: AnyStateMachine,
+    microsteps: readonly TakenMicrostep[],
+  ): void => {
+    for (const { event, snapshot, transitions } of microsteps)
+      notify({
+        type: '@xstate.microstep',
+        rootId: ROOT_ID,
+        actorRef,
+        event,
+        snapshot: toMachineSnapshot(machine, snapshot),
+        _transitions: [...transitions] as AnyTransitionDefinition[],
+      })
+  }
+  const announce = (
+    address: string,
+    machine: AnyStateMachine,
+    parent: string,
+    initial: ActorSnapshot,
+    microsteps: readonly TakenMicrostep[] = [],
+  ): void => {
     const actorRef = {
       id: address,
       sessionId: address,
@@ -27,15 +57,17 @@ export function emitInspectionEvents(system: ActorSystem, observer: InspectionOb
     const actor = { actorRef, snapshot: toMachineSnapshot(machine, initial) }
     actors.set(address, actor)
     notify({ type: '@xstate.actor', rootId: ROOT_ID, actorRef })
+    reportMicrosteps(actorRef, machine, microsteps)
     notify({ type: '@xstate.snapshot', rootId: ROOT_ID, event: { type: 'xstate.init' }, ...actor })
   }
   for (const [address, { incarnation, snapshot }] of system.internals.actors)
     announce(address, incarnation.logic.machine, incarnation.parent ?? '', snapshot)
-  system.observers.trace.subscribe(({ to, from, event, machine: id }, { after }) => {
+  system.observers.needsMicrosteps = true
+  system.observers.trace.subscribe(({ to, from, event, machine: id }, { after, microsteps = [] }) => {
     const machine = system.machine(id)
     if (machine === undefined || after === undefined) return
     const actor = actors.get(to)
-    if (event.type === ACTOR_START_EVENT || actor === undefined) return announce(to, machine, from, after)
+    if (event.type === ACTOR_START_EVENT || actor === undefined) return announce(to, machine, from, after, microsteps)
     notify({
       type: '@xstate.event',
       rootId: ROOT_ID,
@@ -43,6 +75,7 @@ export function emitInspectionEvents(system: ActorSystem, observer: InspectionOb
       sourceRef: actors.get(from)?.actorRef,
       event,
     })
+    reportMicrosteps(actor.actorRef, machine, microsteps)
     actor.snapshot = toMachineSnapshot(machine, after)
     notify({ type: '@xstate.snapshot', rootId: ROOT_ID, event, ...actor })
     // Stopped actors are kept for a while, because their last messages arrive after they stop.

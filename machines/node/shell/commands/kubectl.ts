@@ -5,6 +5,7 @@ import {
   CommandLineError,
   FlagValueError,
   listPaths,
+  needsWorkstation,
   type ParsedCommandLine,
   parseCommandLine,
 } from '#machines/kubectl/command-line'
@@ -78,12 +79,6 @@ function parseSimulatedLine({ argv }: ShellCommandInvocation): ParsedCommandLine
     if (error instanceof CommandLineError) return error
     throw error
   }
-}
-
-/** A container has no kustomize or kubeconfig, and gets a command's output only when the command has ended. */
-function needsWorkstation({ name, flags }: ParsedCommandLine): boolean {
-  const follows = flags.follow || (name === 'get' && (flags.watch || flags.watchOnly))
-  return follows || flags.kustomize !== undefined || name === 'config set-context'
 }
 
 /** Whether kubectl may use other credentials than the pod's. An unknown program may have written a kubeconfig. */

@@ -1,7 +1,7 @@
 /** The client end of the data path, shared by programs in containers, probes and `cluster.traffic`. */
 import { setup } from 'xstate'
 import type { ApiResponse } from '#protocol/api'
-import { getContainerCommandAddress } from '#protocol/kubectl'
+import { getChildCommandAddress } from '#protocol/kubectl'
 import type { PacketOutcome } from '#protocol/packet'
 import {
   type CallLostEvent,
@@ -107,9 +107,9 @@ export const networkClientMachine = setup({
     'start kubectl': effect(({ current: { source, request } }, _, { self }) => {
       if (source.apiserver === undefined || request.kubectl === undefined) return []
       const input = { ...request.kubectl, apiserver: source.apiserver, notify: self }
-      return spawn(getContainerCommandAddress(self), 'kubectl', input)
+      return spawn(getChildCommandAddress(self), 'kubectl', input)
     }),
-    'stop kubectl': effect((_, __, { self }) => stop(getContainerCommandAddress(self))),
+    'stop kubectl': effect((_, __, { self }) => stop(getChildCommandAddress(self))),
     'store result of kubectl': update('kubectl.finished', (_, kubectl) => ({ kubectl })),
     'send DNS query': updateWithEffects((context, _, { self }) => sendDnsQuery(context, self)),
     'close DNS socket': effect('packet.reply', (_, { packet }) => closeConnection(packet)),

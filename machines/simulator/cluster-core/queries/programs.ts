@@ -20,7 +20,7 @@ export interface ProgramActorSnapshot<Context = AnyMachineSnapshot['context']> {
   /** A copy of the context, as JSON data. */
   readonly context: Context
   readonly status: ProgramActorChanged['status']
-  /** @throws {UsageError} When the machine has no such state; names the nearest one. */
+  /** @throws {UsageError} When the machine has no such state, or the state is always transient. */
   matches(value: StateValue): boolean
   hasTag(tag: string): boolean
 }
@@ -46,10 +46,14 @@ export function findProgramActor(system: ActorSystem, pod: Pod, id: string): Pro
   if (change === undefined) return undefined
   const { status, tags, config = {} } = change
   const value = change.value as StateValue
-  const snapshot = { machine: getMachine(config), matches: (state: StateValue) => matchesState(state, value) }
-  const { matches } = withCheckedMatches(snapshot)
+  const snapshot = {
+    machine: getMachine(config),
+    matches: (state: StateValue) => matchesState(state, value),
+    hasTag: (tag: string) => tags.includes(tag),
+  }
+  const { matches, hasTag } = withCheckedMatches(snapshot)
   const copy = structuredClone({ value, context: change.context })
-  return { ...copy, status, matches, hasTag: (tag) => tags.includes(tag) }
+  return { ...copy, status, matches, hasTag }
 }
 
 /** A program starts before the pod's status names its container, so the containers are found on the node. */

@@ -133,7 +133,8 @@ test('a fork is independent, and run takes a duration', () => {
   fork.run('5ms')
   expect([simulation.now, fork.now]).toEqual([10, 15])
   expect(simulation.actor(actor.id).getSnapshot().status).toBe('active')
-  expect(() => fork.actor(actor.id)).toThrow('no actor is running at "store/a"')
+  expect(fork.actor(actor.id).getSnapshot().status).toBe('stopped')
+  expect(() => fork.actor('stor/a')).toThrow('no actor is running at "stor/a"')
   expect(() => fork.run('soon' as never)).toThrow('run: expected a duration')
 })
 

@@ -29,7 +29,6 @@ test.each<[string, (cluster: Cluster) => unknown]>([
   ['traffic', (c) => c.traffic('http://web')],
   ['traffic from a workload', (c) => c.traffic('http://web', { from: 'deployment/web' })],
   ['request', (c) => c.request('http://web')],
-  ['actor', (c) => c.actor('kubelet/node-1')],
   ['spawn', (c) => c.spawn(machine, { host: 'node-1' })],
   ['faults.crash', (c) => c.faults.crash('deployment/web')],
   ['faults.pause', (c) => c.faults.pause('deployment/web')],
@@ -79,10 +78,15 @@ test('a target that does not come back makes the run inconclusive', () => {
   expect(inconclusive[0]?.message).toMatch(/no actor is running.*Random faults had fired.*node-1/)
 })
 
+test("actor waits for a process that a random fault has ended, but not after the script's own fault", () => {
+  expect(forkWithOutage('generated').actor('kubelet/node-1').getSnapshot().status).toBe('active')
+  expect(forkWithOutage('script').actor('kubelet/node-1').getSnapshot().status).toBe('stopped')
+})
+
 test('a lookup in a condition does not advance time', () => {
-  const hasKubelet = (c: Cluster) => c.actor('kubelet/node-1').getSnapshot() !== undefined
-  expect(runDuringOutage((run) => run.conditions.always('x', hasKubelet)).inconclusive[0]?.atMs).toBe(base.now + 1_000)
-  expect(runDuringOutage((run) => run.conditions.eventually('x', hasKubelet))).toMatchObject({
+  const hasRules = (c: Cluster) => c.proxyRules('node-1') !== undefined
+  expect(runDuringOutage((run) => run.conditions.always('x', hasRules)).inconclusive[0]?.atMs).toBe(base.now + 1_000)
+  expect(runDuringOutage((run) => run.conditions.eventually('x', hasRules))).toMatchObject({
     failures: [],
     inconclusive: [],
   })

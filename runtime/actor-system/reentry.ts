@@ -1,0 +1,28 @@
+/** Refuses commands from inside a machine. Its closure names one system, although forks and replays run it too. */
+import { currentEventDeliveryMetadata } from '../contract.ts'
+import { ActorUsageError } from '../options/usage-error.ts'
+
+let lastRefusal: ActorUsageError | undefined
+
+/** @throws {ActorUsageError} While a machine of any actor system is computing a step. Observers run after that. */
+export function assertOutsideMachine(): void {
+  const { self } = currentEventDeliveryMetadata
+  if (self === '') return
+  lastRefusal = new ActorUsageError(
+    `${self} gave a command, injected a fault or advanced time inside an action or guard, which a fork or replay would repeat on the wrong cluster. ` +
+      "To call Kubernetes, use invoke: { src: runKubectl, input: 'get pods' }. To reach another actor, use sendTo. Inject faults from the test or from a subscriber.",
+  )
+  throw lastRefusal
+}
+
+/** Calls `step`, and throws a refusal even if the user's code has caught or wrapped it. */
+export function rethrowRefusal<T>(step: () => T): T {
+  const earlier = lastRefusal
+  try {
+    const result = step()
+    if (lastRefusal === earlier) return result
+  } catch (error) {
+    if (lastRefusal === earlier) throw error
+  }
+  throw lastRefusal
+}

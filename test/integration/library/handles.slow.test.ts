@@ -1,0 +1,164 @@
+import { createHash } from 'node:crypto'
+import { expect, test } from 'vitest'
+import { createActor, createMachine, type InspectionEvent } from 'xstate'
+import { emitInspectionEvents } from '#inspection/xstate-events'
+import { type ActorHandle, type Cluster, createCluster, type ScenarioBody, scenario } from '#machines/index'
+import { runScenario } from '#machines/testing'
+import { findActorHandle } from '#runtime/actor-handle'
+import { ActorSystem } from '#runtime/actor-system'
+import { createSimulation, exploreStateSpace } from '#runtime/index'
+import { formatTraceRecord } from '#runtime/inspect/log'
+import { createCompiledLogic, createInterpretedLogic } from '#runtime/logic'
+import { createMachineLogic } from '#runtime/xstate/logic'
+
+const FAILED = 'loop.scheduling.failed'
+const getScheduler = (cluster: Cluster) => cluster.actors({ machine: 'scheduler' })[0] as ActorHandle
+const check = (body: ScenarioBody) => runScenario(scenario('test', { nodes: 1 }, body))
+
+/** @param onEntry Returns the entry actions of the state at a path. */
+const createSample = (onEntry: (path: string) => (() => void)[] = () => []) =>
+  createMachine({
+    id: 'sample',
+    initial: 'deciding',
+    states: {
+      deciding: { entry: onEntry('deciding'), tags: ['brief', 'busy'], always: 'working.last' },
+      working: {
+        entry: onEntry('working'),
+        initial: 'first',
+        on: { again: { target: 'working', reenter: true }, decide: 'deciding' },
+        onDone: 'ending',
+        states: {
+          last: { type: 'history' },
+          first: { entry: onEntry('working.first'), on: { next: 'second', stay: 'first' } },
+          second: { entry: onEntry('working.second'), tags: 'busy', on: { next: 'done' } },
+          done: { entry: onEntry('working.done'), type: 'final' },
+        },
+      },
+      ending: { initial: 'only', states: { only: { always: '#sample.ended' } } },
+      ended: { type: 'final' },
+    },
+  })
+
+test.each([
+  ['compiled', createCompiledLogic(createSample())],
+  ['interpreted', createInterpretedLogic(createSample())],
+  ['spawned', createMachineLogic(createSample(), createCompiledLogic)],
+])('the microsteps and entries of a %s machine are those of XState', (_, logic) => {
+  const collectInto = (list: unknown[]) => (each: InspectionEvent) => {
+    if (each.type !== '@xstate.microstep') return
+    const sources = each._transitions.map(({ source }) => source.id)
+    list.push([each.event.type, Reflect.get(each.snapshot, 'value'), each.snapshot.status, sources])
+  }
+  const expected: unknown[] = []
+  const entries = new Map<string, number>()
+  const counting = createSample((path) => [() => entries.set(path, (entries.get(path) ?? 0) + 1)])
+  const real = createActor(counting, { inspect: collectInto(expected) }).start()
+
+  const system = new ActorSystem(new Map([['sample', logic]]))
+  system.spawn('sample/a', 'sample', undefined)
+  const handle = findActorHandle(system, 'sample/a') as ActorHandle
+  expect(handle.timesEntered('working')).toBe(0)
+  handle.stop()
+  const actual: unknown[] = []
+  emitInspectionEvents(system, collectInto(actual))
+  system.spawn('sample/a', 'sample', undefined)
+  for (const type of ['unknown', 'stay', 'again', 'next', 'decide', 'next']) {
+    real.send({ type })
+    handle.send({ type })
+  }
+  system.run(100)
+  expect(actual).toEqual(expected)
+  expect(entries.size).toBe(5)
+  for (const [path, count] of entries) expect(handle.timesEntered(path), path).toBe(count)
+})
+
+test('a condition cannot match a state that no snapshot shows', () => {
+  const cluster = createCluster({ nodes: 1 })
+  const actor = cluster.actor(cluster.spawn(createSample()).id)
+  for (const state of ['deciding', 'ending', 'working.done', { working: 'done' }])
+    expect(() => cluster.runUntil(() => !actor.getSnapshot().matches(state))).toThrow("handle.timesEntered('")
+  expect(() => cluster.runUntil(() => !actor.getSnapshot().hasTag('brief'))).toThrow("timesEntered('deciding')")
+  expect(() => cluster.runUntil((c) => !getScheduler(c).getSnapshot().matches(FAILED))).toThrow(FAILED)
+  cluster.runUntil(() => !actor.getSnapshot().hasTag('busy') && !actor.getSnapshot().matches('ended'))
+  expect(actor.getSnapshot().matches('deciding')).toBe(false)
+  expect(() => actor.timesEntered('secnd')).toThrow('has no state "secnd"')
+  expect(() => actor.timesEntered({})).toThrow('takes one state')
+})
+
+test('a fork inherits the counts, and goes on separately', () => {
+  const simulation = createSimulation()
+  const actor = simulation.spawn(createSample())
+  actor.timesEntered('deciding')
+  actor.send({ type: 'decide' })
+  simulation.run(10)
+  const fork = simulation.fork()
+  fork.actor(actor.id).send({ type: 'decide' })
+  fork.run(10)
+  expect([actor, fork.actor(actor.id)].map((each) => each.timesEntered('deciding'))).toEqual([1, 2])
+  const always = { counted: () => actor.timesEntered('deciding') === 1 }
+  expect(() => exploreStateSpace(simulation, { always })).toThrow('Record the entry in the context')
+})
+
+test.each([
+  ['uncordon', 'passed'],
+  ['cordon', 'failed'],
+])('always sees the entries during the look-ahead: after %s, it has %s', (verb, status) => {
+  const result = check(({ kubectl, always }) => {
+    always('never failed', (c) => getScheduler(c).timesEntered(FAILED) === 0)
+    kubectl(`${verb} node-1`)
+    kubectl('create cronjob late --image=busybox --schedule="0 3 1 1 *" -- true')
+  })
+  expect(result.status).toBe(status)
+})
+
+test('no heartbeat that a condition counts is skipped', () => {
+  const cluster = createCluster({ nodes: 1 })
+  const lease = cluster.actor('node-lease/node-1')
+  cluster.run('3s')
+  const { value } = lease.getSnapshot()
+  cluster.runUntil(() => lease.timesEntered(value) >= 25, { within: '5m' })
+  expect(cluster.system.idle.skippedMs).toBe(0)
+})
+
+test('children are the live ones, and a stopped process has a handle', () => {
+  const cluster = createCluster({ nodes: 1 })
+  const address = 'kubelet/node-1'
+  const listChildren = () => Object.values(cluster.actor(address).getSnapshot().children) as ActorHandle[]
+  const listWorkers = () => listChildren().filter(({ machine }) => machine.id === 'pod-worker')
+  cluster.kubectl('run web --image=nginx')
+  cluster.run('10s')
+  expect(listWorkers()).toHaveLength(1)
+  for (const child of listChildren()) expect(child).toBe(cluster.actor(child.id))
+  cluster.kubectl('delete pod web')
+  cluster.run('1m')
+  expect(listWorkers()).toEqual([])
+
+  cluster.faults.stop(address)
+  cluster.run('5s')
+  const stopped = cluster.actor(address)
+  expect([stopped.getSnapshot().status, listChildren()]).toEqual(['stopped', []])
+  expect(() => cluster.actor('kublet/node-1')).toThrow('no actor is running')
+  cluster.faults.start(address)
+  cluster.run('15s')
+  expect(stopped.getSnapshot().status).toBe('active')
+})
+
+test('microsteps, counts and children do not change a run', () => {
+  const hashRun = (isObserved: boolean): string => {
+    const cluster = createCluster({ nodes: 1, ...(isObserved && { inspect: () => undefined }) })
+    const hash = createHash('sha256')
+    cluster.trace$.subscribe((record) => hash.update(formatTraceRecord(record)))
+    for (const actor of isObserved ? cluster.actors() : []) {
+      for (const state of Object.keys(actor.machine.states).slice(0, 1)) actor.timesEntered(state)
+      actor.subscribe(({ children }) => children)
+    }
+    const scheduler = getScheduler(cluster)
+    cluster.kubectl('create job once --image=busybox -- sleep 600')
+    cluster.runUntil((c) => (!isObserved || scheduler.timesEntered(FAILED) === 0) && c.job('once').succeeded === 1, {
+      within: '1h',
+    })
+    expect(cluster.system.idle.skippedMs).toBeGreaterThan(0)
+    return hash.digest('hex')
+  }
+  expect(hashRun(true)).toBe(hashRun(false))
+})
