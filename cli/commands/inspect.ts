@@ -10,20 +10,17 @@ import { type ConfigFlag, withConfig } from '../input/config.ts'
 import { type InputFlags, loadManifestPaths } from '../input/manifests.ts'
 import { createLesson } from '../inspector/lesson.ts'
 import { LiveInspector } from '../inspector/live.ts'
-import { inspectModel } from '../inspector/model-session.ts'
 import { renderLivePage, renderPlaygroundPage, renderReportPage } from '../inspector/page.ts'
 import { openInBrowser } from '../inspector/report.ts'
 import {
   isModulePath,
   isRecordingArgument,
-  loadRunInput,
-  type RecordedInput,
   recordInput,
-  recordLoadedInput,
   splitTestName,
   traceRecordedInput,
 } from '../inspector/run-input.ts'
 import { type InspectorServer, startInspectorServer } from '../inspector/server.ts'
+import { TestInspector } from '../inspector/test-inspector.ts'
 import { recordWalkthroughs } from '../inspector/walkthroughs.ts'
 import {
   createCommandWithInputFlags,
@@ -36,7 +33,6 @@ import { createOutputFolder, writeOutputFile, writePrivateFile } from '../output
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { printLine } from '../output/terminal.ts'
 import { LiveClock } from '../serve/live-clock.ts'
-import { isLoadedModel } from '../test/load.ts'
 
 export const inspectCommand = () =>
   createCommandWithInputFlags('inspect')
@@ -72,13 +68,17 @@ async function inspectTestOrRecording(
   options: Partial<ClusterOptions>,
   { port, ...flags }: InputFlags & ConfigFlag & { readonly port: number },
 ): Promise<InspectorServer> {
-  const serveReport = async (recorded: RecordedInput) =>
-    startInspectorServer(await renderReportPage(title, await traceRecordedInput(recorded)), port)
-  if (isRecordingArgument(paths[0] ?? ''))
-    return serveReport(await recordInput(paths, options, flags, { hasScript: true }))
-  const loaded = await loadRunInput(paths, options, flags)
-  if (isLoadedModel(loaded.test)) return inspectModel(title, loaded.test, port)
-  return serveReport(await recordLoadedInput(loaded, options, flags, { hasScript: true }))
+  if (isRecordingArgument(paths[0] ?? '')) {
+    const recorded = await recordInput(paths, options, flags, { hasScript: true })
+    return startInspectorServer(await renderReportPage(title, await traceRecordedInput(recorded)), port)
+  }
+  const inspector = await TestInspector.start({ title, paths, options, flags })
+  try {
+    return await startInspectorServer(() => inspector.page, port, inspector)
+  } catch (error) {
+    await inspector.close()
+    throw error
+  }
 }
 
 async function writePlayground(

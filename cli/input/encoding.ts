@@ -1,5 +1,6 @@
 /** Decodes manifests and the files that render them. */
 import { readFileSync } from 'node:fs'
+import { noteInputFiles } from './input-files.ts'
 
 /** Recognizes UTF-16 by its byte order mark, as kubectl does. The `>` of Windows PowerShell writes such files. */
 export function detectEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
@@ -11,4 +12,7 @@ export function detectEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le
 /** Returns the text without its byte order mark. */
 export const decodeText = (bytes: Uint8Array): string => new TextDecoder(detectEncoding(bytes)).decode(bytes)
 
-export const readDecodedFile = (file: string): string => decodeText(readFileSync(file))
+export function readDecodedFile(file: string): string {
+  noteInputFiles(file)
+  return decodeText(readFileSync(file))
+}

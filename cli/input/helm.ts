@@ -13,6 +13,7 @@ import { hasExternalSchemaReference } from './chart-schemas.ts'
 import { isFile, isInside, listFolder, reportSkipped } from './confine.ts'
 import { readDecodedFile } from './encoding.ts'
 import { reportUnservedVersions } from './helm-capabilities.ts'
+import { noteInputFiles } from './input-files.ts'
 import { type InputPermissions, runTool, withTemporaryFolder } from './run-tool.ts'
 
 export interface HelmOptions extends InputPermissions {
@@ -61,6 +62,7 @@ export function renderChart(
   { quiet = false } = {},
 ): readonly ManifestText[] {
   const { files, unsafe } = listFolder(chart, root)
+  noteInputFiles(chart, join(chart, 'templates'), ...files, ...(options.values ?? []))
   const schema = options.allowRemote ? undefined : files.find(hasExternalSchemaReference)
   if (schema !== undefined && !quiet)
     reportSkipped(

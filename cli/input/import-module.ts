@@ -5,6 +5,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../errors.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
+import { noteInputFiles } from './input-files.ts'
 import { interceptExit } from './intercept-exit.ts'
 import type { ImportFallback } from './project-imports.ts'
 
@@ -66,8 +67,10 @@ export async function evaluateModule(
     return jiti.cache[filename]?.exports
   } finally {
     // The user's modules are removed from the cache, because they still refer to this call's `loaders`.
-    for (const path of Object.keys(jiti.cache))
-      if (!cached.has(path) && !path.includes('node_modules')) delete jiti.cache[path]
+    const loaded = Object.keys(jiti.cache).filter((path) => !cached.has(path) && !path.includes('node_modules'))
+    for (const path of loaded) delete jiti.cache[path]
+    // Only the cache shows the modules that `require` has loaded.
+    noteInputFiles(...loaded)
   }
 }
 

@@ -9,12 +9,14 @@ import { CommandLineError } from '#machines/kubectl/command-line'
 import { MANIFEST_EXTENSION } from '#machines/kubectl/selection'
 import { InvalidInputError } from '../errors.ts'
 import { decodeText, detectEncoding } from './encoding.ts'
+import { noteInputFiles } from './input-files.ts'
 import { renderKustomization } from './kustomize.ts'
 import { findKustomization } from './kustomize-audit.ts'
 
 /** Lets command lines read files, relative to the working directory. Every entry point for Node.js calls this. */
 export function enableKubectlFiles(): void {
   setKubectlFileReader((path, use) => {
+    noteInputFiles(path)
     // `statSync` would quote a path that is too long, and such a path may be the content of a Secret.
     if (!existsSync(path)) return undefined
     if (use === 'kustomization') return buildKustomization(path)
@@ -40,6 +42,7 @@ function buildKustomization(folder: string): string {
 }
 
 function readText(path: string, use: 'data' | 'manifests'): string {
+  noteInputFiles(path)
   const bytes = readFileSync(path)
   // The data of a ConfigMap or Secret keeps its bytes, so only manifests are decoded.
   if (use === 'manifests' && (isUtf8(bytes) || detectEncoding(bytes) !== 'utf-8')) return decodeText(bytes)

@@ -9,6 +9,7 @@ import { InvalidInputError } from '../errors.ts'
 import { isFile } from './confine.ts'
 import { readDecodedFile } from './encoding.ts'
 import { getHelmCapabilities } from './helm.ts'
+import { areInputFilesWatched, noteInputFiles } from './input-files.ts'
 import { findKustomization, KustomizationAudit, listBases, listReferencedPaths } from './kustomize-audit.ts'
 import { type InputPermissions, runTool, withTemporaryFolder } from './run-tool.ts'
 
@@ -85,6 +86,7 @@ export function renderKustomization(
   profile: ApiProfile,
   permissions: InputPermissions,
 ): readonly ManifestText[] {
+  if (areInputFilesWatched()) noteInputFiles(folder, ...collectReferencedPaths([folder]))
   new KustomizationAudit(root, permissions, (path) => build(folder, path, profile, permissions)).checkFolder(folder)
   const kustomization = findKustomization(folder) ?? folder
   const target = realpathSync(folder)

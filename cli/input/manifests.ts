@@ -16,6 +16,7 @@ import { findUnsafeReason, reportSkipped } from './confine.ts'
 import { decodeText, readDecodedFile } from './encoding.ts'
 import { ApplicationTree, addRenderingAnnotations, type Input } from './gitops/applications.ts'
 import { type HelmOptions, isChart, isLibraryChart, renderChart } from './helm.ts'
+import { noteInputFiles } from './input-files.ts'
 import { collectIncludedPaths, collectReferencedPaths, omitKustomizeBases, renderKustomization } from './kustomize.ts'
 import { findKustomization, KUSTOMIZATION_FILES } from './kustomize-audit.ts'
 
@@ -191,6 +192,7 @@ function readStandardInput(): string {
  */
 export function expandInputPath(path: string, { isRepository = false } = {}): string[] {
   if (isStandardInput(path)) return ['-']
+  noteInputFiles(path)
   if (!existsSync(path)) throw new InvalidInputError(`${path}: no such file or folder`)
   if (isChartOrKustomizationFile(path)) return [dirname(path)]
   if (!statSync(path).isDirectory() || (isChartOrKustomization(path) && !isRepository)) return [path]
@@ -208,7 +210,7 @@ const OBJECT_FIELDS = [/^apiVersion:/m, /^kind:/m, /^metadata:/m, /^(spec|data|s
 /** The apiVersions of tool configuration files that resemble manifests. Talos uses `v1alpha1` without a group. */
 const TOOL_CONFIG_API_VERSION =
   /^apiVersion: *["']?(builtin|v1alpha1|(skaffold|([\w.]+\.)?backstage\.io|kind\.x-k8s\.io|k3d\.io|eksctl\.io|kpt\.dev|viaduct\.ai|(cli|chainsaw)\.kyverno\.io)\/\w+)["']?\s*$/gm
-const SKIPPED_NAME = /^(\..*|node_modules|orrery-results|orrery\.config\..*)$/
+export const SKIPPED_NAME = /^(\..*|node_modules|orrery-results|orrery\.config\..*)$/
 
 export function hasKubernetesObjects(text: string, isRepository: boolean): boolean {
   const isOnlyForTools = text.match(TOOL_CONFIG_API_VERSION)?.length === (text.match(/^apiVersion:/gm)?.length ?? 0)
@@ -231,6 +233,7 @@ function listInputs(folder: string, root: string, visited: Set<string>, isReposi
 function listChildInputs(folder: string, root: string, visited: Set<string>, isRepository: boolean): string[] {
   if (visited.has(realpathSync(folder))) return []
   visited.add(realpathSync(folder))
+  noteInputFiles(folder)
   return readdirSync(folder)
     .filter((name) => !SKIPPED_NAME.test(name))
     .flatMap((name) => {

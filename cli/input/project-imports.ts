@@ -1,11 +1,12 @@
 /** Resolves and transpiles the user's modules as Vitest does: with path aliases, workspace packages, JSX and assets. */
 import { readFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
-import { relative, sep } from 'node:path'
+import { dirname, join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isModuleNamespaceObject } from 'node:util/types'
 import { createPathsMatcher } from 'get-tsconfig'
 import { createJiti, type Jiti, type JitiOptions, type TransformOptions } from 'jiti'
+import { areInputFilesWatched, noteInputFiles } from './input-files.ts'
 import { findProject } from './tsconfig.ts'
 
 type Import = (specifier: string) => Promise<unknown>
@@ -61,7 +62,10 @@ export function createProjectLoader(
       if (specifier in virtualModules) return load(specifier)
       try {
         const file = resolveImport(specifier)
-        return await (file === undefined ? importByName(specifier, importer, load) : importFile(file, specifier, load))
+        if (file === undefined) return await importByName(specifier, importer, load)
+        noteInputFiles(file)
+        const needsTranspiling = areInputFilesWatched() && /\.[cm]?js$/.test(file) && !isInstalledFile(file)
+        return await importFile(file, specifier, needsTranspiling ? (path) => importTranspiled(loader, path) : load)
       } catch (error) {
         if (fallback === undefined) throw error
         return fallback(error)
@@ -73,7 +77,15 @@ export function createProjectLoader(
   // module's parameter `jitiImport`, which this prefix wraps. The prefix has no line break, to keep line numbers.
   const prefix = `"use strict";jitiImport = require("${IMPORT_HOOK}")(__filename, jitiImport);`
   const transform = (module: TransformOptions) => ({ code: prefix + transpiler.transform(configureJsx(module)) })
-  return createJiti(filename, { ...JITI_OPTIONS, ...options, transform })
+  const loader: Jiti = createJiti(filename, { ...JITI_OPTIONS, ...options, transform })
+  return loader
+}
+
+/** jiti leaves JavaScript to Node.js, which neither tells what a module imports nor ever evaluates it again. */
+async function importTranspiled(loader: Jiti, filename: string): Promise<unknown> {
+  const cached = loader.cache[filename]
+  if (cached !== undefined) return cached.exports
+  return loader.evalModule(readFileSync(filename, 'utf8'), { filename, async: true, forceTranspile: true })
 }
 
 function configureJsx(module: TransformOptions): TransformOptions {
@@ -92,6 +104,11 @@ function configureJsx(module: TransformOptions): TransformOptions {
 }
 
 async function importByName(specifier: string, importer: string, load: Import): Promise<unknown> {
+  if (specifier.startsWith('.')) {
+    // The file is missing, and may be created under any of these names.
+    const path = join(dirname(importer), specifier)
+    noteInputFiles(path, ...JITI_OPTIONS.extensions.map((extension) => path.replace(/(\.[cm]?js)?$/, extension)))
+  }
   try {
     return await load(specifier)
   } catch (error) {

@@ -1,8 +1,8 @@
 /** Connects the inspector to a cluster that runs against the wall clock. */
 import type { Cluster } from '#cluster/cluster'
 import { type InspectorCommand, LiveSession } from '#cluster/live-session'
-import type { TraceChunk } from '#inspection/trace'
 import type { LiveClock } from '../serve/live-clock.ts'
+import { ChunkLog } from './chunk-log.ts'
 import type { TraceUpdate } from './protocol.ts'
 
 /** How often new trace data is collected. This continues with no page open, because it also limits the trace's size. */
@@ -12,8 +12,7 @@ export class LiveInspector {
   /** Drives the cluster's virtual time. It is set after start-up, so that the trace includes the first apply. */
   clock: LiveClock | undefined
   private readonly session: LiveSession
-  private chunks: TraceChunk[] = []
-  private droppedChunks = 0
+  private readonly log = new ChunkLog()
 
   constructor(cluster: Cluster) {
     this.session = new LiveSession(cluster, (factor) => {
@@ -27,8 +26,7 @@ export class LiveInspector {
     this.collect()
     const pace = this.clock?.speed
     return {
-      chunks: this.chunks.slice(Math.max(0, cursor - this.droppedChunks)),
-      cursor: this.droppedChunks + this.chunks.length,
+      ...this.log.read(cursor),
       faults: this.session.faultMenu,
       terminal: this.session.terminal,
       speed: typeof pace === 'object' ? pace.times : pace === 'real' ? 1 : pace === 'paused' ? 0 : undefined,
@@ -42,10 +40,6 @@ export class LiveInspector {
 
   private collect(): void {
     const chunk = this.session.takeChunk()
-    if (chunk.firstStep === 0) {
-      this.droppedChunks += this.chunks.length
-      this.chunks = []
-    }
-    if (chunk.steps.length > 0) this.chunks.push(chunk)
+    if (chunk.steps.length > 0) this.log.add(chunk)
   }
 }

@@ -1,137 +1,327 @@
 /** Lets the inspector's page run the paths of a model, and build its own event by event. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { stripVTControlCharacters } from 'node:util'
 import * as v from 'valibot'
 import { stringSchema, wholeNumber } from '#base/schema'
 import type { TraceChunk } from '#inspection/trace'
 import { parseOptions } from '#runtime/options/parse'
+import type { VerdictStatus } from '#runtime/verdict'
+import { toCoverageOverlay } from '#testing/graph/coverage'
 import { listNextSteps, listTakenTransitions, type NextStep } from '#testing/model/next-steps'
-import { followEvents, type PlannedPath, type PlannedStep } from '#testing/model/path'
+import { followEvents, getLastStep, getPathKey, type PlannedPath } from '#testing/model/path'
+import type { PathOutcome } from '#testing/model/path-run'
 import { judgePathResults, ModelRunner } from '#testing/model/run-model'
 import { hasFaults } from '#testing/model/test-options'
-import { planModelTest } from '#testing/model/test-plan'
+import { type ModelPlan, planModelTest } from '#testing/model/test-plan'
 import { InvalidInputError } from '../errors.ts'
+import { beforeStopSignal } from '../on-exit.ts'
+import { filterText } from '../output/filter.ts'
 import { printErrorLine } from '../output/terminal.ts'
+import { formatWarningsAndUnchecked } from '../output/verdict.ts'
 import { withOmissions } from '../test/declared-tests.ts'
 import type { LoadedModel } from '../test/load.ts'
-import { describeModelRun, formatRedactedEvent } from '../test/model-run.ts'
+import { describeModelRun, formatRedactedEvent, summarizeModel } from '../test/model-run.ts'
 import { runModelCode, withModelTimeout } from '../test/recorded-model.ts'
-import { filterMarker, renderLivePage } from './page.ts'
+import { ChunkLog } from './chunk-log.ts'
+import { ClickedRun, RunAbandonedError } from './clicked-run.ts'
+import { OpenSystems } from './open-systems.ts'
+import { filterMarker } from './page.ts'
 import type { ModelCommand, ModelSummary, TraceUpdate } from './protocol.ts'
 import { traceModelRun } from './report.ts'
-import { type InspectorBackend, type InspectorServer, startInspectorServer } from './server.ts'
+import type { InspectorBackend } from './server.ts'
+import { StepTracer } from './step-tracer.ts'
 
 const commandSchema = v.variant('type', [
   v.strictObject({ type: v.literal('take-event'), name: stringSchema, sample: wholeNumber(0) }),
   v.strictObject({ type: v.picklist(['go-back', 'run-path']), index: wholeNumber(0) }),
+  v.strictObject({ type: v.picklist(['end-path', 'run-all']) }),
 ])
 
-/** Runs the model's setup, and serves its page. @throws {InvalidInputError} When the model or its setup is faulty. */
-export async function inspectModel(title: string, test: LoadedModel, port: number): Promise<InspectorServer> {
-  const session = await ModelSession.start(test)
-  return startInspectorServer(await renderLivePage(title, session.readUpdate(0).model), port, session)
+/** A pause between two paths, in which the server answers the page's request for the progress. */
+const PROGRESS_PAUSE_MS = 5
+
+/** A path that the user has asked for. A clicked path is `open` until it is `ended`, and gets no hold and no faults. */
+interface PathRequest {
+  readonly kind: 'open' | 'ended' | 'planned'
+  readonly path: PlannedPath
 }
 
 /** The run that the page shows. */
 interface ShownRun {
+  /** Shorter than the requested path if a step has failed. */
   readonly path: PlannedPath
-  readonly nextSteps: readonly NextStep[]
-  readonly chunk: TraceChunk
-  readonly model: ModelSummary
+  /** One for each step. */
+  readonly chunks: readonly TraceChunk[]
+  /** Absent while the path is open. */
+  readonly status?: VerdictStatus
+  /** Describes a run that has been traced to its end. */
+  readonly summary?: ModelSummary
+  readonly hasFailedStep?: boolean
 }
 
-/** Every command chooses a path, which is run and judged as a test would. Its trace replaces the previous one. */
+/** One version of a model. At most one of its systems exists at a time. */
 export class ModelSession implements InspectorBackend {
   private readonly test: LoadedModel
+  private readonly plan: ModelPlan
+  private readonly systems: OpenSystems
   private readonly runner: ModelRunner
-  private shown: ShownRun
-  /** The number of runs that have been shown. */
-  private cursor = 1
-  private isBusy = false
+  private readonly log: ChunkLog
+  private readonly loadCount: number
+  /** The clicked paths whose steps have passed, by their keys. */
+  private readonly clickedPaths = new Map<string, PlannedPath>()
+  private readonly removeExitListeners: (() => void) | undefined
+  private request: PathRequest
+  private clicked: ClickedRun | undefined
+  private shown: ShownRun = { path: [], chunks: [] }
+  private runOfAll: ModelSummary['runOfAll']
+  private summary: ModelSummary | undefined
+  /** Stops the wait for the command that is running, if there is one. */
+  private interrupt: (() => void) | undefined
 
-  private constructor(test: LoadedModel, runner: ModelRunner, shown: ShownRun) {
+  /** @param previous The session of an earlier version of the model, whose path and pages this one takes over. */
+  private constructor(test: LoadedModel, previous: ModelSession | undefined) {
+    const plan = planModelTest(test.model)
     this.test = test
-    this.runner = runner
-    this.shown = shown
+    this.systems = new OpenSystems(plan.test)
+    this.plan = { ...plan, test: this.systems.test }
+    this.runner = new ModelRunner(this.plan, { onStepProgress: () => this.systems.throwIfClosed() })
+    this.log = previous?.log ?? new ChunkLog()
+    this.loadCount = (previous?.loadCount ?? 0) + 1
+    this.request = keepExistingSteps(plan, previous?.request ?? { kind: 'open', path: [] })
+    // A handler keeps Ctrl-C from ending a busy simulation, so a model that needs none gets none.
+    if (plan.test.teardown !== undefined) this.removeExitListeners = this.addExitListeners()
   }
 
-  static start(test: LoadedModel): Promise<ModelSession> {
-    return runModelCode(test.file, async () => {
-      const plan = planModelTest(test.model)
-      if (hasFaults(plan.test))
-        printErrorLine("The model's faults are injected when you choose a path, but not when you click an event.")
-      const runner = new ModelRunner(plan)
-      return new ModelSession(test, runner, await showPath(test, runner, followEvents(plan, [])))
-    })
+  /** Runs the model's setup, and the path of `previous`. @throws {InvalidInputError} When the model is faulty. */
+  static async start(test: LoadedModel, previous?: ModelSession): Promise<ModelSession> {
+    const session = await runModelCode(test.file, async () => new ModelSession(test, previous))
+    if (previous === undefined && hasFaults(session.plan.test))
+      printErrorLine("The model's faults are injected when you choose a path, but not when you click an event.")
+    try {
+      await session.runCommand(() => session.show(session.request))
+    } catch (error) {
+      await session.close()
+      throw error
+    }
+    return session
   }
 
   readUpdate(cursor: number): TraceUpdate {
-    const { chunk, model } = this.shown
-    return { chunks: cursor === this.cursor ? [] : [chunk], cursor: this.cursor, model }
+    const update = this.log.read(cursor)
+    if (update.cursor === cursor) return update
+    return { ...update, model: this.summary }
   }
 
   /** @throws {Error} When the command is invalid, or the model's code is faulty. The page then keeps its run. */
   async execute(input: unknown): Promise<void> {
     const command: ModelCommand = parseOptions(commandSchema, input, 'command')
     // A queued command would apply to a state that its sender has not seen.
-    if (this.isBusy) throw new InvalidInputError('The previous step is still running. Try again when it has ended.')
-    const path = this.choosePath(command)
-    this.isBusy = true
+    if (this.interrupt) throw new InvalidInputError('The previous step is still running. Try again when it has ended.')
+    if (command.type === 'go-back') return this.goBack(command.index)
+    if (command.type === 'run-all') return this.runCommand(() => this.runAll())
+    const request = this.choosePath(command)
+    await this.runCommand(() => this.show(request))
+  }
+
+  /** Stops what is running, and calls `teardown`. */
+  async close(): Promise<void> {
+    this.interrupt?.()
     try {
-      const index = command.type === 'run-path' ? command.index : undefined
-      this.shown = await runModelCode(this.test.file, () => showPath(this.test, this.runner, path, index))
-      this.cursor++
+      await Promise.all([this.systems.close(), this.clicked?.abandon()])
     } finally {
-      this.isBusy = false
+      this.removeExitListeners?.()
     }
   }
 
-  private choosePath(command: ModelCommand): PlannedPath {
-    const { path, nextSteps } = this.shown
+  private addExitListeners(): () => void {
+    // After an uncaught exception, only the synchronous part of `teardown` can still run.
+    const tearDown = (): void => void this.systems.tearDownAll()
+    process.on('exit', tearDown)
+    const removeSignalListeners = beforeStopSignal(() => this.close())
+    return () => {
+      process.off('exit', tearDown)
+      removeSignalListeners()
+    }
+  }
+
+  private async runCommand(run: () => Promise<void>): Promise<void> {
+    const interrupted = new Promise<never>((_, reject) => {
+      this.interrupt = () => reject(new RunAbandonedError())
+    })
+    try {
+      await runModelCode(this.test.file, () => Promise.race([run(), interrupted]))
+    } catch (error) {
+      await this.dropSystem()
+      throw error
+    } finally {
+      this.interrupt = undefined
+    }
+  }
+
+  private async dropSystem(): Promise<void> {
+    const { clicked } = this
+    this.clicked = undefined
+    await clicked?.abandon()
+    await this.systems.tearDownAll()
+  }
+
+  private choosePath(command: ModelCommand): PathRequest {
+    const { path } = this.shown
     if (command.type === 'take-event') {
-      const next = nextSteps.find(({ step, sample }) => step.event.type === command.name && sample === command.sample)
+      const { name } = command
+      const next = this.listNextSteps().find(
+        ({ step, sample }) => step.event.type === name && sample === command.sample,
+      )
       if (next === undefined)
-        throw new InvalidInputError(`The event "${command.name}" with sample ${command.sample} is not enabled.`)
-      return [...path, next.step]
+        throw new InvalidInputError(`The event "${name}" with sample ${command.sample} is not enabled.`)
+      return { kind: 'open', path: [...path, next.step] }
     }
-    if (command.type === 'go-back') {
-      if (command.index >= path.length) throw new InvalidInputError(`The path has no step ${command.index}.`)
-      return path.slice(0, command.index + 1)
-    }
-    const planned = this.runner.plan.paths[command.index]
+    if (command.type !== 'run-path') return { kind: 'ended', path }
+    const planned = this.plan.paths[command.index]
     if (planned === undefined) throw new InvalidInputError(`The model has no path ${command.index}.`)
-    return planned
+    return { kind: 'planned', path: planned }
+  }
+
+  private goBack(index: number): void {
+    const { path, chunks } = this.shown
+    if (index >= path.length) throw new InvalidInputError(`The path has no step ${index}.`)
+    if (index === path.length - 1) return
+    this.shown = { path: path.slice(0, index + 1), chunks: chunks.slice(0, index + 1) }
+    this.request = { kind: 'open', path: this.shown.path }
+    this.publish()
+  }
+
+  private async show(request: PathRequest): Promise<void> {
+    const { kind, path } = request
+    const running = kind === 'planned' ? this.runPlannedPath(path) : this.runClickedPath(request)
+    const shown = await withModelTimeout(this.plan, running, [path])
+    this.systems.throwIfClosed()
+    this.shown = shown
+    this.request = request
+    this.publish()
+  }
+
+  private async runPlannedPath(path: PlannedPath): Promise<ShownRun> {
+    await this.dropSystem()
+    return this.traceOutcome(await this.runner.showPath(path))
+  }
+
+  private async runClickedPath({ kind, path }: PathRequest): Promise<ShownRun> {
+    let outcome = await this.advanceTo(path)
+    if (outcome === undefined) {
+      const run = this.clicked as ClickedRun
+      const { chunks } = run.tracer
+      this.clickedPaths.delete(getPathKey(path.slice(0, -1)))
+      this.clickedPaths.set(getPathKey(path), path)
+      // The look-ahead uses up the system, so it has to wait until no further event follows.
+      if (kind === 'open' && listNextSteps(this.plan, path).length > 0) return { path, chunks }
+      outcome = await run.end()
+      this.clicked = undefined
+      const verdict = judgePathResults([outcome.result])
+      if (verdict.ok) return { path, chunks, status: withOmissions(verdict, this.test).status }
+    }
+    this.clicked = undefined
+    return this.traceOutcome(outcome)
+  }
+
+  /** Brings the live system, or else a new one, to the end of `path`. Returns the outcome if a step ends the run. */
+  private async advanceTo(path: PlannedPath): Promise<PathOutcome | undefined> {
+    const isAtShownStep = this.clicked?.path.length === this.shown.path.length
+    if (this.clicked && isAtShownStep) {
+      if (path.length === this.shown.path.length) return undefined
+      this.clicked.take(getLastStep(path))
+    } else {
+      await this.dropSystem()
+      const { name, hasHooks } = this.test
+      const tracer = new StepTracer(hasHooks ? { name, status: 'inconclusive' } : undefined)
+      this.clicked = new ClickedRun(this.plan.test, path, tracer)
+    }
+    return this.clicked.settle()
+  }
+
+  private traceOutcome(outcome: PathOutcome): ShownRun {
+    const verdict = judgePathResults([outcome.result])
+    const { status } = withOmissions(verdict, this.test)
+    const run = describeModelRun(this.runner, outcome)
+    const { end } = outcome.steps.at(-1) ?? {}
+    const chunks: TraceChunk[] = []
+    const options = {
+      // The next event continues from the end of the last step, so a look-ahead that has found nothing is not shown.
+      end: verdict.ok ? end : undefined,
+      onEarlierStep: (chunk: TraceChunk) => chunks.push(chunk),
+    }
+    const { model, ...last } = traceModelRun(outcome.cluster, run, { name: this.test.name, status }, options)
+    const hasFailedStep = !verdict.ok && end === undefined
+    return { path: outcome.path, chunks: [...chunks, last], status, summary: run.model.summary, hasFailedStep }
+  }
+
+  /** Judges the model as a test does, and then shows the first path that fails. */
+  private async runAll(): Promise<void> {
+    const { plan, runner } = this
+    await this.dropSystem()
+    try {
+      for (const [finishedPaths, path] of plan.paths.entries()) {
+        this.runOfAll = { finishedPaths }
+        this.publish()
+        await sleep(PROGRESS_PAUSE_MS)
+        await withModelTimeout(plan, runner.checkPath(path), [path])
+      }
+      const judged = await withModelTimeout(plan, runner.judgeModel(), plan.paths)
+      const verdict = withOmissions(judged.verdict, this.test)
+      const remarks = formatWarningsAndUnchecked(verdict).map((line) => stripVTControlCharacters(filterText(line)))
+      this.runOfAll = { finishedPaths: plan.paths.length, status: verdict.status, remarks }
+    } catch (error) {
+      this.runOfAll = undefined
+      throw error
+    } finally {
+      this.publish()
+    }
+    const failed = plan.paths.find((path) => runner.findVerdict(path)?.status === 'failed')
+    if (failed !== undefined) await this.show({ kind: 'planned', path: failed })
+  }
+
+  private listNextSteps(): NextStep[] {
+    return this.shown.hasFailedStep ? [] : listNextSteps(this.plan, this.shown.path)
+  }
+
+  private publish(): void {
+    // The log of a closed session belongs to its successor.
+    this.systems.throwIfClosed()
+    const { plan, runner, request } = this
+    const { machine } = plan.test
+    const { path, chunks, status, summary: ended } = this.shown
+    const current = summarizeModel(runner, path)
+    const coverage = plan.getCoverage([...runner.listPassedPaths(), ...this.clickedPaths.values()])
+    this.summary = {
+      ...current,
+      ...ended,
+      ...(request.kind === 'planned' && { tracedPath: plan.paths.indexOf(request.path) }),
+      overlay: { ...ended?.overlay, ...toCoverageOverlay(machine, coverage) },
+      // Unlike a report, this page is not shared, and its user needs the payloads to choose a path.
+      paths: plan.paths.map((each, i) => ({ ...current.paths?.[i], events: each.slice(1).map(formatRedactedEvent) })),
+      loadCount: this.loadCount,
+      pathStatus: status ?? 'open',
+      runOfAll: this.runOfAll,
+      enabledEvents: this.listNextSteps().map(({ step, sample }) => ({
+        name: step.event.type,
+        sample,
+        label: formatRedactedEvent(step),
+        transitions: listTakenTransitions(machine, getLastStep(path), step),
+      })),
+    }
+    this.log.replace(chunks.map((chunk) => ({ ...chunk, markers: chunk.markers.map(filterMarker) })))
   }
 }
 
-/** @param index The index of `path` among the model's paths, if the user has chosen it from those. */
-async function showPath(test: LoadedModel, runner: ModelRunner, path: PlannedPath, index?: number): Promise<ShownRun> {
-  const { plan } = runner
-  const outcome = await withModelTimeout(plan, runner.showPath(path, { isClicked: index === undefined }), [path])
-  const verdict = judgePathResults([outcome.result])
-  const { status } = withOmissions(verdict, test)
-  const run = describeModelRun(runner, outcome)
-  const { end } = outcome.steps.at(-1) ?? {}
-  // The next event continues from the end of the last step, so a look-ahead that has found nothing is not shown.
-  const { model, ...chunk } = traceModelRun(
-    outcome.cluster,
-    run,
-    { name: test.name, status },
-    verdict.ok ? end : undefined,
-  )
-  const last = outcome.path.at(-1) as PlannedStep
-  const canContinue = verdict.ok || end !== undefined
-  const nextSteps = canContinue ? listNextSteps(plan, outcome.path) : []
-  const { summary } = run.model
-  const live: ModelSummary = {
-    ...summary,
-    // Unlike a report, this page is not shared, and its user needs the payloads to choose a path.
-    paths: plan.paths.map((each, i) => ({ ...summary.paths?.[i], events: each.slice(1).map(formatRedactedEvent) })),
-    tracedPath: index ?? summary.tracedPath,
-    enabledEvents: nextSteps.map(({ step, sample }) => ({
-      name: step.event.type,
-      sample,
-      label: formatRedactedEvent(step),
-      transitions: listTakenTransitions(plan.test.machine, last, step),
-    })),
+/** Carries a request over to another version of the model, up to the first event that this version cannot take. */
+function keepExistingSteps(plan: ModelPlan, request: PathRequest): PathRequest {
+  const planned = plan.paths.find((each) => getPathKey(each) === getPathKey(request.path))
+  if (planned !== undefined) return { ...request, path: planned }
+  const path = [...followEvents(plan, [])]
+  for (const { key } of request.path.slice(1)) {
+    const next = listNextSteps(plan, path).find(({ step }) => step.key === key)
+    if (next === undefined) break
+    path.push(next.step)
   }
-  return { path: outcome.path, nextSteps, chunk: { ...chunk, markers: chunk.markers.map(filterMarker) }, model: live }
+  return { kind: request.kind === 'open' ? 'open' : 'ended', path }
 }

@@ -9,7 +9,7 @@ import type { TimelineMarker } from '#inspection/trace'
 import { escapeXml } from '#runtime/diagrams/text'
 import { filterText, toSanitizedJson } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
-import type { CheckSummary, InspectorPageConfig, Lesson, ModelSummary, ReportTrace } from './protocol.ts'
+import type { CheckSummary, InspectorPageConfig, Lesson, ReportTrace } from './protocol.ts'
 
 interface Asset {
   readonly code: string
@@ -62,8 +62,9 @@ async function renderPage(
     `script-src 'sha256-${createHash('sha256').update(script).digest('base64')}'`,
     "style-src 'unsafe-inline'",
     'img-src data:',
-    { report: '', live: "connect-src 'self'", playground: 'worker-src blob:' }[config.source],
   ]
+  if (config.source === 'live' || config.pageVersion !== undefined) policy.push("connect-src 'self'")
+  if (config.source === 'playground') policy.push('worker-src blob:')
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -87,17 +88,20 @@ export const renderReportPage = (
   title: string,
   { details, markers, script, model, caveats, ...rest }: ReportTrace,
   check?: CheckSummary,
+  pageVersion?: number,
 ): Promise<string> => {
   // The recorder has redacted the trace, but a failure message can quote a Secret from before the trace begins.
   const index = { ...rest, markers: markers.map(filterMarker) }
   return renderPage(
-    { source: 'report', title, check, model, script, caveats },
+    { source: 'report', title, check, model, script, caveats, pageVersion },
     `${JSON.stringify(index)}\n${details.join('\n')}`,
   )
 }
 
-export const renderLivePage = (title: string, model?: ModelSummary): Promise<string> =>
-  renderPage({ source: 'live', title, model })
+export const renderLivePage = (
+  title: string,
+  test?: Pick<InspectorPageConfig, 'model' | 'pageVersion'>,
+): Promise<string> => renderPage({ source: 'live', title, ...test })
 
 /** The first line of the payload holds the lessons, which are not redacted. The worker's code follows. */
 export async function renderPlaygroundPage(lessons: readonly Lesson[]): Promise<string> {

@@ -19,6 +19,16 @@ export interface InspectorPageConfig {
   readonly caveats?: readonly string[] | undefined
   /** The titles of a playground's lessons. */
   readonly lessons?: readonly string[]
+  /** Set if the page shows a test file, whose edits it follows. */
+  readonly pageVersion?: number | undefined
+}
+
+/** Whether the latest version of a test file has been loaded. */
+export interface LoadStatus {
+  /** A page with another version is out of date. */
+  readonly pageVersion: number
+  readonly isLoading?: boolean
+  readonly error?: string
 }
 
 /** The content of a report. */
@@ -91,6 +101,7 @@ export interface InspectorSelection {
 }
 
 export interface TraceUpdate {
+  /** Each chunk replaces the trace from its `firstStep` on, which is the start or the end of an earlier chunk. */
   readonly chunks: readonly TraceChunk[]
   /** The ratio of virtual to real time; absent if it is not a fixed ratio. */
   readonly speed?: number | undefined
@@ -121,6 +132,16 @@ export interface ModelSummary {
   readonly failure?: readonly string[] | undefined
   /** The traced path as source code, which is a value for the option `paths`. */
   readonly pathSource?: string
+  /** The argument with which `orrery inspect` opens the model, if its file is known. */
+  readonly testArgument?: string
+  /** How often a live inspector has loaded the model. */
+  readonly loadCount?: number
+  /** In a live inspector, the verdict of the traced path. An `open` path has had no look-ahead, and so has none yet. */
+  readonly pathStatus?: VerdictStatus | 'open'
+  /** The progress of "Run all" and, at its end, the model's verdict with its warnings and what was not checked. */
+  readonly runOfAll?:
+    | { readonly finishedPaths: number; readonly status?: VerdictStatus; readonly remarks?: readonly string[] }
+    | undefined
   /** The events that can follow the last step. Only a live inspector has them. */
   readonly enabledEvents?: readonly EnabledModelEvent[]
 }
@@ -156,3 +177,6 @@ export type ModelCommand =
   /** Drops the steps after the one at `index`. The setup has the index 0. */
   | { readonly type: 'go-back'; readonly index: number }
   | { readonly type: 'run-path'; readonly index: number }
+  /** Ends the shown path as a test does, with a look-ahead and a verdict. */
+  | { readonly type: 'end-path' }
+  | { readonly type: 'run-all' }

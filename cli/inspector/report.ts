@@ -1,11 +1,13 @@
 /** Turns recordings into inspector reports. */
 
+import { relative } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Cluster } from '#cluster/cluster'
 import { MAX_TRACE_STEPS } from '#cluster/live-session'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import { TraceRecorder } from '#inspection/recorder'
+import type { TraceChunk } from '#inspection/trace'
 import type { RecordingPosition } from '#runtime/record'
 import { createSimulation } from '#runtime/simulation/simulation'
 import { withoutConsoleOutput } from '#testing/engine/silence'
@@ -16,6 +18,7 @@ import { writeOutputFile } from '../output/files.ts'
 import { filterText } from '../output/filter.ts'
 import type { ReporterFlags } from '../output/reporters.ts'
 import { formatDiagnostic } from '../output/sections.ts'
+import { quoteForShell } from '../output/shell.ts'
 import { ProgressLine, printErrorLine, printLine } from '../output/terminal.ts'
 import { replayRecording } from '../test/recording.ts'
 import {
@@ -59,20 +62,27 @@ export function traceCluster(
   return withoutConsoleOutput(() => traceReplay(finished.history.rewindToStart(), recording))
 }
 
-/**
- * Traces the run of a model's path. Without a cluster, the trace has only the model's steps and the verdict.
- *
- * @param end Where the trace ends. Default: with the run.
- */
+interface ModelTraceOptions {
+  /** Where the trace ends. Default: with the run. */
+  readonly end?: RecordingPosition | undefined
+  /** Takes the chunk of each step but the last, so that the result has only the last step. */
+  readonly onEarlierStep?: ((chunk: TraceChunk) => void) | undefined
+}
+
+/** Traces the run of a model's path. Without a cluster, the trace has only the model's steps and the verdict. */
 export function traceModelRun(
   finished: Cluster | undefined,
   run: RecordedModelRun,
   outcome: TestOutcome | undefined,
-  end?: RecordingPosition,
+  { end, onEarlierStep }: ModelTraceOptions = {},
 ): ReportTrace {
+  const addStep: typeof addModelStep = (recorder, step) => {
+    if (onEarlierStep && step !== run.model.steps[0]) onEarlierStep(recorder.takeChunk())
+    addModelStep(recorder, step)
+  }
   if (finished === undefined) {
     const recorder = new TraceRecorder(createSimulation())
-    addModelSteps(recorder, run.model.steps)
+    for (const step of run.model.steps) addStep(recorder, step)
     return finishTrace(recorder, run, outcome, false)
   }
   const { recording } = finished
@@ -81,25 +91,33 @@ export function traceModelRun(
     ...run,
     ...(end && { end, operations: recording.operations.slice(0, end.operations) }),
   }
-  return withoutConsoleOutput(() => traceReplay(finished.history.rewindToStart(), traced, outcome))
+  return withoutConsoleOutput(() => traceReplay(finished.history.rewindToStart(), traced, outcome, addStep))
 }
 
-function addModelSteps(recorder: TraceRecorder, steps: readonly RecordedModelStep[]): void {
-  for (const { position, ...step } of steps) recorder.addModelStep(step)
+function addModelStep(recorder: TraceRecorder, { position, ...step }: RecordedModelStep): void {
+  recorder.addModelStep(step)
 }
 
 export async function writeTraceReport(file: string, title: string, trace: ReportTrace): Promise<void> {
   writeOutputFile(file, await renderReportPage(title, trace), 'html')
 }
 
-function traceReplay(cluster: Cluster, recording: RunRecording, outcome?: TestOutcome): ReportTrace {
+function traceReplay(
+  cluster: Cluster,
+  recording: RunRecording,
+  outcome?: TestOutcome,
+  addStep = addModelStep,
+): ReportTrace {
   const { end, model } = recording
   const progress = new ProgressLine()
   const isNearEnd = () => end.count - cluster.system.counts.count <= MAX_TRACE_STEPS
   let recorder = isNearEnd() ? new TraceRecorder(cluster) : undefined
   // The model's steps from before the start of the trace are added at its start, so that the path stays complete.
   const begunSteps = model?.steps.filter(({ position }) => position === undefined) ?? []
-  const addBegunSteps = (): void => recorder && addModelSteps(recorder, begunSteps.splice(0))
+  const addBegunSteps = (): void => {
+    if (recorder === undefined) return
+    for (const step of begunSteps.splice(0)) addStep(recorder, step)
+  }
   const breakpoints = model?.steps.flatMap((step) => {
     const onReached = (): void => {
       begunSteps.push(step)
@@ -143,7 +161,8 @@ function finishTrace(
       conflict: failure.conflict,
     })
   }
-  return { ...recorder.takeChunk(), ...(model && { model: model.summary }) }
+  const source = test?.kind === 'model' && { testArgument: quoteForShell(`${relative('.', test.file)}#${test.name}`) }
+  return { ...recorder.takeChunk(), ...(model && { model: { ...model.summary, ...source } }) }
 }
 
 /** Runs a recording's scenario again to list its calls. Returns undefined if the scenario now behaves differently. */

@@ -6,10 +6,12 @@ import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { getErrorMessage } from '#runtime/error-message'
 import { redactSecrets } from '../output/filter.ts'
-import type { TraceUpdate } from './protocol.ts'
+import type { LoadStatus, TraceUpdate } from './protocol.ts'
 
-/** What a live page shows and controls: a running cluster or a model. */
+/** What a live page shows and controls: a running cluster or a test. */
 export interface InspectorBackend {
+  /** Set if the backend follows the edits of a test file. */
+  readonly loadStatus?: LoadStatus
   /** @param cursor From the previous update; 0 reads the whole trace. */
   readUpdate(cursor: number): TraceUpdate
   /** Carries out the JSON that the page has sent. The message of an exception is shown to the user. */
@@ -28,13 +30,14 @@ type Reply = readonly [status: number, body: string, contentType?: string]
 
 /** @param port 0 takes any free port. */
 export async function startInspectorServer(
-  page: string,
+  page: string | (() => string),
   port: number,
   live?: InspectorBackend,
 ): Promise<InspectorServer> {
   const token = randomBytes(24).toString('base64url')
   const server = createServer(async (request, response) => {
-    const [status, body, contentType = 'text/plain'] = await route(request, token, page, live).catch(
+    const html = typeof page === 'string' ? page : page()
+    const [status, body, contentType = 'text/plain'] = await route(request, token, html, live).catch(
       (error: unknown): Reply => [400, redactSecrets(getErrorMessage(error))],
     )
     response.writeHead(status, {
@@ -70,6 +73,7 @@ async function route(
     return [401, 'The token is missing or belongs to another run. Open the URL that orrery printed.']
   const endpoint = `${request.method} ${pathname}`
   if (endpoint === 'GET /') return [200, page, 'text/html']
+  if (endpoint === 'GET /status' && live?.loadStatus) return [200, JSON.stringify(live.loadStatus), 'application/json']
   if (endpoint === 'GET /trace' && live)
     return [200, JSON.stringify(live.readUpdate(Number(searchParams.get('cursor')))), 'application/json']
   if (endpoint !== 'POST /command' || !live) return [404, 'Not found']

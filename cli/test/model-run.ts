@@ -1,5 +1,6 @@
 /** Describes the run of a model's path as data, from which the inspector and the pictures show it without its code. */
 import { stripVTControlCharacters } from 'node:util'
+import type { AnyStateMachine } from 'xstate'
 import { isRecord } from '#base/collections/records'
 import type { ApiObject } from '#protocol/objects'
 import { describeStatechart, listActiveStatePaths } from '#runtime/diagrams/statechart/model'
@@ -8,12 +9,20 @@ import { explainFailure } from '#testing/engine/explain'
 import { type Diagnostic, getDiagnosticKey } from '#testing/engine/verdict'
 import { toCoverageOverlay } from '#testing/graph/coverage'
 import { listTakenTransitions } from '#testing/model/next-steps'
-import { formatSnapshot, formatStepEvent, type PlannedPath, type PlannedStep, startsWith } from '#testing/model/path'
+import {
+  formatSnapshot,
+  formatStepEvent,
+  getLastStep,
+  type PlannedPath,
+  type PlannedStep,
+  startsWith,
+} from '#testing/model/path'
 import { createPathOverlay } from '#testing/model/path-chart'
 import type { PathOutcome } from '#testing/model/path-run'
 import { judgePathResults, type ModelRunner } from '#testing/model/run-model'
+import type { LoggedStep } from '#testing/model/step-log'
 import type { ModelPlan } from '#testing/model/test-plan'
-import type { ModelPathSummary, RecordedModelStep } from '../inspector/protocol.ts'
+import type { ModelPathSummary, ModelSummary, RecordedModelStep } from '../inspector/protocol.ts'
 import { filterText, redactSecretObject, redactSecrets } from '../output/filter.ts'
 import { formatFailure, formatWarningsAndUnchecked } from '../output/verdict.ts'
 import { formatPathSource } from './path-source.ts'
@@ -33,38 +42,64 @@ export function describeModelRun(
   const { machine } = plan.test
   const { path } = outcome
   const verdict = judgePathResults([outcome.result])
-  const steps = path.map((step, i): RecordedModelStep => {
-    const previous = path[i - 1]
-    return {
-      // The action of the first step is the setup, with which the recording begins.
-      position: previous && outcome.steps[i]?.start,
-      event: previous ? formatRedactedEvent(step) : 'setup',
-      state: formatStateValue(step.state.value) || redactSecrets(formatSnapshot(step.state)),
-      states: listActiveStatePaths(step.state.value),
-      transitions: previous ? listTakenTransitions(machine, previous, step) : [],
-      reachedAtMs: outcome.steps[i]?.reachedAtMs,
-      status: i === path.length - 1 ? verdict.status : 'passed',
-    }
-  })
-  // A run that does not pass ends early, and then stands for the paths that begin with its steps.
-  const tracedPath = plan.paths.findIndex(
-    (planned) => startsWith(planned, path) && (!verdict.ok || planned.length === path.length),
+  const steps = path.map((_, i) =>
+    describeModelStep(
+      machine,
+      path.slice(0, i + 1),
+      outcome.steps[i],
+      i === path.length - 1 ? verdict.status : 'passed',
+    ),
   )
-  const takenKeys = new Set(runner.listTakenSteps().map(({ key }) => key))
+  const common = summarizeModel(runner, path, { hasEndedEarly: !verdict.ok })
   const lines = failure ? formatPathFailure(plan, outcome, failure) : formatWarningsAndUnchecked(verdict)
   const problem = failure ?? verdict.inconclusive[0]
   const summary = {
-    statechart: describeStatechart(machine),
-    overlay: {
-      ...(failure && createPathOverlay(plan, path, failure.property)),
-      ...toCoverageOverlay(machine, runner.getCoverage()),
-    },
-    paths: plan.paths.map((planned) => summarizePath(runner, planned, takenKeys)),
-    pathSource: redactSecrets(formatPathSource(plan.test, path)),
-    ...(tracedPath >= 0 && { tracedPath }),
+    ...common,
+    overlay: { ...(failure && createPathOverlay(plan, path, failure.property)), ...common.overlay },
     ...(problem && { failure: lines.map((line) => stripVTControlCharacters(filterText(line))) }),
   }
   return { model: { summary, steps }, ...(problem && { failure: toRecordedFailure(machine.id, problem) }) }
+}
+
+/** Describes the last step of `path`. */
+export function describeModelStep(
+  machine: AnyStateMachine,
+  path: PlannedPath,
+  logged: LoggedStep | undefined,
+  status: RecordedModelStep['status'],
+): RecordedModelStep {
+  const step = getLastStep(path)
+  const previous = path.at(-2)
+  return {
+    // The action of the first step is the setup, with which the recording begins.
+    position: previous && logged?.start,
+    event: previous ? formatRedactedEvent(step) : 'setup',
+    state: formatStateValue(step.state.value) || redactSecrets(formatSnapshot(step.state)),
+    states: listActiveStatePaths(step.state.value),
+    transitions: previous ? listTakenTransitions(machine, previous, step) : [],
+    reachedAtMs: logged?.reachedAtMs,
+    status,
+  }
+}
+
+/**
+ * Describes a model, and the verdicts and coverage of all paths that `runner` has run.
+ *
+ * @param options.hasEndedEarly Whether the shown `path` stands for the paths that begin with its steps.
+ */
+export function summarizeModel(runner: ModelRunner, path: PlannedPath, { hasEndedEarly = false } = {}): ModelSummary {
+  const { test, paths } = runner.plan
+  const tracedPath = paths.findIndex(
+    (planned) => startsWith(planned, path) && (hasEndedEarly || planned.length === path.length),
+  )
+  const takenKeys = new Set(runner.listTakenSteps().map(({ key }) => key))
+  return {
+    statechart: describeStatechart(test.machine),
+    overlay: toCoverageOverlay(test.machine, runner.getCoverage()),
+    paths: paths.map((planned) => summarizePath(runner, planned, takenKeys)),
+    pathSource: redactSecrets(formatPathSource(test, path)),
+    ...(tracedPath >= 0 && { tracedPath }),
+  }
 }
 
 function formatPathFailure(

@@ -1,11 +1,22 @@
-/** `npm run bench:inspector`: the size of two reports, and how long Chromium takes to load them and to seek. */
+/**
+ * `npm run bench:inspector [-- reports | clicks]`: the size of two reports, and how long Chromium takes to load them and
+ * to seek; and what a click on the README's model costs. `clicks` needs Linux, and fails if it exceeds its budget.
+ */
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { chromium } from 'playwright-core'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
+import {
+  clickEvent,
+  countDownloads,
+  inspectModel,
+  README_MODEL,
+  waitForEvents,
+  writeReadmeModel,
+} from '../e2e/inspector/models.ts'
 import { CHROMIUM } from '../support/chromium.ts'
 
 const RUNS = 3
@@ -59,13 +70,66 @@ async function measureReport(...command: string[]) {
   }
 }
 
+const CLICK_BUDGET = { downloadKb: 1_000, serverCpuMs: 500 }
+/** The second and the twentieth click are both `rollBack`. */
+const CLICKED_EVENTS = ['deployBadImage', 'rollBack', 'stop', 'start', 'stop', 'start']
+
+/** Returns the user and system time of all threads of a process, which proc(5) gives in hundredths of a second. */
+function readCpuMs(pid: number | undefined): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
+    .replace(/^.*\) /, '')
+    .split(' ')
+  return (Number(fields[11]) + Number(fields[12])) * 10
+}
+
+async function measureClicks() {
+  if (CHROMIUM === undefined) throw new Error('Chromium is not on the PATH')
+  writeReadmeModel(folder)
+  const browser = await chromium.launch({ executablePath: CHROMIUM })
+  const { url, pid, close } = await inspectModel(folder, README_MODEL, [resolve('cli/orrery.js')])
+  try {
+    const page = await browser.newPage({ reducedMotion: 'reduce' })
+    await page.goto(url)
+    await waitForEvents(page, 0)
+    const takeBytes = await countDownloads(page)
+    const devtools = await page.context().newCDPSession(page)
+    await devtools.send('Performance.enable')
+    const readPageCpuMs = async () => {
+      const { metrics } = await devtools.send('Performance.getMetrics')
+      return Math.round(Number(metrics.find(({ name }) => name === 'ThreadTime')?.value) * 1_000)
+    }
+    const rows: Record<string, object> = {}
+    for (let count = 1; count <= 20; count++) {
+      const event = CLICKED_EVENTS[(count - 1) % CLICKED_EVENTS.length] as string
+      const serverStartMs = readCpuMs(pid)
+      const pageStartMs = await readPageCpuMs()
+      await clickEvent(page, event, count)
+      const downloadKb = Math.round(takeBytes() / 1_000)
+      const serverCpuMs = readCpuMs(pid) - serverStartMs
+      rows[`click ${count}`] = { event, downloadKb, serverCpuMs, pageCpuMs: (await readPageCpuMs()) - pageStartMs }
+      const isWithinBudget = downloadKb < CLICK_BUDGET.downloadKb && serverCpuMs < CLICK_BUDGET.serverCpuMs
+      if (count < 20 || isWithinBudget) continue
+      console.error(`The twentieth click exceeds its budget of ${JSON.stringify(CLICK_BUDGET)}.`)
+      process.exitCode = 1
+    }
+    return rows
+  } finally {
+    close()
+    await browser.close()
+  }
+}
+
+const [only] = process.argv.slice(2)
+if (![undefined, 'reports', 'clicks'].includes(only)) throw new Error(`choose "reports" or "clicks", not "${only}"`)
 const folder = mkdtempSync(join(tmpdir(), 'orrery-bench-'))
 try {
   writeFileSync(join(folder, 'web.yaml'), createSampleManifest(1_000))
-  console.table({
-    demo: await measureReport('demo'),
-    '100 nodes, 1,000 pods': await measureReport('run', join(folder, 'web.yaml'), '--nodes', '100', '--quiet'),
-  })
+  if (only !== 'reports') console.table(await measureClicks())
+  if (only !== 'clicks')
+    console.table({
+      demo: await measureReport('demo'),
+      '100 nodes, 1,000 pods': await measureReport('run', join(folder, 'web.yaml'), '--nodes', '100', '--quiet'),
+    })
 } finally {
   rmSync(folder, { recursive: true })
 }

@@ -4,7 +4,7 @@ import { render } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { FaultMenu, TerminalEntry } from '#cluster/live-session'
 import { findOpeningStep } from '#inspection/summary'
-import { ClusterTrace } from '#inspection/trace'
+import { ClusterTrace, type TraceChunk } from '#inspection/trace'
 import type { InspectorPageConfig, ModelSummary } from '../protocol.ts'
 import { ActorPanel } from './actor-panel.tsx'
 import { ActorTree } from './actor-tree.tsx'
@@ -17,6 +17,7 @@ import { ModelPanel } from './model-panel.tsx'
 import { hasActors, type ModelRunner, useModelRunner } from './model-state.ts'
 import { ObjectsPanel } from './objects-panel.tsx'
 import { Playback } from './playback.tsx'
+import { ReloadBanner } from './reload-banner.tsx'
 import { SequencePanel } from './sequence-panel.tsx'
 import { createSource, type TraceSource } from './sources.ts'
 import { type PanelProps, useDefaultSelection, useSelection } from './state.ts'
@@ -85,10 +86,10 @@ const ifChanged =
   (current: T): T =>
     JSON.stringify(current) === JSON.stringify(next) ? current : next
 
-/** Keeps the identity of the statechart, which never changes, because its layouts are cached by that. */
+/** Keeps the identity of the statechart until the model is edited, because its layouts are cached by that. */
 function updateModel(current: ModelSummary | undefined, next: ModelSummary): ModelSummary {
   if (current === undefined) return next
-  return ifChanged({ ...next, statechart: current.statechart })(current)
+  return ifChanged({ ...next, statechart: ifChanged(next.statechart)(current.statechart) })(current)
 }
 
 function App({ config, source }: { config: InspectorPageConfig; source: TraceSource }) {
@@ -100,20 +101,25 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
   const [error, setError] = useState('')
   useEffect(() => {
     let current = new ClusterTrace()
+    let chunks: TraceChunk[] = []
     source
       .connect((update) => {
+        const hasChanged = update.chunks.some(
+          ({ steps, firstStep }) => steps.length > 0 || firstStep < current.steps.length,
+        )
         for (const chunk of update.chunks) {
-          if (chunk.firstStep === 0 && current.steps.length > 0) {
-            current = new ClusterTrace()
+          if (chunk.firstStep < current.steps.length) {
+            chunks = chunks.filter(({ firstStep }) => firstStep < chunk.firstStep)
+            current = chunks.reduce((kept, each) => kept.append(each), new ClusterTrace())
             select({ step: undefined, why: undefined })
           }
           current.append(chunk)
+          if (chunk.steps.length > 0) chunks.push(chunk)
         }
-        const hasSteps = update.chunks.some(({ steps }) => steps.length > 0)
         setModel((previous) => (update.model ? updateModel(previous, update.model) : previous))
         setFaults(ifChanged(update.faults))
         setTerminal(ifChanged(update.terminal ?? []))
-        setData((data) => (hasSteps || data.speed !== update.speed ? { trace: current, speed: update.speed } : data))
+        setData((data) => (hasChanged || data.speed !== update.speed ? { trace: current, speed: update.speed } : data))
       })
       .catch((failure: Error) => setError(failure.message))
   }, [])
@@ -153,7 +159,7 @@ function Page({ config, source, speed, faults, terminal, error, ...chosen }: Pag
   const [isEditing, setEditing] = useState(config.source === 'playground' && innerWidth >= MIN_EDITING_WIDTH_PX)
   // Only its events may change the cluster of a model. Otherwise a copied path would not repeat the run.
   const isLive = source.send !== undefined && config.model === undefined
-  const runner = useModelRunner(source, select)
+  const runner = useModelRunner(source, select, config.model?.loadCount)
   const views = listViews(config, trace)
   const view = views.find((id) => id === selection.view) ?? views[0]
   const props = useDefaultSelection(chosen, view)
@@ -186,6 +192,7 @@ function Page({ config, source, speed, faults, terminal, error, ...chosen }: Pag
         <button popovertarget="licenses">Licences</button>
         <span class="badge">{config.source}</span>
       </header>
+      {config.pageVersion !== undefined && <ReloadBanner pageVersion={config.pageVersion} />}
       {error && (
         <pre class="banner" role="alert">
           {error}

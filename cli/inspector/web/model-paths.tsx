@@ -9,6 +9,7 @@ import {
   goBack,
   hasActors,
   type ModelProps,
+  type ModelRunner,
   showModelStep,
 } from './model-state.ts'
 import { usePaging } from './paged.tsx'
@@ -82,7 +83,26 @@ export function ModelSteps(props: ModelProps) {
           </li>
         ))}
       </ol>
+      {runner && <PathEnd {...props} runner={runner} />}
     </section>
+  )
+}
+
+const VERDICT_PHRASES = { passed: 'has passed', failed: 'has failed', inconclusive: 'is inconclusive' }
+
+function PathEnd({ model: { pathStatus = 'open' }, trace, runner }: ModelProps & { runner: ModelRunner }) {
+  if (pathStatus !== 'open') return <p class="model-note">The path {VERDICT_PHRASES[pathStatus]}.</p>
+  return (
+    <p class="model-note">
+      <span>{hasActors(trace) ? 'No look-ahead or verdict yet' : 'No verdict yet'}</span>
+      <button
+        title="End the path as a test does: look ahead for late failures, and give its verdict"
+        aria-disabled={runner.activity !== undefined}
+        onClick={() => runner.run({ type: 'end-path' }, 'Ending the path')}
+      >
+        End path
+      </button>
+    </p>
   )
 }
 
@@ -104,7 +124,7 @@ function CopyPath({ source }: { source: string }) {
   )
 }
 
-export function ModelPaths({ model: { paths = [], tracedPath }, runner }: ModelProps) {
+export function ModelPaths({ model: { paths = [], tracedPath, runOfAll, testArgument = 'FILE' }, runner }: ModelProps) {
   const [visible, more] = usePaging(paths, PATHS_PER_PAGE + (tracedPath ?? 0))
   const list = useScrollToCurrent(tracedPath)
   if (paths.length === 0) return null
@@ -112,12 +132,21 @@ export function ModelPaths({ model: { paths = [], tracedPath }, runner }: ModelP
     const count = paths.filter((path) => path.status === status).length
     return count === 0 ? [] : `${count} ${status ?? NOT_RUN}`
   })
+  const lacksTrace = (index: number) => runner === undefined && index !== tracedPath
   const Row = runner === undefined ? 'div' : 'button'
   return (
     <section class="column model-paths" aria-label="Paths">
       <div class="caption">
         <b>Paths</b>
         <span class="muted">{counts.join(', ')}</span>
+        {runner && (
+          <button
+            aria-disabled={runner.activity !== undefined}
+            onClick={() => runner.run({ type: 'run-all' }, 'Running all paths')}
+          >
+            Run all
+          </button>
+        )}
       </div>
       <ol ref={list} class="scroll">
         {visible.map(({ events, status, message }, index) => (
@@ -132,12 +161,43 @@ export function ModelPaths({ model: { paths = [], tracedPath }, runner }: ModelP
               <StatusIcon status={status} />
               <span class="wrap grow">
                 {events.join(' → ') || 'setup'} {message && <small title={message}>{message}</small>}
+                {lacksTrace(index) && <small>No trace in this report</small>}
               </span>
             </Row>
           </li>
         ))}
         {more && <li>{more}</li>}
       </ol>
+      {runOfAll && <RunOfAll {...runOfAll} total={paths.length} />}
+      {paths.some((_, index) => lacksTrace(index)) && (
+        <p class="model-note">
+          <span>
+            To see a path that has no trace, run <code>npx orrery inspect {testArgument}</code> and click it there.
+          </span>
+        </p>
+      )}
     </section>
+  )
+}
+
+function RunOfAll({
+  finishedPaths,
+  total,
+  status,
+  remarks = [],
+}: NonNullable<ModelProps['model']['runOfAll']> & { total: number }) {
+  if (status === undefined)
+    return (
+      <p class="model-note" role="status">
+        <span>
+          Path {finishedPaths + 1} of {total}
+        </span>
+        <progress aria-label="Paths that have run" value={finishedPaths} max={total} />
+      </p>
+    )
+  return (
+    <p class="model-note" role="status">
+      <span>{[`The model ${VERDICT_PHRASES[status]}.`, ...remarks].join('\n')}</span>
+    </p>
   )
 }

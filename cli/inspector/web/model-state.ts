@@ -1,5 +1,5 @@
 /** The state that the parts of the Model view share. */
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { type ClusterTrace, findLastAtMost } from '#inspection/trace'
 import { getErrorMessage } from '#runtime/error-message'
 import type { InspectorSelection, ModelCommand, ModelSummary } from '../protocol.ts'
@@ -19,9 +19,15 @@ export interface ModelProps extends PanelProps {
   readonly runner: ModelRunner | undefined
 }
 
-export function useModelRunner({ send }: TraceSource, select: PanelProps['select']): ModelRunner | undefined {
+export function useModelRunner(
+  { send }: TraceSource,
+  select: PanelProps['select'],
+  loadCount: number | undefined,
+): ModelRunner | undefined {
   const [activity, setActivity] = useState<string>()
   const [error, setError] = useState('')
+  // The error of a command concerns the version of the model that ran it.
+  useEffect(() => setError(''), [loadCount])
   if (send === undefined) return undefined
   const run = async (command: ModelCommand, description: string) => {
     if (activity !== undefined) return

@@ -38,20 +38,22 @@ const createReportSource = (): TraceSource => ({
 
 const POLL_INTERVAL_MS = 250
 
-function createServerSource(): TraceSource {
+/** Rejects with a message for the user. */
+export async function requestFromServer(path: string, init: RequestInit = {}): Promise<Response> {
   const headers = { authorization: `Bearer ${new URLSearchParams(location.search).get('token')}` }
-  const request = async (path: string, init: RequestInit = {}): Promise<Response> => {
-    const response = await fetch(path, { ...init, headers }).catch((cause: unknown) => {
-      throw new Error('The connection to orrery was lost. The history so far can still be inspected.', { cause })
-    })
-    if (!response.ok) throw new Error(await response.text())
-    return response
-  }
+  const response = await fetch(path, { ...init, headers }).catch((cause: unknown) => {
+    throw new Error('The connection to orrery was lost. The history so far can still be inspected.', { cause })
+  })
+  if (!response.ok) throw new Error(await response.text())
+  return response
+}
+
+function createServerSource(): TraceSource {
   let cursor = 0
   let listener: ((update: TraceUpdate) => void) | undefined
   let lastRead = Promise.resolve()
   const read = async () => {
-    const update = (await (await request(`/trace?cursor=${cursor}`)).json()) as TraceUpdate
+    const update = (await (await requestFromServer(`/trace?cursor=${cursor}`)).json()) as TraceUpdate
     cursor = update.cursor ?? 0
     listener?.(update)
   }
@@ -69,7 +71,7 @@ function createServerSource(): TraceSource {
       }
     },
     async send(command) {
-      await request('/command', { method: 'POST', body: JSON.stringify(command) })
+      await requestFromServer('/command', { method: 'POST', body: JSON.stringify(command) })
       // The page must show the result before it offers the next command.
       await queueRead()
     },

@@ -41,6 +41,7 @@ import { hostActor } from '#protocol/host'
 import { CONTROL_PLANE_SYSTEM_ID } from '#protocol/kubectl'
 import { requireProgram } from '#protocol/program-registry'
 import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system'
+import { Emitter } from '#runtime/actor-system/observers'
 import { describeActor } from '#runtime/contract'
 import { createCompiledLogic, createInterpretedLogic, type MachineLogic } from '#runtime/logic'
 import { DEFAULT_SEED } from '#runtime/random'
@@ -90,8 +91,16 @@ export function createCluster(
   cluster.system.reseed(resolved.seed)
   cluster.history.start()
   if (inspect !== undefined) emitInspectionEvents(cluster.system, inspect)
+  createdClusters.emit(cluster)
   return cluster
 }
+
+/**
+ * Each result of `createCluster`, so that the inspector can trace what a model's `setup` does with it.
+ *
+ * @internal
+ */
+export const createdClusters = new Emitter<[Cluster]>()
 
 /** The user's functions may read variables that have changed, so a boot in which they could run is not shared. */
 const mayShareBoot = (options: ClusterOptions): boolean =>

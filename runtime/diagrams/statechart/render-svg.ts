@@ -69,7 +69,9 @@ const hasTestResults = (overlay: StatechartOverlay = {}): boolean =>
 /** Returns the CSS classes and the badges that an overlay gives to a state. */
 function highlightState(node: PositionedStatechartNode, overlay: StatechartOverlay = {}) {
   const path = node.state?.path ?? ''
-  const contains = (paths: readonly string[] = []) => path !== '' && paths.some((each) => isWithinState(each, path))
+  // The root contains every state, so it is marked only by name: as the one state of a machine that has only a context.
+  const contains = (paths: readonly string[] = []) =>
+    paths.some((each) => (path === '' ? each === '' : isWithinState(each, path)))
   const isActive = contains(overlay.activeStates)
   const classes = isActive ? ['active'] : []
   const marks: string[] = []

@@ -16,9 +16,11 @@ export function writeReadmeModel(folder: string): void {
   cpSync('docs/examples/starter/k8s', join(folder, 'k8s'), { recursive: true })
 }
 
-export async function inspectModel(folder: string, file: string): Promise<{ url: string; close: () => void }> {
-  const loader = pathToFileURL('test/support/strip-types.js').href
-  const args = ['--import', loader, resolve('cli/main.ts'), 'inspect', file, '--no-open']
+const CLI_FROM_SOURCE = ['--import', pathToFileURL('test/support/strip-types.js').href, resolve('cli/main.ts')]
+
+/** @param cli The arguments with which Node.js runs `orrery`. */
+export async function inspectModel(folder: string, file: string, cli = CLI_FROM_SOURCE) {
+  const args = [...cli, 'inspect', file, '--no-open']
   const child = spawn(process.execPath, args, {
     cwd: folder,
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -26,7 +28,7 @@ export async function inspectModel(folder: string, file: string): Promise<{ url:
   })
   for await (const line of createInterface(child.stdout)) {
     const url = /^Inspector: (\S+)/.exec(line)?.[1]
-    if (url !== undefined) return { url, close: () => void child.kill() }
+    if (url !== undefined) return { url, pid: child.pid, close: () => void child.kill() }
   }
   throw new Error(`orrery inspect ${file} ended without printing its URL`)
 }
@@ -37,3 +39,26 @@ export const getArrowLabel = (page: Page, event: string) => page.locator('.canva
 /** Waits until no command is running, and a state is active on the chart. */
 export const waitForState = (page: Page, state: string) =>
   page.locator(`.model-chart[aria-busy=false] .active[data-state="${state}"]`).waitFor()
+
+/** Waits until no command is running, and the current path has this many events, all of which have passed. */
+export async function waitForEvents(page: Page, count: number): Promise<void> {
+  const passed = page.locator('.model-steps [aria-label=passed]')
+  await passed.nth(count).waitFor()
+  await passed.nth(count + 1).waitFor({ state: 'detached' })
+  await page.locator('.model-chart[aria-busy=false]').waitFor()
+}
+
+/** Clicks the event that becomes number `count` of the path, and waits until it has passed. */
+export async function clickEvent(page: Page, name: string, count: number): Promise<void> {
+  await page.locator('.next-events button', { hasText: name }).click()
+  await waitForEvents(page, count)
+}
+
+/** Returns a function that gives the number of bytes that the page has downloaded since its previous call. */
+export async function countDownloads(page: Page): Promise<() => number> {
+  const lengths: number[] = []
+  const devtools = await page.context().newCDPSession(page)
+  await devtools.send('Network.enable')
+  devtools.on('Network.dataReceived', ({ dataLength }) => lengths.push(dataLength))
+  return () => lengths.splice(0).reduce((sum, length) => sum + length, 0)
+}

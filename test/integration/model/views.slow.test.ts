@@ -7,7 +7,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
 import { testCommand } from '#cli/commands/test'
 import { whyCommand } from '#cli/commands/why'
-import { inspectModel, ModelSession } from '#cli/inspector/model-session'
+import { ModelSession } from '#cli/inspector/model-session'
 import type { ModelSummary, TraceUpdate } from '#cli/inspector/protocol'
 import { loadRunInput, runInputAndRecordTrace } from '#cli/inspector/run-input'
 import type { LoadedModel } from '#cli/test/load'
@@ -20,6 +20,8 @@ let fileCount = 0
 
 const MODELS = `import { createCluster } from 'kube-orrery'
 import { createMachine } from 'xstate'
+import { startInspectorServer } from '#cli/inspector/server'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 const create = (c, kind, fields) => c.apply({ apiVersion: 'v1', kind, metadata: { name: 'web' }, ...fields })
 const web = {
   machine: createMachine({ id: 'web', initial: 'absent', states: {
@@ -44,6 +46,13 @@ const door = {
 }
 `
 
+const calls: string[] = []
+Object.assign(globalThis, { modelCalls: calls })
+const LOGGED_DOOR = `{ ...door,
+  setup: () => (modelCalls.push('setup'), door.setup()),
+  teardown: async () => modelCalls.push('teardown'),
+  events: Object.fromEntries(['open', 'shut'].map((name) => [name, (d) => { d.state = name; modelCalls.push(name) }])) }`
+
 function write(exported: string): string {
   const file = join(directory, `model-${fileCount++}.mjs`)
   writeFileSync(file, `${MODELS}export default ${exported}`)
@@ -59,12 +68,16 @@ const listStatuses = ({ paths }: ModelSummary) => paths?.map(({ status }) => sta
 async function open(exported: string) {
   const loaded = await load(write(exported))
   const session = await ModelSession.start(loaded)
+  onTestFinished(() => session.close())
   const send = async (...commands: readonly unknown[]) => {
     for (const command of commands) await session.execute(command)
     const { chunks, model } = session.readUpdate(0)
-    return { ...(model as ModelSummary), trace: new ClusterTrace().append(chunks[0] as TraceChunk) }
+    return {
+      ...(model as ModelSummary),
+      trace: chunks.reduce((trace, chunk) => trace.append(chunk), new ClusterTrace()),
+    }
   }
-  return { send, model: loaded.model }
+  return { send, session, model: loaded.model }
 }
 
 describe('the live inspector', () => {
@@ -81,13 +94,82 @@ describe('the live inspector', () => {
     expect([start, stop].map(({ step }) => trace.listObjects('pods/default', step).length)).toEqual([0, 1])
     expect(start.reachedAtMs).toBeGreaterThan(start.startMs)
     expect(start.reachedAtMs).toBeLessThanOrEqual(stop.startMs - 2_000)
-    expect(first.trace.steps.at(-1)?.atMs).toBe(stop.startMs)
+    expect(first.trace.steps.at(-1)?.atMs).toBeLessThanOrEqual(stop.startMs)
 
     const other = await send({ type: 'go-back', index: 0 }, take('lock', 1))
     expect(listSteps(other.trace)).toEqual(['setup: absent passed', 'lock {"word":"<redacted>"}: locked passed'])
-    expect(listStatuses(other)).toEqual([undefined, 'passed', 'passed'])
+    expect(other.pathStatus).toBe('passed')
+    expect(other.overlay.coveredStates).toEqual(['absent', 'ready', 'locked'])
     expect(other.trace.objects.has('pods/default/web')).toBe(false)
     expect(JSON.stringify(other)).not.toContain('second-hunter2')
+  })
+
+  test('a click continues the system, and a branch or the end tears it down', async () => {
+    const { send, session } = await open(LOGGED_DOOR)
+    await send(take('open'), take('shut'), take('open'), { type: 'go-back', index: 1 })
+    expect(calls.splice(0)).toEqual(['setup', 'open', 'shut', 'open'])
+    await send(take('shut'))
+    expect(calls.splice(0)).toEqual(['teardown', 'setup', 'open', 'shut'])
+    await send({ type: 'end-path' })
+    expect(calls.splice(0)).toEqual(['teardown'])
+    await send(take('open'))
+    await session.close()
+    expect(calls.splice(0)).toEqual(['setup', 'open', 'shut', 'open', 'teardown'])
+  })
+
+  test.each([
+    ['a mistake', '() => misspelled', 0, 'misspelled'],
+    ['a timeout', '() => new Promise(() => {})', 1, 'did not finish'],
+  ])('tears the system down after %s', async (_, action, timeoutMs, message) => {
+    const { send } = await open(
+      `{ ...${LOGGED_DOOR}, events: { open: ${action}, shut() {} }, timeoutMs: ${timeoutMs} }`,
+    )
+    await expect(send(take('open'))).rejects.toThrow(message)
+    expect(calls.splice(0)).toEqual(['setup', 'teardown'])
+  })
+
+  test('closing does not wait for a step that hangs', async () => {
+    const { send, session } = await open(
+      `{ ...${LOGGED_DOOR}, events: { open: () => new Promise(() => {}), shut() {} } }`,
+    )
+    const opening = send(take('open')).catch(String)
+    await nextTurn()
+    await session.close()
+    expect(await opening).toContain('stopped')
+    expect(calls.splice(0)).toEqual(['setup', 'teardown'])
+  })
+
+  test('clicks give the trace of the planned path, including its setup', async () => {
+    const { send } = await open(
+      "{ ...web, setup() { const c = createCluster({ nodes: 1 }); create(c, 'ConfigMap'); return c } }",
+    )
+    const clicked = (await send(take('start'), take('stop'))).trace
+    const planned = (await send({ type: 'run-path', index: 2 })).trace
+    expect(clicked.steps).toEqual(planned.steps.slice(0, -1))
+    expect(clicked.modelSteps).toEqual(planned.modelSteps)
+    expect(clicked.objects).toEqual(planned.objects)
+    expect((await send({ type: 'go-back', index: 1 })).trace.modelSteps).toHaveLength(2)
+  })
+
+  test('a path that is ended gets the verdict of the test, from its look-ahead', async () => {
+    const { send, model } = await open(`{ ...web, paths: [[{ type: 'start' }]],
+      events: { ...web.events, start: (c) => create(c, 'Pod', { spec: { activeDeadlineSeconds: 90, containers: [{ name: 'web', image: 'nginx' }] } }) },
+      always: { alive: (c) => c.get('pods', 'default').every((pod) => pod.status.phase !== 'Failed') } }`)
+    const clicked = await send(take('start'))
+    expect([clicked.pathStatus, listStatuses(clicked)]).toEqual(['open', [undefined]])
+    const { pathStatus, failure, trace } = await send({ type: 'end-path' })
+    expect([pathStatus, trace.modelSteps.at(-1)?.status]).toEqual(['failed', 'failed'])
+    expect(failure?.join()).toContain((await runModel(model)).failures[0]?.message)
+  })
+
+  test('"Run all" reports its progress, judges the model, and shows the path that fails', async () => {
+    const { send } = await open('broken')
+    const running = send({ type: 'run-all' })
+    await nextTurn()
+    expect((await send()).runOfAll).toEqual({ finishedPaths: 0 })
+    const summary = await running
+    expect(listStatuses(summary)).toEqual(['passed', 'passed', 'failed'])
+    expect(summary).toMatchObject({ tracedPath: 2, runOfAll: { finishedPaths: 3, status: 'failed' } })
   })
 
   test('shows the cause of a mismatch, and offers no event after it', async () => {
@@ -164,7 +246,7 @@ describe('the live inspector', () => {
   })
 
   test('answers a command when it has run, and sends each trace once', async () => {
-    const { url, close } = await inspectModel('door', await load(write('door')), 0)
+    const { url, close } = await startInspectorServer('', 0, (await open('door')).session)
     onTestFinished(close)
     const headers = { authorization: `Bearer ${new URL(url).searchParams.get('token')}` }
     const read = async (cursor = 0) =>
@@ -174,7 +256,7 @@ describe('the live inspector', () => {
     const { cursor } = await read()
     expect((await read(cursor)).chunks).toEqual([])
     expect([await post(), await post()]).toEqual([200, 400])
-    expect((await read(cursor)).chunks).toMatchObject([{ firstStep: 0, modelSteps: [{}, { states: ['open'] }] }])
+    expect((await read(cursor)).chunks).toMatchObject([{ modelSteps: [{ states: ['open'] }] }, { steps: [] }])
   })
 })
 

@@ -34,9 +34,11 @@ export function measureCoverage(machine: AnyStateMachine, steps: readonly ModelN
 export function toCoverageOverlay(machine: AnyStateMachine, { states, transitions }: ModelCoverage): StatechartOverlay {
   const nodes = listStateNodes(machine)
   const definitions: readonly object[] = listTransitionDefinitions(machine)
+  // A machine that has only a context is drawn as its root, which any transition covers.
+  const isOnlyRootCovered = nodes.length === 1 && transitions.reached > 0
   return {
     coveredStates: nodes
-      .slice(1)
+      .slice(isOnlyRootCovered ? 0 : 1)
       .filter((node) => !states.unreached.includes(formatStatePath(node)))
       .map(({ path }) => path.map((key) => key.replaceAll('.', '\\.')).join('.')),
     coveredTransitions: nodes

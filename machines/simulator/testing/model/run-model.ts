@@ -195,15 +195,16 @@ export class ModelRunner {
     return this.conclude([outcome], searches, judgePathResults(results))
   }
 
-  /**
-   * Runs a path, even if it has run before, and returns the run with its cluster. The path is not shrunk.
-   *
-   * @param options.isClicked Whether the user has built the path by clicks. It then gets no hold and no faults.
-   */
-  async showPath(path: PlannedPath, { isClicked = false } = {}): Promise<PathOutcome> {
-    const outcome = await this.execute(path, isClicked ? { holds: false } : {})
+  /** Runs a path and its fault search unless they have run, so that `findVerdict` knows the path. */
+  async checkPath(path: PlannedPath): Promise<void> {
+    await this.searchFaults([path], [await this.run(path)])
+  }
+
+  /** Runs a path, even if it has run before, and returns the run with its cluster. The path is not shrunk. */
+  async showPath(path: PlannedPath): Promise<PathOutcome> {
+    const outcome = await this.execute(path)
     this.remember(path, outcome)
-    const [search] = isClicked ? [] : await this.searchFaults([path], [outcome])
+    const [search] = await this.searchFaults([path], [outcome])
     return search?.failed[0] ?? outcome
   }
 
@@ -234,9 +235,13 @@ export class ModelRunner {
   }
 
   /** Returns what the steps that have passed cover. Default: in all runs so far. */
-  getCoverage(outcomes: readonly PathOutcome[] = [...this.outcomes.values()]): ModelCoverage {
-    const passed = outcomes.map(listPassedSteps)
-    return this.plan.getCoverage(passed.filter((path) => path.length > 0))
+  getCoverage(outcomes?: readonly PathOutcome[]): ModelCoverage {
+    return this.plan.getCoverage(this.listPassedPaths(outcomes))
+  }
+
+  /** Lists the beginning of each run in which every step has passed. Default: of all runs so far. */
+  listPassedPaths(outcomes: readonly PathOutcome[] = [...this.outcomes.values()]): PlannedPath[] {
+    return outcomes.map(listPassedSteps).filter((path) => path.length > 0)
   }
 
   /**

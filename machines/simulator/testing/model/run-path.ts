@@ -3,7 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import { KubectlError } from '#cluster/kubectl-result'
 import { withCheckedMatches } from '#runtime/inspect/checked-matches'
 import { UsageError } from '#runtime/options/usage-error'
-import { type Task, waitFor } from '../engine/task.ts'
+import { type Awaitable, type Task, waitFor } from '../engine/task.ts'
 import type { Diagnostic, RunResult } from '../engine/verdict.ts'
 import { ExternalRun } from './external-run.ts'
 import { explainIgnoredEvent } from './ignored-events.ts'
@@ -17,9 +17,18 @@ import {
 } from './path.ts'
 import { findCluster, type PathOutcome, type PathRun, selectActive } from './path-run.ts'
 import { SimulatedRun, type SimulatedRunOptions } from './simulated-run.ts'
+import type { LoggedStep } from './step-log.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
+/** Follows a run step by step, and may extend its path, as the clicks in the inspector do. An exception ends the run. */
+export interface PathController {
+  beforeStep(cluster: Cluster | undefined): void
+  /** Called unless the step has ended the run. The run waits for the result, which is a step to add to its path. */
+  afterStep(taken: PlannedPath, logged: LoggedStep): Awaitable<PlannedStep | undefined>
+}
+
 export interface PathOptions extends SimulatedRunOptions {
+  readonly controller?: PathController
   /** The index of a step whose action is left out, to find out whether any check notices that. */
   readonly omittedAction?: number
   /** Called before each step, and at each poll in real time, so that a caller can tell a long run from a hung one. */
@@ -39,19 +48,25 @@ export function* runPath(test: ParsedModelTest, path: PlannedPath, options: Path
       ? new SimulatedRun(test, system, cluster, path, options)
       : new ExternalRun(test, system, options.onStepProgress)
     let taken: PlannedPath = []
-    for (const [i, step] of path.entries()) {
+    const steps = [...path]
+    for (const [i, step] of steps.entries()) {
       options.onStepProgress?.()
       taken = [...taken, step]
       run.log.begin(step, { onlyWaits: isTimerEvent(step.event) && !Object.hasOwn(test.events, step.event.type) })
       try {
+        options.controller?.beforeStep(cluster)
         if (i === 0) run.start()
         const interruptedAfterMs = path[i + 1]?.overlap && overlapDelayMs
         yield* runStep(test, system, run, taken, { hasAction: i !== options.omittedAction, interruptedAfterMs })
+        const logged = run.log.steps[i] as LoggedStep
+        // After a refused command, the system is not in the state from which the later steps start.
+        if (run.hasEnded || logged.status === 'refused') break
+        const added = yield* waitFor(options.controller?.afterStep(taken, logged))
+        if (added !== undefined) steps.push(added)
       } catch (error) {
         run.end(error)
+        break
       }
-      // After a refused command, the system is not in the state from which the later steps start.
-      if (run.hasEnded || run.log.steps.at(-1)?.status === 'refused') break
     }
     return { ...run.finish(taken), path: taken, steps: run.log.steps }
   })

@@ -1,0 +1,90 @@
+/** A run of a model that waits after its last step, until the user clicks another event or ends the path. */
+import type { Cluster } from '#cluster/cluster'
+import { UsageError } from '#runtime/options/usage-error'
+import { runTaskAsync } from '#testing/engine/task'
+import type { PlannedPath, PlannedStep } from '#testing/model/path'
+import type { PathOutcome } from '#testing/model/path-run'
+import { type PathController, runPath } from '#testing/model/run-path'
+import type { LoggedStep } from '#testing/model/step-log'
+import type { ParsedModelTest } from '#testing/model/test-options'
+import { describeModelStep } from '../test/model-run.ts'
+import type { StepTracer } from './step-tracer.ts'
+
+/** Like any `UsageError`, it ends a run without a look-ahead or a verdict, and `teardown` follows. */
+export class RunAbandonedError extends UsageError {
+  constructor() {
+    super('the run was stopped')
+  }
+}
+
+export class ClickedRun implements PathController {
+  readonly tracer: StepTracer
+  path: PlannedPath
+  private readonly test: ParsedModelTest
+  private readonly outcome: Promise<PathOutcome>
+  private resume: ((next: PlannedStep | undefined) => void) | undefined
+  private onWaiting: (() => void) | undefined
+  private isAbandoned = false
+
+  /** Calls `setup`, and starts to take the steps of `path`. */
+  constructor(test: ParsedModelTest, path: PlannedPath, tracer: StepTracer) {
+    this.test = test
+    this.path = path
+    this.tracer = tracer
+    const options = { controller: this, onStepProgress: () => this.throwIfAbandoned() }
+    this.outcome = runTaskAsync(runPath(test, path, options)).finally(() => tracer.stop())
+  }
+
+  /** Resolves with the outcome if the run has ended, or with undefined once it waits for a click. */
+  settle(): Promise<PathOutcome | undefined> {
+    const waiting = new Promise<undefined>((resolve) => {
+      this.onWaiting = () => resolve(undefined)
+    })
+    return Promise.race([this.outcome, waiting])
+  }
+
+  take(step: PlannedStep): void {
+    this.path = [...this.path, step]
+    this.resume?.(step)
+  }
+
+  /** Ends the run as a test does: with its look-ahead, its verdict and `teardown`. */
+  end(): Promise<PathOutcome> {
+    this.tracer.stop()
+    this.resume?.(undefined)
+    return this.outcome
+  }
+
+  /** Ends the run without a verdict. A step that is under way is not awaited, because it may hang. */
+  async abandon(): Promise<void> {
+    this.isAbandoned = true
+    this.tracer.stop()
+    if (this.resume === undefined) return
+    try {
+      await this.end()
+    } catch (error) {
+      if (!(error instanceof RunAbandonedError)) throw error
+    }
+  }
+
+  beforeStep(cluster: Cluster | undefined): void {
+    this.tracer.beginStep(cluster)
+  }
+
+  async afterStep(taken: PlannedPath, logged: LoggedStep): Promise<PlannedStep | undefined> {
+    this.throwIfAbandoned()
+    this.tracer.endStep(describeModelStep(this.test.machine, taken, logged, 'passed'))
+    if (taken.length < this.path.length) return undefined
+    const next = await new Promise<PlannedStep | undefined>((resolve) => {
+      this.resume = resolve
+      this.onWaiting?.()
+    })
+    this.resume = undefined
+    this.throwIfAbandoned()
+    return next
+  }
+
+  private throwIfAbandoned(): void {
+    if (this.isAbandoned) throw new RunAbandonedError()
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * Finds out whether the files that a test has read have changed. It compares their metadata on request, which, unlike
+ * `fs.watch`, also works for a file that is missing, is replaced by a rename, or lies in a mounted folder.
+ */
+import fs from 'node:fs'
+import { createRequire, syncBuiltinESMExports } from 'node:module'
+import { join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { setInputFileListener } from '../input/input-files.ts'
+import { isManifestFile, SKIPPED_NAME } from '../input/manifests.ts'
+import { PACKAGE_ROOT } from '../package-root.ts'
+
+/** The kernel takes the times of files from a clock that lags by up to one tick. */
+const FILE_CLOCK_LAG_MS = 20
+
+export class InputWatcher {
+  /** The version of each file when it was read, by absolute path. */
+  private readonly versions = new Map<string, string>()
+  private readonly restorers: readonly (() => void)[]
+  private runStartMs = Infinity
+
+  constructor(paths: readonly string[]) {
+    for (const path of paths) this.add(path)
+    setInputFileListener((path) => this.add(path))
+    // A test may read a manifest itself, and pass the text to `apply`. Node.js has no hook for that.
+    this.restorers = [this.observeReads(fs, 'readFileSync'), this.observeReads(fs.promises, 'readFile')]
+    syncBuiltinESMExports()
+  }
+
+  /** Notes that the test's code is about to run. A file that is written from now on, and then read, is its output. */
+  beginRun(): void {
+    this.runStartMs = Date.now() - FILE_CLOCK_LAG_MS
+  }
+
+  /** Returns whether a file has changed since the previous call. */
+  poll(): boolean {
+    let hasChanged = false
+    for (const [path, known] of this.versions) {
+      const version = readVersion(path)
+      hasChanged ||= version !== known
+      this.versions.set(path, version)
+    }
+    return hasChanged
+  }
+
+  /** Makes the next import of each file evaluate it again. */
+  forgetModules(): void {
+    const { cache } = createRequire(import.meta.url)
+    for (const path of this.versions.keys()) delete cache[path]
+  }
+
+  close(): void {
+    setInputFileListener(undefined)
+    for (const restore of this.restorers) restore()
+    syncBuiltinESMExports()
+  }
+
+  private add(file: string): void {
+    const path = resolve(file)
+    const isLibrary = path.includes('node_modules') || path.startsWith(join(PACKAGE_ROOT, 'dist'))
+    if (isLibrary || this.versions.has(path)) return
+    // Watching what the test writes would load it again and again.
+    const isOutput = (findStats(path)?.ctimeMs ?? 0) >= this.runStartMs
+    if (!isOutput) this.versions.set(path, readVersion(path))
+  }
+
+  private observeReads(module: object, name: string): () => void {
+    const read = Reflect.get(module, name)
+    Reflect.set(module, name, (file: unknown, ...rest: unknown[]) => {
+      const path = file instanceof URL ? fileURLToPath(file) : file
+      if (typeof path === 'string' && /\.ya?ml$/.test(path)) this.add(path)
+      return read(file, ...rest)
+    })
+    return () => Reflect.set(module, name, read)
+  }
+}
+
+function findStats(path: string): fs.Stats | undefined {
+  try {
+    return fs.statSync(path, { throwIfNoEntry: false })
+  } catch {
+    // The code that reads the file reports why it cannot.
+    return undefined
+  }
+}
+
+/** The version of a folder is the list of its manifests and subfolders, so that an editor's backup changes nothing. */
+function readVersion(path: string): string {
+  const stats = findStats(path)
+  if (stats?.isFile()) return `${stats.ino} ${stats.size} ${stats.ctimeMs}`
+  if (!stats?.isDirectory()) return 'missing'
+  try {
+    const entries = fs.readdirSync(path, { withFileTypes: true }).filter(({ name }) => !SKIPPED_NAME.test(name))
+    return entries.flatMap((entry) => (entry.isDirectory() || isManifestFile(entry.name) ? entry.name : [])).join('/')
+  } catch {
+    return 'unreadable'
+  }
+}

@@ -1,0 +1,59 @@
+/** Makes sure that each system of a model is torn down once, even if its run hangs or the process is stopped. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ParsedModelTest } from '#testing/model/test-options'
+import { RunAbandonedError } from './clicked-run.ts'
+
+/** How long to wait for a `setup` or a `teardown` that is under way. */
+const GRACE_PERIOD_MS = 30_000
+
+export class OpenSystems {
+  /** The model, with a `setup` and a `teardown` that keep track of its systems. */
+  readonly test: ParsedModelTest
+  private readonly original: ParsedModelTest
+  private readonly systems = new Set<unknown>()
+  private lastCall: Promise<unknown> = Promise.resolve()
+  private isClosed = false
+
+  constructor(test: ParsedModelTest) {
+    this.original = test
+    this.test = {
+      ...test,
+      setup: () => this.track(this.setUp()),
+      teardown: (system) => this.track(this.tearDown(system)),
+    }
+  }
+
+  /** Calls `teardown` at once for the systems that have not had it. */
+  async tearDownAll(): Promise<void> {
+    await Promise.all([...this.systems].map((system) => this.test.teardown?.(system)))
+  }
+
+  /** Tears down all systems, and refuses further ones. */
+  async close(): Promise<void> {
+    this.isClosed = true
+    await Promise.race([this.lastCall, sleep(GRACE_PERIOD_MS, undefined, { ref: false })])
+    await this.tearDownAll()
+  }
+
+  throwIfClosed(): void {
+    if (this.isClosed) throw new RunAbandonedError()
+  }
+
+  private async setUp(): Promise<unknown> {
+    this.throwIfClosed()
+    const system = await this.original.setup()
+    this.systems.add(system)
+    if (this.isClosed) await this.tearDown(system)
+    this.throwIfClosed()
+    return system
+  }
+
+  private async tearDown(system: unknown): Promise<void> {
+    if (this.systems.delete(system)) await this.original.teardown?.(system)
+  }
+
+  private track<T>(call: Promise<T>): Promise<T> {
+    this.lastCall = Promise.allSettled([this.lastCall, call]).then(() => undefined)
+    return call
+  }
+}

@@ -1,0 +1,83 @@
+/** Traces a model's live system. A replay would call the user's machines twice, which could change the next step. */
+import type { Cluster } from '#cluster/cluster'
+import { createdClusters } from '#cluster/create'
+import { MAX_TRACE_STEPS } from '#cluster/live-session'
+import { TraceRecorder } from '#inspection/recorder'
+import { findLastAtMost, type TraceChunk, type TracedModelStep } from '#inspection/trace'
+import { createSimulation } from '#runtime/simulation/simulation'
+import type { RecordedModelStep } from './protocol.ts'
+import type { TestOutcome } from './report.ts'
+
+/** Holds the place of a model's step in the trace until its result is known. */
+const PENDING_STEP = { event: '', state: '', states: [], transitions: [], status: 'inconclusive' } as const
+
+/** Create it before `setup` is called. */
+export class StepTracer {
+  /** One chunk for each step that has ended. */
+  chunks: readonly TraceChunk[] = []
+  private readonly caveat: TestOutcome | undefined
+  private readonly recorders = new Map<Cluster | undefined, TraceRecorder>()
+  private readonly stopFollowingSetup: () => void
+  private cluster: Cluster | undefined
+
+  /** @param caveat A verdict that is marked after each step, if it is known beforehand that the model cannot pass. */
+  constructor(caveat: TestOutcome | undefined) {
+    this.caveat = caveat
+    // Which cluster is under test is known only when `setup` returns, and by then it has applied its manifests.
+    this.stopFollowingSetup = createdClusters.subscribe((cluster) => this.record(cluster).addModelStep(PENDING_STEP))
+  }
+
+  beginStep(cluster: Cluster | undefined): void {
+    this.cluster = cluster
+    this.stopFollowingSetup()
+    for (const [other, recorder] of this.recorders) if (other !== cluster) recorder.stop()
+    const hasBegunInSetup = this.chunks.length === 0 && this.recorders.has(cluster)
+    if (hasBegunInSetup) return
+    const recorder = this.recorders.get(cluster) ?? this.record(cluster)
+    recorder.addModelStep(PENDING_STEP)
+  }
+
+  endStep(step: RecordedModelStep): void {
+    const recorder = this.recorders.get(this.cluster) as TraceRecorder
+    if (recorder.stepCount <= MAX_TRACE_STEPS) {
+      this.chunks = [...this.chunks, this.takeChunk(recorder, step)]
+      return
+    }
+    recorder.stop()
+    const restarted = this.record(this.cluster)
+    restarted.mark('note', `Earlier history was dropped after ${MAX_TRACE_STEPS} steps.`)
+    this.chunks = [...this.chunks.flatMap(({ modelSteps }) => modelSteps), step].map((each) => {
+      restarted.addModelStep(PENDING_STEP)
+      return this.takeChunk(restarted, each)
+    })
+  }
+
+  stop(): void {
+    this.stopFollowingSetup()
+    for (const recorder of this.recorders.values()) recorder.stop()
+  }
+
+  private record(cluster: Cluster | undefined): TraceRecorder {
+    const recorder = new TraceRecorder(cluster ?? createSimulation())
+    this.recorders.set(cluster, recorder)
+    // A single step, such as a timer of a day, could otherwise fill the memory.
+    const unsubscribe = cluster?.system.observers.trace.subscribe(() => {
+      if (recorder.stepCount <= MAX_TRACE_STEPS) return
+      recorder.stop()
+      unsubscribe?.()
+    })
+    return recorder
+  }
+
+  private takeChunk(recorder: TraceRecorder, { position, ...result }: RecordedModelStep): TraceChunk {
+    if (this.caveat !== undefined) recorder.mark('note', 'Step ends', this.caveat)
+    const chunk = recorder.takeChunk()
+    let { step, startMs } = chunk.modelSteps[0] as TracedModelStep
+    // A timer without an action counts from the time at which its target was reached.
+    if (position !== undefined && position.at > startMs) {
+      startMs = position.at
+      step = chunk.firstStep + findLastAtMost(chunk.steps, startMs, ([atMs]) => atMs)
+    }
+    return { ...chunk, modelSteps: [{ ...result, step, startMs }] }
+  }
+}
