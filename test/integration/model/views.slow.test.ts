@@ -1,6 +1,7 @@
 /** A model's run in the live inspector, in reports, in pictures and in `orrery why`. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { runInThisContext } from 'node:vm'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -10,6 +11,7 @@ import { whyCommand } from '#cli/commands/why'
 import { ModelSession } from '#cli/inspector/model-session'
 import type { ModelSummary, TraceUpdate } from '#cli/inspector/protocol'
 import { loadRunInput, runInputAndRecordTrace } from '#cli/inspector/run-input'
+import { startInspectorServer } from '#cli/inspector/server'
 import type { LoadedModel } from '#cli/test/load'
 import { ClusterTrace, type TraceChunk } from '#inspection/trace'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
@@ -20,8 +22,6 @@ let fileCount = 0
 
 const MODELS = `import { createCluster } from 'kube-orrery'
 import { createMachine } from 'xstate'
-import { startInspectorServer } from '#cli/inspector/server'
-import { setImmediate as nextTurn } from 'node:timers/promises'
 const create = (c, kind, fields) => c.apply({ apiVersion: 'v1', kind, metadata: { name: 'web' }, ...fields })
 const web = {
   machine: createMachine({ id: 'web', initial: 'absent', states: {
