@@ -47,7 +47,8 @@ export const demoCommand = () =>
       })
       timeline?.stop()
       print(`\n${formatResourceTables(cluster, ['nodes', 'deployments', 'pods'], 'shop')}`)
-      writeOutputFile(report, await renderReportPage('A rollout during a node failure', recorder.takeChunk()), 'html')
+      const trace = { ...recorder.takeChunk(), opensOnMap: true }
+      writeOutputFile(report, await renderReportPage('A rollout during a node failure', trace), 'html')
       print(`Inspect: ${report} (${recorder.stepCount} steps, ${pluralize(cluster.assumptions.length, 'assumption')})`)
       if (open) await openInBrowser(resolve(report))
     })

@@ -17,6 +17,8 @@ export interface InspectorPageConfig {
   readonly script?: readonly ScriptStep[] | undefined
   /** Lines of text with the verdict's look-ahead, warnings and assumptions, and what was not checked. */
   readonly caveats?: readonly string[] | undefined
+  /** Whether a report opens on the map instead of its summary. */
+  readonly opensOnMap?: boolean | undefined
   /** The titles of a playground's lessons. */
   readonly lessons?: readonly string[]
   /** Set if the page shows a test file, whose edits it follows. */
@@ -32,7 +34,9 @@ export interface LoadStatus {
 }
 
 /** The content of a report. */
-export interface ReportTrace extends TraceChunk, Pick<InspectorPageConfig, 'script' | 'model' | 'caveats'> {}
+export interface ReportTrace
+  extends TraceChunk,
+    Pick<InspectorPageConfig, 'script' | 'model' | 'caveats' | 'opensOnMap'> {}
 
 /** One call that a scenario made. */
 export interface ScriptStep {
@@ -84,11 +88,13 @@ export interface InspectorSelection {
   readonly change?: string | undefined
   /** An actor's address. */
   readonly actor?: string | undefined
+  /** The address of a component's process, whose picture the Actor view shows instead of one actor. */
+  readonly component?: string | undefined
   /** The path of the compound state whose statechart view is open. */
   readonly focus?: string | undefined
   /** An object's key. */
   readonly object?: string | undefined
-  /** The machine shown in the gallery. */
+  /** The id of a machine that the Actor view shows without an actor, because none has run it. */
   readonly machine?: string | undefined
   /** The index in `CheckSummary.runs` of the experiment run whose timeline is shown. */
   readonly run?: string | undefined

@@ -102,7 +102,7 @@ export function renderComponentSvg(
   const widthPx = Math.max((options.widthPx ?? DEFAULT_WIDTH_PX) - 2 * MARGIN_PX, picture.main?.flow.width ?? 0)
   const columns = Math.max(1, Math.floor(widthPx / MIN_COLUMN_WIDTH_PX))
   const blocks = [
-    magnify(renderLines([picture.title], 'heading'), TITLE_SCALE),
+    magnify(renderLines([picture.title].filter(Boolean), 'heading'), TITLE_SCALE),
     magnify(renderLines(wrapText(picture.purpose, widthPx / PURPOSE_SCALE)), PURPOSE_SCALE),
     renderBody(picture, { widthPx, columns, spacingPx: 5 }),
     renderLines(wrapText(picture.note ?? '', widthPx), 'muted'),

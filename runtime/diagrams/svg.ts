@@ -94,6 +94,12 @@ export function renderSvgDocument(
   ].join('\n')
 }
 
+/** Reads the size of a document from {@link renderSvgDocument}. An empty text has the size 0. */
+export function readSvgSize(svg: string): Size {
+  const [, width = 0, height = 0] = /viewBox="0 0 (\d+) (\d+)"/.exec(svg) ?? []
+  return { width: Number(width), height: Number(height) }
+}
+
 /** Rounds a coordinate to a tenth of a pixel. */
 export const round = (value: number): number => Math.round(value * 10) / 10
 const formatPoint = ({ x, y }: Point): string => `${round(x)} ${round(y)}`

@@ -24,6 +24,8 @@ const VIEWS = {
   summary: '.timeline svg',
   map: '.view-map > *',
   'actor&actor=etcd/cp-1': '.canvas svg',
+  'actor&component=kube-apiserver/cp-1': '[data-machine=api-request]',
+  'actor&component=kube-controller-manager/cp-1': '[data-machine=deployment-controller]',
   objects: '.objects .row',
   sequence: '.sequence svg',
 }
@@ -50,7 +52,9 @@ async function measureReport(...command: string[]) {
     await page.goto(pathToFileURL(report).href)
     loads.push(
       Number(
-        await (await page.waitForFunction(`document.querySelector('.timeline svg') && performance.now()`)).jsonValue(),
+        await (
+          await page.waitForFunction(`document.querySelector('.timeline svg, .canvas svg') && performance.now()`)
+        ).jsonValue(),
       ),
     )
     const first = seeks.length

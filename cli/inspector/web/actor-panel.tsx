@@ -1,20 +1,58 @@
 import { useMemo, useState } from 'preact/hooks'
 import { getActorState } from '#inspection/actor-state'
+import { listVisitedStates } from '#inspection/component-state'
+import { findComponentOfActor } from '#inspection/components'
 import { listFieldChanges } from '#inspection/field-changes'
 import { formatTimerName, toProgramMachineId } from '#inspection/labels'
 import { findLastAtMost } from '#inspection/trace'
 import { formatTransitionLabel, isWithinState, listFalseGuards } from '#runtime/diagrams/statechart/model'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
 import { formatVirtualTime } from '#runtime/options/duration'
+import { ComponentPanel } from './component-panel.tsx'
 import { FieldDiff } from './field-diff.tsx'
 import { usePaging } from './paged.tsx'
-import { type PanelProps } from './state.ts'
+import { type PanelProps, showProcess } from './state.ts'
 import { StatechartView } from './statechart-view.tsx'
 
 const MAX_SHOWN_MESSAGES = 20
 
+/** Shows what is selected: a whole component, a machine without an actor, or one actor. */
+export function ActorView(props: PanelProps) {
+  const { component: address = '', machine } = props.selection
+  const component = findComponentOfActor(address)
+  if (component !== undefined)
+    return <ComponentPanel key={address} {...props} component={component} address={address} />
+  if (machine !== undefined) return <MachinePanel {...props} machine={machine} />
+  return <ActorPanel {...props} />
+}
+
+/** The statechart of a machine that no actor has run. */
+function MachinePanel({ machine, ...props }: PanelProps & { machine: string }) {
+  const statechart = props.trace.statecharts.get(machine)
+  if (statechart === undefined) return <p class="empty">No actor of this run has the machine {machine}.</p>
+  return (
+    <>
+      <div class="toolbar">
+        <b>{machine}</b>
+        <span class="muted grow">{statechart.states[0]?.description}</span>
+        <span class="badge">no actor</span>
+      </div>
+      <StatechartView key={machine} {...props} statechart={statechart} />
+    </>
+  )
+}
+
+function ComponentLink({ trace, select, process }: PanelProps & { process: string }) {
+  if (!trace.isCluster || findComponentOfActor(process) === undefined) return null
+  return (
+    <button class="link" title="Show the whole component" onClick={() => select(showProcess(process))}>
+      {process} ›
+    </button>
+  )
+}
+
 /** One actor: its statechart, context, timers and messages at the current step. */
-export function ActorPanel(props: PanelProps) {
+function ActorPanel(props: PanelProps) {
   const { trace, step, selection, select } = props
   const id = trace.findActor(selection.actor ?? '', step)
   const actor = trace.actors[id]
@@ -46,6 +84,7 @@ export function ActorPanel(props: PanelProps) {
   return (
     <>
       <div class="toolbar">
+        <ComponentLink {...props} process={actor.process} />
         <b class="wrap grow">{actor.address}</b>
         {step < actor.firstStep && (
           <span class="badge">starts at {formatVirtualTime(trace.getTimeMs(actor.firstStep))}</span>
@@ -61,7 +100,13 @@ export function ActorPanel(props: PanelProps) {
         </button>
       </div>
       <div class="split">
-        <StatechartView key={statechart.id} {...props} statechart={statechart} overlay={overlay} />
+        <StatechartView
+          key={statechart.id}
+          {...props}
+          statechart={statechart}
+          overlay={overlay}
+          visitedStates={listVisitedStates(trace, id, step)}
+        />
         <div class="scroll padded details">
           <h2>State</h2>
           {overlay.activeStates.map((path) => (

@@ -1,7 +1,10 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { groupBy } from '#base/collections/group-by'
+import { findLastWorker } from '#inspection/component-state'
+import { isPlumbing } from '#inspection/components'
 import { shortenAddress } from '#inspection/labels'
 import { usePaging } from './paged.tsx'
-import { type PanelProps, showActor } from './state.ts'
+import { type PanelProps, showActor, showMachine } from './state.ts'
 
 const listActorRows = (trace: PanelProps['trace'], step: number) =>
   trace.listRunningActors(step).flatMap((id) => {
@@ -18,8 +21,59 @@ const listActorRows = (trace: PanelProps['trace'], step: number) =>
     }
   })
 
+type Row = ReturnType<typeof listActorRows>[number]
+
+/** Moves the plumbing below each actor into one closed branch, which follows the other children. */
+function foldPlumbing(actors: readonly Row[]): Row[] {
+  const plumbing = actors.filter(({ machine }) => isPlumbing(machine))
+  const folded = groupBy(plumbing, ({ parent }) => parent).flatMap((rows) => {
+    const { parent } = rows[0]
+    const branch = { id: -1, address: `${parent} plumbing`, machine: '', parent, name: `plumbing (${rows.length})` }
+    return [branch, ...rows.map((row) => ({ ...row, parent: branch.address }))]
+  })
+  return [...actors.filter(({ machine }) => !isPlumbing(machine)), ...folded]
+}
+
+/** Opens any machine: as its actor that has worked last, which may have ended, or else as a plain statechart. */
+function MachinePicker({ trace, step, selection, select }: PanelProps) {
+  const open = (machine: string) => {
+    const ids = trace.actors.flatMap((each, id) => (each.machine === machine ? id : []))
+    const actor = trace.actors[findLastWorker(trace, ids, step)] ?? trace.actors[ids[0] ?? -1]
+    select(actor ? showActor(actor.address) : showMachine(machine))
+  }
+  const current = selection.machine ?? trace.actors[trace.findActor(selection.actor ?? '', step)]?.machine
+  return (
+    <p class="machine-picker">
+      <label for="machine">Machine</label>
+      <select id="machine" class="grow" value={current ?? ''} onChange={(event) => open(event.currentTarget.value)}>
+        {[...trace.statecharts.keys()].sort().map((id) => (
+          <option key={id}>{id}</option>
+        ))}
+      </select>
+    </p>
+  )
+}
+
+function ActorButton({ id, address, name, ...props }: PanelProps & Pick<Row, 'id' | 'address' | 'name'>) {
+  const { trace, step, selection, select } = props
+  return (
+    <button
+      class="row"
+      title={address}
+      aria-current={address === selection.actor}
+      onClick={() => select(showActor(address))}
+    >
+      <span class="wrap">
+        {name.split(/(?<=\/)/).map((part) => [part, <wbr />])}{' '}
+        <span class="muted">{trace.getStates(id, step)[0]?.split('.').slice(0, 3).at(-1)}</span>
+      </span>
+    </button>
+  )
+}
+
 /** The running actors by host, process and parent. A search lists those whose address, machine or state matches. */
-export function ActorTree({ trace, step, selection, select }: PanelProps) {
+export function ActorTree(props: PanelProps) {
+  const { trace, step, selection } = props
   const [query, setQuery] = useState('')
   const [toggled, setToggled] = useState<Readonly<Record<string, boolean>>>({})
   const actors = listActorRows(trace, step)
@@ -31,7 +85,7 @@ export function ActorTree({ trace, step, selection, select }: PanelProps) {
     name,
   }))
   const children = new Map<string, typeof actors>()
-  for (const actor of [...hosts, ...actors]) {
+  for (const actor of [...hosts, ...(trace.isCluster ? foldPlumbing(actors) : actors)]) {
     if (!children.has(actor.parent)) children.set(actor.parent, [])
     children.get(actor.parent)?.push(actor)
   }
@@ -39,6 +93,7 @@ export function ActorTree({ trace, step, selection, select }: PanelProps) {
     (children.get(parent) ?? []).some(({ address }) => address === selection.actor || containsSelection(address))
   const isOpen = (address: string) =>
     toggled[address] ?? ((hosts.length < 10 && !address.includes('/')) || containsSelection(address))
+  const toggle = (address: string) => setToggled({ ...toggled, [address]: !isOpen(address) })
   const flatten = (parent: string, depth: number): ((typeof actors)[number] & { depth: number })[] =>
     (children.get(parent) ?? []).flatMap((row) => [
       { ...row, depth },
@@ -58,6 +113,7 @@ export function ActorTree({ trace, step, selection, select }: PanelProps) {
   }, [selection.actor])
   return (
     <aside class="tree" aria-label="Actors">
+      <MachinePicker {...props} />
       <input
         type="search"
         aria-label="Search actors"
@@ -73,28 +129,26 @@ export function ActorTree({ trace, step, selection, select }: PanelProps) {
                 disabled={!children.has(address)}
                 aria-label={`Children of ${address}`}
                 aria-expanded={isOpen(address)}
-                onClick={() => setToggled({ ...toggled, [address]: !isOpen(address) })}
+                onClick={() => toggle(address)}
               >
                 {isOpen(address) ? '▾' : '▸'}
               </button>
             )}
-            {id < 0 ? (
+            {id < 0 && depth > 0 && (
+              <button
+                class="row muted"
+                title="Reflectors, API clients and event recorders"
+                onClick={() => toggle(address)}
+              >
+                {name}
+              </button>
+            )}
+            {id < 0 && depth === 0 && (
               <b>
                 {name} {!children.has(name) && <span class="bad">powered off</span>}
               </b>
-            ) : (
-              <button
-                class="row"
-                title={address}
-                aria-current={address === selection.actor}
-                onClick={() => select(showActor(address))}
-              >
-                <span class="wrap">
-                  {name.split(/(?<=\/)/).map((part) => [part, <wbr />])}{' '}
-                  <span class="muted">{trace.getStates(id, step)[0]?.split('.').slice(0, 3).at(-1)}</span>
-                </span>
-              </button>
             )}
+            {id >= 0 && <ActorButton {...props} id={id} address={address} name={name} />}
           </div>
         ))}
         {rows.length === 0 && <p class="empty">No running actor matches.</p>}

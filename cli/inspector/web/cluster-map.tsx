@@ -10,7 +10,7 @@ import { CLIENT_PLACE, type Flow, KUBECTL_PLACE } from '#inspection/flows'
 import { getProgram, type HostSummary, type PodSummary, type ProcessSummary, summarizeHosts } from '#inspection/hosts'
 import { isSystemKey } from '#inspection/ownership'
 import { CLOUD_HOST } from '#protocol/cloud'
-import { type PanelProps, showActor } from './state.ts'
+import { type PanelProps, showActor, showProcess } from './state.ts'
 
 type MapProps = PanelProps & { readonly flow: Flow | undefined }
 type HostProps = MapProps & { readonly host: HostSummary }
@@ -216,7 +216,7 @@ function ProcessChips(props: MapProps & { processes: readonly ProcessSummary[]; 
             key={address}
             {...getArrowTargetAttributes(flow, address, `chip ${status}`)}
             title={`${address}: ${status}`}
-            onClick={() => select(showActor(address))}
+            onClick={() => select(showProcess(address))}
           >
             {getProgram(address)} <small>{controller ?? (status === 'running' ? '' : status)}</small>
           </button>

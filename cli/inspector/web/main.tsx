@@ -6,9 +6,9 @@ import type { FaultMenu, TerminalEntry } from '#cluster/live-session'
 import { findOpeningStep } from '#inspection/summary'
 import { ClusterTrace, type TraceChunk } from '#inspection/trace'
 import type { InspectorPageConfig, ModelSummary } from '../protocol.ts'
-import { ActorPanel } from './actor-panel.tsx'
+import { ActorView } from './actor-panel.tsx'
 import { ActorTree } from './actor-tree.tsx'
-import { Controls } from './controls.tsx'
+import { FaultForm } from './fault-form.tsx'
 import { FindingsPanel } from './findings-panel.tsx'
 import { LessonBar } from './lesson-bar.tsx'
 import { ManifestPanel } from './manifest-panel.tsx'
@@ -21,7 +21,6 @@ import { ReloadBanner } from './reload-banner.tsx'
 import { SequencePanel } from './sequence-panel.tsx'
 import { createSource, type TraceSource } from './sources.ts'
 import { type PanelProps, useDefaultSelection, useSelection } from './state.ts'
-import { StatechartGallery } from './statechart-view.tsx'
 import { SummaryPanel, VerdictBanner } from './summary-panel.tsx'
 import { Terminal } from './terminal.tsx'
 import { findQuestion, WhyPanel } from './why-panel.tsx'
@@ -34,7 +33,6 @@ const VIEW_LABELS = {
   objects: 'Objects',
   sequence: 'Sequence',
   actor: 'Actor',
-  statecharts: 'Statecharts',
 }
 type View = keyof typeof VIEW_LABELS
 
@@ -47,10 +45,13 @@ function listViews(config: InspectorPageConfig, trace: ClusterTrace): readonly [
   return hasActors(trace) ? ['model', ...listTraceViews(config, trace)] : ['model']
 }
 
-function listTraceViews({ check, source }: InspectorPageConfig, trace: ClusterTrace): readonly [View, ...View[]] {
-  if (!trace.isCluster) return ['sequence', 'map', 'actor', 'statecharts']
-  const details = ['objects', 'sequence', 'actor', 'statecharts'] as const
-  if (source !== 'report') return ['map', 'summary', ...details]
+function listTraceViews(
+  { check, source, opensOnMap }: InspectorPageConfig,
+  trace: ClusterTrace,
+): readonly [View, ...View[]] {
+  if (!trace.isCluster) return ['sequence', 'map', 'actor']
+  const details = ['objects', 'sequence', 'actor'] as const
+  if (source !== 'report' || opensOnMap) return ['map', 'summary', ...details]
   return check === undefined ? ['summary', 'map', ...details] : ['findings', 'summary', 'map', ...details]
 }
 
@@ -74,9 +75,7 @@ function Panel({
     case 'sequence':
       return <SequencePanel {...props} />
     case 'actor':
-      return <ActorPanel {...props} />
-    case 'statecharts':
-      return <StatechartGallery {...props} />
+      return <ActorView {...props} />
   }
 }
 
@@ -156,19 +155,22 @@ interface PageProps extends PanelProps {
 
 function Page({ config, source, speed, faults, terminal, error, ...chosen }: PageProps) {
   const { trace, selection, select } = chosen
-  const [isEditing, setEditing] = useState(config.source === 'playground' && innerWidth >= MIN_EDITING_WIDTH_PX)
+  const [wantsEditor, setEditing] = useState<boolean>()
   // Only its events may change the cluster of a model. Otherwise a copied path would not repeat the run.
   const isLive = source.send !== undefined && config.model === undefined
   const runner = useModelRunner(source, select, config.model?.loadCount)
   const views = listViews(config, trace)
   const view = views.find((id) => id === selection.view) ?? views[0]
+  const hasRoomForEditor = view === 'map' && innerWidth >= MIN_EDITING_WIDTH_PX
+  const isEditing = wantsEditor ?? (config.source === 'playground' && hasRoomForEditor)
   const props = useDefaultSelection(chosen, view)
   // A live model has run one path, and a banner would seem to judge all of them. It only says what was not checked.
   const isLiveModel = config.model !== undefined && config.source === 'live'
   const isInconclusive = trace.markers.at(-1)?.verdict?.status === 'inconclusive'
   const hasVerdict = view !== 'findings' && (!isLiveModel || isInconclusive)
   const isObjectUnknown = selection.object !== undefined && !trace.objects.has(selection.object)
-  const question = ['findings', 'model', 'summary', 'statecharts'].includes(view) ? undefined : findQuestion(props)
+  const hasTree = view === 'actor' ? selection.component === undefined : !trace.isCluster && view === 'sequence'
+  const question = ['findings', 'model', 'summary'].includes(view) ? undefined : findQuestion(props)
   return (
     <>
       <header>
@@ -206,17 +208,19 @@ function Page({ config, source, speed, faults, terminal, error, ...chosen }: Pag
       <div class="split">
         {isLive && <ManifestPanel {...props} source={source} isOpen={isEditing} />}
         <div class="workspace">
-          {(view === 'actor' || (!trace.isCluster && view !== 'map' && view !== 'model')) && <ActorTree {...props} />}
+          {hasTree && <ActorTree {...props} />}
           <main class={`view-${view}`}>
             <Panel {...props} view={view} config={config} runner={runner} />
           </main>
-          <aside class="side">
-            {question && <WhyPanel {...props} question={question} />}
-            {isLive && <Controls {...props} source={source} faults={faults} />}
-          </aside>
+          <aside class="side">{question && <WhyPanel {...props} question={question} />}</aside>
         </div>
       </div>
-      {isLive && <Terminal {...props} source={source} entries={terminal} isPaused={speed === 0} />}
+      {isLive && (
+        <div class="commands">
+          <Terminal {...props} source={source} entries={terminal} isPaused={speed === 0} />
+          {faults && <FaultForm {...props} source={source} menu={faults} />}
+        </div>
+      )}
       {view !== 'findings' && hasActors(trace) && <Playback {...props} live={isLive ? { source, speed } : undefined} />}
     </>
   )

@@ -1,5 +1,6 @@
 /** The map with the current change or message, beside the statechart of the actor that is responsible for it. */
 import { useMemo, useState } from 'preact/hooks'
+import { listVisitedStates } from '#inspection/component-state'
 import { getChangeFlow, getMessageFlow } from '#inspection/flows'
 import { shortenAddress } from '#inspection/labels'
 import {
@@ -115,7 +116,8 @@ function ActiveStatechart({ trace, step, select }: Pick<PanelProps, 'trace' | 's
         </button>
       </div>
       <StatechartView
-        startsAsOutline
+        opensAs="outline"
+        visitedStates={listVisitedStates(trace, id, step)}
         statechart={statechart}
         overlay={{ activeStates: states, takenTransitions: ids }}
         selection={{ focus }}

@@ -74,7 +74,7 @@ export function ModelChart(props: ModelProps) {
       )}
       <StatechartView
         {...props}
-        showsAllLevels
+        opensAs="full"
         statechart={model.statechart}
         overlay={createOverlay(props, current)}
         enabledTransitions={enabled.flatMap(({ transitions }) => transitions)}

@@ -3,6 +3,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { listChanges } from '#inspection/changes/changes'
 import type { Change } from '#inspection/changes/types'
+import { findComponentOfActor } from '#inspection/components'
 import { findDefaultSelection } from '#inspection/summary'
 import type { ClusterTrace } from '#inspection/trace'
 import { formatVirtualTime } from '#runtime/options/duration'
@@ -16,7 +17,15 @@ export interface PanelProps {
   readonly select: (changes: InspectorSelection) => void
 }
 
-const readSelection = (): InspectorSelection => Object.fromEntries(new URLSearchParams(location.hash.slice(1)))
+export const parseSelection = (fragment: string): InspectorSelection =>
+  Object.fromEntries(new URLSearchParams(fragment.slice(1)))
+
+export function formatSelection(selection: InspectorSelection): string {
+  const fields = Object.entries(selection).filter(([, value]) => value !== undefined)
+  return `#${new URLSearchParams(fields.sort())}`
+}
+
+const readSelection = (): InspectorSelection => parseSelection(location.hash)
 
 /** Browsers limit the rate of history updates, and playback changes the step many times a second. */
 const URL_UPDATE_DELAY_MS = 100
@@ -26,6 +35,7 @@ function mergeSelection(current: InspectorSelection, changes: InspectorSelection
   const hasNewTarget = 'object' in changes || 'actor' in changes
   return {
     ...current,
+    ...(('actor' in changes || 'view' in changes) && { machine: undefined, component: undefined }),
     ...(hasNewTarget && { why: undefined }),
     ...((hasNewTarget || 'step' in changes) && { askedAt: undefined }),
     ...('step' in changes && { change: undefined }),
@@ -38,16 +48,11 @@ export function useSelection() {
   const [selection, setSelection] = useState(readSelection)
   useEffect(() => addEventListener('hashchange', () => setSelection(readSelection())), [])
   useEffect(() => {
-    const format = (fields: InspectorSelection) =>
-      `#${new URLSearchParams(
-        Object.entries(fields)
-          .filter(([, value]) => value !== undefined)
-          .sort(),
-      )}`
     const timer = setTimeout(() => {
       const isSeek =
-        format({ ...readSelection(), step: selection.step, change: selection.change }) === format(selection)
-      history[isSeek ? 'replaceState' : 'pushState'](null, '', format(selection))
+        formatSelection({ ...readSelection(), step: selection.step, change: selection.change }) ===
+        formatSelection(selection)
+      history[isSeek ? 'replaceState' : 'pushState'](null, '', formatSelection(selection))
     }, URL_UPDATE_DELAY_MS)
     return () => clearTimeout(timer)
   }, [selection])
@@ -62,7 +67,8 @@ export function useSelection() {
 export function useDefaultSelection(props: PanelProps, view: string): PanelProps {
   const { trace, step, selection, select } = props
   const field = view === 'objects' ? 'object' : 'actor'
-  const isNeeded = (view === 'objects' || view === 'actor') && selection[field] === undefined
+  const showsActor = view === 'actor' && selection.machine === undefined && selection.component === undefined
+  const isNeeded = (view === 'objects' || showsActor) && selection[field] === undefined
   const defaults = useMemo(
     () => (isNeeded ? { [field]: findDefaultSelection(trace, step, isByMessage(props))[field] } : undefined),
     [trace, field, isNeeded],
@@ -88,6 +94,17 @@ export function findCurrentChange({ trace, step, selection }: PanelProps): Chang
 export const VERDICT_LABELS = { passed: 'PASS', failed: 'FAIL', inconclusive: 'INCONCLUSIVE' }
 
 export const showActor = (actor: string): InspectorSelection => ({ view: 'actor', actor, focus: undefined })
+export const showMachine = (machine: string): InspectorSelection => ({
+  view: 'actor',
+  actor: undefined,
+  machine,
+  focus: undefined,
+})
+/** Shows the picture of a component, or the statechart of any other process. */
+export function showProcess(address: string): InspectorSelection {
+  if (findComponentOfActor(address) === undefined) return showActor(address)
+  return { view: 'actor', actor: undefined, object: undefined, component: address, focus: undefined }
+}
 export const showObject = (object: string): InspectorSelection => ({ view: 'objects', object })
 
 /** Makes the times of a list share the width of the longest one. */

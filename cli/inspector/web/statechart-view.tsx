@@ -1,60 +1,80 @@
 import type { RefObject } from 'preact'
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { layoutStatechartToFit } from '#runtime/diagrams/statechart/fit'
-import { layoutStatechart, type StatechartLayout } from '#runtime/diagrams/statechart/layout'
+import { type ChartForm, chooseChartForm, findMainFlow, layoutChartForm } from '#runtime/diagrams/statechart/fit'
+import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
+import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
 import {
   formatTransitionLabel,
   isWithinState,
   type Statechart,
   type StatechartState,
 } from '#runtime/diagrams/statechart/model'
-import { layoutStatechartOutline } from '#runtime/diagrams/statechart/outline'
 import { renderStatechartSvg, type StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
 import type { Point } from '#runtime/diagrams/svg'
+import { ChartCanvas, useZoom, ZoomButtons } from './chart-canvas.tsx'
 import type { PanelProps } from './state.ts'
 
-const ZOOM_FACTOR = 1.25
-/** An outline is enlarged this much if there is room. */
-const OUTLINE_ZOOM = 1.3
-/** An actor's chart that would be smaller than this opens as an outline. */
-const MIN_LEGIBLE_ZOOM = 0.55
-/** A chart with all its levels is enlarged this much if there is room. */
-const ALL_LEVELS_ZOOM = 1.5
-/** If such a chart is illegible as a whole, it is shown at this size and scrolls to its active state. */
-const SCROLLING_ZOOM = 0.85
+const FORM_BUTTONS = [
+  { form: 'flow', label: 'Main flow', hint: 'Show only the main steps' },
+  { form: 'outline', label: 'Outline', hint: 'Label only the transitions just taken' },
+  { form: 'full', label: 'Full', hint: 'Show nested states and every label' },
+] as const
 
-/** Caches the layouts of each statechart, because computing one takes longer than a playback step. */
-const getLayouts = memoizeByIdentity((_statechart: Statechart) => new Map<string, Promise<StatechartLayout>>())
-
-function useLayout(
-  statechart: Statechart,
-  focus: string,
-  outlined: readonly number[] | undefined,
-  panel: RefObject<Element | null> | undefined,
-): { layout: StatechartLayout | undefined; isPending: boolean } {
-  const [result, setResult] = useState<{ statechart: Statechart; key: string; layout: StatechartLayout }>()
-  const key = `${focus} ${outlined}`
-  useEffect(() => {
-    let isCurrent = true
-    const layouts = getLayouts(statechart)
-    const layOut = () => {
-      if (outlined) return layoutStatechartOutline(statechart, focus, outlined)
-      if (panel?.current) return layoutStatechartToFit(statechart, focus, panel.current.getBoundingClientRect())
-      return layoutStatechart(statechart, { focus })
-    }
-    const pending = layouts.get(key) ?? layOut()
-    layouts.set(key, pending)
-    void pending.then((layout) => isCurrent && setResult({ statechart, key, layout }))
-    return () => void (isCurrent = false)
-  }, [statechart, key])
-  const layout = result?.statechart === statechart ? result.layout : undefined
-  return { layout, isPending: layout === undefined || result?.key !== key }
+interface Chart {
+  readonly form: ChartForm
+  readonly layout: StatechartLayout
 }
 
-const measureZoom = (canvas: Element, { width }: StatechartLayout): number =>
-  (canvas.querySelector('.paper')?.getBoundingClientRect().width ?? width) / width
+/** Caches the forms and layouts of each statechart, because computing one takes longer than a playback step. */
+const getCaches = memoizeByIdentity((_statechart: Statechart) => ({
+  forms: new Map<string, Promise<ChartForm>>(),
+  layouts: new Map<string, Promise<StatechartLayout>>(),
+}))
+
+function getOrCompute<T>(cache: Map<string, T>, key: string, compute: () => T): T {
+  const value = cache.get(key) ?? compute()
+  cache.set(key, value)
+  return value
+}
+
+/** @param wanted Default: the form that suits the size of the canvas. */
+function useChart(
+  statechart: Statechart,
+  focus: string,
+  wanted: ChartForm | undefined,
+  taken: readonly number[],
+  canvas: RefObject<Element | null>,
+): { chart: Chart | undefined; isPending: boolean } {
+  const [result, setResult] = useState<Chart & { statechart: Statechart; key: string }>()
+  const key = `${focus} ${wanted} ${wanted === 'full' ? '' : taken}`
+  useEffect(() => {
+    let isCurrent = true
+    const { forms, layouts } = getCaches(statechart)
+    const panel = canvas.current?.getBoundingClientRect() ?? new DOMRect()
+    const place = `${focus} ${panel.width} ${panel.height}`
+    const layOut = async () => {
+      const form = wanted ?? (await getOrCompute(forms, place, () => chooseChartForm(statechart, focus, panel)))
+      const labelled = form === 'outline' ? taken : []
+      const layout = await getOrCompute(layouts, `${place} ${form} ${labelled}`, () =>
+        layoutChartForm(statechart, focus, form, panel, labelled),
+      )
+      if (isCurrent) setResult({ statechart, key, form, layout })
+    }
+    void layOut()
+    return () => void (isCurrent = false)
+  }, [statechart, key])
+  const chart = result?.statechart === statechart ? result : undefined
+  return { chart, isPending: chart?.key !== key }
+}
+
+function renderChart({ form, layout }: Chart, { overlay, visitedStates = [] }: StatechartViewProps): string {
+  if (form !== 'flow') return renderStatechartSvg(layout, { overlay, linkTo: () => '#' })
+  const pass = markLatestPass(layout, visitedStates)
+  const activeStates = overlay?.activeStates ?? []
+  return renderStatechartSvg(pass.layout, { overlay: { activeStates, takenTransitions: pass.takenTransitions } })
+}
 
 const readTransitions = (arrow: Element): number[] =>
   arrow.getAttribute('data-transitions')?.match(/\d+/g)?.map(Number) ?? []
@@ -69,9 +89,10 @@ function markEnabledArrows(canvas: Element | null, enabled: readonly number[] = 
 interface StatechartViewProps extends Pick<PanelProps, 'selection' | 'select'> {
   readonly statechart: Statechart
   readonly overlay?: StatechartOverlay
-  readonly startsAsOutline?: boolean
-  /** Draws nested states and every label, even if the chart then has to scroll. */
-  readonly showsAllLevels?: boolean
+  /** The actor's recent states, newest first, from which a main flow shows the latest pass. */
+  readonly visitedStates?: readonly string[]
+  /** Default: the full chart if it is legible without scrolling, and otherwise the main flow or the outline. */
+  readonly opensAs?: ChartForm
   /** The ids of the transitions whose arrows can be clicked. */
   readonly enabledTransitions?: readonly number[]
   readonly onArrowClick?: (transitions: readonly number[], at: Point) => void
@@ -79,88 +100,49 @@ interface StatechartViewProps extends Pick<PanelProps, 'selection' | 'select'> {
 
 /** A statechart that fits its panel, and can be panned, zoomed and opened one compound state at a time. */
 export function StatechartView(props: StatechartViewProps) {
-  const { statechart, overlay, startsAsOutline, showsAllLevels, selection, select } = props
+  const { statechart, overlay, opensAs, selection, select } = props
   const ancestors = listFocusableStates(statechart).filter(({ path }) => isWithinState(selection.focus ?? '', path))
   const focus = ancestors.at(-1)?.path ?? ''
-  const [chosenOutline, setOutline] = useState(startsAsOutline)
-  const isOutline = chosenOutline ?? false
-  const canvas = useRef<HTMLDivElement>(null)
-  const outlined = isOutline ? (overlay?.takenTransitions ?? []) : undefined
-  const { layout, isPending } = useLayout(statechart, focus, outlined, showsAllLevels ? canvas : undefined)
-  const maxZoom = isOutline ? OUTLINE_ZOOM : 1
-  /** Undefined while the chart fits its panel. */
-  const [zoom, setZoom] = useState<number>()
+  const hasFlow = useMemo(() => findMainFlow(statechart, focus) !== undefined, [statechart, focus])
+  const [chosen, setChosen] = useState(opensAs)
+  const wanted = chosen === 'flow' && !hasFlow ? opensAs : chosen
+  const zoom = useZoom(`${statechart.id} ${focus} ${wanted}`)
+  const { canvas } = zoom
+  const { chart, isPending } = useChart(statechart, focus, wanted, overlay?.takenTransitions ?? [], canvas)
   const [showTable, setShowTable] = useState(false)
-  const getZoom = () => zoom ?? (layout && canvas.current ? measureZoom(canvas.current, layout) : 1)
   useLayoutEffect(() => {
-    if (overlay === undefined || getZoom() >= MIN_LEGIBLE_ZOOM) return
-    if (showsAllLevels) setZoom(SCROLLING_ZOOM)
-    else if (chosenOutline === undefined) setOutline(true)
-  }, [layout])
-  useLayoutEffect(() => markEnabledArrows(canvas.current, props.enabledTransitions))
-  useEffect(() => setZoom(undefined), [statechart, focus])
-  useLayoutEffect(() => {
-    if (zoom === undefined) return
-    canvas.current?.querySelector('.active > .box')?.scrollIntoView({ block: 'center', inline: 'center' })
-  }, [zoom === undefined, String(overlay?.activeStates)])
+    const start = canvas.current?.querySelector('.active > .box') ?? canvas.current?.querySelector('.dot')
+    start?.scrollIntoView({ block: 'center', inline: 'center' })
+  }, [chart?.layout, String(overlay?.activeStates)])
   const handleClick = (event: MouseEvent) => {
-    event.preventDefault()
     const state = (event.target as Element).closest('a')?.querySelector('[data-state]')
     if (state) select({ focus: state.getAttribute('data-state') ?? '' })
     const arrow = (event.target as Element).closest('.enabled')
     if (arrow) props.onArrowClick?.(readTransitions(arrow), { x: event.clientX, y: event.clientY })
   }
-  const pan = ({ buttons, movementX, movementY }: PointerEvent) =>
-    buttons === 1 && canvas.current?.scrollBy(-movementX, -movementY)
-  const zoomBy = (factor: number) => setZoom(Math.min(4, Math.max(0.15, getZoom() * factor)))
-  const zoomWithWheel = (event: WheelEvent) => {
-    if (!event.ctrlKey) return
-    event.preventDefault()
-    zoomBy(1 - Math.sign(event.deltaY) * 0.08)
-  }
   return (
     <div class="column grow">
-      <div class="toolbar">
+      <div class="toolbar chart-tools">
         <Breadcrumbs ancestors={ancestors} select={select} />
-        <button
-          aria-pressed={isOutline}
-          title="Label only the transitions just taken"
-          onClick={() => setOutline(!isOutline)}
-        >
-          Outline
-        </button>
+        {FORM_BUTTONS.filter(({ form }) => form !== 'flow' || hasFlow).map(({ form, label, hint }) => (
+          <button key={form} aria-pressed={form === chart?.form} title={hint} onClick={() => setChosen(form)}>
+            {label}
+          </button>
+        ))}
         <button aria-pressed={showTable} onClick={() => setShowTable(!showTable)}>
           Transitions
         </button>
-        <button aria-label="Zoom out" onClick={() => zoomBy(1 / ZOOM_FACTOR)}>
-          −
-        </button>
-        <button aria-label="Zoom in" onClick={() => zoomBy(ZOOM_FACTOR)}>
-          +
-        </button>
-        <button aria-pressed={zoom === undefined} onClick={() => setZoom(undefined)}>
-          Fit
-        </button>
+        <ZoomButtons zoom={zoom} />
       </div>
       {showTable && <TransitionTable statechart={statechart} focus={focus} />}
-      <div
-        ref={canvas}
-        class="scroll canvas"
-        tabIndex={0}
-        aria-label="Statechart"
-        aria-busy={isPending}
+      <ChartCanvas
+        label="Statechart"
+        svg={chart ? renderChart(chart, props) : ''}
+        isPending={isPending}
+        zoom={zoom}
         onClick={handleClick}
-        onPointerMove={pan}
-        onWheel={zoomWithWheel}
-      >
-        {layout && (
-          <div
-            class={zoom === undefined ? 'fit' : ''}
-            style={{ zoom: String(zoom ?? (showsAllLevels ? ALL_LEVELS_ZOOM : maxZoom)) }}
-            dangerouslySetInnerHTML={{ __html: renderStatechartSvg(layout, { overlay, linkTo: () => '#' }) }}
-          />
-        )}
-      </div>
+        onDrawn={() => markEnabledArrows(canvas.current, chart?.form === 'flow' ? [] : props.enabledTransitions)}
+      />
     </div>
   )
 }
@@ -202,25 +184,3 @@ const TransitionTable = ({ statechart, focus }: { statechart: Statechart; focus:
     </table>
   </div>
 )
-
-export function StatechartGallery(props: PanelProps) {
-  const { statecharts } = props.trace
-  const statechart = statecharts.get(props.selection.machine ?? 'deployment') ?? [...statecharts.values()][0]
-  return (
-    <>
-      <div class="toolbar">
-        <select
-          aria-label="Machine"
-          value={statechart?.id}
-          onChange={(event) => props.select({ machine: event.currentTarget.value, focus: undefined })}
-        >
-          {[...statecharts.keys()].sort().map((id) => (
-            <option key={id}>{id}</option>
-          ))}
-        </select>
-        <span class="muted">{statechart?.states[0]?.description}</span>
-      </div>
-      {statechart && <StatechartView key={statechart.id} {...props} statechart={statechart} />}
-    </>
-  )
-}

@@ -1,5 +1,6 @@
 /** Draws a Kubernetes component from the table of components and the built-in machines. */
 import type { AnyStateMachine } from 'xstate'
+import { createPartBox, toRegionBox } from '#inspection/component-boxes'
 import { COMPONENTS, type Component, type ComponentPart, findComponent } from '#inspection/components'
 import { builtInMachines } from '#machines/catalogue'
 import {
@@ -63,28 +64,18 @@ async function createPicture(component: Component, options: DrawComponentOptions
   const picture = { title: name, purpose, boxes, note: options.slide ? undefined : note }
   if (main === undefined) return picture
   const mainBox = toBox(component, main, options)
-  for (const [path, work] of Object.entries(regions))
-    boxes.push({
-      ...mainBox,
-      title: path.split('.').at(-1),
-      purpose: work,
-      count: '',
-      group: 'In parallel with this flow',
-    })
+  for (const [path, work] of Object.entries(regions)) boxes.push(toRegionBox(mainBox, path, work))
   const flow = await layoutComponentFlow(describeStatechart(getComponentMachine(main.machine)))
   return { ...picture, main: { ...mainBox, flow } }
 }
 
 function toBox(component: Component, part: ComponentPart, { slide, linkTo }: DrawComponentOptions): ComponentBox {
   const { machine, worker } = part
-  const count = part.count === 'one' ? 'one instance' : part.count
   const status = worker && !slide ? `Runs ${worker.machine}, ${worker.count}` : undefined
   // Most controllers share the statechart of a work queue, so the worker's says more.
-  const box = { ...part, count, status, href: linkTo?.(worker?.machine ?? machine) }
-  // The runtimes share the machine `containerd`, but each goes by its own name.
-  if (findComponent(machine)?.name === machine) return { ...box, title: component.name }
+  const box = { ...createPartBox(component, part), status, href: linkTo?.(worker?.machine ?? machine) }
   if (component.main !== undefined) return box
   // Every controller of a manager runs once, so only the numbers of their workers differ.
   if (slide) return { ...box, title: machine.replace(/-controller$/, ''), count: '' }
-  return { ...box, count: '', status: status ?? count }
+  return { ...box, count: '', status: status ?? box.count }
 }

@@ -14,13 +14,13 @@ import {
   listFaultKindHelp,
   runFaultCommand,
 } from './fault-commands.ts'
-import { type CommandLine, createCommandLine } from './kubectl-line.ts'
+import { createCommandLine } from './kubectl-line.ts'
 import { getDefaultLimitMs } from './kubectl-runner.ts'
 
 export type InspectorCommand =
   | { readonly type: 'speed'; readonly factor: number }
   | { readonly type: 'apply'; readonly yaml: string }
-  | { readonly type: 'kubectl'; readonly line: CommandLine }
+  | { readonly type: 'kubectl'; readonly line: string }
   | ({ readonly type: 'fault' } & FaultCommandLine)
   | { readonly type: 'endFault'; readonly id: number }
 
@@ -103,7 +103,7 @@ export class LiveSession {
     this.commands = this.commands.filter(({ entry }, i) => i >= firstKept || entry.exitCode === undefined)
   }
 
-  private startCommandLine(line: CommandLine): void {
+  private startCommandLine(line: string): void {
     // The page must not reach the files of the host that serves it.
     const command = createCommandLine(line, undefined, () => {
       throw new CommandLineError('the inspector has no files; apply YAML in the Manifests panel')

@@ -31,6 +31,7 @@ import {
 import { listActivities } from './activities.ts'
 import { CauseTracker } from './causes.ts'
 import { createChunkLists } from './chunk-lists.ts'
+import { findComponentOfActor } from './components.ts'
 import { EtcdMarkerFinder } from './etcd-markers.ts'
 import { filterMarkerText } from './filter-marker.ts'
 import { formatEventType, formatFaultOperation, formatMessageLabel, formatSkip, isBackgroundMessage } from './labels.ts'
@@ -419,15 +420,19 @@ export class TraceRecorder {
     const id = this.describeActor(address, machine, parentAddress, process)
     this.actorIds.set(address, id)
     this.running.add(address)
-    const definition = this.system.machine(machine)
-    if (definition !== undefined && !this.transitionIds.has(machine)) {
-      this.transitionIds.set(
-        machine,
-        new Map(listTransitionDefinitions(definition).map((transition, i) => [transition, i])),
-      )
-      this.pending.statecharts.push({ ...describeStatechart(definition), id: machine })
-    }
+    this.addStatechart(machine)
+    // A component's picture shows its main flow and opens its parts, even if none of them runs during the trace.
+    const component = this.hasPayloads && address === process ? findComponentOfActor(process) : undefined
+    if (component?.main) for (const part of [component.main, ...component.parts]) this.addStatechart(part.machine)
     return id
+  }
+
+  private addStatechart(machine: string): void {
+    const definition = this.system.machine(machine)
+    if (definition === undefined || this.transitionIds.has(machine)) return
+    const transitions = listTransitionDefinitions(definition)
+    this.transitionIds.set(machine, new Map(transitions.map((transition, i) => [transition, i])))
+    this.pending.statecharts.push({ ...describeStatechart(definition), id: machine })
   }
 
   private addStep(step: Partial<TraceStep>, details: TraceStepDetails = {}): number {

@@ -1,30 +1,94 @@
 /** Lays out a statechart for a panel of a given size. */
-import type { Size } from '../svg.ts'
+
+import { DiagramOptionsError } from '../errors.ts'
+import { readSvgSize, type Size } from '../svg.ts'
+import { FONT_SIZE_PX } from '../text.ts'
 import { layoutStatechart, layoutStatechartView, SPACIOUS, type StatechartLayout } from './layout.ts'
 import type { Statechart } from './model.ts'
-import { createStatechartView } from './view.ts'
+import { createOutlineView } from './outline.ts'
+import { renderStatechartSvg } from './render-svg.ts'
+import { createSelectedStepsView } from './slide.ts'
+import { createStatechartView, listLegendNotes, type StatechartView } from './view.ts'
 
+/** Keeps text at 11 px or more, also after a browser has rounded the size of the chart. */
+export const MIN_LEGIBLE_SCALE = 11.05 / FONT_SIZE_PX
+/** A view with more arrows is not legible in any panel, so its layout is not tried. */
+const MAX_LEGIBLE_EDGES = 24
+/** An outline this small, such as that of two parallel regions, says little without a second level. */
+const MAX_SPARSE_NODES = 6
 /** A larger view is drawn a level at a time. */
 const MAX_NODES = 48
 /** A less conventional layout is chosen only if it can be shown this much larger. */
 const MIN_GAIN = 1.1
 const COMPACT = { ...SPACIOUS, textWidthPx: 110, isCompact: true }
-const ALTERNATIVE_STYLES = [COMPACT, { ...COMPACT, stacksRegions: true }, { ...COMPACT, direction: 'RIGHT' }]
+const ALTERNATIVE_STYLES = [
+  COMPACT,
+  { ...COMPACT, textWidthPx: 340 },
+  { ...COMPACT, stacksRegions: true },
+  { ...COMPACT, direction: 'RIGHT' },
+]
 
 /** Lays out all levels below `focus`, in the style that has to be reduced least to fit into `panel`. */
-export async function layoutStatechartToFit(
-  statechart: Statechart,
-  focus: string,
-  panel: Size,
-): Promise<StatechartLayout> {
+async function layoutStatechartToFit(statechart: Statechart, focus: string, panel: Size): Promise<StatechartLayout> {
   const view = createStatechartView(statechart, { focus })
   if (view.nodes.length > MAX_NODES) return layoutStatechart(statechart, { focus })
-  const getScale = ({ width, height }: Size) => Math.min(panel.width / width, panel.height / height)
+  return layoutViewToFit(view, panel)
+}
+
+const getScale = ({ width, height }: Size, panel: Size) => Math.min(panel.width / width, panel.height / height)
+
+async function layoutViewToFit(view: StatechartView, panel: Size): Promise<StatechartLayout> {
   let best = await layoutStatechartView(view)
   for (const style of ALTERNATIVE_STYLES) {
-    if (getScale(best) >= 1) break
+    if (getScale(best, panel) >= MIN_LEGIBLE_SCALE) break
     const layout = await layoutStatechartView(view, style)
-    if (getScale(layout) > MIN_GAIN * getScale(best)) best = layout
+    if (getScale(layout, panel) > Math.min(MIN_LEGIBLE_SCALE, MIN_GAIN * getScale(best, panel))) best = layout
   }
   return best
+}
+
+/** The steps that `meta.slide` selects, the names of the states, or the states with every label. */
+export type ChartForm = 'flow' | 'outline' | 'full'
+
+/** Returns the main flow of a state. A mistake in a user's `meta.slide` must not hide the other forms of the chart. */
+export function findMainFlow(statechart: Statechart, focus: string): StatechartView | undefined {
+  try {
+    const view = createSelectedStepsView(statechart, { focus })
+    return view && { ...view, notes: listLegendNotes(view.nodes) }
+  } catch (error) {
+    if (error instanceof DiagramOptionsError) return undefined
+    throw error
+  }
+}
+
+/** Chooses the full chart if that is legible in `panel`, and otherwise the main flow or, without one, the outline. */
+export async function chooseChartForm(statechart: Statechart, focus: string, panel: Size): Promise<ChartForm> {
+  const view = createStatechartView(statechart, { focus })
+  if (view.edges.length <= MAX_LEGIBLE_EDGES) {
+    // Footnotes make the picture larger than its layout.
+    const size = readSvgSize(renderStatechartSvg(await layoutViewToFit(view, panel)))
+    if (getScale(size, panel) >= MIN_LEGIBLE_SCALE) return 'full'
+  }
+  return findMainFlow(statechart, focus) ? 'flow' : 'outline'
+}
+
+/** @param taken The ids of the transitions that an outline labels. */
+export async function layoutChartForm(
+  statechart: Statechart,
+  focus: string,
+  form: ChartForm,
+  panel: Size,
+  taken: readonly number[],
+): Promise<StatechartLayout> {
+  if (form === 'full') return layoutStatechartToFit(statechart, focus, panel)
+  const flow = form === 'flow' && findMainFlow(statechart, focus)
+  if (flow) return layoutViewToFit(flow, panel)
+
+  const outline = createOutlineView(statechart, focus, taken)
+  if (outline.nodes.length <= MAX_SPARSE_NODES) {
+    const deeper = createOutlineView(statechart, focus, taken, 2)
+    const layout = deeper.edges.length <= MAX_LEGIBLE_EDGES ? await layoutViewToFit(deeper, panel) : undefined
+    if (layout && getScale(layout, panel) >= MIN_LEGIBLE_SCALE) return layout
+  }
+  return layoutViewToFit(outline, panel)
 }

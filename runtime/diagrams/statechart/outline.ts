@@ -1,7 +1,6 @@
 /** A compact picture of one level of a statechart, for a small panel. */
-import { layoutStatechartView, type StatechartLayout } from './layout.ts'
 import { formatTransitionLabel, isWithinState, type Statechart } from './model.ts'
-import { createStatechartView, type StatechartViewEdge } from './view.ts'
+import { createStatechartView, type StatechartView, type StatechartViewEdge } from './view.ts'
 
 /** A view with no more arrows than this has room for all their labels. */
 const MAX_LABELLED_EDGES = 6
@@ -11,13 +10,14 @@ const MAX_NESTED_STATES = 7
 export const isDrawnWhole = ({ states }: Statechart, focus: string): boolean =>
   states.filter(({ path }) => isWithinState(path, focus)).length <= MAX_NESTED_STATES
 
-/** Lays out the children of `focus` with their names only, and labels only the transitions in `taken`. */
-export function layoutStatechartOutline(
+/** Shows `levels` levels below `focus` with their names only, and labels only the transitions in `taken`. */
+export function createOutlineView(
   statechart: Statechart,
   focus: string,
   taken: readonly number[],
-): Promise<StatechartLayout> {
-  const view = createStatechartView(statechart, { focus, depth: isDrawnWhole(statechart, focus) ? Infinity : 1 })
+  levels = 1,
+): StatechartView {
+  const view = createStatechartView(statechart, { focus, depth: isDrawnWhole(statechart, focus) ? Infinity : levels })
   // A state outside the focus is shown only if a taken transition leads from or to it.
   const isTakenAt = (id: string) =>
     view.edges.some(
@@ -32,11 +32,11 @@ export function layoutStatechartOutline(
     if (own.length === 0) return edges.length > MAX_LABELLED_EDGES ? [] : labels
     return [...new Set(own.map((transition) => formatTransitionLabel(transition, false)))].filter(Boolean)
   }
-  return layoutStatechartView({
+  return {
     ...view,
     // The titles lose the numbers of their footnotes.
     nodes: nodes.map((node) => ({ ...node, title: node.title.replace(/( \(\d+\))+$/, ''), body: [] })),
     edges: edges.map((edge) => ({ ...edge, labels: listLabels(edge) })),
     notes: [],
-  })
+  }
 }

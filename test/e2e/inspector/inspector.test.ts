@@ -21,7 +21,17 @@ import { createSimulation } from '#runtime/index'
 import { IS_SOAK } from '#test/support/soak'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import { listNotes } from './notes.ts'
-import { click, closeBrowser, enterCommand, expectText, getRegion, listMapDefects, openPage, poll } from './pages.ts'
+import {
+  click,
+  closeBrowser,
+  enterCommand,
+  expectText,
+  getRegion,
+  listMapDefects,
+  measureSmallestText,
+  openPage,
+  poll,
+} from './pages.ts'
 
 const directory = createTempDirectory()
 const report = join(directory, 'report.html')
@@ -119,13 +129,14 @@ test('the actor panel highlights, steps, zooms and drills down, and survives a r
   await poll(() => page.getByRole('slider').inputValue()).toBe(position)
   // The whole Deployment chart would not be legible in this panel.
   await expectText(page.locator('.canvas')).not.toContain('paused]')
-  await click(page, 'Outline')
+  await click(page, 'Full')
   await expectText(page.locator('.canvas')).toContain('paused]')
   const getWidth = async () => (await page.locator('.canvas svg').boundingBox())?.width ?? 0
   const width = await getWidth()
   await click(page, 'Zoom in')
   await poll(getWidth).toBeGreaterThan(width)
-  await page.locator('[data-state=rolling]').click()
+  await click(page, 'Outline')
+  await page.locator('.collapsed[data-state=rolling]').click()
   await poll(() => page.url()).toContain('focus=rolling')
   await page.reload()
   await expectText(page.locator('.canvas')).toContain('deployment: rolling')
@@ -172,7 +183,7 @@ test('the server requires the token and a matching Host and Origin', async ({ on
   expect(await getStatus(url, { origin: 'http://127.0.0.1:1' })).toBe(403)
 })
 
-test('the controls act on a live cluster', async (context) => {
+test('the command line and the fault form act on a live cluster', async (context) => {
   const cluster = createCluster({ nodes: 2 })
   const inspector = new LiveInspector(cluster)
   inspector.clock = new LiveClock(cluster.system, {
@@ -190,11 +201,9 @@ test('the controls act on a live cluster', async (context) => {
   await page.getByLabel('Speed').selectOption('10')
   await click(page, 'Manifests')
   await click(page, 'Apply')
-  await click(page, 'Scale')
+  await page.locator('.pod.good').first().waitFor()
+  await enterCommand(page, 'kubectl scale deploy/web --replicas=5')
   await poll(() => page.locator('.pod.good').count()).toBe(5)
-  const [, , pod = ''] = (await page.getByLabel('Pod', { exact: true }).inputValue()).split('/')
-  await click(page, 'Delete pod')
-  await poll(() => cluster.pod(pod).object).toBeUndefined()
   await page.getByLabel('Speed').selectOption('0')
   const terminal = getRegion(page, 'Terminal')
   const prompt = page.getByLabel('kubectl command')
@@ -208,7 +217,9 @@ test('the controls act on a live cluster', async (context) => {
   for (const [key, line] of [
     ['ArrowUp', 'sacle deploy/web'],
     ['ArrowUp', 'kubectl scale deploy/wbe --replicas=1'],
-    ['ArrowUp', 'kubectl scale deploy/wbe --replicas=1'],
+    ['ArrowUp', 'kubectl scale deploy/web --replicas=5'],
+    ['ArrowUp', 'kubectl scale deploy/web --replicas=5'],
+    ['ArrowDown', 'kubectl scale deploy/wbe --replicas=1'],
     ['ArrowDown', 'sacle deploy/web'],
     ['ArrowDown', 'draft'],
   ] as const) {
@@ -216,19 +227,29 @@ test('the controls act on a live cluster', async (context) => {
     expect(await prompt.inputValue()).toBe(line)
   }
   await page.getByLabel('Speed').selectOption('0')
-  await page.getByLabel('Process').selectOption('kubelet/node-1')
-  await page.getByLabel('Host', { exact: true }).selectOption('node-1')
-  await click(page, 'Crash')
-  await click(page, 'Partition')
+  const inject = async (kind: string, args: string) => {
+    await page.getByLabel('Fault', { exact: true }).selectOption(kind)
+    await page.getByLabel('Arguments').fill(args)
+    await click(page, 'Inject')
+  }
+  const end = (fault: string) =>
+    page.locator('.faults p', { hasText: fault }).getByRole('button', { name: 'End' }).click()
+  await inject('crash', 'kublet/node-1')
+  await expectText(page.getByRole('alert')).toContain('kublet')
+  expect(await page.locator('datalist [value="kubelet/node-1"]').count()).toBe(1)
+  await page.getByTitle('kubelet/node-1: running').click()
+  await expectText(page.locator('[data-machine=pod-worker]')).toContain('pod-worker/node-1/default/web-')
+  await inject('crash', 'kubelet/node-1')
+  await expectText(page.locator('.troubled[data-machine=pod-worker]')).toContain('stopped')
+  await click(page, 'Map')
+  await inject('partition', 'node-1')
   await expectText(getRegion(page, 'node-1')).toMatch(/Cannot reach cp-1.*kubelet down/)
-  await click(page, 'Heal')
-  await click(page, 'Power off')
+  await end('partition')
+  await inject('power', 'node-1')
   await expectText(getRegion(page, 'node-1')).toMatch(/powered off(?!.*Cannot reach)/)
-  await page.getByLabel('Fault', { exact: true }).selectOption('skew')
-  await page.getByLabel('Arguments').fill('cp-1 2s')
-  await click(page, 'Inject')
+  await inject('skew', 'cp-1 2s')
   await poll(() => cluster.system.internals.hosts.get('cp-1')?.skewMs).toBe(2_000)
-  await page.locator('p', { hasText: 'skew the clock of cp-1' }).getByRole('button', { name: 'End' }).click()
+  await end('skew the clock of cp-1')
   await poll(() => cluster.system.internals.hosts.get('cp-1')?.skewMs).toBe(0)
   await page.getByLabel('YAML').fill('kind: [')
   await click(page, 'Apply')
@@ -270,9 +291,12 @@ test('the playground runs its walkthroughs and lists every statechart, with no s
   await enterCommand(page, 'kubectl cordon node-1')
   await expectText(getRegion(page, 'Terminal')).toContain('exit code 0node/node-1 cordoned')
   await expectText(getRegion(page, 'node-1')).toContain('SchedulingDisabled')
-  await click(page, 'Statecharts')
+  await page.getByTitle('kube-scheduler/cp-1: leader').click()
+  await expectText(page.locator('[data-machine=scheduler]')).toContain('Filter')
+  await click(page, 'Actor')
   await page.getByLabel('Machine').selectOption('cronjob')
-  await expectText(page.locator('.canvas')).toContain('cronjob')
+  await expectText(page.locator('main')).toMatch(/^cronjob.*no actor/)
+  expect(await measureSmallestText(page)).toBeGreaterThanOrEqual(11)
   expect(await page.getByLabel('Machine').locator('option').count()).toBe(machines.length)
 })
 
@@ -300,7 +324,7 @@ test('a report without Kubernetes opens on the sequence, and has no panels for h
   )
   const page = await openPage(context, pathToFileURL(file).href)
   await expectText(page.locator('.sequence')).toContain('after 100 → on')
-  expect(await page.locator('nav button').allTextContents()).toEqual(['Sequence', 'Map', 'Actor', 'Statecharts'])
+  expect(await page.locator('nav button').allTextContents()).toEqual(['Sequence', 'Map', 'Actor'])
   expect(await page.getByLabel('Object').isVisible()).toBe(false)
   await page.getByTitle('lamp/hall', { exact: true }).click()
   await expectText(page.locator('.details')).toContain('after 100')

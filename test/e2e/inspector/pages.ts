@@ -39,6 +39,13 @@ export async function enterCommand(page: Page, line: string): Promise<void> {
   await page.keyboard.press('Enter')
 }
 
+/** Waits for the chart, and returns the size of its smallest text on the screen in px. */
+export async function measureSmallestText(page: Page): Promise<number> {
+  await page.locator('.canvas:not([aria-busy=true]) svg text').first().waitFor()
+  return page.evaluate(`Math.min(...[...document.querySelectorAll('.canvas text')].map(
+    (text) => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a))`)
+}
+
 /** Lists what is wrong with the geometry of the map view. */
 export const listMapDefects = (page: Page) =>
   page.evaluate(`{
@@ -53,7 +60,14 @@ export const listMapDefects = (page: Page) =>
         return !touches(end, box(document.querySelector('[data-place="' + place + '"]')))
       })
     })
-    const overflowing = all('html, .map-panel .scroll, .canvas').filter((element) => element.scrollWidth > element.clientWidth)
-    const tooTall = all('html, .canvas').filter((element) => element.scrollHeight > element.clientHeight)
-    ;[...detached, ...overflowing, ...tooTall].map((element) => element.outerHTML.slice(0, 80))
+    const overflowing = all('html, .map-panel .scroll').filter((element) => element.scrollWidth > element.clientWidth)
+    const tooTall = all('html').filter((element) => element.scrollHeight > element.clientHeight)
+    // A chart that is too large to be legible scrolls, but only then, and keeps its active state in sight.
+    const badCharts = all('.canvas:has(svg)').filter((canvas) => {
+      const textPx = 12 * canvas.querySelector('svg').getScreenCTM().a
+      const scrolls = canvas.scrollWidth > canvas.clientWidth || canvas.scrollHeight > canvas.clientHeight
+      const { x, y, width, height } = box(canvas.querySelector('.active > .box') ?? canvas)
+      return textPx < 11 || (scrolls && textPx > 11.1) || !touches({ x: x + width / 2, y: y + height / 2 }, box(canvas))
+    })
+    ;[...detached, ...overflowing, ...tooTall, ...badCharts].map((element) => element.outerHTML.slice(0, 80))
   }`)

@@ -135,6 +135,21 @@ async function photographMap(page: Page, file: string): Promise<Frame> {
   return { png: await page.screenshot(), durationMs: 0 }
 }
 
+async function photographComponent(page: Page, file: string): Promise<Frame> {
+  const cluster = createCluster({ nodes: 2 })
+  const trace = recordTrace(cluster, () => {
+    cluster.apply(createSampleManifest(4))
+    cluster.run('20s')
+    cluster.faults.partition('node-2', 'cp-1')
+    cluster.run('1m')
+  })
+  await writeReport(trace, file, { title: 'A partitioned node' })
+  await page.setViewportSize({ width: 1_280, height: 780 })
+  await page.goto(`${pathToFileURL(file).href}#view=actor&component=kubelet/node-2`)
+  await waitForChart(page)
+  return { png: await page.screenshot(), durationMs: 0 }
+}
+
 async function photographFailure(page: Page, folder: string): Promise<void> {
   const [scenario, report] = [join(folder, 'node-loss.ts'), join(folder, 'node-loss.html')]
   writeFileSync(scenario, createScenarioSource('node-loss', KNOWN_FAILURES['node-loss']))
@@ -167,6 +182,7 @@ try {
   writePng('inspector.png', await recordWalkthrough(page, join(folder, 'playground.html')))
   writePng('inspector-model.png', await recordModel(page, folder))
   writePng('inspector-map.png', [await photographMap(page, join(folder, 'report.html'))])
+  writePng('inspector-component.png', [await photographComponent(page, join(folder, 'component.html'))])
   await photographFailure(page, folder)
   writePng('check-report.png', [await photographCheck(page, join(folder, 'check.html'))])
 } finally {

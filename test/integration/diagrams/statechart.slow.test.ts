@@ -4,7 +4,7 @@ import { createMachine } from 'xstate'
 import { importTool } from '#cli/dev/optional-tools'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { drawStatechart } from '#machines/diagrams'
-import { layoutStatechartToFit } from '#runtime/diagrams/statechart/fit'
+import { layoutChartForm } from '#runtime/diagrams/statechart/fit'
 import { layoutStatechart } from '#runtime/diagrams/statechart/layout'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { skipWithoutTools } from '#test/support/prerequisites'
@@ -101,8 +101,8 @@ test.each([false, true])('active, covered and failed differ in more than colour 
 test('a chart that is fitted to a panel takes the shape of that panel', async () => {
   const states = { a: { on: { go: 'b' } }, b: { on: { go: 'c' } }, c: { on: { go: 'd' } }, d: {} }
   const statechart = describeStatechart(createMachine({ initial: 'a', states }))
-  const wide = await layoutStatechartToFit(statechart, '', { width: 900, height: 200 })
-  const tall = await layoutStatechartToFit(statechart, '', { width: 200, height: 300 })
+  const wide = await layoutChartForm(statechart, '', 'full', { width: 900, height: 200 }, [])
+  const tall = await layoutChartForm(statechart, '', 'full', { width: 200, height: 300 }, [])
   expect(wide.width).toBeGreaterThan(wide.height)
   expect(tall.width).toBeLessThan(tall.height)
 })

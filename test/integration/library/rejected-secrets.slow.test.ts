@@ -48,6 +48,8 @@ test.each<[string | string[], string]>([
   [['create', undefined as never, `--from-literal=a=${VALUE}`], 'array of strings'],
 ])('the library and the inspector cannot parse %s', (line, reason) => {
   expectRejection(() => kubectl(line), reason)
+  // The inspector sends only text.
+  if (typeof line !== 'string') return
   expectRejection(() => new LiveSession(cluster.fork(), () => undefined).execute({ type: 'kubectl', line }), reason)
 })
 

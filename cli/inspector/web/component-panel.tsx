@@ -1,0 +1,137 @@
+/** The picture of a component, as `orrery draw` gives it, with the states of its actors at the time cursor. */
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import { createPartBox, toRegionBox } from '#inspection/component-boxes'
+import { getPartState, getProcessState, listVisitedStates, type ProcessState } from '#inspection/component-state'
+import type { Component, ComponentPart } from '#inspection/components'
+import { shortenAddress } from '#inspection/labels'
+import {
+  type ComponentBox,
+  type ComponentPicture,
+  layoutComponentFlow,
+  renderComponentSvg,
+} from '#runtime/diagrams/component'
+import { MIN_LEGIBLE_SCALE } from '#runtime/diagrams/statechart/fit'
+import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
+import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
+import { shorten } from '#runtime/diagrams/statechart/view'
+import { formatVirtualTime } from '#runtime/options/duration'
+import { ChartCanvas, useZoom, ZoomButtons } from './chart-canvas.tsx'
+import { formatSelection, type PanelProps, parseSelection, showActor, showMachine } from './state.ts'
+
+const MAX_NAMED_HOSTS = 5
+const SCROLLBAR_PX = 18
+/** A wider panel enlarges the picture instead of stretching its boxes. */
+const MAX_WIDTH_PX = 1_240
+
+type PictureProps = PanelProps & { readonly component: Component; readonly process: ProcessState }
+
+function createBox({ trace, step, component, process }: PictureProps, part: ComponentPart, region?: string) {
+  const state = getPartState(trace, process, part, step, region)
+  const address = trace.actors[state.actor]?.address
+  const target = address === undefined ? showMachine(part.machine) : showActor(address)
+  const box = createPartBox(component, part)
+  // The status of a controller counts its workers.
+  const count = part.worker ? '' : box.count
+  return { ...box, ...state, count, href: formatSelection({ ...target, focus: region }) }
+}
+
+function createMainBox(props: PictureProps, part: ComponentPart, flow: StatechartLayout): ComponentPicture['main'] {
+  const { trace, step } = props
+  const box = createBox(props, part)
+  const actor = trace.actors[box.actor]
+  if (actor === undefined) return { ...box, flow }
+  const { layout, takenTransitions } = markLatestPass(flow, listVisitedStates(trace, box.actor, step))
+  const hasEnded = step >= actor.stoppedAt
+  // An actor that has finished stays in its final state, but one that was killed is in none.
+  const isFinal = (path: string) => flow.nodes.some(({ state }) => state?.path === path && state.type === 'final')
+  const activeStates = trace
+    .getStates(box.actor, step)
+    .filter((path) => !hasEnded || (isFinal(path) && !box.isTroubled))
+
+  let shown = shortenAddress(actor.address)
+  // The address of a request's actor is only a number.
+  const trigger = trace.steps[trace.steps[actor.firstStep]?.cause ?? -1]
+  if (trigger?.isRequest) shown += ` (${trigger.label})`
+  if (hasEnded) shown += `, which ended at ${formatVirtualTime(trace.getTimeMs(actor.stoppedAt))}`
+  return {
+    ...box,
+    status: part.count === 'one' ? box.status : `${box.status} · Shown: ${shown}`,
+    flow: layout,
+    overlay: { activeStates, takenTransitions },
+  }
+}
+
+function createPicture(props: PictureProps, flow: StatechartLayout | undefined): ComponentPicture {
+  const { main, parts, regions = {} } = props.component
+  const boxes: ComponentBox[] = parts.map((part) => createBox(props, part))
+  for (const [path, work] of Object.entries(regions))
+    if (main) boxes.push(toRegionBox(createBox(props, main, path), path, work))
+  // The toolbar has the title and the purpose, which leaves more room for the boxes.
+  return { title: '', purpose: '', main: main && flow && createMainBox(props, main, flow), boxes }
+}
+
+/** @param address The address of the component's process. A standby does no work, so its leader is shown instead. */
+export function ComponentPanel({
+  component,
+  address,
+  ...props
+}: PanelProps & { component: Component; address: string }) {
+  const { trace, step, select } = props
+  const process = useMemo(() => {
+    const chosen = getProcessState(trace, address, step)
+    return chosen.leader === undefined ? chosen : getProcessState(trace, chosen.leader, step)
+  }, [trace, address, step])
+
+  const zoom = useZoom(address)
+  const [widthPx, setWidthPx] = useState(0)
+  useLayoutEffect(() => {
+    const canvas = zoom.canvas.current as HTMLElement
+    const observer = new ResizeObserver(() =>
+      setWidthPx(Math.min(MAX_WIDTH_PX, (canvas.offsetWidth - SCROLLBAR_PX) / MIN_LEGIBLE_SCALE)),
+    )
+    observer.observe(canvas)
+    return () => observer.disconnect()
+  }, [])
+
+  const statechart = trace.statecharts.get(component.main?.machine ?? '')
+  const [flow, setFlow] = useState<StatechartLayout>()
+  useEffect(() => {
+    let isCurrent = true
+    if (statechart && widthPx > 0)
+      void layoutComponentFlow(statechart, widthPx).then((layout) => isCurrent && setFlow(layout))
+    return () => void (isCurrent = false)
+  }, [statechart, widthPx])
+
+  const isPending = widthPx === 0 || (statechart !== undefined && flow === undefined)
+  const svg = isPending ? '' : renderComponentSvg(createPicture({ ...props, component, process }, flow), { widthPx })
+  const unreachable = shorten(process.unreachableHosts, MAX_NAMED_HOSTS).join(', ')
+  const openBox = ({ target }: MouseEvent) => {
+    const href = (target as Element).closest('a')?.getAttribute('href')
+    if (href) select(parseSelection(href))
+  }
+  return (
+    <section class={`column grow component ${process.problems.length > 0 ? 'has-problem' : ''}`} aria-label="Component">
+      <div class="toolbar">
+        <button onClick={() => select({ view: 'map' })}>‹ Map</button>
+        <b>{process.address}</b>
+        <span class="grow muted">{component.purpose}</span>
+        <ZoomButtons zoom={zoom} />
+      </div>
+      <p role="status">
+        {process.address !== address && (
+          <span>
+            <button class="link" onClick={() => select(showActor(address))}>
+              {address}
+            </button>{' '}
+            is on standby, so this is its leader.
+          </span>
+        )}
+        {process.problems.map((problem) => (
+          <b class="bad">{problem}</b>
+        ))}
+        {unreachable && <span class="muted">The host cannot reach {unreachable}.</span>}
+      </p>
+      <ChartCanvas label="Picture" svg={svg} isPending={isPending} zoom={zoom} onClick={openBox} />
+    </section>
+  )
+}

@@ -1,0 +1,170 @@
+/** The pictures of components, the actor tree, and the size of the text with which charts open. */
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { Page } from 'playwright-core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { demoCommand } from '#cli/commands/demo'
+import { createSampleManifest } from '#cli/inspector/sample-manifest'
+import { writeReport } from '#cli/library/node'
+import { createCluster } from '#cluster/create'
+import { summarizeHosts } from '#inspection/hosts'
+import { recordTrace } from '#inspection/recorder'
+import type { RecordedTrace } from '#inspection/trace'
+import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
+import {
+  click,
+  closeBrowser,
+  expectText,
+  getRegion,
+  listMapDefects,
+  measureSmallestText,
+  openPage,
+  poll,
+} from './pages.ts'
+
+const SMALL_WINDOW = { viewport: { width: 1_280, height: 720 } }
+const directory = createTempDirectory()
+const report = join(directory, 'report.html')
+let trace: RecordedTrace
+/** At this time node-2 is partitioned, and the kubelet and the runtime of node-3 are stopped. */
+let faultyMs: number
+
+beforeAll(async () => {
+  const cluster = createCluster({ nodes: 3, controlPlanes: 3, cloud: 'gcp' })
+  trace = recordTrace(cluster, () => {
+    cluster.apply(createSampleManifest(3))
+    cluster.waitForReady({ stableFor: 0 })
+    cluster.faults.partition('node-2', '*')
+    cluster.faults.stop('kubelet/node-3')
+    cluster.faults.stop('containerd/node-3')
+    cluster.run('25s')
+    faultyMs = cluster.now - 1
+    cluster.faults.heal('node-2', '*')
+    cluster.run('30s')
+  })
+  await writeReport(trace, report)
+})
+afterAll(closeBrowser)
+
+const getUrl = (step = trace.findStepAt(faultyMs)) => `${pathToFileURL(report).href}#view=map&step=${step}`
+const getBox = (page: Page, machine: string) => page.locator(`[data-machine=${machine}]`)
+
+async function openComponent(page: Page, address: string): Promise<void> {
+  await click(page, 'Map')
+  await page.locator(`[data-place="${address}"]`).click()
+  await getRegion(page, 'Component').waitFor()
+  expect(await measureSmallestText(page), address).toBeGreaterThanOrEqual(11)
+}
+
+test('a click on each component shows its work, and a box opens its actor', async (context) => {
+  const page = await openPage(context, getUrl(), SMALL_WINDOW)
+  for (const [address, machine, text] of [
+    ['etcd/cp-1', 'etcd', /\)(follower|leader).*Candidate/s],
+    ['kubelet/node-1', 'pod-worker', /1 idle.*pod-worker\/node-1\/default\/web-.*Create sandbox/s],
+    ['containerd/node-1', 'container', /1 running/],
+    ['kube-proxy/node-1', 'netfilter', /programmed/],
+    ['cloud-controller-manager/cp-1', 'leader-elector', /leading/],
+    ['kube-controller-manager/cp-1', 'replicaset-controller', /1 idle/],
+  ] as const) {
+    await openComponent(page, address)
+    await expectText(getBox(page, machine).first()).toMatch(text)
+    expect(await page.locator('.troubled, .has-problem').count(), address).toBe(0)
+  }
+  await getBox(page, 'deployment-controller').click()
+  await expectText(page.locator('main .toolbar b')).toMatch(/^deployment-controller\/cp-\d\/default\/web$/)
+  await page.getByTitle('Show the whole component').click()
+  await poll(() => page.url()).toContain('component=')
+  await page.reload()
+  await getBox(page, 'job-controller').waitFor()
+})
+
+test('a standby shows the last cycle of its leader, and an API server its last write', async (context) => {
+  const page = await openPage(context, getUrl(), SMALL_WINDOW)
+  const processes = summarizeHosts(trace, trace.findStepAt(faultyMs)).flatMap((host) => host.processes)
+  const findScheduler = (wanted: string) =>
+    processes.find(({ address, status }) => address.startsWith('kube-scheduler') && status === wanted)?.address ?? ''
+  await openComponent(page, findScheduler('running'))
+  await expectText(page.locator('main .toolbar b')).toBe(findScheduler('leader'))
+  await expectText(getRegion(page, 'Component').getByRole('status')).toContain(
+    `${findScheduler('running')} is on standby`,
+  )
+  expect((await page.locator('.taken text').allTextContents()).join(' ')).toBe('next pod several')
+
+  const write = trace.steps.find(
+    ({ label, actor }) => label.includes('pods/binding') && trace.actors[actor]?.machine === 'kube-apiserver',
+  )
+  await openComponent(page, trace.actors[write?.actor ?? -1]?.address ?? '')
+  await expectText(getBox(page, 'api-request')).toMatch(/\(\w+ (?!leases).*\), which ended at/)
+  await expectText(page.locator('.canvas .active')).toContain('Respond')
+  await getBox(page, 'api-request').click()
+  await expectText(page.locator('main .badge')).toContain('stopped at')
+})
+
+test('a partitioned kubelet and a stopped process are red, until they recover', async (context) => {
+  const page = await openPage(context, getUrl(), SMALL_WINDOW)
+  const problem = page.locator('.has-problem').getByRole('status')
+  await openComponent(page, 'kubelet/node-3')
+  await expectText(problem).toContain('The process is not running.')
+  expect(await page.locator('[data-machine]:not(.troubled), .canvas .active').count()).toBe(0)
+  await openComponent(page, 'containerd/node-3')
+  await expectText(getBox(page, 'containerd')).toContain('stopped')
+  await expectText(getBox(page, 'container')).toContain('1 running')
+
+  await openComponent(page, 'kubelet/node-2')
+  await expectText(problem).toContain('node-2 is partitioned from the control plane.')
+  await expectText(page.locator('.troubled[data-machine=node-lease]')).toContain('request failed')
+  expect(await getBox(page, 'pod-worker').getAttribute('class')).toBeNull()
+  await page.getByRole('slider').press('End')
+  await poll(() => page.locator('.troubled, .has-problem').count()).toBe(0)
+})
+
+test('a machine that has not run still has its flow and its statechart', async (context) => {
+  const page = await openPage(context, getUrl(trace.steps.findIndex(({ label }) => label !== 'already running')))
+  await openComponent(page, 'kubelet/node-1')
+  await expectText(getBox(page, 'pod-worker')).toMatch(/none.*Admit/)
+  await getBox(page, 'probe-worker').click()
+  await expectText(page.locator('main')).toMatch(/^probe-worker.*no actor/)
+})
+
+test('the tree folds the plumbing, which a search still finds', async (context) => {
+  const page = await openPage(context, `${getUrl()}&view=actor&actor=node-lease/node-1`)
+  const reflector = page.getByTitle('reflector/node-1/kubelet/pods', { exact: true })
+  const branch = page.getByRole('button', { name: /^plumbing \(\d+\)$/ })
+  await branch.click()
+  await reflector.waitFor()
+  await branch.click()
+  await reflector.waitFor({ state: 'detached' })
+  await page.getByLabel('Search actors').fill('reflector node-1')
+  await reflector.waitFor()
+})
+
+test('a chart opens in a form whose text has at least 11 px, and only Fit makes it smaller', async (context) => {
+  const page = await openPage(context, `${getUrl()}&view=actor`, SMALL_WINDOW)
+  for (const [machine, form] of [
+    ['leading-process', 'Full'],
+    ['binding-cycle', 'Outline'],
+    ['kubelet', 'Outline'],
+    ['deployment', 'Main flow'],
+    ['scheduler', 'Main flow'],
+  ] as const) {
+    await page.getByLabel('Machine', { exact: true }).selectOption(machine)
+    await expectText(page.getByLabel('Enclosing states')).toBe(machine)
+    expect(await measureSmallestText(page), machine).toBeGreaterThanOrEqual(11)
+    await expectText(page.locator('.chart-tools [aria-pressed=true]')).toBe(form)
+  }
+  await click(page, 'Full')
+  await expectText(page.locator('.canvas')).toContain('preFiltering')
+  expect(await measureSmallestText(page)).toBeGreaterThanOrEqual(11)
+  await poll(() => listMapDefects(page)).toEqual([])
+  await click(page, 'Fit')
+  await poll(() => measureSmallestText(page)).toBeLessThan(11)
+})
+
+test("the demo's report opens on the map, with a statechart in sight", async (context) => {
+  const file = join(directory, 'demo.html')
+  await runCliCommand(demoCommand(), '--no-open', '--report', file)
+  const page = await openPage(context, pathToFileURL(file).href, SMALL_WINDOW)
+  await expectText(page.locator('header [aria-current=true]')).toBe('Map')
+  await getRegion(page, 'Active statechart').locator('.active > .box').first().waitFor()
+  await poll(() => listMapDefects(page)).toEqual([])
+})
