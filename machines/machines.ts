@@ -156,6 +156,7 @@ import { leaderElectorMachine } from './shared/client/leader-election/leader-ele
 export { type MachineCatalogEntry, machineCatalog } from './catalogue.ts'
 export {
   claimLifecycleMachine,
+  containerLifecycleMachine,
   jobLifecycleMachine,
   nodeLifecycleMachine,
   podLifecycleMachine,

@@ -41,5 +41,4 @@ export const createCheckFlags = () =>
     .option('--no-verify', 'do not run the check again with the suggested patches')
     .option('--fix', 'write the verified patches into plain manifests')
     .addOption(new Option('--diff', 'show what --fix would change, and write nothing').conflicts('fix'))
-    .option('--verbose', 'print every finding, measurement and assumption in full')
     .option('--sarif <file>', 'write the findings as SARIF')

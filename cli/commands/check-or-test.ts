@@ -20,6 +20,11 @@ import { createTestFlags } from '../test/flags.ts'
 /** The flags that each command rejects, because they belong to the other one. */
 const REJECTED_FLAGS = { check: createTestFlags().options, test: createCheckFlags().options }
 
+const VERBOSE_HELP = {
+  check: 'print every finding, measurement and assumption in full',
+  test: 'print every assumption, including the routine ones of a test that passes',
+}
+
 const TEST_INPUT_ADVICE =
   'To use orrery test, name a scenario or test file (.ts, .js), or add --operator COMMAND. Folders are searched only for manifests.'
 
@@ -35,6 +40,7 @@ export function createCheckOrTestCommand(name: 'check' | 'test') {
       parseDurationFlag,
     )
     .addOption(createLookAheadOption())
+    .option('--verbose', VERBOSE_HELP[name])
   // The other command's flags are parsed too, so that their values are not mistaken for paths.
   for (const { flags } of REJECTED_FLAGS[name]) command.addOption(new Option(flags).hideHelp())
   return command

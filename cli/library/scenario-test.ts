@@ -25,7 +25,7 @@ export async function runScenarioTest(
   const setup = createScenarioSetup(scenario, {}, strategy)
   const runner = new ScenarioRunner(scenario, setup, (run) => scripts.set(run.cluster, recordScript(run)))
   const { verdict } = around(() => runner.withStrategy((search) => runTaskSync(runLocalSearch(search))))
-  await assertVerdict(scenario.name, verdict, ({ run, ...failure }) => ({
+  await assertVerdict(scenario, verdict, ({ run, ...failure }) => ({
     ...run,
     recording: runner.recordSearchRun(run, failure),
     script: scripts.get(run.cluster)?.() ?? [],

@@ -1,5 +1,5 @@
 /** Reports what the simulator had to assume about features that it does not model, and enforces `--strict`. */
-import { getSimulatorAssumptionKey, type SimulatorAssumption } from '#api/assumptions/assumption'
+import { getSimulatorAssumptionKey, isRoutineAssumption, type SimulatorAssumption } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import {
   formatSimulationGapOccurrence,
@@ -46,6 +46,28 @@ export const formatAssumptionSummary = (
 
 export function printSimulatorAssumptions(assumptions: readonly SimulatorAssumption[]): void {
   for (const line of formatAssumptionSummary(assumptions)) printLine(line)
+}
+
+/**
+ * Formats the assumptions of a test. If it has passed, one line stands for the routine ones of its whole file.
+ *
+ * @param advice How to list them, such as `add --verbose`.
+ */
+type TestAssumptionFormatter = (
+  verdict: Pick<Verdict, 'ok' | 'assumptions'>,
+  file: string,
+  advice: string,
+) => readonly string[]
+
+export function createTestAssumptionFormatter(): TestAssumptionFormatter {
+  const notifiedFiles = new Set<string>()
+  return ({ ok, assumptions }, file, advice) => {
+    if (!ok) return formatAssumptionSummary(assumptions)
+    const lines = formatAssumptionSummary(assumptions.filter((assumption) => !isRoutineAssumption(assumption)))
+    if (notifiedFiles.has(file) || !assumptions.some(isRoutineAssumption)) return lines
+    notifiedFiles.add(file)
+    return [...lines, `Your images are assumed to work as declared. To list these assumptions, ${advice}`]
+  }
 }
 
 const POLL_INTERVAL_MS = 100

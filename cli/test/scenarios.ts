@@ -15,7 +15,12 @@ import type { ConfigFlag } from '../input/config.ts'
 import type { ScriptStep } from '../inspector/protocol.ts'
 import { writeRequestedReport } from '../inspector/report.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
-import { applyStrictMode, printSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
+import {
+  applyStrictMode,
+  createTestAssumptionFormatter,
+  formatAssumptionSummary,
+  type StrictModeFlag,
+} from '../output/assumptions.ts'
 import { type ReportedTest, type ReporterFlags, writeTestReports } from '../output/reporters.ts'
 import { pluralize, printErrorLine, printJson, printLine } from '../output/terminal.ts'
 import {
@@ -40,7 +45,7 @@ import { parseBudget, SearchTimer } from './search-timer.ts'
 
 export type ScenarioCheckFlags = RunnerFlags &
   StrictModeFlag &
-  ReporterFlags & { readonly budget?: number | string | undefined }
+  ReporterFlags & { readonly budget?: number | string | undefined; readonly verbose?: boolean | undefined }
 
 /** One element of the JSON output. */
 interface ScenarioOutcome extends Verdict {
@@ -66,6 +71,7 @@ export async function checkScenarios(
 ): Promise<void> {
   const outcomes: ScenarioOutcome[] = []
   const exitCodes: number[] = []
+  const formatAssumptions = createTestAssumptionFormatter()
   const timer = new SearchTimer(parseBudget(flags.budget).timeMs)
   const startsThreadsOnDemand = scenarios.every(({ model }) => model !== undefined)
   await withJobRunner({ ...flags, startsThreadsOnDemand }, async (runner) => {
@@ -85,7 +91,10 @@ export async function checkScenarios(
       // An operator's default scenarios share their first steps, so a repeated finding is printed in full once.
       const related = scenario.file === '' ? outcomes : []
       if (flags.json !== true) {
-        printSimulatorAssumptions(outcome.assumptions)
+        const assumptions = flags.verbose
+          ? formatAssumptionSummary(outcome.assumptions, Infinity)
+          : formatAssumptions(outcome, scenario.file, 'add --verbose')
+        for (const line of assumptions) printLine(line)
         for (const line of formatOutcome(outcome, toExitCode(outcome, runner), related, flags)) printLine(line)
         if (hasSparedContainers(outcome, withTestOptions(strategy, scenario))) printLine(SPARED_CONTAINERS_NOTE)
       }

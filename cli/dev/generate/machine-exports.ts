@@ -60,6 +60,7 @@ ${[...imports].join('\n')}
 export { type MachineCatalogEntry, machineCatalog } from './catalogue.ts'
 export {
   claimLifecycleMachine,
+  containerLifecycleMachine,
   jobLifecycleMachine,
   nodeLifecycleMachine,
   podLifecycleMachine,

@@ -20,6 +20,8 @@ export function SequencePanel({ trace, step, selection, select }: PanelProps) {
     0,
     all.messages.findLastIndex((message) => message.step <= step),
   )
+  // Several rows can belong to one step.
+  const previous = all.messages.findLast((message) => message.step < (all.messages[current]?.step ?? 0))
   const start = Math.max(0, Math.min(current - (current % (PAGE_SIZE / 2)) - 10, all.messages.length - PAGE_SIZE))
   const messages = all.messages.slice(start, start + PAGE_SIZE)
   const lanes = all.lanes.filter((lane) => messages.some(({ from, to }) => from === lane || to === lane))
@@ -57,7 +59,7 @@ export function SequencePanel({ trace, step, selection, select }: PanelProps) {
         <span class="muted clip">
           {messages.length > 0 && `${start + 1}–${start + messages.length} of ${all.messages.length}`}
         </span>
-        <button aria-label="Previous message" onClick={() => explain(all.messages[current - 1]?.step)}>
+        <button aria-label="Previous message" onClick={() => explain(previous?.step)}>
           ↑
         </button>
         <button

@@ -25,6 +25,7 @@ import {
 } from '#testing/engine/verdict'
 import { containsCode } from '../../input/config.ts'
 import { traceCluster, writeTraceReport } from '../../inspector/report.ts'
+import { formatAssumptionSummary } from '../../output/assumptions.ts'
 import { filterText } from '../../output/filter.ts'
 import { getResultPath } from '../../output/results.ts'
 import { formatFailure, formatReplayCommands, formatWarningsAndUnchecked } from '../../output/verdict.ts'
@@ -72,6 +73,8 @@ const isInTestRun = (cluster: Cluster): boolean => isInScenario || cluster.queri
 
 function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: Diagnostic): string {
   if (isInTestRun(cluster)) return [diagnostic.message, ...diagnostic.details].join('\n  ')
+  const assumptions = formatAssumptionSummary(cluster.assumptions)
+  if (assumptions.length > 0) console.warn(filterText(assumptions.join('\n')))
   const failure = toRecordedFailure(name ?? 'expectation', diagnostic)
   const lines = formatFailure(failure.name, explainFailure(cluster, diagnostic))
   if (!containsCode(cluster.options) && !hasSpawnedMachines(cluster.recording))

@@ -39,9 +39,12 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
       }
       reportingCases.set(key, task)
     }
-    const assumptions = verdict.assumptions.filter((each) => !shownAssumptions.has(JSON.stringify(each)))
+    // A case that does not pass repeats them, because the earlier cases have left out the routine ones.
+    const assumptions = verdict.assumptions.filter((each) => !verdict.ok || !shownAssumptions.has(JSON.stringify(each)))
     for (const each of assumptions) shownAssumptions.add(JSON.stringify(each))
-    await assertVerdict(name, { ...verdict, assumptions, warnings }, (failure) => {
+    // Node.js's test runner has no task, and runs each test file as the main module of a process.
+    const file = task?.file?.filepath ?? process.argv[1] ?? ''
+    await assertVerdict({ name, file }, { ...verdict, assumptions, warnings }, (failure) => {
       const outcome = failed as PathOutcome
       const { cluster, error } = outcome
       if (cluster === undefined) return { error }

@@ -100,7 +100,7 @@ export async function assertOperator(
   )
   for (const line of formatAcceptedFindings(verdict.coverage)) printErrorLine(line)
   const warnings = [...verdict.warnings, ...listWarnings(verdict)]
-  await assertVerdict(scenario.name, { ...verdict, warnings }, ({ run, ...failure }) => ({
+  await assertVerdict(scenario, { ...verdict, warnings }, ({ run, ...failure }) => ({
     cluster: run.cluster,
     recording: runner.recordSearchRun(run, failure),
     error: undefined,

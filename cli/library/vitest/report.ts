@@ -1,20 +1,33 @@
 /** Turns a verdict into the outcome of a test case. The caller filters the error. It does not import vitest. */
+import { relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { explainFailure } from '#testing/engine/explain'
 import type { FinishedRun } from '#testing/engine/run'
 import { type Diagnostic, formatLookAhead, type Verdict } from '#testing/engine/verdict'
+import { formatCommandLine } from '../../check/rerun.ts'
 import type { ScriptStep } from '../../inspector/protocol.ts'
 import { traceCluster, writeTraceReport } from '../../inspector/report.ts'
-import { formatAssumptionSummary } from '../../output/assumptions.ts'
+import { createTestAssumptionFormatter } from '../../output/assumptions.ts'
 import { filterText } from '../../output/filter.ts'
 import { UnsafeLinkError } from '../../output/links.ts'
 import { getResultPath } from '../../output/results.ts'
 import { formatFailure, formatReplayCommands, formatWarningsAndUnchecked } from '../../output/verdict.ts'
+import type { LoadedScenario } from '../../test/load.ts'
 import type { RunRecording } from '../../test/recording-setup.ts'
 
 type RecordedRun = Pick<FinishedRun, 'cluster' | 'error'> & {
   readonly recording: RunRecording
   readonly script?: readonly ScriptStep[]
+}
+
+type TestIdentity = Pick<LoadedScenario, 'name' | 'file' | 'operatorCommand'>
+
+const formatAssumptions = createTestAssumptionFormatter()
+
+function adviseOnListing({ file, operatorCommand }: TestIdentity): string {
+  // The command of an operator may hold credentials, so it is not repeated.
+  if (operatorCommand !== undefined) return 'run orrery test with --operator and --verbose'
+  return `run: ${formatCommandLine('test', [relative(process.cwd(), file)], [['--verbose']])}`
 }
 
 /**
@@ -24,12 +37,13 @@ type RecordedRun = Pick<FinishedRun, 'cluster' | 'error'> & {
  * @throws {Error} With the report. After a failed assertion it is that assertion's error, so vitest shows its diff.
  */
 export async function assertVerdict<F extends Diagnostic>(
-  name: string,
+  test: TestIdentity,
   verdict: Omit<Verdict, 'failures'> & { readonly failures: readonly F[] },
   reproduce: (failure: F) => RecordedRun | Pick<FinishedRun, 'error'>,
 ): Promise<void> {
+  const { name, file } = test
   const notes = [
-    ...formatAssumptionSummary(verdict.assumptions),
+    ...formatAssumptions(verdict, file, adviseOnListing(test)),
     ...formatWarningsAndUnchecked({ ...verdict, inconclusive: [] }),
   ]
   if (notes.length > 0) console.warn(filterText(notes.join('\n')))

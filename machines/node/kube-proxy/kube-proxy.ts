@@ -136,14 +136,14 @@ function writeRules(
   ]
 }
 
-function respondToHealthCheck(context: KubeProxyContext, packet: Packet, { at, self }: EventDeliveryMetadata): Effect {
+function respondToHealthCheck(context: KubeProxyContext, packet: Packet, { at }: EventDeliveryMetadata): Effect {
   const path = packet.payload.kind === 'http' ? packet.payload.path : '/livez'
   const response =
     packet.port === PROXY_HEALTH_PORT
       ? getProxyHealthResponse(path, context.nodeEligible, context.syncedAt, at)
       : getHealthCheckResponse(context.writtenRules, packet.port)
   if (response === undefined || packet.protocol !== 'TCP') return offerPacketToNextListener(packet)
-  return replyToPacket(packet, { kind: 'response', ...response, server: self })
+  return replyToPacket(packet, { kind: 'response', ...response, server: 'kube-proxy' })
 }
 
 /** A sync is caused by the last change that it includes. A change that arrives during a sync waits for the next one. */

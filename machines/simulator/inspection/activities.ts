@@ -1,6 +1,6 @@
 /**
- * Recognizes the work that lies between two changes: scheduling, hooks, signals, failed probes, back-off and proxy rules.
- * Sequence diagrams show it. Explanations do not, because it is a means and never a cause.
+ * Recognizes the work that lies between two changes: scheduling, CRI calls, hooks, signals, failed probes, back-off and
+ * proxy rules. Sequence diagrams show it. Explanations do not, because it is a means and never a cause.
  */
 import { deepEqual } from '#base/collections/equality'
 import { formatDuration } from '#base/time/duration'
@@ -15,7 +15,8 @@ import { getPostStartHook } from '#node/kubelet/pod/start-container'
 import type { PodWorkerContext } from '#node/kubelet/pod/worker'
 import { getProbeSpec, type ProbeState } from '#node/kubelet/probe/probe-state'
 import type { RecordEventMessage } from '#protocol/cache'
-import type { ContainerKillerInput, ProbeResultUpdate, ProbeWorkerInput } from '#protocol/kubelet'
+import type { CriRequest } from '#protocol/cri'
+import type { ContainerKillerInput, ImagePullRequest, ProbeResultUpdate, ProbeWorkerInput } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
 import type { ContainerExited, ContainerInput } from '#protocol/workload'
 import { isWithinState, listActiveStatePaths } from '#runtime/diagrams/statechart/model'
@@ -44,7 +45,10 @@ export function listActivities(
     case 'container-killer':
       return listPreStopHook(record, context as ContainerKillerInput)
     case 'pod-worker':
-      return listStartActivities(record, context as PodWorkerContext)
+      return [
+        ...listStartActivities(record, context as PodWorkerContext),
+        ...listCriCalls(record, context as PodWorkerContext),
+      ]
     case 'probe-worker':
       return listFailedProbe(record, context as ProbeWorkerInput & ProbeState)
     case 'netfilter':
@@ -124,6 +128,16 @@ function listStartActivities(record: TraceRecord, context: PodWorkerContext): Ac
   })
   if (!hasStartedHook) return setbacks
   return [...setbacks, { type: 'hook', key, label: `postStart hook: ${describeHook(getPostStartHook(context))}` }]
+}
+
+const STARTING_CALLS: readonly CriRequest['call'][] = ['RunPodSandbox', 'CreateContainer', 'StartContainer']
+
+function listCriCalls(record: TraceRecord, { pod }: PodWorkerContext): Activity[] {
+  const toActivity = (label: string): Activity => ({ type: 'cri', key: getPodKey(pod), label })
+  // The kubelet's image puller makes this call, but only the worker knows the pod.
+  if (findSentEvent<ImagePullRequest>(record, 'image.pullRequest') !== undefined) return [toActivity('PullImage')]
+  const call = findSentEvent<CriRequest>(record, 'cri.request')?.call
+  return call !== undefined && STARTING_CALLS.includes(call) ? [toActivity(call)] : []
 }
 
 /** The failures after the threshold change nothing, and are left out. */

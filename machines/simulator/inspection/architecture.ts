@@ -1,18 +1,32 @@
 /** Derives the architecture diagram from the requests in a trace. */
 
 import { isContainerRuntimeName } from '#protocol/container-runtimes'
+import { EXTERNAL_SYSTEMS_HOST } from '#protocol/external-system'
 import type { StatechartView, StatechartViewNode } from '#runtime/diagrams/statechart/view'
 import { applyRunFilter, type RunFilter } from './run-filter.ts'
 import type { ClusterTrace, TraceStep } from './trace.ts'
 
 /** Processes that are not Kubernetes components. */
-export const HIDDEN_PROGRAMS = new Set(['host', 'pod-sandbox', 'addon-installer', 'default-storage-class'])
+export const HIDDEN_PROGRAMS = new Set([
+  'host',
+  'pod-sandbox',
+  'addon-installer',
+  'ingress-installer',
+  'kwokctl',
+  'default-storage-class',
+])
 /** The infrastructure around a cluster is drawn only if a run uses it. */
-const INFRASTRUCTURE = new Set(['router', 'storage'])
+const INFRASTRUCTURE = new Set(['router', 'storage', 'netfilter', 'log-store'])
 const GROUPS = [
   ['Control plane', 'kube-apiserver'],
   ['Nodes', 'kubelet'],
 ] as const
+
+/** These servers have no open watch, so they would have no arrow in a run in which their client has nothing to send. */
+const STANDING_LINKS = [
+  { source: 'cloud-controller-manager', target: 'cloud-api', label: 'calls' },
+  { source: 'log-agent', target: 'log-store', label: 'ships logs' },
+]
 
 type Message = Pick<TraceStep, 'sender' | 'actor' | 'label' | 'isRequest'>
 
@@ -24,6 +38,7 @@ function classifyMessage({ label, isRequest }: Message, receiver: string): strin
   if (label === 'logs.push') return 'ships logs'
   if (label === 'log.follow') return 'tails'
   if (!isRequest) return undefined
+  if (receiver === 'cloud-api') return 'calls'
   if (isContainerRuntimeName(receiver)) return 'CRI'
   if (/^(watch |etcd\.Watch)/.test(label)) return 'watch'
   if (/^(get |list |etcd\.Range)/.test(label)) return 'read'
@@ -33,10 +48,11 @@ function classifyMessage({ label, isRequest }: Message, receiver: string): strin
 
 /** A component is a program that the init system of a host runs, whether or not it did anything. */
 const listComponents = ({ actors }: ClusterTrace): string[] =>
-  actors.flatMap(({ parent, address, process }) => {
+  actors.flatMap(({ parent, address, process, host }) => {
     const [program = ''] = process.split('/')
     const isUnit = address === process && actors[parent]?.machine === 'unit'
-    return isUnit && !HIDDEN_PROGRAMS.has(program) && !INFRASTRUCTURE.has(program) ? program : []
+    const isInfrastructure = INFRASTRUCTURE.has(program) || host === EXTERNAL_SYSTEMS_HOST
+    return isUnit && !HIDDEN_PROGRAMS.has(program) && !isInfrastructure ? program : []
   })
 
 /** Returns one box per program, and an arrow from each client to each server that it used. */
@@ -59,6 +75,9 @@ export function createArchitectureView(trace: ClusterTrace, filter: RunFilter = 
       (key === undefined || involved.has(programs[sender])),
   )
   const idle = (key ?? filter.actors) === undefined ? listComponents(trace) : []
+  for (const { source, target, label } of STANDING_LINKS)
+    if (idle.includes(source) && programs.includes(target))
+      links.set(`${source}>${target}`, { source, target, labels: new Set([label]) })
   for (const step of [...watches, ...steps]) {
     const [source, target] = [programs[step.sender], programs[step.actor]]
     if (source === undefined || target === undefined || HIDDEN_PROGRAMS.has(source) || HIDDEN_PROGRAMS.has(target))

@@ -1,4 +1,5 @@
 /** Turns changes into the rows of a sequence diagram. Like changes of replicas share a row. */
+import { isContainerRuntimeName } from '#protocol/container-runtimes'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import { truncateText } from '#runtime/diagrams/text'
 import { findOrigin, formatObjectKey, listChanges } from './changes/changes.ts'
@@ -86,7 +87,7 @@ export function listSequenceEvents(trace: ClusterTrace): SequenceEvent[] {
   // A kubelet finds at each sync that a back-off goes on.
   const isNew = ({ kind, topic, key, label }: SequenceEvent): boolean => {
     const isRepeated = topic === 'back-off' && latestActions.get(key) === label
-    if (kind === 'action') latestActions.set(key, label)
+    if (kind === 'action' && topic !== 'cri') latestActions.set(key, label)
     return !isRepeated
   }
   // A signal precedes the exit that it causes in the same step.
@@ -159,7 +160,13 @@ function formatLabels(group: Group): string {
   return prefix + endings.slice(0, MAX_LISTED_LABELS).join(', ') + more
 }
 
-function getEnds(event: SequenceEvent, lane: string): Pick<SequenceMessage, 'from' | 'to'> {
+/** @param runtime The lane of the container runtime, if the row shows it. */
+function getEnds(event: SequenceEvent, lane: string, runtime?: string): Pick<SequenceMessage, 'from' | 'to'> {
+  if (runtime !== undefined) {
+    if (event.topic === 'cri') return { from: lane, to: runtime }
+    if (event.topic === 'pull') return { from: runtime, to: lane }
+    if (event.topic === 'start') return { from: runtime, to: CONTAINER_LANE }
+  }
   if (event.isSideEffect) return { from: API_SERVER, to: API_SERVER }
   if (event.topic === 'rejection') return { from: API_SERVER, to: lane }
   if (event.topic === 'overload') return { from: CONTAINER_LANE, to: CONTAINER_LANE }
@@ -168,7 +175,7 @@ function getEnds(event: SequenceEvent, lane: string): Pick<SequenceMessage, 'fro
   return { from: lane, to: event.topic === 'request' || isApiRequest(event) ? API_SERVER : lane }
 }
 
-function toRow(group: Group, lane: string): SequenceMessage {
+function toRow(group: Group, lane: string, runtime?: string): SequenceMessage {
   const [first] = group
   const { step, atMs, kind, reason, outage } = first
   if (kind === 'command' || kind === 'fault') {
@@ -178,8 +185,10 @@ function toRow(group: Group, lane: string): SequenceMessage {
   }
   const sharesReason = group.every((change) => change.reason === reason)
   const details = [sharesReason && reason, ...new Set(group.map(({ detail }) => detail))].filter(Boolean).join('; ')
-  const sublabel = [formatObjectNames(group), details].filter(Boolean).join(': ')
-  const ends = getEnds(first, lane)
+  const ends = getEnds(first, lane, runtime)
+  // The runtime is drawn for only one pod, whose name would just widen the picture.
+  const names = ends.from === runtime || ends.to === runtime ? '' : formatObjectNames(group)
+  const sublabel = [names, details].filter(Boolean).join(': ')
   return {
     step,
     atMs,
@@ -192,19 +201,37 @@ function toRow(group: Group, lane: string): SequenceMessage {
   }
 }
 
-/** A watch event precedes a component's first reaction to a write. */
+/** Returns the rows of a change with the parts that etcd and the container runtime have in it. */
+function toDetailedRows(trace: ClusterTrace, group: Group, getLane: LaneResolver): SequenceMessage[] {
+  const { step, atMs, host, revision } = group[0]
+  const runtime = trace.actors.find((actor) => actor.host === host && isContainerRuntimeName(actor.component))
+  const row = toRow(group, getLane(group[0]), runtime && getLane(runtime))
+  const member = trace.actors[trace.steps[revision?.cause ?? -1]?.actor ?? -1]
+  if (member === undefined) return [row]
+  return [row, { step, atMs, from: API_SERVER, to: getLane(member), label: revision?.json ? 'store' : 'delete' }]
+}
+
+/**
+ * A watch event precedes a component's first reaction to a write.
+ *
+ * @param detailed The changes that are drawn with etcd and the container runtime.
+ */
 export function listChangeRows(
   trace: ClusterTrace,
   changes: readonly SequenceEvent[],
   getLane: LaneResolver,
+  detailed: ReadonlySet<SequenceEvent> = new Set(),
 ): SequenceMessage[] {
-  const groups = groupChanges(trace, changes, getLane)
+  const shown = changes.filter((change) => change.topic !== 'cri' || detailed.has(change))
+  const groups = groupChanges(trace, shown, getLane)
   const groupsByChange = new Map(groups.flatMap((group) => group.map((change) => [change, group] as const)))
   const delivered = new Set<string>()
   const rows = groups.flatMap((group): SequenceMessage[] => {
     const { step, atMs, callee } = group[0]
     const lane = getLane(group[0])
-    const ownRows = callee === undefined ? [toRow(group, lane)] : []
+    const ownRows: SequenceMessage[] = []
+    if (detailed.has(group[0])) ownRows.push(...toDetailedRows(trace, group, getLane))
+    else if (callee === undefined) ownRows.push(toRow(group, lane))
     const write = CONTAINER_TOPICS.has(group[0].topic) ? undefined : findWatchedWrite(trace, group[0])
     const watched = write && (groupsByChange.get(write) ?? [write])
     const delivery = `${lane} ${watched?.[0]?.id}`

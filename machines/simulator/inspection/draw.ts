@@ -35,7 +35,8 @@ function getSlideTitle(trace: ClusterTrace, view: string, { object }: RunFilter)
 /**
  * Draws who changed which object as a sequence diagram, with replicas folded into one row. With `messages`, and for a
  * simulation without a cluster, it draws each message. Without `object`, `actors` and `fromMs`, it leaves out the
- * boot, what a scenario does before its first note, and the components that only listen.
+ * boot, what a scenario does before its first note, and the components that only listen. Without `actors`, the
+ * creation of a single pod includes etcd and the container runtime.
  *
  * @throws {DiagramOptionsError} When the format or an actor is unknown, or nothing matches.
  * @throws {UsageError} When the run has no such object; names the nearest one.
@@ -145,7 +146,7 @@ export function createStatechartRunOverlay(
   trace: ClusterTrace,
   machineId: string,
   { actor: address, ...filter }: RunFilter & { readonly actor?: string | undefined } = {},
-): StatechartOverlay {
+): StatechartOverlay & { readonly activeStates: readonly string[] } {
   const tracedId = trace.statecharts.has(toProgramMachineId(machineId)) ? toProgramMachineId(machineId) : machineId
   const candidates = trace.actors.filter(({ machine }) => machine === tracedId)
   if (candidates[0] === undefined) throw new DiagramOptionsError(`the run has no actor of machine ${machineId}`)

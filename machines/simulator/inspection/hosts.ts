@@ -1,7 +1,9 @@
 /** Summarizes the hosts of a trace for the inspector's map. */
+import { isReady } from '#cluster-core/queries/views'
 import type { Pod } from '#protocol/objects'
 import { COMPONENTS } from './components.ts'
 import { getObjectTable, parseRevision } from './objects.ts'
+import { describeCompletion } from './pod-completion.ts'
 import type { ClusterTrace } from './trace.ts'
 
 export interface ProcessSummary {
@@ -78,11 +80,10 @@ export function summarizeHosts(trace: ClusterTrace, step: number): HostSummary[]
     key,
     cells: { Status: status = '', Node: node = '' },
   } of getObjectTable(trace, 'pods', step).rows) {
-    const isReady = pods
-      .get(key)
-      ?.status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True')
+    const pod = pods.get(key) as Pod
+    const shown = status === 'Running' && !isReady(pod) ? 'NotReady' : status
     const host = summaries.get(node) ?? summaries.get('')
-    host?.pods.push({ key, status: status === 'Running' && !isReady ? 'NotReady' : status })
+    host?.pods.push({ key, status: describeCompletion(pod) ?? shown })
   }
   return [...summaries.values()].filter(
     (host) => host.nodeStatus !== undefined || host.processes.length + host.pods.length > 0,

@@ -1,10 +1,12 @@
 /** The states of pods and nodes over time, as lanes of a timeline diagram. */
+
 import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { summarizePod } from '#api/printers/pod-row'
 import { getObjectCondition, isReady } from '#cluster-core/queries/views'
 import type { ApiObject, Node, Pod } from '#protocol/objects'
 import type { TimelineLane, TimelineSegment } from '#runtime/diagrams/timeline/types'
 import { parseRevision } from './objects.ts'
+import { describeCompletion } from './pod-completion.ts'
 import { type ClusterTrace, findAtStep, type ObjectRevision } from './trace.ts'
 
 type LaneState = Pick<TimelineSegment, 'label' | 'tone'>
@@ -122,7 +124,8 @@ function describePod(pod: Pod, wasReady: boolean): LaneState {
   const { phase, initContainerStatuses = [], containerStatuses = [] } = status ?? {}
   const { reason: label } = summarizePod(pod)
   if (metadata.deletionTimestamp !== undefined) return { label: 'Terminating', tone: 'ending' }
-  if (phase === 'Succeeded') return { label, tone: 'completed' }
+  const completion = describeCompletion(pod)
+  if (completion !== undefined) return { label: completion, tone: 'completed' }
   if (getObjectCondition(pod, 'PodScheduled')?.reason === 'Unschedulable')
     return { label: 'Unschedulable', tone: 'failed' }
   if (spec.nodeName === undefined) return { label, tone: 'waiting' }

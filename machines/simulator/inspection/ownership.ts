@@ -1,4 +1,5 @@
 /** The objects of a trace at one step, as a tree of namespaces, owners and dependents. */
+
 import { getTableColumns } from '#api/printers/columns'
 import { buildTableRow } from '#api/printers/rows'
 import { compareStrings } from '#base/collections/compare'
@@ -6,6 +7,7 @@ import { groupBy } from '#base/collections/group-by'
 import { isReady } from '#cluster-core/queries/views'
 import type { ApiObject, Deployment, Pod } from '#protocol/objects'
 import { parseRevision } from './objects.ts'
+import { describeCompletion } from './pod-completion.ts'
 import { type ClusterTrace, findAtStep, type ObjectRevision } from './trace.ts'
 
 /** An object or, without a revision, a group such as a namespace. */
@@ -80,6 +82,8 @@ export function summarizeObject(
 ): { readonly text: string; readonly isHealthy: boolean } {
   const object = parseRevision(revision) as ApiObject
   const resource = trace.resources.get(revision.key.split('/')[0] ?? '')
+  const completion = resource?.name === 'pods' ? describeCompletion(object as Pod) : undefined
+  if (completion !== undefined) return { text: completion, isHealthy: true }
   if (object.metadata.deletionTimestamp !== undefined) return { text: 'Terminating', isHealthy: false }
   if (resource === undefined) return { text: '', isHealthy: true }
   if (['deployments.apps', 'replicasets.apps', 'statefulsets.apps'].includes(resource.name)) {
@@ -91,7 +95,7 @@ export function summarizeObject(
   const columns = getTableColumns(resource).map(({ name }) => name)
   const text = String(cells[columns.indexOf('Status')] ?? cells[columns.indexOf('Ready')] ?? '')
   const phase = (object as Pod).status?.phase
-  const hasReadiness = resource.name === 'nodes' || (resource.name === 'pods' && phase !== 'Succeeded')
+  const hasReadiness = resource.name === 'nodes' || resource.name === 'pods'
   const isHealthy = !hasReadiness || isReady(object)
   return { text: !isHealthy && text === phase && phase === 'Running' ? 'Not ready' : text, isHealthy }
 }

@@ -191,12 +191,27 @@ function selectChangeRows(
   const isShown = ({ atMs }: SequenceMessage) => isInRange(atMs, filter)
   const elections = key === undefined ? [...listRaftRows(trace), ...listLeaseRows(trace)].filter(isShown) : []
   const getLane = createLaneResolver(listReplicated([...actors, ...elections.map(({ from }) => from)]))
-  const changes = listChangeRows(trace, selectChanges(trace, key, filter), getLane)
+  const events = selectChanges(trace, key, filter)
+  const detailed = filter.actors === undefined ? selectSinglePodCreation(events) : []
+  const changes = listChangeRows(trace, events, getLane, new Set(detailed))
   const packets = key === undefined ? selectNetworkRows(trace, filter) : []
   const notes = listNotes(trace)
     .map((note): SequenceMessage => ({ ...note, from: API_SERVER, to: API_SERVER }))
     .filter(isShown)
   return [...notes, ...changes, ...elections, ...packets].sort((a, b) => a.step - b.step)
+}
+
+/**
+ * If the events create a pod and concern no other, returns the creations up to the pod's, and its own events until
+ * it is ready or backs off. With more pods, or in a crash loop, the rows of etcd and the runtime would only repeat.
+ */
+function selectSinglePodCreation(events: readonly SequenceEvent[]): SequenceEvent[] {
+  const creations = events.filter(({ topic }) => topic === 'create')
+  const [pod, ...later] = events.filter(({ key }) => key.startsWith('pods/'))
+  if (pod?.topic !== 'create' || later.some(({ key }) => key !== pod.key)) return []
+  const end = later.find(({ topic }) => topic === 'readiness' || topic === 'back-off')
+  const start = later.filter(({ step }) => step <= (end?.step ?? Infinity))
+  return [...creations.filter(({ step }) => step <= pod.step), ...start]
 }
 
 /** The requests of programs are drawn from pod to pod, and all others hop by hop. */

@@ -166,7 +166,7 @@ export interface TracedAction {
 
 /** Work between two changes, which only sequence diagrams show. */
 export interface TracedActivity extends Pick<TracedAction, 'step' | 'key' | 'label' | 'detail' | 'isFailure'> {
-  readonly type: 'scheduling' | 'hook' | 'signal' | 'probe' | 'back-off' | 'rules'
+  readonly type: 'scheduling' | 'cri' | 'hook' | 'signal' | 'probe' | 'back-off' | 'rules'
 }
 
 /** A request or response between two pods, of which one runs a Node.js program. `from` and `to` are lanes. */

@@ -1,15 +1,16 @@
+import type { StateValue } from 'xstate'
 import type { Figure } from '../slides.ts'
 import { type DiagramTheme, renderArrow, renderRect, renderSvgDocument, renderText } from '../svg.ts'
 import { escapeXml, LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
 import type { PositionedStatechartEdge, PositionedStatechartNode, StatechartLayout } from './layout.ts'
 import { listMarkRules, renderStateMark } from './marks.ts'
-import { isWithinState } from './model.ts'
+import { isWithinState, listActiveStatePaths } from './model.ts'
 import { isTransientNode } from './view.ts'
 
 /** The parts of a statechart to highlight for a run. */
 export interface StatechartOverlay {
-  /** The dotted paths of the active states. Their ancestors are highlighted too. */
-  readonly activeStates?: readonly string[]
+  /** The active states: a snapshot's `value`, or a list of dotted paths. Their ancestors are highlighted too. */
+  readonly activeStates?: StateValue | readonly string[]
   /** The ids of the transitions that were taken. */
   readonly takenTransitions?: readonly number[]
   /** The dotted paths of the states that a test has covered. They get a tick, and the others a dotted border. */
@@ -66,13 +67,20 @@ export function toStatechartFigure(layout: StatechartLayout, options: Statechart
 const hasTestResults = (overlay: StatechartOverlay = {}): boolean =>
   [overlay.coveredStates, overlay.coveredTransitions, overlay.failedStates, overlay.failedTransitions].some(Boolean)
 
+function listActivePaths({ activeStates = [] }: StatechartOverlay): readonly string[] {
+  if (Array.isArray(activeStates)) return activeStates
+  const paths = listActiveStatePaths(activeStates as StateValue)
+  // As in `matches`, a string may also be a dotted path.
+  return typeof activeStates === 'string' ? [...paths, activeStates] : paths
+}
+
 /** Returns the CSS classes and the badges that an overlay gives to a state. */
 function highlightState(node: PositionedStatechartNode, overlay: StatechartOverlay = {}) {
   const path = node.state?.path ?? ''
   // The root contains every state, so it is marked only by name: as the one state of a machine that has only a context.
   const contains = (paths: readonly string[] = []) =>
     paths.some((each) => (path === '' ? each === '' : isWithinState(each, path)))
-  const isActive = contains(overlay.activeStates)
+  const isActive = contains(listActivePaths(overlay))
   const classes = isActive ? ['active'] : []
   const marks: string[] = []
   if (!hasTestResults(overlay) || node.kind === 'group' || node.kind === 'history') return { classes, marks }

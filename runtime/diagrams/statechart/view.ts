@@ -16,7 +16,7 @@ export interface StatechartViewOptions {
   readonly focus?: string | undefined
   /** The number of levels to draw below the focus. Deeper states are collapsed. */
   readonly depth?: number | undefined
-  /** Adds descriptions and actions, and shortens no list. Default false. */
+  /** Adds descriptions, actions and the events that enclosing states handle, and shortens no list. Default false. */
   readonly detail?: boolean | undefined
 }
 
@@ -315,7 +315,7 @@ function listParentNotes(
   return [
     ...nodes.flatMap(({ kind, state }) => {
       if (kind !== 'group' || state === undefined) return []
-      const internal = listInternalTransitions(statechart, state.path)
+      const internal = detail ? listInternalTransitions(statechart, state.path) : []
       return [
         ...createNote(state.name, describeBehaviour(state, detail), []),
         ...createNote(

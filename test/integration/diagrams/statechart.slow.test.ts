@@ -151,3 +151,18 @@ test.each(['mermaid', 'plantuml'] as const)('%s has only regions inside a parall
   expect(diagram).toContain('s2 --> s3 : resume (to H)')
   expect(diagram).toContain('s3 --> s3 : reset (from any state) (to sound)')
 })
+
+test.each([
+  ['on', ['on']],
+  ['on.sound', ['on', 'on.sound']],
+  [{ on: { sound: 'muted' } }, ['on', 'on.sound', 'on.sound.muted']],
+])('an overlay takes the state value %j', async (activeStates, expected) => {
+  const svg = await drawStatechart(playerMachine, { overlay: { activeStates } })
+  expect([...svg.matchAll(/active" data-state="([^"]+)"/g)].map(([, path]) => path)).toEqual(expected)
+})
+
+test('the events that an enclosing state handles are listed only in detail', async () => {
+  const machine = createMachine({ id: 'lamp', initial: 'off', on: { ping: { actions: 'reply' } }, states: { off: {} } })
+  expect(await drawStatechart(machine)).not.toContain('ping')
+  expect(await drawStatechart(machine, { detail: true })).toMatch(/Handled in lamp.*ping/)
+})

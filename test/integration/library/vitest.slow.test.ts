@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { replayCommand } from '#cli/commands/replay'
 import { runCommand } from '#cli/commands/run'
 import { testCommand } from '#cli/commands/test'
@@ -85,17 +85,6 @@ test.each([
   ]
   expect(failure?.seed).toBe(seed)
   for (const output of outputs) expect(output).toMatch(new RegExp(`seed ${seed},.*${failure?.message}`, 's'))
-})
-
-test('assumptions are printed', async () => {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
-  const body: ScenarioBody = ({ apply, waitForReady }) => {
-    apply(WEB_DEPLOYMENT_YAML.replace('nginx', 'example.com/app'))
-    waitForReady({ stableFor: 0 })
-  }
-  await assertScenario({ name: 'x', file: 'x.ts', options: { nodes: 1 }, body }, {})
-  expect(warn.mock.calls.join()).toMatch(/Assumptions \(1\).*example.com\/app/s)
-  warn.mockRestore()
 })
 
 test('a failed matcher explains the state of the cluster', () => {

@@ -239,12 +239,14 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
   const failure = describeFailure(context)
   const response = reply?.outcome.kind === 'response' ? reply.outcome : undefined
   const path = reply?.packet.hops ?? []
+  const pod = response?.server.split('/')[1]
   const result: RequestResult = {
     ip,
     records,
     hops: records[0] === undefined ? path : [{ hop: 'dns', detail: `${records[0].name} → ${ip}` }, ...path],
     durationMs: Math.round((getMonotonicTime(delivery) - context.startedAt) * 1_000) / 1_000,
     ...(response && { status: response.status, body: response.body, server: response.server }),
+    ...(pod !== undefined && { pod }),
     ...(response?.headers && { headers: response.headers }),
     ...(response?.hasBinaryBody && { hasBinaryBody: true }),
     ...(response?.peer && { peer: response.peer }),

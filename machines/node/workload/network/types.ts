@@ -96,8 +96,10 @@ export interface RequestResult {
    * @internal
    */
   readonly kubectl?: KubectlFinished
-  /** The pod that responded, as `namespace/name`, or the IP address of a host outside the cluster. */
+  /** What responded: a pod as `namespace/name`, `coredns`, `kube-proxy`, or the IP address of another host. */
   readonly server?: string
+  /** The name of the pod that responded, as `cluster.pod` takes it. Undefined if no pod did. */
+  readonly pod?: string
   /** The IP address that the client connected to; empty if the name was not resolved. */
   readonly ip: string
   /** The DNS records of the host name. */

@@ -99,6 +99,8 @@ export interface PodView extends ObjectView<Pod, typeof podWorkerMachine> {
 }
 export interface NodeView extends ObjectView<Node, typeof kubeletMachine> {
   readonly ready: boolean
+  /** Whether the node is cordoned: `spec.unschedulable`. */
+  readonly unschedulable: boolean
 }
 
 /** Keeps the whole machine out of assertion diffs and JSON. */
@@ -237,6 +239,7 @@ export function createNodeView(source: ViewSource, name: string): NodeView {
   const view = hideActor({
     object,
     ready: isReady(object),
+    unschedulable: object?.spec?.unschedulable === true,
     get actor() {
       return createHandle<typeof kubeletMachine>(source, 'kubelet', () => name)
     },

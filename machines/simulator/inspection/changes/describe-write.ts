@@ -1,9 +1,11 @@
 /** Describes the difference between two versions of an object in Kubernetes terms. */
+
 import { type Autoscaler, formatHpaTargets } from '#api/printers/autoscaler-row'
 import { RESIZE_PENDING } from '#api/scheduling/pod-resize'
 import { deepEqual } from '#base/collections/equality'
 import { isObjectLike } from '#base/collections/records'
 import type { ApiObject, core, EndpointSlice, Endpoints, Lease, Pod } from '#protocol/objects'
+import { describeCompletion } from '../pod-completion.ts'
 
 /** What a write did, as data. Decisions read these fields, so that a label can be reworded freely. */
 export interface WriteFacts {
@@ -245,7 +247,7 @@ const describePhase: Describer = (before, after) => {
   const phase = String(status.phase)
   const disruption = findDisruption(after)
   const reason = status.message ?? status.reason ?? (disruption && `it was evicted: ${disruption}`)
-  const isFailure = phase === 'Failed' || disruption !== undefined
+  const isFailure = phase === 'Failed' || (disruption !== undefined && phase !== 'Succeeded')
   return { ...describe('status', phase, `reported ${OBJECT} as ${phase}`, reason), isFailure, facts: { phase } }
 }
 
@@ -253,13 +255,6 @@ const listWaitingStates = ({ status }: Pod) =>
   [...toList(status?.initContainerStatuses), ...toList(status?.containerStatuses)].flatMap(
     ({ state }) => state?.waiting ?? [],
   )
-
-/** A pod whose work is done stops being ready before its phase becomes `Succeeded`. */
-function hasFinishedWork({ spec, status }: Pod): boolean {
-  const containers = toList(status?.containerStatuses)
-  const haveSucceeded = containers.length > 0 && containers.every(({ state }) => state?.terminated?.exitCode === 0)
-  return haveSucceeded && (spec.restartPolicy === 'Never' || spec.restartPolicy === 'OnFailure')
-}
 
 const getStateReason = ({ state }: core.ContainerStatus): string =>
   (state?.terminated ?? state?.waiting)?.reason ?? 'Running'
@@ -286,8 +281,9 @@ const describePodStatus: Describer = (before, after) => {
       (type === 'Ready' && (wasReady || status === 'True')) ||
       (type === 'PodScheduled' && status === 'False'),
   )
-  if (condition?.type === 'Ready' && hasFinishedWork(after as Pod))
-    return describe('status', 'Completed', `reported the containers of ${OBJECT} as Completed`)
+  const completion = condition?.type === 'Ready' ? describeCompletion(after as Pod) : undefined
+  if (completion !== undefined)
+    return describe('status', completion, `reported the containers of ${OBJECT} as ${completion}`)
   // The message of a pod's Ready condition only repeats the condition.
   if (condition?.type === 'Ready') return { ...describeCondition(condition), reason: undefined }
   if (condition !== undefined) return describeCondition(condition)

@@ -144,11 +144,68 @@ export const claimLifecycleMachine = createMachine({
   },
 })
 
+/**
+ * The `state` of a container in its pod's status, with the usual reasons. It is a picture rather than a specification:
+ * a container is not an API object, and the kubelet does not report a state that ends before its next sync.
+ * Upstream: `convertToAPIContainerStatuses` in pkg/kubelet/kubelet_pods.go.
+ */
+export const containerLifecycleMachine = createMachine({
+  id: 'container-lifecycle',
+  meta: {
+    slide: {
+      title: 'The states of a container',
+      states: {
+        Waiting: 'Waiting: ContainerCreating, ImagePullBackOff, CrashLoopBackOff and other reasons',
+        Running: 'Running',
+        Terminated: 'Terminated: Completed, Error or OOMKilled',
+      },
+      arrows: {
+        'Waiting > Running': 'start',
+        'Running > Terminated': 'exit or kill',
+        'Terminated > Running': 'first restart',
+        'Terminated > Waiting': 'back off before a later restart',
+      },
+    },
+  },
+  initial: 'Waiting',
+  states: {
+    Waiting: {
+      initial: 'ContainerCreating',
+      states: {
+        ContainerCreating: {
+          description: 'In a pod with init containers, this reason is PodInitializing.',
+          on: { 'pull fails': 'ErrImagePull', 'Secret or ConfigMap is missing': 'CreateContainerConfigError' },
+        },
+        ErrImagePull: { on: { 'back off': 'ImagePullBackOff' } },
+        ImagePullBackOff: { on: { 'pull fails again': 'ErrImagePull' } },
+        CreateContainerConfigError: {},
+        CrashLoopBackOff: { description: 'The delay doubles from 10 s to 5 min.' },
+      },
+      on: { start: 'Running' },
+    },
+    Running: {
+      description: 'Ready or not.',
+      on: {
+        'exit with 0': 'Terminated.Completed',
+        'exit with another code': 'Terminated.Error',
+        'run out of memory': 'Terminated.OOMKilled',
+      },
+    },
+    Terminated: {
+      description: 'The restartPolicy decides whether the container runs again.',
+      initial: 'Completed',
+      states: { Completed: {}, Error: {}, OOMKilled: {} },
+      on: { 'first restart': 'Running', 'later restart': 'Waiting.CrashLoopBackOff' },
+    },
+  },
+})
+
 const kinds = new Map<AnyStateMachine, string>([
   [podLifecycleMachine, 'Pod'],
   [nodeLifecycleMachine, 'Node'],
   [jobLifecycleMachine, 'Job'],
   [claimLifecycleMachine, 'PersistentVolumeClaim'],
+  [containerLifecycleMachine, 'container'],
 ])
 
 export const lifecycleMachines: readonly AnyStateMachine[] = [...kinds.keys()]

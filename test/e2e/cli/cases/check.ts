@@ -238,6 +238,14 @@ const SCENARIOS: readonly Case[] = [
     flags: { '--strict': rejectsUnmodelled },
   },
   {
+    command: `${ONE_RUN} web.yaml`,
+    files: {
+      'web.yaml': toYaml(createDeployment({}, { containers: [{ name: 'web', image: 'example.com/app' }] })),
+      ...createLoggingScenario(''),
+    },
+    flags: { '--verbose': prints('example.com/app') },
+  },
+  {
     command: 'test example.ts --seeds=1',
     files: BLOCKING,
     exitCode: 2,

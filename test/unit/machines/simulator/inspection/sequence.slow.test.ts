@@ -1,7 +1,9 @@
+import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import { createArchitectureView } from '#inspection/architecture'
 import { drawArchitecture, drawSequence } from '#inspection/draw'
 import { recordTrace } from '#inspection/recorder'
 import { type SequenceDiagramFilter, selectSequence } from '#inspection/sequence'
@@ -48,7 +50,7 @@ test('a Deployment of three replicas is drawn as its changes, with the replicas 
   `)
 })
 
-test('the diagram of an object starts at the fault behind its changes', async () => {
+test('the diagram of an object starts at the fault behind its changes', () => {
   expect(listRows({ object, fromMs: faultMs })).toMatchInlineSnapshot(`
     [
       "fault: node-2 lost power",
@@ -61,7 +63,15 @@ test('the diagram of an object starts at the fault behind its changes', async ()
     ]
   `)
   expect(drawSequence(trace, { object, format: 'mermaid' })).toMatch(/Note over p0,p\d: \S+ node-2 lost power/)
-  await expect(drawSequence(trace, { object, toMs: faultMs - 1 })).toMatchFileSnapshot(
+})
+
+test('the guide shows the creation of its example', async () => {
+  const fresh = createCluster()
+  const created = recordTrace(fresh, () => {
+    fresh.apply(readFileSync('docs/examples/pod/web.yaml', 'utf8'))
+    fresh.run('10s')
+  })
+  await expect(drawSequence(created, { object })).toMatchFileSnapshot(
     '../../../../../docs/guides/pictures/sequence.svg',
   )
 })
@@ -235,4 +245,42 @@ test.each<[string, (cluster: Cluster) => unknown, number]>([
   const { messages } = selectSequence(failover)
   expect(messages.filter(({ sublabel }) => sublabel?.includes('has expired'))).toHaveLength(expiries)
   expect(messages.filter(({ label }) => label.startsWith('acquire')).length).toBeLessThanOrEqual(1)
+})
+
+test.each(['containerd', 'cri-o', 'docker'] as const)('the creation of one pod includes etcd and %s', (runtime) => {
+  const small = createCluster({ nodes: 1, runtime })
+  const created = recordTrace(small, () => {
+    small.kubectl('run web --image=nginx')
+    small.run('15s')
+  })
+  const arrows = selectSequence(created).messages.filter(({ from, to }) => from !== to)
+  const store = 'kube-apiserver > etcd: store'
+  expect(arrows.map(({ from, to, label }) => `${from} > ${to}: ${label}`)).toEqual([
+    'kubectl > kube-apiserver: create',
+    store,
+    'kube-apiserver > kube-scheduler: watch',
+    'kube-scheduler > kube-apiserver: bind to node-1',
+    store,
+    'kube-apiserver > kubelet: watch',
+    'kubelet > kube-apiserver: ContainerCreating',
+    store,
+    `kubelet > ${runtime}: RunPodSandbox`,
+    `kubelet > ${runtime}: PullImage`,
+    `${runtime} > kubelet: image pulled`,
+    `kubelet > ${runtime}: CreateContainer`,
+    `kubelet > ${runtime}: StartContainer`,
+    `${runtime} > container: start container web`,
+    'kubelet > kube-apiserver: Ready=True',
+    store,
+  ])
+})
+
+test.each([
+  { cloud: 'aws', logging: true, ingress: true, metricsServer: true },
+  { fakeNodes: 1, systemPods: true },
+] as const)('every box of the idle architecture has an arrow with %j', (options) => {
+  const { nodes, edges } = createArchitectureView(recordTrace(createCluster({ nodes: 1, ...options }), () => undefined))
+  const ends = edges.flatMap(({ source, target }) => [source, target])
+  expect(nodes.filter(({ kind, id }) => kind === 'state' && !ends.includes(id))).toEqual([])
+  expect(ends.includes('cloud-api')).toBe('cloud' in options)
 })

@@ -1,0 +1,17 @@
+import type { core, Pod } from '#protocol/objects'
+
+const hasSucceeded = ({ state }: core.ContainerStatus): boolean => state?.terminated?.exitCode === 0
+
+/**
+ * Describes a pod that is not ready only because containers have finished their work, which no view shows as a failure.
+ * A pod stops being ready when its first container exits, and its phase becomes `Succeeded` only later.
+ */
+export function describeCompletion({ spec, status }: Pod): 'Completed' | 'Partly completed' | undefined {
+  if (status?.phase === 'Succeeded') return 'Completed'
+  const runsToCompletion = spec.restartPolicy === 'Never' || spec.restartPolicy === 'OnFailure'
+  if (!runsToCompletion || status?.phase === 'Failed') return undefined
+  const containers = status?.containerStatuses ?? []
+  if (!containers.some(hasSucceeded)) return undefined
+  if (containers.every(hasSucceeded)) return 'Completed'
+  return containers.every((container) => container.ready || hasSucceeded(container)) ? 'Partly completed' : undefined
+}
