@@ -130,14 +130,15 @@ function listStartActivities(record: TraceRecord, context: PodWorkerContext): Ac
   return [...setbacks, { type: 'hook', key, label: `postStart hook: ${describeHook(getPostStartHook(context))}` }]
 }
 
-const STARTING_CALLS: readonly CriRequest['call'][] = ['RunPodSandbox', 'CreateContainer', 'StartContainer']
-
 function listCriCalls(record: TraceRecord, { pod }: PodWorkerContext): Activity[] {
-  const toActivity = (label: string): Activity => ({ type: 'cri', key: getPodKey(pod), label })
+  const activity = { type: 'cri', key: getPodKey(pod) } as const
   // The kubelet's image puller makes this call, but only the worker knows the pod.
-  if (findSentEvent<ImagePullRequest>(record, 'image.pullRequest') !== undefined) return [toActivity('PullImage')]
+  const pull = findSentEvent<ImagePullRequest>(record, 'image.pullRequest')
+  if (pull !== undefined) return [{ ...activity, label: 'PullImage', detail: pull.image }]
   const call = findSentEvent<CriRequest>(record, 'cri.request')?.call
-  return call !== undefined && STARTING_CALLS.includes(call) ? [toActivity(call)] : []
+  if (call === 'RunPodSandbox') return [{ ...activity, label: call }]
+  // These two calls share a row, so that the creation of a pod fits on one slide.
+  return call === 'StartContainer' ? [{ ...activity, label: 'CreateContainer, StartContainer' }] : []
 }
 
 /** The failures after the threshold change nothing, and are left out. */

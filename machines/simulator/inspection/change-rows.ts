@@ -203,7 +203,9 @@ function toRow(group: Group, lane: string, runtime?: string): SequenceMessage {
 
 /** Returns the rows of a change with the parts that etcd and the container runtime have in it. */
 function toDetailedRows(trace: ClusterTrace, group: Group, getLane: LaneResolver): SequenceMessage[] {
-  const { step, atMs, host, revision } = group[0]
+  const { step, atMs, host, revision, topic, isFailure } = group[0]
+  // As with every other call, a successful response has no row.
+  if (topic === 'pull' && !isFailure) return []
   const runtime = trace.actors.find((actor) => actor.host === host && isContainerRuntimeName(actor.component))
   const row = toRow(group, getLane(group[0]), runtime && getLane(runtime))
   const member = trace.actors[trace.steps[revision?.cause ?? -1]?.actor ?? -1]

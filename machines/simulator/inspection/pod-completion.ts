@@ -8,10 +8,10 @@ const hasSucceeded = ({ state }: core.ContainerStatus): boolean => state?.termin
  */
 export function describeCompletion({ spec, status }: Pod): 'Completed' | 'Partly completed' | undefined {
   if (status?.phase === 'Succeeded') return 'Completed'
-  const runsToCompletion = spec.restartPolicy === 'Never' || spec.restartPolicy === 'OnFailure'
-  if (!runsToCompletion || status?.phase === 'Failed') return undefined
   const containers = status?.containerStatuses ?? []
   if (!containers.some(hasSucceeded)) return undefined
+  const runsToCompletion = spec.restartPolicy === 'Never' || spec.restartPolicy === 'OnFailure'
+  if (!runsToCompletion || status?.phase === 'Failed') return undefined
   if (containers.every(hasSucceeded)) return 'Completed'
   return containers.every((container) => container.ready || hasSucceeded(container)) ? 'Partly completed' : undefined
 }

@@ -254,6 +254,7 @@ test.each(['containerd', 'cri-o', 'docker'] as const)('the creation of one pod i
     small.run('15s')
   })
   const arrows = selectSequence(created).messages.filter(({ from, to }) => from !== to)
+  expect(drawSequence(created, { slide: true })).toHaveLength(1)
   const store = 'kube-apiserver > etcd: store'
   expect(arrows.map(({ from, to, label }) => `${from} > ${to}: ${label}`)).toEqual([
     'kubectl > kube-apiserver: create',
@@ -266,9 +267,7 @@ test.each(['containerd', 'cri-o', 'docker'] as const)('the creation of one pod i
     store,
     `kubelet > ${runtime}: RunPodSandbox`,
     `kubelet > ${runtime}: PullImage`,
-    `${runtime} > kubelet: image pulled`,
-    `kubelet > ${runtime}: CreateContainer`,
-    `kubelet > ${runtime}: StartContainer`,
+    `kubelet > ${runtime}: CreateContainer, StartContainer`,
     `${runtime} > container: start container web`,
     'kubelet > kube-apiserver: Ready=True',
     store,
