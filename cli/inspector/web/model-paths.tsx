@@ -138,7 +138,14 @@ export function ModelPaths({ model: { paths = [], tracedPath, runOfAll, testArgu
     <section class="column model-paths" aria-label="Paths">
       <div class="caption">
         <b>Paths</b>
-        <span class="muted">{counts.join(', ')}</span>
+        <span class="muted" title={counts.join(', ')}>
+          {counts.map((text, i) => (
+            <>
+              {i > 0 && ', '}
+              <span>{text}</span>
+            </>
+          ))}
+        </span>
         {runner && (
           <button
             aria-disabled={runner.activity !== undefined}
