@@ -25,12 +25,12 @@ export async function createCompiler({ root, entry }: ProgramSource, name: strin
   const compilerOptions = tsconfig?.config.compilerOptions ?? {}
   const matchPaths = tsconfig && createPathsMatcher(tsconfig)
   // esbuild cannot write the types that NestJS and TypeORM read at run time.
-  const typeScript = compilerOptions.emitDecoratorMetadata ? await loadTypeScript(root, name) : undefined
+  const loadTypeScript = compilerOptions.emitDecoratorMetadata ? await findTypeScript(root, name) : undefined
 
   function compile(path: string, text: string, format: ModuleFormat): CompileResult {
     const result = compileWithEsbuild(esbuild, compilerOptions, { path, text, format })
-    if (typeScript === undefined || 'error' in result) return result
-    return compileWithTypeScript(typeScript, compilerOptions, { path, text, format })
+    if (loadTypeScript === undefined || 'error' in result) return result
+    return compileWithTypeScript(loadTypeScript(), compilerOptions, { path, text, format })
   }
 
   const results = new Map<string, CompileResult>()
@@ -45,11 +45,14 @@ export async function createCompiler({ root, entry }: ProgramSource, name: strin
   }
 }
 
-function loadTypeScript(root: string, name: string): Promise<TypeScript> {
-  return loadOptionalPeer(
-    () => createRequire(join(root, 'package.json'))('typescript'),
+/** Loading is slow, so it waits for the first file. */
+async function findTypeScript(root: string, name: string): Promise<() => TypeScript> {
+  const requireFromPackage = createRequire(join(root, 'package.json'))
+  const file = await loadOptionalPeer(
+    () => requireFromPackage.resolve('typescript'),
     `The program ${name} uses emitDecoratorMetadata, which needs the package typescript. Install that, or load the build output.`,
   )
+  return () => requireFromPackage(file)
 }
 
 interface SourceFile {

@@ -5,7 +5,8 @@
 import { posix } from 'node:path'
 import { emptyFileSystem } from '#node/workload/files'
 import { type ImageWithEntry, locatePackage, resolveImageCommand } from '#node/workload/start/image'
-import { NODE_COMMAND, parseNodeArguments } from '#node/workload/start/node-arguments'
+import { findInstalledCommand } from '#node/workload/start/installed-commands'
+import { NODE_COMMAND, parseNodeArguments, toNodeWords } from '#node/workload/start/node-arguments'
 import { isStartScript, listScriptsToRun, parseRunScript } from '#node/workload/start/package-scripts'
 import { resolveScript } from '#node/workload/start/resolve-script'
 import type { ImageConfig } from '#protocol/program-image'
@@ -30,7 +31,7 @@ export function leadsToEntry(image: ImageWithEntry & { readonly config: ImageCon
     if (visited.has(script)) return false
     visited.add(script)
     return splitCommands(script, config.env).some((words) => {
-      // In a start script, an unknown command such as `tsx src/server.ts` runs the entry too.
+      // In a start script, an unknown command such as `nodemon src/server.ts` runs the entry too.
       const files = isStart ? words : words.slice(0, 1)
       // A command may follow a wrapper, such as `exec` or `tini --`.
       return files.some(isEntryFile) || words.some((_, i) => searchCommand(words.slice(i)))
@@ -40,10 +41,11 @@ export function leadsToEntry(image: ImageWithEntry & { readonly config: ImageCon
   function searchCommand(argv: readonly string[]): boolean {
     const [name = '', ...words] = argv
     if (NODE_COMMAND.test(name)) {
-      const script = parseNodeArguments(words)?.script
+      const script = parseNodeArguments(toNodeWords(argv))?.script
       return script !== undefined && resolve(script)?.file === image.entry
     }
-    const command = parseRunScript(argv, manifest.scripts)
+    if (findInstalledCommand(image, argv) !== undefined) return words.some(isEntryFile)
+    const command = parseRunScript(argv, image)
     if (command !== undefined) {
       const scripts = listScriptsToRun(command, { start: 'node server.js', ...manifest.scripts })
       return scripts.some((script) => searchScript(script.text, isStartScript(script.name)))

@@ -12,7 +12,7 @@ export interface WorkerData {
   readonly port: MessagePort
   /** The thread only holds this port, whose closing tells the simulation that the thread has died. */
   readonly lifeline: MessagePort
-  /** Whether the entry or an alias is a TypeScript file. */
+  /** Whether the simulation's thread can compile TypeScript. */
   readonly hasCompiler: boolean
 }
 

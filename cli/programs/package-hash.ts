@@ -6,11 +6,12 @@ import { createPathsMatcher } from 'get-tsconfig'
 import type { ProgramSource } from '#protocol/program'
 import type { ProgramImage } from '#protocol/program-image'
 import { findProject } from '../input/tsconfig.ts'
+import { isHiddenFromImage } from './hidden-files.ts'
 import { listSourceCandidates } from './messages.ts'
 
-/** Secrets and the state of tools, dependencies, tests, and what running tests writes. */
+/** Dependencies, tests, and what running tests writes. */
 const LEFT_OUT =
-  /(^|\/)(\.[^/]*|node_modules|orrery-results|__tests__)$|^(tests?|coverage)$|\.(test|spec|scenario)\.\w+$|\.log$/
+  /(^|\/)(node_modules|orrery-results|__tests__)$|^(tests?|coverage)$|\.(test|spec|scenario)\.\w+$|\.log$/
 const CODE_FILE = /\.([cm]?[jt]s|[jt]sx|node|wasm)$|(^|\/)(package|tsconfig)\.json$/
 /** A match in a comment or a string does no harm: at worst, the hash covers one more file. */
 const IMPORT = /\b(?:from|import|require)[\s(]*['"`]([^'"`\n]+)['"`]/g
@@ -59,7 +60,8 @@ export function listFiles(root: string, entry: string, leftOut = LEFT_OUT): stri
     const children = readIfAllowed(() => readdirSync(join(root, folder), { withFileTypes: true })) ?? []
     for (const child of children.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       const path = posix.join(folder, child.name)
-      if (leftOut.test(path) && !entry.startsWith(`${path}/`)) continue
+      const isLeftOut = leftOut.test(path) || isHiddenFromImage(path)
+      if (isLeftOut && !entry.startsWith(`${path}/`)) continue
       if (child.isDirectory()) folders.push(path)
       else files.push(path)
     }

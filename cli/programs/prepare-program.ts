@@ -34,10 +34,11 @@ export async function prepareProgram(file: string | URL, options: LoadProgramOpt
   const name = toRelativePath('.', path)
   if (!isFile(path)) throw new InvalidInputError(`Cannot load the program ${name}: there is no such file.`)
   const source = locateSource(realpathSync(path), name, options)
-  const compiler = await prepareCompiler(source, name)
+  const entryCompiler = await prepareCompiler(source, name)
   sharedWorkerFile ??= prepareWorkerFile()
   const workerFile = await sharedWorkerFile
   const image = await readImage(source, options.dockerfile)
+  const compiler = entryCompiler ?? (await prepareScriptCompiler(source, name, image.modules))
   const program = { name, hash: hashPackage(source, image), nodeVersion: process.version, source, image }
   registerProgram(program, () => new ProgramThread({ name, source, compiler, workerFile }))
   return program
@@ -84,4 +85,16 @@ async function prepareCompiler(source: ProgramSource, name: string): Promise<Com
       throw new InvalidInputError(`Cannot load the program ${name}:\n  ${result.place}: ${result.error}`)
   }
   return compiler
+}
+
+/** A JavaScript program may run `tsx migrate.ts`. Most never do, so a missing compiler is reported only then. */
+async function prepareScriptCompiler(source: ProgramSource, name: string, modules: readonly string[]) {
+  if (!modules.some((path) => TYPESCRIPT_FILE.test(path))) return undefined
+  const { createCompiler } = await import('./compiler.ts')
+  try {
+    return await createCompiler(source, name)
+  } catch (error) {
+    if (error instanceof InvalidInputError) return undefined
+    throw error
+  }
 }

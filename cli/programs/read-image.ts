@@ -1,6 +1,5 @@
 /** Collects what a container needs to know of a package in order to start its program. */
-import { readFileSync, realpathSync, statSync } from 'node:fs'
-import { createRequire } from 'node:module'
+import { readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join, posix, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import * as v from 'valibot'
@@ -14,7 +13,8 @@ import type { DockerfileStage } from './dockerfile.ts'
 import { leadsToEntry } from './leads-to-entry.ts'
 import { listFiles, readIfAllowed } from './package-hash.ts'
 
-const HIDDEN_OR_INSTALLED = /(?:^|\/)(?:\.[^/]*|node_modules)$/
+const INSTALLED = /(?:^|\/)node_modules$/
+const NODE_SHEBANG = /^#!.*\bnode\b/
 const MODULE_FILE = /\.(?:[cm]?[jt]s|[jt]sx)$/
 const MAX_SCRIPT_BYTES = 64 * 1024
 
@@ -25,6 +25,7 @@ const manifestSchema = v.object({
   // Comments are often kept as arrays among the scripts.
   scripts: v.optional(v.record(v.string(), v.fallback(v.string(), ''))),
   dependencies: v.fallback(v.record(v.string(), v.unknown()), {}),
+  devDependencies: v.fallback(v.record(v.string(), v.unknown()), {}),
 })
 const dependencySchema = v.object({ bin: v.fallback(v.union([v.string(), v.record(v.string(), v.string())]), {}) })
 
@@ -40,32 +41,60 @@ export async function readImage(source: ProgramSource, dockerfile?: string | URL
 
 function readPackage({ root, entry }: ProgramSource): ProgramImage {
   // A container may run a test of the package, although tests are left out of its hash.
-  const modules = listFiles(root, entry, HIDDEN_OR_INSTALLED).filter((path) => MODULE_FILE.test(path))
+  const modules = listFiles(root, entry, INSTALLED).filter((path) => MODULE_FILE.test(path))
   const shellScripts: Record<string, string> = {}
   for (const path of listFiles(root, entry)) {
     const extension = posix.extname(path)
     const text = extension === '' || extension === '.sh' ? readScript(root, path) : undefined
     if (text === undefined) continue
-    if (/^#!.*\bnode\b/.test(text)) modules.push(path)
+    if (NODE_SHEBANG.test(text)) modules.push(path)
     else if (extension === '.sh' || /^#!.*sh\b/.test(text)) shellScripts[path] = text
   }
   const buildFolders = ['dist', 'build']
   const { tsconfig } = findProject(join(root, entry))
   const outDir = tsconfig?.config.compilerOptions?.outDir
   if (tsconfig && outDir) buildFolders.push(toRelativePath(root, resolve(dirname(tsconfig.path), outDir)))
-  const { dependencies, ...manifest } = readManifest(join(root, 'package.json'), manifestSchema)
-  const commands = Object.keys(dependencies).flatMap((name) => listCommands(root, name))
-  return { modules, shellScripts, buildFolders, manifest, dependencyCommands: Object.fromEntries(commands) }
+  const { dependencies, devDependencies, ...manifest } = readManifest(join(root, 'package.json'), manifestSchema)
+  const dependencyCommands = readInstalledCommands(root, Object.keys({ ...devDependencies, ...dependencies }))
+  return { modules, shellScripts, buildFolders, manifest, dependencyCommands }
 }
 
-function listCommands(root: string, dependency: string): [name: string, file: string][] {
-  // A package's `exports` may hide its manifest from `require.resolve`.
-  const folders = createRequire(join(root, 'package.json')).resolve.paths(dependency) ?? []
-  const file = folders.map((folder) => join(folder, dependency, 'package.json')).find((each) => isFile(each))
-  if (file === undefined) return []
-  const { bin } = readManifest(file, dependencySchema)
+/** The file is relative to `node_modules`. */
+type InstalledCommand = readonly [name: string, file: string]
+
+/** Reads the commands of each `node_modules` from `folder` upwards. The nearest wins, as in the PATH that npm sets. */
+function readInstalledCommands(folder: string, dependencies: readonly string[]): Record<string, string> {
+  const modules = join(folder, 'node_modules')
+  // pnpm puts shell scripts into `.bin`, so only the manifests say which files those run.
+  const declared = dependencies.flatMap((dependency) => listDeclaredCommands(modules, dependency))
+  const commands = [...declared, ...listLinkedCommands(modules)]
+    .filter(([, file]) => isNodeScript(join(modules, file)))
+    .map(([name, file]) => [name, posix.join('node_modules', file)])
+  const inherited = dirname(folder) === folder ? {} : readInstalledCommands(dirname(folder), dependencies)
+  return { ...inherited, ...Object.fromEntries(commands) }
+}
+
+function listDeclaredCommands(modules: string, dependency: string): InstalledCommand[] {
+  const { bin } = readManifest(join(modules, dependency, 'package.json'), dependencySchema)
   const commands = typeof bin === 'string' ? { [posix.basename(dependency)]: bin } : bin
-  return Object.entries(commands).map(([name, path]) => [name, posix.join('node_modules', dependency, path)])
+  return Object.entries(commands).map(([name, path]) => [name, posix.join(dependency, path)])
+}
+
+function listLinkedCommands(modules: string): InstalledCommand[] {
+  const folder = join(modules, '.bin')
+  const names = readIfAllowed(() => readdirSync(folder)) ?? []
+  return names.map((name) => {
+    const target = readIfAllowed(() => readlinkSync(join(folder, name))) ?? name
+    return [name, toRelativePath(modules, resolve(folder, target))]
+  })
+}
+
+/** A command may also be a shell script or a native executable. */
+function isNodeScript(file: string): boolean {
+  if (!isFile(file)) return false
+  if (MODULE_FILE.test(file)) return true
+  if (statSync(file).size > MAX_SCRIPT_BYTES) return false
+  return NODE_SHEBANG.test(readIfAllowed(() => readFileSync(file, 'utf8')) ?? '')
 }
 
 export const toRelativePath = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/')

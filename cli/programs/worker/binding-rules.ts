@@ -11,6 +11,8 @@ export interface BindingRule {
   readonly replaced?: string
   /** The members that do not reach the host. */
   readonly harmless?: string
+  /** The classes whose constructor opens and starts nothing, so that only their methods are refused. */
+  readonly handles?: string
 }
 
 /** The bindings that can do I/O, or read or change the host's process. */
@@ -69,13 +71,13 @@ export const BINDING_RULES: Readonly<Record<string, BindingRule>> = {
     replaced: `getAvailableParallelism getCPUs getFreeMem getHomeDirectory getHostname getInterfaceAddresses getLoadAvg
       getOSInformation getPriority getTotalMem getUptime getUserInfo setPriority`,
   },
-  pipe_wrap: { feature: 'a Unix domain socket or a pipe', harmless: 'PipeConnectWrap' },
+  pipe_wrap: { feature: 'a Unix domain socket or a pipe', harmless: 'PipeConnectWrap', handles: 'Pipe' },
   // Most members are replaced on `process`, to which Node has copied them.
   process_methods: {
     feature: 'process',
     harmless: '_getActiveHandles _getActiveRequests getActiveResourcesInfo setEmitWarningSync',
   },
-  process_wrap: { feature: 'child_process' },
+  process_wrap: { feature: 'child_process', handles: 'Process' },
   profiler: { feature: 'code coverage' },
   report: {
     feature: 'process.report',
@@ -91,16 +93,17 @@ export const BINDING_RULES: Readonly<Record<string, BindingRule>> = {
   tls_wrap: { feature: 'tls', replaced: 'wrap' },
   trace_events: {
     feature: 'trace_events',
+    handles: 'CategorySet',
     harmless: 'getCategoryEnabledBuffer getEnabledCategories hasAgent isTraceCategoryEnabled trace',
   },
   tty_wrap: { feature: 'a terminal', replaced: 'isTTY' },
-  udp_wrap: { feature: 'dgram' },
+  udp_wrap: { feature: 'dgram', handles: 'UDP' },
   v8: {
     feature: 'v8',
     replaced: 'updateHeapCodeStatisticsBuffer updateHeapSpaceStatisticsBuffer updateHeapStatisticsBuffer',
     harmless: 'cachedDataVersionTag isStringOneByteRepresentation',
   },
-  wasi: { feature: 'wasi' },
+  wasi: { feature: 'wasi', handles: 'WASI' },
   watchdog: { feature: 'a signal of the host' },
   webstorage: { feature: 'localStorage or sessionStorage' },
   worker: { feature: 'worker_threads', harmless: 'getEnvMessagePort' },

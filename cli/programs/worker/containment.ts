@@ -2,6 +2,7 @@
 import { BINDING_RULES, type BindingRule, COMPUTING_BINDINGS } from './binding-rules.ts'
 import { getBinding, isReplaced, replace, replaceIfPresent, whenLoaded, wrap } from './internals.ts'
 import { throwUnsupported } from './kernel.ts'
+import { createUnusedHandle, listFunctions } from './unused-handle.ts'
 
 const BINDING_PREFIX = 'Internal Binding '
 /** `module.constants.compileCacheStatus.DISABLED`. */
@@ -12,21 +13,18 @@ const toNames = (list = ''): string[] => list.split(/\s+/)
 const isListed = (names: readonly string[], name: string): boolean =>
   names.some((each) => (each.startsWith('*') ? name.endsWith(each.slice(1)) : each === name))
 
-const listFunctions = (target: object): string[] =>
-  Object.entries(Object.getOwnPropertyDescriptors(target))
-    .filter(([, { value }]) => typeof value === 'function')
-    .map(([name]) => name)
-
-function deny(binding: object, name: string, feature: string): void {
+function deny(binding: object, name: string, rule: BindingRule): void {
   const original: { prototype?: object } | undefined = Reflect.get(binding, name)
   if (original === undefined) return
-  const refuse = (): never => throwUnsupported(`${feature} (${name})`)
+  const { prototype = {} } = original
+  const call = `${rule.feature} (${name})`
+  const refuse = (): never => throwUnsupported(call)
+  const construct = toNames(rule.handles).includes(name) ? () => createUnusedHandle(prototype, call) : refuse
   // A proxy keeps the prototype, which Node's modules extend and test for as they load.
-  const refused = { [name]: new Proxy(original, { apply: refuse, construct: refuse }) }
+  const refused = { [name]: new Proxy(original, { apply: refuse, construct }) }
   replace(binding, refused)
   // Node copied some members while the thread started: functions to `process`, and classes into its modules.
   if (Object.getOwnPropertyDescriptor(process, name)?.value === original) replace(process, refused)
-  const { prototype = {} } = original
   for (const method of listFunctions(prototype)) Reflect.set(prototype, method, refuse)
 }
 
@@ -38,7 +36,7 @@ function contain(id: string): void {
   const replaced = toNames(rule.replaced)
   for (const name of listFunctions(binding)) {
     const isAllowed = isListed(harmless, name) || (isListed(replaced, name) && isReplaced(binding, name))
-    if (!isAllowed) deny(binding, name, rule.feature)
+    if (!isAllowed) deny(binding, name, rule)
   }
 }
 

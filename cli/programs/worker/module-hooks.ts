@@ -2,8 +2,8 @@
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { ModuleFormat } from '../messages.ts'
 import { replace, requireBuiltin } from './internals.ts'
-import { hasCompiler, source } from './kernel.ts'
-import { compileTypeScript, findSourceFile, findTypeScriptFormat, toPackagePath } from './typescript.ts'
+import { source } from './kernel.ts'
+import { compileTypeScript, findSourceFile, findTypeScriptFormat, toPackagePath, usesCompiler } from './typescript.ts'
 
 interface CommonJsModule {
   readonly filename: string | null
@@ -32,7 +32,7 @@ const getModuleApi = () => requireBuiltin<ModuleApi>('node:module')
 
 export function installModuleHooks(): void {
   const api = getModuleApi()
-  if (hasCompiler) process.setSourceMapsEnabled(true)
+  if (usesCompiler) process.setSourceMapsEnabled(true)
   hookRequire(api)
   if (api.registerHooks) api.registerHooks({ resolve: resolveImport, load: loadImport })
   else hookImportInternally()
@@ -62,7 +62,7 @@ function hookRequire(api: ModuleApi): void {
       step.call(api, redirect(specifier, parent?.filename ?? ''), parent, ...others)
   // `require` does not resolve a name with the prefix `node:`, and `require.resolve` does not load.
   replace(api, { _load: wrap(api._load), _resolveFilename: wrap(api._resolveFilename) })
-  if (!hasCompiler) return
+  if (!usesCompiler) return
   // Libraries that load a folder look at this table to learn whether TypeScript files can be loaded.
   for (const extension of ['.ts', '.tsx', '.cts', '.mts']) {
     api._extensions[extension] = (module, path) => {
@@ -87,7 +87,7 @@ const loadImport: Hook = (url, context, next) => {
   const path = fileURLToPath(url)
   const format = findTypeScriptFormat(path)
   if (format === 'module') return { format, source: compileTypeScript(path, format), shortCircuit: true }
-  const isPlainJsonImport = hasCompiler && path.endsWith('.json') && context.importAttributes?.type === undefined
+  const isPlainJsonImport = usesCompiler && path.endsWith('.json') && context.importAttributes?.type === undefined
   if (format === undefined && !isPlainJsonImport) return next(url, context)
   return { format: 'module', source: renderReexports(path), shortCircuit: true }
 }

@@ -1,10 +1,11 @@
 /** Starts the program with Node's own module loaders. Those are extended only for TypeScript and for `alias`. */
 import { posix } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { TYPESCRIPT_FILE } from '../messages.ts'
 import { requireBuiltin } from './internals.ts'
-import { hasCompiler, packageFolder, source, start } from './kernel.ts'
+import { packageFolder, reportUnsupported, source, start } from './kernel.ts'
 import { installModuleHooks } from './module-hooks.ts'
-import { findTypeScriptFormat } from './typescript.ts'
+import { findTypeScriptFormat, usesCompiler } from './typescript.ts'
 
 interface CommonJsLoader {
   readonly _cache: Record<string, unknown>
@@ -22,12 +23,14 @@ export function runMain(): void {
   // The thread's own script is no part of the program.
   for (const path of Object.keys(loader._cache)) delete loader._cache[path]
   delete process.mainModule
-  if (hasCompiler || Object.keys(source.alias).length > 0) installModuleHooks()
+  if (usesCompiler || Object.keys(source.alias).length > 0) installModuleHooks()
   // A program never sees a garbage collection, so asking for one has no effect.
   if (start.exposesGc) Object.assign(globalThis, { gc() {} })
 
   loader._preloadModules(listPreloads('require'))
   const script = start.script ?? posix.join(packageFolder, source.entry)
+  if (TYPESCRIPT_FILE.test(script) && !usesCompiler)
+    reportUnsupported(`running ${script}, which needs esbuild and a package with TypeScript files,`)
   const runScript = () => {
     const format = findTypeScriptFormat(script)
     if (format === 'module') importInOrder([pathToFileURL(script).href])

@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 import { Readable, Writable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import { getErrno, replace, replaceBuiltin, replaceIfPresent, requireBuiltin, whenLoaded, wrap } from './internals.ts'
-import { emit, packageFolder, reportUnsupported, source, start, throwUnsupported } from './kernel.ts'
+import { emit, packageFolder, referencedHandles, reportUnsupported, source, start, throwUnsupported } from './kernel.ts'
 import { readFixed } from './metrics.ts'
 
 const EXEC_PATH = '/usr/local/bin/node'
@@ -16,7 +16,7 @@ const UNSUPPORTED_CALLS = {
   child_process: ['exec', 'execFile', 'execFileSync', 'execSync', 'fork', 'spawn', 'spawnSync'],
   cluster: ['fork'],
   module: ['register'],
-  worker_threads: ['Worker', 'BroadcastChannel', 'postMessageToThread'],
+  worker_threads: ['Worker', 'postMessageToThread'],
 }
 const UNSUPPORTED_PROCESS_CALLS = ['execve', 'initgroups', 'setegid', 'seteuid', 'setgid', 'setgroups', 'setuid']
 
@@ -24,6 +24,35 @@ const { argv0 = 'node' } = start
 const warnings = new Set<string>()
 let cwd = start.cwd
 let umask = 0o22
+
+/** A real channel would reach the other programs' threads. One on which nobody posts only keeps the process alive. */
+class BroadcastChannel extends EventTarget {
+  readonly name: string
+
+  constructor(name: string) {
+    super()
+    this.name = String(name)
+    this.ref()
+  }
+
+  postMessage(): never {
+    throwUnsupported('worker_threads.BroadcastChannel')
+  }
+
+  ref(): this {
+    referencedHandles.add(this)
+    return this
+  }
+
+  unref(): this {
+    referencedHandles.delete(this)
+    return this
+  }
+
+  close(): void {
+    this.unref()
+  }
+}
 
 export function installProcess(): void {
   Object.assign(process.env, start.env)
@@ -52,12 +81,21 @@ export function installProcess(): void {
     getgroups: readFixed('process.getgroups', [start.uid]),
   })
   whenLoaded('worker_threads', (threads: object) =>
-    replace(threads, { isMainThread: true, threadId: 0, parentPort: null, workerData: null, resourceLimits: {} }),
+    replace(threads, {
+      isMainThread: true,
+      threadId: 0,
+      parentPort: null,
+      workerData: null,
+      resourceLimits: {},
+      BroadcastChannel,
+    }),
   )
   for (const [id, names] of Object.entries(UNSUPPORTED_CALLS))
     whenLoaded(id, (exports: object) => refuse(exports, id, names))
+  // Sending and connecting bind first. The handle would refuse that only later, without the caller in the stack.
+  whenLoaded('dgram', ({ Socket }: typeof import('node:dgram')) => refuse(Socket.prototype, 'dgram.Socket', ['bind']))
   refuse(process, 'process', UNSUPPORTED_PROCESS_CALLS)
-  refuse(globalThis, 'worker_threads', ['BroadcastChannel'])
+  replace(globalThis, { BroadcastChannel })
   installWarnings()
 }
 

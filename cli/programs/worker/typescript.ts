@@ -3,19 +3,24 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { type Compiler, listSourceCandidates, type ModuleFormat, TYPESCRIPT_FILE } from '../messages.ts'
 import { exposeHostFile, findOutsideImport } from './files/image.ts'
-import { exchange, hasCompiler, packageFolder, source } from './kernel.ts'
+import { exchange, hasCompiler, packageFolder, source, start } from './kernel.ts'
 
 const compiler: Compiler = {
   compile: (...args) => exchange({ type: 'compiler', method: 'compile', args }),
   matchPaths: (...args) => exchange({ type: 'compiler', method: 'matchPaths', args }),
 }
 
+const namedFiles = [source.entry, start.script ?? '', ...Object.values(source.alias)]
+const needsCompiler = start.loadsTypeScript === true || namedFiles.some((path) => TYPESCRIPT_FILE.test(path))
+/** Any other process resolves its modules exactly as Node.js does. */
+export const usesCompiler = hasCompiler && needsCompiler
+
 /** The format of the files whose name and package leave it open. The first such file decides for the others. */
 let defaultFormat: ModuleFormat | undefined
 
 /** Returns the format in which a TypeScript file runs, and undefined for any other file. */
 export function findTypeScriptFormat(path: string): ModuleFormat | undefined {
-  if (!hasCompiler || !TYPESCRIPT_FILE.test(path)) return undefined
+  if (!usesCompiler || !TYPESCRIPT_FILE.test(path)) return undefined
   if (path.endsWith('.cts')) return 'commonjs'
   if (path.endsWith('.mts') || defaultFormat === 'module' || isInEsModulePackage(path)) return 'module'
   // A file with `import.meta` or a top-level `await` cannot become CommonJS.
@@ -39,7 +44,7 @@ export function compileTypeScript(path: string, format: ModuleFormat): string {
 
 /** Resolves what only TypeScript understands: `./a.js` for `a.ts`, a name without its extension, and `paths`. */
 export function findSourceFile(specifier: string, importer: string): string | undefined {
-  if (!hasCompiler) return undefined
+  if (!usesCompiler) return undefined
   let paths: string[] = []
   if (specifier.startsWith('/')) paths = [specifier]
   else if (importer.includes('/node_modules/')) return undefined

@@ -1,7 +1,10 @@
 /** What happens when a script reaches a program or a construct that the simulated shell does not know. */
 
 import type { SimulationGapId } from '#api/assumptions/features'
-import { isStartScript } from '#node/workload/start/package-scripts'
+import { BIN_FOLDER } from '#node/workload/start/installed-commands'
+import { NODE_COMMAND } from '#node/workload/start/node-arguments'
+import { isStartScript, PACKAGE_MANAGER } from '#node/workload/start/package-scripts'
+import { requireProgram } from '#protocol/program-registry'
 import type { ShellCommandInvocation } from './commands/command.ts'
 import { InputPendingError } from './errors.ts'
 import { UnsupportedScriptError } from './limits.ts'
@@ -42,7 +45,7 @@ const UNSUPPORTED_BUILTINS =
 export const INIT_PROGRAM = /^(?:.*\/)?(?:tini(?:-static)?|dumb-init|docker-init|catatonit|cross-env)$/
 
 export const mayStartNodeProgram = (name: string): boolean =>
-  /^(?:.*\/)?(?:node|npm|pnpm|yarn)$/.test(name) || INIT_PROGRAM.test(name)
+  [NODE_COMMAND, PACKAGE_MANAGER, BIN_FOLDER, INIT_PROGRAM].some((pattern) => pattern.test(name))
 
 export const stripBinDirectory = (name: string): string => name.replace(/^(?:\/usr)?(?:\/local)?\/s?bin\//, '')
 
@@ -69,18 +72,29 @@ export function stubUnsimulatedProgram(
   const feature = classifyUnsimulatedProgram(name)
   if (isShellOutputCaptured(process)) throw new UnsupportedScriptError(`output of ${name}`, feature)
   if (isLoopOrBranchCondition(process)) throw new UnsupportedScriptError(`result of ${name}`, feature)
-  recordAssumedResult(run, process, feature, name)
+  const tool = stripBinDirectory(name)
+  const isShortLived = [SHORT_LIVED_TOOLS, PACKAGE_MANAGERS, NETWORK_CLIENTS].some((tools) => tools.has(tool))
+  const mayChangeState = !isShortLived || FILE_WRITING_TOOLS.has(tool)
+  if (mayChangeState && isProgramStart(run, process))
+    recordShellSimulationGap(run, 'skipped-command', describeCommand(argv))
+  else recordAssumedResult(run, process, feature, name)
   // As the reader of a pipeline, the program runs for as long as the writer does.
   if (isLastCommand(process) && hasWriter(run, process.input)) throw new InputPendingError()
-  const tool = stripBinDirectory(name)
   // These run until they are stopped, but listen on no port.
   if (!process.isExec && isEndlessMonitor(tool, argv)) return { on: 'forever' }
   if (PACKAGE_MANAGERS.has(tool)) run.hasOtherPrograms = true
-  const isShortLived = [SHORT_LIVED_TOOLS, PACKAGE_MANAGERS, NETWORK_CLIENTS].some((tools) => tools.has(tool))
-  if (!process.isUserCommand && (!isShortLived || FILE_WRITING_TOOLS.has(tool))) recordUnknownWrites(run)
+  if (!process.isUserCommand && mayChangeState) recordUnknownWrites(run)
   if (isShortLived) return 0
   return process.isExec || precedesMainCommand(run, process) ? process.assumedStatus : waitForUnknownProgram(run, name)
 }
+
+/** Whether the process belongs to the command of a container, including an init container, of a program's image. */
+const isProgramStart = (run: ShellRunContext, process: ShellProcess): boolean =>
+  run.nodeProgram !== undefined && !process.isExec
+
+/** Gives the name and a subcommand or file. Other arguments may hold the values of Secrets. */
+const describeCommand = ([name = '', operand = '']: readonly string[]): string =>
+  /^[a-z./][a-z:./_-]*$/.test(operand) ? `${name} ${operand}` : name
 
 /** Records the assumption that a command works. The caller of `kubectl exec` is told that its result rests on that. */
 export function recordAssumedResult(
@@ -142,7 +156,11 @@ function continuesAfterSuccess(frame: ShellStackFrame): boolean {
 }
 
 function hasMainCommandLeft({ nodeProgram }: ShellRunContext, { frames }: ShellProcess): boolean {
-  const isMainName = (name: string) => name === 'exec' || (nodeProgram !== undefined && mayStartNodeProgram(name))
+  const isMainName = (name: string): boolean => {
+    if (name === 'exec') return true
+    if (nodeProgram === undefined) return false
+    return mayStartNodeProgram(name) || Object.hasOwn(requireProgram(nodeProgram).image?.dependencyCommands ?? {}, name)
+  }
   const isMain = ({ commands: [command] }: ShellPipeline): boolean =>
     command?.is === 'simple' && command.words[0]?.some((part) => part.is === 'text' && isMainName(part.text)) === true
   return frames.some((frame) => {
@@ -176,6 +194,7 @@ export function abandonUnsupportedShellScript(
   { feature, message }: UnsupportedScriptError,
 ): void {
   recordAssumedResult(run, process, feature, message)
+  if (isProgramStart(run, process)) recordShellSimulationGap(run, 'skipped-command', `the script from ${message} on`)
   const root = findScriptRoot(run, process)
   removeDescendantProcesses(run, root.pid)
   const notice = `sh: not simulated: ${message.slice(0, 200)}\n`

@@ -4,7 +4,7 @@
 export interface ProgramImage {
   /** The files that `node` can run, without those in `node_modules`. */
   readonly modules: readonly string[]
-  /** The files of the commands that installed production dependencies declare in `bin`, by command. */
+  /** The files of the installed commands that are Node.js scripts, by command. */
   readonly dependencyCommands: Readonly<Record<string, string>>
   /** The text of each shell script by its path, which is absolute for a copy that the Dockerfile makes. */
   readonly shellScripts: Readonly<Record<string, string>>

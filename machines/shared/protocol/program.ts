@@ -161,6 +161,8 @@ export type ProgramInput =
       readonly argv0?: string | undefined
       /** The options between that name and the script. */
       readonly execArgv?: readonly string[]
+      /** Set by `tsx` and `ts-node`, under which a JavaScript file may import TypeScript. */
+      readonly loadsTypeScript?: boolean
       /** Set by `--expose-gc`. */
       readonly exposesGc?: boolean
       /** The modules of `--require` and `--import`, from the command and `NODE_OPTIONS`. They load in this order. */
@@ -272,6 +274,7 @@ export type ProgramCommand = Pick<
   | 'execArgv'
   | 'preloads'
   | 'exposesGc'
+  | 'loadsTypeScript'
   | 'packageFolder'
   | 'args'
   | 'env'

@@ -99,6 +99,27 @@ test('hidden files and links out of the package are withheld, and the user is to
   expect(program.listEffects('unsupported')).toEqual([])
 })
 
+test('hidden build output is readable, but no way leads to a secret', async () => {
+  const built = ['.next/BUILD_ID', '.output/a/.manifest', 'dist/.id', 'node_modules/.prisma/client/a']
+  const names = ['.env', '.env.local', '.npmrc', '.git/HEAD', '.ssh/id', '.aws/sso/a.json', '.kube/config']
+  const places = ['', '.next/standalone/', 'dist/', 'node_modules/', 'node_modules/dep/', '../']
+  const secrets = [...places.flatMap((place) => names.map((name) => place + name)), '.unknown-tool/token']
+  const linked = ['.next/env', '.nuxt/HEAD', 'node_modules/keys/id', 'node_modules/@keys/id', '../cloud/sso/a.json']
+  const folder = writeTree({
+    ...Object.fromEntries([...built, ...secrets].map((path) => [`app/${path}`, '1'])),
+    'app/package.json': '{}',
+    'app/.next/env': '-> app/.env',
+    'app/.nuxt': '-> app/.git',
+    'app/node_modules/keys': '-> .ssh',
+    'app/node_modules/@keys': '-> .ssh',
+    cloud: '-> .aws',
+    'app/main.cjs': `const ways = [require('fs').readFileSync, require, (path) => import(path)]
+      for (const path of ${JSON.stringify([...built, ...linked, ...secrets])})
+        Promise.any(ways.map(async (read) => read('./' + path))).then(() => console.log(path), () => {})`,
+  })
+  expect((await run(join(folder, 'app/main.cjs'))).log).toEqual(built)
+})
+
 test('loading modules does not ask the simulation about each file', async () => {
   const program = new DrivenProgram(await loadSource({ 'main.cjs': "require('a')", 'node_modules/a/index.js': '' }))
   const paths: string[] = []

@@ -146,7 +146,8 @@ test('what would reach another thread or process is not simulated, even if the p
     'cluster.fork': "require('cluster').fork()",
     'module.register': "require('module').register('data:text/javascript,')",
     'worker_threads.Worker': "new (class extends require('worker_threads').Worker {})('', { eval: true })",
-    'worker_threads.BroadcastChannel': "new BroadcastChannel('a')",
+    'worker_threads.BroadcastChannel': "new BroadcastChannel('a').postMessage(1)",
+    'using a socket from new tls.TLSSocket': "new (require('tls').TLSSocket)().write('a')",
     'a socket on a file descriptor': "new (require('net').Socket)({ fd: 1 })",
     'os.setPriority': "require('os').setPriority(1)",
     'process.kill with the signal 0': 'process.kill(99, 0)',
@@ -156,6 +157,15 @@ test('what would reach another thread or process is not simulated, even if the p
   expect(program.listEffects('unsupported')).toMatchObject(
     Object.keys(calls).map((call, index) => ({ call, place: expect.stringMatching(`^main.cjs:${index + 1}:`) })),
   )
+})
+
+test('a TLSSocket that only waits for its peer is refused when the first bytes arrive', async () => {
+  const program = await run({
+    'main.cjs': `const stream = new (require('stream').PassThrough)()
+      new (require('tls').TLSSocket)(stream, { isServer: true })
+      setTimeout(() => stream.write('hello'), 10)`,
+  })
+  expect(program.listEffects('unsupported')).toMatchObject([{ call: 'using a socket from new tls.TLSSocket' }])
 })
 
 const KEYS = {

@@ -151,6 +151,9 @@ describe('the hash', () => {
     ['coverage/a.json', 'nothing'],
     ['orrery-results/a.json', 'nothing'],
     ['.env', 'nothing'],
+    ['.next/server/page.js', 'code'],
+    ['.next/cache/a.js', 'nothing'],
+    ['.next/.env', 'nothing'],
   ] as const)('takes %s for a change of %s, in any folder', async ([path, change]) => {
     const before = await loadSource({ ...files, [path]: '1' })
     const after = await loadSource({ ...files, [path]: '2' })

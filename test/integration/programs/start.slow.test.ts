@@ -1,13 +1,13 @@
 /** How a container's command leads to a program. npm, dash and ash are compared with the real ones. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { constants, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
-import { type Cluster, createCluster } from '#machines/index'
-import { checkManifests } from '#machines/testing'
+import { type Cluster, createCluster, scenario } from '#machines/index'
+import { checkManifests, runScenario } from '#machines/testing'
 import { PROGRAM_START_TOPIC } from '#node/workload/node-process/observation'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { service, web } from '../manifest-check/fixtures.ts'
@@ -29,6 +29,8 @@ const scripts = {
   'start:wrapped': 'host-cli -- node .',
   serve: 'nest start',
   slow: 'node slow.js',
+  presetup: 'schema pre',
+  setup: 'schema first && npx schema middle && schema last',
 }
 const dependencies = { '@shop/host-cli': '1', '@nestjs/cli': '1', absent: '1' }
 const FILES = {
@@ -36,6 +38,12 @@ const FILES = {
   'node_modules/@shop/host-cli/package.json': '{ "bin": "./cli.js", "exports": {} }',
   'node_modules/@shop/host-cli/cli.js': 'require(process.argv.pop())',
   'node_modules/@nestjs/cli/package.json': '{ "bin": { "nest": "nest.js" } }',
+  'node_modules/@nestjs/cli/nest.js': '',
+  'node_modules/@shop/schema-kit/package.json': '{ "name": "@shop/schema-kit", "bin": { "schema": "cli" } }',
+  'node_modules/@shop/schema-kit/cli': "#!/usr/bin/env node\nconsole.log('schema', ...process.argv.slice(2))",
+  'node_modules/.bin/native': '\x7fELF',
+  'seed.ts': 'enum Step { seed }\nconsole.log(Step[0], ...process.argv.slice(2))',
+  'load-seed.js': "require('./seed')",
   'bare/package.json': '{}',
   'bare/server.js': `
     const fs = require('node:fs')
@@ -86,6 +94,7 @@ beforeAll(async () => {
     mkdirSync(dirname(join(folder, path)), { recursive: true })
     writeFileSync(join(folder, path), text, { mode: 0o755 })
   }
+  symlinkSync('../@shop/schema-kit/cli', join(folder, 'node_modules/.bin/schema'))
   const entry = join(folder, 'src/server.js')
   const programs = {
     plain: await loadProgram(entry, { dockerfile: false }),
@@ -153,14 +162,26 @@ describe('commands', () => {
     ['npm -s run direct', 'server', ''],
     ['npm -s run start:prod', 'server', 'program-entry,program-shell'],
     ['npm -s run start:piped', 'server', 'program-entry,program-shell'],
-    ['npm -s run start:nest', 'server cross /app/src', 'program-entry,program-shell,unknown-program'],
+    ['npm -s run start:nest', 'server cross /app/src', 'program-entry,program-shell,skipped-command'],
     ['npm -s run start:hosted', 'server start', 'program-shell'],
     ['npm -s run start:other', 'a', 'program-shell'],
     ['npm -s run start:wrapped', 'server', 'program-entry,program-shell'],
     ['/usr/bin/server --port 1', 'server --port 1', 'program-entry'],
     ['server-server -x', 'server -x', 'program-entry'],
-    ['npm -s run serve', '', 'program-log,program-shell,unknown-program'],
-    ['npm start --workspace=api', '', 'program-log,unknown-program'],
+    ['npm -s run serve', '', 'program-log,program-shell,skipped-command'],
+    ['npm start --workspace=api', '', 'program-log,skipped-command'],
+    ['schema up', 'schema up', ''],
+    ['./node_modules/.bin/schema up', 'schema up', ''],
+    ['node node_modules/.bin/schema up', 'schema up', ''],
+    ['npx @shop/schema-kit@1 up', 'schema up', 'program-shell'],
+    ['npx -p @shop/schema-kit schema -p', 'schema -p', 'program-shell'],
+    ['yarn schema up', 'schema up', 'program-shell'],
+    ['pnpm exec schema up', 'schema up', 'program-shell'],
+    ['npx host-cli start dist/server.js', 'server start', 'program-shell'],
+    ['native', '', 'program-log,skipped-command'],
+    ['tsx watch --clear-screen=false src/server.js', 'server', ''],
+    ['tsx load-seed.js', 'seed', ''],
+    ['npx ts-node -T -P tsconfig.json -r ./a.js seed -T', 'a\nseed -T', 'program-shell'],
   ])('%s logs %j', (command, log, assumptions) => {
     const cluster = startPod({ command: command.split(' ') })
     expect([cluster.logs('app').trim(), listAssumptions(cluster)]).toEqual([log, assumptions])
@@ -182,6 +203,30 @@ describe('commands', () => {
     const named = startPod({ readinessProbe: { exec: { command: ['server', '--version'] } } })
     expect(listAssumptions(named)).toBe('unknown-program')
   })
+})
+
+test.each([
+  ['true', 'npx absent up s3cret && node .', false, 'inconclusive'],
+  ['true', 'absent up; host-cli dist/server.js', false, 'inconclusive'],
+  ['npx absent up', 'node .', false, 'inconclusive'],
+  ['absent up', 'node --env-file=.env .', true, 'inconclusive'],
+  ['absent up', 'npx absent up && tsx src/server.js', true, 'passed'],
+  ['npx schema up', 'chown 1 /tmp && npx schema up && node .', false, 'failed'],
+])('after the init container `%s` and `%s`, a test that asserts %s is %s', (init, main, holds, status) => {
+  const toContainers = (name: string, script: string) => [{ name, image: 'plain', command: ['sh', '-c', script] }]
+  const spec = { initContainers: toContainers('init', init), containers: toContainers('main', main) }
+  const images = base.options.images.filter(({ image }) => image === 'plain')
+  let log = ''
+  const verdict = runScenario(
+    scenario('start', { nodes: 1, images }, ({ cluster, run, assert }) => {
+      cluster.apply(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'app' }, spec }))
+      run('20s')
+      log = cluster.logs('app')
+      assert.ok(holds)
+    }),
+  )
+  expect([verdict.status, log]).toEqual([status, expect.stringContaining('server')])
+  if (status === 'inconclusive') expect(verdict.inconclusive[0]?.message).toMatch(/^`absent up` was skipped in Pod/)
 })
 
 describe('a package with only server.js', () => {
@@ -287,6 +332,10 @@ describe('compared with the real programs', () => {
     ['dash', 'npm run job x -- --y'],
     ['dash', 'npm run job --ignore-scripts'],
     ['dash', 'npm run missing'],
+    ['dash', 'npm run setup'],
+    ['dash', 'npx -y --offline schema "a b" -y -- c'],
+    ['dash', 'npm exec --offline schema a -y -- --b'],
+    ['dash', `npx -c 'schema $npm_lifecycle_event; node src/server.js'`],
     ['dash', 'npm run --if-present missing'],
     ['dash', `env NODE_OPTIONS='--import=./c.mjs -r "./a.js"' node --require ./b.js -- tool.js -r`],
   ])('%s: %s', async ([shell, line], context) => {

@@ -6,7 +6,8 @@
  * differently. The user's other packages, as in a workspace, are placed in `/app-linked-1` and so on. Every other
  * way to a package is a link. So modules resolve as on the host, and no path names a host's folder.
  */
-import { basename, dirname, join, posix, sep } from 'node:path'
+import { basename, dirname, join, posix, relative, sep } from 'node:path'
+import { BUILD_OUTPUT, SECRET } from '../../hidden-files.ts'
 import { listSourceCandidates } from '../../messages.ts'
 import { packageFolder, source, start } from '../kernel.ts'
 import { listOnHost, resolveOnHost, statOnHost } from './host-disk.ts'
@@ -30,7 +31,7 @@ const EMPTY_DIRECTORY: ImageEntry = { kind: 'directory', size: 0 }
 const entries = new Map<string, ImageEntry | undefined>()
 /** The container's path of each package that has been placed, by its real path on the host. */
 const placements = new Map<string, string>()
-/** The host's files that the user has named, and their folders. They are readable even if hidden, as `.output` is. */
+/** The host's files that the user has named, and their folders. They are readable even if hidden, unless they are secrets. */
 const namedPaths = new Set<string>()
 /** The container's paths of what the host has, but the program may not see. */
 export const withheldPaths = new Set<string>()
@@ -119,6 +120,7 @@ function findDependency(path: string, searchFolders: readonly string[]): ImageEn
   const nearest = candidates.map(readEntry).find((entry) => entry !== undefined)
   const hostPath = nearest?.kind === 'link' ? resolveOnHost(nearest.hostPath) : nearest?.hostPath
   if (hostPath === undefined) return undefined
+  if (SECRET.test(name) || isSecret(hostPath)) return withhold(path)
   // A workspace's package is the user's own code, which Node and this runtime recognize by its path.
   const isWorkspaceLink = nearest?.kind === 'link' && !isInstalled(hostPath)
   if (isWorkspaceLink) return createLink(findContainerPath(hostPath) ?? placeLinkedPackage(hostPath))
@@ -131,11 +133,24 @@ function findDependency(path: string, searchFolders: readonly string[]): ImageEn
   return readEntry(hostPath)
 }
 
-/** Hidden files hold secrets, and results differ between runs. An installed dependency has neither. */
+/** The folders that hold the entry do not count, whatever their names. */
+function isSecret(hostPath: string): boolean {
+  return SECRET.test(hostPath) && SECRET.test(relative(join(source.root, source.entry), hostPath))
+}
+
+/** Any hidden file may hold a secret, unless a build or an installation has made it. Results differ between runs. */
 function isWithheld(hostPath: string): boolean {
+  if (isSecret(hostPath)) return true
   const name = basename(hostPath)
   if (!name.startsWith('.') && name !== 'orrery-results') return false
-  return !isInstalled(hostPath) && !namedPaths.has(hostPath)
+  if (isInstalled(hostPath) || namedPaths.has(hostPath)) return false
+  const hostPackage = listAncestors(hostPath).find((folder) => placements.has(folder)) ?? source.root
+  return !BUILD_OUTPUT.test(relative(hostPackage, hostPath))
+}
+
+function withhold(path: string): undefined {
+  withheldPaths.add(path)
+  return undefined
 }
 
 function findChild(path: string, hostFolder: string): ImageEntry | undefined {
@@ -150,8 +165,7 @@ function findChild(path: string, hostFolder: string): ImageEntry | undefined {
     const target = hostTarget && findContainerPath(hostTarget)
     if (target !== undefined) return createLink(target)
   }
-  withheldPaths.add(path)
-  return undefined
+  return withhold(path)
 }
 
 /** @param path An absolute path, with no link before its last name. */
@@ -184,7 +198,8 @@ function addDirectory(path: string): void {
 function placePackage(hostFolder: string, path: string): void {
   addDirectory(getParent(path))
   placements.set(hostFolder, path)
-  entries.set(path, readEntry(hostFolder))
+  const isSecretFolder = isSecret(resolveOnHost(hostFolder) ?? hostFolder)
+  entries.set(path, isSecretFolder ? withhold(path) : readEntry(hostFolder))
 }
 
 function placeLinkedPackage(hostFolder: string): string {

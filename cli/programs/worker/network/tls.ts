@@ -6,6 +6,7 @@ import type { NetConnectOpts, Socket } from 'node:net'
 import type { ConnectionOptions, Server } from 'node:tls'
 import { getBinding, getErrno, replace, requireBuiltin, whenLoaded } from '../internals.ts'
 import { assume, bindContext, throwUnsupported } from '../kernel.ts'
+import { createUnusedHandle } from '../unused-handle.ts'
 import type { TcpHandle } from './tcp.ts'
 import type { Hello, Transport } from './transport.ts'
 
@@ -114,6 +115,24 @@ function accept(this: TlsServer, socket: Socket): void {
   })
 }
 
+/** A `TLSSocket` that the program constructs may exist, but carries no data in either direction. */
+function wrapHandle(this: Socket, stream: Socket | null): object {
+  const call = 'using a socket from new tls.TLSSocket'
+  secureSockets.add(this)
+  stream?.once('data', () => throwUnsupported(call))
+  stream?.on('error', (error) => this.destroy(error)).on('close', () => this.destroy())
+  this.once('close', () => stream?.destroy())
+  const { TLSWrap } = getBinding<{ TLSWrap: { prototype: object } }>('tls_wrap')
+  return {
+    ...createUnusedHandle(TLSWrap.prototype, call),
+    // Every new socket starts to read.
+    readStart: () => 0,
+    readStop: () => 0,
+    // http2-wrapper, which got imports, finds one of Node's private classes here.
+    _parentWrap: stream,
+  }
+}
+
 function replaceTls(tls: Tls): void {
   const { on } = tls.Server.prototype
   // The simulated cluster's certificates are not real ones, so OpenSSL must not parse them.
@@ -133,8 +152,8 @@ function replaceTls(tls: Tls): void {
     },
   })
   Object.defineProperty(tls.TLSSocket, Symbol.hasInstance, { value: (value: object) => secureSockets.has(value) })
-  // The constructor of `TLSSocket` calls this method to attach OpenSSL.
-  replace(tls.TLSSocket.prototype, { _wrapHandle: () => throwUnsupported('new tls.TLSSocket') })
+  // The constructor of `TLSSocket` calls these methods to attach OpenSSL.
+  replace(tls.TLSSocket.prototype, { _wrapHandle: wrapHandle, _init() {} })
 }
 
 export function installTls(): void {

@@ -1,8 +1,14 @@
 /** `node`, and the commands that lead to it, in an image that has the user's own program. */
-import { getOwnProperty } from '#base/collections/own-property'
 import { getFileEntry } from '#node/workload/files'
 import { getProgramImage, type ImageWithEntry, isInFolder, locatePackage } from '#node/workload/start/image'
-import { NODE_COMMAND, type NodeArguments, parseNodeArguments } from '#node/workload/start/node-arguments'
+import { BIN_FOLDER, findInstalledCommand } from '#node/workload/start/installed-commands'
+import {
+  NODE_COMMAND,
+  type NodeArguments,
+  parseNodeArguments,
+  TYPESCRIPT_RUNNER,
+  toNodeWords,
+} from '#node/workload/start/node-arguments'
 import { parseRunScript } from '#node/workload/start/package-scripts'
 import { resolveScript } from '#node/workload/start/resolve-script'
 import { isBusyBoxImage } from '../dialect.ts'
@@ -23,10 +29,6 @@ interface NodeInvocation extends ShellCommandInvocation {
   readonly packageFolder: string
 }
 
-/** These only compile, watch or supervise a file that also runs by itself. Most of them would start a child process. */
-const LAUNCHER =
-  /^(?:node|nodemon|node-dev|ts-node(?:-\w+)?|tsnd|tsx|babel-node|vite-node|nest|pm2(?:-\w+)?|forever|supervisor)$/
-
 /** Returns undefined if the command is not simulated. */
 export function startNodeProgram(shellInvocation: ShellCommandInvocation): ShellCommandOutcome {
   const { run, process, argv } = shellInvocation
@@ -35,14 +37,19 @@ export function startNodeProgram(shellInvocation: ShellCommandInvocation): Shell
   const packageFolder = locatePackage(image, run.files, process.directory, run.packageFolder)
   const invocation = { ...shellInvocation, image, packageFolder }
   const [name = '', ...words] = argv
-  if (NODE_COMMAND.test(name)) return startNode(invocation, words)
+  if (NODE_COMMAND.test(name)) {
+    if (BIN_FOLDER.test(words[0] ?? '')) return startNodeProgram({ ...shellInvocation, argv: words })
+    return startNode(invocation, toNodeWords(argv))
+  }
   if (INIT_PROGRAM.test(name)) return runInOwnProcess(invocation, () => startInit(invocation))
-  const command = parseRunScript(argv, image.manifest.scripts)
+  const command = parseRunScript(argv, image)
   if (command !== undefined)
     return runInOwnProcess(invocation, () => runPackageScripts(invocation, command, image, packageFolder))
   if (isExecutableModule(invocation, name)) return startNode(invocation, argv)
   if (isBaseImageTool(name)) return undefined
-  if (endsStartScript(run, process)) return startDependencyCommand(invocation) ?? assumeEntry(invocation, [])
+  const installedFile = findInstalledCommand(image, argv)
+  if (installedFile !== undefined) return startInstalledCommand(invocation, installedFile)
+  if (endsStartScript(run, process)) return assumeEntry(invocation, [])
   const isMainCommand = !process.isExec && !precedesMainCommand(run, process)
   if (isMainCommand && isNamedAfterEntry(name, image.entry)) return assumeEntry(invocation, words)
   return undefined
@@ -60,14 +67,10 @@ function isNamedAfterEntry(command: string, entry: string): boolean {
   return [name, `${name}-server`].includes(command.replace(/^.*\//, ''))
 }
 
-/** In `fastify start app.js`, the server is in the dependency, and the entry by itself would exit at once. */
-function startDependencyCommand(invocation: NodeInvocation): ShellCommandOutcome {
+/** In `fastify start dist/app.js`, the entry replaces its build output, as it does after `node`. */
+function startInstalledCommand(invocation: NodeInvocation, file: string): ShellCommandOutcome {
   const { argv, image, packageFolder } = invocation
-  const [path = '', ...words] = argv
-  const name = path.replace(/^.*\//, '')
-  const file = getOwnProperty(image.dependencyCommands, name)
-  if (file === undefined || [name, ...words].some((word) => LAUNCHER.test(word))) return undefined
-  const args = words.map((word) => {
+  const args = argv.slice(1).map((word) => {
     if (!/\.[cm]?[jt]s$/.test(word)) return word
     const script = resolveScript(image, packageFolder, resolveCommandPath(invocation, word))
     return script?.file === image.entry ? `${packageFolder}/${image.entry}` : word
@@ -145,9 +148,11 @@ function startNode(invocation: NodeInvocation, words: readonly string[], unknown
   for (const option of parsed.unsupportedOptions) recordShellSimulationGap(run, 'unsupported-call', `node ${option}`)
   const isEntry = script === undefined || script === `${packageFolder}/${image.entry}`
   const [name = ''] = invocation.argv
+  const isRunner = TYPESCRIPT_RUNNER.test(name)
   return runInOwnProcess(invocation, () => {
     const command = {
-      ...(NODE_COMMAND.test(name) && { argv0: name }),
+      ...(NODE_COMMAND.test(name) && !isRunner && { argv0: name }),
+      ...(isRunner && { loadsTypeScript: true }),
       execArgv: parsed.execArgv,
       ...(!isEntry && { script }),
       ...(parsed.exposesGc && { exposesGc: true }),

@@ -1,8 +1,9 @@
-/** `npm run`, after `@npmcli/run-script`. Yarn and pnpm are assumed to differ only where this file says so. */
+/** `npm run` and `npx`, after `@npmcli/run-script`. Yarn and pnpm are assumed to differ only where this file says so. */
 
 import { joinShellWords } from '#base/encoding/shell-words'
 import type { ImageWithEntry } from '#node/workload/start/image'
 import {
+  EXEC_SCRIPT,
   isStartScript,
   listScriptsToRun,
   type PackageScriptsFrame,
@@ -18,6 +19,7 @@ import {
   writeToShellOutputSink,
 } from '../process.ts'
 import { SIGNAL_NUMBERS, type SignalForwarding } from '../signal-types.ts'
+import { precedesMainCommand } from '../unknown.ts'
 import { DEFAULT_PATH } from '../variables.ts'
 import { type ShellCommandInvocation, type ShellCommandOutcome, startChildCommand } from './command.ts'
 
@@ -37,7 +39,8 @@ export function runPackageScripts(
   const { tool, name, options } = command
   const scripts = { ...manifest.scripts }
   if (modules.includes('server.js')) scripts['start'] ??= 'node server.js'
-  if (!Object.hasOwn(scripts, name)) {
+  const isFromManifest = command.text === undefined
+  if (isFromManifest && !Object.hasOwn(scripts, name)) {
     if (options.includes('--if-present')) return 0
     if (!isStartScript(name) || process.isExec) {
       writeToShellOutputSink(run, process.err, `${tool} error Missing script: "${name}"\n`)
@@ -47,9 +50,9 @@ export function runPackageScripts(
     recordShellSimulationGap(run, 'program-entry', `the missing script of ${argv.join(' ')} runs ${entry}`)
   }
   const shell = isBusyBoxImage(run.image) ? 'ash' : 'dash'
-  const isSignalCertain = tool === 'npm' && /\bexec\s/.test(scripts[name] ?? '')
+  const isSignalCertain = tool === 'npm' && /\bexec\s/.test(command.text ?? scripts[name] ?? '')
   const onSignal = tool === 'yarn' ? 'exits at once on SIGTERM, as Yarn 1 does' : `passes signals to ${shell}`
-  if (!process.isExec && !isSignalCertain)
+  if (!process.isExec && !isSignalCertain && !precedesMainCommand(run, process))
     recordShellSimulationGap(run, 'program-shell', `${argv.join(' ')} ${onSignal}`)
   const isSilent = options.some((option) => /^-s$|silent$/.test(option))
   process.variables = {
@@ -61,7 +64,7 @@ export function runPackageScripts(
     INIT_CWD: process.directory,
     PATH: `${packageFolder}/node_modules/.bin:${process.variables['PATH'] ?? DEFAULT_PATH}`,
   }
-  process.directory = packageFolder
+  if (isFromManifest) process.directory = packageFolder
   const remaining = listScriptsToRun(command, scripts)
   pushShellStackFrames(process, { is: 'package-scripts', tool, shell, running: '', remaining })
   return 0
@@ -81,7 +84,7 @@ export function stepPackageScripts(
   const [script, ...remaining] = frame.remaining
   if (script === undefined || process.status !== 0) return
   const { npm_package_name: name, npm_package_version: version, npm_config_loglevel: logLevel } = process.variables
-  if (frame.tool === 'npm' && logLevel !== 'silent') {
+  if (frame.tool === 'npm' && logLevel !== 'silent' && script.name !== EXEC_SCRIPT) {
     const title = name && version ? `${name}@${version} ${script.name}` : script.name
     writeToShellOutputSink(run, process.out, `\n> ${title}\n> ${script.text}\n\n`)
   }

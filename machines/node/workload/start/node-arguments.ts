@@ -17,7 +17,9 @@ interface NodeOption {
   readonly value: string | undefined
 }
 
-export const NODE_COMMAND = /^(?:.*\/)?node(?:js)?$/
+export const TYPESCRIPT_RUNNER = /^(?:.*\/)?(?:tsx|ts-node(?:-esm|-script|-transpile-only)?)$/
+/** `tsx FILE` and `ts-node FILE` are `node FILE`, because the runtime itself compiles TypeScript. */
+export const NODE_COMMAND = new RegExp(`^(?:.*/)?node(?:js)?$|${TYPESCRIPT_RUNNER.source}`)
 
 const matchAnyOf = (patterns: string): RegExp => new RegExp(`^--?(?:${patterns.split(/\s+/).join('|')})$`)
 
@@ -31,6 +33,26 @@ const HARMLESS_OPTION = matchAnyOf(`max-(old|semi)-space-size(-percentage)? opti
   no-network-family-autoselection no-node-snapshot harmony experimental-(fetch|(json-)?modules|(strip|transform)-types)`)
 /** The runtime itself compiles TypeScript and maps stack traces. */
 const TYPESCRIPT_LOADER = /^(?:tsx|ts-node|@swc-node\/register|esbuild-register|source-map-support)(?:\/|$)/
+
+/** The options of tsx and ts-node that only concern compiling and watching. */
+const RUNNER_OPTION = matchAnyOf(`T transpile-only transpileOnly type-check files esm swc log-error pretty
+  prefer-ts-exts no-cache clear-screen`)
+const RUNNER_OPTION_WITH_VALUE = matchAnyOf('P project tsconfig O compiler-options include exclude ignore')
+
+/** Returns the arguments with which `node` does the same as a command that matches `NODE_COMMAND`. */
+export function toNodeWords([name = '', ...words]: readonly string[]): string[] {
+  if (!TYPESCRIPT_RUNNER.test(name)) return words
+  if (words[0] === 'watch') words.shift()
+  const nodeOptions: string[] = []
+  while (words[0]?.startsWith('-')) {
+    const option = words[0]
+    const hasSeparateValue = OPTION_WITH_VALUE.test(option) || RUNNER_OPTION_WITH_VALUE.test(option)
+    const taken = words.splice(0, hasSeparateValue ? 2 : 1)
+    const flag = option.replace(/=.*/, '')
+    if (!RUNNER_OPTION.test(flag) && !RUNNER_OPTION_WITH_VALUE.test(flag)) nodeOptions.push(...taken)
+  }
+  return [...nodeOptions, ...words]
+}
 
 /** Removes the leading options from `words`, and returns them. */
 function takeOptions(words: string[]): NodeOption[] {

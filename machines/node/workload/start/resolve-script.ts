@@ -37,10 +37,11 @@ function findFile(image: ImageWithEntry, file: string): string | undefined {
   return modules.includes(file) || isInFolder(file, 'node_modules') ? file : undefined
 }
 
-/** Tries the same names as Node.js. The empty path is the package itself. */
+/** Tries the same names as Node.js and tsx. The empty path is the package itself. */
 function findModule(image: ImageWithEntry, path: string): string | undefined {
   const name = path || resolveAbsolutePath(image.manifest.main ?? 'index.js', '/').slice(1)
-  return findFile(image, name) ?? findFile(image, `${name}.js`) ?? findFile(image, `${name}/index.js`)
+  const files = ['', '.js', '.ts', '/index.js', '/index.ts'].map((suffix) => findFile(image, name + suffix))
+  return files.find((file) => file !== undefined)
 }
 
 /** @param path An absolute path in the container. The result is undefined if the package lacks the file. */

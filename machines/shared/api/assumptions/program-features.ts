@@ -10,6 +10,11 @@ export const PROGRAM_GAPS = {
     override:
       'If it is another program, build it first, or give it its own entry in `images`, with a `command` pattern.',
   },
+  'skipped-command': {
+    category: 'assumed',
+    assumed: 'A Node.js program does not need a command of its start that was skipped. A failure is inconclusive.',
+    override: "Install the command in the program's package, or give the container a `command` without it.",
+  },
   'program-shell': {
     category: 'assumed',
     assumed:

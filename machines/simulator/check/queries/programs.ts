@@ -10,7 +10,7 @@ import { listConfiguration, listPortMentions } from './dependencies.ts'
 import { type ClusterView, getArguments, getTemplatePod } from './objects.ts'
 
 /** The kinds of assumption that are recorded when a container's program is not simulated. */
-export const PROGRAM_ASSUMPTIONS = ['unknown-image', 'unknown-program']
+export const PROGRAM_ASSUMPTIONS = ['unknown-image', 'unknown-program', 'skipped-command']
 
 /** Returns the container's simulated behaviour as far as the user has set it, in image profiles or annotations. */
 export function getUserProfile({ options }: ClusterView, { metadata }: Pod, container: core.Container) {
@@ -50,7 +50,7 @@ export const hasBuiltInStartupTime = (cluster: ClusterView, object: ApiObject, c
   getUserProfile(cluster, getTemplatePod(object), container).readyAfterMs === undefined
 
 /** The assumptions that can make a simulated script fail. An unknown image cannot, because it is assumed to work. */
-const SCRIPT_ASSUMPTIONS = ['unknown-program', 'network-client', 'shell-syntax']
+const SCRIPT_ASSUMPTIONS = ['unknown-program', 'skipped-command', 'network-client', 'shell-syntax']
 
 /** Describes a port that was assumed to be closed, although the workload's configuration mentions it. */
 export function findPortAssumption(cluster: ClusterView, workload: Workload): string | undefined {

@@ -151,20 +151,26 @@ export const listUnsupportedCalls = ({ assumptions }: Pick<RunResult, 'assumptio
 
 /**
  * Makes a run inconclusive if a program did something that is not simulated. The program then took a path that it
- * would not take in Node.js, so a failure proves nothing either, and is only mentioned.
+ * would not take in Node.js, so a failure proves nothing either, and is only mentioned. A skipped command, such as a
+ * migration, discounts only a run that has gone wrong, and comes first because it is the likely cause.
  */
 function applyUnsupportedCalls(result: RunResult): RunResult {
   const calls = listUnsupportedCalls(result)
-  if (calls.length === 0) return result
-  const reasons = calls.map(({ feature, object, detail, override }) =>
-    createDiagnostic({
+  const hasFailed = result.failures.some(({ kind }) => kind !== 'internal')
+  if (calls.length === 0 && !hasFailed) return result
+  const skipped = result.assumptions.filter(({ feature }) => feature === 'skipped-command')
+  const reasons = [...skipped, ...calls].map(({ feature, object, detail, override }) => {
+    let problem = `the program of ${object} did something that is not simulated: ${detail}`
+    if (feature === 'skipped-command') problem = `\`${detail}\` was skipped in ${object}, and the program may need it`
+    return createDiagnostic({
       kind: 'coverage',
       property: `${feature} ${detail}`,
       object,
       seed: result.seed,
-      message: `the program of ${object} did something that is not simulated: ${detail}. ${override}`,
-    }),
-  )
+      message: `${problem}. ${override}`,
+    })
+  })
+  if (reasons.length === 0) return result
   return discountFailures(result, reasons)
 }
 

@@ -53,13 +53,17 @@ test.each([
   ['CMD npm run loop', false],
   ['ENTRYPOINT ["sh", "./run.sh"]', true],
   ['ENTRYPOINT ["./other.sh"]', false],
+  ['CMD npx -y tsx watch src/main.ts', true],
+  ['CMD ts-node -P tsconfig.json src/main', true],
+  ['CMD npx fastify start dist/main.js', true],
+  ['CMD npx fastify start worker.js', false],
 ])('%j leads to src/main.ts: %s', (text, expected) => {
   const scripts = { start: 'nest start', 'start:dev': 'tsx src/main.ts', prod: 'node dist/main', loop: 'npm run loop' }
   const image = {
     entry: 'src/main.ts',
     modules: ['src/main.ts', 'worker.js'],
     buildFolders: ['dist'],
-    dependencyCommands: {},
+    dependencyCommands: { fastify: 'node_modules/fastify-cli/cli.js' },
     manifest: { scripts },
     shellScripts: { 'run.sh': '#!/bin/sh\nexec npm run prod', 'other.sh': '# node dist/main\nnode worker.js' },
     config: readConfig(`FROM node\n${text}`),
