@@ -86,6 +86,7 @@ import { podVolumeMachine } from './node/kubelet/volume-manager/pod-volume.ts'
 import { remoteFilesystemMachine } from './node/kubelet/volume-manager/remote-filesystem.ts'
 import { containerMachine } from './node/workload/container.ts'
 import { cpuSchedulerMachine } from './node/workload/cpu/cpu-scheduler.ts'
+import { oomKillerMachine } from './node/workload/memory/oom-killer.ts'
 import { networkClientMachine } from './node/workload/network/client.ts'
 import { senderFinderMachine } from './node/workload/network/sender-finder.ts'
 import { trafficMachine } from './node/workload/network/traffic.ts'
@@ -269,6 +270,7 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
     'node/workload/node-process/node-process.ts': nodeProcessMachine,
     'node/workload/network/client.ts': networkClientMachine,
     'node/workload/cpu/cpu-scheduler.ts': cpuSchedulerMachine,
+    'node/workload/memory/oom-killer.ts': oomKillerMachine,
     'node/workload/network/sender-finder.ts': senderFinderMachine,
     'node/workload/network/traffic.ts': trafficMachine,
   }),

@@ -141,6 +141,7 @@ import { podVolumeMachine } from './node/kubelet/volume-manager/pod-volume.ts'
 import { remoteFilesystemMachine } from './node/kubelet/volume-manager/remote-filesystem.ts'
 import { containerMachine } from './node/workload/container.ts'
 import { cpuSchedulerMachine } from './node/workload/cpu/cpu-scheduler.ts'
+import { oomKillerMachine } from './node/workload/memory/oom-killer.ts'
 import { networkClientMachine } from './node/workload/network/client.ts'
 import { senderFinderMachine } from './node/workload/network/sender-finder.ts'
 import { trafficMachine } from './node/workload/network/traffic.ts'
@@ -384,6 +385,7 @@ export {
   nodeRouteControllerMachine,
   nodeStatusMachine,
   nodeTtlMachine,
+  oomKillerMachine,
   orphanedJobPodMachine,
   persistentVolumeClaimMachine,
   persistentVolumeMachine,
@@ -582,6 +584,7 @@ export type MachinesById = {
   readonly 'node-process': typeof nodeProcessMachine
   readonly 'network-client': typeof networkClientMachine
   readonly 'cpu-scheduler': typeof cpuSchedulerMachine
+  readonly 'oom-killer': typeof oomKillerMachine
   readonly 'sender-finder': typeof senderFinderMachine
   readonly traffic: typeof trafficMachine
   readonly flanneld: typeof flanneldMachine

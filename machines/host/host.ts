@@ -4,7 +4,7 @@ import { setup } from 'xstate'
 import { declareCauses } from '#protocol/causes'
 import { type HostInput, type HostProtocol, type HostUnitInput, unitActor } from '#protocol/host'
 import { evictionManagerActor, kubeletActor } from '#protocol/kubelet'
-import { DEFAULT_SHUTDOWN_GRACE_PERIODS, type HostUsageChanged } from '#protocol/node-pressure'
+import { DEFAULT_SHUTDOWN_GRACE_PERIODS, type HostUsageChanged, oomKillerActor } from '#protocol/node-pressure'
 import {
   createActionHelpers,
   getAddressHost,
@@ -34,11 +34,13 @@ export const hostMachine = setup({
   guards: { 'no kubelet is running': when('send.refused', (_, { event }) => event === 'node.shutdown') },
   actions: {
     'store usage': update('usage.hostChanged', (context, { usage }) => ({ usage: { ...context.usage, ...usage } })),
-    'report usage': effect(({ usage }, _, { self }) =>
-      usage === undefined
-        ? []
-        : [send(evictionManagerActor.at(getAddressHost(self)), { type: 'usage.hostChanged', usage })],
-    ),
+    'report usage': effect(({ usage }, _, { self }) => {
+      if (usage === undefined) return []
+      const event: HostUsageChanged = { type: 'usage.hostChanged', usage }
+      const report = send(evictionManagerActor.at(getAddressHost(self)), event)
+      if (usage.memoryBytes === undefined) return report
+      return [report, send(oomKillerActor.at(getAddressHost(self)), event)]
+    }),
     'announce shutdown': updateWithEffects('node.shutdown', (_, event, { self }) => [
       { inhibitDelayMs: (event.periods ?? DEFAULT_SHUTDOWN_GRACE_PERIODS).totalMs },
       send(kubeletActor.at(getAddressHost(self)), event),

@@ -1,5 +1,5 @@
 /** The recipes of docs/guides/faults.md. Each is a scenario for a variant of the application. */
-import { type Cluster, type HorizontalPodAutoscaler, type Pod, type ScenarioContext, scenario } from 'kube-orrery'
+import { type Cluster, type HorizontalPodAutoscaler, type ScenarioContext, scenario } from 'kube-orrery'
 import { type AppSettings, createApp, createReportJob } from './app.ts'
 
 const CLUSTER = { nodes: 2, metricsServer: true, images: [{ image: 'registry.example/web', readyAfterMs: 10_000 }] }
@@ -13,9 +13,6 @@ const recipe = (name: string, body: (context: ScenarioContext) => void) => (sett
 
 const countRestarts = (cluster: Cluster): number =>
   cluster.deployment('web').pods.reduce((sum, { metadata }) => sum + cluster.pod(metadata.name).restarts, 0)
-
-const isEvicted = ({ status }: Pod): boolean =>
-  status?.conditions?.some(({ type }) => type === 'DisruptionTarget') === true
 
 export const hang = recipe('the liveness probe catches a hang', ({ faults, eventually }) => {
   faults.inject({ kind: 'pause', pods: 'deployment/web' })
@@ -55,7 +52,7 @@ export const brokenReplica = recipe('a broken replica leaves the Service', ({ cl
 
 export const memoryLeak = recipe('a memory leak stays in its container', ({ faults, always }) => {
   faults.inject({ kind: 'consume-memory', pods: 'deployment/web', quantity: '16Gi', duration: '1m' })
-  always('no pod is evicted', (c) => !c.get('pods').some(isEvicted))
+  always('no node runs out of memory', (c) => !c.get('events').some(({ reason }) => reason === 'SystemOOM'))
 })
 
 export const cpuSpike = recipe('the autoscaler reacts to CPU load', ({ faults, eventually }) => {

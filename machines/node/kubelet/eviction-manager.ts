@@ -1,6 +1,7 @@
 /**
  * Evicts pods that exceed their storage limits, and one pod at a time while the node is short of memory or disk
  * (pkg/kubelet/eviction). The real manager checks every 10 s. The simulation skips checks that cannot find anything new.
+ * It also stands for the OOM watcher (pkg/kubelet/oom), which only records an Event.
  */
 import { setup } from 'xstate'
 import { type Cause, declareCauses } from '#protocol/causes'
@@ -202,6 +203,10 @@ export const evictionManagerMachine = setup({
       hostUsage: { ...hostUsage, ...usage },
       usageChanged: true,
     })),
+    'record system OOM': effect('memory.systemOom', ({ parts }, { processName, pid }) => {
+      const message = `System OOM encountered, victim process: ${processName}, pid: ${pid}`
+      return recordNodeWarning(parts.recorder, parts.node, 'SystemOOM', message)
+    }),
     'request active pods': effect(({ parts }) => send(parts.kubelet, { type: 'activePods.request' })),
     'observe eviction signals': updateWithEffects('activePods.response', (context, { pods }, { at }) =>
       observeSignals(context, pods, at),
@@ -237,6 +242,7 @@ export const evictionManagerMachine = setup({
   on: {
     'usage.containerChanged': { actions: 'store container usage' },
     'usage.hostChanged': { actions: 'store host usage' },
+    'memory.systemOom': { actions: 'record system OOM' },
   },
   states: {
     idle: {

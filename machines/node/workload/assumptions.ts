@@ -2,15 +2,16 @@
 
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { getBehaviourAnnotation, listBehaviourAnnotationErrors } from '#api/meta/behaviour-annotation'
-import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
+import { parseQuantityValue } from '#api/meta/quantity'
 import { getOwnProperty } from '#base/collections/own-property'
 import { hasUnreadableFile } from '#node/shell/permissions'
 import type { ContainerSimulationGap } from '#node/shell/process'
 import { resolveUser, toProcessSettings } from '#node/shell/user'
 import type { ContainerConfig } from '#protocol/cri'
 import type { ContainerUsage } from '#protocol/node-pressure'
-import type { ContainerFaults, ContainerInput } from '#protocol/workload'
+import type { ContainerInput } from '#protocol/workload'
 import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
+import type { CpuSettings } from './cpu/types.ts'
 import { UNKNOWN_CONTENT_KEY, type VolumeFileChange } from './files.ts'
 import type { ContainerProgram } from './program.ts'
 import type { WebRequest, WebResponse } from './web/static-files.ts'
@@ -54,20 +55,14 @@ export function listStartupGaps(container: Container): readonly ContainerSimulat
   return [...gaps, ...(origin?.undeclaredServicePorts ?? []).flatMap((port) => listPortGaps(container, port))]
 }
 
-/** Reports the CPU usage outside of requests that would be throttled, or that would take time from requests. */
-export function listThrottlingGaps(
-  { config: { resources }, program }: Container,
-  faults: ContainerFaults,
-): readonly ContainerSimulationGap[] {
-  const { cpuMillis = 0, requestCpuMs = 0 } = program.behaviour
-  const limitMillis = parseMilliValue(resources.limits?.['cpu'])
-  const steadyMillis = cpuMillis + (faults.cpuMillis ?? 0)
+/** Reports the throttling of a container that has no requests for it to slow down. */
+export function listThrottlingGaps(settings: CpuSettings): readonly ContainerSimulationGap[] {
+  const { steadyMillis, limitMillis, podLimitMillis } = settings
   const exceedsLimit = limitMillis > 0 && steadyMillis > limitMillis
   // A container does not know how much of the pod's limit the others use.
-  const mayExceedPodLimit = steadyMillis > 0 && resources.podCpuLimit !== undefined
-  if (exceedsLimit || mayExceedPodLimit) return [{ feature: 'cpu-throttling', detail: `${steadyMillis}m is needed` }]
-  if (requestCpuMs === 0 || steadyMillis === 0) return []
-  return [{ feature: 'cpu-throttling', detail: `${steadyMillis}m is needed besides the requests` }]
+  const mayExceedPodLimit = steadyMillis > 0 && podLimitMillis > 0
+  if (!exceedsLimit && !mayExceedPodLimit) return []
+  return [{ feature: 'cpu-throttling', detail: `${steadyMillis}m is needed` }]
 }
 
 /** Reports writes to persistent storage that a real volume may have refused. Anyone may write to an emptyDir. */

@@ -1,11 +1,11 @@
 /** Resolves a container's behaviour from its pod's annotation, the `images` option and the built-in profiles. */
 
 import { parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
-import { parseQuantityValue } from '#api/meta/quantity'
 import { getOwnProperty } from '#base/collections/own-property'
 import { matchesWildcard } from '#base/wildcard'
 import type { AddonImageBehaviour, ContainerHealth, ImageBehaviour } from '#protocol/workload'
 import { findBuiltInImageBehaviour } from './images.ts'
+import { parseStressCommand } from './stress.ts'
 
 /** An image behaviour with defaults filled in. */
 export type ResolvedImageBehaviour = Required<
@@ -38,8 +38,8 @@ export function resolveImageBehaviour(
 ): ResolvedImageBehaviour {
   const sources = [
     resolveUserProfile(behaviours, image, command, annotation),
+    parseStressCommand(image, command),
     inferred,
-    parseStressCommand(command),
     findBuiltInImageBehaviour(image),
     DEFAULT_BEHAVIOUR,
   ]
@@ -55,14 +55,6 @@ export function resolveUserProfile(
 ): Partial<ImageBehaviour> {
   const matching = behaviours.filter((behaviour) => matchesImageBehaviour(behaviour, image, command))
   return Object.assign({}, ...matching.reverse(), parseBehaviourAnnotation(annotation))
-}
-
-/** `stress --vm 2 --vm-bytes 250M` states its memory usage: that much per worker, by default 256M. */
-function parseStressCommand(command: string): Partial<ImageBehaviour> {
-  const workers = /^(?:\S*\/)?stress (?:.* )?(?:--vm|-m) (\d{1,4})\b/.exec(command)?.[1]
-  if (workers === undefined) return {}
-  const [, amount = '256', unit = 'M'] = /--vm-bytes (\d{1,15})([KMG]?)/i.exec(command) ?? []
-  return { memoryBytes: Number(workers) * parseQuantityValue(unit === '' ? amount : `${amount}${unit.toUpperCase()}i`) }
 }
 
 /** Whether a behaviour applies to an image and command. Its pattern may omit the tag, `docker.io/` and `library/`. */

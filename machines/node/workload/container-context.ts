@@ -56,6 +56,7 @@ import { listStartupGaps, listVolumeWriteGaps, recordContainerSimulationGap } fr
 import { markContentUnknown, withVolumeFile } from './files.ts'
 import { type AccessLog, getContainerLog, markIncompleteLog, rotateLog } from './log.ts'
 import { pushLogLines } from './log-follow.ts'
+import { reportMemoryDemand } from './memory/container-side.ts'
 import { syncShellPorts } from './network/container-ports.ts'
 import { syncNetworkClients } from './network/container-requests.ts'
 import type { FailedConnection } from './network/types.ts'
@@ -108,6 +109,8 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   readonly cpuQueue?: { readonly nextId: number; readonly responses: SortedMap<QueuedResponse> } | undefined
   /** Why the container is overloaded, if it is. */
   readonly overload?: string | undefined
+  /** Why the node's OOM killer has killed the container, if it has. Only explanations read it. */
+  readonly killReason?: string | undefined
   /** The pending `container.wait` calls, by caller. */
   readonly exitWaiters: Readonly<Record<Address, CallId<ContainerInspectResponse>>>
   /** How often the document root of `program.webServer` has changed, if ever. */
@@ -446,7 +449,11 @@ export function updateContainerUsage(context: ContainerContext): readonly [Parti
   const measured = measureContainerUsage(getFaultyBehaviour(context), context.config, context.shell.files)
   const usage = context.exit === undefined ? measured : { ...measured, ...NO_MEMORY_OR_DISK_USAGE }
   const isUnchanged = context.usage === undefined ? isUsageZero(usage) : deepEqual(usage, context.usage)
-  return isUnchanged ? [{}, []] : [{ usage }, reportContainerUsage({ ...context, usage })]
+  if (isUnchanged) return [{}, []]
+  const reports = reportContainerUsage({ ...context, usage })
+  if (usage.memoryBytes !== (context.usage?.memoryBytes ?? 0))
+    reports.push(...reportMemoryDemand(context, usage.memoryBytes))
+  return [{ usage }, reports]
 }
 
 export function reportContainerUsage({ runtime, podUid, config, usage }: ContainerContext): Effect[] {

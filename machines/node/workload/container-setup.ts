@@ -151,7 +151,8 @@ export const containerSetup = setup({
       return { exit: createExitStatus(context, exits?.code ?? 0, exits?.oomKilled === true, clock) }
     }),
     'record OOM kill': update((context, _, clock) => ({ exit: createExitStatus(context, 137, true, clock) })),
-    'record crash': update('container.crash', (context, { exitCode, isOomKill }, clock) => ({
+    'record crash': update('container.crash', (context, { exitCode, isOomKill, reason }, clock) => ({
+      killReason: reason,
       exit: createExitStatus(context, exitCode, isOomKill, clock),
     })),
     'store fault': update('container.fault', storeFault),

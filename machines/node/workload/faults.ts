@@ -54,6 +54,8 @@ const FAULTS_BY_SYMPTOM: Readonly<Record<string, readonly (keyof ContainerFaults
   usage: ['memoryBytes', 'diskBytes'],
 }
 
+const USAGE_REPORTS = ['usage.containerChanged', 'memory.demandChanged']
+
 export const FAULT_CAUSES = declareCauses<ContainerContext>({
   queue({ event, after }) {
     if (event.type !== 'container.fault') return []
@@ -66,5 +68,5 @@ export const FAULT_CAUSES = declareCauses<ContainerContext>({
     return isOomKilled && event.type.startsWith('xstate.after') ? { queued: 'usage' } : undefined
   },
   effect: (effect) =>
-    effect.do === 'send' && effect.event.type === 'usage.containerChanged' ? { queued: 'usage' } : undefined,
+    effect.do === 'send' && USAGE_REPORTS.includes(effect.event.type) ? { queued: 'usage' } : undefined,
 })

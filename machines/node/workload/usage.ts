@@ -3,7 +3,7 @@ import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { parseQuantityValue } from '#api/meta/quantity'
 import type { ContainerConfig, VolumeSource } from '#protocol/cri'
 import type { ContainerUsage } from '#protocol/node-pressure'
-import type { ImageBehaviour } from '#protocol/workload'
+import type { ContainerInput, ImageBehaviour } from '#protocol/workload'
 import type { Effect } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { ContainerFileSystem, FileEntry } from './files.ts'
@@ -30,6 +30,10 @@ export function exceedsMemoryLimit(
     exceeds(memoryBytes + siblingMemoryBytes, resources.podMemoryLimit)
   )
 }
+
+/** Names a container in the explanations of its neighbours. */
+export const describeContainer = ({ config, network }: Pick<ContainerInput, 'config' | 'network'>): string =>
+  `container ${config.metadata.name} of Pod ${network?.pod ?? ''}`
 
 function sumFileSizes(files: SortedMap<FileEntry>): number {
   const bytes = files.values().reduce((sum, { size }) => sum + (Number.isFinite(size) ? size : 0), 0)

@@ -15,6 +15,7 @@ import type {
   KillPodRequest,
   NodePressureChanged,
   NodeShutdownRequest,
+  SystemOomOccurred,
 } from './node-pressure.ts'
 import type { ApiObject, core, Pod } from './objects.ts'
 import type { StaticPodManifestChanged } from './static-pods.ts'
@@ -375,7 +376,7 @@ export const containerDeletorActor = defineActor<ContainerDeletorProtocol>('cont
 export interface EvictionManagerProtocol {
   readonly machine: 'eviction-manager'
   readonly input: EvictionManagerInput
-  readonly events: ContainerUsageChanged | HostUsageChanged | ActivePodsResponse
+  readonly events: ContainerUsageChanged | HostUsageChanged | ActivePodsResponse | SystemOomOccurred
 }
 export const evictionManagerActor = defineActor<EvictionManagerProtocol>('eviction-manager')
 

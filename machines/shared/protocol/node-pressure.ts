@@ -1,4 +1,5 @@
 /** Messages about resource usage, eviction and graceful node shutdown. */
+import { defineActor } from '#runtime/contract'
 import type { Pod } from './objects.ts'
 
 /** Usage that was declared or that a script caused. It never includes an assumption. */
@@ -20,15 +21,43 @@ export interface ContainerUsageChanged {
   readonly container: string
   readonly usage: ContainerUsage
 }
-/** Sets what processes outside pods use. The host stores it and passes it to the eviction manager. */
+/** Sets what processes outside pods use. The host stores it and passes it to the eviction manager and the OOM killer. */
 export interface HostUsageChanged {
   readonly type: 'usage.hostChanged'
   readonly usage: Partial<MemoryAndDiskUsage>
 }
-/** Makes a container or host repeat its last report for a restarted kubelet. */
+/** Makes a container or host repeat its last report for a restarted kubelet or a new OOM killer. */
 export interface UsageRequest {
   readonly type: 'usage.request'
 }
+
+/** A container as the OOM killer knows it. */
+export interface OomCandidate {
+  /** For explanations, such as `container app of Pod default/web`. */
+  readonly name: string
+  readonly processName: string
+  readonly oomScoreAdj: number
+  /** Where the container is declared, for assumptions. */
+  readonly origin?: { readonly object: string; readonly field: string } | undefined
+}
+/** Tells the OOM killer how much memory the sending container needs now. */
+export interface MemoryDemandChanged {
+  readonly type: 'memory.demandChanged'
+  readonly neededBytes: number
+  readonly container: OomCandidate
+}
+/** Replaces the line in the kernel's log from which the kubelet learns of a node-wide OOM kill. */
+export interface SystemOomOccurred {
+  readonly type: 'memory.systemOom'
+  readonly processName: string
+  readonly pid: number
+}
+export interface OomKillerProtocol {
+  readonly machine: 'oom-killer'
+  readonly input: { readonly capacityBytes: number }
+  readonly events: MemoryDemandChanged | HostUsageChanged
+}
+export const oomKillerActor = defineActor<OomKillerProtocol>('oom-killer')
 
 /** Asks for the kubelet's admitted pods whose containers have not all stopped. */
 export interface ActivePodsRequest {

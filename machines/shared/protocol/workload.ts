@@ -331,11 +331,13 @@ export interface ContainerFaultChanged {
   readonly name: keyof ContainerFaults
   readonly value: ContainerFaults[keyof ContainerFaults]
 }
-/** A fault that ends the main process at once. */
+/** A fault or the node's OOM killer ends the main process at once. */
 export interface ContainerCrashRequest {
   readonly type: 'container.crash'
   readonly exitCode: number
   readonly isOomKill: boolean
+  /** Why the OOM killer has chosen this container. */
+  readonly reason?: string
 }
 
 export interface ContainerStarted {

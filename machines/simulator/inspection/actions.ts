@@ -148,7 +148,7 @@ function findExternalCall(record: TraceRecord): Action | undefined {
 
 function findContainerAction(
   record: TraceRecord,
-  { config, failedConnection, shell, crash, overload }: ContainerContext,
+  { config, failedConnection, shell, crash, overload, killReason }: ContainerContext,
   key: string,
 ): Action | undefined {
   const container = config.metadata.name
@@ -167,7 +167,7 @@ function findContainerAction(
       key,
       container,
       label,
-      detail: crash === undefined ? message : formatCrashCause(crash),
+      detail: killReason ?? (crash === undefined ? message : formatCrashCause(crash)),
       ...(faultId && { faultId }),
       isFailure: exit.exitCode !== 0,
     }

@@ -105,6 +105,7 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
     () => runExample('page.ts'),
     () => runExample('overload.ts'),
     () => runExample('memory.ts'),
+    () => runExample('neighbour.ts'),
   ],
   'check-manifests.md': [
     () => runCli(checkCommand(), 'docs/examples/shop'),

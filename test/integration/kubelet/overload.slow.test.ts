@@ -124,10 +124,9 @@ test.each([
 })
 
 test.each([
-  ['requestCpu: 5ms; cpu: 20m', '', ['20m is needed besides the requests']],
-  ['requestCpu: 5ms', 'cpu: 200m', ['it competes with requests on node-1']],
-  ['requestCpu: 5ms', 'cpu: 199m', []],
-  ['', 'cpu: 200m', []],
+  ['requestCpu: 5ms; cpu: 200m', '', []],
+  ['cpu: 100m', 'cpu: 1900m', ['all cores of node-1 are busy']],
+  ['cpu: 100m', 'cpu: 1899m', []],
 ])('the profile "%s" beside the profile "%s" assumes %j', (behaviour, other, details) => {
   const cluster = deploy({ image: 'nginx', behaviour })
   deploy({ name: 'other', image: 'nginx', behaviour: other, resources: '' }, cluster)
@@ -334,6 +333,7 @@ describe('starting or stopping traffic', () => {
   test.each([
     ['requestCpu: 50ms', 20_000],
     ['requestCpu: 0ms', 0],
+    ['cpu: 50m', 0],
   ])('with %s waits for %i ms', (behaviour, expectedMs) => {
     const story = scenario('story', {}, ({ cluster, eventually, traffic }) => {
       deploy({ behaviour }, cluster)

@@ -41,10 +41,15 @@ test('memory pressure evicts by excess over requests, then priority, until there
     buildPod('critical', {}, CRITICAL, 'memory: 1Gi'),
   ])
   cluster.run('20s')
-  cluster.faults.consumeMemory('node-1', '4Gi')
+  cluster.faults.consumeMemory('node-1', '1536Mi')
   // The new kubelet has to learn all usage again.
   cluster.faults.crash('kubelet/node-1')
-  cluster.run('1m')
+  cluster.run('30s')
+  // Each amount fills the node exactly. With more, the kernel would act before the kubelet.
+  for (const quantity of ['2560Mi', '3Gi']) {
+    cluster.faults.consumeMemory('node-1', quantity)
+    cluster.run('20s')
+  }
   const evictions = listEvents(cluster, 'Evicted')
   expect(evictions.map(({ involvedObject }) => involvedObject.name)).toEqual(['large', 'a-small', 'high'])
   expect(evictions[0]?.message).toBe(

@@ -109,7 +109,7 @@ describe('starting', () => {
 
   test.each([
     ['node index.js', 'program-entry'],
-    ['node -e 1', 'unknown-program'],
+    ['node -e 1', 'skipped-command'],
     ['pm2-runtime server.js', 'unsupported-call'],
     ['. /app/env.sh; node server.js', 'unsupported-call'],
     ['node server.js & node server.js', 'unsupported-call'],

@@ -13,7 +13,7 @@ const REASONS: Readonly<Record<keyof typeof VARIANTS, RegExp>> = {
   partition: /readyReplicas = 0.*fault: partition.*readiness probe failed/s,
   crash: /11 of \d+ requests failed; the last outage began with: Service default\/web has no ready endpoints/,
   brokenReplica: /26 of \d+ requests failed.*responded with 503 because of the fault "fail HTTP/,
-  memoryLeak: /evicted: The node was low on resource: memory.*fault: consume 16Gi/s,
+  memoryLeak: /kubelet created Event.*fault: consume 16Gi/s,
   cpuSpike: /missing request for cpu in container web/,
   dnsOutage: /BackoffLimitExceeded.*fault: fail DNS lookups.*ended with exit 1/s,
   lostConfigMap: /configmap "settings" not found.*fault: delete configmap\/settings/s,

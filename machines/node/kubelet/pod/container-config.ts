@@ -19,6 +19,7 @@ import {
   resolveResourceFieldRef,
 } from './environment.ts'
 import { formatHostsFile, formatResolvConf, getPodKernelHostname } from './etc-files.ts'
+import { getContainerOomScoreAdjust } from './oom-score.ts'
 import {
   type ConfigMapsAndSecrets,
   listDownwardApiVolumeItems,
@@ -115,6 +116,8 @@ function buildContainerConfig(
     ...toCriUser(pod, container),
     ...((pod.spec.shareProcessNamespace || pod.spec.hostPID) && { sharesProcesses: true }),
     cpuCount: parseMilliValue(downward.capacity['cpu'] ?? '1') / 1_000,
+    nodeMemory: downward.capacity['memory'],
+    oomScoreAdj: getContainerOomScoreAdjust(pod, container, downward.capacity['memory']),
     ...(container.securityContext?.readOnlyRootFilesystem === true ? { readonlyRootfs: true } : {}),
     ...(seccomp?.type === 'Localhost'
       ? { seccompLocalhostRef: `${SECCOMP_PROFILE_ROOT}/${seccomp.localhostProfile}` }

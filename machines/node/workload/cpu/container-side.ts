@@ -1,4 +1,4 @@
-/** How a container whose requests cost CPU time uses the scheduler of its node. */
+/** How a container with declared CPU usage uses the scheduler of its node. */
 import { parseMilliValue } from '#api/meta/quantity'
 import { replyToPacket } from '#protocol/packet'
 import { type Effect, getAddressHost, send, spawnProcess } from '#runtime/contract'
@@ -6,10 +6,10 @@ import { SortedMap } from '#runtime/sorted-map'
 import { listThrottlingGaps, recordContainerSimulationGap } from '../assumptions.ts'
 import type { ContainerContext, ContainerUpdate } from '../container-context.ts'
 import type { CallResponse, QueuedResponse } from '../responses.ts'
-import { noteBusyNeighbour, noteCpuQueue } from './neighbours.ts'
+import { describeContainer } from '../usage.ts'
 import { describeCpuWait } from './overload.ts'
 import { getMaxCores } from './run-queues.ts'
-import { type CpuSettings, cpuSchedulerActor } from './types.ts'
+import { type CpuSettings, cpuSchedulerActor, REQUEST_CPU_TOPIC } from './types.ts'
 
 export const getRequestCpuMs = ({ program }: ContainerContext): number => program.behaviour.requestCpuMs ?? 0
 
@@ -17,42 +17,45 @@ const getScheduler = ({ runtime }: ContainerContext) => cpuSchedulerActor.at(get
 const getNodeCores = ({ config }: ContainerContext): number => config.cpuCount || 1
 const countQueued = ({ cpuQueue }: ContainerContext): number => cpuQueue?.responses.size ?? 0
 
-const toCpuSettings = ({ podUid, config: { resources }, program, faults }: ContainerContext): CpuSettings => ({
-  podUid,
-  requestMillis: parseMilliValue(resources.requests?.['cpu'] ?? resources.podCpuRequest),
-  limitMillis: parseMilliValue(resources.limits?.['cpu']),
-  podLimitMillis: parseMilliValue(resources.podCpuLimit),
-  isSingleThreaded: program.behaviour.program !== undefined,
-  isPaused: faults.isPaused === true,
-})
+const getSteadyMillis = ({ program, faults }: ContainerContext): number =>
+  (program.behaviour.cpuMillis ?? 0) + (faults.cpuMillis ?? 0)
 
-/** The part of a node from which on a container's steady usage matters to the others. */
-const BUSY_FRACTION = 0.1
+/** A fault that has ended leaves its key, and the scheduler must learn of that end too. */
+const usesScheduler = (context: ContainerContext): boolean =>
+  getRequestCpuMs(context) > 0 || getSteadyMillis(context) > 0 || 'cpuMillis' in context.faultOrigins
 
-function noteIfBusy(context: ContainerContext): readonly Effect[] {
-  const { program, faults, config, runtime } = context
-  const cores = ((program.behaviour.cpuMillis ?? 0) + (faults.cpuMillis ?? 0)) / 1_000
-  if (config.origin === undefined || cores < BUSY_FRACTION * getNodeCores(context)) return []
-  return [noteBusyNeighbour(getAddressHost(runtime), config.origin)]
+function toCpuSettings(context: ContainerContext): CpuSettings {
+  const { resources } = context.config
+  return {
+    name: describeContainer(context),
+    podUid: context.podUid,
+    steadyMillis: getSteadyMillis(context),
+    requestMillis: parseMilliValue(resources.requests?.['cpu'] ?? resources.podCpuRequest),
+    limitMillis: parseMilliValue(resources.limits?.['cpu']),
+    podLimitMillis: parseMilliValue(resources.podCpuLimit),
+    isSingleThreaded: context.program.behaviour.program !== undefined,
+    isPaused: context.faults.isPaused === true,
+  }
 }
 
 /** Creates the container's queue, or updates it after a resize or a fault. */
 export function configureCpuQueue(context: ContainerContext): readonly Effect[] {
-  if (context.startedAt === 0 || context.exit !== undefined) return []
-  const notes = recordContainerSimulationGap(context.config, listThrottlingGaps(context, context.faults))
-  if (getRequestCpuMs(context) === 0) return [...notes, ...noteIfBusy(context)]
+  if (context.startedAt === 0 || context.exit !== undefined || !usesScheduler(context)) return []
   const scheduler = getScheduler(context)
-  return [
+  const { id, config } = context
+  const settings = toCpuSettings(context)
+  const effects: Effect[] = [
     { ...spawnProcess(scheduler, 'cpu-scheduler', { cores: getNodeCores(context) }), unlessRunning: true },
-    send(scheduler, { type: 'cpu.configure', containerId: context.id, settings: toCpuSettings(context) }),
-    noteCpuQueue(getAddressHost(scheduler)),
-    ...notes,
+    send(scheduler, { type: 'cpu.configure', containerId: id, settings, origin: config.origin }),
   ]
+  if (getRequestCpuMs(context) === 0)
+    return [...effects, ...recordContainerSimulationGap(config, listThrottlingGaps(settings))]
+  return [...effects, { do: 'note', topic: REQUEST_CPU_TOPIC, key: getAddressHost(scheduler), value: {} }]
 }
 
 /** Drops the work of a container that has exited, and resets the connections that have waited for it. */
 export function removeCpuQueue(context: ContainerContext): ContainerUpdate {
-  if (getRequestCpuMs(context) === 0 || context.startedAt === 0) return [{}, []]
+  if (!usesScheduler(context) || context.startedAt === 0) return [{}, []]
   const removal = send(getScheduler(context), { type: 'cpu.remove', containerId: context.id })
   const resets = context.cpuQueue?.responses.values().flatMap(resetConnection) ?? []
   return [{ cpuQueue: undefined }, [removal, ...resets]]

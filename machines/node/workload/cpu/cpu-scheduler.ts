@@ -1,8 +1,9 @@
 /**
- * The kernel's CPU scheduler on one node. The first container whose profile has a `requestCpuMs` starts it, and it knows
+ * The kernel's CPU scheduler on one node. The first container with declared CPU usage starts it, and it knows
  * only such containers.
  */
 import { setup } from 'xstate'
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { METRICS_SERVER_ADDRESS } from '#protocol/metrics'
 import { containerActor } from '#protocol/workload'
 import {
@@ -26,6 +27,7 @@ import {
   CPU_PERIOD_MS,
   countJobs,
   createRunQueue,
+  getSteadyCores,
   isRunnable,
   type NodeCpu,
   planInterval,
@@ -43,7 +45,7 @@ export interface CpuSchedulerContext extends NodeCpu {
 }
 type Context = CpuSchedulerContext
 type Events = ProtocolEvent<CpuSchedulerProtocol> | PeerLostEvent
-const { update, updateWithEffects, when, delay } = createActionHelpers<Context, Events, CpuSchedulerProtocol>()
+const { update, effect, updateWithEffects, when, delay } = createActionHelpers<Context, Events, CpuSchedulerProtocol>()
 
 function runUntilNow(context: Context, _: unknown, delivery: EventDeliveryMetadata): ActionResult<Context> {
   const updatedAt = getMonotonicTime(delivery)
@@ -67,6 +69,19 @@ function configureQueue(
     { queues: queues.map((queue) => (queue.containerId === containerId ? { ...queue, ...settings } : queue)) },
     [],
   ]
+}
+
+/** On a node that steady usage fills, the containers without a queue would be slower too. */
+function reportFullNode(
+  context: Context,
+  { settings, origin }: CpuConfigure,
+  { self }: EventDeliveryMetadata,
+): Effect[] {
+  if (origin === undefined || settings.steadyMillis === 0) return []
+  const steadyCores = context.queues.reduce((total, queue) => total + getSteadyCores(context, queue), 0)
+  if (steadyCores < context.cores) return []
+  const detail = `all cores of ${getAddressHost(self)} are busy`
+  return [recordSimulatorAssumption({ feature: 'cpu-throttling', object: origin.object, field: origin.field, detail })]
 }
 
 const removeQueue = ({ queues, reported, overloaded }: Context, containerId: string): Partial<Context> => ({
@@ -122,6 +137,7 @@ export const cpuSchedulerMachine = setup({
   actions: {
     'run queues until now': updateWithEffects(runUntilNow),
     'configure queue': updateWithEffects('cpu.configure', configureQueue),
+    'report full node': effect('cpu.configure', reportFullNode),
     'add job': update('cpu.enqueue', ({ queues }, { containerId, id, cpuMs }, { from }) => ({
       queues: queues.map((queue) => (queue.containerId === containerId ? addJob(queue, from, id, cpuMs) : queue)),
     })),
@@ -135,7 +151,8 @@ export const cpuSchedulerMachine = setup({
   },
 }).createMachine({
   id: 'cpu-scheduler',
-  description: "Divides a node's cores among the requests of its containers, by their CPU requests and limits.",
+  description:
+    "Divides a node's cores among the requests and the steady usage of its containers, by their CPU requests and limits.",
   context: initialContext(
     ({ cores }: CpuSchedulerProtocol['input'], clock): Context => ({
       cores,
@@ -148,7 +165,10 @@ export const cpuSchedulerMachine = setup({
   ),
   initial: 'idle',
   on: {
-    'cpu.configure': { target: '.scheduling', actions: ['run queues until now', 'configure queue'] },
+    'cpu.configure': {
+      target: '.scheduling',
+      actions: ['run queues until now', 'configure queue', 'report full node'],
+    },
     'cpu.enqueue': { target: '.scheduling', actions: ['run queues until now', 'add job'] },
     'cpu.remove': { target: '.scheduling', actions: ['run queues until now', 'remove queue'] },
     'peer.lost': { target: '.scheduling', actions: ['run queues until now', 'remove queue of lost container'] },

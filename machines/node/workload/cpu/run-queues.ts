@@ -1,7 +1,8 @@
 /**
  * How the containers of a node work off their queues. Modelled on Linux's CFS bandwidth control
  * (Documentation/scheduler/sched-bwc.rst) and on the kubelet's `MilliCPUToShares` and `MilliCPUToQuota`. There are no
- * time slices: between two events, each container runs at a constant speed.
+ * time slices: between two events, each container runs at a constant speed. Steady usage is spread evenly over time,
+ * so it causes no events of its own.
  */
 import type { Address } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
@@ -30,7 +31,7 @@ export interface RunQueue extends CpuSettings {
   readonly startedCount: number
   /** A clock that runs only while the container has work and is not paused. */
   readonly clockMs: number
-  /** The CPU time that the container has used in all. */
+  /** The CPU time that the container's jobs have used in all. */
   readonly usedMs: number
 }
 
@@ -78,8 +79,37 @@ export function getLongestDelayMs({ running, waiting, startedCount, clockMs }: R
   return Math.max(0, ...oldest.map((job) => clockMs + job.remainingMs - job.idealEndMs))
 }
 
-/** Lists what is left of the container's quota and of its pod's in their current periods. */
-function listQuotas({ periods }: NodeCpu, queue: RunQueue) {
+const sum = (queues: readonly RunQueue[], getAmount: (queue: RunQueue) => number): number =>
+  queues.reduce((total, queue) => total + getAmount(queue), 0)
+
+const countJobThreads = ({ isPaused, running }: RunQueue): number => (isPaused ? 0 : running.length)
+const countSteadyThreads = ({ isPaused, steadyMillis }: RunQueue): number =>
+  isPaused ? 0 : Math.ceil(steadyMillis / 1_000)
+
+/** Returns the part of a cgroup's CPU to which its steady usage is entitled. All threads have the same weight. */
+function getSteadyFraction(members: readonly RunQueue[]): number {
+  const threads = sum(members, countSteadyThreads)
+  return threads === 0 ? 0 : threads / (threads + sum(members, countJobThreads))
+}
+
+function getSteadyMillisWithinLimit(queue: RunQueue): number {
+  if (queue.isPaused) return 0
+  if (queue.limitMillis === 0) return queue.steadyMillis
+  return Math.min(queue.steadyMillis, queue.limitMillis * getSteadyFraction([queue]))
+}
+
+/** Returns how many cores the steady usage may take within the limits of its container and its pod. */
+export function getSteadyCores({ queues }: NodeCpu, queue: RunQueue): number {
+  if (countSteadyThreads(queue) === 0) return 0
+  const cores = getSteadyMillisWithinLimit(queue) / 1_000
+  if (queue.podLimitMillis === 0) return cores
+  const members = queues.filter(({ podUid }) => podUid === queue.podUid)
+  const allowedMillis = queue.podLimitMillis * getSteadyFraction(members)
+  return cores * Math.min(1, allowedMillis / sum(members, getSteadyMillisWithinLimit))
+}
+
+/** Lists what is left for jobs of the container's quota and of its pod's in their current periods. */
+function listQuotas(cpu: NodeCpu, queue: RunQueue) {
   const limits = [
     { key: queue.containerId, millis: queue.limitMillis },
     { key: queue.podUid, millis: queue.podLimitMillis },
@@ -87,9 +117,11 @@ function listQuotas({ periods }: NodeCpu, queue: RunQueue) {
   return limits
     .filter(({ millis }) => millis > 0)
     .map(({ key, millis }) => {
-      const period = periods[key] ?? NEW_PERIOD
+      const period = cpu.periods[key] ?? NEW_PERIOD
       const quotaMs = Math.max(MIN_QUOTA_MS, (millis * CPU_PERIOD_MS) / 1_000)
-      return { key, period, unusedMs: quotaMs - period.usedMs }
+      const isMember = ({ containerId, podUid }: RunQueue) => containerId === key || podUid === key
+      const steadyCores = sum(cpu.queues, (each) => (isMember(each) ? getSteadyCores(cpu, each) : 0))
+      return { key, period, unusedMs: quotaMs - steadyCores * CPU_PERIOD_MS - period.usedMs }
     })
 }
 
@@ -99,15 +131,16 @@ const isThrottled = (cpu: NodeCpu, queue: RunQueue): boolean =>
 const getShares = ({ requestMillis }: RunQueue): number =>
   Math.max(MIN_SHARES, Math.floor((requestMillis * 1_024) / 1_000))
 
-/** Divides cores in proportion to CPU requests. What one container cannot use goes to the others. */
-export function divideCores(
-  cores: number,
-  queues: readonly RunQueue[],
-  getDemand: (queue: RunQueue) => number,
-): ReadonlyMap<RunQueue, number> {
+/**
+ * Divides the node's cores in proportion to CPU requests. What one container cannot use goes to the others.
+ *
+ * @param getDemand Returns how many cores a container could use.
+ */
+export function divideCores(cpu: NodeCpu, getDemand: (queue: RunQueue) => number): ReadonlyMap<RunQueue, number> {
+  const queues = cpu.queues.filter((queue) => getDemand(queue) > 0)
   const granted = new Map<RunQueue, number>()
-  let freeCores = cores
-  let shares = queues.reduce((sum, queue) => sum + getShares(queue), 0)
+  let freeCores = cpu.cores
+  let shares = sum(queues, getShares)
   for (const queue of queues.toSorted((a, b) => getDemand(a) / getShares(a) - getDemand(b) / getShares(b))) {
     const share = Math.min(getDemand(queue), (freeCores * getShares(queue)) / shares)
     granted.set(queue, share)
@@ -124,10 +157,22 @@ export interface CpuInterval {
   readonly speedsByQuota: ReadonlyMap<string, number>
 }
 
+/** Returns the cores that the jobs of each of the `working` containers get, beside all steady usage. */
+function computeJobSpeeds(cpu: NodeCpu, working: readonly RunQueue[]): ReadonlyMap<RunQueue, number> {
+  const getJobDemand = (queue: RunQueue) => (working.includes(queue) ? queue.running.length : 0)
+  const granted = divideCores(cpu, (queue) => getJobDemand(queue) + getSteadyCores(cpu, queue))
+  const speeds = new Map<RunQueue, number>()
+  for (const queue of working) {
+    const cores = granted.get(queue) ?? 0
+    speeds.set(queue, cores - Math.min(getSteadyCores(cpu, queue), cores * getSteadyFraction([queue])))
+  }
+  return speeds
+}
+
 export function planInterval(cpu: NodeCpu): CpuInterval {
   const runnable = cpu.queues.filter(isRunnable)
   const unthrottled = runnable.filter((queue) => !isThrottled(cpu, queue))
-  const speeds = divideCores(cpu.cores, unthrottled, ({ running }) => running.length)
+  const speeds = computeJobSpeeds(cpu, unthrottled)
   const speedsByQuota = new Map<string, number>()
   const endsMs = runnable.flatMap((queue) => listQuotas(cpu, queue).map(({ period }) => period.remainingMs))
   for (const [queue, speed] of speeds) {

@@ -1,9 +1,14 @@
 /** The messages of the `cpu-scheduler` machine. */
+import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { defineActor } from '#runtime/contract'
 
 /** The CPU settings of a container's cgroup. A limit of 0 means no limit. */
 export interface CpuSettings {
+  /** For explanations, such as `container app of Pod default/web`. */
+  readonly name: string
   readonly podUid: string
+  /** What the container asks for at all times, besides its requests. */
+  readonly steadyMillis: number
   readonly requestMillis: number
   readonly limitMillis: number
   /** The pod-level limit, which the containers of the pod share. */
@@ -17,6 +22,8 @@ export interface CpuConfigure {
   readonly type: 'cpu.configure'
   readonly containerId: string
   readonly settings: CpuSettings
+  /** Where the container is declared, for assumptions. */
+  readonly origin?: Pick<SimulationGapOccurrence, 'object' | 'field'> | undefined
 }
 
 /** Queues work. The sender gets `cpu.done` with the same `id`, unless the container exits first. */
@@ -45,3 +52,6 @@ export interface CpuSchedulerProtocol {
   readonly events: CpuConfigure | CpuEnqueue | { readonly type: 'cpu.remove'; readonly containerId: string }
 }
 export const cpuSchedulerActor = defineActor<CpuSchedulerProtocol>('cpu-scheduler')
+
+/** The topic of the notes about the nodes on which requests cost CPU, whose keys are their names. */
+export const REQUEST_CPU_TOPIC = 'cpu-queue'

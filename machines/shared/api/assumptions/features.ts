@@ -153,8 +153,14 @@ export const SIMULATION_GAPS = {
   },
   'cpu-throttling': {
     category: 'assumed',
-    assumed: 'CPU usage outside of requests slows nothing down, even beyond the limit of the container or its pod.',
-    override: 'Give the usage as `requestCpuMs` in a profile, or give the slower times there.',
+    assumed:
+      'A shortage of CPU slows only the requests that have a `requestCpuMs`, and no start-up, script or kubelet.',
+    override: 'Give `requestCpuMs` in the profiles of the affected containers, or give the slower times there.',
+  },
+  'oom-victim': {
+    category: 'assumed',
+    assumed: "A node's OOM killer spares containers without declared memory usage, even those with a higher OOM score.",
+    override: "Give `memoryBytes` in the profiles of the node's other containers.",
   },
   'declared-load': {
     category: 'assumed',

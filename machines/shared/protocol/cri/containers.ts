@@ -38,6 +38,10 @@ export interface ContainerConfig {
   readonly sharesProcesses?: boolean
   /** The CPU capacity of the node in cores, which may be a fraction. */
   readonly cpuCount?: number
+  /** The memory capacity of the node, as a quantity. */
+  readonly nodeMemory?: string | undefined
+  /** From -1000 to 1000. A node that runs out of memory prefers to kill a container with a high value. Default 0. */
+  readonly oomScoreAdj?: number
   /** An OOM kill ends all of the container's processes (`memory.oom.group` of cgroup v2). */
   readonly oomGroupKill?: boolean
   readonly readonlyRootfs?: boolean

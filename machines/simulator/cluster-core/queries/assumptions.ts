@@ -11,7 +11,6 @@ import { findGateSpec, isEnabledByDefault, resolveFeatures } from '#api/versions
 import { getApiProfile } from '#api/versions/profile'
 import { DEFAULT_KUBERNETES_VERSION, isAtLeast } from '#api/versions/releases'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { listBusyNeighbours } from '#node/workload/cpu/neighbours'
 import type { ActorSystem } from '#runtime/actor-system'
 import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
@@ -39,8 +38,7 @@ export const listSimulatorAssumptions = ({ notes }: Pick<ActorSystem, 'notes'>):
   Object.entries(SIMULATION_GAPS)
     .flatMap(([id, feature]) => {
       const uses = (notes.get(id)?.values() ?? []) as readonly SimulationGapOccurrence[]
-      const neighbours = id === 'cpu-throttling' ? listBusyNeighbours(notes) : []
-      return [...uses, ...neighbours].map((use) => ({ ...use, ...feature }))
+      return uses.map((use) => ({ ...use, ...feature }))
     })
     .filter(({ feature, object }) => feature !== 'request-cpu' || notes.get(CPU_AUTOSCALER_TOPIC)?.has(object))
 

@@ -201,7 +201,7 @@ export const HOST_FAULTS = {
     definePressure(
       'memory',
       'memoryBytes',
-      'Uses memory outside pods. Pods are evicted below 100Mi of free memory.',
+      'Uses memory outside pods. Pods are evicted below 100Mi of free memory, and OOM-killed if none is left.',
       ({ getCapacity }, node) => getCapacity(node, 'memory') - 50 * 2 ** 20,
     ),
     defineConsumptionInPods('memory', 'With `pods`, a container uses it, and is OOM-killed above its limit.'),

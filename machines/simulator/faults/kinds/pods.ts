@@ -4,6 +4,7 @@ import * as v from 'valibot'
 import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
+import { REQUEST_CPU_TOPIC } from '#node/workload/cpu/types'
 import { formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema } from '#runtime/options/parse'
 import { defineContainerFault, planContainerFault, planResponseFault } from '../containers.ts'
@@ -113,11 +114,12 @@ export const POD_FAULTS = {
   'consume-cpu': {
     ...defineConsumptionInPods(
       'CPU',
-      "Adds to a container's CPU usage in the metrics, up to its limit. Nothing becomes slower.",
+      "Adds to a container's CPU usage, up to its limit. It competes with requests that cost CPU.",
     ),
-    findSkipReason: ({ options }: ClusterHosts) =>
-      options.metricsServer
-        ? undefined
-        : 'CPU usage shows only in metrics; create the cluster with metricsServer: true',
+    findSkipReason({ options, system }: ClusterHosts) {
+      const hasProfile = options.images.some(({ requestCpuMs = 0 }) => requestCpuMs > 0)
+      if (options.metricsServer || hasProfile || system.notes.get(REQUEST_CPU_TOPIC) !== undefined) return undefined
+      return 'nothing would notice the CPU usage; give a profile requestCpuMs, or create the cluster with metricsServer: true'
+    },
   },
 }

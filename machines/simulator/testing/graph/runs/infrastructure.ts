@@ -71,6 +71,7 @@ export function runNodePressureScenario(cluster: Cluster): void {
   cluster.apply(['node-1', 'node-2'].map((nodeName) => buildPod(nodeName, {}, { nodeName })))
   cluster.run('10s')
   cluster.faults.consumeMemory('node-1', '8150Mi')
+  cluster.faults.inject({ kind: 'consume-memory', pods: 'pod/node-1', quantity: '1Gi', duration: '1s' })
   cluster.faults.shutdown('node-2')
   cluster.run('40s')
 }

@@ -39,4 +39,10 @@ test.each([
   )
 })
 
+test('records a kill by the kernel as an Event of the Node', () => {
+  const actor = leaveMemory(100 * MI).on({ type: 'memory.systemOom', processName: 'java', pid: 7 })
+  const message = 'System OOM encountered, victim process: java, pid: 7'
+  expect(actor.effects).toMatchObject([{ event: { involvedObject: { kind: 'Node' }, reason: 'SystemOOM', message } }])
+})
+
 expectFullCoverage(evictionManagerMachine)

@@ -6,6 +6,8 @@ import type { CpuSettings } from '#node/workload/cpu/types'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const settings: CpuSettings = {
+  name: 'other',
+  steadyMillis: 0,
   podUid: 'pod',
   requestMillis: 0,
   limitMillis: 0,
@@ -75,6 +77,41 @@ test.each<[string, number, Container[], number[]]>([
     ],
     [15, 15],
   ],
+  ['steady usage that fits slows nothing', 2, [{ jobsMs: [10] }, { steadyMillis: 1_000, jobsMs: [] }], [10]],
+  ['steady usage takes no more than it needs', 1, [{ jobsMs: [40] }, { steadyMillis: 200, jobsMs: [] }], [50]],
+  [
+    'steady usage competes by weight',
+    1,
+    [
+      { requestMillis: 250, jobsMs: [10] },
+      { requestMillis: 750, steadyMillis: 4_000, jobsMs: [] },
+    ],
+    [40],
+  ],
+  [
+    'a limit restrains steady usage',
+    1,
+    [{ jobsMs: [40] }, { limitMillis: 200, steadyMillis: 4_000, jobsMs: [] }],
+    [50],
+  ],
+  ['paused steady usage takes nothing', 1, [{ jobsMs: [10] }, { isPaused: true, steadyMillis: 900, jobsMs: [] }], [10]],
+  ['steady usage takes from its own quota', 4, [{ limitMillis: 100, steadyMillis: 20, jobsMs: [9] }], [101]],
+  ['a request has the weight of one steady thread', 1, [{ steadyMillis: 3_000, jobsMs: [10] }], [40]],
+  [
+    'steady usage leaves a request its part of the quota',
+    4,
+    [{ limitMillis: 400, steadyMillis: 3_000, jobsMs: [11] }],
+    [101],
+  ],
+  [
+    'steady usage takes from the quota of its pod',
+    4,
+    [
+      { podLimitMillis: 200, jobsMs: [11] },
+      { podLimitMillis: 200, steadyMillis: 1_000, jobsMs: [] },
+    ],
+    [101],
+  ],
   ['a paused container uses nothing', 1, [{ jobsMs: [10] }, { isPaused: true, jobsMs: [10] }], [10]],
 ])('%s', (_, cores, containers, endsMs) => {
   const hasEnded = (id: number, atMs: number) =>
@@ -104,7 +141,26 @@ test.each<[Container[], string | undefined]>([
   [[{ jobsMs: [900, 900, 1] }], '3 requests need CPU, and it uses all cores of its node'],
   [
     [{ jobsMs: [900] }, { requestMillis: 1_000, jobsMs: [900, 900] }],
-    '1 request needs CPU, and its share of the busy node is 4m',
+    '1 request needs CPU, and its share of the busy node is 4m, while other uses 1996m',
+  ],
+  [
+    [
+      { jobsMs: [900] },
+      { requestMillis: 500, steadyMillis: 100, jobsMs: [] },
+      { name: 'hog', requestMillis: 1_000, steadyMillis: 2_000, jobsMs: [] },
+    ],
+    '1 request needs CPU, and its share of the busy node is 4m, while hog uses 1896m',
+  ],
+  [
+    [
+      { podLimitMillis: 100, jobsMs: [900] },
+      { podLimitMillis: 100, steadyMillis: 30, jobsMs: [] },
+    ],
+    '1 request needs CPU, and the limit of its pod is 100m, while other uses 30m',
+  ],
+  [
+    [{ limitMillis: 100, steadyMillis: 30, jobsMs: [900] }],
+    '1 request needs CPU besides a steady 30m, and its limit is 100m',
   ],
 ])('the overload of %j is: %s', (containers, reason) => {
   const detect = (atMs: number) => {
@@ -135,6 +191,11 @@ test.each([
 ])('$type drops the work of a container', (event) => {
   const { state, context } = startWork().on(event, container)
   expect([state, context.queues]).toEqual(['idle', []])
+})
+
+test('steady usage alone sets no timer', () => {
+  const event = { type: 'cpu.configure', containerId: 'a', settings: { ...settings, steadyMillis: 4_000 } }
+  expect(startMachine(cpuSchedulerMachine, { cores: 1 }).on(event, container).state).toBe('idle')
 })
 
 expectFullCoverage(cpuSchedulerMachine)

@@ -1,0 +1,135 @@
+/**
+ * The kernel's OOM killer on one node. The first container with declared memory usage starts it, and it knows only such
+ * containers. It needs neither the kubelet nor the container runtime.
+ */
+import { setup } from 'xstate'
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { declareCauses } from '#protocol/causes'
+import { hostActor } from '#protocol/host'
+import { evictionManagerActor } from '#protocol/kubelet'
+import type { OomKillerProtocol } from '#protocol/node-pressure'
+import type { ContainerCrashRequest } from '#protocol/workload'
+import {
+  type ActionResult,
+  createActionHelpers,
+  type Effect,
+  type EventDeliveryMetadata,
+  getAddressHost,
+  initialContext,
+  monitor,
+  type PeerLostEvent,
+  type ProtocolEvent,
+  send,
+} from '#runtime/contract'
+import { MEMORY_ALLOCATION_MS } from '../usage.ts'
+import {
+  describeKill,
+  getBadness,
+  isWaitingForMemory,
+  type NodeMemory,
+  selectVictim,
+  setDemand,
+} from './node-memory.ts'
+
+export interface OomKillerContext extends NodeMemory {
+  readonly killCount: number
+}
+type Context = OomKillerContext
+type Events = ProtocolEvent<OomKillerProtocol> | PeerLostEvent
+const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events, OomKillerProtocol>()
+
+/** A host's PIDs are not simulated, so victims are numbered from here. */
+const FIRST_PID = 10_000
+
+function killVictim(context: Context, _: unknown, { self }: EventDeliveryMetadata): ActionResult<Context> {
+  const node = getAddressHost(self)
+  const victim = selectVictim(context)
+  if (victim === undefined) throw new Error(`Invariant violated: the OOM killer of ${node} has no victim`)
+  const { processName, origin } = victim.container
+  const reason = describeKill(context, victim, node)
+  const effects: Effect[] = [
+    send<ContainerCrashRequest>(victim.address, { type: 'container.crash', exitCode: 137, isOomKill: true, reason }),
+    send(evictionManagerActor.at(node), { type: 'memory.systemOom', processName, pid: FIRST_PID + context.killCount }),
+  ]
+  // The capacity is the score of a BestEffort container that uses next to nothing.
+  if (origin !== undefined && getBadness(context, victim) < context.capacityBytes)
+    effects.push(recordSimulatorAssumption({ feature: 'oom-victim', object: origin.object, field: origin.field }))
+  const memory = setDemand(context, { address: victim.address, neededBytes: 0 })
+  return [{ ...memory, killCount: context.killCount + 1 }, effects]
+}
+
+/** A kill is caused by the largest consumer or the one that was allocating, and if possible not by the victim. */
+const KILL_CAUSES = declareCauses<Context>({
+  queue: ({ event, from }) => (event.type === 'memory.demandChanged' ? [{ key: from }] : []),
+  step({ before, after }) {
+    if (after.killCount === before.killCount) return undefined
+    const victim = selectVictim(before)
+    const bySize = before.consumers.toSorted((a, b) => b.neededBytes - a.neededBytes)
+    const culprit = bySize.find((each) => each !== victim && isWaitingForMemory(each)) ?? bySize[0]
+    if (culprit === undefined) return undefined
+    if (culprit.container === undefined) return { queued: 'memoryBytes', queuedAt: culprit.address }
+    return { queued: culprit.address }
+  },
+})
+
+export const oomKillerMachine = setup({
+  types: { context: {} as Context, events: {} as Events, input: {} as OomKillerProtocol['input'] },
+  delays: { 'memory allocation time': MEMORY_ALLOCATION_MS },
+  guards: { 'containers need more than is left': when((context) => selectVictim(context) !== undefined) },
+  actions: {
+    'request host usage': effect((_, __, { self }) =>
+      send(hostActor.at(getAddressHost(self)), { type: 'usage.request' }),
+    ),
+    'store container demand': updateWithEffects(
+      'memory.demandChanged',
+      (context, { container, neededBytes }, { from }) => {
+        const isNew = neededBytes > 0 && !context.consumers.some(({ address }) => address === from)
+        return [setDemand(context, { address: from, container, neededBytes }), isNew ? monitor(from) : []]
+      },
+    ),
+    'store host demand': update('usage.hostChanged', (context, { usage }, { from }) =>
+      setDemand(context, { address: from, neededBytes: usage.memoryBytes ?? 0 }),
+    ),
+    'free memory of lost container': update('peer.lost', (context, { address }) =>
+      setDemand(context, { address, neededBytes: 0 }),
+    ),
+    'kill container with highest score': updateWithEffects(killVictim),
+  },
+}).createMachine({
+  id: 'oom-killer',
+  meta: KILL_CAUSES,
+  description: "Kills containers by their OOM score when declared memory usage exceeds the node's capacity.",
+  context: initialContext(
+    ({ capacityBytes }: OomKillerProtocol['input']): Context => ({ capacityBytes, consumers: [], killCount: 0 }),
+  ),
+  entry: 'request host usage',
+  initial: 'idle',
+  on: {
+    'memory.demandChanged': { actions: 'store container demand' },
+    'usage.hostChanged': { actions: 'store host demand' },
+    'peer.lost': { actions: 'free memory of lost container' },
+  },
+  states: {
+    idle: {
+      tags: 'at rest',
+      description: 'Every container has the memory that it needs.',
+      always: { guard: 'containers need more than is left', target: 'allocating' },
+    },
+    allocating: {
+      description: 'A process is taking the last free memory.',
+      after: { 'memory allocation time': 'killing' },
+    },
+    killing: {
+      description: "Each victim's memory goes to the processes that still allocate, and the scores are computed again.",
+      always: [
+        {
+          guard: 'containers need more than is left',
+          target: 'killing',
+          reenter: true,
+          actions: 'kill container with highest score',
+        },
+        { target: 'idle' },
+      ],
+    },
+  },
+})

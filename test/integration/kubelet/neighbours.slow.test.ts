@@ -1,0 +1,97 @@
+/** What one container's declared usage does to the others on a node of 4 cores and 8Gi. */
+import { expect, test } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
+import { buildPod, createSingleNodeCluster, getPodStatus, listEvents } from './helpers.ts'
+
+const ONCE = { restartPolicy: 'Never' } as const
+const explain = (cluster: Cluster, name: string) =>
+  cluster
+    .why(`pod/${name}`)
+    .lines.map(({ text }) => text)
+    .join('\n')
+const listKilled = (cluster: Cluster) =>
+  ['api', 'agent'].filter((name) => {
+    const { state, lastState } = getPodStatus(cluster, name).containerStatuses?.[0] ?? {}
+    const exit = state?.terminated ?? lastState?.terminated
+    return exit?.reason === 'OOMKilled' && exit.exitCode === 137
+  })
+
+function deployInTurn(...pods: ReturnType<typeof buildPod>[]): Cluster {
+  const cluster = createSingleNodeCluster()
+  for (const pod of pods) {
+    cluster.apply([pod])
+    cluster.run('20s')
+  }
+  return cluster
+}
+
+const REQUESTED = { resources: { requests: { memory: '5Gi' } } }
+
+test.each([
+  [{}, {}, 'api', 'agent needed 6Gi', false],
+  [REQUESTED, {}, 'agent', 'api needed 4Gi', false],
+  [REQUESTED, { priorityClassName: 'system-node-critical' }, 'api', 'agent needed 6Gi', true],
+])(
+  'of an api with %j and an agent with %j, the kernel kills the %s',
+  (container, spec, victim, neighbour, isAssumed) => {
+    const cluster = deployInTurn(
+      buildPod('api', container, ONCE, 'memory: 4Gi'),
+      buildPod('agent', {}, { ...ONCE, ...spec }, 'memory: 6Gi'),
+    )
+    expect(listKilled(cluster)).toEqual([victim])
+    expect(listEvents(cluster, 'SystemOOM')).toMatchObject([{ type: 'Warning', involvedObject: { name: 'node-1' } }])
+    expect(listEvents(cluster, 'Evicted')).toEqual([])
+    expect(explain(cluster, victim)).toContain(`ran out of memory while container c of Pod default/${neighbour}`)
+    expect(cluster.assumptions.some(({ feature }) => feature === 'oom-victim')).toBe(isAssumed)
+  },
+)
+
+test.each([
+  ['15s', [], 1],
+  ['10ms', ['api'], 0],
+] as const)('growth by 60Mi every %s kills %j and evicts %i pods', (interval, killed, evictions) => {
+  const cluster = deployInTurn(buildPod('api', {}, ONCE, 'memory: 5Gi'), buildPod('agent', {}, ONCE, 'memory: 2900Mi'))
+  cluster.run('3s')
+  for (let i = 0; i < 4; i++) {
+    cluster.faults.inject({ kind: 'consume-memory', pods: 'pod/agent', quantity: '60Mi' })
+    cluster.run(interval)
+  }
+  cluster.run('20s')
+  expect([listKilled(cluster), listEvents(cluster, 'Evicted').length]).toEqual([killed, evictions])
+})
+
+test('what the host used before the first container counts, and is blamed', () => {
+  const cluster = createSingleNodeCluster()
+  cluster.faults.consumeMemory('node-1', '7Gi')
+  cluster.apply([buildPod('api', {}, {}, 'memory: 2Gi')])
+  cluster.run('8s')
+  expect(explain(cluster, 'api')).toMatch(/fault: consume 7Gi.*processes outside pods needed 7Gi/s)
+})
+
+const createServer = (cpu: string) =>
+  buildPod('api', { image: 'nginx', command: ['nginx'], resources: { requests: { cpu } } }, {}, 'requestCpu: 50ms')
+const getUrl = (cluster: Cluster) => `http://${getPodStatus(cluster, 'api').podIP}`
+const timeRequest = (cluster: Cluster) => cluster.request(getUrl(cluster), { timeout: '1m' }).durationMs
+
+test.each([
+  ['125m', {}, 200],
+  ['125m', { cpu: '3' }, 50],
+  ['1', {}, 50],
+])('with a request of %s, beside stress with the limits %j, a response takes %i ms', (cpu, limits, durationMs) => {
+  const command = ['stress', '--cpu', '8', '--timeout', '60s']
+  const stress = { image: 'polinux/stress', command, resources: { requests: { cpu: '1875m' }, limits } }
+  const cluster = deployInTurn(buildPod('agent', stress, ONCE), createServer(cpu))
+  expect(timeRequest(cluster)).toBeCloseTo(durationMs, -1)
+  cluster.run('30s')
+  expect(timeRequest(cluster)).toBeCloseTo(50, -1)
+})
+
+test('the neighbour that starves a container is named, and the harm ends with its fault', () => {
+  const cluster = deployInTurn(createServer('125m'), buildPod('agent', { resources: { requests: { cpu: '1875m' } } }))
+  cluster.faults.inject({ kind: 'consume-cpu', pods: 'pod/agent', quantity: '4', duration: '5s' })
+  cluster.traffic(getUrl(cluster), { perSecond: 10, requests: 30 })
+  cluster.run('3s')
+  expect(explain(cluster, 'api')).toContain('is 250m, while container c of Pod default/agent uses 3750m')
+  cluster.run('5s')
+  expect(timeRequest(cluster)).toBeCloseTo(50, -1)
+})
