@@ -2,7 +2,7 @@
 
 import { requireSimulatedEtcd } from '#cluster/checkable'
 import { parseRunOptions } from '#testing/engine/run-options'
-import type { CheckScenarioOptions } from '#testing/search/seeds'
+import { type CheckScenarioOptions, declaresUserCode } from '#testing/search/seeds'
 import { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind } from '#testing/search/systematic/writes'
 import { recordFlags } from '../check/rerun.ts'
 import { InvalidInputError } from '../errors.ts'
@@ -34,14 +34,13 @@ export const testCommand = () =>
       const { seeds, seed, every, until } = flags
       if (seeds === 0) throw new InvalidInputError('--seeds must be at least 1; otherwise nothing is checked')
       const faults = parseFaultsFlag(flags.faults)
-      const common = { ...parseRunOptions(flags), seeds, seed }
+      const common = { ...parseRunOptions(flags), seeds, seed, budget: parseBudget(flags.budget).runs }
       if (flags.systematic === true) {
-        const { controllers, depth, budget, faultDuration } = flags
+        const { controllers, depth, faultDuration } = flags
         const options = {
           ...common,
           controllers,
           depth,
-          budget: parseBudget(budget).runs,
           accepted: readAcceptedFindings(flags.accepted),
           faultDuration,
           faults: parseSystematicFaults(faults),
@@ -53,7 +52,10 @@ export const testCommand = () =>
         return checkScenarios(scenarios, overrides, { kind: 'systematic', options }, flags)
       }
       const options = { ...common, faults, every, until }
-      const workers = Math.min(resolveThreadCount(flags.workers), seeds ?? Infinity)
+      // Fault points add runs, whose number is not known yet.
+      const isOneRunPerSeed = faults === 'none' || common.budget === 0 || !scenarios.some(declaresUserCode)
+      const maxRuns = isOneRunPerSeed ? seeds : undefined
+      const workers = Math.min(resolveThreadCount(flags.workers), maxRuns ?? Infinity)
       return checkScenarios(scenarios, overrides, { kind: 'seeds', options }, { ...flags, workers })
     })
 

@@ -9,7 +9,7 @@ import { type CheckScenarioOptions, checkScenarioEntries } from '#testing/search
 
 /** How `scenarioTest` runs its scenario. */
 export interface ScenarioTestOptions extends CheckScenarioOptions {
-  /** The number of runs, with consecutive seeds from `seed`. Default 1, or 10 with faults. */
+  /** The number of random runs, with consecutive seeds from `seed`. Default 1, or 10 with faults. */
   readonly seeds?: number | undefined
   /** The kinds of random fault to inject. Default: those of the scenario's fault profile, otherwise none. */
   readonly faults?: CheckScenarioOptions['faults']
@@ -44,7 +44,9 @@ export function createScenarioTest(
 /** Applies the defaults of `scenarioTest`. @throws {UsageError} When an option is invalid. */
 export function resolveScenarioTestOptions(scenario: Scenario, testOptions: ScenarioTestOptions): CheckScenarioOptions {
   const { timeoutMs, ...options } = parseOptions(optionsSchema, testOptions, 'scenarioTest')
-  const wantsFaults = [scenario.faultProfile, options.every, options.until].some((each) => each !== undefined)
+  const wantsFaults = [scenario.faultProfile, options.budget, options.every, options.until].some(
+    (each) => each !== undefined,
+  )
   const { faults = wantsFaults ? undefined : 'none' } = options
   return { ...options, faults, seeds: options.seeds ?? (faults === 'none' ? 1 : 10) }
 }

@@ -7,6 +7,7 @@ import { describeFault, type Fault } from '#faults/kinds'
 import { formatExplanation } from '#inspection/explanations/format'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { type Coverage, type Diagnostic, formatLookAhead, type Harm, type Verdict } from '#testing/engine/verdict'
+import { formatPointCoverage } from '#testing/search/point-plan'
 import type { Counterexample } from '#testing/search/search'
 import { EXIT_CODES, INTERNAL_ERROR_ADVICE } from '../errors.ts'
 import { type Config, needsConfigCode } from '../input/config.ts'
@@ -57,9 +58,13 @@ export function formatChecks(coverage: Coverage, ...counts: readonly string[]): 
 }
 
 /** Returns items of a summary, such as `9 generated faults` and `5 hit your code`. */
-export function formatFaultCounts({ faults, hits }: Coverage): string[] {
-  const total = pluralize(faults, 'generated fault')
-  return hits === undefined || faults === 0 ? [total] : [total, `${hits} hit your code`]
+export function formatFaultCounts({ faults, hits, points }: Coverage): string[] {
+  const counts: string[] = []
+  if (points !== undefined) counts.push(formatPointCoverage(points))
+  if (points?.unfired) counts.push(`${points.unfired} did not fire`)
+  counts.push(pluralize(faults, 'generated fault'))
+  if (hits !== undefined && faults > 0) counts.push(`${hits} hit your code`)
+  return counts
 }
 
 const indent = (text: string): string => text.trimEnd().replace(/^(?=.)/gm, '  ')

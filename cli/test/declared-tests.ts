@@ -139,7 +139,7 @@ export function rejectFlagsForModels(
     rejectFlags(command, ['config'], `${reason}, which creates its own cluster`)
   rejectManifestsForModel(test)
   rejectFlags(command, ['accepted'], `${reason} without --operator`)
-  if (typeof budget === 'string') rejectFlags(command, ['budget'], `as a duration ${reason}; give the runs per path`)
+  if (typeof budget === 'string') rejectFlags(command, ['budget'], `as a duration ${reason}; give a number`)
   if (systematic || String(faults) === 'none')
     rejectFlags(command, ['seeds', 'every', 'until'], `${reason} without random faults`)
 }
@@ -161,7 +161,7 @@ export function withTestOptions(search: SearchSetup, scenario: LoadedScenario): 
   const given = Object.fromEntries(Object.entries(search.options).filter(([, value]) => value !== undefined))
   if (search.kind === 'seeds')
     return { ...search, options: resolveScenarioTestOptions(scenario, { ...testOptions, ...given }) }
-  const { faults, every, until, seeds, ...common } = resolveScenarioTestOptions(scenario, testOptions)
+  const { faults, every, until, seeds, budget, ...common } = resolveScenarioTestOptions(scenario, testOptions)
   return { ...search, options: { ...common, ...given } }
 }
 

@@ -12,12 +12,21 @@ function parseBudgetFlag(text: string): number | string {
 
 const createScenarioFlags = () =>
   new Command()
-    .option('--seeds <n>', 'number of seeds (default: from the test, or 20; 1 if systematic)', parseWholeNumberFlag)
+    .option(
+      '--seeds <n>',
+      'number of random runs (default: from the test, or 20; 1 if systematic)',
+      parseWholeNumberFlag,
+    )
     .addOption(
       new Option(
         '--faults <kinds...>',
-        'none, all, pods, or kinds from orrery help faults (default: from the test; an exported scenario gets crash, power, partition, pause, reset, delay, and faults at the calls of programs)',
+        'none, all, pods, or kinds from orrery help faults (default: from the test; an exported scenario gets crash, power, partition, pause, reset, delay, and the fault points of your code)',
       ).choices(['none', 'all', 'pods', ...FAULT_KINDS]),
+    )
+    .option(
+      '--budget <limit>',
+      'fault points to try, or their total real time such as 5m (default: 60; 500 runs per seed if systematic)',
+      parseBudgetFlag,
     )
     .option('--every <duration>', 'mean time between faults (default: from the scenario, or 30s)', parseDurationFlag)
     .option('--until <duration>', 'when to stop new faults (default: from the scenario, or 5m)', parseDurationFlag)
@@ -37,7 +46,6 @@ const createSystematicFlags = () =>
     .optionsGroup('Systematic fault options:')
     .option('--controllers <names...>', 'whose writes get faults (default: your controllers, or all)')
     .option('--depth <n>', '1 for single faults, 2 for pairs (default: 2; 1 with --operator)', parseWholeNumberFlag)
-    .option('--budget <limit>', 'runs per seed, or total real time such as 5m (default: 500)', parseBudgetFlag)
     .option('--accepted <file>', 'a YAML list of known findings, which do not fail the test')
     .option('--fault-duration <duration>', 'how long caches lag (default: 30s)', parseDurationFlag)
     .option('--ignore-fields <names...>', 'fields to leave out when comparing final states')

@@ -1,11 +1,13 @@
 /** The worker jobs that run the paths of a model and judge them, and the task that distributes those jobs. */
 
 import { relative } from 'node:path'
+import type { Fault } from '#faults/kinds'
 import { explainFailure } from '#testing/engine/explain'
 import type { JobBatch } from '#testing/engine/jobs'
 import { withoutConsoleOutput } from '#testing/engine/silence'
 import type { Task } from '#testing/engine/task'
 import { formatPath, getPathKey, listEventKeys, type PlannedPath } from '#testing/model/path'
+import { planModelPoints } from '#testing/model/path-faults'
 import type { PathResult } from '#testing/model/path-results'
 import type { PathOutcome } from '#testing/model/path-run'
 import { type ModelFailure, ModelRunner } from '#testing/model/run-model'
@@ -35,6 +37,8 @@ interface PathJob {
   readonly index: number
   /** The `getPathKey` of the path. */
   readonly key: string
+  /** For a search, the path's share of the model's fault points. */
+  readonly points?: readonly Fault[] | undefined
 }
 
 /** The result of the first path, and the jobs that are left. */
@@ -42,6 +46,7 @@ interface Distribution {
   readonly first: PathResult
   readonly runs: readonly PathJob[]
   readonly searches: readonly PathJob[]
+  readonly pointOptions: Pick<ModelPlan['test'], 'faults' | 'budget'>
 }
 
 interface JudgeJob extends Pick<StartJob, 'needsRun'> {
@@ -62,12 +67,17 @@ interface ModelJobResults {
 export function* driveModelJobs(batch: JobBatch<ModelJobs>, name: string, options: StartJob): Task<ModelJobResults> {
   const started = yield* batch.run('start', options, name)
   if (started?.distribution === undefined) return { verdict: started?.verdict, results: [] }
-  const { first, runs, searches } = started.distribution
+  const { first, runs, searches, pointOptions } = started.distribution
   const getLabel = ({ index }: PathJob): string => `${name}: path ${index + 1}`
   const finished = [first, ...(yield* batch.runAll('run', runs, getLabel))]
   if (finished.every((result) => result?.outcome && hasPassed(result.outcome))) {
     const hasFoundFailure = (result: PathResult | undefined): boolean => Boolean(result?.search?.failed.length)
-    finished.push(...(yield* batch.runAll('search', searches, getLabel, hasFoundFailure)))
+    const { byPath } = planModelPoints(
+      finished.map((result) => result?.outcome ?? {}),
+      pointOptions,
+    )
+    const jobs = searches.map((job) => ({ ...job, points: byPath[job.index] }))
+    finished.push(...(yield* batch.runAll('search', jobs, getLabel, hasFoundFailure)))
   }
   const results = finished.filter((result) => result !== undefined)
   const job = { needsRun: options.needsRun, results, filterState: exportFilterState() }
@@ -84,7 +94,8 @@ async function planDistribution(runner: ModelRunner): Promise<Distribution | und
   // Only a run shows what `setup` returns. Any other system may exist only once, so its paths must not run together.
   const first = await runner.exportRun(paths[0] as PlannedPath)
   if (first.outcome?.systemKind !== 'simulated') return undefined
-  return { first, runs: jobs.slice(1), searches }
+  const { faults, budget } = runner.plan.test
+  return { first, runs: jobs.slice(1), searches, pointOptions: { faults, budget } }
 }
 
 /** Returns undefined if this thread has planned another path, as it does if a payload is random. */
@@ -153,7 +164,7 @@ export function createModelJobs(overrides: ModelOverrides, { model, name, file }
   const createPathHandler = (method: 'exportRun' | 'exportSearch') => (job: PathJob, onProgress: ReportProgress) =>
     withRunner(`${name}: path ${job.index + 1}`, onProgress, async (runner) => {
       const path = findPath(runner.plan, job)
-      return path && runner[method](path)
+      return path && runner[method](path, job.points ?? [])
     })
   return {
     /** Tests the whole model, unless it pays to distribute the paths. */

@@ -5,7 +5,7 @@ import { type ModelTest, SYSTEMATIC_OPTIONS } from '#testing/model/test-options'
 type Model = ModelTest<AnyStateMachine, unknown>
 
 const RANDOM_FAULT_OPTIONS = ['seeds', 'every', 'until'] as const
-const SEARCH_OPTIONS = ['faults', 'systematic', ...RANDOM_FAULT_OPTIONS, ...SYSTEMATIC_OPTIONS] as const
+const SEARCH_OPTIONS = ['faults', 'systematic', 'budget', ...RANDOM_FAULT_OPTIONS, ...SYSTEMATIC_OPTIONS] as const
 const OVERRIDABLE_OPTIONS = [...SEARCH_OPTIONS, 'seed', 'within', 'stableFor', 'lookAhead'] as const
 
 /** The options that the command line has set, as JSON data. */
@@ -23,7 +23,9 @@ function getSearchKind(options: ModelOverrides): 'none' | 'systematic' | 'random
  */
 export function applyModelOverrides(model: Model, overrides: ModelOverrides = {}): Model {
   const options = { ...model }
-  const kind = getSearchKind(overrides)
+  let kind = getSearchKind(overrides)
+  // Both searches have a budget, so it selects the default one only for a model that has none.
+  if (overrides.budget !== undefined) kind ??= getSearchKind(model) ?? 'random'
   if (kind !== undefined && kind !== getSearchKind(model)) {
     for (const name of SEARCH_OPTIONS) delete options[name]
     if (model.paths !== 'random') delete options.seed

@@ -83,7 +83,3 @@ export function toServedCall({ system, call, callClass }: ProgramCall, port: num
   const address = `:${port}`
   return { system: address, call, callClass: { ...callClass, site: callClass.site.replace(system, address) } }
 }
-
-/** Returns the class of a call that `findOutgoingRequest` or `findProgramResponse` has found. */
-export const classifyOutgoingCall = (request: { readonly callClass?: CallClass }, _packet?: unknown): CallClass =>
-  request.callClass as CallClass

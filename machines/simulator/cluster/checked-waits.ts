@@ -5,7 +5,6 @@ import { evaluateClusterPredicate } from '#cluster-core/condition'
 import { PreconditionError } from '#cluster-core/precondition'
 import { isUnmodelledBehaviour, UnmodelledFeatureError } from '#cluster-core/queries/assumptions'
 import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
-import { getClusterObservers } from '#faults/observers'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { Deadline } from './default-limits.ts'
@@ -77,14 +76,13 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
     () => ownLog.record(evaluate),
     ownLog,
   ]
-  const met = new Deadline(cluster, wait).advance(() => tracked() === true)
+  const met = new Deadline(cluster, { ...wait, isForCondition: true }).advance(() => tracked() === true)
   rejectUnmodelled(cluster)
   if (!met) throw new WaitTimeoutError(`not within ${within}: ${name}`, cluster, describeUnmetCondition(cluster, log))
 }
 
 export function waitForReady(cluster: WaitTarget, options?: WaitOptions): void {
   const { within, stableForMs } = resolveWait('waitForReady', options)
-  getClusterObservers(cluster.system).beforeWaitForReady.emit()
   cluster.clock.checkedWaits++
   const {
     workloads,

@@ -4,6 +4,7 @@ import { isUnavailable } from '#client/errors'
 import { PreconditionError } from '#cluster-core/precondition'
 import { listControlPlaneHosts } from '#cluster-core/topology/topology'
 import { describeFault, type Fault } from '#faults/kinds'
+import { getClusterObservers } from '#faults/observers'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { PodsNotRunningError } from '#faults/targets'
 import { ADMIN_USER } from '#protocol/kubectl'
@@ -51,9 +52,12 @@ export class CommandRetrier {
       startMs = system.now
       onStart?.()
     })
+    const observers = getClusterObservers(system)
+    const { isRepeatingCommand } = observers
     try {
       return this.repeat(attempt, limit, () => (startMs ?? system.now) + limit.withinMs - system.now)
     } finally {
+      observers.isRepeatingCommand = isRepeatingCommand
       unsubscribe()
     }
   }
@@ -75,6 +79,7 @@ export class CommandRetrier {
           throw error
         }
       }
+      getClusterObservers(cluster.system).isRepeatingCommand = true
       cluster.clock.run(RETRY_INTERVAL_MS)
     }
   }

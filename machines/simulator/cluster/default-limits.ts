@@ -14,7 +14,10 @@ import type { ObservedControlPlane, ResolvedLimit } from './waiting.ts'
 export const RECOVERY_MS = 300_000
 
 type Clocked = Pick<ObservedControlPlane, 'system' | 'clock'>
-export type Limit = Pick<ResolvedLimit, 'withinMs' | 'isDefault'>
+export interface Limit extends Pick<ResolvedLimit, 'withinMs' | 'isDefault'> {
+  /** Whether even a limit that the test has set counts from the end of a generated fault, as that of `eventually` does. */
+  readonly isForCondition?: boolean
+}
 
 /** A fault that slows a pod down is counted only when the late response arrives, so having chosen pods is enough. */
 export const hasTakenEffect = ({ injected, pods }: FaultState): boolean => injected > 0 || pods !== undefined
@@ -34,6 +37,7 @@ export class Deadline {
   private readonly cluster: Clocked
   private readonly startMs: number
   private readonly withinMs: number
+  private readonly afterFaultMs: number
   private readonly listFaults: () => readonly FaultState[]
 
   /** @param listFaults Lists the faults that may be holding up the wait. Default: all generated ones that have fired. */
@@ -41,15 +45,17 @@ export class Deadline {
     this.cluster = cluster
     this.startMs = cluster.clock.now
     this.withinMs = limit.withinMs
+    this.afterFaultMs = limit.isDefault ? Math.max(limit.withinMs, RECOVERY_MS) : limit.withinMs
+    const followsFaults = limit.isDefault || limit.isForCondition
     // A longer wait inside a condition would overrun the limit of that condition, which may be the user's.
-    this.listFaults = limit.isDefault && !isObserving(cluster) ? listFaults : () => []
+    this.listFaults = followsFaults && !isObserving(cluster) ? listFaults : () => []
   }
 
   /** The virtual time at which the wait ends, unless a further fault fires. */
   get atMs(): number {
     // A fault without a duration counts from its start, so that every wait ends.
     const endsMs = this.listFaults().map(({ endsAtMs, startedAtMs }) => endsAtMs ?? startedAtMs ?? -Infinity)
-    return Math.max(this.startMs + this.withinMs, Math.max(...endsMs) + Math.max(this.withinMs, RECOVERY_MS))
+    return Math.max(this.startMs + this.withinMs, Math.max(...endsMs) + this.afterFaultMs)
   }
 
   /** Whether the limit has been moved to a time that has not come yet. */

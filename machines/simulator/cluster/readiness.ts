@@ -81,7 +81,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   const wait = resolveWait('', { within, stableFor })
   const windowMs = wait.stableForMs
   const startMs = cluster.now
-  const deadline = new Deadline(cluster, wait)
+  const deadline = new Deadline(cluster, { ...wait, isForCondition: true })
   let deadlineMs = deadline.atMs
   // Controllers get one window to create workloads that do not exist yet.
   const earliestMs = startMs + (windowMs ?? MIN_WINDOW_MS)

@@ -1,5 +1,7 @@
 /** `cluster.request`, and how it waits out the generated faults of a search. See docs/reference/faults.md#time-limits. */
+
 import { listControlPlaneHosts } from '#cluster-core/topology/topology'
+import { getClusterObservers } from '#faults/observers'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'
 import { classifyDelivery } from '#node/workload/network/delivery'
@@ -30,6 +32,7 @@ export function sendRequest(
   options: RequestOptions,
   limit: Limit,
 ): RequestResult | undefined {
+  if (!isObserving(cluster)) getClusterObservers(cluster.system).beforeRequest.emit()
   const hasOwnLimit = options.timeout !== undefined || !limit.isDefault
   const deadline = new Deadline(cluster, limit)
   if (hasOwnLimit || !mayHaveGeneratedFaults(cluster.system) || isObserving(cluster)) {

@@ -89,19 +89,14 @@ export class FaultInjector {
     return this.schedule(fault, owner)
   }
 
-  /**
-   * Like `inject`, for a fault whose trigger counts `matched` earlier requests too.
-   *
-   * @internal
-   */
-  schedule(fault: Fault, owner: FaultOwner, matched = 0): FaultHandle {
+  private schedule(fault: Fault, owner: FaultOwner): FaultHandle {
     const parsed = resolveResourceAlias(this.cluster, parseFault(fault))
     this.awaitPrecondition(() => this.requireFutureStart(parsed))
     const trigger = getTrigger(parsed)
     const start = trigger && { ...trigger, request: resolveResourceAlias(this.cluster, trigger.request) }
     const resolved = start === undefined ? parsed : { ...parsed, start }
     if (owner === 'script') this.check(resolved)
-    this.send({ type: 'inject', fault: resolved, owner, ...(matched > 0 && { matched }) })
+    this.send({ type: 'inject', fault: resolved, owner })
     return this.createHandle(
       listScheduledFaults(this.system).findLast((entry) => entry.original === resolved) as ScheduledFault,
     )

@@ -59,23 +59,21 @@ export interface RequestTrigger {
   readonly nth?: number | undefined
   /** Drops the request that starts the fault, so that a `crash` happens just before it is sent. Default false. */
   readonly before?: boolean | undefined
+  /** How long after the request the fault starts. Default 0. */
+  readonly delay?: Duration | undefined
 }
-/** Lets a random fault choose its target among the user's code, and start while that code is working. */
-export interface FaultAim {
-  /** The seed of the choices. */
-  readonly random: number
-  /** What the fault waits for: any call or response, one that is not part of a read, or only such a response. */
-  readonly after: 'message' | 'write' | 'acknowledgement'
-  /** Which of those starts the fault, counted from 1. */
-  readonly nth: number
-  /** From when the fault waits for a call or response, in virtual milliseconds since power-on. */
-  readonly fromMs: number
-  /** When the fault starts at the latest. */
-  readonly untilMs: number
+/** Ties a generated fault to an action of the script, so that it stays there when shrinking changes the times. */
+interface FaultAnchor {
+  /** Which action, or which event of a model's path, counted from 1. The start of the script is 0. */
+  readonly action: number
+  /** How long after that action the fault starts. A trigger instead counts its requests from the action. Default 0. */
+  readonly offsetMs?: number | undefined
 }
 export interface FaultTiming {
-  /** Set by the random search. It takes precedence over `start` and the target, which tell what happened in a run. */
-  readonly aim?: FaultAim | undefined
+  /** Set by a search: the seed with which the fault chooses its target among the user's code that runs at its start. */
+  readonly aim?: number | undefined
+  /** Set by a search. In a test's `faults`, it takes precedence over a time in `start`, which tells what happened in a run. */
+  readonly anchor?: FaultAnchor | undefined
   /** A virtual time since power-on, a delay after the injection, or a trigger. Default: now. */
   readonly start?: Duration | { readonly after: Duration } | RequestTrigger | undefined
   /** Default: until the fault is ended. Instantaneous kinds, such as `crash`, ignore it; `delete` and those with `pods` reject it. */
@@ -107,13 +105,7 @@ export function getAllFaultFields(kind: FaultKind): v.ObjectEntries {
   return { ...fields, ...inPods?.fields }
 }
 
-const aimSchema = closedObject({
-  random: v.number(),
-  after: v.picklist(['message', 'write', 'acknowledgement']),
-  nth: wholeNumberSchema(1),
-  fromMs: v.number(),
-  untilMs: v.number(),
-})
+const anchorSchema = closedObject({ action: wholeNumberSchema(0), offsetMs: v.optional(v.number()) })
 
 const startSchema = v.lazy((start) => {
   if (typeof start !== 'object' || start === null) return durationSchema
@@ -124,6 +116,7 @@ const startSchema = v.lazy((start) => {
         controller: v.optional(nameSchema),
         nth: v.optional(wholeNumberSchema(1)),
         before: v.optional(v.boolean()),
+        delay: v.optional(durationSchema),
       })
 })
 
@@ -146,7 +139,8 @@ export function parseFault(input: unknown): Fault {
   rejectChaosToolName((input as Partial<Fault> | undefined)?.kind)
   return parseFaultFields(input, FAULT_KINDS, (kind) => ({
     ...selectFields(kind, input as Fault),
-    aim: v.optional(aimSchema),
+    aim: v.optional(v.number()),
+    anchor: v.optional(anchorSchema),
     start: v.optional(startSchema),
     duration: v.optional(durationSchema),
   })) as Fault
@@ -188,15 +182,26 @@ export function describeFault(fault: Fault): string {
     parts.push(`for ${formatElapsedTime(Math.round(toMilliseconds(fault.duration)))}`)
   const trigger = getTrigger(fault)
   if (trigger === undefined) return parts.join(' ')
-  const { nth = 1, request, controller, before } = trigger
+  const { nth = 1, request, controller } = trigger
   const crashesManager =
     fault.kind === 'crash' && 'process' in fault && getRole(fault.process) === 'kube-controller-manager'
   const isFromSimulation = controller !== undefined && controller !== OPERATOR_CONTROLLER
   if (crashesManager && isFromSimulation) parts.push('(which hosts your controllers and the built-in ones)')
   const requests = describeRequests(request)
+  // The sender is named below, so its user would only lengthen the line.
+  const namesSender = isFromSimulation && controller !== request.user
+  const ownRequests = namesSender ? describeRequests({ ...request, user: undefined }) : requests
   const affectsItsTrigger =
     ('times' in fault || fault.kind === 'downtime') && describeRequests(fault as RequestFilter) === requests
-  parts.push(affectsItsTrigger ? `at occurrence ${nth}` : `${before ? 'before' : 'at'} request ${nth} of: ${requests}`)
+  parts.push(
+    affectsItsTrigger ? `at occurrence ${nth}` : `${describeMoment(trigger)} request ${nth} of: ${ownRequests}`,
+  )
   if (controller !== undefined && controller !== request.user) parts.push(`from ${controller}`)
+  if (fault.anchor?.action) parts.push(`in step ${fault.anchor.action}`)
   return parts.join(' ')
+}
+
+function describeMoment({ before, delay }: RequestTrigger): string {
+  if (delay !== undefined) return `starting ${formatElapsedTime(toMilliseconds(delay))} after`
+  return before ? 'before' : 'at'
 }

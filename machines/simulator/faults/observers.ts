@@ -4,7 +4,6 @@ import type { EventObject } from 'xstate'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import { Emitter } from '#runtime/actor-system/observers'
 import type { Address, Effect } from '#runtime/contract'
-import type { ServedRequest } from './targets.ts'
 
 /** A message that a fault has acted on. The runtime reports only those that reach an actor. */
 export interface Interception {
@@ -25,26 +24,17 @@ export type CounterRead = 'read' | 'only latency' | 'too early'
 class ClusterObservers {
   /** Reporting interceptions as operations would change the run. */
   readonly interceptions = new Emitter<[Interception]>()
-  /** Each request that a fault's trigger could count. Subscribe with `observeArrivals`. */
-  readonly arrivals = new Emitter<[client: Address, request: ServedRequest]>()
   /** Traffic that costs CPU is about to start or stop. Listeners may advance time. */
   readonly beforeLoadChange = new Emitter<[]>()
-  /** A `waitForReady` is about to begin. */
-  readonly beforeWaitForReady = new Emitter<[]>()
+  /** The script is about to send a `request`. */
+  readonly beforeRequest = new Emitter<[]>()
   /** What has been read of each traffic generator, by its address. */
   readonly counterReads = new Map<Address, CounterRead>()
   /** Whether a search may inject faults that are not on the schedule yet. */
   expectsGeneratedFaults = false
+  /** Whether a command is being repeated because of an outage, and so is no new action of the script. */
+  isRepeatingCommand = false
 }
 
 export const getClusterObservers = (system: ActorSystem): ClusterObservers =>
   system.observers.getExtension(ClusterObservers)
-
-/** Subscribes to `arrivals`, which the fault scheduler sees only while it intercepts messages. */
-export function observeArrivals(
-  system: ActorSystem,
-  listener: (client: Address, request: ServedRequest) => void,
-): () => void {
-  system.internals.interceptsMessages = true
-  return getClusterObservers(system).arrivals.subscribe(listener)
-}

@@ -12,6 +12,9 @@ import type { FaultEffect } from './definition.ts'
 
 type Caller = Pick<SocketPeer, 'process' | 'socket'>
 
+/** The kinds of fault that act on a single call of a program. */
+export const CALL_FAULT_KINDS: readonly string[] = ['lose-response', 'fail-request', 'delay-response']
+
 /** How long the searches delay the response to a program's call. */
 export const CALL_DELAY_MS = 5_000
 /** The status with which the searches fail a program's call. Clients commonly treat it as temporary. */

@@ -13,11 +13,9 @@ import type { FaultAnnouncement } from './announcement.ts'
 import type { FaultContext, FaultEffect, FaultOwner } from './definition.ts'
 import { planPowerLoss } from './kinds/hosts.ts'
 import { describeFault, type Fault, type FaultKind, getFaultBehaviour, getTrigger } from './kinds.ts'
-import { getClusterObservers } from './observers.ts'
 import { hasPodEnded } from './pod-selector.ts'
 import { FAULT_CLIENT } from './senders.ts'
 import { listSparedHosts, type UserCode } from './user-code.ts'
-import type { Work } from './work.ts'
 
 export type { FaultOwner } from './definition.ts'
 
@@ -63,8 +61,8 @@ export interface ScheduledFault extends FaultState {
   readonly original: Fault
   /** The user's code on which a generated fault has acted. */
   readonly hits?: readonly UserCode[]
-  /** The work for which an aimed fault has waited, if the fault starts a little later. */
-  readonly work?: Work
+  /** Whether a connection stays silent until `endsAtMs`, although the fault has ended and affects no further call. */
+  readonly outlastsCall?: boolean
   /** Orders the faults by their start. */
   readonly rank: number
   /** The number of requests that matched the trigger, and after the start, the filter. */
@@ -80,7 +78,7 @@ export interface ScheduledFault extends FaultState {
 }
 
 export type FaultCommand =
-  | { readonly type: 'inject'; readonly fault: Fault; readonly owner: FaultOwner; readonly matched?: number }
+  | { readonly type: 'inject'; readonly fault: Fault; readonly owner: FaultOwner }
   | { readonly type: 'start' | 'end' | 'release'; readonly id: number }
   /** Frees the targets of `fault` from the script's faults of the given kinds. */
   | { readonly type: 'repair'; readonly fault: Fault; readonly kinds: readonly FaultKind[] }
@@ -101,8 +99,7 @@ export const nameChosenPods = ({ fault, pods }: Pick<FaultState, 'fault' | 'pods
   pods !== undefined ? ({ ...fault, chosen: pods } as Fault) : fault
 
 /** Returns the planned start of a fault that is injected now, or undefined if it has a trigger. */
-export function getStartMs({ start, aim }: Fault, nowMs: number): number | undefined {
-  if (aim !== undefined) return aim.untilMs
+export function getStartMs({ start }: Fault, nowMs: number): number | undefined {
   if (start === undefined) return nowMs
   if (typeof start !== 'object') return toMilliseconds(start)
   return 'after' in start ? nowMs + toMilliseconds(start.after) : undefined
@@ -119,7 +116,7 @@ export const isWaitingToShow = ({ injected, effects }: ScheduledFault): boolean 
 
 function needsMessages(entry: ScheduledFault): boolean {
   const { status, fault, followed } = entry
-  if (status === 'pending') return (fault.aim ?? getTrigger(fault)) !== undefined
+  if (status === 'pending') return getTrigger(fault) !== undefined
   return followed.length > 0 || isWaitingToShow(entry) || (status === 'active' && actsOnMessages(fault))
 }
 
@@ -165,11 +162,11 @@ export class FaultSchedule {
   }
 
   /** Adds a pending fault and returns its ID. */
-  add(fault: Fault, owner: FaultOwner, matched = 0): number {
+  add(fault: Fault, owner: FaultOwner): number {
     const id = this.all.length + 1
     const startsAtMs = getStartMs(fault, this.cluster.system.now)
     const times = { startsAtMs, startedAtMs: undefined, endsAtMs: getEndMs(fault, startsAtMs) }
-    const progress = { injected: 0, rank: 0, matched, effects: [], followed: [], withheld: [] }
+    const progress = { injected: 0, rank: 0, matched: 0, effects: [], followed: [], withheld: [] }
     this.save([...this.all, { id, fault, original: fault, owner, status: 'pending', ...times, ...progress }])
     return id
   }
@@ -359,7 +356,6 @@ export class FaultSchedule {
   private save(faults: readonly ScheduledFault[]): void {
     const { internals } = this.cluster.system
     internals.faultSchedule = faults
-    internals.interceptsMessages =
-      faults.some(needsMessages) || getClusterObservers(this.cluster.system).arrivals.isObserved
+    internals.interceptsMessages = faults.some(needsMessages)
   }
 }

@@ -14,7 +14,8 @@ import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { FaultScheduler } from '#runtime/actor-system/fault-scheduler'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { deliverNow, performAs } from '#runtime/fault-operations'
-import { getLagMs, isAwaitedWork, resolveAim } from './aim.ts'
+import { toMilliseconds } from '#runtime/options/duration'
+import { resolveAim } from './aim.ts'
 import type { Exchange, Interceptor } from './definition.ts'
 import { type Fault, getFaultBehaviour, getTrigger } from './kinds.ts'
 import { getClusterObservers, type Interception } from './observers.ts'
@@ -35,7 +36,7 @@ import {
 } from './schedule.ts'
 import { API_ENDPOINTS, findOutgoingRequest, findProgramResponse, findSender } from './senders.ts'
 import { matchesRequest, type ServedRequest } from './targets.ts'
-import { findWork, type Work } from './work.ts'
+import { findSendingTarget } from './user-code.ts'
 
 /** The machine that serves each type of request. A load balancer in front of it only forwards them. */
 const SERVER_MACHINES: Readonly<Record<string, string>> = {
@@ -66,7 +67,6 @@ export function createFaultScheduler(options: ClusterOptions): FaultScheduler<Ac
     },
     intercept(system, item) {
       noteShownEffects({ system, options }, item)
-      startAimedFaults(new FaultSchedule({ system, options }), item)
       if (!interceptProgramMessage(new FaultSchedule({ system, options }), item)) return false
       if (isOnLastHop(item)) return interceptPacket(new FaultSchedule({ system, options }), item)
       if (item.number === 0) return true
@@ -82,35 +82,16 @@ function noteShownEffects(cluster: ClusterHosts, item: EventQueueItem): void {
       new FaultSchedule(cluster).update(id, { injected: 1 })
 }
 
-/** Counts a message of the user's code for the faults that wait for its work, and starts those that are due. */
-function startAimedFaults(schedule: FaultSchedule, item: EventQueueItem): void {
-  const { cluster } = schedule
-  for (const { id, fault, status, matched } of schedule.all) {
-    const { aim } = fault
-    if (status !== 'pending' || aim === undefined || cluster.system.now < aim.fromMs) continue
-    const work = findWork(cluster, item)
-    if (work === undefined || !isAwaitedWork(fault, aim, work)) continue
-    schedule.update(id, { matched: matched + 1 })
-    if (matched + 1 !== aim.nth) continue
-    const lagMs = getLagMs(fault, aim, work)
-    if (lagMs === 0) start(schedule, id, work)
-    else {
-      schedule.update(id, { work })
-      schedule.setTimer('start', id, cluster.system.now + lagMs)
-    }
-  }
-}
-
 function execute(schedule: FaultSchedule, command: FaultCommand): void {
   const { now } = schedule.cluster.system
   switch (command.type) {
     case 'inject': {
-      const { id, startsAtMs } = schedule.get(schedule.add(command.fault, command.owner, command.matched))
+      const { id, startsAtMs } = schedule.get(schedule.add(command.fault, command.owner))
       if (startsAtMs === undefined) return
       return startsAtMs > now ? schedule.setTimer('start', id, startsAtMs) : start(schedule, id)
     }
     case 'start':
-      return start(schedule, command.id, schedule.get(command.id).work)
+      return start(schedule, command.id)
     case 'release':
       return release(schedule, command.id, now)
     case 'end':
@@ -125,9 +106,9 @@ function execute(schedule: FaultSchedule, command: FaultCommand): void {
 const getInterceptor = (fault: Fault) =>
   getFaultBehaviour(fault).interceptor as Interceptor<Fault, EventObject> | undefined
 
-function start(schedule: FaultSchedule, id: number, work?: Work): void {
+function start(schedule: FaultSchedule, id: number): void {
   if (schedule.get(id).status !== 'pending') return
-  schedule.update(id, { fault: resolveAim(schedule.cluster, schedule.get(id).fault, work) })
+  schedule.update(id, { fault: resolveAim(schedule.cluster, schedule.get(id).fault) })
   schedule.activate(id)
   const { fault, status } = schedule.get(id)
   if (status !== 'active') return
@@ -220,6 +201,8 @@ function applyToCall(
     return true
   }
   createExchange(schedule, id, open, item).reportLoss()
+  const limitMs = 'limitMs' in fault ? fault.limitMs : undefined
+  if (limitMs !== undefined) schedule.update(id, { endsAtMs: system.now + limitMs, outlastsCall: true })
   const silencesHttp = 'isHttp' in fault && fault.isHttp
   if (!silencesHttp || packet.payload.kind !== 'segment') return true
   // The server may close the connection as it responds, so the request must arrive after the fault.
@@ -279,7 +262,6 @@ function interceptPacket(schedule: FaultSchedule, item: EventQueueItem, afterRan
  */
 function fireTriggers(schedule: FaultSchedule, from: Address, request: ServedRequest, isAtServer: boolean): boolean {
   const { cluster } = schedule
-  getClusterObservers(cluster.system).arrivals.emit(from, request)
   const isSentBy = (controller: string | undefined): boolean =>
     controller === undefined ? isAtServer : findSender(cluster, from, request)?.controller === controller
   // The senders are determined first, because a fault may end them.
@@ -290,9 +272,10 @@ function fireTriggers(schedule: FaultSchedule, from: Address, request: ServedReq
   let isDelivered = true
   for (const { id, fault, matched } of schedule.all.filter(isTriggered)) {
     schedule.update(id, { matched: matched + 1 })
-    const { nth = 1, before = false } = getTrigger(fault) ?? {}
+    const { nth = 1, before = false, delay } = getTrigger(fault) ?? {}
     if (matched + 1 !== nth) continue
-    start(schedule, id)
+    if (delay === undefined) start(schedule, id)
+    else schedule.setTimer('start', id, cluster.system.now + toMilliseconds(delay))
     if (before) isDelivered = false
   }
   return isDelivered
@@ -331,8 +314,8 @@ function applyIfMatching<T>(schedule: FaultSchedule, id: number, open: OpenExcha
 function noteHit(schedule: FaultSchedule, id: number, item: EventQueueItem): void {
   const { owner, hits = [] } = schedule.get(id)
   if (owner !== 'generated' || hits.length > 0) return
-  const work = findWork(schedule.cluster, item)
-  if (work !== undefined) schedule.update(id, { hits: [work.target] })
+  const target = findSendingTarget(schedule.cluster, item)
+  if (target !== undefined) schedule.update(id, { hits: [target] })
 }
 
 /** @param skippedId A fault that has just released the response. */

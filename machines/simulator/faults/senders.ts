@@ -33,6 +33,8 @@ export interface RequestSender {
   readonly target?: { readonly pods: string; readonly container: string }
   /** The sender is a program that only replaces a dependency. */
   readonly isStandIn?: boolean
+  /** The sender is a spawned actor, and `controller` is its address. */
+  readonly isSpawned?: boolean
 }
 
 /** Returns undefined for a user, and for a process that serves or forwards requests. */
@@ -42,6 +44,8 @@ export function findSender(cluster: ClusterHosts, client: Address, request: Serv
   if (process === undefined)
     return 'userAgent' in request ? { process: client, controller: OPERATOR_CONTROLLER } : undefined
   if (system.machineId(process) === 'container') return findProgram(cluster, process)
+  const isSpawned = system.internals.logics.get(system.machineId(process) ?? '')?.supportsChildren
+  if (isSpawned) return { process, controller: process, isSpawned }
   const role = getRole(process)
   // A process that no init system restarts, such as kubectl, plays the part of a user.
   if (API_ENDPOINTS.has(role) || system.snapshot(unitActor.at(getAddressHost(process), role)) === undefined)

@@ -1,14 +1,18 @@
 /** The one list of the user's code in a cluster, which the fault searches take for the system under test. */
+
 import { matchesWildcard } from '#base/wildcard'
 import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { listControlPlaneHosts } from '#cluster-core/topology/topology'
 import { getControllerAddress, reflectorActor } from '#protocol/cache'
+import { isExternalRequest } from '#protocol/external-system'
 import type { ImageBehaviour } from '#protocol/workload'
+import type { EventQueueItem } from '#runtime/actor-system'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { listSpawnedActors } from '#runtime/xstate/spawned'
-import { isRunning } from './targets.ts'
+import { findSender } from './senders.ts'
+import { isRunning, type ServedRequest } from './targets.ts'
 
 export interface UserCode {
   readonly type: 'program' | 'controller' | 'actor'
@@ -57,6 +61,16 @@ export const listUserCode = ({ system, options }: ClusterHosts): readonly UserCo
 export const listTargets = (cluster: ClusterHosts): readonly Target[] =>
   listUserCode(cluster).flatMap((code) => listInstances(cluster, code))
 
+/** Returns the instance of the user's code that has sent a message, if any. */
+export function findSendingTarget(cluster: ClusterHosts, { from, event }: EventQueueItem): Target | undefined {
+  const process = cluster.system.incarnation(from)?.process
+  const targets = listTargets(cluster).filter((each) => each.process === process)
+  const isRequest = event.type === 'api.request' || isExternalRequest(event)
+  // The user's controllers share their process with the built-in ones.
+  const sender = isRequest ? findSender(cluster, from, event as ServedRequest) : undefined
+  return targets.find(({ type, name }) => type !== 'controller' || name === sender?.controller)
+}
+
 function listInstances(cluster: ClusterHosts, { type, name }: UserCode): readonly Target[] {
   if (type === 'controller') return listLeadingControllers(cluster, name)
   if (type === 'program') return listPrograms(cluster).filter((each) => each.name === name && !each.isStandIn)
@@ -80,7 +94,7 @@ const listPrograms = (cluster: ClusterHosts): readonly ProgramTarget[] =>
   cluster.system.addresses.flatMap((address) => findProgramTarget(cluster, address) ?? [])
 
 /** Returns the program or stand-in that the container at `process` is running, if any. */
-export function findProgramTarget({ system }: ClusterHosts, process: Address): ProgramTarget | undefined {
+function findProgramTarget({ system }: ClusterHosts, process: Address): ProgramTarget | undefined {
   if (system.machineId(process) !== 'container') return undefined
   const context = readContext<'container'>(system, process)
   if (context?.network === undefined || context.startedAt === 0 || context.exit !== undefined) return undefined

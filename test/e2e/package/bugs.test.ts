@@ -8,7 +8,7 @@ import { SEARCH_TIMEOUT_MS, searchBug } from '#test/bench/bugs/search'
 import { installPackage } from '#test/support/installed-package'
 import { IS_SOAK } from '#test/support/soak'
 
-/** These need concurrent requests, a fault at a call, and an aimed fault. */
+/** These need concurrent requests, a fault at a program's call, and one at a controller's. */
 const BUGS_IN_CI = ['lost-update', 'unsafe-retry', 'partial-setup']
 
 const { project, packageRoot } = await installPackage()

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { type CustomObject, defineController, defineExternalSystem, scenario } from '#machines/index'
-import { checkScenario } from '#testing/search/seeds'
+import { runSearch } from '#testing/search/search'
+import { checkScenario, createSeedStrategy } from '#testing/search/seeds'
 
 const dns = defineExternalSystem({
   name: 'dns',
@@ -31,11 +32,28 @@ test('the default faults expose a controller that reports its work before doing 
   expect(failures).toMatchObject([{ faults: [{ kind: 'lose-response', subresource: 'status', times: 1 }] }])
 })
 
-test('a call to an external system fails too', () => {
+test('an external system goes down too', () => {
   const { failures } = checkScenario(createSiteScenario('status'), { faults: ['fail-request'], seeds: 2 })
-  expect(failures).toMatchObject([{ faults: [{ kind: 'fail-request', system: 'dns', call: 'write', times: 1 }] }])
+  expect(failures).toMatchObject([{ faults: [{ kind: 'fail-request', system: 'dns', refuse: true }] }])
 })
 
 test('a controller that reports its work afterwards passes', () => {
-  expect(checkScenario(createSiteScenario('record'), { seeds: 6 })).toMatchObject({ status: 'passed', warnings: [] })
+  expect(checkScenario(createSiteScenario('record'), { seeds: 1 })).toMatchObject({ status: 'passed', warnings: [] })
+})
+
+test('a budget limits the points, and the random runs still follow', () => {
+  const expected = {
+    coverage: { runs: 1 + 1 + 2, points: { tried: 1, total: 2 } },
+    warnings: [{ property: 'fault points' }],
+  }
+  const options = { faults: ['crash'], seeds: 2 } as const
+  expect(checkScenario(createSiteScenario('record'), { ...options, budget: 1 })).toMatchObject(expected)
+  let runs = 0
+  const pacer = {
+    notePlan: () => undefined,
+    noteResult: () => runs++,
+    isOver: () => runs >= 2,
+    getHints: () => undefined,
+  }
+  expect(runSearch(createSeedStrategy(createSiteScenario('record'), options), undefined, pacer)).toMatchObject(expected)
 })

@@ -1,4 +1,4 @@
-/** The random search aims at the user's code, while it works. */
+/** The default search aims at the user's code. */
 import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
@@ -6,9 +6,8 @@ import { canHit, resolveAim } from '#faults/aim'
 import { FAULT_KINDS, type Fault, parseFault } from '#faults/kinds'
 import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listDefaultFaultKinds } from '#faults/random'
 import { listUserCode } from '#faults/user-code'
-import { type CustomObject, createCluster, defineController, scenario } from '#machines/index'
+import { type CustomObject, createCluster, defineController, runKubectl, scenario } from '#machines/index'
 import { formatDiagnostics, runModel } from '#machines/testing'
-import { runTaskSync } from '#testing/engine/task'
 import { buildPod } from '#testing/graph/manifests'
 import { runSearch } from '#testing/search/search'
 import { checkScenario, createSeedStrategy } from '#testing/search/seeds'
@@ -77,38 +76,18 @@ describe('a program', () => {
   test.each([0, 60_000])('is crashed just after its response, following an eventually of %i ms', (idle) => {
     const verdict = checkScenario(createBasketScenario(false, idle), FAST)
     expect(verdict.failures).toMatchObject([{ faults: [{ kind: 'crash', pods: 'default/pod/basket' }] }])
-    const [failure] = verdict.failures
-    expect(Number(failure?.atMs) - Number(failure?.faults[0]?.start)).toBeCloseTo(5_000, -2)
     expect(formatDiagnostics(verdict)).toMatch(/Killed: +basket\.js\. .*standIn: true/)
     expect(formatDiagnostics(verdict)).not.toContain('did not recur')
-    expect(verdict.coverage).toMatchObject({ runs: 1, hits: 1 })
+    expect(verdict.coverage).toMatchObject({ runs: 2, hits: 1, points: { tried: 1 } })
   })
 
-  test.each([
-    ['body', false],
-    ['setup', true],
-  ] as const)('that the %s starts gets faults during waitForReady: %s', (place, hasFaults) => {
-    const setup = (cluster: Cluster) => void (place === 'setup' && startBasket(cluster))
-    const waiting = scenario('waiting', withProgram(), ({ cluster, kubectl, waitForReady }) => {
-      if (place === 'body') startBasket(cluster)
-      kubectl('create configmap settings')
-      waitForReady({ stableFor: '46s' })
-    })
-    const { result } = runTaskSync(
-      createSeedStrategy({ ...waiting, setup }, { ...FAST, faults: ['crash'] }).run({ seed: 1 }),
-    )
-    expect(result.failures).toEqual([])
-    expect(result.faults.length > 0).toBe(hasFaults)
-  })
-
-  test('fails without the fault that only held up its start until the time of the crash', () => {
+  test('fails without the fault that only held up its start', () => {
     const strategy = createSeedStrategy(createBasketScenario(false), FAST)
-    const power: Fault = { kind: 'power', host: 'node-1', start: 8_000, duration: 20_000 }
-    const aim = { random: 1, after: 'write', nth: 1, fromMs: 28_000, untilMs: 200_000 } as const
-    const faults: Fault[] = [power, { kind: 'crash', pods: 'pod/basket', start: aim.untilMs, aim }]
-    expect(runTaskSync(strategy.run({ seed: 1, faults: faults.slice(1) })).result.failures).toEqual([])
+    const power: Fault = { kind: 'power', host: 'node-1', anchor: { action: 3 }, duration: 20_000 }
+    // The request is the fourth action.
+    const faults: Fault[] = [power, { kind: 'crash', pods: 'pod/basket', anchor: { action: 4, offsetMs: 100 } }]
     const verdict = runSearch({ ...strategy, planJobs: (results) => (results.length > 0 ? [] : [{ seed: 1, faults }]) })
-    expect(verdict.failures).toMatchObject([{ faults: [{ kind: 'crash' }] }])
+    expect(verdict.failures).toMatchObject([{ faults: [{ kind: 'crash' }], originalFaultCount: 2 }])
   })
 
   test('is no target as a stand-in', () => {
@@ -147,14 +126,12 @@ describe('a controller', () => {
         run('5s')
         eventually('one page', () => countPages(cluster) === 1)
       }),
-      { ...FAST, seeds: 4 },
+      { ...FAST, seeds: 1 },
     )
 
   test('fails by default if it trusts its cache, and passes otherwise', () => {
     expect(check('generateName').failures).toMatchObject([{ faults: [{ kind: 'stale-cache' }] }])
-    // Four seeds do not reach the second write.
-    const warnings = [{ property: expect.stringContaining('calls of site: update sites.example.com/status') }]
-    expect(check('name')).toMatchObject({ status: 'passed', warnings })
+    expect(check('name')).toMatchObject({ status: 'passed', warnings: [], coverage: { points: { unfired: 0 } } })
   })
 
   test("is hit during a model's step", async () => {
@@ -187,23 +164,42 @@ test("an actor that a model's step spawns is paused", async () => {
   expect(coverage.hits).toBeGreaterThan(0)
 })
 
+test.each([
+  ['gaveUp', { status: 'failed', failures: [{ faults: [{ kind: 'fail-request', resource: 'configmaps' }] }] }],
+  ['backingOff', { status: 'passed', coverage: { points: { tried: 4, total: 4 } } }],
+])('the calls of a spawned actor are sites, after whose failure it is in %s', (onError, expected) => {
+  const creator = createMachine({
+    id: 'creator',
+    initial: 'creating',
+    states: {
+      creating: { invoke: { src: runKubectl, input: 'create configmap a', onDone: 'done', onError } },
+      backingOff: { after: { 10_000: 'creating' } },
+      gaveUp: {},
+      done: {},
+    },
+  })
+  const creation = scenario('creation', { nodes: 0 }, ({ cluster, eventually }) => {
+    cluster.spawn(creator)
+    eventually('a exists', (c) => c.exists('configmaps', 'a'), { within: '20s' })
+  })
+  expect(checkScenario(creation, { ...FAST, seeds: 1 })).toMatchObject(expected)
+})
+
 describe('the schedule', () => {
   const profile = { kinds: DEFAULT_RANDOM_FAULT_KINDS, everyMs: 30_000, untilMs: 100_000_000 }
 
-  test('aims half of each kind, and no aimed fault can overlap the previous one', () => {
+  test('aims half of each kind', () => {
     const faults = generateRandomFaults(createCluster(withProgram()), profile)
     for (const kind of profile.kinds) {
       const ofKind = faults.filter((fault) => fault.kind === kind)
       expect(Math.abs(ofKind.filter(({ aim }) => aim).length / ofKind.length - 0.5)).toBeLessThan(0.08)
     }
-    const endsMs = faults.map(({ start, duration }) => Number(start) + Number(duration))
-    expect(faults.filter(({ aim }, i) => aim && aim.fromMs < (endsMs[i - 1] ?? 0))).toEqual([])
   })
 
   test("aims at nothing without the user's code", () => {
     const cluster = createCluster({ nodes: 1 })
     expect(listDefaultFaultKinds(cluster)).toEqual(DEFAULT_RANDOM_FAULT_KINDS)
-    expect(generateRandomFaults(cluster, profile).filter(({ aim }) => aim)).toEqual([])
+    expect(generateRandomFaults(cluster, profile).filter((fault) => 'aim' in resolveAim(cluster, fault))).toEqual([])
   })
 
   test.each(['program', 'controller'] as const)('every kind that can hit a %s starts', (type) => {
@@ -213,10 +209,9 @@ describe('the schedule', () => {
     })
     if (type === 'program') startBasket(cluster)
     cluster.run('20s')
-    const aim = { random: 1, after: 'write', nth: 1, fromMs: cluster.now, untilMs: cluster.now }
     // The pod has no probe to fail.
     for (const kind of FAULT_KINDS.filter((each) => each !== 'fail-probe' && canHit(each, { type, name: '' }))) {
-      const fault = parseFault(resolveAim(cluster, { kind, aim, duration: 0 } as Fault))
+      const fault = parseFault(resolveAim(cluster, { kind, aim: 1, duration: 0 } as Fault))
       const { problem, startedAtMs } = cluster.fork().faults.inject(fault, { owner: 'generated' })
       expect.soft({ problem, startedAtMs }, kind).toEqual({ startedAtMs: cluster.now })
     }

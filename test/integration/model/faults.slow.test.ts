@@ -70,7 +70,8 @@ test('needs a fault on some path, not on each', async () => {
     status: 'inconclusive',
     inconclusive: [{ message: expect.stringContaining('Did you mean site?') }],
   })
-  expect((await runModel({ ...model, faults: ['crash'], seeds: 1, until: 1 })).status).toBe('inconclusive')
+  const idle = { ...model, paths: [[{ type: 'wait' }]] }
+  expect((await runModel({ ...idle, faults: ['downtime'], seeds: 1 })).status).toBe('inconclusive')
 })
 
 test('warns if an explicit budget leaves faults untried', async () => {
@@ -81,8 +82,8 @@ test('warns if an explicit budget leaves faults untried', async () => {
   })
 })
 
-test('random faults do not fail a correct system, even if they stop the API', async () => {
-  const verdict = await runModel({ ...model, faults: ['crash', 'power', 'pause'], seeds: 2 })
+test('random faults do not fail the actions, even if they stop the API', async () => {
+  const verdict = await runModel({ ...model, faults: ['crash', 'power', 'pause'], seeds: 2, budget: 0 })
   expect(verdict.ok, formatDiagnostics(verdict)).toBe(true)
   expect(verdict.coverage.faults).toBeGreaterThanOrEqual(4)
 })
@@ -91,7 +92,6 @@ test('random faults overlap the actions of late steps, and are shrunk', async ()
   const upgrade = (cluster: Cluster): void => {
     if (!cluster.faults.list().some(({ status }) => status === 'active')) publish('v2')(cluster)
   }
-  // Most aimed faults wait for the controller's work, which follows the action, so this takes several seeds.
   const { failures } = await runModel({
     ...model,
     events: { ...model.events, upgrade },
@@ -104,4 +104,24 @@ test('awaits an async action', async () => {
   const create = async (cluster: Cluster) => publish(await Promise.resolve('v1'))(cluster)
   const verdict = await runModel({ ...creationSearch, events: { ...model.events, create } })
   expect(verdict).toMatchObject({ status: 'passed', coverage: { faults: 2 } })
+})
+
+test('a call is a site for each type of event, and its fault follows that event into the shrunk path', async () => {
+  const machine = createMachine({
+    initial: 'absent',
+    states: { absent: { on: { create: 'v1', wait: {} } }, v1: { on: { upgrade: 'v2', wait: {} } }, v2: {} },
+  })
+  const isPublished = (c: Cluster) => JSON.stringify(c.object('sites', 'blog')?.status ?? {}).includes('site-v1')
+  const states = { absent: hasOnly(), v1: isPublished, v2: hasOnly('v2') }
+  const paths = [['wait', 'create', 'wait', 'upgrade'].map((type) => ({ type }))]
+  const { failures } = await runModel({ ...model, machine, states, paths, faults: ['crash'] })
+  const crash = { kind: 'crash', anchor: { action: 2 }, start: { request: { subresource: 'status' }, nth: 1 } }
+  expect(failures).toMatchObject([{ events: [{ type: 'create' }, { type: 'upgrade' }], faults: [crash] }])
+})
+
+test('the paths share their sites and one budget', async () => {
+  const paths = [[{ type: 'create' }], [{ type: 'create' }, { type: 'upgrade' }]]
+  const verdict = await runModel({ ...model, paths, faults: ['pause'], seeds: 1, budget: 3 })
+  expect(verdict).toMatchObject({ status: 'passed', coverage: { runs: 2 + 3 + 2, points: { tried: 3, total: 5 } } })
+  expect(formatDiagnostics(verdict)).toContain('3 of 5 fault points. To try the rest, use --budget 5')
 })

@@ -1,8 +1,10 @@
 /** What the oracle expects of a case under each kind of front end. */
+
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { Fault } from '#faults/kinds'
-import { generateRandomFaults } from '#faults/random'
+import { drawFirstOffsetMs, generateRandomFaults } from '#faults/random'
+import { deriveRandom } from '#runtime/contract'
 import type { OracleCase } from './case.ts'
 import { type Expectation, judgeRun, judgeTest, type OracleRun, type Outcome } from './oracle.ts'
 
@@ -33,12 +35,12 @@ export function expectSearch(testCase: OracleCase): Expectation {
     const seed = testCase.seed + index
     if (profile === undefined) return getRun(testCase, seed, [])
     const cluster = forkCluster(testCase, seed)
-    // The generator reads only the cluster's time and hosts, and a case does not change the hosts.
-    const generate = (fromMs: number): readonly Fault[] =>
-      generateRandomFaults(Object.create(cluster, { now: { value: fromMs } }), {
-        ...profile,
-        untilMs: fromMs + profile.untilMs,
-      })
+    // The generator reads only the cluster's hosts, which a case does not change.
+    const generate = (action: number, fromMs: number, originMs: number): readonly Fault[] => {
+      const actionSeed = deriveRandom(seed, action)
+      const startMs = fromMs + drawFirstOffsetMs(actionSeed, profile.everyMs)
+      return generateRandomFaults(cluster, { ...profile, untilMs: originMs + profile.untilMs }, actionSeed, startMs)
+    }
     return judgeRun(cluster, testCase, generate)
   })
   return judgeTest(runs, testCase)

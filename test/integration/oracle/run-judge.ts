@@ -4,7 +4,6 @@
  */
 import type { Cluster } from '#cluster/cluster'
 import type { Fault } from '#faults/kinds'
-import { toMilliseconds } from '#runtime/options/duration'
 import { type Condition, getPropertyName, type OracleCase, type PropertyStep, type Step } from './case.ts'
 import { Recorder } from './recorder.ts'
 import { evaluate, getObjectKey, hasStrandedPod, isNodeReady, type State } from './state.ts'
@@ -92,8 +91,10 @@ export interface JudgedRun {
   readonly hasTestedFault: boolean
 }
 
-/** Fixed faults, or a function that generates them from a time on. Their starts are in milliseconds. */
-export type GeneratedFaults = readonly Fault[] | ((fromMs: number) => readonly Fault[])
+/** Fixed faults, or a function that generates those of an action. Their starts are in milliseconds. */
+export type GeneratedFaults =
+  | readonly Fault[]
+  | ((action: number, fromMs: number, originMs: number) => readonly Fault[])
 
 /** A moment of the script, and the index of the last state up to then. */
 interface Moment {
@@ -123,7 +124,9 @@ export class RunJudge {
   private readonly alwaysEnds = new Map<number, Moment>()
   private now: Moment
   private firstActionMs: number | undefined
-  private lastFaultEndMs = 0
+  private actionCount = 0
+  /** From when `until` counts. */
+  private originMs = 0
   /** When the last window so far is complete, or its `eventually` has failed. */
   private windowsEndMs = 0
   /** When the first `eventually` has failed or was left undecided. */
@@ -167,7 +170,8 @@ export class RunJudge {
   /** Returns whether the script has run to its end. */
   private playScript(): boolean {
     const { generated } = this
-    this.addFaults(typeof generated === 'function' ? generated(this.now.atMs) : generated)
+    if (typeof generated === 'function') this.drawFaults(true)
+    else this.injectFaults(generated)
     for (const [index, step] of this.testCase.script.entries()) {
       this.calls.push(this.now)
       if (!this.playStep(step, index)) return false
@@ -182,7 +186,7 @@ export class RunJudge {
     const latestAlways = this.testCase.script.slice(0, index).findLastIndex(({ type }) => type === 'always')
     switch (step.type) {
       case 'always':
-        if (latestAlways < 0) this.extendFaults()
+        if (latestAlways < 0) this.drawFaults(true)
         return true
       case 'endAlways':
         if (!this.alwaysEnds.has(latestAlways)) this.alwaysEnds.set(latestAlways, now)
@@ -214,7 +218,7 @@ export class RunJudge {
       this.advanceTo(this.windowsEndMs)
     }
     if (this.brokenAtMs <= this.now.atMs) return false
-    if (this.firstActionMs === undefined) this.extendFaults()
+    this.drawFaults(this.firstActionMs === undefined)
     this.firstActionMs ??= this.now.atMs
     const hasSucceeded = this.recorder.tryAction(step)
     this.now = this.getMoment(this.recorder.states.length - 1)
@@ -240,17 +244,16 @@ export class RunJudge {
     return reached !== undefined || outcome === 'undecided'
   }
 
-  private extendFaults(): void {
+  /** Each action has its own random faults, which follow the one that is active. */
+  private drawFaults(isOrigin: boolean): void {
     const { generated } = this
-    const afterMs = Math.max(this.now.atMs, this.lastFaultEndMs)
-    if (typeof generated === 'function')
-      this.addFaults(generated(this.now.atMs).filter((fault) => getStartMs(fault) > afterMs))
-  }
-
-  private addFaults(faults: readonly Fault[]): void {
-    const endsMs = faults.map((fault) => getStartMs(fault) + toMilliseconds(fault.duration ?? 0))
-    this.lastFaultEndMs = Math.max(this.lastFaultEndMs, ...endsMs)
-    this.injectFaults(faults)
+    const { atMs } = this.now
+    if (typeof generated !== 'function') return
+    if (isOrigin) this.originMs = atMs
+    this.recorder.cancelGenerated()
+    const started = this.cluster.faults.list().filter(({ owner, injected }) => owner === 'generated' && injected > 0)
+    const fromMs = Math.ceil(Math.max(atMs, ...started.map(({ endsAtMs = 0 }) => endsAtMs)))
+    this.injectFaults(generated(this.actionCount++, fromMs, this.originMs))
   }
 
   private injectFaults(faults: readonly Fault[]): void {

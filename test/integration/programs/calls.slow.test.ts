@@ -3,14 +3,14 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { loadProgram } from '#cli/programs/load-program'
-import { describeFault } from '#faults/kinds'
+import { describeFault, type Fault } from '#faults/kinds'
 import { recordTrace } from '#inspection/recorder'
 import { selectSequence } from '#inspection/sequence'
 import { type Cluster, createCluster } from '#machines/index'
 import { formatDiagnostics, runModel } from '#machines/testing'
 import { runTaskSync } from '#testing/engine/task'
-import { scenario } from '#testing/scenario/scenario'
-import { checkScenario, createSeedStrategy } from '#testing/search/seeds'
+import { runScenario, type Scenario, scenario } from '#testing/scenario/scenario'
+import { type CheckScenarioOptions, checkScenario, createSeedStrategy } from '#testing/search/seeds'
 import { exploreFaults } from '#testing/search/systematic/explore-faults'
 
 const load = async (image: string) => ({
@@ -229,46 +229,64 @@ const order = (path: string, to = LEDGER, earlierCalls = 0) =>
     if (to === LEDGER) assert(countCharges(cluster) === earlierCalls + 1, 'not charged once')
   })
 
-describe('the random search', () => {
-  // The scenario expects a prompt answer, which no program gives after a crash.
-  const faults = ['fail-request', 'lose-response', 'delay-response'] as const
+describe('the default search', () => {
+  // The scenario expects a prompt answer, which no program gives after a crash or during an outage.
+  const faults = ['lose-response', 'delay-response'] as const
 
-  test.for([undefined, 'default'] as const)('includes faults at calls with faults: %s', (selection) => {
-    const { result } = runTaskSync(createSeedStrategy(order('/repaired'), { faults: selection }).run({ seed: 2 }))
-    expect(result.faults).toMatchObject([{ kind: 'lose-response', system: 'ledger:80' }])
-    expect(result.hits).toBe(result.faults.length)
+  const withStandIn = (test: Scenario): Scenario => ({
+    ...test,
+    options: { nodes: 1, images: images.map((each) => ({ ...each, standIn: each.image === 'ledger' })) },
+  })
+  const listPoints = (options: CheckScenarioOptions, test = withStandIn(order('/repaired'))) =>
+    runTaskSync(createSeedStrategy(test, options).run({ part: 'sites', seed: 1, faults: [] })).found as Fault[]
+
+  test('lists each fault once at a call and at a response, however often they occur', () => {
+    const points = listPoints({}, withStandIn(order('/repaired', LEDGER, 2)))
+    expect(points.map(describeFault)).toEqual(
+      [
+        /^lose the/,
+        /^crash .* answered on :80/,
+        /^fail POST/,
+        /^crash .* to ledger:80/,
+        /^take ledger:80 down for 45s/,
+        /^reset /,
+        /^pause .* for 1m/,
+        /^silently/,
+        /^stall/,
+      ].map((pattern) => expect.stringMatching(pattern)),
+    )
   })
 
   test.for([
-    ['/new-key', LEDGER, 1, /^lose the response to POST \/charges to ledger:80 once at occurrence 1/],
-    ['/ignored-error', LEDGER, 2, /^fail POST \/charges to ledger:80 with 503/],
-    ['/no-timeout', LEDGER, 3, /^silently lose the response to POST/],
-    ['/no-timeout', API, 3, /^silently lose the response to get services/],
-  ] as const)('finds %s in a single call to %s with seed %i', ([path, to, seed, description]) => {
-    const { failures } = checkScenario(order(path, to), { seed, seeds: 1, faults })
+    ['/new-key', LEDGER, 'lose-response', /^lose the response to POST \/charges to ledger:80 once at occurrence 1/],
+    ['/ignored-error', LEDGER, 'fail-request', /^fail POST \/charges to ledger:80 with 503/],
+    ['/no-timeout', LEDGER, 'lose-response', /^silently lose the response to POST/],
+    ['/no-timeout', API, 'lose-response', /^silently lose the response to get services/],
+  ] as const)('finds %s in a single call to %s', ([path, to, kind, description]) => {
+    const { failures } = checkScenario(withStandIn(order(path, to)), { seeds: 1, faults: [kind] })
     expect(failures[0]?.faults.map(describeFault)).toEqual([expect.stringMatching(description)])
   })
 
-  test('counts the occurrence from the start of the run', () => {
-    const { failures } = checkScenario(order('/new-key', LEDGER, 1), { seed: 5, seeds: 1, faults })
-    expect(failures[0]?.faults).toMatchObject([{ kind: 'lose-response', start: { nth: 2 } }])
-  })
-
   test('passes repaired code', () => {
-    const verdict = checkScenario(order('/repaired'), { seeds: 4, faults })
-    expect(verdict.status).toBe('passed')
-    expect(formatDiagnostics(verdict)).not.toContain('no run failed')
+    const verdict = checkScenario(order('/repaired'), { seeds: 1, faults })
+    expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
+    expect(verdict.coverage.points).toEqual({ tried: 5, unfired: 0, total: 5 })
   })
 
-  test('warns of a write that no seed has reached', () => {
-    const verdict = checkScenario(order('/once'), { seed: 8, seeds: 1, faults: [...faults, 'delay'] })
-    expect(formatDiagnostics(verdict)).toMatch(/no run failed or delayed this call of \S+: POST \/charges/)
+  test('advises on a request that meets a fault', () => {
+    const verdict = checkScenario(withStandIn(order('/repaired')), { seeds: 1, faults: ['crash'] })
+    expect(formatDiagnostics(verdict)).toContain('A generated crash fault was active; if the request may fail then')
   })
 
-  test('does not hide a lost response behind an aimed fault, and advises on a request that meets one', () => {
-    const check = (seed: number) => formatDiagnostics(checkScenario(order('/new-key'), { seed, seeds: 1 }))
-    expect(check(1)).toContain('A generated crash fault was active; if the request may fail then, repeat it')
-    expect(check(2)).toMatch(/not charged once.*Fault: lose the response/s)
+  test('does not count a generated silence against the limit of an eventually', () => {
+    const waiting = scenario('waiting', { nodes: 1, images }, ({ cluster, traffic, eventually }) => {
+      deploy(cluster)
+      const requests = traffic('http://caller/patient', { headers: { to: 'tcp' }, timeout: '1m', requests: 1 })
+      eventually('answered', () => requests.succeeded === 1, { within: '5s', stableFor: 0 })
+    })
+    const request = { system: 'ledger:7000' }
+    const silence = { kind: 'lose-response', silent: true, ...request, times: 1, start: { request } } as const
+    expect(runScenario(waiting, { faults: [silence] })).toMatchObject({ status: 'passed', coverage: { faults: 1 } })
   })
 
   test("fails the calls in a model's step", async () => {
@@ -292,8 +310,7 @@ describe('the random search', () => {
   })
 
   test('spares calls if other kinds are named', () => {
-    const { result } = runTaskSync(createSeedStrategy(order('/new-key'), { faults: ['skew'] }).run({ seed: 1 }))
-    expect(result.faults.map(({ kind }) => kind)).toEqual(['skew'])
+    expect(listPoints({ faults: ['skew'] })).toEqual([])
   })
 })
 

@@ -87,13 +87,16 @@ test.each([
   expect(checkScenario(race, { faults: ['crash'], every: '10s', stableFor: 0 }).failures).toMatchObject([expected])
 })
 
-test('a request waits for a response that the search decides to delay while it is under way', () => {
+test('a request waits for a response that the search delays while it is under way', () => {
+  let longestMs = 0
   const sync = scenario('sync', { nodes: 1, images }, ({ kubectl, run, request, assert }) => {
     kubectl('run basket --image=basket')
     kubectl('expose pod basket --port=80')
     run('20s')
     const { status, durationMs } = request('http://basket/sync')
-    assert(status === 200 && durationMs > 1_000)
+    assert(status === 200)
+    longestMs = Math.max(longestMs, durationMs)
   })
   expect(checkScenario(sync, { faults: ['delay-response'], seeds: 1, every: '10h' }).failures).toEqual([])
+  expect(longestMs).toBeGreaterThan(5_000)
 })

@@ -40,6 +40,8 @@ test('a counter with compare-and-swap is linearizable, although faults leave man
       unanswered = adds.filter(({ failure }) => failure && failure.error !== 'refused').length
     },
   )
-  expect(checkScenario(adding, { seeds: 1, faults: ['crash'], every: '10s' })).toMatchObject({ status: 'passed' })
+  expect(checkScenario(adding, { seeds: 1, budget: 0, faults: ['crash'], every: '10s' })).toMatchObject({
+    status: 'passed',
+  })
   expect(unanswered).toBeGreaterThan(20)
 })

@@ -53,8 +53,9 @@ export class Conditions {
     this.earlierWaits = cluster.clock.checkedWaits
     this.goals = new OpenGoals(cluster, run.generatedFaults, (error) => run.end(error))
     run.onFinish(observeActions(cluster, run.guard(this.beginAction.bind(this))))
-    const { beforeLoadChange } = getClusterObservers(cluster.system)
+    const { beforeLoadChange, beforeRequest } = getClusterObservers(cluster.system)
     run.onFinish(beforeLoadChange.subscribe(run.guard(this.beginLoadChange.bind(this))))
+    run.onFinish(beforeRequest.subscribe(() => this.countAction({ isOrigin: false })))
     run.onFinish(() => {
       this.isFinished = true
       this.dropGoals()
@@ -78,7 +79,7 @@ export class Conditions {
   always(name: string, predicate: RetriedCondition, source: ConditionSource = predicate): AlwaysHandle {
     const { cluster, names, generatedFaults } = this.run
     this.requireValidCondition('always', name, predicate)
-    if (!this.conditions.some(({ kind }) => kind === 'always')) generatedFaults.extend()
+    if (!this.conditions.some(({ kind }) => kind === 'always')) this.countAction({ isOrigin: true })
     const interpreter = new ConditionInterpreter(this.run, 'always', name, source)
     let failedAssertion: unknown
     const condition = new Condition(cluster, 'always', name, () => {
@@ -120,7 +121,7 @@ export class Conditions {
   checkAtEnd(name: string, sinceMs: number, check: () => void): void {
     const { diagnostics, generatedFaults } = this.run
     if (this.isFinished) throw new UsageError(`${name}: called after the scenario ended. Remove timers and callbacks.`)
-    if (!this.hasCheckAtEnd) generatedFaults.extend()
+    if (!this.hasCheckAtEnd) this.countAction({ isOrigin: true })
     this.hasCheckAtEnd = true
     generatedFaults.addTestedPeriod(sinceMs, Infinity)
     diagnostics.countCheck(name)
@@ -168,7 +169,7 @@ export class Conditions {
    */
   awaitGoals(...requests: readonly GoalRequest[]): void {
     const goals = requests.map((request) => this.createGoal(request))
-    this.run.generatedFaults.suspend()
+    this.run.generatedFaults.setWaiting(true)
     // A condition that is expected to turn false could be over by the time that the faults end.
     if (requests.every(({ stableUntilMs }) => stableUntilMs === undefined)) awaitTimedFaults(this.run.cluster)
     this.goals.add(goals)
@@ -295,7 +296,7 @@ export class Conditions {
     if (this.goals.isUpdating || this.run.hasEnded) return
     this.goals.complete()
     this.dropGoals()
-    if (this.firstActionMs === undefined) this.run.generatedFaults.extend()
+    this.countAction({ isOrigin: this.firstActionMs === undefined })
     this.firstActionMs ??= this.run.cluster.now
     this.lastActionMs = this.run.cluster.now
     this.lastAction = {
@@ -304,6 +305,13 @@ export class Conditions {
       revision: this.run.cluster.revision,
       checks: this.countChecks(),
     }
+  }
+
+  /** Lets the generated faults follow the script. A model's actions are its events, which its own loop counts. */
+  private countAction(options: { readonly isOrigin: boolean }): void {
+    const { cluster, generatedFaults } = this.run
+    if (this.run.options.scope === 'path' || getClusterObservers(cluster.system).isRepeatingCommand) return
+    generatedFaults.beginAction(options)
   }
 
   /** Unlike an action, it needs no check after it, because scripts also stop their traffic to tidy up. */

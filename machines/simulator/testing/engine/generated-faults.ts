@@ -1,15 +1,26 @@
-/** Tracks the faults that a search injects, and whether any was active while a condition was being checked. */
+/**
+ * Injects the faults of a search, and tracks whether any was active while a condition was being checked.
+ * A fault belongs to the script's nth action, at an offset. It is never moved: if the next action comes first, or an
+ * `eventually` is open at its time, it is left out.
+ */
 import type { Cluster } from '#cluster/cluster'
-import { MIN_WINDOW_MS } from '#cluster/waiting'
-import { postponeFault } from '#faults/aim'
-import type { Fault } from '#faults/kinds'
+import { hasTakenEffect } from '#cluster/default-limits'
+import { type Fault, getTrigger } from '#faults/kinds'
 import { getClusterObservers } from '#faults/observers'
 import { type FaultHandle, type FaultState, getStartMs, nameChosenPods } from '#faults/schedule'
-import { listTargets, listUserCode, type UserCode } from '#faults/user-code'
-import { toMilliseconds } from '#runtime/options/duration'
 
-/** Generates a schedule of faults that start at or after the cluster's current time. */
-export type FaultGenerator = (cluster: Cluster) => readonly Fault[]
+/** An action of the script, for which faults are generated. Times are virtual milliseconds since power-on. */
+interface ScriptAction {
+  /** Counts from 1. The start of the script is 0. */
+  readonly nth: number
+  /** When the first fault may start: now, or at the end of the fault that is active. */
+  readonly earliestMs: number
+  /** The time from which the option `until` counts. */
+  readonly originMs: number
+}
+
+/** Generates the faults of an action that is about to run. */
+export type FaultGenerator = (cluster: Cluster, action: ScriptAction) => readonly Fault[]
 
 /** A span of virtual time in which a fault can affect the result of an `always` or `eventually` condition. */
 export interface TestedPeriod {
@@ -17,39 +28,53 @@ export interface TestedPeriod {
   toMs: number
 }
 
+type TimedFault = Fault & { readonly start: number }
+
 export class GeneratedFaults {
-  /** Whether `stop` has been called. */
-  isStopped = false
   private readonly cluster: Cluster
   private readonly handles: FaultHandle[] = []
   private readonly periods: TestedPeriod[] = []
-  /** The faults at calls that were chosen during an `eventually`, and so test its condition. */
-  private readonly duringEventually = new Set<FaultState>()
-  private generator: FaultGenerator | undefined
-  private lastEndMs = -Infinity
-  /** The timed faults that `resume` injects again. Undefined unless the faults are suspended. */
-  private suspended: Fault[] | undefined
-  private suspendedAtMs = 0
-  /** Whether the cluster had code of the user's when the generator drew the faults. */
-  private isForUserCode = false
+  /** The periods in which an `eventually` was open. Only a request can start a fault in them. */
+  private readonly waits: TestedPeriod[] = []
+  private source: readonly Fault[] | FaultGenerator = []
+  private action = 0
+  private originMs = 0
+  /** The timed faults that have not started, earliest first. */
+  private queue: TimedFault[] = []
+  /** The head of the queue. It alone is on the cluster's schedule, which would otherwise fill up with cancelled faults. */
+  private next: { readonly handle: FaultHandle; readonly unsubscribe: () => void } | undefined
 
   constructor(cluster: Cluster) {
     this.cluster = cluster
-  }
-
-  get isSuspended(): boolean {
-    return this.suspended !== undefined
   }
 
   get fired(): readonly FaultHandle[] {
     return this.handles.filter(({ injected }) => injected > 0)
   }
 
+  /** Whether a fault has started, or may start before the next action. */
+  get mayHaveFired(): boolean {
+    return this.handles.some(({ status, startedAtMs }) => status === 'pending' || startedAtMs !== undefined)
+  }
+
+  /** When the next timed fault starts. */
+  get nextStartMs(): number | undefined {
+    return this.next?.handle.startsAtMs
+  }
+
+  /** When the active faults that have a duration end. Undefined if there are none. */
+  get activeUntilMs(): number | undefined {
+    const endsMs = this.handles.filter(({ status }) => status === 'active').flatMap(({ endsAtMs }) => endsAtMs ?? [])
+    return endsMs.length === 0 ? undefined : Math.max(...endsMs)
+  }
+
   /** Whether a fault was active during a `TestedPeriod`. If the run has no such period, any fault that fired counts. */
   get hasTestedCondition(): boolean {
-    const { periods } = this
-    const isTested = (fault: FaultState): boolean =>
-      this.duringEventually.has(fault) || periods.some((period) => overlaps(fault, period))
+    const { periods, waits } = this
+    const isTested = (state: FaultState): boolean => {
+      const relevant = getTrigger(state.fault) === undefined ? periods : [...periods, ...waits]
+      return relevant.some((period) => overlaps(state, period))
+    }
     return this.fired.some((fault) => periods.length === 0 || isTested(fault))
   }
 
@@ -58,40 +83,39 @@ export class GeneratedFaults {
    * because the selection can change the run's timing.
    */
   listFired(): readonly Fault[] {
-    return this.handles.filter(({ injected, pods }) => injected > 0 || pods !== undefined).map(nameChosenPods)
+    return this.handles.filter(hasTakenEffect).map(nameChosenPods)
   }
 
-  /** @param matched The number of earlier requests that a trigger counts too. */
-  inject(faults: readonly Fault[], matched = 0): void {
-    for (const fault of faults) {
-      const handle = this.cluster.faults.schedule(fault, 'generated', matched)
-      this.handles.push(handle)
-      if (this.isSuspended) this.duringEventually.add(handle)
-    }
+  /** Takes the faults of a script that starts now. Those without an `anchor` keep their own `start`. */
+  inject(source: readonly Fault[] | FaultGenerator): void {
+    const isGenerator = typeof source === 'function'
+    if (isGenerator || source.length > 0) getClusterObservers(this.cluster.system).expectsGeneratedFaults = true
+    this.source = source
+    this.action = 0
+    this.originMs = this.cluster.now
+    const unanchored = isGenerator ? [] : source.filter(({ anchor }) => anchor === undefined)
+    this.add([...unanchored, ...this.listFaultsOfAction()])
   }
 
-  /** Injects the faults that `generator` returns, and stores the generator for later calls of `extend`. */
-  generate(generator: FaultGenerator): void {
-    this.generator = generator
-    this.isForUserCode = listUserCode(this.cluster).length > 0
-    this.append(generator(this.cluster))
-    const isProgram = ({ type }: UserCode): boolean => type === 'program'
-    // If `setup` has started the programs, a later wait is part of what the script tests, such as a rollout.
-    const hasYetToStart = listUserCode(this.cluster).some(isProgram) && !listTargets(this.cluster).some(isProgram)
-    if (!hasYetToStart) return
-    const unsubscribe = getClusterObservers(this.cluster.system).beforeWaitForReady.subscribe(() => {
-      unsubscribe()
-      this.postponeForStartup()
-    })
+  /**
+   * Replaces the faults that have not started by those of the script's next action.
+   *
+   * @param options.isOrigin Whether the option `until` counts from this action.
+   */
+  beginAction({ isOrigin = false } = {}): void {
+    this.action++
+    if (isOrigin) this.originMs = this.cluster.now
+    this.queue = this.queue.filter(({ anchor }) => anchor === undefined)
+    this.add(this.listFaultsOfAction())
   }
 
-  /** Extends the fault schedule with newly generated faults that start after all earlier faults have ended. */
-  extend(): void {
-    const afterMs = Math.max(this.cluster.now, this.lastEndMs)
-    const faults = this.generator?.(this.cluster) ?? []
-    const isLater = (fault: Fault): boolean =>
-      fault.aim ? fault.aim.fromMs >= afterMs : this.getStartMs(fault) > afterMs
-    this.append(faults.filter(isLater))
+  /** Notes whether an `eventually` is open. Active faults continue in any case. */
+  setWaiting(isWaiting: boolean): void {
+    const { now } = this.cluster
+    if (isWaiting === this.isWaiting) return
+    if (isWaiting) this.waits.push({ fromMs: now, toMs: Infinity })
+    else for (const wait of this.waits) wait.toMs = Math.min(wait.toMs, now)
+    this.scheduleNext()
   }
 
   /**
@@ -105,109 +129,69 @@ export class GeneratedFaults {
     return period
   }
 
-  /** Prevents scheduled faults from starting until `resume` is called. Active faults continue. */
-  suspend(): void {
-    if (this.suspended === undefined) this.suspendedAtMs = this.cluster.now
-    this.suspended = [...(this.suspended ?? []), ...this.cancelPending()]
-  }
-
-  /**
-   * Lets the suspended faults start, except for those whose time has passed. A schedule for the user's code is postponed
-   * instead, or a test that first waits for its pods would lose the fault that is meant for their first work.
-   */
-  resume(): void {
-    const { suspended = [] } = this
-    const { now } = this.cluster
-    this.suspended = undefined
-    const delayMs = this.isForUserCode ? Math.ceil(now - this.suspendedAtMs) : 0
-    this.append(suspended.map((fault) => postponeFault(fault, delayMs)).filter((fault) => this.getStartMs(fault) > now))
-  }
-
-  /** Moves the generator's pending faults, so that none of them starts or waits for work before `atMs`. */
-  postponeUntil(atMs: number): void {
-    if (this.generator === undefined) return
-    const pending = this.cancelPending()
-    const earliestMs = Math.min(atMs, ...pending.map((fault) => fault.aim?.fromMs ?? this.getStartMs(fault)))
-    this.replacePending(pending.map((fault) => postponeFault(fault, Math.ceil(atMs - earliestMs))))
-  }
-
-  /** Cancels all scheduled faults that have not started, and stops generating new ones. */
+  /** Cancels the timed faults that have not started. Later actions get none. */
   stop(): void {
-    this.isStopped = true
-    this.suspend()
-    this.suspended = undefined
-    this.generator = undefined
+    this.source = []
+    this.queue = []
+    this.scheduleNext()
   }
 
-  /**
-   * Lets the generator's pending faults target the actors that are spawned later.
-   *
-   * @returns A function that ends this.
-   */
-  followSpawns(): () => void {
-    const { system } = this.cluster
-    return system.observers.operations.subscribe((operation) => {
-      if (this.generator === undefined || operation.op !== 'spawn') return
-      if (!system.internals.logics.get(operation.machine)?.supportsChildren) return
-      // The actor starts only after the operation's listeners have been called.
-      const unsubscribe = system.observers.afterStep.subscribe(() => {
-        unsubscribe()
-        this.redraw()
-      })
+  /** Stops observing the cluster, without changing it. */
+  detach(): void {
+    this.next?.unsubscribe()
+  }
+
+  private get isWaiting(): boolean {
+    return this.waits.at(-1)?.toMs === Infinity
+  }
+
+  private listFaultsOfAction(): Fault[] {
+    const { cluster, source, action, originMs } = this
+    const nowMs = Math.ceil(cluster.now)
+    if (typeof source !== 'function') {
+      const own = source.filter(({ anchor }) => anchor?.action === action)
+      return own.map((fault) => ({ ...fault, start: getTrigger(fault) ?? nowMs + (fault.anchor?.offsetMs ?? 0) }))
+    }
+    const earliestMs = Math.ceil(this.activeUntilMs ?? nowMs)
+    return source(cluster, { nth: action, earliestMs, originMs }).map((fault) => {
+      const startMs = getStartMs(fault, nowMs) ?? nowMs
+      return { ...fault, anchor: { action, offsetMs: startMs - nowMs } }
     })
   }
 
-  /**
-   * Most scripts send their first request after `waitForReady`, whose stability window outlasts the first fault's wait
-   * for work. A fault that is waiting already goes on, because a program may also work as soon as it starts.
-   */
-  private postponeForStartup(): void {
-    const nowMs = Math.ceil(this.cluster.now)
-    const isScheduleShort = this.lastEndMs < nowMs + 2 * MIN_WINDOW_MS
-    if (this.fired.length > 0 || isScheduleShort) return
-    const postpone = (fault: Fault): Fault => {
-      const later = postponeFault(fault, MIN_WINDOW_MS)
-      if (fault.aim === undefined || fault.aim.fromMs > nowMs) return later
-      return { ...later, aim: { ...fault.aim, fromMs: nowMs, untilMs: fault.aim.untilMs + MIN_WINDOW_MS } }
+  private add(faults: readonly Fault[]): void {
+    const { now } = this.cluster
+    for (const fault of faults) {
+      const start = getStartMs(fault, now)
+      if (start === undefined || (start <= now && fault.anchor === undefined)) this.schedule(fault)
+      else this.queue.push({ ...fault, start })
     }
-    this.replacePending(this.cancelPending().map(postpone))
+    this.queue.sort((a, b) => a.start - b.start)
+    this.scheduleNext()
   }
 
-  /** Drops the faults that would outlast the schedule, because a script may rely on `until`. */
-  private replacePending(faults: readonly Fault[]): void {
-    this.append(faults.filter((fault) => this.getEndMs(fault) <= this.lastEndMs))
+  private scheduleNext(): void {
+    const { system, now } = this.cluster
+    this.detach()
+    if (this.next?.handle.status === 'pending') this.next.handle.end()
+    this.next = undefined
+    this.queue = this.queue.filter(({ start }) => start >= now)
+    const [first] = this.queue
+    if (first === undefined || this.isWaiting) return
+    const handle = this.schedule(first)
+    const proceedOnceStarted = (): void => {
+      if (system.now < first.start || handle.status === 'pending') return
+      this.queue.shift()
+      this.scheduleNext()
+    }
+    this.next = { handle, unsubscribe: system.observers.afterStep.subscribe(proceedOnceStarted) }
+    proceedOnceStarted()
   }
 
-  /** Replaces the faults that have not started, if they were drawn before the cluster had any code of the user's. */
-  private redraw(): void {
-    if (this.isForUserCode || listUserCode(this.cluster).length === 0) return
-    this.isForUserCode = true
-    this.cancelPending()
-    this.suspended &&= []
-    const active = this.handles.filter(({ status }) => status === 'active')
-    this.lastEndMs = Math.max(...active.map(({ endsAtMs = -Infinity }) => endsAtMs))
-    this.extend()
-  }
-
-  /** Cancels the timed faults that have not started, and returns them. */
-  private cancelPending(): Fault[] {
-    const pending = this.handles.filter(({ status, startsAtMs }) => status === 'pending' && startsAtMs !== undefined)
-    for (const { end } of pending) end()
-    return pending.map(({ fault, startsAtMs }) => ({ ...fault, start: startsAtMs }))
-  }
-
-  private append(faults: readonly Fault[]): void {
-    for (const fault of faults) this.lastEndMs = Math.max(this.lastEndMs, this.getEndMs(fault))
-    if (this.suspended === undefined) this.inject(faults)
-    else this.suspended.push(...faults)
-  }
-
-  private getEndMs(fault: Fault): number {
-    return this.getStartMs(fault) + toMilliseconds(fault.duration ?? 0)
-  }
-
-  private getStartMs(fault: Fault): number {
-    return getStartMs(fault, this.cluster.now) ?? -Infinity
+  private schedule(fault: Fault): FaultHandle {
+    const handle = this.cluster.faults.inject(fault, { owner: 'generated' })
+    this.handles.push(handle)
+    return handle
   }
 }
 

@@ -3,7 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import { describeUnmetCondition } from '#cluster/readiness'
 import { isFullWindow, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
 import { describeEtcdProblems } from '#cluster-core/queries/etcd-status'
-import { type FaultState, listScheduledFaults } from '#faults/schedule'
+import { type FaultState, listScheduledFaults, type ScheduledFault } from '#faults/schedule'
 import { isEvaluatingCondition, withoutReportingReads } from '#runtime/reads'
 import {
   type Attempt,
@@ -122,7 +122,7 @@ export class Goal {
     const { cluster } = this.run
     const faults = listScheduledFaults(cluster.system)
     this.restartOnNewFault(faults)
-    if (faults.some(isActiveGeneratedFault)) return false
+    if (faults.some((fault) => isActiveGeneratedFault(fault, cluster.now))) return false
     const { withinMs } = this.definition.wait
     const { stableUntilMs = Infinity } = this.definition
     if (this.startMs === undefined) {
@@ -184,11 +184,12 @@ export class Goal {
   }
 
   /** Restarts the wait when a new fault starts, because earlier results say nothing about the effect of that fault. */
-  private restartOnNewFault(faults: readonly FaultState[]): void {
+  private restartOnNewFault(faults: readonly ScheduledFault[]): void {
     for (const fault of faults) {
       if (fault.startedAtMs === undefined || this.startedFaults.has(fault.id)) continue
       this.startedFaults.add(fault.id)
-      if (isActiveGeneratedFault(fault)) this.run.cluster.clock.scheduleObservation(fault.endsAtMs as number)
+      if (isActiveGeneratedFault(fault, this.run.cluster.now))
+        this.run.cluster.clock.scheduleObservation(fault.endsAtMs as number)
       // The test's author chose the timeout knowing the scripted faults, so those do not extend the initial timeout.
       const isScheduledInScript = fault.owner === 'script' && fault.startsAtMs !== undefined
       if (this.isReached || !isScheduledInScript) this.restart()
@@ -292,8 +293,10 @@ export class Goal {
 export const describeTimeout = (within: ResolvedWait['within'], wasTrue: boolean): string =>
   `not within ${within}${wasTrue ? ': the condition became true, but did not stay true' : ''}`
 
-const isActiveGeneratedFault = ({ owner, status, endsAtMs }: FaultState): boolean =>
-  owner === 'generated' && status === 'active' && endsAtMs !== undefined
+function isActiveGeneratedFault({ owner, status, endsAtMs, outlastsCall }: ScheduledFault, nowMs: number): boolean {
+  if (owner !== 'generated' || endsAtMs === undefined) return false
+  return outlastsCall ? nowMs < endsAtMs : status === 'active'
+}
 
 /** Whether the script has scheduled the fault for a later time. */
 export const isScheduledByScript = ({ owner, status, startsAtMs }: FaultState): boolean =>

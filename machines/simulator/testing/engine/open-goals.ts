@@ -29,10 +29,10 @@ export class OpenGoals {
     return [...this.waits].some(({ goals }) => goals.has(goal))
   }
 
-  /** Starts a wait for each list of goals that must hold together, and suspends the generated faults until all conditions are decided. */
+  /** Starts a wait for each list of goals that must hold together. No random fault starts until all conditions are decided. */
   add(...lists: readonly (readonly Goal[])[]): void {
     const { cluster } = this
-    this.faults.suspend()
+    this.faults.setWaiting(true)
     this.watch ??= { freshness: new StatusFreshness(cluster), stop: cluster.addObserver(() => this.update()) }
     const onInconclusive = (error: RunEndedError): void => {
       this.undecided ??= error
@@ -76,7 +76,7 @@ export class OpenGoals {
     if (waits.size > 0) return
     watch.stop()
     this.watch = undefined
-    this.faults.resume()
+    this.faults.setWaiting(false)
   }
 
   private isDecided(wait: JointWait, freshness: StatusFreshness): boolean {

@@ -73,7 +73,7 @@ export class TestRun {
     this.diagnostics = new Diagnostics(cluster)
     this.names = new NameTracker(cluster)
     this.generatedFaults = new GeneratedFaults(cluster)
-    this.cleanups.push(cluster.system.lineage.adoptHandles(), this.generatedFaults.followSpawns())
+    this.cleanups.push(cluster.system.lineage.adoptHandles(), () => this.generatedFaults.detach())
     // A RunEndedError is ignored here, because it may belong to a nested run, such as the run of a matcher.
     this.cleanups.push(cluster.clock.onError((error) => error instanceof RunEndedError || this.end(error)))
     this.conditions = new Conditions(this)
@@ -155,14 +155,12 @@ export class TestRun {
   }
 
   /**
-   * Injects the faults of a search. Scheduled faults are suspended during an `eventually` and the settle period.
+   * Injects the faults of a search. No timed fault starts during an `eventually` or the settle period.
    *
-   * @param faults A list or a generator. A generator is called now, at the first action and at the first `always`, and
-   * each call extends the schedule.
+   * @param faults A list or a generator. A generator is called now, and before each action of the script.
    */
   inject(faults: readonly Fault[] | FaultGenerator): void {
-    if (typeof faults === 'function') this.generatedFaults.generate(faults)
-    else this.generatedFaults.inject(faults)
+    this.generatedFaults.inject(faults)
   }
 
   /**

@@ -1,6 +1,5 @@
 /** Shrinks the generated faults or model path of a failed run to a minimal example. Scripts are never shrunk. */
 
-import { postponeFault } from '#faults/aim'
 import type { Fault } from '#faults/kinds'
 import { toMilliseconds } from '#runtime/options/duration'
 import { isAuthoringError } from './errors.ts'
@@ -64,19 +63,16 @@ export const isSameFailure = ({ failures: [a] }: RunResult, { failures: [b] }: R
  * Removes and shortens the generated faults of a failed run for as long as the same property and object fail.
  *
  * @param rerun Repeats the run, with the same seed and script, under other faults.
- * @param listTimes Lists the virtual times of the script's operations in a run, in order.
  */
 export function* shrinkFaults<R extends Pick<FinishedRun, 'result'>>(
   failed: R,
   rerun: (faults: readonly Fault[]) => Task<R>,
   isSame = isSameFailure,
-  listTimes: (run: R) => readonly number[] = () => [],
 ): Task<R> {
   let smallest = failed
-  let latest = failed
   function* stillFails(faults: readonly Fault[]): Task<boolean> {
     try {
-      latest = yield* rerun(faults)
+      const latest = yield* rerun(faults)
       if (!isSame(latest.result, failed.result)) return false
       smallest = latest
       return true
@@ -85,51 +81,9 @@ export function* shrinkFaults<R extends Pick<FinishedRun, 'result'>>(
       throw error
     }
   }
-  // A fault may seem necessary only because it holds up the script until the time of the later faults.
-  function* failsWithoutDelayOf(removed: Fault): Task<boolean> {
-    const others = smallest.result.faults.filter((fault) => fault !== removed)
-    const later = others.filter((fault) => getStartMs(fault) > getStartMs(removed))
-    if (later.length === 0) return false
-    const timesMs = listTimes(smallest)
-    const index = findDelayedOperation(timesMs, removed, later)
-    if (index === undefined) return false
-    if (yield* stillFails(others)) return true
-    const timeWithoutMs = listTimes(latest)[index]
-    if (timeWithoutMs === undefined) return false
-    const shiftMs = Math.floor(timeWithoutMs - (timesMs[index] as number))
-    if (shiftMs === 0) return false
-    return yield* stillFails(others.map((fault) => (later.includes(fault) ? postponeFault(fault, shiftMs) : fault)))
-  }
-  function* removeDelayingFault(): Task<boolean> {
-    for (const fault of smallest.result.faults) if (yield* failsWithoutDelayOf(fault)) return true
-    return false
-  }
-  do {
-    yield* shrinkList(smallest.result.faults, stillFails, halveDuration)
-  } while (yield* removeDelayingFault())
+  yield* shrinkList(failed.result.faults, stillFails, halveDuration)
   return smallest
 }
-
-/** A fault with a trigger gets NaN, so it is neither earlier nor later than another. */
-const getStartMs = ({ start }: Fault): number => (typeof start === 'number' ? start : Number.NaN)
-
-/**
- * Returns the index of the operation that best shows how long `fault` has held up the script: the last between it and
- * the `later` faults, or else the first after it.
- */
-function findDelayedOperation(timesMs: readonly number[], fault: Fault, later: readonly Fault[]): number | undefined {
-  const endMs = getStartMs(fault) + toMilliseconds(fault.duration ?? 0)
-  const nextStartMs = Math.min(...later.map(getStartMs))
-  const firstAfter = timesMs.findIndex((atMs) => atMs > endMs)
-  const lastBefore = timesMs.findLastIndex((atMs) => atMs <= nextStartMs)
-  return firstAfter < 0 ? undefined : Math.max(firstAfter, lastBefore)
-}
-
-/** Lists when the script has sent its commands and requests. */
-export const listOperationTimes = ({ cluster }: FinishedRun): readonly number[] =>
-  cluster.recording.operations
-    .filter(({ operation }) => ['call', 'send', 'spawn'].includes(operation.op))
-    .map(({ at }) => at)
 
 const MIN_FAULT_DURATION_MS = 1_000
 

@@ -28,8 +28,19 @@ export interface UnreachedTimer {
   readonly atMs: number
 }
 
+/** How many fault points a search has tried. A point is one fault at one site of the user's code. */
+export interface PointCoverage {
+  /** The points whose fault fired. */
+  readonly tried: number
+  /** The points that had a run in which their fault did not fire, such as a reset without an open connection. */
+  readonly unfired: number
+  readonly total: number
+}
+
 /** What a test has and has not checked. Each kind of test adds its own fields. */
 export interface Coverage extends BaseCoverage {
+  /** Absent if the test has no fault points, or is searched systematically. */
+  readonly points?: PointCoverage
   /** How many of the `faults` hit the user's programs, controllers or spawned actors. Absent if there is no such code. */
   readonly hits?: number
   /**

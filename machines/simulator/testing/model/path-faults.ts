@@ -1,6 +1,7 @@
 /** Runs a fault search on one path of a model. */
+
 import type { Cluster } from '#cluster/cluster'
-import type { Fault } from '#faults/kinds'
+import { type Fault, getTrigger } from '#faults/kinds'
 import { UsageError } from '#runtime/options/usage-error'
 import { parseRunOptions } from '../engine/run-options.ts'
 import { type Task, toTaskFunction } from '../engine/task.ts'
@@ -8,19 +9,20 @@ import {
   type Coverage,
   type Diagnostic,
   getDiagnosticKey,
+  type PointCoverage,
   type RunResult,
   type TestDiagnostics,
 } from '../engine/verdict.ts'
 import type { RunScenarioOptions } from '../scenario/scenario.ts'
+import { DEFAULT_BUDGET, orderPoints } from '../search/point-plan.ts'
 import { runLocalSearch, type SearchStrategy } from '../search/search.ts'
-import { type CheckScenarioOptions, createRandomFaultStrategy } from '../search/seeds.ts'
+import { type CheckScenarioOptions, createFaultPlanStrategy } from '../search/seeds.ts'
 import { type FaultCount, type FaultCoverage, UNTRIED_FAULTS } from '../search/systematic/coverage.ts'
 import { createWriteFaultStrategy, type ExploreFaultsOptions } from '../search/systematic/explore-faults.ts'
 import { createClusterUnderTest } from '../search/systematic/system-under-test.ts'
 import type { PlannedPath } from './path.ts'
 import { findCluster, type PathOutcome } from './path-run.ts'
 import { addPathToDiagnostics, runPath, withSystem } from './run-path.ts'
-import { FAULT_SLOT_MS } from './step-faults.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
 type SimulatedOutcome = PathOutcome & { readonly cluster: Cluster }
@@ -30,13 +32,89 @@ export type PathFaultCoverage = Partial<Pick<FaultCoverage, 'singles' | 'pairs' 
 
 /** What a search has found on one path. */
 export interface PathSearchResult extends TestDiagnostics {
-  readonly coverage: PathFaultCoverage
+  readonly coverage: PathFaultCoverage & Pick<Coverage, 'points'>
   readonly results: readonly RunResult[]
   /** The shrunk runs that failed. */
   readonly failed: readonly PathOutcome[]
 }
 
 const DEFAULT_SEED_COUNT = 10
+
+/** The fault points of a whole model. */
+export interface ModelPoints {
+  /** The points that the budget allows, for each path. */
+  readonly byPath: readonly (readonly Fault[])[]
+  readonly total: number
+}
+
+/**
+ * Shares a model's budget among its paths. Each site belongs to the first path that has it.
+ *
+ * @param outcomes The runs without faults, in the order of the paths.
+ */
+export function planModelPoints(
+  outcomes: readonly Pick<PathOutcome, 'sites'>[],
+  { faults, budget = DEFAULT_BUDGET }: Pick<ParsedModelTest, 'faults' | 'budget'>,
+): ModelPoints {
+  const all = orderPoints(
+    outcomes.flatMap(({ sites = [] }) => sites),
+    faults,
+  )
+  const allowed = all.slice(0, budget)
+  const byPath = outcomes.map(({ sites = [] }) => {
+    const own = new Set(sites.flatMap((site) => site.faults))
+    return allowed.filter((fault) => own.has(fault))
+  })
+  return { byPath, total: all.length }
+}
+
+export function sumPoints(searches: readonly PathSearchResult[], total: number): PointCoverage {
+  const sum = (field: keyof PointCoverage): number =>
+    searches.reduce((count, { coverage }) => count + (coverage.points?.[field] ?? 0), 0)
+  return { tried: sum('tried'), unfired: sum('unfired'), total }
+}
+
+/** Maps the steps of a path to those of a shrunk path, by index. They are matched from the end, where the failure is. */
+function matchSteps(from: PlannedPath, to: PlannedPath): ReadonlyMap<number, number> {
+  const indexes = new Map([[0, 0]])
+  let unmatched = from
+  for (const [index, step] of [...to.entries()].slice(1).reverse()) {
+    let match = unmatched.findLastIndex(({ key }) => key === step.key)
+    // Shrinking may have simplified the payload, even to that of an earlier event.
+    if (match < index) match = unmatched.findLastIndex(({ event }) => event.type === step.event.type)
+    if (match < 0) continue
+    indexes.set(match, index)
+    unmatched = unmatched.slice(0, match)
+  }
+  return indexes
+}
+
+/** Keeps each fault of a failed run with its event in a shrunk path. A fault that belongs to a removed event is dropped. */
+export function transferFaults({ path, faults = [] }: PathOutcome, shrunk: PlannedPath): Fault[] {
+  const indexes = matchSteps(path, shrunk)
+  return faults.flatMap((fault) => {
+    if (fault.anchor === undefined) return fault
+    const action = indexes.get(fault.anchor.action)
+    return action === undefined ? [] : { ...fault, anchor: { ...fault.anchor, action } }
+  })
+}
+
+const MAX_OCCURRENCES = 10
+
+/**
+ * Lists the faults as they are, and then at each earlier occurrence of their requests. A systematic fault belongs to no
+ * event, but counts the requests of the whole run, of which a shrunk path has fewer.
+ */
+export function listOccurrences(faults: readonly Fault[]): Fault[][] {
+  const highest = Math.max(1, ...faults.map((fault) => getTrigger(fault)?.nth ?? 1))
+  return Array.from({ length: Math.min(highest, MAX_OCCURRENCES) }, (_, removed) =>
+    faults.map((fault) => {
+      const trigger = getTrigger(fault)
+      if (trigger?.nth === undefined) return fault
+      return { ...fault, start: { ...trigger, nth: Math.max(1, trigger.nth - removed) } }
+    }),
+  )
+}
 
 /** The random or systematic fault search for one path of a model. */
 export class PathSearch {
@@ -45,12 +123,11 @@ export class PathSearch {
   private readonly strategy: SearchStrategy<Coverage, unknown, SimulatedOutcome>
 
   /** @param cluster The result of `forkAfterSetup`. */
-  constructor(test: ParsedModelTest, path: PlannedPath, cluster: Cluster) {
+  constructor(test: ParsedModelTest, path: PlannedPath, cluster: Cluster, points: readonly Fault[] = []) {
     this.seed = cluster.system.seed
     this.path = path
-    const { faults, every, seeds = DEFAULT_SEED_COUNT, seed = 1 } = test
+    const { faults, every, until = '1m', seeds = DEFAULT_SEED_COUNT, seed = 1 } = test
     const { controllers, depth, budget, faultDuration, compareFinalState, ignoredFields } = test
-    const { until = Math.max(1, path.length - 1) * FAULT_SLOT_MS } = test
     const play = (search: RunScenarioOptions) => runPath(test, path, { search }) as Task<SimulatedOutcome>
     if (test.systematic) {
       const kinds = (faults === 'all' || faults === 'default' ? undefined : faults) as ExploreFaultsOptions['faults']
@@ -63,8 +140,8 @@ export class PathSearch {
       )
     } else {
       // Every path gets the same seeds, so that its faults do not depend on its place among the other paths.
-      const options = { faults, every, until, seeds, seed }
-      this.strategy = createRandomFaultStrategy(play, options as CheckScenarioOptions)
+      const options = { faults, every, until, seeds, seed, budget }
+      this.strategy = createFaultPlanStrategy(play, options as CheckScenarioOptions, { points })
     }
   }
 

@@ -1,4 +1,5 @@
 /** What the loop over a path needs of the system under test, which is either a simulated cluster or something else. */
+
 import type { AnyMachineSnapshot } from 'xstate'
 import { Cluster } from '#cluster/cluster'
 import type { WaitOptions } from '#cluster/waiting'
@@ -8,6 +9,7 @@ import type { ConditionSource } from '../engine/condition-interpreter.ts'
 import type { RunNames } from '../engine/names.ts'
 import type { Awaitable, Task } from '../engine/task.ts'
 import type { RunResult } from '../engine/verdict.ts'
+import type { FaultSite } from '../search/systematic/fault-points.ts'
 import { listActiveKeys, type PlannedPath } from './path.ts'
 import type { LoggedStep, StepLog } from './step-log.ts'
 import type { ParsedModelTest } from './test-options.ts'
@@ -26,7 +28,9 @@ export interface PathOutcome {
   readonly cluster?: Cluster
   /** The object and actor names that the run used. They are checked for misspellings after all paths have run. */
   readonly names?: RunNames | undefined
-  /** In a fault search, the fired faults with their actual start times. Use `result.faults` to reproduce the run. */
+  /** The sites of the user's code, if the run has listed them. */
+  readonly sites?: readonly FaultSite[]
+  /** The faults that fired. Absent unless the run belongs to a fault search. */
   readonly faults?: readonly Fault[]
 }
 

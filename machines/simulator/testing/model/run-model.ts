@@ -24,6 +24,7 @@ import {
   type Verdict,
 } from '../engine/verdict.ts'
 import { type ModelCoverage, toCoverageOverlay } from '../graph/coverage.ts'
+import { warnOfUntriedPoints } from '../search/point-plan.ts'
 import { hasFailed, hasPassed } from '../search/search.ts'
 import { getLastStep, getPathKey, isTimerEvent, type PlannedPath, type PlannedStep } from './path.ts'
 import { createPathOverlay, formatPathChart } from './path-chart.ts'
@@ -31,9 +32,13 @@ import {
   combineFaultCoverage,
   combineSearches,
   forkAfterSetup,
+  listOccurrences,
   type PathFaultCoverage,
   PathSearch,
   type PathSearchResult,
+  planModelPoints,
+  sumPoints,
+  transferFaults,
 } from './path-faults.ts'
 import {
   deserializeOutcome,
@@ -45,7 +50,6 @@ import {
 import type { PathOutcome } from './path-run.ts'
 import { addPathToDiagnostics, type PathOptions, runPath } from './run-path.ts'
 import { shrinkPath } from './shrink-path.ts'
-import { listEarlierFaults } from './step-faults.ts'
 import { hasFaults, type ModelTest } from './test-options.ts'
 import { type ModelPlan, planModelTest } from './test-plan.ts'
 import { describeUnseenStep, selectUnseenSteps, warnOfStepsNotRun } from './unchecked.ts'
@@ -134,8 +138,8 @@ export class ModelRunner {
   }
 
   /** Like `exportRun`, for the path's fault search. */
-  async exportSearch(path: PlannedPath): Promise<PathResult> {
-    const search = await this.search(path)
+  async exportSearch(path: PlannedPath, points: readonly Fault[]): Promise<PathResult> {
+    const search = await this.search(path, points)
     return { key: getPathKey(path), search: { ...search, failed: search.failed.map(serializeOutcome) } }
   }
 
@@ -169,11 +173,14 @@ export class ModelRunner {
     const { paths, gaps, warnings } = this.plan
     const searches = await this.searchFaults(paths, outcomes)
     const remarks = combineSearches(searches)
+    const points = sumPoints(searches, planModelPoints(outcomes, this.plan.test).total)
+    const isComplete = outcomes.every(hasPassed) && searches.every(({ failed }) => failed.length === 0)
     const verdict = judge([...withNameRequirements(outcomes), ...searches.flatMap(({ results }) => results)], {
       inconclusive: [...gaps, ...(remarks.inconclusive ?? [])],
       warnings: [
         ...warnings,
         ...(remarks.warnings ?? []),
+        ...(isComplete ? warnOfUntriedPoints(points) : []),
         ...warnOfStepsNotRun(
           paths,
           outcomes.map(({ path }) => path),
@@ -181,7 +188,8 @@ export class ModelRunner {
         ...(await withoutConsoleOutput(() => this.findUnseenSteps(outcomes))),
       ],
     })
-    return this.conclude(outcomes, searches, verdict)
+    const coverage = { ...verdict.coverage, ...(points.total > 0 && { points }) }
+    return this.conclude(outcomes, searches, { ...verdict, coverage })
   }
 
   /**
@@ -323,7 +331,7 @@ export class ModelRunner {
     const searches: PathSearchResult[] = []
     if (!outcomes.every(hasPassed)) return searches
     for (const path of paths.filter((each) => this.needsSearch(each))) {
-      const found = this.searches.get(getPathKey(path)) ?? (await this.search(path))
+      const found = this.searches.get(getPathKey(path)) ?? (await this.search(path, await this.listPoints(path)))
       this.searches.set(getPathKey(path), found)
       searches.push(found)
       if (found.failed.length > 0) break
@@ -336,8 +344,16 @@ export class ModelRunner {
     return hasFaults(this.plan.test) && getLastStep(path).overlap === undefined
   }
 
-  private async search(path: PlannedPath): Promise<PathSearchResult> {
-    const search = new PathSearch(this.plan.test, path, await this.getClusterAfterSetup())
+  /** The paths share one budget, so the points of a path are known only when all have run without faults. */
+  private async listPoints(path: PlannedPath): Promise<readonly Fault[]> {
+    const outcome = this.findOutcome(path)
+    if (outcome?.sites === undefined) return []
+    const outcomes = await this.runAll()
+    return planModelPoints(outcomes, this.plan.test).byPath[outcomes.indexOf(outcome)] ?? []
+  }
+
+  private async search(path: PlannedPath, points: readonly Fault[]): Promise<PathSearchResult> {
+    const search = new PathSearch(this.plan.test, path, await this.getClusterAfterSetup(), points)
     return runTaskAsync(search.search(this.hooks.onFailure))
   }
 
@@ -376,7 +392,8 @@ export class ModelRunner {
 
   private execute(path: PlannedPath, options: PathOptions = {}, test = this.plan.test): Promise<PathOutcome> {
     const { onStepProgress } = this.hooks
-    return runTaskAsync(runPath(test, path, { holds: test.paths !== 'random', onStepProgress, ...options }))
+    const listsSites = this.needsSearch(path) && !test.systematic && test.budget !== 0
+    return runTaskAsync(runPath(test, path, { listsSites, holds: test.paths !== 'random', onStepProgress, ...options }))
   }
 
   /** Warns of the steps that no condition has seen, unless their path fails without their action. */
@@ -436,9 +453,8 @@ export class ModelRunner {
         this.findOutcome(path) ?? (await this.execute(path, {}, isOfState ? { ...test, lookAhead: 0 } : test))
       return isSameFailure(outcome.result, failed.result) ? outcome : undefined
     }
-    const cluster = await this.getClusterAfterSetup()
-    const search = new PathSearch(test, path, cluster)
-    for (const faults of listEarlierFaults(failed.result.faults, cluster.now)) {
+    const search = new PathSearch(test, path, await this.getClusterAfterSetup())
+    for (const faults of listOccurrences(transferFaults(failed, path))) {
       const outcome = await runTaskAsync(search.run(faults))
       if (isSameFailure(outcome.result, failed.result)) return outcome
     }

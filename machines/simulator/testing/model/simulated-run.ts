@@ -1,24 +1,36 @@
 /** The run of a model's path on a simulated cluster. */
+
 import type { AnyMachineSnapshot } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
+import { DEFAULT_WITHIN_MS } from '#cluster/waiting'
+import { acceptsWrites } from '#cluster-core/queries/write-probe'
 import type { GoalRequest } from '../engine/conditions.ts'
 import type { RetriedCondition } from '../engine/goal.ts'
 import { TestRun } from '../engine/run.ts'
 import { parseRunOptions } from '../engine/run-options.ts'
 import type { Task } from '../engine/task.ts'
 import type { RunScenarioOptions } from '../scenario/scenario.ts'
+import { observeSites } from '../search/point-plan.ts'
+import type { FaultSite } from '../search/systematic/fault-points.ts'
 import { holdLastState, StepWatch } from './lapses.ts'
 import { getLastStep, type PlannedPath } from './path.ts'
 import { PathAssertions } from './path-assertions.ts'
 import { listConditions, type PathOutcome, type PathRun } from './path-run.ts'
 import { getStepClaims, listLastingStates, NO_CLAIMS } from './step-claims.ts'
-import { StepFaultSchedule } from './step-faults.ts'
 import { StepLog } from './step-log.ts'
 import type { ParsedModelTest } from './test-options.ts'
-import { hasTimers, TimedStep, type TimerState } from './timers.ts'
+import { BoundedStep, DisturbedStep, hasTimers, type TimedStep, type TimerState } from './timers.ts'
 import { warnOfMissedStates } from './unchecked.ts'
 
+/** How long a fault starts before an event's action, so that the fault is in effect when the action runs. */
+const FAULT_LEAD_MS = 100
+const API_PROBE_INTERVAL_MS = 1_000
+/** The extra wait after an API server restart, because custom resources are served later than built-in ones. */
+const API_STARTUP_MS = 10_000
+
 export interface SimulatedRunOptions {
+  /** Whether the outcome has `sites`. Default false. */
+  readonly listsSites?: boolean
   /** The faults and hooks of a fault search, if the run belongs to one. */
   readonly search?: RunScenarioOptions
   /** Whether the last state is watched in the look-ahead. Default false. */
@@ -32,12 +44,12 @@ export class SimulatedRun implements PathRun {
   private readonly options: SimulatedRunOptions
   private readonly testRun: TestRun
   private readonly assertions: PathAssertions
-  private readonly faults: StepFaultSchedule | undefined
+  private readonly sites: FaultSite[] = []
+  private listSitesOfStep: (() => FaultSite[]) | undefined
   private claims = NO_CLAIMS
   private watch: StepWatch | undefined
   private timedStep: TimedStep | undefined
   private timerState: TimerState | undefined
-  private runRemainingFaults: (() => void) | undefined
   /** Whether the assertions of the present step could come before its action has taken effect. */
   private mayAssertEarly = false
   private hasOverrunTimer = false
@@ -57,7 +69,10 @@ export class SimulatedRun implements PathRun {
     this.testRun = new TestRun(cluster, { ...parseRunOptions(test), scope: 'path' })
     this.assertions = new PathAssertions(this.testRun)
     search?.before?.(this.testRun)
-    this.faults = search && new StepFaultSchedule(this.testRun, search.faults ?? [], path.length - 1)
+    const { faults = [] } = search ?? {}
+    if (typeof faults !== 'function' || path.length === 1) this.testRun.inject(faults)
+    // The start state has no action, so it gets random faults only in a path without events.
+    else this.testRun.inject((_, action) => (action.nth === 0 ? [] : faults(cluster, action)))
   }
 
   get hasEnded(): boolean {
@@ -83,7 +98,8 @@ export class SimulatedRun implements PathRun {
     const { test, testRun } = this
     const step = getLastStep(path)
     if (this.hasOverrunTimer) return false
-    this.runRemainingFaults = this.faults?.begin(path.length - 1)
+    if (this.options.listsSites) this.observeSitesOfStep(path)
+    if (this.options.search !== undefined) this.beginFaults(path)
     this.watchStep(path)
     // The timers of a built-in machine's recorded events are no claims of the user.
     if (!hasTimers(test.machine) || '$delivery' in step.event) {
@@ -91,7 +107,8 @@ export class SimulatedRun implements PathRun {
       return true
     }
     const listGoals = (snapshot: AnyMachineSnapshot) => this.listGoals(snapshot)
-    this.timedStep = new TimedStep(testRun, test, listGoals, this.timerState, step)
+    const Step = testRun.generatedFaults.mayHaveFired ? DisturbedStep : BoundedStep
+    this.timedStep = new Step(testRun, test, listGoals, this.timerState, step)
     // The previous state of an overlapping step has not been reached, so its being false shows no overrun.
     this.hasOverrunTimer = step.overlap === undefined && !this.timedStep.begin()
     return !this.hasOverrunTimer
@@ -100,7 +117,7 @@ export class SimulatedRun implements PathRun {
   awaitState(path: PlannedPath): boolean {
     const { timedStep, watch } = this
     const goals = this.listGoals(getLastStep(path).state)
-    this.runRemainingFaults?.()
+    this.awaitFaults()
     const hasDefaultWindow = goals.some(({ options }) => options?.stableFor === undefined)
     // A model with timers says itself that its states do not last.
     this.mayAssertEarly = !hasDefaultWindow && timedStep === undefined
@@ -127,8 +144,9 @@ export class SimulatedRun implements PathRun {
   }
 
   finish(path: PlannedPath): Omit<PathOutcome, 'path' | 'steps'> {
-    const { testRun, faults } = this
+    const { testRun } = this
     const { search, holds } = this.options
+    const sites = [...this.sites, ...(this.listSitesOfStep?.() ?? [])]
     if (search === undefined) this.assertions.warnIfEarly()
     else warnOfMissedStates(testRun, path, this.log.steps)
     testRun.execute(() => search?.after?.(testRun))
@@ -138,10 +156,39 @@ export class SimulatedRun implements PathRun {
       testRun.execute(() => holdLastState(testRun, path, lasting))
     }
     const finished = { ...testRun.finish(), names: testRun.names.summarize(), systemKind: 'simulated' } as const
-    if (faults === undefined) return finished
-    const fired = finished.result.faults
-    const result = { ...finished.result, faults: fired.map((fault) => faults.findOriginal(fault)) }
-    return { ...finished, result, faults: fired }
+    if (search === undefined) return { ...finished, ...(sites.length > 0 && { sites }) }
+    return { ...finished, faults: finished.result.faults }
+  }
+
+  /** A call is another site for each type of event, because the code around it differs, as for a creation and an upgrade. */
+  private observeSitesOfStep(path: PlannedPath): void {
+    this.sites.push(...(this.listSitesOfStep?.() ?? []))
+    const { type } = getLastStep(path).event
+    const endObservation = observeSites(this.testRun.cluster, path.length - 1)
+    this.listSitesOfStep = () => endObservation().map((site) => ({ ...site, key: `${type} ${site.key}` }))
+  }
+
+  /** Starts the faults of the last step of `path`, and waits until the API accepts the writes of its action. */
+  private beginFaults(path: PlannedPath): void {
+    const { cluster, generatedFaults } = this.testRun
+    const action = path.length - 1
+    if (action > 0) generatedFaults.beginAction({ isOrigin: true })
+    const startsNow = cluster.faults
+      .list()
+      .some(({ fault: { anchor } }) => anchor?.action === action && anchor.offsetMs === 0)
+    if (!startsNow) return
+    cluster.run(FAULT_LEAD_MS)
+    const isAvailable = (): boolean => acceptsWrites(cluster.system, cluster.options)
+    if (isAvailable()) return
+    cluster.clock.advance(isAvailable, { every: API_PROBE_INTERVAL_MS, withinMs: DEFAULT_WITHIN_MS })
+    cluster.run(API_STARTUP_MS)
+  }
+
+  /** Lets the timed faults of the step start and end. A scenario lets time pass by itself, but a model does not. */
+  private awaitFaults(): void {
+    const { cluster, generatedFaults } = this.testRun
+    const haveEnded = (): boolean => (generatedFaults.nextStartMs ?? generatedFaults.activeUntilMs) === undefined
+    if (!haveEnded()) cluster.clock.advance(haveEnded)
   }
 
   /** Starts to watch the last step of `path`, unless faults or an unsettled step may make its conditions false. */

@@ -52,7 +52,6 @@ const PATH_KINDS = ['transitions', 'shortest', 'simple', 'random'] as const
 export const SYSTEMATIC_OPTIONS = [
   'controllers',
   'depth',
-  'budget',
   'faultDuration',
   'compareFinalState',
   'ignoredFields',
@@ -164,7 +163,12 @@ export interface ModelTest<M extends AnyStateMachine, S>
   readonly systematic?: boolean
   /** The number of schedules of random faults for each path. Default 10. */
   readonly seeds?: number
-  /** The length of the random fault schedule. Each event uses one minute of the schedule. Default: the whole path. */
+  /**
+   * The maximum number of fault points, for all paths together. Default 60. With `systematic`, it is the `budget` of
+   * `exploreFaults` for each path.
+   */
+  readonly budget?: number | undefined
+  /** For how long after each event random faults start. Default `'1m'`. */
   readonly until?: CheckScenarioOptions['until']
 }
 
@@ -270,6 +274,7 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
     hasRandomFaults,
     'random faults: set the "faults" option, and leave "systematic" off',
   )
+  requireFor(['budget'], hasFaults(test), 'the option "faults" or "systematic"')
   requireFor(SYSTEMATIC_OPTIONS, test.systematic === true, 'systematic: true')
   return test
 }

@@ -4,7 +4,7 @@ import { describeUnmetCondition } from '#cluster/readiness'
 import { resolveWait } from '#cluster/waiting'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
 import { formatElapsedTime, formatRoundedDuration, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
-import { isEvaluatingCondition, withoutReportingReads } from '#runtime/reads'
+import { isEvaluatingCondition } from '#runtime/reads'
 import { observeActions } from '../engine/actions.ts'
 import type { GoalRequest } from '../engine/conditions.ts'
 import { RunEndedError } from '../engine/errors.ts'
@@ -123,17 +123,17 @@ class ConditionWatch {
 }
 
 /** One step of a model that has timers. Call `begin`, run the event's action, and then call `awaitState`. */
-export class TimedStep {
-  private readonly run: TestRun
+export abstract class TimedStep {
+  protected readonly run: TestRun
   private readonly test: ParsedModelTest
-  private readonly listConditions: ListConditions
-  private readonly previous: TimerState | undefined
-  private readonly node: ModelNode
-  private readonly startMs: number
+  protected readonly listConditions: ListConditions
+  protected readonly previous: TimerState | undefined
+  protected readonly node: ModelNode
+  protected readonly startMs: number
   /** The timer whose event this step takes. It is cleared if the event's action issues a command. */
-  private due: Timer | undefined
-  private readonly sources: readonly ConditionWatch[]
-  private readonly targets: readonly ConditionWatch[]
+  protected due: Timer | undefined
+  protected readonly sources: readonly ConditionWatch[]
+  protected readonly targets: readonly ConditionWatch[]
   private readonly cleanups: (() => void)[] = []
 
   /** @param previous Undefined for the first step, whose action is the setup. */
@@ -156,11 +156,6 @@ export class TimedStep {
     this.targets = listConditions(state).map((condition) => new ConditionWatch(run, condition))
   }
 
-  /** Generated faults shift times, so no bound applies once one has fired. */
-  private get hasBounds(): boolean {
-    return this.run.generatedFaults.fired.length === 0
-  }
-
   /**
    * @returns False if a generated fault has made the path overrun a timer, so that the step cannot be taken.
    * @throws {RunEndedError} When the path has overrun a timer by itself.
@@ -169,9 +164,7 @@ export class TimedStep {
     const { run, due } = this
     const overrun = this.previous?.timers.find((timer) => timer !== due && this.hasFired(timer, this.sources))
     if (overrun !== undefined) {
-      const error = createOverrunError(overrun)
-      if (this.hasBounds) throw error
-      run.diagnostics.report('warning', error.diagnostic)
+      this.reportOverrun(createOverrunError(overrun))
       return false
     }
     if (due === undefined) return true
@@ -202,7 +195,7 @@ export class TimedStep {
     // The wait may have ended between two samples of a condition that takes time.
     for (const target of this.targets) if (target.advancesTime) target.update()
     if (due !== undefined) {
-      this.requireUpperBound(due)
+      this.requireUpperBound?.(due)
       // Assertions are not retried, so they must not run before the change is certain.
       const mayAssertEarly = this.entersStateIn(this.test.assertions) && !this.hasSeenChange()
       if (requests.length === 0 || mayAssertEarly) this.advanceTo(getUpperBoundMs(due))
@@ -244,11 +237,19 @@ export class TimedStep {
   }
 
   /** Whether a generated fault has kept the run from seeing the state before one of its timers fired. */
-  hasMissedState({ timers }: TimerState): boolean {
-    return !this.hasBounds && timers.some((timer) => this.hasFired(timer, this.targets))
-  }
+  abstract hasMissedState(state: TimerState): boolean
 
-  private send(node: ModelNode, event: EventObject): ModelNode {
+  protected abstract reportOverrun(error: RunEndedError): void
+
+  /** Returns how the pending timers change the wait for the condition of a state. */
+  protected abstract adaptGoal(key: string, timers: readonly Timer[]): Partial<GoalRequest>
+
+  /** Returns the time from which the wait for the target of a timer counts. */
+  protected abstract getWaitStartMs(due: Timer): number
+
+  protected requireUpperBound?(due: Timer): void
+
+  protected send(node: ModelNode, event: EventObject): ModelNode {
     return stepMachine(this.test.machine, node, { event, cause: `timer:${event.type}` })
   }
 
@@ -263,7 +264,7 @@ export class TimedStep {
     return hasLeftSource || this.targets.some(({ reachedAtMs }) => reachedAtMs !== this.startMs)
   }
 
-  private wasPending(timer: Timer): boolean {
+  protected wasPending(timer: Timer): boolean {
     return this.previous?.timers.includes(timer) === true
   }
 
@@ -297,10 +298,9 @@ export class TimedStep {
   }
 
   /** Whether the timer's state has ended at a time at which the timer may have been the reason. */
-  private hasFired(timer: Timer, watches: readonly ConditionWatch[]): boolean {
+  protected hasFired(timer: Timer, watches: readonly ConditionWatch[]): boolean {
     const { now } = this.run.cluster
     if (watches.length === 0) return now > getUpperBoundMs(timer)
-    if (this.hasBounds && now < getLowerBoundMs(timer)) return false
     return selectOwn(timer, watches).some((watch) => !watch.update())
   }
 
@@ -309,9 +309,67 @@ export class TimedStep {
     if (atMs > now) clock.advance(isDone, { withinMs: atMs - now, wakeAtMs: () => Infinity })
   }
 
-  private awaitLowerBound(due: Timer): void {
+  protected awaitLowerBound(due: Timer): void {
     const hasEnded = (): boolean => selectOwn(due, this.sources).some(({ end }) => end !== undefined)
     this.advanceTo(getLowerBoundMs(due), hasEnded)
+  }
+
+  protected getDeadlineMs(due: Timer, key: string): number {
+    const within = this.test.states[key]?.within
+    return getUpperBoundMs(due, within === undefined ? undefined : toMilliseconds(within))
+  }
+
+  private toGoal(request: GoalRequest, timers: readonly Timer[]): GoalRequest {
+    const { due } = this
+    const { name, options } = request
+    const goal: GoalRequest = { ...request, ...this.adaptGoal(name, timers) }
+    if (due === undefined) return goal
+    // The wait goes on beyond the upper bound, so that a failure can give the observed time.
+    const extraMs = resolveWait(name, { within: this.test.within }).withinMs
+    const remainingMs = Math.max(0, this.getDeadlineMs(due, name) - this.getWaitStartMs(due))
+    return { ...goal, options: { ...options, within: Math.ceil(remainingMs + extraMs) } }
+  }
+}
+
+/** A state's stability window ends when the first of its timers may fire. */
+const limitWindow = (timers: readonly Timer[]): Partial<GoalRequest> =>
+  timers.length === 0 ? {} : { stableUntilMs: Math.min(...timers.map(getLowerBoundMs)) }
+
+/** A step without generated faults, in which each timer must fire between its lower and upper bound. */
+export class BoundedStep extends TimedStep {
+  hasMissedState(): boolean {
+    return false
+  }
+
+  protected reportOverrun(error: RunEndedError): void {
+    throw error
+  }
+
+  protected adaptGoal(key: string, timers: readonly Timer[]): Partial<GoalRequest> {
+    // A timer that is long overdue has had no effect, for example because its guard was false.
+    const expected = timers.filter((timer) => this.run.cluster.now <= getUpperBoundMs(timer))
+    return { ...limitWindow(expected), replaceFailure: (error) => this.judgeTimeout(key, timers, error) }
+  }
+
+  protected getWaitStartMs(): number {
+    return this.run.cluster.now
+  }
+
+  protected override hasFired(timer: Timer, watches: readonly ConditionWatch[]): boolean {
+    return this.run.cluster.now >= getLowerBoundMs(timer) && super.hasFired(timer, watches)
+  }
+
+  protected override requireUpperBound(due: Timer): void {
+    const late = this.targets.filter(({ name, reachedAtMs = 0 }) => reachedAtMs > this.getDeadlineMs(due, name))
+    for (const { name, reachedAtMs = 0, overdue } of late)
+      if (reachedAtMs > this.startMs)
+        throw createTimerError(due, `"${name}" became true ${describeTime(reachedAtMs, due.latestStartMs)}`, overdue)
+    // The target was true when this step began, but nothing has watched since when.
+    if (late.length > 0 && late.length === this.targets.length) throw createOverrunError(due)
+  }
+
+  protected override awaitLowerBound(due: Timer): void {
+    super.awaitLowerBound(due)
     const error = this.findEarlyEnd(due, this.sources)
     if (error === undefined) {
       if (this.mayHaveEndedEarly(due)) throw createOverrunError(due)
@@ -325,57 +383,54 @@ export class TimedStep {
   /** Whether the state ended unwatched, while the previous step's assertions advanced time across the lower bound. */
   private mayHaveEndedEarly(due: Timer): boolean {
     const { previous } = this
-    if (!this.hasBounds || previous === undefined || previous.watchedUntilMs >= getLowerBoundMs(due)) return false
+    if (previous === undefined || previous.watchedUntilMs >= getLowerBoundMs(due)) return false
     return this.sources.some(({ end }) => end?.atMs === this.startMs)
   }
 
   private findEarlyEnd(timer: Timer, watches: readonly ConditionWatch[]): RunEndedError | undefined {
     const ends = selectOwn(timer, watches).flatMap(({ end }) => end ?? [])
     const early = ends.find(({ atMs }) => atMs < getLowerBoundMs(timer))
-    if (early === undefined || !this.hasBounds) return undefined
+    if (early === undefined) return undefined
     const { atMs, ...cause } = early
     return createTimerError(timer, `the state ended ${describeTime(atMs, timer.earliestStartMs)}`, cause)
   }
 
-  private getDeadlineMs(due: Timer, key: string): number {
-    const within = this.test.states[key]?.within
-    return getUpperBoundMs(due, within === undefined ? undefined : toMilliseconds(within))
+  /** Returns the error for a condition that has timed out, in terms of a timer if one is involved. */
+  private judgeTimeout(key: string, timers: readonly Timer[], error: RunEndedError): RunEndedError {
+    const affected = timers.filter((timer) => selectOwn(timer, this.targets).some(({ name }) => name === key))
+    const [first] = affected.sort((a, b) => getLowerBoundMs(a) - getLowerBoundMs(b))
+    const earlyEnd = first && this.findEarlyEnd(first, this.targets)
+    if (earlyEnd !== undefined) return earlyEnd
+    const overrun = affected.find((timer) => this.wasPending(timer) && this.hasFired(timer, this.targets))
+    if (overrun !== undefined) return createOverrunError(overrun, error.diagnostic.message)
+    const wasReached = this.targets.some(({ name, reachedAtMs }) => name === key && reachedAtMs !== undefined)
+    if (this.due === undefined || wasReached) return error
+    const time = describeTime(this.run.cluster.now, this.due.latestStartMs)
+    return createTimerError(this.due, `"${key}" was still false ${time}`, error.diagnostic)
+  }
+}
+
+/** A step during or after a generated fault. Faults shift times, so no bound applies, and a state may be missed. */
+export class DisturbedStep extends TimedStep {
+  hasMissedState({ timers }: TimerState): boolean {
+    return timers.some((timer) => this.hasFired(timer, this.targets))
   }
 
-  private requireUpperBound(due: Timer): void {
-    if (!this.hasBounds) return
-    const late = this.targets.filter(({ name, reachedAtMs = 0 }) => reachedAtMs > this.getDeadlineMs(due, name))
-    for (const { name, reachedAtMs = 0, overdue } of late)
-      if (reachedAtMs > this.startMs)
-        throw createTimerError(due, `"${name}" became true ${describeTime(reachedAtMs, due.latestStartMs)}`, overdue)
-    // The target was true when this step began, but nothing has watched since when.
-    if (late.length > 0 && late.length === this.targets.length) throw createOverrunError(due)
+  protected reportOverrun({ diagnostic }: RunEndedError): void {
+    this.run.diagnostics.report('warning', diagnostic)
   }
 
-  private toGoal(request: GoalRequest, timers: readonly Timer[]): GoalRequest {
-    const { due } = this
-    const { now } = this.run.cluster
-    const { name, options } = request
-    // A timer that is long overdue has had no effect, for example because its guard was false.
-    const expected = timers.filter((timer) => !this.hasBounds || now <= getUpperBoundMs(timer))
-    const goal: GoalRequest = {
-      ...request,
-      isWaived: () => this.hasReachedTargetUnderFaults(name, timers),
-      ...(expected.length > 0 && { stableUntilMs: Math.min(...expected.map(getLowerBoundMs)) }),
-      replaceFailure: (error) => this.judgeTimeout(name, timers, error),
-    }
-    if (due === undefined) return goal
-    // The wait goes on beyond the upper bound, so that a failure can give the observed time.
-    const extraMs = resolveWait(name, { within: this.test.within }).withinMs
-    // A generated fault may have made the system start over, so it gets all of its time again.
-    const fromMs = this.hasBounds ? now : due.latestStartMs
-    const remainingMs = Math.max(0, this.getDeadlineMs(due, name) - fromMs)
-    return { ...goal, options: { ...options, within: Math.ceil(remainingMs + extraMs) } }
+  protected adaptGoal(key: string, timers: readonly Timer[]): Partial<GoalRequest> {
+    return { ...limitWindow(timers), isWaived: () => this.hasReachedTargetUnderFaults(key, timers) }
+  }
+
+  /** A fault may have made the system start over, so it gets all of its time again. */
+  protected getWaitStartMs(due: Timer): number {
+    return due.latestStartMs
   }
 
   /** A state can come and go while the run waits for a generated fault to end. Its timer's target then stands in. */
   private hasReachedTargetUnderFaults(key: string, timers: readonly Timer[]): boolean {
-    if (withoutReportingReads(() => this.hasBounds)) return false
     const visited = new Set<string>()
     const leadsToPresent = (from: ModelNode, event: EventObject): boolean => {
       if (!isTimerEvent(event) || visited.has(event.type)) return false
@@ -389,21 +444,6 @@ export class TimedStep {
     }
     const ending = timers.filter((timer) => selectOwn(timer, this.targets).some(({ name }) => name === key))
     return ending.some(({ event }) => leadsToPresent(this.node, event))
-  }
-
-  /** Returns the error for a condition that has timed out, in terms of a timer if one is involved. */
-  private judgeTimeout(key: string, timers: readonly Timer[], error: RunEndedError): RunEndedError {
-    if (!this.hasBounds) return error
-    const affected = timers.filter((timer) => selectOwn(timer, this.targets).some(({ name }) => name === key))
-    const [first] = affected.sort((a, b) => getLowerBoundMs(a) - getLowerBoundMs(b))
-    const earlyEnd = first && this.findEarlyEnd(first, this.targets)
-    if (earlyEnd !== undefined) return earlyEnd
-    const overrun = affected.find((timer) => this.wasPending(timer) && this.hasFired(timer, this.targets))
-    if (overrun !== undefined) return createOverrunError(overrun, error.diagnostic.message)
-    const wasReached = this.targets.some(({ name, reachedAtMs }) => name === key && reachedAtMs !== undefined)
-    if (this.due === undefined || wasReached) return error
-    const time = describeTime(this.run.cluster.now, this.due.latestStartMs)
-    return createTimerError(this.due, `"${key}" was still false ${time}`, error.diagnostic)
   }
 }
 

@@ -2,6 +2,7 @@
  * A scenario is a test of a cluster: a script, plus conditions that must hold always or eventually. It can be run once
  * (`runScenario`, `orrery run`) or with many seeds and faults (`checkScenario`, `exploreFaults`, `orrery test`).
  */
+
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { KubectlResult } from '#cluster/kubectl-result'
@@ -14,6 +15,7 @@ import { isAssertionError } from '#runtime/assertion'
 import { UsageError } from '#runtime/options/usage-error'
 import { warnOfEarlyAssertion } from '../engine/early-assertion.ts'
 import { explainVerdict } from '../engine/explain.ts'
+import type { FaultGenerator } from '../engine/generated-faults.ts'
 import { lookForLateCrash } from '../engine/late-crashes.ts'
 import type { AlwaysHandle } from '../engine/properties.ts'
 import { type FinishedRun, runTest, type TestRun } from '../engine/run.ts'
@@ -69,9 +71,9 @@ export interface RunScenarioOptions extends Omit<RunOptions, 'isBuiltIn'> {
   readonly cluster?: Cluster | undefined
   /**
    * Additional faults to inject, such as those of a reported failure, or a function that generates scheduled faults.
-   * The function is called before the body, at the first command and at the first `always`, to extend the schedule.
+   * The function is called before the body and before each action. Its faults replace those that have not started.
    */
-  readonly faults?: readonly Fault[] | ((cluster: Cluster) => readonly Fault[]) | undefined
+  readonly faults?: readonly Fault[] | FaultGenerator | undefined
   /** Called before the setup and the script, for example to add observers. */
   readonly before?: ((run: TestRun) => void) | undefined
   /**
@@ -142,11 +144,10 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
   const { faults = [], before, after } = options
   const { cluster } = run
   before?.(run)
-  // Request-triggered faults must count the setup's requests. Scheduled faults are injected after the setup.
-  if (typeof faults !== 'function') run.inject(faults.filter(isTriggeredByRequest))
+  if (typeof faults !== 'function') run.inject(faults.filter(countsRequestsOfSetup))
   setup?.(cluster)
   options.beforeScript?.(run)
-  run.inject(typeof faults === 'function' ? faults : faults.filter((fault) => !isTriggeredByRequest(fault)))
+  run.inject(typeof faults === 'function' ? faults : faults.filter((fault) => !countsRequestsOfSetup(fault)))
   const reads = run.logScriptReads()
   const result: unknown = body(createScenarioContext(run))
   assertSynchronousResult(result, 'a scenario')
@@ -168,4 +169,4 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
   run.conditions.reportUncheckedAction()
 }
 
-const isTriggeredByRequest = (fault: Fault): boolean => getTrigger(fault) !== undefined
+const countsRequestsOfSetup = (fault: Fault): boolean => getTrigger(fault) !== undefined && fault.anchor === undefined

@@ -1,11 +1,12 @@
 /** The search driver runs one test many times and shrinks its failures. A strategy chooses the seeds and faults. */
+import { groupBy } from '#base/collections/group-by'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Recording } from '#runtime/record'
 import { explainFailure, explainVerdict, hasPrograms } from '../engine/explain.ts'
 import { createLocalBatch, type JobBatch } from '../engine/jobs.ts'
 import type { FinishedRun } from '../engine/run.ts'
-import { isSameFailure, listOperationTimes, shrinkFaults } from '../engine/shrink.ts'
+import { isSameFailure, shrinkFaults } from '../engine/shrink.ts'
 import { silenceTask } from '../engine/silence.ts'
 import { runTaskSync, type Task, toTaskFunction } from '../engine/task.ts'
 import {
@@ -29,6 +30,8 @@ export interface SearchJob {
   readonly variant?: string
   /** In a systematic search, the 1-based number of this job among the runs with faults. */
   readonly position?: number
+  /** The part of the default search to which the job belongs. */
+  readonly part?: 'sites' | 'points' | 'random'
   readonly hints?: SearchHints | undefined
 }
 
@@ -82,7 +85,9 @@ export interface SearchStrategy<C extends Coverage = Coverage, F = unknown, R ex
   groupFailures<J extends SearchJobResult<F>>(failed: readonly J[]): readonly (readonly J[])[]
   describeGroup?(group: readonly SearchJobResult<F>[]): Pick<Counterexample, 'exposedBy' | 'firstRun'>
   /** Returns the strategy-specific coverage, and the diagnostics that concern the whole search. */
-  summarize(results: readonly SearchJobResult<F>[]): TestDiagnostics & { readonly coverage: Omit<C, keyof Coverage> }
+  summarize(
+    results: readonly SearchJobResult<F>[],
+  ): TestDiagnostics & { readonly coverage: Omit<C, keyof Coverage> & Pick<Coverage, 'points'> }
 }
 
 /** A shrunk failure. If a condition or assertion failed, `runScenario(scenario, { seed, faults })` reproduces it. */
@@ -138,22 +143,29 @@ export function* driveSearch<F, K>(
   const getLabel = ({ seed, faults = [] }: SearchJob): string =>
     `${name}: ${[`seed ${seed}`, ...faults.map(describeFault)].join('; ')}`
   const isOver = (): boolean => pacer?.isOver() ?? false
-  for (;;) {
+  for (let isFirstPlan = true; ; isFirstPlan = false) {
     const plan = yield* batch.run('plan', results, `${name}: planning`)
-    if (plan === undefined || plan.jobs.length === 0) return results
-    pacer?.notePlan(plan.jobs)
+    if (plan === undefined) return results
+    const planned = plan.jobs.filter((job) => isFirstPlan || !countsTowardsBudget(job) || !isOver())
+    if (planned.length === 0) return results
     const isLast = (result: SearchJobResult): boolean => plan.stopsAtFailure && hasFailed(result)
     const onResult = (result: SearchJobResult): boolean => {
       pacer?.noteResult(result)
       return isLast(result)
     }
     const hints = pacer?.getHints()
-    const jobs = hints === undefined ? plan.jobs : plan.jobs.map((job) => ({ ...job, hints }))
-    const finished = yield* batch.runAll('run', jobs, getLabel, onResult, isOver)
-    for (const result of finished) if (result !== undefined) results.push(result)
-    if (results.some(isLast) || isOver()) return results
+    const jobs = hints === undefined ? planned : planned.map((job) => ({ ...job, hints }))
+    for (const group of groupBy(jobs, ({ part = '' }) => part)) {
+      pacer?.notePlan(group)
+      const mustStop = (): boolean => countsTowardsBudget(group[0]) && isOver()
+      const finished = yield* batch.runAll('run', group, getLabel, onResult, mustStop)
+      for (const result of finished) if (result !== undefined) results.push(result)
+      if (results.some(isLast)) return results
+    }
   }
 }
+
+const countsTowardsBudget = ({ part }: SearchJob): boolean => part === undefined || part === 'points'
 
 /** Runs a search whose test is synchronous on this thread, and returns its verdict. */
 export function runSearch<C extends Coverage, F>(
@@ -320,7 +332,7 @@ function* shrinkFailure<F, R extends FinishedRun, K>(
     const failure = { ...found, details: [...found.details, NONDETERMINISM_HINT] }
     return { ...toCounterexample(failure, result.faults, run ?? keep(repeated)), ...original }
   }
-  let smallest = yield* shrinkFaults<R>(repeated, runWith, hasSameHarm, listOperationTimes)
+  let smallest = yield* shrinkFaults<R>(repeated, runWith, hasSameHarm)
   if (strategy.mayChangeSeed && smallest.result.faults.length > 0 && hasPrograms(smallest.cluster))
     smallest = (yield* findWithoutFaults(job, result, rerun)) ?? smallest
   const failure = explainFailure(smallest.cluster, smallest.result.failures[0] as Diagnostic)

@@ -1,4 +1,4 @@
-/** The strategy that runs a scenario with consecutive seeds, each with its own random faults. */
+/** The default search: a run without faults, one run for each fault point, and then seeds with random faults. */
 
 import * as v from 'valibot'
 import { closedObject, listOf, oneOf, wholeNumber } from '#base/schema'
@@ -6,40 +6,55 @@ import type { Cluster } from '#cluster/cluster'
 import { FAULT_KINDS, type Fault } from '#faults/kinds'
 import {
   DEFAULT_RANDOM_FAULT_KINDS,
+  drawFirstOffsetMs,
   generateRandomFaults,
   listApplicableFaultKinds,
   listDefaultFaultKinds,
   type RandomFaultKind,
 } from '#faults/random'
-import { CALL_FAULT_KINDS } from '#faults/random-calls'
+import { listProgramNames } from '#faults/user-code'
+import { deriveRandom } from '#runtime/contract'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema, parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { DEFAULT_SEED } from '#runtime/random'
+import type { FaultGenerator } from '../engine/generated-faults.ts'
 import type { FinishedRun } from '../engine/run.ts'
 import { type CommonRunOptions, runOptionsSchema } from '../engine/run-options.ts'
 import { requireHit, warnOfSparedActors } from '../engine/targets.ts'
 import { type Task, toTaskFunction } from '../engine/task.ts'
-import { type Coverage, createDiagnostic } from '../engine/verdict.ts'
+import { type Coverage, createDiagnostic, type Diagnostic } from '../engine/verdict.ts'
 import { executeScenario, type RunScenarioOptions, type Scenario } from '../scenario/scenario.ts'
-import { createCallFaultHooks } from './call-faults.ts'
-import { runSearch, type SearchStrategy, type SearchVerdict } from './search.ts'
+import { countPoints, DEFAULT_BUDGET, observeSites, orderPoints, warnOfUntriedPoints } from './point-plan.ts'
+import {
+  hasFailed,
+  hasPassed,
+  runSearch,
+  type SearchJob,
+  type SearchJobResult,
+  type SearchStrategy,
+  type SearchVerdict,
+} from './search.ts'
+import type { FaultSite } from './systematic/fault-points.ts'
 
 /** The options correspond to the flags of `orrery test`. */
 export interface CheckScenarioOptions extends CommonRunOptions {
-  /** The number of runs. Default 20. */
+  /**
+   * The maximum number of fault points to try before the random runs. A point is one fault at one site, such as a call of
+   * your program, controller or spawned actor. Default 60. With 0, there are only random runs.
+   */
+  readonly budget?: number | undefined
+  /** The number of runs with random faults. Default 20. */
   readonly seeds?: number | undefined
   /**
    * The first seed. Default: the scenario's seed if it has one, 42 for a single run without faults, and otherwise 1.
    */
   readonly seed?: number | undefined
   /**
-   * The kinds of random fault. `all` means every survivable fault of the cluster's components, and `pods` every
+   * The kinds of fault, at points and at random. `all` means every survivable fault of the cluster's components, and `pods` every
    * non-deleting fault of the user's pods. A list may contain both, and must not be empty. Default: the scenario's
-   * fault profile, otherwise `default`, which means
-   * `crash`, `power`, `partition`, `pause`, `reset` and `delay`, and at the calls of programs
-   * `fail-request`, `lose-response` and `delay-response`. A controller adds `stale-cache`, and
-   * `fail-request` and `lose-response` at its calls.
+   * fault profile, otherwise `default`, which means the fault points, and at random `crash`, `power`, `partition`,
+   * `pause`, `reset` and `delay`. A controller adds `stale-cache`.
    */
   readonly faults?: 'all' | 'default' | 'none' | 'pods' | readonly (RandomFaultKind | 'all')[] | undefined
   /** The mean interval between faults. Default `'30s'`. */
@@ -60,6 +75,7 @@ const faultKindsSchema = v.pipe(
 
 export const checkScenarioEntries = {
   ...runOptionsSchema.entries,
+  budget: v.optional(wholeNumber(0)),
   seeds: v.optional(wholeNumber(1, MAX_SEEDS)),
   seed: v.optional(wholeNumber(0)),
   faults: v.optional(
@@ -70,7 +86,8 @@ export const checkScenarioEntries = {
 }
 
 /**
- * Runs a scenario with many seeds and random faults, as `orrery test` does, and shrinks the first failure. Faults start
+ * Runs a scenario with each fault at each site of your code, and then with many seeds and random faults, as `orrery test`
+ * does. The first failure is shrunk. Random faults start
  * only while the body runs, and not during an `eventually` or its window, so the body must let time pass.
  *
  * @throws {UsageError} When an option or the scenario is invalid.
@@ -82,50 +99,55 @@ export const checkScenario = (scenario: Scenario, options: CheckScenarioOptions 
   runSearch(createSeedStrategy(scenario, options))
 
 export const createSeedStrategy = (scenario: Scenario, options: CheckScenarioOptions): SearchStrategy =>
-  createRandomFaultStrategy(
+  createFaultPlanStrategy(
     toTaskFunction((each) => executeScenario(scenario, each)),
     options,
-    scenario,
+    { scenario },
   )
 
 /**
  * @param run Runs the test once.
- * @param scenario Supplies the defaults of the seed and of the faults.
+ * @param test A scenario, which supplies the defaults of the seed and of the faults, or a model's path with its points.
  */
-export function createRandomFaultStrategy<R extends FinishedRun>(
+export function createFaultPlanStrategy<R extends FinishedRun>(
   run: (options: RunScenarioOptions) => Task<R>,
   options: CheckScenarioOptions,
-  scenario?: Scenario,
-): SearchStrategy<Coverage, unknown, R> {
+  test: { readonly scenario?: Scenario; readonly points?: readonly Fault[] },
+): SearchStrategy<Coverage, readonly Fault[], R> {
+  const { scenario } = test
   const profile = scenario?.faultProfile ?? {}
   const parsed = parseOptions(closedObject(checkScenarioEntries), options)
-  const { seeds = 20, seed: chosenSeed = scenario?.options.seed, faults, every, until, ...runOptions } = parsed
+  const {
+    budget = DEFAULT_BUDGET,
+    seeds = 20,
+    seed: chosenSeed = scenario?.options.seed,
+    faults,
+    every,
+    until,
+    ...runOptions
+  } = parsed
   const named = faults === 'default' ? undefined : (faults ?? profile.kinds)
   const selection = named ?? DEFAULT_RANDOM_FAULT_KINDS
   if (selection.length === 0) throw new UsageError(`faultProfile.kinds: ${EMPTY_FAULT_KINDS_MESSAGE}`)
   const hasFaults = selection !== 'none'
-  const isSingleRun = seeds === 1
+  const listsSites = hasFaults && budget > 0 && scenario !== undefined
+  const startsWithSites = listsSites && declaresUserCode(scenario)
+  const isSingleRun = seeds === 1 && !startsWithSites && !test.points?.length
   // A single run without faults uses the same seed as `runScenario` and `orrery run`.
   const firstSeed = chosenSeed ?? (isSingleRun && !hasFaults ? DEFAULT_SEED : 1)
   const untilMs = parseOptions(positiveMillisecondsSchema, until ?? profile.untilMs ?? '5m', 'until')
   const everyMs = toMilliseconds(every ?? profile.everyMs ?? '30s')
-  const namedKinds: readonly string[] = [named ?? 'all'].flat()
-  const callProfile = {
-    kinds: namedKinds.includes('all') ? CALL_FAULT_KINDS : namedKinds,
-    everyMs,
-    durationMs: untilMs,
-  }
-  const listKinds = (cluster: Cluster): readonly RandomFaultKind[] => {
-    if (selection === 'none') return []
-    if (named === undefined) return listDefaultFaultKinds(cluster)
-    return [selection]
-      .flat()
-      .flatMap<RandomFaultKind>((kind) => (kind === 'all' ? listApplicableFaultKinds(cluster) : [kind]))
-  }
-  const generateFaults = (cluster: Cluster, seed: number): readonly Fault[] => {
-    if (!hasFaults) return []
-    return generateRandomFaults(cluster, { kinds: listKinds(cluster), everyMs, untilMs: cluster.now + untilMs }, seed)
-  }
+  const createGenerator =
+    (seed: number): FaultGenerator =>
+    (cluster, { nth, earliestMs, originMs }) => {
+      const actionSeed = deriveRandom(seed, nth)
+      // A model lets no time pass between its events, so their work would be over before a later first fault.
+      const offsetMs = scenario === undefined ? 0 : drawFirstOffsetMs(actionSeed, everyMs)
+      const actionProfile = { kinds: listRandomKinds(cluster, named), everyMs, untilMs: originMs + untilMs }
+      return generateRandomFaults(cluster, actionProfile, actionSeed, earliestMs + offsetMs)
+    }
+  const listPoints = (results: readonly PlanResult[]): readonly Fault[] =>
+    test.points ?? selectPart(results, 'sites')[0]?.found ?? []
   const areFaultsRequested = [faults, every, until, scenario?.faultProfile].some((each) => each !== undefined)
   const areCrashesRequested = [faults ?? profile.kinds].flat().includes('crash')
   return {
@@ -133,19 +155,29 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
     isSingleRun,
     // The seeds of a model's search choose only the faults.
     mayChangeSeed: scenario !== undefined && !isSingleRun,
-    planJobs: (results) =>
-      results.length > 0 ? [] : Array.from({ length: seeds }, (_, i) => ({ seed: firstSeed + i })),
-    *run({ seed, faults: given }) {
+    planJobs(results) {
+      const isDue = (part: SearchJob['part']): boolean => selectPart(results, part).length === 0
+      // Only a run shows that a script spawns actors, so their points follow the random runs.
+      const hasUserCode = startsWithSites || results.some(({ result }) => result.hits !== undefined)
+      if (listsSites && hasUserCode && isDue('sites')) return [{ part: 'sites', seed: firstSeed, faults: [] }]
+      const points = isDue('points') ? listPoints(results).slice(0, budget) : []
+      const length = isDue('random') ? seeds : 0
+      return [
+        ...points.map((fault): SearchJob => ({ part: 'points', seed: firstSeed, faults: [fault] })),
+        ...Array.from({ length }, (_, i): SearchJob => ({ part: 'random', seed: firstSeed + i })),
+      ]
+    },
+    *run({ part, seed, faults: given }) {
+      if (part === 'sites') return yield* runAndListPoints(run, { ...runOptions, seed }, named)
       const finished = yield* run({
         ...runOptions,
-        ...(given === undefined && createCallFaultHooks({ ...callProfile, seed, listTimedKinds: listKinds })),
         seed,
-        faults: given ?? ((cluster) => generateFaults(cluster, seed)),
+        faults: given ?? (hasFaults ? createGenerator(seed) : []),
         // One fork is enough to find a mistake in the script.
-        checksInForks: seed === firstSeed && given === undefined,
+        checksInForks: seed === firstSeed && given === undefined && !startsWithSites,
       })
       if (!hasFaults) return finished
-      const result = requireHit(finished.cluster, finished.result, listKinds(finished.cluster))
+      const result = requireHit(finished.cluster, finished.result, listRandomKinds(finished.cluster, named))
       const spared = areCrashesRequested ? warnOfSparedActors(finished.cluster, 'random crash faults') : []
       // The recording also has the generated faults that never fired, so a replay must generate them again.
       const replay = given === undefined && { replayJob: { seed } }
@@ -153,13 +185,60 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
     },
     groupFailures: (failed) => failed.slice(0, 1).map((first) => [first]),
     summarize(results) {
-      const isUntested =
-        hasFaults && results.every(({ result }) => !result.hasTestedFault && result.failures.length === 0)
-      const unfired = [selection].flat().every((kind) => kind === 'pods') ? NO_POD_FAULT_FIRED : NO_FAULT_FIRED
-      const gap = results.some(({ result }) => result.faults.length > 0) ? NO_FAULT_TESTED : unfired
-      return { coverage: {}, [areFaultsRequested ? 'inconclusive' : 'warnings']: isUntested ? [gap] : [] }
+      const gap = hasFaults ? findCoverageGap(results, [selection].flat()) : undefined
+      const pointRuns = selectPart(results, 'points').map(({ result }) => result)
+      const points = countPoints(pointRuns, listPoints(results).length)
+      const coverage = points.total > 0 ? { points } : {}
+      const warnings = results.some(hasFailed) ? [] : warnOfUntriedPoints(points)
+      if (gap === undefined) return { coverage, warnings }
+      if (areFaultsRequested) return { coverage, warnings, inconclusive: [gap] }
+      return { coverage, warnings: [...warnings, gap] }
     },
   }
+}
+
+function listRandomKinds(cluster: Cluster, selection: CheckScenarioOptions['faults']): readonly RandomFaultKind[] {
+  if (selection === 'none') return []
+  if (selection === undefined || selection === 'default') return listDefaultFaultKinds(cluster)
+  // A downtime needs a write of the script, so it exists only as a point.
+  const kinds = [selection].flat().filter((kind) => kind !== 'downtime')
+  return kinds.flatMap<RandomFaultKind>((kind) => (kind === 'all' ? listApplicableFaultKinds(cluster) : [kind]))
+}
+
+/** Returns why the faults of a search have tested nothing, if that is so. */
+function findCoverageGap(results: readonly PlanResult[], kinds: readonly string[]): Diagnostic | undefined {
+  if (results.some((each) => each.result.hasTestedFault || hasFailed(each))) return undefined
+  if (results.some(({ result }) => result.faults.length > 0)) return NO_FAULT_TESTED
+  return kinds.every((kind) => kind === 'pods') ? NO_POD_FAULT_FIRED : NO_FAULT_FIRED
+}
+
+type PlanResult = SearchJobResult<readonly Fault[]>
+
+const selectPart = (results: readonly PlanResult[], part: SearchJob['part']): PlanResult[] =>
+  results.filter(({ job }) => job.part === part)
+
+/** Whether a scenario's options have a controller or a program. */
+export const declaresUserCode = ({ options: { controllers = [], images = [] } }: Scenario): boolean =>
+  controllers.length > 0 || listProgramNames(images).length > 0
+
+/** Runs a scenario without faults. If it passes, `found` lists its points in order. The look-ahead has none. */
+function* runAndListPoints<R extends FinishedRun>(
+  run: (options: RunScenarioOptions) => Task<R>,
+  options: RunScenarioOptions,
+  selection: CheckScenarioOptions['faults'],
+): Task<R & Pick<PlanResult, 'found'>> {
+  let endObservation = (): FaultSite[] => []
+  let sites: readonly FaultSite[] = []
+  const finished = yield* run({
+    ...options,
+    beforeScript({ cluster }) {
+      endObservation = observeSites(cluster, 0)
+    },
+    after() {
+      sites = endObservation()
+    },
+  })
+  return { ...finished, found: hasPassed(finished) ? orderPoints(sites, selection) : [] }
 }
 
 const NO_FAULT_TESTED = createDiagnostic({

@@ -18,7 +18,7 @@ test('finds the deliberate race, shrinks it and replays it from its token', asyn
   )
   expect(code).toBe(1)
   const [buggy, fixed] = JSON.parse(out)
-  expect(fixed).toMatchObject({ status: 'passed', coverage: { runs: 5 } })
+  expect(fixed).toMatchObject({ status: 'passed', coverage: { runs: 1 + 16 + 5, points: { tried: 16, total: 16 } } })
   expect(buggy.failures).toMatchObject([
     { property: 'no lighthouse has two keepers', faults: [{ kind: 'stale-cache' }] },
   ])
@@ -32,8 +32,10 @@ test('finds the deliberate race, shrinks it and replays it from its token', asyn
 test('prints a short failure report that ends with the replay command', async () => {
   const { out } = await runCliCommand(testCommand() as never, CUSTOM_CONTROLLER_SCENARIO, '--seed', '2', '--seeds', '1')
   expect(out).toMatch(/^FAIL {2}lighthouse controller with generated pod names \(seed 2, at [\d.]+s\)\n {2}always: /m)
-  expect(out).toMatch(/Reduced to 1 of \d+ faults?\n +[\d.]+s {2}hold the watch events for \S+\/pods for 1s$/m)
-  expect(out).toContain('2 generated faults, 2 hit your code')
+  expect(out).toMatch(
+    /Reduced to 1 of \d+ faults?\n +hold the watch events for \S+\/pods for 7s at request 1 of: update /m,
+  )
+  expect(out).toContain('16 of 16 fault points, 16 generated faults, 16 hit your code')
   expect(out).toMatch(/^ {2}Replay: {2}orrery replay \S+\.json docs\/examples\/custom-controller\/scenario\.ts$/m)
 })
 

@@ -7,6 +7,7 @@ import type { LoadedScenario } from '#cli/test/load'
 import { createModelJobs, driveModelJobs } from '#cli/test/model-jobs'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import { defineController } from '#machines/index'
 import { runTaskAsync } from '#testing/engine/task'
 import type { ModelTest } from '#testing/model/test-options'
 
@@ -59,8 +60,21 @@ const FRAGILE: Overrides = {
   ...FAULTS,
   assertions: { present: (c: Cluster) => expect(c.faults.list().length).toBe(0) },
 }
+const copier = defineController({
+  for: { group: 'example.com', kind: 'Flag' },
+  reconcile: (_, { client }) => void client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'flag' } }),
+})
+const WITH_POINTS: Overrides = {
+  ...FAULTS,
+  setup: () => createCluster({ nodes: 0, controllers: [copier] }),
+  events: { add: (c) => c.apply({ apiVersion: 'example.com/v1', kind: 'Flag', metadata: { name: 'a' } }), wait() {} },
+  faults: ['fail-request'],
+  seeds: 1,
+  budget: 1,
+}
 
 test.each<[string, Overrides, string, string]>([
+  ['has fault points', WITH_POINTS, 'passed', 'start,run,run,search,search,search,judge'],
   ['passes', {}, 'passed', 'start,run,run,judge'],
   ['fails', BROKEN, 'failed', 'start,run,run,judge'],
   ['survives faults', FAULTS, 'passed', 'start,run,run,search,search,search,judge'],

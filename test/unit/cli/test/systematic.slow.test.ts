@@ -83,7 +83,7 @@ test.each([
   })
 })
 
-test.each(['--budget 5', '--no-final-state'])('%s needs --systematic', async (flags) => {
+test.each(['--depth 1', '--no-final-state'])('%s needs --systematic', async (flags) => {
   expect(await check(flags)).toMatchObject({ code: 2, err: expect.stringContaining('needs --systematic') })
 })
 

@@ -35,7 +35,8 @@ import { createScenarioUnderTest, type SystemRun, type SystemUnderTest } from '.
 import { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind } from './writes.ts'
 
 /** The options correspond to the flags of `orrery test --systematic`. */
-export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds' | 'faults' | 'every' | 'until'> {
+export interface ExploreFaultsOptions
+  extends Omit<CheckScenarioOptions, 'seeds' | 'budget' | 'faults' | 'every' | 'until'> {
   /**
    * The controllers at whose writes faults are injected: names such as `job`, or processes such as `kubelet` and
    * `kube-scheduler`. Default: your own controllers and programs, by their `name`, if there are any, otherwise every component that writes.

@@ -1,13 +1,13 @@
-/** Lists the faults that can be injected at each write of a run. */
+/** Lists the faults that can be injected in a run: at each write for the systematic search, or once at each site. */
 
 import { groupBy } from '#base/collections/group-by'
 import type { RequestFilter } from '#faults/definition'
 import { type Fault, getTrigger, type RequestTrigger } from '#faults/kinds'
 import { findStoredVersion, hasVersionPrecondition } from '#faults/kinds/races'
-import { CALL_DELAY_MS, CALL_FAILURE_CODE } from '#faults/program-calls'
-import { CALL_FAULT_KINDS } from '#faults/random-calls'
+import { CALL_DELAY_MS, CALL_FAILURE_CODE, CALL_FAULT_KINDS } from '#faults/program-calls'
 import { describeRequests, getRole, matchesRequest, type ServedRequest } from '#faults/targets'
 import type { ApiRequest } from '#protocol/api'
+import type { CallClass } from '#protocol/call-classes'
 import { isExternalRequest } from '#protocol/external-system'
 import type { ApiObject } from '#protocol/objects'
 import { type Address, getAddressHost } from '#runtime/contract'
@@ -28,6 +28,14 @@ const SCRIPT_RACE_MS = 1_000
 /** The retries that fail along with a request. Many clients retry by themselves, and would hide a single error. */
 export const FAILED_RETRIES = { count: 5, withinMs: 1_000 }
 
+/** How long a dependency is down. Most clients have used up their retries by then. */
+const OUTAGE_MS = 45_000
+/** A pause outlasts the usual leases and locks. */
+const PAUSE_MS = 60_000
+const STALE_CACHE_MS = 30_000
+/** Enough for a caller to receive its response. Paused during the call, it would wake up to a timeout and start over. */
+const RESPONSE_TIME_MS = 100
+
 const LEASES = 'leases.coordination.k8s.io'
 const ADMISSION_GROUP = '.admissionregistration.k8s.io'
 
@@ -45,8 +53,8 @@ export interface FaultPointOptions {
   readonly isStableName?: ((name: string) => boolean) | undefined
 }
 
-/** A controller's write at which a fault can start. `duration` is the fault's duration in milliseconds. */
-interface FaultPoint {
+/** A request at which a fault can start. `duration` is the fault's duration in milliseconds. */
+interface Occurrence {
   readonly observer: WriteObserver
   readonly write: Write
   readonly start: RequestTrigger
@@ -62,7 +70,7 @@ const SYSTEMATIC_KIND_BY_OPERATOR_FAULT: Readonly<Record<string, SystematicFault
 }
 export const getSystematicKind = ({ kind }: Fault): string => SYSTEMATIC_KIND_BY_OPERATOR_FAULT[kind] ?? kind
 
-const FAULT_BUILDERS_BY_KIND: Readonly<Record<SystematicFaultKind, (point: FaultPoint) => readonly Fault[]>> = {
+const FAULT_BUILDERS_BY_KIND: Readonly<Record<SystematicFaultKind, (point: Occurrence) => readonly Fault[]>> = {
   crash: listCrashes,
   'lose-response': listLostResponses,
   'delay-response': ({ write, start }) =>
@@ -86,7 +94,7 @@ const FAULT_BUILDERS_BY_KIND: Readonly<Record<SystematicFaultKind, (point: Fault
 export function listFaults(observer: WriteObserver, options: FaultPointOptions): Fault[] {
   const { kinds, durationMs: duration, first, isStableName = () => true } = options
   const generatedNames = new Set(observer.apiWrites.flatMap(getGeneratedName))
-  const toPoint = (write: Write, requests: readonly Write[]): FaultPoint => {
+  const toPoint = (write: Write, requests: readonly Write[]): Occurrence => {
     const { controller, operator } = write
     const { name, ...unnamed } = toRequestFilter(write.request)
     // A simulated run is deterministic up to the fault, so even generated names can be used in its trigger.
@@ -97,7 +105,7 @@ export function listFaults(observer: WriteObserver, options: FaultPointOptions):
   }
   const points = observer.writes.map((write) => toPoint(write, observer.writes))
   const readPoints = listFirstReads(observer).map((read) => toPoint(read, observer.reads))
-  const listPoints = (kind: SystematicFaultKind): readonly FaultPoint[] => {
+  const listPoints = (kind: SystematicFaultKind): readonly Occurrence[] => {
     if (kind === 'crash') return points
     if (!CALL_FAULT_KINDS.includes(kind)) return points.filter(({ write }) => !isOutgoingRequest(write))
     const reads = readPoints.filter(({ write }) => kind === 'fail-request' || write.target !== undefined)
@@ -115,6 +123,93 @@ export function listFaults(observer: WriteObserver, options: FaultPointOptions):
     .map(({ fault }) => fault)
 }
 
+/** The calls that probably come from one place in the user's code, and the faults to try at the first of them. */
+export interface FaultSite extends Omit<CallClass, 'site'> {
+  readonly key: string
+  readonly faults: readonly Fault[]
+}
+
+/** Lists the sites of the calls, then those of the responses, and then the writes of the script that get a downtime. */
+export function listSites(observer: WriteObserver): FaultSite[] {
+  const { writes, reads, responses } = observer
+  const all = [...writes, ...reads, ...responses]
+  const getKey = ({ controller, request }: Write): string => `${controller} ${classifyRequest(request).site}`
+  const calls = groupBy([...writes, ...listFirstReads(observer), ...responses], getKey).map(([write]): FaultSite => {
+    const { controller } = write
+    const request = toSiteFilter(write.request)
+    const earlier = all.slice(0, all.indexOf(write) + 1).filter((other) => other.controller === controller)
+    const start = { controller, request, nth: countMatches(request, earlier) }
+    const list = responses.includes(write) ? listFaultsAtResponse : listFaultsAtCall
+    const { isRead, isAuxiliary } = classifyRequest(write.request)
+    return {
+      key: getKey(write),
+      isRead,
+      isAuxiliary,
+      faults: list({ observer, write, start, duration: STALE_CACHE_MS }),
+    }
+  })
+  const downtimes = listDowntimes(observer).map(({ fault }): FaultSite => {
+    const { verb, resource, subresource } = fault as RequestFilter
+    return { key: `script ${verb} ${resource}/${subresource}`, isRead: false, isAuxiliary: false, faults: [fault] }
+  })
+  return [...calls, ...downtimes]
+}
+
+function classifyRequest(request: ServedRequest): CallClass {
+  if (isExternalRequest(request))
+    return request.callClass ?? { site: `${request.system} ${request.call}`, isRead: false, isAuxiliary: false }
+  const { verb, resource, subresource = '' } = request
+  return { site: `${verb} ${resource}/${subresource}`, isRead: verb === 'get' || verb === 'list', isAuxiliary: false }
+}
+
+/** Leaves out the object's name, which may differ once shrinking has changed a model's path. */
+function toSiteFilter(request: ServedRequest): RequestFilter {
+  const { name, ...filter } = toRequestFilter(request)
+  return isExternalRequest(request) ? filter : { ...filter, user: request.user.name }
+}
+
+function listFaultsAtCall(point: Occurrence): Fault[] {
+  const { write, start } = point
+  const { process, target, isSpawned } = write
+  const once = toSingleRequestFaultFields(start)
+  const afterResponse = { ...start, delay: RESPONSE_TIME_MS }
+  const lost: Fault = { kind: 'lose-response', ...once }
+  const failed: Fault = { kind: 'fail-request', code: CALL_FAILURE_CODE, ...once }
+  const crash: Fault = { kind: 'crash', ...(target ?? { process }), start }
+  const pause: Fault = { kind: 'pause', ...(target ?? { process }), duration: PAUSE_MS, start: afterResponse }
+  const outage = createOutage(start)
+  // Nothing restarts a spawned actor, so after a crash even a correct one would never finish.
+  if (isSpawned) return [lost, failed, outage, pause]
+  // A controller chooses no timeouts, and keeps no connections of its own.
+  if (target === undefined) return [lost, failed, crash, ...FAULT_BUILDERS_BY_KIND['stale-cache'](point), outage, pause]
+  const { system } = start.request
+  return [
+    lost,
+    failed,
+    crash,
+    outage,
+    { kind: 'reset', pods: target.pods, ...(system && { to: system }), start: afterResponse },
+    pause,
+    { ...lost, silent: true },
+    { ...lost, stall: true },
+    ...FAULT_BUILDERS_BY_KIND['delay-response'](point),
+  ]
+}
+
+/** The answer to a read promises nothing, and a script relies on it to judge the run, so it is never lost. */
+function listFaultsAtResponse({ write: { request, process, target }, start }: Occurrence): Fault[] {
+  const crash: Fault = { kind: 'crash', ...(target ?? { process }), start }
+  if (classifyRequest(request).isRead) return [crash]
+  return [crash, { kind: 'lose-response', ...toSingleRequestFaultFields(start) }]
+}
+
+function createOutage(start: RequestTrigger): Fault {
+  const { system, user } = start.request
+  const outage = { kind: 'fail-request', duration: OUTAGE_MS, start } as const
+  if (system !== undefined) return { ...outage, system, refuse: true }
+  return { ...outage, user, code: CALL_FAILURE_CODE }
+}
+
 export const findTriggeringWrite = (
   { writes, reads }: WriteObserver,
   trigger: RequestTrigger | undefined,
@@ -124,19 +219,19 @@ export const findTriggeringWrite = (
     .at((trigger?.nth ?? 1) - 1)
 
 /** A program can change its files between two writes, so a crash before a write differs from one after the last. */
-function listCrashes({ write: { operator, process, target }, start }: FaultPoint): readonly Fault[] {
+function listCrashes({ write: { operator, process, target }, start }: Occurrence): readonly Fault[] {
   if (operator !== undefined) return [{ kind: 'crash-client', ...toSingleRequestFaultFields(start) }]
   if (target === undefined) return [{ kind: 'crash', process, start }]
   return [{ ...start, before: true }, start].map((each) => ({ kind: 'crash', ...target, start: each }))
 }
 
 /** Only a program chooses its own timeouts, so only its connections also go silent. */
-function listLostResponses({ write, start }: FaultPoint): readonly Fault[] {
+function listLostResponses({ write, start }: Occurrence): readonly Fault[] {
   const fault = { kind: 'lose-response', ...toSingleRequestFaultFields(start) } as const
   return write.target === undefined ? [fault] : [fault, { ...fault, silent: true }]
 }
 
-function listRequestFailures({ write: { request, target }, start }: FaultPoint): readonly Fault[] {
+function listRequestFailures({ write: { request, target }, start }: Occurrence): readonly Fault[] {
   if (!isExternalRequest(request) && request.resource === LEASES) return []
   // A controller retries forever, whereas a correct program may give up after a few attempts.
   if (target !== undefined)
@@ -159,7 +254,7 @@ function listFirstReads({ reads }: WriteObserver): readonly Write[] {
 
 /** Lists faults that keep an operator, or each process of the controllers, down during one write of the script. */
 function listDowntimes({ writes, scriptWrites }: WriteObserver): readonly FiredFault[] {
-  const supervised = writes.filter(({ target }) => target === undefined)
+  const supervised = writes.filter(({ target, isSpawned }) => target === undefined && !isSpawned)
   return groupBy(supervised, ({ process }) => process).flatMap(([{ process, operator }]) =>
     scriptWrites.flatMap((write) => {
       // An operator's webhook configurations are part of its installation.
@@ -208,7 +303,7 @@ function toRequestFilter(request: ServedRequest): RequestFilter {
 
 /** Lists faults that delay or drop watch events, for the informers that receive a change soon after the write. */
 function listCacheFaults(
-  point: FaultPoint,
+  point: Occurrence,
   kind: 'stale-cache' | 'missed-event',
   operatorKind: 'hold-watch' | 'drop-watch',
 ): readonly Fault[] {
@@ -224,13 +319,13 @@ function listCacheFaults(
 }
 
 /** Lists the API writes that happen while a fault injected at this point would be active. */
-const isDuringFault = ({ write, duration }: FaultPoint, atMs: number): boolean =>
+const isDuringFault = ({ write, duration }: Occurrence, atMs: number): boolean =>
   atMs >= write.atMs && atMs <= write.atMs + duration
 
-const listWritesDuringFault = (point: FaultPoint): readonly ObservedWrite<ApiRequest>[] =>
+const listWritesDuringFault = (point: Occurrence): readonly ObservedWrite<ApiRequest>[] =>
   point.observer.apiWrites.filter(({ atMs }) => isDuringFault(point, atMs))
 
-function listActiveReflectors({ observer, write, duration }: FaultPoint): readonly Address[] {
+function listActiveReflectors({ observer, write, duration }: Occurrence): readonly Address[] {
   const { process, controller, atMs } = write
   const subscriber = `${controller}-controller/${getAddressHost(process)}`
   const isWholeProcess = controller === getRole(process)
@@ -244,7 +339,7 @@ function listActiveReflectors({ observer, write, duration }: FaultPoint): readon
     .map(([address]) => address)
 }
 
-function listStaleRestarts({ observer, write, start, duration }: FaultPoint): readonly Fault[] {
+function listStaleRestarts({ observer, write, start, duration }: Occurrence): readonly Fault[] {
   const { process, apiserver, operator } = write
   const untilEndMs = Math.ceil(observer.lastWriteAtMs - write.atMs) + RESTART_AFTER_LAST_WRITE_MS
   const durations = untilEndMs > duration ? [duration, untilEndMs] : [untilEndMs]
@@ -274,7 +369,7 @@ function listOutdatedResources({ writes, scriptWrites }: WriteObserver, write: W
 }
 
 /** Returns a fault that delays the write if it can race with the script, or with another write to the same object. */
-function listHoldRequestFaults(point: FaultPoint): readonly Fault[] {
+function listHoldRequestFaults(point: Occurrence): readonly Fault[] {
   const { observer, write, start, duration } = point
   const { request } = write
   const isCompetingWrite = (other: ObservedWrite<ApiRequest>): boolean => {
@@ -305,7 +400,7 @@ const listScriptHoldFaults = ({ scriptWrites }: WriteObserver): readonly FiredFa
   })
 
 /** Returns a fault that sends the script's next write early, at this point, if that write can already succeed. */
-function listConcurrentWrites({ observer, write, start }: FaultPoint): readonly Fault[] {
+function listConcurrentWrites({ observer, write, start }: Occurrence): readonly Fault[] {
   const previous = observer.scriptWrites[write.scriptPosition - 1]
   const next = observer.scriptWrites[write.scriptPosition]
   if (previous === undefined || next === undefined || !hasSucceeded(next)) return []

@@ -10,6 +10,7 @@ import { getClusterObservers } from '#faults/observers'
 import {
   API_ENDPOINTS,
   findOutgoingRequest,
+  findProgramResponse,
   findSender,
   OPERATOR_CONTROLLER,
   type RequestSender,
@@ -81,6 +82,8 @@ export class WriteObserver {
   readonly writes: Write[] = []
   /** The gets, lists and watches of the controllers under test. */
   readonly reads: (Write & ObservedWrite<ApiRequest>)[] = []
+  /** The responses of the programs under test. */
+  readonly responses: Write[] = []
   /** The API writes of all clients. */
   readonly apiWrites: ObservedWrite<ApiRequest>[] = []
   /** The API writes of the test script, which acts as the cluster administrator. */
@@ -99,7 +102,7 @@ export class WriteObserver {
   private readonly lastScriptGets = new Map<Address, ObservedWrite<ApiRequest>>()
   private readonly stopObserving: () => void
   private readonly stopObservingFaults: () => void
-  private readonly controllers: readonly string[] | undefined
+  private readonly controllers: readonly string[] | 'user code' | undefined
   private readonly operatorUser: string | undefined
   /** The writes that are waiting for a response, keyed by call number. */
   private readonly unanswered = new Map<number, ObservedWrite>()
@@ -107,10 +110,10 @@ export class WriteObserver {
   private readonly byRequest = new WeakMap<ServedRequest, ObservedWrite>()
 
   /**
-   * @param controllers The controllers under test, or undefined for all.
+   * @param controllers The controllers under test, or undefined for all. `'user code'` includes spawned actors.
    * @param operatorUser The user name of the external client that counts as the controller `operator`.
    */
-  constructor(cluster: Cluster, controllers: readonly string[] | undefined, operatorUser?: string) {
+  constructor(cluster: Cluster, controllers: readonly string[] | 'user code' | undefined, operatorUser?: string) {
     this.cluster = cluster
     this.controllers = controllers
     this.operatorUser = operatorUser
@@ -126,7 +129,7 @@ export class WriteObserver {
       const { machine, event } = record
       const isApiRequest = event.type === 'api.request' && API_ENDPOINTS.has(machine)
       if (isApiRequest || isExternalRequest(event)) this.recordRequest(record, call)
-      if (machine === 'node-process' || machine === 'network-client') this.recordOutgoingRequests(record)
+      if (machine === 'node-process' || machine === 'network-client') this.recordProgramMessages(record)
       if (event.type === ACTOR_START_EVENT && getRole(record.to) === 'kubectl')
         this.commandStartsMs.set(record.to, record.at)
       if (this.unanswered.size > 0) this.recordResponses(record)
@@ -140,9 +143,13 @@ export class WriteObserver {
 
   /** Stops recording writes, and saves the current state in `finalCluster`. */
   stop(): void {
+    this.unsubscribe()
+    this.finalCluster = this.cluster.fork()
+  }
+
+  unsubscribe(): void {
     this.stopObserving()
     this.stopObservingFaults()
-    this.finalCluster = this.cluster.fork()
   }
 
   /** The gets at which a command of the script stopped, as `kubectl patch` does if its object does not exist. */
@@ -160,10 +167,15 @@ export class WriteObserver {
     return [...kinds, ...(options.externalSystems.length > 0 ? [EXTERNAL_SYSTEM_KIND] : [])].sort()
   }
 
-  private recordOutgoingRequests({ to: from, at, effects }: TraceRecord): void {
+  private recordProgramMessages({ to: from, at, effects }: TraceRecord): void {
     for (const effect of effects) {
-      const event = effect.do === 'send' ? findOutgoingRequest(this.cluster, from, effect.event) : undefined
+      if (effect.do !== 'send') continue
+      const event = findOutgoingRequest(this.cluster, from, effect.event)
       if (event !== undefined) this.recordRequest({ event, from, at }, 0)
+      const request = findProgramResponse(this.cluster, from, effect.event)
+      const sender = request && findSender(this.cluster, from, request)
+      if (request && this.isChosen(sender))
+        this.responses.push(this.addContext({ request, client: from, atMs: at, ...sender }))
     }
   }
 
@@ -204,7 +216,12 @@ export class WriteObserver {
   }
 
   private isChosen(sender: RequestSender | undefined): sender is RequestSender {
-    return sender !== undefined && (this.controllers?.includes(sender.controller) ?? !sender.isStandIn)
+    if (sender === undefined) return false
+    const { controller, target, isStandIn, isSpawned } = sender
+    if (this.controllers === undefined) return !isStandIn && !isSpawned
+    if (this.controllers !== 'user code') return this.controllers.includes(controller)
+    if (target !== undefined || isSpawned) return !isStandIn
+    return this.cluster.options.controllers.some(({ descriptor }) => descriptor.name === controller)
   }
 
   private addContext<W extends ObservedWrite & RequestSender>(observed: W): W & Write {
@@ -213,7 +230,10 @@ export class WriteObserver {
     const isOperator = user !== undefined && 'userAgent' in observed.request
     return {
       ...observed,
-      apiserver: isOperator || observed.target ? undefined : chooseApiServerToFreeze(cluster, observed.process),
+      apiserver:
+        isOperator || observed.target || observed.isSpawned
+          ? undefined
+          : chooseApiServerToFreeze(cluster, observed.process),
       operator: isOperator ? { user, watchedResources: [...new Set(listWatchedResources(system, user))] } : undefined,
       scriptPosition: this.scriptWrites.length,
       store: findLatestEtcdStore(system, listEtcdMembers(options)),
@@ -266,15 +286,7 @@ const REVIEW_GROUPS = /\.(authentication|authorization)\.k8s\.io$/
 const RBAC_GROUP = '.rbac.authorization.k8s.io'
 
 /** Whether a request is unrelated to reconciling: an Event, heartbeat, leader election, token, review or dry run. */
-export function isBookkeeping({
-  resource,
-  subresource,
-  namespace,
-  user,
-  userAgent,
-  options,
-  body,
-}: ApiRequest): boolean {
+function isBookkeeping({ resource, subresource, namespace, user, userAgent, options, body }: ApiRequest): boolean {
   if (user.name === LOCK_RELEASE_USER.name) return true
   const isUsersProcess = userAgent !== undefined || user.extra?.['authentication.kubernetes.io/pod-name'] !== undefined
   if (isUsersProcess && hasLeaderRecord(body as Partial<ApiObject> | undefined)) return true

@@ -44,6 +44,20 @@ describe('a wait', () => {
   test.each<[string, (cluster: Cluster, options: { within?: '40s' }) => unknown]>([
     ['runUntil', (cluster, options) => cluster.runUntil((c) => c.pod('late').ready, options)],
     ['waitForReady', (cluster, options) => cluster.waitForReady({ ...options, stableFor: 0 })],
+  ])('by %s counts even a limit of its own from the end of a generated fault', (_, wait) => {
+    expect(() => wait(holdUpPod('11m'), {})).not.toThrow()
+    expect(() => wait(holdUpPod('1m'), { within: '40s' })).not.toThrow()
+    expect(() => wait(holdUpPod('1m', 'script'), { within: '40s' })).toThrow('within')
+  })
+
+  test('gets no more than its own limit after a generated fault', () => {
+    const cluster = holdUpPod('1m')
+    const endsAtMs = Number(cluster.faults.list()[0]?.endsAtMs)
+    expect(() => cluster.runUntil((c) => c.exists('pods', 'never'), { within: '40s' })).toThrow('within')
+    expect(cluster.now - endsAtMs).toBeCloseTo(40_000, -3)
+  })
+
+  test.each<[string, (cluster: Cluster, options: { within?: '40s' }) => unknown]>([
     ['kubectl wait', (cluster, options) => cluster.kubectl(WAIT, options)],
     [
       'kubectl run -i',

@@ -166,3 +166,24 @@ test.each([{ seeds: 0 }, { seed: 1.5 }, { fault: 'all' }, { faults: ['crahs'] },
     expect(() => check(() => {}, options as CheckScenarioOptions)).toThrow(Object.keys(options)[0])
   },
 )
+
+test('a fault follows its action, and is left out if the next action or an eventually comes first', () => {
+  const actionsMs: number[] = []
+  const definition = scenario('test', { nodes: 0 }, (s) => {
+    for (const name of ['a', 'b']) {
+      actionsMs.push(Math.ceil(s.cluster.now))
+      s.kubectl(`create configmap ${name}`)
+      s.run('2s')
+    }
+    s.eventually('x', () => true, { stableFor: '2s' })
+    s.run('5s')
+  })
+  const faults = [1, 2].flatMap((action) =>
+    [1_000, 3_000, 6_000].map(
+      (offsetMs) => ({ kind: 'skew', host: 'cp-1', offset: 1, duration: 1, anchor: { action, offsetMs } }) as const,
+    ),
+  )
+  const startsMs = runScenario(definition, { faults }).result.faults.map(({ start }) => start)
+  const [firstMs = 0, secondMs = 0] = actionsMs
+  expect(startsMs).toEqual([firstMs + 1_000, secondMs + 1_000, secondMs + 6_000])
+})

@@ -1,0 +1,73 @@
+/** Chooses which fault points the default search tries, and reports how many it has tried. A point is one fault at one site. */
+import { groupBy } from '#base/collections/group-by'
+import type { Cluster } from '#cluster/cluster'
+import type { Fault } from '#faults/kinds'
+import { createDiagnostic, type Diagnostic, type PointCoverage, type RunResult } from '../engine/verdict.ts'
+import { type FaultSite, listSites } from './systematic/fault-points.ts'
+import { WriteObserver } from './systematic/writes.ts'
+
+/** How many points a whole test tries by default. */
+export const DEFAULT_BUDGET = 60
+
+/**
+ * Starts to observe the user's code in a run without faults.
+ *
+ * @param action The action of the script that begins now. The points count their requests from it.
+ * @returns A function that ends the observation, and lists the sites.
+ */
+export function observeSites(cluster: Cluster, action: number): () => FaultSite[] {
+  const observer = new WriteObserver(cluster, 'user code')
+  return () => {
+    observer.unsubscribe()
+    return listSites(observer).map((site) => ({
+      ...site,
+      faults: site.faults.map((fault) => ({ ...fault, anchor: { action } })),
+    }))
+  }
+}
+
+/** @param kinds The option `faults`, as a list. */
+function isSelected(fault: Fault, kinds: readonly string[]): boolean {
+  if (kinds.includes('default')) return fault.kind !== 'delay-response'
+  return kinds.includes('all') || kinds.includes(fault.kind) || (kinds.includes('pods') && 'pods' in fault)
+}
+
+/**
+ * Lists the points in the order in which they are tried. The sites take turns, writes first, and handshakes wait until
+ * the others have finished. Of several sites with one key, only the first counts.
+ *
+ * @param selection The option `faults`.
+ */
+export function orderPoints(sites: readonly FaultSite[], selection: string | readonly string[] = 'default'): Fault[] {
+  const distinct = groupBy(sites, ({ key }) => key).map(([first]) => first)
+  distinct.sort((a, b) => Number(a.isRead) - Number(b.isRead))
+  const takeTurns = (group: readonly FaultSite[]): Fault[] => {
+    const points = group.flatMap((site, position) => {
+      const faults = site.faults.filter((fault) => isSelected(fault, [selection].flat()))
+      // Each site begins with another fault, so that a budget does not leave out the same kinds everywhere.
+      return faults.map((_, turn) => ({ turn, fault: faults[(position + turn) % faults.length] as Fault }))
+    })
+    return points.sort((a, b) => a.turn - b.turn).map(({ fault }) => fault)
+  }
+  return [
+    ...takeTurns(distinct.filter(({ isAuxiliary }) => !isAuxiliary)),
+    ...takeTurns(distinct.filter(({ isAuxiliary }) => isAuxiliary)),
+  ]
+}
+
+/** @param results The runs of the points. */
+export function countPoints(results: readonly RunResult[], total: number): PointCoverage {
+  const tried = results.filter(({ faults }) => faults.length > 0).length
+  return { tried, unfired: results.length - tried, total }
+}
+
+export const formatPointCoverage = ({ tried, total }: PointCoverage): string =>
+  `${tried} of ${total} fault ${total === 1 ? 'point' : 'points'}`
+
+/** Says how to try the points for which the budget did not suffice, if there are any. */
+export function warnOfUntriedPoints(points: PointCoverage): Diagnostic[] {
+  const { tried, unfired, total } = points
+  if (tried + unfired >= total) return []
+  const message = `the search tried ${formatPointCoverage(points)}. To try the rest, use --budget ${total}, or the option budget: ${total}.`
+  return [createDiagnostic({ kind: 'coverage', property: 'fault points', message })]
+}

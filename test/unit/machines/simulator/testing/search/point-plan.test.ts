@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest'
+import type { Fault } from '#faults/kinds'
+import { createRunResult } from '#testing/engine/verdict'
+import { countPoints, orderPoints, warnOfUntriedPoints } from '#testing/search/point-plan'
+
+const createSite = (key: string, fields = {}) => ({
+  key,
+  isRead: false,
+  isAuxiliary: false,
+  faults: (['crash', 'pause'] as const).map((kind): Fault => ({ kind, process: key })),
+  ...fields,
+})
+const SITES = [
+  createSite('PING', { isAuxiliary: true }),
+  createSite('GET', { isRead: true }),
+  createSite('SET'),
+  createSite('SET'),
+]
+const order = (kinds?: string[]) => orderPoints(SITES, kinds).map((fault) => Object.values(fault).join(' '))
+
+test('sites take turns, with writes first and handshakes last', () => {
+  expect(order()).toEqual(['crash SET', 'pause GET', 'pause SET', 'crash GET', 'crash PING', 'pause PING'])
+})
+
+test('named kinds restrict the points', () => {
+  expect(order(['pause', 'skew'])).toEqual(['pause SET', 'pause GET', 'pause PING'])
+  expect(order(['pods'])).toEqual([])
+  expect(order(['all'])).toHaveLength(6)
+})
+
+test('a point whose fault did not fire is not tried, and a larger budget would not help it', () => {
+  const results = [createRunResult({}), createRunResult({ faults: [{ kind: 'crash', process: 'a' }] })]
+  expect(countPoints(results, 2)).toEqual({ tried: 1, unfired: 1, total: 2 })
+  expect(warnOfUntriedPoints(countPoints(results, 2))).toEqual([])
+  expect(warnOfUntriedPoints(countPoints(results, 3))[0]?.message).toContain('1 of 3 fault points')
+})
