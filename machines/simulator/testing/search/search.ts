@@ -87,7 +87,7 @@ export interface SearchStrategy<C extends Coverage = Coverage, F = unknown, R ex
   /** Returns the strategy-specific coverage, and the diagnostics that concern the whole search. */
   summarize(
     results: readonly SearchJobResult<F>[],
-  ): TestDiagnostics & { readonly coverage: Omit<C, keyof Coverage> & Pick<Coverage, 'points'> }
+  ): TestDiagnostics & { readonly coverage: Omit<C, Exclude<keyof Coverage, 'points'>> }
 }
 
 /** A shrunk failure. If a condition or assertion failed, `runScenario(scenario, { seed, faults })` reproduces it. */

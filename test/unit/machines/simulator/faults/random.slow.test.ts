@@ -83,7 +83,7 @@ test('the applicable kinds exclude destructive ones, and those that need a cloud
 test('a random network fault is between two different hosts', () => {
   const cluster = forkCluster()
   const faults = generateRandomFaults(cluster, { ...PROFILE, kinds: ['partition', 'reset', 'delay'] })
-  const pairs = (faults as readonly Fault<'reset'>[]).map(({ from, to }) => `${from}>${to}`)
+  const pairs = (faults as readonly Extract<Fault<'reset'>, { from: string }>[]).map(({ from, to }) => `${from}>${to}`)
   const listPairs = (from: string) => cluster.system.hosts.flatMap((to) => (to === from ? [] : `${from}>${to}`))
   expect(new Set(pairs)).toEqual(new Set(['cp-1', 'node-1'].flatMap(listPairs)))
 })

@@ -7,7 +7,7 @@ const createSite = (key: string, fields = {}) => ({
   key,
   isRead: false,
   isAuxiliary: false,
-  faults: (['crash', 'pause'] as const).map((kind): Fault => ({ kind, process: key })),
+  faults: (['crash', 'pause'] as const).map((kind) => ({ kind, process: key }) as Fault),
   ...fields,
 })
 const SITES = [
