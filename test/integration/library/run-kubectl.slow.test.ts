@@ -7,9 +7,11 @@ import {
   isUnavailable,
   type RunKubectlInput,
   runKubectl,
+  scenario,
   UsageError,
 } from '#machines/index'
 import { createSimulation } from '#runtime/index'
+import { checkScenario } from '#testing/search/seeds'
 
 const CREATE = 'create configmap made'
 const caller = setup({
@@ -130,4 +132,26 @@ test('a subscriber may give a command', () => {
   actor.subscribe(() => cluster.kubectl(CREATE))
   cluster.run('1s')
   expect(cluster.exists('configmap', 'made')).toBe(true)
+})
+
+test.each([
+  ['gaveUp', 'failed'],
+  ['backingOff', 'passed'],
+])('under the default faults, an actor whose onError leads to %s has %s', (onError, status) => {
+  const labeller = createMachine({
+    initial: 'calling',
+    states: {
+      calling: {
+        invoke: { src: runKubectl, input: 'label namespace default seen=yes --overwrite', onDone: 'done', onError },
+      },
+      backingOff: { after: { 5_000: 'calling' } },
+      gaveUp: {},
+      done: {},
+    },
+  })
+  const labelling = scenario('label', { nodes: 1 }, ({ cluster, eventually }) => {
+    const actor = cluster.spawn(labeller, { host: 'node-1' })
+    eventually('done', () => actor.getSnapshot().matches('done'), { within: '1m' })
+  })
+  expect(checkScenario(labelling, { seeds: 4 })).toMatchObject({ status })
 })
