@@ -49,8 +49,10 @@ async function recordWalkthrough(page: Page, file: string): Promise<Frame[]> {
   const [{ title, recording }] = lessons as [Lesson]
   writeFileSync(file, await renderPlaygroundPage(lessons))
   await page.goto(pathToFileURL(file).href)
+  // Nobody can scroll a picture, so the statechart gets the room of the controls and of its list of transitions.
   await page.addStyleTag({
-    content: '.flow * { animation-play-state: paused !important } .started button, .toolbar { display: none }',
+    content:
+      '.flow * { animation-play-state: paused !important } .started button, .toolbar, .taken-transitions, .commands { display: none }',
   })
   await page.getByRole('button', { name: title }).click()
   const frames: Frame[] = []
