@@ -41,7 +41,7 @@ export const schedulerMachine = schedulerSetup.createMachine({
         scoring: 'Score: pick the best node',
         preempting: 'Preempt: evict pods of lower priority, if that helps',
         reserving: 'Reserve: assume the pod is on the node',
-        permitting: 'Permit: plugins may delay it',
+        permitting: 'Permit: plugins may delay the binding',
         startingBindingCycle: 'Bind: set nodeName, in the background',
       },
       arrows: {
@@ -50,7 +50,8 @@ export const schedulerMachine = schedulerSetup.createMachine({
         'filtering > reserving': 'one',
         'filtering > preempting': 'none',
         'preempting > idle': 'the pod stays Pending',
-        'scoring > reserving > permitting > startingBindingCycle > idle': '',
+        'scoring > reserving > permitting > startingBindingCycle': '',
+        'startingBindingCycle > idle': 'done with this pod',
       },
     },
   },

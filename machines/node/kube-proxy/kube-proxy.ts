@@ -226,7 +226,7 @@ export const kubeProxyMachine = setup({
       arrows: {
         'waitingForCaches > syncing > synced': '',
         'synced > dirty': 'a Service or an endpoint changes',
-        'dirty > syncing': 'within minSyncPeriod',
+        'dirty > syncing': 'when minSyncPeriod allows',
       },
     },
   },

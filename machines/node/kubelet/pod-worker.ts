@@ -16,7 +16,8 @@ export const podWorkerMachine = podWorkerSetup.createMachine({
       title: "The kubelet's worker for one pod",
       states: {
         admitting: 'Admit: does the pod fit?',
-        idle: 'Wait: for an update, an exit or a probe',
+        rejected: 'Rejected',
+        idle: 'Watch: for an update, an exit or a probe',
         mounting: 'Mount volumes',
         creatingSandbox: 'Create sandbox: network and pod IP, if it has none',
         pulling: 'Pull image: if it is needed',
@@ -26,7 +27,8 @@ export const podWorkerMachine = podWorkerSetup.createMachine({
       },
       arrows: {
         'admitting > idle': 'yes',
-        'idle > mounting': 'sync',
+        'admitting > rejected': 'no',
+        'idle > mounting': 'start or restart',
         'mounting > creatingSandbox > pulling > syncing.startingContainer.starting > idle': '',
         'idle > terminating': 'deleted, evicted or finished',
         'terminating > terminated': '',

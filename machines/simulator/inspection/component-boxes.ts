@@ -3,7 +3,7 @@ import type { ComponentBox } from '#runtime/diagrams/component'
 import { type Component, type ComponentPart, findComponent } from './components.ts'
 
 export function createPartBox(component: Component, part: ComponentPart): ComponentBox {
-  const box = { ...part, count: part.count === 'one' ? 'one instance' : part.count }
+  const box = { ...part, count: part.count === 'one' ? 'one per process' : part.count }
   // The runtimes share the machine `containerd`, but each goes by its own name.
   if (findComponent(part.machine)?.name === part.machine) return { ...box, title: component.name }
   return box

@@ -107,14 +107,14 @@ export const COMPONENTS: readonly Component[] = [
         createPart('api-read', 'Serves a get or list, from the cache or etcd', 'read'),
         createPart('api-collection-deletion', 'Deletes all objects that match', 'request'),
       ]),
-      ...inGroup('Admission', [
+      ...inGroup('Checks of a write', [
         createPart('webhook-call', 'Asks an admission or conversion webhook', 'call'),
         createPart('quota-evaluator', 'Charges new objects to ResourceQuotas', 'limited namespace'),
         createPart('disruption-claim', "Checks the pod's PodDisruptionBudget", 'eviction'),
       ]),
       ...inGroup('Requests to pods', [
         createPart('api-connect-admission', 'Admits an exec, attach or port-forward', 'request'),
-        createPart('api-command-runner', 'Runs a command in a container', 'exec'),
+        createPart('api-command-runner', 'Passes a command on to a kubelet', 'exec'),
         createPart('api-log-reader', 'Fetches the log of a container', 'request'),
         createPart('api-pod-request', 'Proxies HTTP to a pod or a kubelet', 'request'),
       ]),
@@ -197,7 +197,7 @@ export const COMPONENTS: readonly Component[] = [
         createController('node-lifecycle', 'Taints nodes whose heartbeat stops', ['node-health', 'node']),
         createController('taint-eviction', 'Evicts pods from tainted nodes', ['pod-eviction', 'pod to evict']),
         createController('node-ipam', 'Gives each node a range of pod IPs', ['node-range', 'new node']),
-        createController('ttl', 'Tells kubelets how long to cache', ['node-ttl', 'node']),
+        createController('ttl', 'Sets how long kubelets cache Secrets', ['node-ttl', 'node']),
       ]),
       ...inGroup('Cleanup', [
         createController('garbage-collector', 'Deletes objects whose owners are gone', ['garbage-attempt', 'attempt']),
@@ -291,7 +291,7 @@ export const COMPONENTS: readonly Component[] = [
       ...inGroup('Networking', [
         createController('service-lb', 'Creates cloud load balancers for Services', [
           'service-load-balancer',
-          'such Service',
+          'LoadBalancer',
         ]),
         createController('node-route', 'Creates a cloud route to the pods of each node'),
       ]),
@@ -336,11 +336,11 @@ export const COMPONENTS: readonly Component[] = [
     name: 'kube-proxy',
     aliases: ['proxy'],
     purpose:
-      "Writes the rules with which its node's kernel sends a connection for a Service to one of that Service's ready pods.",
+      'Runs on every node, and programs its kernel to forward each connection for a Service to one of the ready pods.',
     process: 'kube-proxy',
     main: createPart('kube-proxy', 'Turns Services and EndpointSlices into rules'),
     parts: inGroup('In the kernel', [
-      createPart('netfilter', 'Routes each connection by the last rules, even while kube-proxy is down'),
+      createPart('netfilter', 'Routes each connection by the latest rules, even while kube-proxy is down'),
     ]),
   },
 ]

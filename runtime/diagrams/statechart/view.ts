@@ -213,7 +213,13 @@ export const isTransientNode = ({ kind, state }: StatechartViewNode): boolean =>
 export function listLegendNotes(nodes: readonly StatechartViewNode[]): StatechartView['notes'] {
   const ids = nodes.filter(isTransientNode).map(({ id }) => id)
   if (ids.length === 0) return []
-  return [{ text: 'States in italics are transient, so no snapshot shows them.', transitions: [], nodes: ids }]
+  return [
+    {
+      text: 'States in italics are transient: they take no time, so no snapshot shows them.',
+      transitions: [],
+      nodes: ids,
+    },
+  ]
 }
 
 /** Beside an event, a guard on its own would read as the guard of that event, so it becomes `always [guard]`. */

@@ -21,7 +21,7 @@ test.each(
     Kubelet: /one for each pod.*Mount volumes.*Create sandbox.*Pull image.*Start container/,
     'kube-proxy': /Write rules.*netfilter/,
     'container-runtime': /^containerd.*Created.*Running.*Exited.*pod-sandbox/,
-    crio: /^cri-o.*cri-o one instance/,
+    crio: /^cri-o.*cri-o one per process/,
     'cri-dockerd': /^docker.*image-pull/,
   }),
 )('the picture of %s shows its work', async (name, work) => {
