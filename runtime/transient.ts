@@ -14,10 +14,11 @@ import { getActionOrGuardName } from './coverage.ts'
 /**
  * Returns whether a state is always left in the step that enters it, so that no snapshot shows it. The way out is an
  * `always` transition, the `onDone` of a final state's parent, or an event that the state raises on entry. The result
- * is false if every way out has a guard.
+ * is false if every way out has a guard, unless the state declares `meta: { transient: true }`.
  */
 export function isAlwaysTransient(node: AnyStateNode): boolean {
   if (node.parent === undefined || node.type === 'history' || canEndMachine(node)) return false
+  if (node.meta?.transient === true) return true
   if (node.type === 'compound') return getChildStates(node).every(isAlwaysTransient)
   if (node.type === 'parallel') return getChildStates(node).some(isAlwaysTransient)
 

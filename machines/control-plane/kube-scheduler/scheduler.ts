@@ -140,6 +140,8 @@ export const schedulerMachine = schedulerSetup.createMachine({
             preempting: schedulerPreemptingState,
             scoring: {
               description: 'Each plugin scores the feasible nodes from 0 to 100. The highest weighted sum wins.',
+              // Only an extender makes this state wait, and few clusters have one.
+              meta: { transient: true },
               initial: 'deciding',
               states: {
                 deciding: {
@@ -169,6 +171,7 @@ export const schedulerMachine = schedulerSetup.createMachine({
             },
             permitting: {
               description: 'Custom Permit plugins may reject the pod or make it wait; the default profile has none.',
+              meta: { transient: true },
               initial: 'deciding',
               states: {
                 deciding: {

@@ -78,7 +78,13 @@ test('a condition cannot match a state that no snapshot shows', () => {
   for (const state of ['deciding', 'ending', 'working.done', { working: 'done' }])
     expect(() => cluster.runUntil(() => !actor.getSnapshot().matches(state))).toThrow("handle.timesEntered('")
   expect(() => cluster.runUntil(() => !actor.getSnapshot().hasTag('brief'))).toThrow("timesEntered('deciding')")
-  expect(() => cluster.runUntil((c) => !getScheduler(c).getSnapshot().matches(FAILED))).toThrow(FAILED)
+  for (const step of ['failed', 'filtering', 'scoring', 'permitting', 'startingBindingCycle']) {
+    const state = `loop.scheduling.${step}`
+    expect(() => cluster.runUntil((c) => !getScheduler(c).getSnapshot().matches(state))).toThrow(
+      `timesEntered('${state}')`,
+    )
+  }
+  cluster.runUntil((c) => !getScheduler(c).getSnapshot().matches('loop.scheduling.scoring.callingExtenders'))
   cluster.runUntil(() => !actor.getSnapshot().hasTag('busy') && !actor.getSnapshot().matches('ended'))
   expect(actor.getSnapshot().matches('deciding')).toBe(false)
   expect(() => actor.timesEntered('secnd')).toThrow('has no state "secnd"')
