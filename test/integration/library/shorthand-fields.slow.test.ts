@@ -18,7 +18,7 @@ test.each([
   ['http://node-1:10256/healthz', { from: 'outside' }, 200, undefined],
   ['http://example.com', { from: 'pod/web' }, 200, undefined],
   ['http://wbe', {}, undefined, undefined],
-])('the response from %s names the pod, if one served it', (url, options, status, pod) => {
+] as const)('the response from %s names the pod, if one served it', (url, options, status, pod) => {
   const response = cluster.request(url, options)
   expect([response.status, response.pod]).toEqual([status, pod])
 })
