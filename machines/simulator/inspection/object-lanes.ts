@@ -118,7 +118,7 @@ function toSegments(
   })
 }
 
-/** The label is the STATUS of `kubectl get pods`, except that `Running` is told apart by readiness. */
+/** The label is the STATUS of `kubectl get pods`, except that it tells readiness and partial completion apart. */
 function describePod(pod: Pod, wasReady: boolean): LaneState {
   const { metadata, spec, status } = pod
   const { phase, initContainerStatuses = [], containerStatuses = [] } = status ?? {}

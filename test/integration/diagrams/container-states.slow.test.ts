@@ -21,6 +21,12 @@ const SPECS = {
     initContainers: [container('nginx', { restartPolicy: 'Always' })],
     containers: [container('short')],
   },
+  'sidecar-fails': {
+    restartPolicy: 'Never',
+    initContainers: [container('failing-later', { restartPolicy: 'Always' })],
+    containers: [container('short'), container('nginx')],
+  },
+  deleted: { restartPolicy: 'Never', containers: [container('short'), container('nginx')] },
   fails: { restartPolicy: 'Never', containers: [container('short'), container('broken')] },
   crashes: { containers: [container('broken')] },
   restarts: { containers: [container('short')] },
@@ -41,6 +47,7 @@ const cluster = createCluster({
     { image: 'short', exits: { afterMs: 20_000, code: 0 } },
     { image: 'long', exits: { afterMs: 40_000, code: 0 } },
     { image: 'broken', exits: { afterMs: 5_000, code: 1 } },
+    { image: 'failing-later', exits: { afterMs: 100_000, code: 1 } },
     { image: 'private', pull: 'denied' },
   ],
 })
@@ -50,7 +57,7 @@ const trace = recordTrace(cluster, () => {
   cluster.run('90s')
   cluster.kubectl('create configmap late')
   cluster.run('4m')
-  cluster.kubectl('delete pod succeeds')
+  cluster.kubectl('delete pod succeeds deleted')
 })
 const listRevisions = (name: string) => trace.objects.get(`pods/default/${name}`)?.filter(({ json }) => json) ?? []
 
@@ -103,4 +110,15 @@ test.each([
     sequence: selectSequence(trace, { object: `pod/${name}` }).messages.some(({ isFailure }) => isFailure),
   }).toEqual({ timeline: isFailing, objects: isFailing, sequence: isFailing })
   if (!isFailing) expect(onMap.filter(({ status }) => !/completed/i.test(status))).toEqual([])
+})
+
+test.each([
+  ['sidecar-fails', (pod: Pod) => pod.status?.initContainerStatuses?.[0]?.state?.terminated],
+  ['deleted', (pod: Pod) => pod.metadata.deletionTimestamp],
+])('a container that has completed does not hide what happens to the pod "%s"', (name, findTrouble) => {
+  const revisions = listRevisions(name)
+  const start = revisions.findIndex((revision) => findTrouble(parseRevision(revision) as Pod))
+  const summaries = revisions.map((revision) => summarizeObject(trace, revision, revision.step))
+  expect(summaries[start - 1]).toEqual({ text: 'Partly completed', isHealthy: true })
+  expect(summaries[start]?.isHealthy).toBe(false)
 })

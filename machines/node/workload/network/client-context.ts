@@ -239,6 +239,7 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
   const failure = describeFailure(context)
   const response = reply?.outcome.kind === 'response' ? reply.outcome : undefined
   const path = reply?.packet.hops ?? []
+  // Among servers, only a pod is named `namespace/name`.
   const pod = response?.server.split('/')[1]
   const result: RequestResult = {
     ip,
