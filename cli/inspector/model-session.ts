@@ -56,7 +56,8 @@ interface ShownRun {
   readonly status?: VerdictStatus
   /** Describes a run that has been traced to its end. */
   readonly summary?: ModelSummary
-  readonly hasFailedStep?: boolean
+  /** Set if the last step has failed or was refused, so that the system is not in the model's state. */
+  readonly isDeadEnd?: boolean
 }
 
 /** One version of a model. At most one of its systems exists at a time. */
@@ -203,7 +204,10 @@ export class ModelSession implements InspectorBackend {
 
   private async runPlannedPath(path: PlannedPath): Promise<ShownRun> {
     await this.dropSystem()
-    return this.traceOutcome(await this.runner.showPath(path))
+    const shown = this.traceOutcome(await this.runner.showPath(path))
+    // Unless a run with faults fails, the run without faults is shown, which can pass although another is inconclusive.
+    if (this.runner.findVerdict(path)?.status === 'inconclusive') return { ...shown, status: 'inconclusive' }
+    return shown
   }
 
   private async runClickedPath({ kind, path }: PathRequest): Promise<ShownRun> {
@@ -243,7 +247,7 @@ export class ModelSession implements InspectorBackend {
     const verdict = judgePathResults([outcome.result])
     const { status } = withOmissions(verdict, this.test)
     const run = describeModelRun(this.runner, outcome)
-    const { end } = outcome.steps.at(-1) ?? {}
+    const { end, status: stepStatus } = outcome.steps.at(-1) ?? {}
     const chunks: TraceChunk[] = []
     const options = {
       // The next event continues from the end of the last step, so a look-ahead that has found nothing is not shown.
@@ -252,7 +256,8 @@ export class ModelSession implements InspectorBackend {
     }
     const { model, ...last } = traceModelRun(outcome.cluster, run, { name: this.test.name, status }, options)
     const hasFailedStep = !verdict.ok && end === undefined
-    return { path: outcome.path, chunks: [...chunks, last], status, summary: run.model.summary, hasFailedStep }
+    const isDeadEnd = hasFailedStep || stepStatus === 'refused'
+    return { path: outcome.path, chunks: [...chunks, last], status, summary: run.model.summary, isDeadEnd }
   }
 
   /** Judges the model as a test does, and then shows the first path that fails. */
@@ -281,7 +286,7 @@ export class ModelSession implements InspectorBackend {
   }
 
   private listNextSteps(): NextStep[] {
-    return this.shown.hasFailedStep ? [] : listNextSteps(this.plan, this.shown.path)
+    return this.shown.isDeadEnd ? [] : listNextSteps(this.plan, this.shown.path)
   }
 
   private publish(): void {

@@ -16,16 +16,26 @@ export class OpenSystems {
 
   constructor(test: ParsedModelTest) {
     this.original = test
+    const events = { ...test.events }
+    for (const [type, action] of Object.entries(test.events))
+      events[type] = (system, ...rest) => {
+        this.throwIfTornDown(system)
+        return action(system, ...rest)
+      }
     this.test = {
       ...test,
+      events,
       setup: () => this.track(this.setUp()),
-      teardown: (system) => this.track(this.tearDown(system)),
+      teardown: (system) => {
+        this.throwIfTornDown(system)
+        return this.track(this.tearDown(system))
+      },
     }
   }
 
   /** Calls `teardown` at once for the systems that have not had it. */
   async tearDownAll(): Promise<void> {
-    await Promise.all([...this.systems].map((system) => this.test.teardown?.(system)))
+    await Promise.all([...this.systems].map((system) => this.track(this.tearDown(system))))
   }
 
   /** Tears down all systems, and refuses further ones. */
@@ -37,6 +47,11 @@ export class OpenSystems {
 
   throwIfClosed(): void {
     if (this.isClosed) throw new RunAbandonedError()
+  }
+
+  /** A run that has timed out may wake up after its `teardown`. It must then neither act nor give a verdict. */
+  private throwIfTornDown(system: unknown): void {
+    if (!this.systems.has(system)) throw new RunAbandonedError()
   }
 
   private async setUp(): Promise<unknown> {

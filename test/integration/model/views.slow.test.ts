@@ -15,6 +15,7 @@ import { startInspectorServer } from '#cli/inspector/server'
 import type { LoadedModel } from '#cli/test/load'
 import { ClusterTrace, type TraceChunk } from '#inspection/trace'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
+import { RunEndedError } from '#testing/engine/errors'
 import { runModel } from '#testing/model/run-model'
 
 const directory = createTempDirectory()
@@ -47,7 +48,12 @@ const door = {
 `
 
 const calls: string[] = []
-Object.assign(globalThis, { modelCalls: calls })
+const inconclusiveError = new RunEndedError('inconclusive', {
+  kind: 'coverage',
+  property: 'script',
+  message: 'unknown',
+})
+Object.assign(globalThis, { modelCalls: calls, inconclusiveError })
 const LOGGED_DOOR = `{ ...door,
   setup: () => (modelCalls.push('setup'), door.setup()),
   teardown: async () => modelCalls.push('teardown'),
@@ -126,6 +132,37 @@ describe('the live inspector', () => {
     )
     await expect(send(take('open'))).rejects.toThrow(message)
     expect(calls.splice(0)).toEqual(['setup', 'teardown'])
+  })
+
+  test.each([
+    ['passes', "d.state = 'open'"],
+    ['fails', ''],
+  ])('a step that %s after its timeout leads to no action and no verdict', async (_, effect) => {
+    const { send } = await open(`{ ...${LOGGED_DOOR}, timeoutMs: 1, paths: [[{ type: 'open' }, { type: 'shut' }]],
+      events: { shut: () => modelCalls.push('shut'),
+        async open(d) { await new Promise((resolve) => { globalThis.wakeModel = resolve }); ${effect} } } }`)
+    await expect(send({ type: 'run-path', index: 0 })).rejects.toThrow('did not finish')
+    calls.length = 0
+    runInThisContext('wakeModel()')
+    await nextTurn()
+    const lateCalls = [...calls]
+    const statuses = listStatuses(await send({ type: 'end-path' }))
+    calls.length = 0
+    expect([lateCalls, statuses]).toEqual([[], [undefined]])
+  })
+
+  test('a path is inconclusive if one of its runs with faults is', async () => {
+    const { send } = await open(`{ ...web, faults: ['delay'], seeds: 1, budget: 0, lookAhead: 0,
+      events: { ...web.events, lock(c, event) { web.events.lock(c, event); if (web.hasRun) throw inconclusiveError; web.hasRun = true } } }`)
+    const summary = await send({ type: 'run-path', index: 0 })
+    expect([listStatuses(summary)?.[0], summary.pathStatus]).toEqual(['inconclusive', 'inconclusive'])
+  })
+
+  test('offers no event after an overlapping command was refused', async () => {
+    const { send } = await open(`{ ...web, overlap: true, lookAhead: 0, paths: [[{ type: 'start' }, { type: 'stop' }]],
+      events: { ...web.events, stop: (c) => void c.kubectl('delete pod/missing') } }`)
+    const { trace, failure, enabledEvents } = await send({ type: 'run-path', index: 1 })
+    expect([trace.modelSteps.at(-1)?.event, failure, enabledEvents]).toEqual(['stop (at once)', undefined, []])
   })
 
   test('closing does not wait for a step that hangs', async () => {
