@@ -86,6 +86,11 @@ test.each([
   expect(timeRequest(cluster)).toBeCloseTo(50, -1)
 })
 
+test.each(['stress --cpu 4', 'stress-ng --vm 4'])('`%s` in a shell goes on slowing its neighbour', (script) => {
+  const stress = { image: 'shop/tools', command: ['sh', '-c', script], resources: { requests: { cpu: '1875m' } } }
+  expect(timeRequest(deployInTurn(buildPod('agent', stress, ONCE), createServer('125m')))).toBeCloseTo(200, -1)
+})
+
 test('the neighbour that starves a container is named, and the harm ends with its fault', () => {
   const cluster = deployInTurn(createServer('125m'), buildPod('agent', { resources: { requests: { cpu: '1875m' } } }))
   cluster.faults.inject({ kind: 'consume-cpu', pods: 'pod/agent', quantity: '4', duration: '5s' })

@@ -1,7 +1,9 @@
 /** Models `GetContainerOOMScoreAdjust` in pkg/kubelet/qos/policy.go. */
-import { parseQuantityValue } from '#api/meta/quantity'
+import { formatQuantity, parseQuantityValue } from '#api/meta/quantity'
+import { sumContainerResources } from '#api/quota/pod'
 import { computePodQosClass } from '#api/scheduling/quality-of-service'
 import type { core, Pod } from '#protocol/objects'
+import { isSidecar } from './runtime-state.ts'
 
 const GUARANTEED_OOM_SCORE_ADJ = -997
 const BEST_EFFORT_OOM_SCORE_ADJ = 1_000
@@ -14,8 +16,8 @@ function getPodShareBytes({ spec }: Pod): number {
   const podBytes = getRequestBytes(spec)
   if (podBytes === 0) return 0
   const { containers, initContainers = [] } = spec
-  const lasting = [...containers, ...initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always')]
-  const remainingBytes = lasting.reduce((rest, each) => rest - getRequestBytes(each), podBytes)
+  const requested = sumContainerResources(spec, 'requests').get('memory')
+  const remainingBytes = podBytes - parseQuantityValue(requested && formatQuantity(requested))
   return Math.floor(remainingBytes / (containers.length + initContainers.length))
 }
 
@@ -31,8 +33,7 @@ export function getContainerOomScoreAdjust(
   if (qosClass === 'BestEffort') return BEST_EFFORT_OOM_SCORE_ADJ
   let requestBytes = getRequestBytes(container)
   // A sidecar must not be killed before the containers that it serves.
-  if (container.restartPolicy === 'Always')
-    requestBytes = Math.max(requestBytes, Math.min(...pod.spec.containers.map(getRequestBytes)))
+  if (isSidecar(container)) requestBytes = Math.max(requestBytes, Math.min(...pod.spec.containers.map(getRequestBytes)))
   const capacityBytes = Math.max(1, parseQuantityValue(nodeMemory))
   const adjustment = 1_000 - Math.floor((1_000 * (requestBytes + getPodShareBytes(pod))) / capacityBytes)
   // A Burstable container comes after a BestEffort one, and before a Guaranteed one that uses the whole node.

@@ -19,6 +19,7 @@ test.each<[core.Container, Partial<Pod['spec']>, number]>([
     { containers: [requesting('1Gi'), { name: 'd' }], resources: { requests: { memory: '3Gi' } } },
     750,
   ],
+  [requesting('1Gi'), { initContainers: [requesting('3Gi')], resources: { requests: { memory: '3Gi' } } }, 875],
 ])('%j in the pod %j gets %i on a node of 8Gi', (container, spec, expected) => {
   const pod: Pod = {
     apiVersion: 'v1',
