@@ -12,9 +12,13 @@ const HIDDEN_BUILD_FOLDER = toAlternatives(`adonisjs astro build compiled conten
 /** Matches a path in which hidden files are readable, other than secrets. */
 export const BUILD_OUTPUT = matchSegment(`dist|build|${HIDDEN_BUILD_FOLDER}`)
 
-/** Matches a path that is withheld wherever it is: also in build output, in a dependency, and if it is imported. */
+/**
+ * Matches a path that is withheld wherever it is: also in build output, in a dependency, and if it is imported.
+ * Variants and backups count too, such as `.prod.env` and `.npmrc.bak`.
+ */
 export const SECRET = matchSegment(
-  toAlternatives(String.raw`env(?:rc|[._-][^/\\]*)? dev\.vars npmrc yarnrc(?:\.yml)? git git-credentials gitconfig hg svn
+  toAlternatives(String.raw`(?:env(?:rc)?|npmrc|dev\.vars)(?:[._~\d-][^/\\]*)? [^/\\]+\.env
+    yarnrc(?:\.yml)? sentryclirc git git-credentials gitconfig hg svn
     ssh gnupg aws azure gcloud kube docker dockercfg netrc pgpass my\.cnf pypirc htpasswd vault-token
     terraform(?:rc|\.d)? (?:secrets?|credentials)(?:\.\w+)? config[/\\](?:gcloud|gh)`),
   'i',

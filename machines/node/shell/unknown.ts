@@ -93,7 +93,7 @@ const isProgramStart = (run: ShellRunContext, process: ShellProcess): boolean =>
   run.nodeProgram !== undefined && !process.isExec
 
 /** Gives the name and a subcommand or file. Other arguments may hold the values of Secrets. */
-const describeCommand = ([name = '', operand = '']: readonly string[]): string =>
+export const describeCommand = ([name = '', operand = '']: readonly string[]): string =>
   /^[a-z./][a-z:./_-]*$/.test(operand) ? `${name} ${operand}` : name
 
 /** Records the assumption that a command works. The caller of `kubectl exec` is told that its result rests on that. */

@@ -103,7 +103,8 @@ test('hidden build output is readable, but no way leads to a secret', async () =
   const built = ['.next/BUILD_ID', '.output/a/.manifest', 'dist/.id', 'node_modules/.prisma/client/a']
   const names = ['.env', '.env.local', '.npmrc', '.git/HEAD', '.ssh/id', '.aws/sso/a.json', '.kube/config']
   const places = ['', '.next/standalone/', 'dist/', 'node_modules/', 'node_modules/dep/', '../']
-  const secrets = [...places.flatMap((place) => names.map((name) => place + name)), '.unknown-tool/token']
+  const variants = ['build/.prod.env', 'dist/.env~', '.next/.npmrc.bak', 'dist/.dev.vars.staging']
+  const secrets = [...variants, ...places.flatMap((place) => names.map((name) => place + name)), '.unknown-tool/token']
   const linked = ['.next/env', '.nuxt/HEAD', 'node_modules/keys/id', 'node_modules/@keys/id', '../cloud/sso/a.json']
   const folder = writeTree({
     ...Object.fromEntries([...built, ...secrets].map((path) => [`app/${path}`, '1'])),

@@ -43,6 +43,8 @@ const FILES = {
   'node_modules/@shop/schema-kit/cli': "#!/usr/bin/env node\nconsole.log('schema', ...process.argv.slice(2))",
   'node_modules/.bin/native': '\x7fELF',
   'seed.ts': 'enum Step { seed }\nconsole.log(Step[0], ...process.argv.slice(2))',
+  'task.ts': '',
+  'task/index.js': "console.log('task')",
   'load-seed.js': "require('./seed')",
   'bare/package.json': '{}',
   'bare/server.js': `
@@ -151,6 +153,7 @@ describe('commands', () => {
     ['node gc.js', 'undefined', ''],
     ['node .', 'server', ''],
     ['node dist/admin/server.js', 'admin', ''],
+    ['node task', 'task', ''],
     ['./bin/www', 'www', ''],
     ['sh docker/entrypoint.sh node a.js', 'tool migrate\na', ''],
     ['node missing.js', 'server', 'program-entry'],
@@ -187,6 +190,11 @@ describe('commands', () => {
     expect([cluster.logs('app').trim(), listAssumptions(cluster)]).toEqual([log, assumptions])
     // Without this note, a test is inconclusive.
     expect(cluster.system.notes.get(PROGRAM_START_TOPIC) !== undefined).toBe(log.startsWith('server'))
+  })
+
+  test('the assumption about npx leaves out the arguments', () => {
+    const { assumptions } = startPod({ command: ['npx', 'schema', '--password', 's3cret'] })
+    expect(assumptions).toMatchObject([{ detail: 'npx schema passes signals to dash' }])
   })
 
   test('probes, hooks and exec run files of the package and of the container, but never guess the entry', () => {

@@ -19,7 +19,7 @@ import {
   writeToShellOutputSink,
 } from '../process.ts'
 import { SIGNAL_NUMBERS, type SignalForwarding } from '../signal-types.ts'
-import { precedesMainCommand } from '../unknown.ts'
+import { describeCommand, precedesMainCommand } from '../unknown.ts'
 import { DEFAULT_PATH } from '../variables.ts'
 import { type ShellCommandInvocation, type ShellCommandOutcome, startChildCommand } from './command.ts'
 
@@ -52,8 +52,9 @@ export function runPackageScripts(
   const shell = isBusyBoxImage(run.image) ? 'ash' : 'dash'
   const isSignalCertain = tool === 'npm' && /\bexec\s/.test(command.text ?? scripts[name] ?? '')
   const onSignal = tool === 'yarn' ? 'exits at once on SIGTERM, as Yarn 1 does' : `passes signals to ${shell}`
+  const description = isFromManifest ? argv.join(' ') : describeCommand(argv)
   if (!process.isExec && !isSignalCertain && !precedesMainCommand(run, process))
-    recordShellSimulationGap(run, 'program-shell', `${argv.join(' ')} ${onSignal}`)
+    recordShellSimulationGap(run, 'program-shell', `${description} ${onSignal}`)
   const isSilent = options.some((option) => /^-s$|silent$/.test(option))
   process.variables = {
     ...process.variables,

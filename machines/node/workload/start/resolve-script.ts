@@ -37,10 +37,10 @@ function findFile(image: ImageWithEntry, file: string): string | undefined {
   return modules.includes(file) || isInFolder(file, 'node_modules') ? file : undefined
 }
 
-/** Tries the same names as Node.js and tsx. The empty path is the package itself. */
+/** Tries the same names as Node.js, and then those that tsx adds. The empty path is the package itself. */
 function findModule(image: ImageWithEntry, path: string): string | undefined {
   const name = path || resolveAbsolutePath(image.manifest.main ?? 'index.js', '/').slice(1)
-  const files = ['', '.js', '.ts', '/index.js', '/index.ts'].map((suffix) => findFile(image, name + suffix))
+  const files = ['', '.js', '/index.js', '.ts', '/index.ts'].map((suffix) => findFile(image, name + suffix))
   return files.find((file) => file !== undefined)
 }
 
