@@ -52,7 +52,8 @@ export const listApplicableFaultKinds = (
 ): readonly FaultKind[] =>
   FAULT_KINDS.filter((kind) => {
     const definition = getFaultDefinition(kind)
-    return picker in definition && !definition.isDestructive && findSkipReason(kind, cluster) === undefined
+    const canBeDrawn = definition[picker] !== undefined
+    return canBeDrawn && !definition.isDestructive && findSkipReason(kind, cluster) === undefined
   })
 
 /**

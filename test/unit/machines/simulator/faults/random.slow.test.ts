@@ -80,6 +80,12 @@ test('the applicable kinds exclude destructive ones, and those that need a cloud
   )
 })
 
+test('random faults in pods leave out a kind that takes pods only in a script', () => {
+  const kinds = listApplicableFaultKinds(forkCluster(), 'pickRandomForPods')
+  expect(kinds).toContain('partition')
+  expect(kinds).not.toContain('reset')
+})
+
 test('a random network fault is between two different hosts', () => {
   const cluster = forkCluster()
   const faults = generateRandomFaults(cluster, { ...PROFILE, kinds: ['partition', 'reset', 'delay'] })
