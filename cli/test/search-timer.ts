@@ -1,5 +1,5 @@
 /**
- * Estimates how long a systematic search takes in real time, enforces a `--budget` that is a duration, and passes on
+ * Estimates how long a search takes in real time, enforces a `--budget` that is a duration, and passes on
  * what one script of an operator has learned to the next.
  */
 
@@ -77,6 +77,8 @@ export class SearchTimer implements SearchPacer {
 
   /** @param durationMs Default: the time since the plan or the previous result. */
   noteResult(jobResult: SearchJobResult, durationMs = this.now() - this.lastEventMs): void {
+    // The budget does not limit random runs, so they must not use up the time for the points that follow them.
+    if (jobResult.job.part === 'random') this.extendBudget(this.now() - this.lastEventMs)
     this.lastEventMs = this.now()
     const found = jobResult.found as WriteFindings | undefined
     if (found?.referenceRun?.learned !== undefined) {
@@ -113,6 +115,11 @@ export class SearchTimer implements SearchPacer {
     if (this.durationsMs.length === 0) return this.now() >= (this.endMs ?? Infinity)
     const reservedMs = [...this.findings.values()].reduce((sum, ms) => sum + ms * RUNS_PER_FINDING, 0)
     return this.now() + reservedMs >= this.search.endMs
+  }
+
+  private extendBudget(extraMs: number): void {
+    if (this.endMs !== undefined) this.endMs += extraMs
+    this.search.endMs += extraMs
   }
 
   private formatEstimate(): string {

@@ -87,8 +87,8 @@ export const checkScenarioEntries = {
 
 /**
  * Runs a scenario with each fault at each site of your code, and then with many seeds and random faults, as `orrery test`
- * does. The first failure is shrunk. Random faults start
- * only while the body runs, and not during an `eventually` or its window, so the body must let time pass.
+ * does. The first failure is shrunk. Random faults start only while the body runs, and not during an `eventually` or its
+ * window, so the body must let time pass.
  *
  * @throws {UsageError} When an option or the scenario is invalid.
  * @example

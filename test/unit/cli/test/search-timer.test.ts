@@ -56,6 +56,16 @@ test("what an operator's script has learned and tried is passed on", () => {
   })
 })
 
+test('random runs leave the budget to the fault points of a later search', () => {
+  const { timer, countRuns, spend } = createSearch()
+  expect(countRuns(300, 2)).toBe(30)
+  const job = { seed: 1, part: 'random' } as const
+  timer.notePlan([job])
+  spend(100_000)
+  timer.noteResult({ job, result: createRunResult({}) })
+  expect(countRuns(300, 1)).toBe(30)
+})
+
 test('time is set aside to confirm a finding', () => {
   const failure = createDiagnostic({ kind: 'always', property: 'safe', message: '' })
   expect(createSearch().countRuns(300, 1, [failure])).toBe(57)
