@@ -15,7 +15,7 @@ import type {
   Subscription,
 } from 'xstate'
 import { isMachineSnapshot, toObserver } from 'xstate'
-import { readEntryCount, startCountingEntries } from './actor-system/entry-counts.ts'
+import { EntryCountReads, readEntryCount, startCountingEntries } from './actor-system/entry-counts.ts'
 import type { ActorIncarnation } from './actor-system/state.ts'
 import type { ActorSystem } from './actor-system.ts'
 import {
@@ -161,6 +161,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
       throw new UsageError(`timesEntered takes one state, such as 'parent.child', but got ${JSON.stringify(state)}`)
     const system = this.#system
     const { internals, idle } = system
+    system.observers.getExtension(EntryCountReads).record(internals, this.machine)
     startCountingEntries(internals, this.machine)
     let total = 0
     for (const address of this.#candidates ?? [this.id]) {

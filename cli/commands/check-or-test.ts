@@ -22,7 +22,7 @@ const REJECTED_FLAGS = { check: createTestFlags().options, test: createCheckFlag
 
 const VERBOSE_HELP = {
   check: 'print every finding, measurement and assumption in full',
-  test: 'print every assumption, including the routine ones of a test that passes',
+  test: 'also print the routine assumptions of a test that passes',
 }
 
 const TEST_INPUT_ADVICE =
@@ -36,7 +36,7 @@ export function createCheckOrTestCommand(name: 'check' | 'test') {
     .addOption(createQueueOption('run on orrery tools worker processes, through this Redis server'))
     .option(
       '--job-timeout <duration>',
-      'the real-time timeout of one run (default: 2m for a scenario, 10m for an experiment)',
+      'real time for one run (default: 2m, or 10m for an experiment)',
       parseDurationFlag,
     )
     .addOption(createLookAheadOption())

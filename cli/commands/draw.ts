@@ -84,7 +84,7 @@ const defineCommand = () =>
       ),
     )
     .optionsGroup('Source:')
-    .option('--list', 'list the components and the built-in machines; --format json lists the machines')
+    .option('--list', 'list the components and machines; --format json lists only machines')
     .option('--all', 'every built-in machine')
     .option('--overlay <inputs...>', 'highlight the transitions taken in a run and the states active at its end')
     .addOption(createModelPathOption())
@@ -100,10 +100,7 @@ const defineCommand = () =>
     .option('--focus <state>', 'of a statechart: one compound state')
     .option('--depth <n>', 'of a statechart: how many levels of states to draw', parseWholeNumberFlag)
     .optionsGroup("View (default: a component's work, a machine's statechart, or a filtered run's sequence):")
-    .option(
-      '--statechart',
-      "draw one machine even if a component has its name, such as the kubelet's own process; implied by --focus, --depth, --detail and --overlay",
-    )
+    .option('--statechart', 'draw the machine of that name instead of the component')
     .option('--detail', 'add descriptions and actions to a statechart')
     .option(
       '--lifecycle <kind>',

@@ -20,7 +20,7 @@ import { createCheckOrTestCommand } from './check-or-test.ts'
 
 export const testCommand = () =>
   recordFlags(addFlags(createCheckOrTestCommand('test'), createTestFlags()))
-    .argument('<paths...>', 'files with scenarios or models, and manifests to apply before each run')
+    .argument('<paths...>', 'scenario or model files, and manifests to apply before each run')
     .action(async (paths, flags, command) => {
       if (flags.systematic !== true) rejectFlags(command, SYSTEMATIC_FLAG_NAMES, 'needs --systematic')
       if (flags.operator === undefined) rejectFlags(command, OPERATOR_FLAG_NAMES, 'needs --operator')

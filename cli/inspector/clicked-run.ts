@@ -12,6 +12,8 @@ import type { StepTracer } from './step-tracer.ts'
 
 /** Like any `UsageError`, it ends a run without a look-ahead or a verdict, and `teardown` follows. */
 export class RunAbandonedError extends UsageError {
+  override name = 'RunAbandonedError'
+
   constructor() {
     super('the run was stopped')
   }

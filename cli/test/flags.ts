@@ -12,11 +12,7 @@ function parseBudgetFlag(text: string): number | string {
 
 const createScenarioFlags = () =>
   new Command()
-    .option(
-      '--seeds <n>',
-      'number of random runs (default: from the test, or 20; 1 if systematic)',
-      parseWholeNumberFlag,
-    )
+    .option('--seeds <n>', 'random runs (default: from the test, or 20; 1 if systematic)', parseWholeNumberFlag)
     .addOption(
       new Option(
         '--faults <kinds...>',

@@ -15,6 +15,18 @@ const NEVER_ENTERED: EntryCount = { count: 0, lastAtMs: -Infinity }
 
 const toKey = (address: Address, node: AnyStateNode): string => `${address} ${formatStatePath(node)}`
 
+/** Tracks the counts that have been read only when they began, at which time they are always 0. */
+export class EntryCountReads {
+  /** By machine id: the virtual time at which its count began. */
+  readonly unread = new Map<string, number>()
+
+  /** Call it before `startCountingEntries`. */
+  record({ entryCounts, now }: ActorSystemState, { id }: AnyStateMachine): void {
+    if (!entryCounts?.has(id)) this.unread.set(id, now)
+    else if (this.unread.get(id) !== now) this.unread.delete(id)
+  }
+}
+
 /** All actors of the machine are counted, because a condition finds a new one only after its first steps. */
 export function startCountingEntries(state: ActorSystemState, { id }: AnyStateMachine): void {
   const byMachine = state.entryCounts ?? SortedMap.of<SortedMap<EntryCount>>()

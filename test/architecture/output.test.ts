@@ -68,6 +68,9 @@ test('a module that changes the file system checks the links in its paths, unles
     'cli/input/helm.ts',
     'cli/input/kustomize.ts',
     'cli/input/run-tool.ts',
+    // It only observes reads.
+    'cli/inspector/input-watcher.ts',
+    // These too write only below a folder from `mkdtemp`.
     'cli/operator/process-group.ts',
     'cli/operator/relay-thread.ts',
     // The bundle of the package's own code, in a source checkout.

@@ -60,7 +60,8 @@ export const getComponentMachine = (machineId: string): AnyStateMachine =>
 async function createPicture(component: Component, options: DrawComponentOptions): Promise<ComponentPicture> {
   const { name, purpose, process, main, parts, regions = {} } = component
   const boxes = parts.map((part) => toBox(component, part, options))
-  const note = `Each box is a state machine: orrery draw NAME --statechart. For how the process boots: orrery draw ${process} --statechart.`
+  let note = `Each box is a state machine: orrery draw NAME --statechart. For how the process boots: orrery draw ${process} --statechart.`
+  if (parts.length === 0) note = `All of this is one state machine: orrery draw ${process} --statechart.`
   const picture = { title: name, purpose, boxes, note: options.slide ? undefined : note }
   if (main === undefined) return picture
   const mainBox = toBox(component, main, options)

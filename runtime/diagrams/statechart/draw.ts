@@ -1,4 +1,6 @@
-import type { AnyStateMachine } from 'xstate'
+import type { AnyStateMachine, StateValue } from 'xstate'
+import { listStateNodes } from '../../coverage.ts'
+import { resolveStateNodes } from '../../inspect/checked-matches.ts'
 import { DiagramOptionsError } from '../errors.ts'
 import { checkDiagramOptions, type Drawing, type PageOptions, renderSlides } from '../steps.ts'
 import { layoutStatechart, type StatechartLayout } from './layout.ts'
@@ -27,6 +29,7 @@ export interface DrawStatechartOptions<Slide = boolean | undefined>
  * one slide, they leave out what `meta.slide.sidePaths` names.
  *
  * @throws {DiagramOptionsError} When an option is invalid or does not apply to the format.
+ * @throws {UsageError} When `overlay.activeStates` is a state value that the machine lacks.
  * @example
  * const svg = await drawStatechart(machine, { focus: 'rolling', theme: 'light' })
  */
@@ -37,6 +40,7 @@ export async function drawStatechart<Slide extends boolean | undefined = undefin
   const { format = 'svg', overlay, slide } = options
   if (machine?.root === undefined) throw new DiagramOptionsError('drawStatechart takes the result of createMachine')
   checkDiagramOptions(overlay === undefined ? 'machine' : 'run', 'statechart', options)
+  checkActiveStates(machine, options)
   if (format === 'json') return `${JSON.stringify(toMachineConfig(machine.root), undefined, 2)}\n` as Drawing<Slide>
   const statechart = describeStatechart(machine)
   if (format !== 'svg' && format !== 'html') {
@@ -53,6 +57,22 @@ export async function drawStatechart<Slide extends boolean | undefined = undefin
   const layout = await layoutStatechart(statechart, options)
   reportCollapsedStates(layout, options)
   return renderStatechartSvg(layout, options) as Drawing<Slide>
+}
+
+/** Either mistake would highlight nothing. The paths of a list come from a run, whose machine may have had others. */
+function checkActiveStates(machine: AnyStateMachine, options: DrawStatechartOptions): void {
+  if ('activeStates' in options)
+    throw new DiagramOptionsError('put activeStates in the overlay: { overlay: { activeStates } }')
+  const value = options.overlay?.activeStates
+  if (value === undefined || Array.isArray(value)) return
+  // A snapshot's value does not escape a dot in a key, so it cannot be told from a path.
+  if (
+    listStateNodes(machine)
+      .slice(1)
+      .some(({ key }) => key.includes('.'))
+  )
+    return
+  resolveStateNodes(machine, value as StateValue, 'activeStates')
 }
 
 function reportCollapsedStates({ nodes }: StatechartView, { onCollapsed }: DrawStatechartOptions): void {

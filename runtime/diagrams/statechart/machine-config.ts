@@ -18,7 +18,7 @@ export function toMachineConfig(node: AnyStateNode): object {
     target,
     description,
     tags: node.tags,
-    meta: node.meta?.slide && { slide: node.meta.slide },
+    meta: selectDrawnMeta(node.meta),
     initial: node.type === 'compound' ? node.initial.target[0]?.key : undefined,
     entry: toActionConfigs(entry),
     exit: toActionConfigs(exit),
@@ -59,3 +59,12 @@ const omitEmpty = (fields: Record<string, unknown>): object =>
   Object.fromEntries(
     Object.entries(fields).filter(([, value]) => value && (typeof value !== 'object' || Object.keys(value).length > 0)),
   )
+
+/** Keeps the fields that pictures read. The others may hold functions or secrets. */
+function selectDrawnMeta(
+  meta: { readonly slide?: object; readonly transient?: boolean } | undefined,
+): object | undefined {
+  const { slide, transient } = meta ?? {}
+  if (slide === undefined && transient === undefined) return undefined
+  return { ...(slide && { slide }), ...(transient && { transient }) }
+}

@@ -166,3 +166,8 @@ test('the events that an enclosing state handles are listed only in detail', asy
   expect(await drawStatechart(machine)).not.toContain('ping')
   expect(await drawStatechart(machine, { detail: true })).toMatch(/Handled in lamp.*ping/)
 })
+
+test('active states that would highlight nothing are an error', async () => {
+  await expect(drawStatechart(playerMachine, { overlay: { activeStates: 'onn' } })).rejects.toThrow('no state "onn"')
+  await expect(drawStatechart(playerMachine, { activeStates: 'on' } as never)).rejects.toThrow('in the overlay')
+})

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { createActor, createMachine, type InspectionEvent } from 'xstate'
+import type { Fault } from '#faults/kinds'
 import { emitInspectionEvents } from '#inspection/xstate-events'
 import { type ActorHandle, type Cluster, createCluster, type ScenarioBody, scenario } from '#machines/index'
 import { runScenario } from '#machines/testing'
@@ -167,4 +168,23 @@ test('microsteps, counts and children do not change a run', () => {
     return hash.digest('hex')
   }
   expect(hashRun(true)).toBe(hashRun(false))
+})
+
+test.each([
+  [false, 1],
+  [true, 0],
+])('a count that began before the action (%s) gives %i warnings', (beginsEarly, count) => {
+  const { warnings } = check(({ cluster, kubectl, run, assert }) => {
+    if (beginsEarly) getScheduler(cluster).timesEntered(FAILED)
+    kubectl('run web --image=nginx')
+    run('10s')
+    assert.equal(getScheduler(cluster).timesEntered(FAILED), 0)
+  })
+  expect(warnings.filter(({ message }) => message.includes('could only be 0'))).toHaveLength(count)
+})
+
+test.each(['crash', 'pause'] as const)('a %s of an actor inside a process names that process', (verb) => {
+  const cluster = createCluster({ nodes: 1 })
+  const fault = { kind: verb, process: getScheduler(cluster).id } as Fault
+  expect(() => cluster.faults.inject(fault)).toThrow(`${verb} its process, kube-scheduler/cp-1`)
 })

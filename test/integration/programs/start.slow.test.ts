@@ -1,7 +1,7 @@
 /** How a container's command leads to a program. npm, dash and ash are compared with the real ones. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { constants, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -9,7 +9,7 @@ import { loadProgram } from '#cli/programs/load-program'
 import { type Cluster, createCluster, scenario } from '#machines/index'
 import { checkManifests, runScenario } from '#machines/testing'
 import { PROGRAM_START_TOPIC } from '#node/workload/node-process/observation'
-import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { createSymbolicLink, skipUnlessInstalled } from '#test/support/prerequisites'
 import { service, web } from '../manifest-check/fixtures.ts'
 
 const scripts = {
@@ -96,7 +96,7 @@ beforeAll(async () => {
     mkdirSync(dirname(join(folder, path)), { recursive: true })
     writeFileSync(join(folder, path), text, { mode: 0o755 })
   }
-  symlinkSync('../@shop/schema-kit/cli', join(folder, 'node_modules/.bin/schema'))
+  createSymbolicLink('../@shop/schema-kit/cli', join(folder, 'node_modules/.bin/schema'))
   const entry = join(folder, 'src/server.js')
   const programs = {
     plain: await loadProgram(entry, { dockerfile: false }),

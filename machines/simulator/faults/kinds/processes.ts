@@ -40,6 +40,13 @@ const checkProcess = ({ process }: ProcessFault, cluster: ClusterHosts): void =>
 const checkUnit = ({ process }: ProcessFault, cluster: ClusterHosts): void =>
   requireName('process', process, listAllUnitProcesses(cluster))
 
+/** An actor inside a process cannot be suspended alone, and nothing would restart it after a crash. */
+function requireWholeProcess(cluster: ClusterHosts, address: Address, verb: 'crash' | 'pause'): void {
+  requireProcess(cluster, address)
+  const root = cluster.system.incarnation(address)?.process ?? address
+  if (root !== address) throw new UsageError(`${address} is not a process; ${verb} its process, ${root}`)
+}
+
 const getUnitAddress = (process: Address) => unitActor.at(getAddressHost(process), getRole(process))
 export const sendToUnit =
   (process: Address, type: 'unit.stop' | 'unit.start') =>
@@ -77,7 +84,7 @@ export const PROCESS_FAULTS = {
       positional: ['process'],
       isInstant: true,
       describe: ({ process }) => `crash ${process}`,
-      check: checkProcess,
+      check: ({ process }, cluster) => requireWholeProcess(cluster, process, 'crash'),
       plan: ({ process }, context) =>
         canInterrupt(context, process)
           ? [{ target: `crash ${process}`, apply: operate({ op: 'crash', process }) }]
@@ -118,11 +125,7 @@ export const PROCESS_FAULTS = {
         'Suspends a process, like SIGSTOP, even across a reboot. If only the process is killed, its successor runs.',
       positional: ['process'],
       describe: ({ process }) => `pause ${process}`,
-      check({ process }, cluster) {
-        requireProcess(cluster, process)
-        const root = cluster.system.incarnation(process)?.process ?? process
-        if (root !== process) throw new UsageError(`${process} is not a process; pause its process, ${root}`)
-      },
+      check: ({ process }, cluster) => requireWholeProcess(cluster, process, 'pause'),
       plan({ process }, context) {
         const apply = (cluster: ClusterHosts): void => {
           if (isRunningProcess(cluster, process)) cluster.system.operate({ op: 'pause', process })

@@ -32,7 +32,7 @@ const answer = (...values: string[]) => ({
 })
 const getResult = (actor: Client) => findSentEvent<RequestFinished>(actor, 'request.finished').result
 const connect = (fields?: object) => reply(start(fields), answer('10.96.0.9'))
-const OK = { kind: 'response', status: 200 }
+const OK = { kind: 'response', status: 200, server: 'default/web' }
 const SERVER_LOST = { type: 'peer.lost', address: 'container/a', reason: 'ended' }
 
 test.each([
