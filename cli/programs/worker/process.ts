@@ -189,6 +189,7 @@ function installWarnings(): void {
     warnings.add(`${code} ${message}`)
     if (code === 'ORRERY_NOT_SIMULATED') reportUnsupported(message)
     if (code === 'ORRERY_WARNING') emit({ type: 'warning', text: message })
+    if (code === 'ORRERY_MAY_CAUSE_FAILURE') emit({ type: 'warning', text: message, mayCauseFailure: true })
   })
 }
 

@@ -28,10 +28,16 @@ export function listRedisCommands(bytes: string): DatabaseCommand[] {
 /** The prepared statements of a connection to PostgreSQL, by name. A client sends the text of each only once. */
 export type PreparedStatements = SortedMap<readonly DatabaseCommand[]>
 
-/** The messages that run no new statement. They name a write only if nothing else does. */
-const OTHER_POSTGRES_MESSAGES: readonly (readonly [start: RegExp, command: DatabaseCommand])[] = [
+type MessageTable = readonly (readonly [start: RegExp, command: DatabaseCommand])[]
+
+const FIRST_POSTGRES_MESSAGES: MessageTable = [
   [/^\0\0..\0\x03\0.\w+\0/s, { name: 'StartupMessage', access: 'auxiliary' }],
   [/^\0\0\0\x08\x04\xd2\x16\x2f/, { name: 'SSLRequest', access: 'auxiliary' }],
+]
+
+/** The messages that run no new statement. They name a write only if nothing else does. */
+const OTHER_POSTGRES_MESSAGES: MessageTable = [
+  ...FIRST_POSTGRES_MESSAGES,
   [/^p\0\0/, { name: 'PasswordMessage', access: 'auxiliary' }],
   [/^X\0\0\0\x04/, { name: 'Terminate', access: 'auxiliary' }],
   [/^S\0\0\0\x04/, { name: 'Sync', access: 'auxiliary' }],
@@ -51,18 +57,22 @@ function* splitPostgresMessages(bytes: string): Generator<{ type: string; string
   }
 }
 
-/** Lists the statements that the messages Query and Bind run, and remembers those that Parse prepares. */
+/**
+ * Lists the statements that the messages Query and Bind run, and remembers those that Parse prepares.
+ *
+ * @param known Undefined until the connection has shown that it leads to PostgreSQL.
+ */
 export function listPostgresCommands(bytes: string, known: PreparedStatements | undefined) {
   const commands: DatabaseCommand[] = []
-  let prepared = known
+  // The messages of MySQL and MongoDB begin with a length, which can look like one of PostgreSQL's types.
+  const isPostgres = known !== undefined || FIRST_POSTGRES_MESSAGES.some(([start]) => start.test(bytes))
+  if (!isPostgres) return { commands, prepared: undefined }
+  let prepared: PreparedStatements = known ?? SortedMap.of()
   for (const { type, strings } of splitPostgresMessages(bytes)) {
     const [first = '', second = ''] = strings
     if (type === 'Q') for (const command of describeSql(first)) commands.push(command)
-    if (type === 'B') commands.push(...(prepared?.get(second) ?? []))
-    if (type === 'P') {
-      const statements: PreparedStatements = prepared ?? SortedMap.of()
-      prepared = statements.set(first, describeSql(second))
-    }
+    if (type === 'B') commands.push(...(prepared.get(second) ?? []))
+    if (type === 'P') prepared = prepared.set(first, describeSql(second))
   }
   if (commands.length > 0) return { commands, prepared }
   const others = OTHER_POSTGRES_MESSAGES.filter(([start]) => start.test(bytes))

@@ -235,8 +235,8 @@ export type ProgramEffect =
       /** Set for what the seed does not control, which is named if a rebuilt instance then differs. */
       readonly isUnrepeatable?: true
     }
-  /** The program has called `process.emitWarning` with the code `ORRERY_WARNING`. The test shows the text once. */
-  | { readonly type: 'warning'; readonly text: string }
+  /** The program has called `process.emitWarning` with the code `ORRERY_WARNING` or `ORRERY_MAY_CAUSE_FAILURE`. The test shows the text once. */
+  | { readonly type: 'warning'; readonly text: string; readonly mayCauseFailure?: true }
   | ProgramActorChanged
 
 /** An uncaught error or an unhandled rejection. */

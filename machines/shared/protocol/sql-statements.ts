@@ -99,7 +99,8 @@ function describeStatement(tokens: readonly Token[]): DatabaseCommand {
   if (keyword === 'SELECT') return describeSelect(verb, rest)
   const words = [keyword]
   const next = rest[0]?.keyword ?? ''
-  if (/^(INTO|FROM|TABLE)$/.test(next)) words.push(next, readName(rest.slice(1)))
+  // The name of a cursor is often generated, and would make each call a site of its own.
+  if (keyword !== 'FETCH' && /^(INTO|FROM|TABLE)$/.test(next)) words.push(next, readName(rest.slice(1)))
   else if (/^(UPDATE|CALL|COPY|EXECUTE|LOCK|TRUNCATE)$/.test(keyword)) words.push(readName(rest))
   const name = words.join(' ').trim()
   if (READ_VERBS.test(keyword)) return { name, access: 'read' }

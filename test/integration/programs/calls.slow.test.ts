@@ -102,6 +102,13 @@ describe('a script', () => {
     }
   })
 
+  test.for(DESTINATIONS.slice(0, 2))('resets a silent connection to %s when its server exits', ([to, system]) => {
+    const fork = cluster.fork()
+    fork.request('http://ledger/exit')
+    fork.faults.inject({ kind: 'lose-response', silent: true, system, times: 1 })
+    expect(call(fork, to)).toBe('ECONNRESET after 30s')
+  })
+
   test('keeps a connection silent that its HTTP server closes after the response', () => {
     cluster.faults.inject({ kind: 'lose-response', silent: true, system: 'ledger:80', times: 1 })
     expect(call(cluster, LEDGER, '/close')).toBe('ABORT_ERR after 20s')

@@ -160,6 +160,21 @@ describe('a verdict', () => {
     )
     expect(verdict).toMatchObject({ status, warnings: messages.map((message) => ({ message })) })
   })
+  test.for([
+    ['ORRERY_MAY_CAUSE_FAILURE', true, 'passed'],
+    ['ORRERY_MAY_CAUSE_FAILURE', false, 'inconclusive'],
+    ['ORRERY_WARNING', false, 'failed'],
+  ] as const)('after the warning %s and an assertion that is %s is %s', async ([code, holds, status]) => {
+    const images = [{ image: 'db', program: await loadSource(`process.emitWarning('slow', { code: '${code}' })`) }]
+    const verdict = runScenario(
+      scenario('stand-in', { nodes: 1, images }, ({ cluster: target, run, assert }) => {
+        target.kubectl('run db --image=db --restart=Never')
+        run('10s')
+        assert(holds)
+      }),
+    )
+    expect(verdict).toMatchObject({ status, warnings: [{ message: 'a program warns: slow' }] })
+  })
   test('is inconclusive if the image of a program is misspelled', () => {
     expect(judgeJob('node, a.js', [{ image: 'apo', program }])).toMatchObject({
       inconclusive: [{ message: expect.stringMatching(/a\.js never started.*Did you mean api\?/) }],

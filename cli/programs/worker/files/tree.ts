@@ -99,8 +99,9 @@ export function reportWithheld({ path, parent, entry }: Location): void {
   files.reportMissing(path)
 }
 
-/** Outside the package, the real image may have what is missing here. */
+/** Outside the package, the real image may have what is missing here, unless the program says otherwise. */
 function reportMissing(path: string): void {
+  if (process.env['ORRERY_IMAGE_FILES'] === 'none') return
   if (path !== '' && !isInPackage(path) && !removedPaths.has(path)) files.reportMissing(path)
 }
 

@@ -13,6 +13,9 @@ import { uuid_ossp } from '@electric-sql/pglite/contrib/uuid_ossp'
 import { dataDir as readEmptyDatabase } from '@electric-sql/pglite-prepopulatedfs'
 import { PGLiteSocketHandler } from '@electric-sql/pglite-socket'
 
+// This program looks only for volumes and its own data, so a missing file needs no assumption about the image.
+process.env.ORRERY_IMAGE_FILES = 'none'
+
 const { PGDATA = '/var/lib/postgresql/data', PGPORT = 5432, SERIAL_TRANSACTIONS } = process.env
 const { POSTGRES_USER = 'postgres', POSTGRES_DB = POSTGRES_USER, POSTGRES_PASSWORD } = process.env
 const INIT_FOLDER = '/docker-entrypoint-initdb.d'
@@ -158,9 +161,13 @@ async function runWaiting() {
   else report("A query during another connection's transaction (SERIAL_TRANSACTIONS=1 lets PostgreSQL delay it)")
 }
 
-/** The owner may have died, or may itself wait for that query. Neither would stop a real server. */
+/**
+ * The owner may be paused, cut off or dead, or may itself wait for that query. A real server would delay only the queries
+ * that need its locks. So a client that survives the wait is correct, but one that does not may be correct too.
+ */
 function reportLongWait() {
-  report(`A query to PostgreSQL that waits ${MAX_WAIT_SECONDS} s for another connection's transaction or open cursor`)
+  const text = `A query to PostgreSQL waits ${MAX_WAIT_SECONDS} s or more for another connection's transaction or open cursor`
+  report(text, 'ORRERY_MAY_CAUSE_FAILURE')
 }
 
 function reject({ socket }, code, text) {

@@ -8,6 +8,9 @@ import { createServer } from 'node:net'
 import { parseArgs } from 'node:util'
 import { COMMANDS, changedKeys, entries, NotSimulatedError, OK, ReplyError, variadic } from './redis-commands.mjs'
 
+// This program looks only for volumes and its own data, so a missing file needs no assumption about the image.
+process.env.ORRERY_IMAGE_FILES = 'none'
+
 const reportNotSimulated = (text) => process.emitWarning(text, { code: 'ORRERY_NOT_SIMULATED' })
 
 function readConfiguration() {

@@ -45,7 +45,6 @@ function spawnNodeProcess(container: Container, shell: ShellState, wait: NodePro
     containerId: container.id,
     replacedCommand: wait.replacedCommand,
     requestCpuMs: container.program.behaviour.requestCpuMs,
-    isStandIn: container.program.behaviour.standIn,
     start: { type: 'start', ...wait.command, uid: resolveUser(shell.settings).uid, hostname, ip },
   })
   // Another file of the package, such as a migration, does not test the entry, unless it is given that to load.

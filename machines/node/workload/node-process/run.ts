@@ -66,8 +66,7 @@ function runInputs(step: ProcessStep): void {
     if ('leak' in result) return abandonProcess(step, result.leak)
     const { inputLog, effects, writes, unknownPaths } = result
     context.inputLog = inputLog
-    if (!context.isStandIn)
-      for (const detail of unknownPaths) step.report.assumptions.push({ feature: 'program-file', detail })
+    for (const detail of unknownPaths) step.report.assumptions.push({ feature: 'program-file', detail })
     for (const write of writes) {
       context.files = withContainerFile(context.files, write.path, write.file)[0]
       context.writeCount++
@@ -153,8 +152,10 @@ function applyEffect(step: ProcessStep, effect: ProgramEffect): unknown {
       return report.assumptions.push({ feature: 'unsupported-call', detail: `${effect.call} at ${effect.place}` })
     case 'assumption':
       return report.assumptions.push({ feature: effect.feature, detail: `${context.program.name} ${effect.detail}` })
-    case 'warning':
-      return report.assumptions.push({ feature: 'program-warning', detail: effect.text })
+    case 'warning': {
+      const feature = effect.mayCauseFailure ? 'stand-in-limit' : 'program-warning'
+      return report.assumptions.push({ feature, detail: effect.text })
+    }
     case 'actor':
       return step.effects.push(
         send<ProgramActorStepped>(context.container, { type: EMBEDDED_STEP_EVENT, change: effect }),

@@ -39,8 +39,6 @@ export interface NodeProcessInput extends ActiveFaults {
   readonly files: ContainerFileSystem
   readonly containerId: string
   readonly requestCpuMs: number | undefined
-  /** The program only replaces a dependency, so it has no real image that could hold further files. */
-  readonly isStandIn?: boolean | undefined
   /** The unknown command for which the entry is assumed to stand. */
   readonly replacedCommand?: string | undefined
   readonly start: Omit<Extract<ProgramInput, { type: 'start' }>, 'seed'>

@@ -15,6 +15,12 @@ export const PROGRAM_GAPS = {
     assumed: 'A Node.js program does not need a command of its start that was skipped. A failure is inconclusive.',
     override: "Install the command in the program's package, or give the container a `command` without it.",
   },
+  'stand-in-limit': {
+    category: 'assumed',
+    assumed:
+      'The clients of a stand-in tolerate a limit that the real server does not have. A failure is inconclusive.',
+    override: 'Keep the test from reaching that limit, or test with the real server.',
+  },
   'program-shell': {
     category: 'assumed',
     assumed:

@@ -145,7 +145,7 @@ const EMPTY_RUN_RESULT: RunResult = {
 /** These warnings name no pod, so that a test shows each once, however many pods and runs have it. */
 function addProgramWarnings(result: RunResult): RunResult {
   const warnings = result.assumptions
-    .filter(({ feature }) => feature === 'program-warning')
+    .filter(({ feature }) => feature === 'program-warning' || feature === 'stand-in-limit')
     .map(({ detail }) =>
       createDiagnostic({
         kind: 'coverage',
@@ -163,16 +163,19 @@ export const listUnsupportedCalls = ({ assumptions }: Pick<RunResult, 'assumptio
 /**
  * Makes a run inconclusive if a program did something that is not simulated. The program then took a path that it
  * would not take in Node.js, so a failure proves nothing either, and is only mentioned. A skipped command, such as a
- * migration, discounts only a run that has gone wrong, and comes first because it is the likely cause.
+ * migration, discounts only a run that has gone wrong, and comes first because it is the likely cause. The limit of a
+ * stand-in discounts only such a run too.
  */
 function applyUnsupportedCalls(result: RunResult): RunResult {
   const calls = listUnsupportedCalls(result)
   const hasFailed = result.failures.some(({ kind }) => kind !== 'internal')
   if (calls.length === 0 && !hasFailed) return result
   const skipped = result.assumptions.filter(({ feature }) => feature === 'skipped-command')
-  const reasons = [...skipped, ...calls].map(({ feature, object, detail, override }) => {
+  const limits = result.assumptions.filter(({ feature }) => feature === 'stand-in-limit')
+  const reasons = [...skipped, ...calls, ...limits].map(({ feature, object, detail, override }) => {
     let problem = `the program of ${object} did something that is not simulated: ${detail}`
     if (feature === 'skipped-command') problem = `\`${detail}\` was skipped in ${object}, and the program may need it`
+    if (feature === 'stand-in-limit') problem = `the stand-in in ${object} differs from the real server: ${detail}`
     return createDiagnostic({
       kind: 'coverage',
       property: `${feature} ${detail}`,

@@ -5,6 +5,7 @@ import net from 'node:net'
 
 const keys = new Set()
 function serve(request, response) {
+  if (request.url === '/exit') setTimeout(() => process.exit(0), 30_000)
   if (request.method === 'POST') keys.add(request.headers.key)
   response.end(String(keys.size))
 }

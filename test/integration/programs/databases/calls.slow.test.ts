@@ -6,8 +6,8 @@ import { type Cluster, createCluster } from '#machines/index'
 import { STAND_IN_FOLDER } from './servers.ts'
 
 const images = [
-  { image: 'redis', program: await loadProgram(`${STAND_IN_FOLDER}/redis.mjs`), standIn: true },
-  { image: 'postgres', program: await loadProgram(`${STAND_IN_FOLDER}/postgres.mjs`), standIn: true },
+  { image: 'redis', program: await loadProgram(`${STAND_IN_FOLDER}/redis.mjs`) },
+  { image: 'postgres', program: await loadProgram(`${STAND_IN_FOLDER}/postgres.mjs`) },
   { image: 'client', program: await loadProgram(new URL('client.mjs', import.meta.url)) },
 ]
 let cluster: Cluster
@@ -18,7 +18,9 @@ const listFeatures = () => cluster.assumptions.map(({ feature }) => feature)
 beforeAll(() => {
   cluster = createCluster({ nodes: 1, images })
   cluster.kubectl('run redis --image=redis --port=6379 -- --requirepass secret')
-  cluster.kubectl('run postgres --image=postgres --port=5432 --env=POSTGRES_PASSWORD=secret')
+  cluster.kubectl(
+    'run postgres --image=postgres --port=5432 --env=POSTGRES_PASSWORD=secret --env=SERIAL_TRANSACTIONS=1',
+  )
   cluster.kubectl('run client --image=client --port=80')
   for (const { image } of images) cluster.kubectl(`expose pod ${image}`)
   cluster.waitForReady()
@@ -52,6 +54,14 @@ test.for([{ silent: true }, { stall: true }])('both clients recover a minute aft
     cluster.faults.inject({ kind: 'lose-response', ...fields, ...filter, times: 1 }, { owner: 'generated' })
   expect(['/get', '/insert', '/insert'].map(call)).toEqual(['secret after 60s', 'ECONNRESET after 60s', '1 after 0s'])
   expect(listFeatures()).toContain('missing-timeout')
+})
+
+test('a query may wait for the transaction of a silent connection', () => {
+  cluster.faults.inject({ kind: 'lose-response', silent: true, ...INSERT, times: 1 }, { owner: 'generated' })
+  cluster.request('http://client/transaction', { timeout: '10s' })
+  expect(call('/insert')).toBe('1 after 50s')
+  expect(listFeatures()).toContain('stand-in-limit')
+  expect(listFeatures()).not.toContain('unsupported-call')
 })
 
 test('an outage of one database spares the other', () => {

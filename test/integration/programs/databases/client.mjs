@@ -20,6 +20,14 @@ const handlers = {
   },
   '/get': () => redis.get('secret'),
   '/insert': async () => (await insert()).rowCount,
+  async '/transaction'() {
+    const client = (await pool.connect()).on('error', () => {})
+    try {
+      for (const sql of ['begin', "insert into orders values ('secret')", 'commit']) await client.query(sql)
+    } finally {
+      client.release(true)
+    }
+  },
   async '/quit'() {
     redis.quit().catch(() => {})
     await once(redis.stream, 'close')

@@ -162,7 +162,7 @@ test('whatever needs a second session is reported', async () => {
   connection.flush()
   await once(connection, 'parseComplete')
   other.query(READ).catch(() => {})
-  await expect.poll(takeReports, { timeout: 30_000 }).toEqual([expect.stringMatching(/waits 5 s/)])
+  await expect.poll(takeReports, { timeout: 30_000 }).toEqual([expect.stringMatching(/MAY_CAUSE_FAILURE.*waits 5 s/)])
 })
 
 test('with SERIAL_TRANSACTIONS, a query waits for the end of a transaction', async () => {

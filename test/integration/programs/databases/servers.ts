@@ -20,7 +20,8 @@ export async function startServer(command: string, args: readonly string[], opti
   await vi.waitUntil(() => /ready to accept/i.test(output) || child.exitCode !== null, { timeout: 100_000 })
   if (child.exitCode !== null) throw new Error(output.slice(-2000))
   return (): string[] => {
-    const reports = output.match(/(?<=\[ORRERY_NOT_SIMULATED\] Warning: ).*|\[ORRERY_WARNING\].*/g) ?? []
+    const reports =
+      output.match(/(?<=\[ORRERY_NOT_SIMULATED\] Warning: ).*|\[ORRERY_(WARNING|MAY_CAUSE_FAILURE)\].*/g) ?? []
     output = ''
     return reports
   }

@@ -56,11 +56,6 @@ test('PostgreSQL runs SQL scripts in order as its user, and reports other script
   }
   const env = [{ name: 'POSTGRES_USER', value: 'shop' }]
   const cluster = await startStandIn('postgres', '/var/lib/pgsql/data', { env }, scripts)
-  const reports = [
-    '/var/lib/pgsql without PGDATA',
-    'after "shop has 7"',
-    'initialization script 2.sh',
-    'before it failed',
-  ]
+  const reports = ['/var/lib/pgsql without PGDATA', 'after "shop has 7"', 'initialization script 2.sh']
   expect(listReports(cluster)).toEqual(reports.map((text) => expect.stringContaining(text)))
 })

@@ -11,6 +11,15 @@ test('HTTP calls that differ only in an ID come from one site', () => {
 
 const SETTINGS = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\x06\x04\0\0\0\0\0\0\x02\0\0\0\0'
 
+const { prepared } = describeWrite('a:1', '\0\0\0\x10\0\x03\0\0user\0a\0\0')
+
+test("a query to MySQL is not taken for one of PostgreSQL's messages, whatever its length", () => {
+  for (let length = 1; length < 256; length++) {
+    const bytes = `${String.fromCharCode(length)}\0\0\0${'\x03'.padEnd(length, 'a')}`
+    expect(describeWrite('a:1', bytes).request.call).toBe('write')
+  }
+})
+
 test.for([
   ['write', '*2\r\n$4\r\nincr\r\n$1\r\na\r\n'],
   ['read', '*2\r\n$3\r\nGET\r\n$1\r\na\r\n'],
@@ -24,13 +33,13 @@ test.for([
   ['auxiliary', SETTINGS],
   ['write', `${SETTINGS}\0\0\x01\x01\x05\0\0\0\x01\x83`],
 ] as const)('%s: %j', ([expected, bytes]) => {
-  expect(describeWrite('a:1', bytes).request.callClass).toMatchObject({
+  expect(describeWrite('a:1', bytes, prepared).request.callClass).toMatchObject({
     isRead: expected === 'read',
     isAuxiliary: expected === 'auxiliary',
   })
 })
 
-const name = (bytes: string) => describeWrite('a:1', bytes).request.call
+const name = (bytes: string) => describeWrite('a:1', bytes, prepared).request.call
 const encodeRedis = (...words: string[]) =>
   `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`
 
@@ -56,6 +65,7 @@ test.for([
   ['begin; create table if not exists t (a int); commit;', 'BEGIN, CREATE TABLE t, COMMIT'],
   [`alter role shop password 'secret'; set app.key = secret`, 'ALTER, SET'],
   ['delete from "a/b"', 'DELETE FROM'],
+  ['fetch from cursor_81', 'FETCH'],
   ['secret', 'SQL'],
 ] as const)('%j is named %s', ([sql, expected]) => {
   const call = name(`Q\0\0\0${String.fromCharCode(sql.length + 5)}${sql}\0`)
