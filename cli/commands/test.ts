@@ -32,7 +32,10 @@ export const testCommand = () =>
       const overrides = toClusterOptions({ ...flags, seed: undefined })
       rejectFlagsForModels(command, scenarios, overrides)
       const { seeds, seed, every, until } = flags
-      if (seeds === 0) throw new InvalidInputError('--seeds must be at least 1; otherwise nothing is checked')
+      if (seeds === 0)
+        throw new InvalidInputError(
+          '--seeds must be at least 1; fault points run before the seeds, and --budget limits them',
+        )
       const faults = parseFaultsFlag(flags.faults)
       const common = { ...parseRunOptions(flags), seeds, seed, budget: parseBudget(flags.budget).runs }
       if (flags.systematic === true) {

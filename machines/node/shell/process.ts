@@ -294,6 +294,8 @@ export interface ProcessSettings {
   readonly supplementalGroups?: readonly number[] | undefined
   readonly sharesProcesses?: boolean | undefined
   readonly cpuCount?: number | undefined
+  /** Set in an init container that is not a sidecar. */
+  readonly isInitContainer?: true
 }
 /** All processes of one container and their shared state. */
 export interface ShellState {

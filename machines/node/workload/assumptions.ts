@@ -14,6 +14,7 @@ import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
 import type { CpuSettings } from './cpu/types.ts'
 import { UNKNOWN_CONTENT_KEY, type VolumeFileChange } from './files.ts'
 import type { ContainerProgram } from './program.ts'
+import { hasUncountedStress } from './stress.ts'
 import type { WebRequest, WebResponse } from './web/static-files.ts'
 
 const MAX_DETAIL_LENGTH = 200
@@ -42,17 +43,29 @@ type Container = Pick<ContainerInput, 'config' | 'network'> & { readonly program
 
 /** Lists the assumptions that are known when the container starts. */
 export function listStartupGaps(container: Container): readonly ContainerSimulationGap[] {
-  const { origin, annotations, metadata, image } = container.config
-  const { assumption, behaviour } = container.program
+  const { origin, annotations, metadata, image, command = [], args = [] } = container.config
+  const { assumption, behaviour, profile } = container.program
   const errors = listBehaviourAnnotationErrors(getBehaviourAnnotation(annotations, metadata.name))
   const gaps = errors.map((detail): ContainerSimulationGap => ({ feature: 'invalid-profile', detail }))
   if (assumption !== undefined) gaps.push(assumption)
+  const declaresUsage = (profile.cpuMillis ?? profile.memoryBytes) !== undefined
+  if (!declaresUsage && hasUncountedStress(image, [...command, ...args].join(' ')))
+    gaps.push({ feature: 'unknown-program', detail: 'stress, whose CPU and memory usage is not fully counted' })
   if (origin?.needsNonRootImage && behaviour.user === undefined) gaps.push({ feature: 'image-user', detail: image })
   const settings = toProcessSettings(container.config, behaviour)
   for (const mount of container.config.mounts)
     if (hasUnreadableFile(settings, mount))
       gaps.push({ feature: 'file-ownership', detail: `a mode in the volume ${mount.volume} forbids reading` })
   return [...gaps, ...(origin?.undeclaredServicePorts ?? []).flatMap((port) => listPortGaps(container, port))]
+}
+
+/** Reports a process of a script that has exhausted the node's memory, and is killed whatever its OOM score. */
+export function listScriptOomGaps({ resources }: ContainerConfig): readonly ContainerSimulationGap[] {
+  const hasLimit = [resources.limits?.['memory'], resources.podMemoryLimit].some(
+    (limit) => parseQuantityValue(limit) > 0,
+  )
+  if (hasLimit) return []
+  return [{ feature: 'oom-victim', detail: 'tail /dev/zero has no memory limit, but kills no other container' }]
 }
 
 /** Reports the throttling of a container that has no requests for it to slow down. */

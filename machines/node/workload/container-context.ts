@@ -52,7 +52,7 @@ import {
   setTimer,
 } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
-import { listStartupGaps, listVolumeWriteGaps, recordContainerSimulationGap } from './assumptions.ts'
+import { listScriptOomGaps, listStartupGaps, listVolumeWriteGaps, recordContainerSimulationGap } from './assumptions.ts'
 import { markContentUnknown, withVolumeFile } from './files.ts'
 import { type AccessLog, getContainerLog, markIncompleteLog, rotateLog } from './log.ts'
 import { pushLogLines } from './log-follow.ts'
@@ -325,6 +325,8 @@ export function applyShellResult(
   if (shell.exitCode !== undefined) reply(1, { exitCode: shell.exitCode, stdout: '', stderr: '' })
   for (const { pid, stdout, stderr } of prompted) reply(pid, { exitCode: 0, stdout, stderr, waitingShellPid: pid })
   const next = { ...context, shell, log }
+  if (shell.oomKilled && !context.shell.oomKilled)
+    effects.push(...recordContainerSimulationGap(context.config, listScriptOomGaps(context.config)))
   const isGroupKilled = shell.oomKilled && context.config.oomGroupKill === true
   const exitCode = isGroupKilled ? 137 : shell.exitCode
   // After a group kill, no process was left to write this run's output.

@@ -3,7 +3,7 @@ import type { ImageBehaviour } from '#protocol/workload'
 
 /** In a longer script, the usage would last for only a part of the container's life. */
 const STRESS_COMMAND = /^(?:\S*sh(?: -\w*)+\s+(?:exec )?)?(?:\S*\/)?(stress(?:-ng)?) [^;&|\n]*;?$/
-const STRESS_IMAGE = /\/(stress(?:-ng)?)(?:[:@]|$)/
+const STRESS_IMAGE = /(?:^|\/)(stress(?:-ng)?)(?:[:@]|$)/
 /** With these options, the workers do nothing, or stop at a time that depends on the machine. */
 const UNKNOWN_DURATION = / (?:-n|--dry-run|--[\w-]+-ops)\b/
 
@@ -51,4 +51,25 @@ export function parseStressCommand(image: string, command: string): Partial<Imag
     ...(timeoutMs === 0 && { exits: 'never' as const }),
     ...(timeoutMs > 0 && { exits: { afterMs: timeoutMs, code: 0 } }),
   }
+}
+
+const STRESS_WORD = /(?:^|[\s;&|(/])stress(?:-ng)?(?= +["']?[-$])/
+/** The options whose usage is counted, or that add none. A count of 0 means one worker per core. */
+const COUNTED_OPTIONS = [
+  / (?:--cpu|-c|--vm|-m)[ =]*[1-9]\d*(?= |$)/g,
+  / (?:--cpu-load|-l|--vm-hang)[ =]*\d+(?= |$)/g,
+  / --vm-bytes[ =]+\d+[bkmg]?(?= |$)/gi,
+  / (?:--timeout|-t)[ =]*\d+[smhdy]?(?= |$)/gi,
+  / (?:--verbose|-v|--quiet|-q|--vm-keep|--metrics|--metrics-brief)(?= |$)/g,
+]
+
+/** Whether the command runs stress or stress-ng with usage that `parseStressCommand` leaves out. */
+export function hasUncountedStress(image: string, command: string): boolean {
+  const line = command.replaceAll('\\\n', '').trim()
+  const isEntrypoint = STRESS_IMAGE.test(image) && (line === '' || line.startsWith('-'))
+  if (!isEntrypoint && !STRESS_WORD.test(line)) return false
+  const { cpuMillis, memoryBytes } = parseStressCommand(image, command)
+  if (cpuMillis === undefined && memoryBytes === undefined) return true
+  const options = ` ${line.split(STRESS_WORD).at(-1)}`.replace(/["';]/g, '')
+  return COUNTED_OPTIONS.reduce((rest, pattern) => rest.replace(pattern, ''), options).trim() !== ''
 }

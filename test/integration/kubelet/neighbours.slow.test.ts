@@ -100,3 +100,14 @@ test('the neighbour that starves a container is named, and the harm ends with it
   cluster.run('5s')
   expect(timeRequest(cluster)).toBeCloseTo(50, -1)
 })
+
+test.each([
+  ['tail /dev/zero', {}, 'oom-victim', true],
+  ['tail /dev/zero', { memory: '64Mi' }, 'oom-victim', false],
+  ['stress-ng --cpu 0', {}, 'unknown-program', true],
+  ['stress-ng --cpu 1', {}, 'unknown-program', false],
+])('`%s` with the limits %j raises %s: %s', (command, limits, expected, isRaised) => {
+  const container = { image: 'shop/tools', command: command.split(' '), resources: { limits } }
+  const { assumptions } = deployInTurn(buildPod('agent', container, ONCE))
+  expect(assumptions.some(({ feature }) => feature === expected)).toBe(isRaised)
+})

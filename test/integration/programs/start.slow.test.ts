@@ -197,6 +197,15 @@ describe('commands', () => {
     expect(assumptions).toMatchObject([{ detail: 'npx schema passes signals to dash' }])
   })
 
+  test.each(['server', 'npm run start:wrapped --', 'npm run start:prod --'])(
+    'the assumptions about `%s` leave out the arguments',
+    (command) => {
+      const cluster = startPod({ command: [...command.split(' '), '--password', 's3cret'] })
+      expect(listAssumptions(cluster)).toContain('program-entry')
+      expect(JSON.stringify(cluster.assumptions)).not.toContain('s3cret')
+    },
+  )
+
   test('probes, hooks and exec run files of the package and of the container, but never guess the entry', () => {
     const cluster = startPod({
       readinessProbe: { exec: { command: ['node', 'test/fail.js'] } },
@@ -216,6 +225,7 @@ describe('commands', () => {
 test.each([
   ['true', 'npx absent up s3cret && node .', false, 'inconclusive'],
   ['true', 'absent up; host-cli dist/server.js', false, 'inconclusive'],
+  ['node dist/absent.js', 'node .', false, 'inconclusive'],
   ['npx absent up', 'node .', false, 'inconclusive'],
   ['absent up', 'node --env-file=.env .', true, 'inconclusive'],
   ['absent up', 'npx absent up && tsx src/server.js', true, 'passed'],
@@ -234,7 +244,8 @@ test.each([
     }),
   )
   expect([verdict.status, log]).toEqual([status, expect.stringContaining('server')])
-  if (status === 'inconclusive') expect(verdict.inconclusive[0]?.message).toMatch(/^`absent up` was skipped in Pod/)
+  if (status === 'inconclusive')
+    expect(verdict.inconclusive[0]?.message).toMatch(/^`(absent up|node dist\/absent\.js)` was skipped in Pod/)
 })
 
 describe('a package with only server.js', () => {

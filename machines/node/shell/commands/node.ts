@@ -14,7 +14,7 @@ import { resolveScript } from '#node/workload/start/resolve-script'
 import { isBusyBoxImage } from '../dialect.ts'
 import { UnsupportedScriptError } from '../limits.ts'
 import { needsChild, type ProcessBlockReason, recordShellSimulationGap } from '../process.ts'
-import { endsStartScript, INIT_PROGRAM, isBaseImageTool, precedesMainCommand } from '../unknown.ts'
+import { describeCommand, endsStartScript, INIT_PROGRAM, isBaseImageTool, precedesMainCommand } from '../unknown.ts'
 import {
   readStdin,
   resolveCommandPath,
@@ -57,8 +57,8 @@ export function startNodeProgram(shellInvocation: ShellCommandInvocation): Shell
 
 function assumeEntry(invocation: NodeInvocation, args: readonly string[]): ShellCommandOutcome {
   const { run, argv, image, packageFolder } = invocation
-  recordShellSimulationGap(run, 'program-entry', `${argv.join(' ')} runs ${image.entry}`)
-  return startNode(invocation, [`${packageFolder}/${image.entry}`, ...args], argv.join(' '))
+  recordShellSimulationGap(run, 'program-entry', `${describeCommand(argv)} runs ${image.entry}`)
+  return startNode(invocation, [`${packageFolder}/${image.entry}`, ...args], describeCommand(argv))
 }
 
 /** A stand-in replaces the server of its name, as `postgres.mjs` does `postgres`, and `redis.mjs` `redis-server`. */
@@ -142,7 +142,8 @@ function startNode(invocation: NodeInvocation, words: readonly string[], unknown
   if (parsed === undefined) return undefined
   const script = findScript(invocation, parsed.script)
   if (script === undefined) {
-    if (process.isExec || precedesMainCommand(run, process)) return undefined
+    // The entry is usually a server, which would keep an init container from ending.
+    if (process.isExec || run.settings.isInitContainer || precedesMainCommand(run, process)) return undefined
     recordShellSimulationGap(run, 'program-entry', `${parsed.script} is ${image.entry}`)
   }
   for (const option of parsed.unsupportedOptions) recordShellSimulationGap(run, 'unsupported-call', `node ${option}`)

@@ -40,6 +40,9 @@ export function runPackageScripts(
   const scripts = { ...manifest.scripts }
   if (modules.includes('server.js')) scripts['start'] ??= 'node server.js'
   const isFromManifest = command.text === undefined
+  // Options and arguments may hold the values of Secrets.
+  const launcher = argv.includes('run') ? `${tool} run` : tool
+  const description = isFromManifest ? `${launcher} ${name}` : describeCommand(argv)
   if (isFromManifest && !Object.hasOwn(scripts, name)) {
     if (options.includes('--if-present')) return 0
     if (!isStartScript(name) || process.isExec) {
@@ -47,12 +50,11 @@ export function runPackageScripts(
       return 1
     }
     scripts[name] = joinShellWords(['node', entry])
-    recordShellSimulationGap(run, 'program-entry', `the missing script of ${argv.join(' ')} runs ${entry}`)
+    recordShellSimulationGap(run, 'program-entry', `the missing script of ${description} runs ${entry}`)
   }
   const shell = isBusyBoxImage(run.image) ? 'ash' : 'dash'
   const isSignalCertain = tool === 'npm' && /\bexec\s/.test(command.text ?? scripts[name] ?? '')
   const onSignal = tool === 'yarn' ? 'exits at once on SIGTERM, as Yarn 1 does' : `passes signals to ${shell}`
-  const description = isFromManifest ? argv.join(' ') : describeCommand(argv)
   if (!process.isExec && !isSignalCertain && !precedesMainCommand(run, process))
     recordShellSimulationGap(run, 'program-shell', `${description} ${onSignal}`)
   const isSilent = options.some((option) => /^-s$|silent$/.test(option))

@@ -113,6 +113,10 @@ test('each command has the reply and the effect that it has in Redis', async (co
   for (const state of STATES) for (const command of COMMANDS) await compare(state, command)
   for (const state of ['ping', 'set k 7', 'zadd k 0 c 0 a 0 b 0 \xff'])
     for (const command of LEXICAL_COMMANDS) await compare(state, command)
+  for (const options of ['nx xx', 'nx gt', 'gt lt']) {
+    const getError = ({ client }: typeof real) => client.call('ZADD', 'k', ...options.split(' '), 1, 'a').catch(String)
+    expect(await getError(standIn)).toBe(await getError(real))
+  }
   // Versions of Redis print such fractions with different numbers of digits.
   for (const amount of [0.1, 0.2, 1e-7, 1e30]) {
     const add = async ({ client }: typeof real) => Number(await client.zincrby('sum', amount, 'a'))

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseStressCommand } from '#node/workload/stress'
+import { hasUncountedStress, parseStressCommand } from '#node/workload/stress'
 
 const after = (afterMs: number) => ({ exits: { afterMs, code: 0 } })
 
@@ -20,4 +20,21 @@ test.each([
   ['tools', 'sh -c stress --cpu 1 -t 5; sleep 99', {}],
 ])('in %s, `%s` declares %j', (image, command, expected) => {
   expect(parseStressCommand(image, command)).toEqual(expected)
+})
+
+test.each([
+  ['tools', 'stress --cpu=8', false],
+  ['tools', 'stress -c8', false],
+  ['tools', 'sh -c exec /bin/stress --vm "1" --vm-bytes 1G -t 5m -v;', false],
+  ['tools/stress', '--cpu 1', false],
+  ['tools/stress', 'sleep 5', false],
+  ['tools', 'server --stress -v', false],
+  ['tools/stress', '-cpus 2', true],
+  ['tools', 'stress-ng --cpu 0 --vm 1', true],
+  ['tools', 'stress-ng --cpu 50%', true],
+  ['tools', 'stress-ng --vm 1 --vm-bytes 80%', true],
+  ['tools', 'stress-ng --cpu 1 --matrix 4', true],
+  ['tools', 'sh -c sleep 1; stress --cpu 1', true],
+])('in %s, `%s` has usage that is not counted: %s', (image, command, expected) => {
+  expect(hasUncountedStress(image, command)).toBe(expected)
 })
