@@ -26,6 +26,7 @@ export default {
     'test/mutation/*.config.{js,ts}',
     'test/bench/profile.ts',
     'test/bench/bugs/record-cpu.js',
+    'test/bench/bugs/independent/{scenarios/*.ts,programs/*.mjs}',
     'test/e2e/differential/{admission,api,etcd-maintenance,webhooks}/record.ts',
     'test/integration/fuzz/record.ts',
     'test/reference/controllers/recorder/record.ts',
