@@ -1,13 +1,14 @@
 /** Refuses commands from inside a machine. Its closure names one system, although forks and replays run it too. */
 import { currentEventDeliveryMetadata } from '../contract.ts'
 import { ActorUsageError } from '../options/usage-error.ts'
+import { isInsideStep } from './with-delivery.ts'
 
 let lastRefusal: ActorUsageError | undefined
 
 /** @throws {ActorUsageError} While a machine of any actor system is computing a step. Observers run after that. */
 export function assertOutsideMachine(): void {
+  if (!isInsideStep()) return
   const { self } = currentEventDeliveryMetadata
-  if (self === '') return
   lastRefusal = new ActorUsageError(
     `${self} gave a command, injected a fault or advanced time inside an action or guard, which a fork or replay would repeat on the wrong cluster. ` +
       "To call Kubernetes, use invoke: { src: runKubectl, input: 'get pods' }. To reach another actor, use sendTo. Inject faults from the test or from a subscriber.",
