@@ -88,7 +88,7 @@ test('a standby shows the last cycle of its leader, and an API server its last w
   await expectText(getRegion(page, 'Component').getByRole('status')).toContain(
     `${findScheduler('running')} is on standby`,
   )
-  expect((await page.locator('.taken text').allTextContents()).join(' ')).toBe('next pod several')
+  expect((await page.locator('.taken text').allTextContents()).join(' ')).toBe('next pod several done with this pod')
 
   const write = trace.steps.find(
     ({ label, actor }) => label.includes('pods/binding') && trace.actors[actor]?.machine === 'kube-apiserver',
