@@ -84,27 +84,19 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   readonly src: AnyActorLogic
   readonly #getSystem: () => ActorSystem
   readonly #locate: (system: ActorSystem) => Address
-  readonly #candidates: readonly Address[] | undefined
   readonly #firstSeen: ActorSighting | undefined
   readonly #lastSeen = new WeakMap<ActorSystem, ActorSighting>()
   readonly #lastShown = new WeakMap<ActorSystem, { readonly key: unknown[]; readonly snapshot: HandleSnapshot<M> }>()
 
   /**
    * @param locate Returns the current address, which changes for a handle that follows a leader.
-   * @param candidates All addresses that `locate` can return, if there are several.
    * @internal
    */
-  constructor(
-    system: ActorSystem,
-    machine: M,
-    locate: (system: ActorSystem) => Address,
-    candidates?: readonly Address[],
-  ) {
+  constructor(system: ActorSystem, machine: M, locate: (system: ActorSystem) => Address) {
     this.machine = getStatechart(machine) as this['machine']
     this.src = machine
     this.#getSystem = system.lineage.createResolver()
     this.#locate = locate
-    this.#candidates = candidates
     this.#firstSeen = findActor(system, locate(system))
   }
 
@@ -147,7 +139,8 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
 
   /**
    * Returns how often the actor has entered a state, even a transient one that no snapshot shows. Counting begins with
-   * the first call for any state or actor of this machine, which returns 0. It goes on across restarts, and in forks.
+   * the first call for any state or actor of this machine, which returns 0. It goes on across restarts and changes of
+   * leader, and in forks.
    *
    * @param state A dotted path or a state value, as for `matches`.
    * @throws {UsageError} Unless `state` names exactly one state of the machine, and in `exploreStateSpace`.
@@ -164,7 +157,8 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     system.observers.getExtension(EntryCountReads).record(internals, this.machine)
     startCountingEntries(internals, this.machine)
     let total = 0
-    for (const address of this.#candidates ?? [this.id]) {
+    const replicas = internals.options.listReplicas?.(this.id, this.machine.id) ?? [this.id]
+    for (const address of replicas) {
       const { count, lastAtMs } = readEntryCount(internals, address, node)
       total += count
       // If heartbeats alone enter the state, a skip of idle time would hide entries from a condition.

@@ -354,7 +354,12 @@ async function findMachine([name, ...others]: readonly string[], flags: DrawFlag
     )
   const profile = getConfiguredProfile(toConfiguredOptions(flags))
   const machine = await loadMachine(name, { profile, isLenient: true })
-  const main = findComponent(name)?.main?.machine
+  const component = findComponent(name)
+  const main = component?.main?.machine
+  if (component !== undefined && main === undefined)
+    printErrorLine(
+      `The machine ${machine.id} runs the process. For its work, draw one of the controllers that "orrery draw ${name}" shows.`,
+    )
   if (main !== undefined && main !== machine.id)
     printErrorLine(`The machine ${machine.id} runs the process. For the statechart of its main work, draw ${main}.`)
   const describesKind = (kind: string): boolean =>

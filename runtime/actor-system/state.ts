@@ -159,6 +159,8 @@ export interface ActorSystemOptions {
   readonly environment?: unknown
   /** The addresses that every XState actor finds with `system.get`, by name. Default: none. */
   readonly systemIds?: ReadonlyMap<string, Address>
+  /** Lists the addresses at which an actor's work can go on after a change of leader. Default: only its own. */
+  readonly listReplicas?: (address: Address, machineId: string) => readonly Address[]
 }
 
 export interface ActorSystemState {

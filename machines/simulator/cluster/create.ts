@@ -27,6 +27,7 @@ import { createProcessInputFactories } from '#cluster-core/topology/processes'
 import { restoreEtcdEntries } from '#cluster-core/topology/restore'
 import {
   getControlPlaneEndpoint,
+  listControlPlaneHosts,
   listEtcdMembers,
   listFakeNodeNames,
   listWorkerHosts,
@@ -36,7 +37,7 @@ import {
 import { respondToRequestAfterException } from '#control-plane/kube-apiserver/handlers/recovery'
 import { createWebhookCallMachine } from '#control-plane/kube-apiserver/webhooks/call'
 import { emitInspectionEvents, type InspectionObserver } from '#inspection/xstate-events'
-import { builtInMachines as machines } from '#machines/catalogue'
+import { machineCatalog, builtInMachines as machines } from '#machines/catalogue'
 import { hostActor } from '#protocol/host'
 import { CONTROL_PLANE_SYSTEM_ID } from '#protocol/kubectl'
 import { requireProgram } from '#protocol/program-registry'
@@ -128,6 +129,19 @@ function forkSharedBoot(options: ClusterOptions, boot: () => Cluster): Cluster {
   return copy
 }
 
+const ELECTED_COMPONENTS = ['kube-scheduler', 'kube-controller-manager', 'cloud-controller-manager']
+
+/** The scheduler and the controllers run on whichever control plane host holds their Lease. */
+function listReplicas(options: ClusterOptions, address: string, machineId: string): string[] {
+  const component = machineCatalog.find(({ machine }) => machine.id === machineId)?.component
+  const isOwnController = options.controllers.some((each) => each.machines.some(({ id }) => id === machineId))
+  const isElected = isOwnController || ELECTED_COMPONENTS.includes(component ?? '')
+  const [role, host = '', ...rest] = address.split('/')
+  const hosts = listControlPlaneHosts(options)
+  if (!isElected || !hosts.includes(host)) return [address]
+  return hosts.map((each) => [role, each, ...rest].join('/'))
+}
+
 const listNodeNames = (options: ClusterOptions): readonly string[] => [
   ...listWorkerHosts(options),
   ...listFakeNodeNames(options),
@@ -201,6 +215,7 @@ function powerOn(options: ClusterOptions, sink?: TraceSink, beforeBoot?: (system
     skipIdle,
     environment: features,
     systemIds: new Map([[CONTROL_PLANE_SYSTEM_ID, getControlPlaneEndpoint(options)]]),
+    listReplicas: (address, machineId) => listReplicas(options, address, machineId),
   })
   if (sink !== undefined) system.observers.trace.subscribe(sink)
   // Placeholders for the adapter that forwards requests to the external etcd. A replay uses recorded responses instead.

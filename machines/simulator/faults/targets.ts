@@ -34,7 +34,9 @@ export function createUnknownNameError(
   maxListed = 12,
 ): UsageError {
   const choices = names.length > maxListed ? '' : ` Otherwise choose from ${names.join(', ')}`
-  const hint = names.length === 0 ? 'the cluster has none' : `did you mean "${findNearestName(name, names)}"?${choices}`
+  // An address is much longer than the bare name of its component, such as `scheduler`.
+  const nearest = names.find((each) => each.includes(`${name}/`)) ?? findNearestName(name, names)
+  const hint = names.length === 0 ? 'the cluster has none' : `did you mean "${nearest}"?${choices}`
   return new UnknownNameError(`there is no ${what} "${name}"; ${hint}`)
 }
 

@@ -188,3 +188,20 @@ test.each(['crash', 'pause'] as const)('a %s of an actor inside a process names 
   const fault = { kind: verb, process: getScheduler(cluster).id } as Fault
   expect(() => cluster.faults.inject(fault)).toThrow(`${verb} its process, kube-scheduler/cp-1`)
 })
+
+test("the scheduler's count goes on under a new leader, but each etcd member has its own", () => {
+  const cluster = createCluster({ nodes: 1, controlPlanes: 3 })
+  const scheduler = getScheduler(cluster)
+  const countStarts = () => ['cp-1', 'cp-2'].map((host) => cluster.actor(`etcd/${host}`).timesEntered('starting'))
+  scheduler.timesEntered(FAILED)
+  countStarts()
+  expect(() => cluster.faults.stop('scheduler')).toThrow('did you mean "kube-scheduler/cp-')
+  cluster.faults.stop(`kube-${scheduler.id}`)
+  cluster.faults.crash('etcd/cp-1')
+  cluster.run('1m')
+  cluster.kubectl('cordon node-1')
+  cluster.kubectl('run web --image=nginx')
+  cluster.run('5s')
+  expect(scheduler.timesEntered(FAILED)).toBe(1)
+  expect(countStarts()).toEqual([1, 0])
+})

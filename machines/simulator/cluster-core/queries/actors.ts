@@ -63,8 +63,7 @@ export function followObjectActor<M extends AnyStateMachine>(
     const getStart = (address: string) => followed.incarnation(address)?.startSeq ?? 0
     return `${controllers.reduce((a, b) => (getStart(b) > getStart(a) ? b : a))}/${key}`
   }
-  const candidates = controllers.map((controller) => `${controller}/${key}`)
-  return new ActorHandle(system, system.machine(machineId) as M, locate, candidates)
+  return new ActorHandle(system, system.machine(machineId) as M, locate)
 }
 
 function requireHost(system: ActorSystem, host: string): void {
