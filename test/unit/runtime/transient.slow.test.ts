@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { assign, createActor, createMachine, raise } from 'xstate'
+import { assign, createActor, createMachine, emit, raise } from 'xstate'
 import { drawStatechart } from '#runtime/diagrams/statechart/draw'
 import { isAlwaysTransient } from '#runtime/transient'
 
@@ -23,11 +23,36 @@ test.each<[string, boolean, object]>([
   ['a final child and a guarded onDone', false, { ...finished, onDone: { guard: no, target: 'out' } }],
   ['the end of the machine', false, { type: 'final', always: 'out' }],
   ['a raised event', true, { entry: raise({ type: 'go' }), on: { go: 'out' } }],
+  ['a branch that only acts', false, { always: [{ guard: yes, actions: no }, { target: 'out' }] }],
+  ['a child that is not final and onDone', false, { initial: 'a', states: { a: {} }, onDone: 'out' }],
+  ['an emitted event', false, { entry: emit({ type: 'go' }), on: { go: 'out' } }],
   ['a delay of 0', false, { after: { 0: 'out' } }],
 ])('a state with %s is transient: %s, as XState shows', (_, expected, state) => {
   const machine = createSample(state)
   expect(isAlwaysTransient(machine.getStateNodeById('m.state'))).toBe(expected)
   expect(createActor(machine).getSnapshot().value === 'out').toBe(expected)
+})
+
+test('a state may declare itself transient, unless it is the root or a history state', () => {
+  const meta = { transient: true }
+  const machine = createMachine({
+    id: 'm',
+    meta,
+    initial: 'a',
+    states: { a: { meta }, past: { type: 'history', meta } },
+  })
+  expect(['m.a', 'm', 'm.past'].map((id) => isAlwaysTransient(machine.getStateNodeById(id)))).toEqual([
+    true,
+    false,
+    false,
+  ])
+})
+
+test('the final state of a last region stays in the snapshot', () => {
+  const region = { initial: 'end', states: { end: { type: 'final', always: 'more' }, more: {} } } as const
+  const machine = createMachine({ id: 'm', type: 'parallel', states: { region } })
+  expect(createActor(machine).getSnapshot().value).toEqual({ region: 'end' })
+  expect(isAlwaysTransient(machine.getStateNodeById('m.region.end'))).toBe(false)
 })
 
 test.each([
