@@ -175,7 +175,8 @@ function addScores(key, ...words) {
   const { NX, XX, GT, LT, CH, INCR } = parseOptions(flags, ['NX', 'XX', 'GT', 'LT', 'CH', 'INCR'])
   const pairs = toPairs(words).map(([score, member]) => [member, parseScore(score)])
   if (NX && XX) throw new ReplyError('ERR XX and NX options at the same time are not compatible')
-  if ((NX && (GT || LT)) || (GT && LT)) throw new ReplyError('ERR GT, LT, and/or NX options at the same time are not compatible')
+  if ((NX && (GT || LT)) || (GT && LT))
+    throw new ReplyError('ERR GT, LT, and/or NX options at the same time are not compatible')
   if (INCR && pairs.length > 1) throw new ReplyError('ERR INCR option supports a single increment-element pair')
   return update(key, 'zset', (scores) => {
     let count = 0
