@@ -162,7 +162,7 @@ function applySync(state: ActorSystemState, from: Address, actor: ActorRecord, k
   )
 }
 
-function recordNote(state: ActorSystemState, { topic, key, value }: RecordDiagnosticNoteEffect): void {
+export function recordNote(state: ActorSystemState, { topic, key, value }: RecordDiagnosticNoteEffect): void {
   const notes = state.notes.get(topic) ?? SortedMap.of<object>()
   if (notes.size < MAX_DIAGNOSTIC_NOTES_PER_TOPIC && !notes.has(key))
     state.notes = state.notes.set(topic, notes.set(key, value))

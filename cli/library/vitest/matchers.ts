@@ -72,7 +72,8 @@ export function withoutFailureReports<T>(run: () => T): T {
 const isInTestRun = (cluster: Cluster): boolean => isInScenario || cluster.queries.listener !== undefined
 
 function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: Diagnostic): string {
-  if (isInTestRun(cluster)) return [diagnostic.message, ...diagnostic.details].join('\n  ')
+  if (isInTestRun(cluster) || cluster.real !== undefined)
+    return [diagnostic.message, ...diagnostic.details].join('\n  ')
   const assumptions = formatAssumptionSummary(cluster.assumptions)
   if (assumptions.length > 0) console.warn(filterText(assumptions.join('\n')))
   const failure = toRecordedFailure(name ?? 'expectation', diagnostic)

@@ -76,9 +76,12 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
     () => ownLog.record(evaluate),
     ownLog,
   ]
+  const startMs = cluster.clock.now
   const met = new Deadline(cluster, { ...wait, isForCondition: true }).advance(() => tracked() === true)
   rejectUnmodelled(cluster)
-  if (!met) throw new WaitTimeoutError(`not within ${within}: ${name}`, cluster, describeUnmetCondition(cluster, log))
+  if (met) return
+  cluster.reader.mirror?.requireEveryWrite('runUntil', startMs, log.mirroredResources)
+  throw new WaitTimeoutError(`not within ${within}: ${name}`, cluster, describeUnmetCondition(cluster, log))
 }
 
 export function waitForReady(cluster: WaitTarget, options?: WaitOptions): void {

@@ -2,7 +2,7 @@
 
 import type { ActorSystem } from '#runtime/actor-system'
 import { assertOutsideMachine } from '#runtime/actor-system/reentry'
-import { pauseScriptReads } from '#runtime/reads'
+import { isEvaluatingCondition, pauseScriptReads } from '#runtime/reads'
 
 /** The interval between observations while there are no API writes. Actors can change state without writing. */
 const OBSERVATION_INTERVAL_MS = 50
@@ -36,6 +36,8 @@ export interface ClockSource {
 
 /** A program that runs in real time, outside the simulation. Its methods block. */
 export interface RealTimePeer {
+  /** The present time of a peer that does not wait for the clock, in milliseconds. */
+  readonly presentMs?: number
   /**
    * Lets the program react before virtual time moves on to `nextMs`.
    *
@@ -83,6 +85,16 @@ export class ClusterClock {
   /** The virtual time, for the engine's own use inside a condition. Reading it does not prevent skipping. */
   get now(): number {
     return this.system.internals.now
+  }
+
+  /** The time from which a wait counts. On a real cluster, `now` falls behind it while the script computes. */
+  private get presentMs(): number {
+    return Math.max(this.system.now, this.peer?.presentMs ?? 0)
+  }
+
+  /** Observes what a real cluster has done while the script computed. Call it before a period is measured from `now`. */
+  catchUp(): void {
+    if (this.peer?.presentMs !== undefined && !this.isStepping && !isEvaluatingCondition()) this.run(0)
   }
 
   /** Gives a fork the observation schedule of its original, so that waits end at the same times in both. */
@@ -178,7 +190,7 @@ export class ClusterClock {
 
   run(durationMs: number): void {
     assertOutsideMachine()
-    const endMs = this.system.now + durationMs
+    const endMs = this.presentMs + durationMs
     const resumeReads = pauseScriptReads()
     try {
       this.runUntil(endMs, () => endMs)
@@ -233,7 +245,7 @@ export class ClusterClock {
   private advanceOnce(condition: () => boolean, options: AdvanceOptions): boolean {
     const { withinMs = Infinity, every = 'observation', wakeAtMs } = options
     const { system } = this
-    const deadlineMs = system.now + withinMs
+    const deadlineMs = this.presentMs + withinMs
     const isDone = wakeAtMs === undefined ? () => system.idle.evaluateCondition(condition) : condition
     const skipLimitMs = (): number => Math.min(deadlineMs, wakeAtMs?.() ?? Infinity)
     if (isDone()) return true

@@ -183,11 +183,9 @@ export function* planInstall(
   const manifests = input.filter(selects)
   const assumed =
     assumeMissing === true ? findMissingObjects(input).map((each) => each.placeholder) : assumeMissing || []
-  const placeholders = [
-    ...listPlaceholderCrds(cluster, input),
-    ...listGeneratedSecrets(input),
-    ...assumed.filter((each) => !isClassOfVolume(cluster, each)),
-  ]
+  // On a real cluster, the operators that these objects stand in for must be installed.
+  const standIns = cluster.reader.mirror ? [] : [...listPlaceholderCrds(cluster, input), ...listGeneratedSecrets(input)]
+  const placeholders = [...standIns, ...assumed.filter((each) => !isClassOfVolume(cluster, each))]
   const wanted = [...placeholders, ...manifests].filter((each) => !isHook(each))
   const objects = withPlaceholderClass(wanted.flatMap((each) => reconcilePlaceholder(cluster, each)))
   const first = new Set([

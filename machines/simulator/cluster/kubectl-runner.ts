@@ -28,6 +28,7 @@ import {
   kubectlActor,
 } from '#protocol/kubectl'
 import type { Pod } from '#protocol/objects'
+import type { ExternalOperation } from '#runtime/actor-system'
 import { type Address, type CallLostEvent, describeActor, MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
 import { type CallRead, findScriptListener } from '#runtime/reads'
 import { rejectUnmodelled, type WaitTarget } from './checked-waits.ts'
@@ -58,7 +59,19 @@ const toTimeoutFailure = (awaited: string, withinMs: number): KubectlFailure => 
 export const getDefaultLimitMs = ({ argv }: KubectlCommandLine): number =>
   DEFAULT_WITHIN_MS + Math.max(0, parseCommandLine(argv).flags.timeout ?? 0)
 
+/** Executes commands and requests on a real cluster, in place of actors. */
+export interface RemoteKubectl {
+  /** `onExit` is not called for a command that is stopped. */
+  start(commandId: number, command: KubectlCommand, onExit: (result: KubectlResult) => void): void
+  inspect(commandId: number): CommandContext
+  /** Ends a command as Ctrl-C would. `inspect` then has all of its output. */
+  stop(commandId: number): void
+  /** Returns undefined if no response arrives in time. */
+  request(request: AdminRequest, withinMs: number): ApiResponse | undefined
+}
+
 export class KubectlRunner {
+  remote: RemoteKubectl | undefined
   readonly retrier: CommandRetrier
   /** Maps each warning of a command line of `run`, even a failed one, to its verb. */
   readonly warnings = new Map<string, string>()
@@ -181,7 +194,8 @@ export class KubectlRunner {
       if (findProgress() === undefined) commandId = this.start(command, true)
       else this.resume(commandId, pending?.plan, withinMs)
       const deadline = new Deadline(this.cluster, { ...limit, withinMs })
-      const endsWhenQuiet = () => !hasEnded() && findProgress()?.follows === 'untilQuiet'
+      const endsWhenQuiet = () =>
+        !hasEnded() && (this.remote?.inspect(commandId) ?? findProgress())?.follows === 'untilQuiet'
       deadline.advance(() => endsWhenQuiet() || this.results.has(commandId), { every: 'step' })
       if (endsWhenQuiet()) this.followUntilQuiet(commandId, Math.max(0, deadline.atMs - clock.now))
       const result = this.getResult(commandId) ?? this.interrupt(commandId, withinMs)
@@ -223,9 +237,16 @@ export class KubectlRunner {
 
   /** Ends a command as Ctrl-C would, and returns what it has read. */
   private stopFollowing(commandId: number, reason: string): KubectlResult {
-    const { output } = appendOutput(this.inspect(commandId), { stderr: `Stopped following: ${reason}.\n` })
-    this.cluster.system.operate({ op: 'stop', process: toAddress(commandId) })
+    const { output } = appendOutput(this.stop(commandId), { stderr: `Stopped following: ${reason}.\n` })
     return toResult({ ...output, exitCode: 0 })
+  }
+
+  /** Ends a command, and returns its last state. */
+  private stop(commandId: number): ReturnType<KubectlRunner['inspect']> {
+    this.remote?.stop(commandId)
+    const context = this.inspect(commandId)
+    if (this.remote === undefined) this.cluster.system.operate({ op: 'stop', process: toAddress(commandId) })
+    return context
   }
 
   private recordWarnings(command: KubectlCommand, { warnings }: KubectlResult): void {
@@ -265,7 +286,7 @@ export class KubectlRunner {
     }
     const startMs = this.cluster.clock.now
     const response = this.retrier.run(attempt, resolveLimit(`kubectl ${request.verb}`, options), () => {
-      plan = planRequestRepeat(this.cluster.reader, request)
+      if (this.remote === undefined) plan = planRequestRepeat(this.cluster.reader, request)
     })
     if (['get', 'list'].includes(request.verb))
       this.reportRead({ startMs, description: 'the response to kubectl.request', showsTargets: true }, [request])
@@ -274,18 +295,12 @@ export class KubectlRunner {
 
   /** Like `request`, but never retries. */
   private requestOnce(request: AdminRequest, withinMs: number): ApiResponse {
-    const { system, clock, options } = this.cluster
-    const replies = new Map<number, ApiResponse | CallLostEvent>()
-    system.bindExternal(CLIENT_ADDRESS, ({ number, event }) => replies.set(number, event as ApiResponse))
     const event = { type: 'api.request', user: ADMIN_USER, ...JSON.parse(JSON.stringify(request)) }
     const sendsSecret = request.resource === 'secrets' && !request.verb.startsWith('delete')
     const secrets = sendsSecret ? listBodySecrets(event.body) : []
     for (const secret of secrets) notifyStorageWriteListeners(secret)
-    const id = system.call(getControlPlaneEndpoint(options), event, CLIENT_ADDRESS)
-    clock.advance(() => replies.has(id), { withinMs, every: 'step' })
-    const reply = replies.get(id)
+    const reply = this.call(event, withinMs)
     if (reply?.type === 'api.response' && reply.code < 300) return reply
-    if (reply === undefined) system.operate({ op: 'closeChannel', number: id, from: CLIENT_ADDRESS })
     const failure =
       reply === undefined
         ? toTimeoutFailure('a response', withinMs)
@@ -293,6 +308,29 @@ export class KubectlRunner {
           ? toConnectionFailure(reply)
           : toApiFailure(reply)
     throw new KubectlError(`kubectl ${request.subresource ?? request.verb}`, toFailedResult(failure), secrets)
+  }
+
+  /** Returns undefined if no reply arrives in time. */
+  private call(event: ApiRequest, withinMs: number): ApiResponse | CallLostEvent | undefined {
+    const { system, clock, options } = this.cluster
+    const operation = { op: 'call', to: getControlPlaneEndpoint(options), event, from: CLIENT_ADDRESS } as const
+    if (this.remote !== undefined) {
+      this.announce(operation)
+      if (event.user !== ADMIN_USER) this.cluster.reader.mirror?.refuse('a request as another user')
+      return this.remote.request(event, withinMs)
+    }
+    const replies = new Map<number, ApiResponse | CallLostEvent>()
+    system.bindExternal(CLIENT_ADDRESS, (reply) => replies.set(reply.number, reply.event as ApiResponse))
+    const id = system.operate(operation)
+    clock.advance(() => replies.has(id), { withinMs, every: 'step' })
+    if (!replies.has(id)) system.operate({ op: 'closeChannel', number: id, from: CLIENT_ADDRESS })
+    return replies.get(id)
+  }
+
+  /** Lets a test complete its stability windows before an operation that the actor system does not perform. */
+  private announce(operation: ExternalOperation): void {
+    this.cluster.clock.catchUp()
+    this.cluster.system.observers.beforeOperation.emit(operation)
   }
 
   /** Starts a command without waiting for it. Returns an id for `getResult`. */
@@ -309,10 +347,16 @@ export class KubectlRunner {
       ...(awaitsRetry && { awaitsRetry }),
       ...(revision > 0 && { kubeconfigRevision: revision }),
     }
-    this.cluster.system.operate({
+    const operation: ExternalOperation = {
       op: 'spawn',
       ...describeActor(toAddress(commandId), getKubectlMachineId(command), input),
-    })
+    }
+    if (this.remote === undefined) {
+      this.cluster.system.operate(operation)
+    } else {
+      this.announce(operation)
+      this.remote.start(commandId, command, (result) => this.results.set(commandId, result))
+    }
     return commandId
   }
 
@@ -323,6 +367,7 @@ export class KubectlRunner {
 
   /** Returns what a running command has printed so far, and the flow that it is in. */
   inspect(commandId: number): Partial<CommandContext> & Pick<CommandContext, 'output'> {
+    if (this.remote !== undefined) return this.remote.inspect(commandId)
     const process = toAddress(commandId)
     const [root, child] = [process, getFlowAddress(process)].map(
       (address) => this.cluster.system.snapshot(address)?.context as CommandContext | undefined,
@@ -333,11 +378,10 @@ export class KubectlRunner {
   /** Ends a command that has reached its limit, so that it acts no more. The result says what it was waiting for. */
   interrupt(commandId: number, withinMs: number): KubectlResult {
     const { cluster } = this
-    const context = this.inspect(commandId)
-    if (context.follows)
+    if (this.inspect(commandId).follows)
       return this.stopFollowing(commandId, `the limit of ${formatDuration(Math.round(withinMs))} was reached`)
+    const context = this.stop(commandId)
     const { command, step, remainingPods } = context
-    cluster.system.operate({ op: 'stop', process: toAddress(commandId) })
     const flow = command?.command === 'line' ? undefined : command
     const goal = isAwaitingProcess({ step }) ? 'the command to exit' : describeGoal(flow)
     const { output } = appendFailure(context, toTimeoutFailure(goal, withinMs))

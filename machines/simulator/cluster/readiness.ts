@@ -80,6 +80,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   const { only, selects = () => true, findBlockers = () => [], within, stableFor } = query
   const wait = resolveWait('', { within, stableFor })
   const windowMs = wait.stableForMs
+  cluster.clock.catchUp()
   const startMs = cluster.now
   const deadline = new Deadline(cluster, { ...wait, isForCondition: true })
   let deadlineMs = deadline.atMs
@@ -146,6 +147,8 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
     return Math.min(...[deadlineMs, ...windowEnds, lastStableAtMs].filter((atMs) => atMs > checkedAtMs))
   }
   cluster.clock.advance(isDecided, { every: POLL_MS, wakeAtMs })
+  // A workload may have been unready in the writes that a watch has missed.
+  if (cluster.reader.mirror?.findGap(startMs, WORKLOAD_RESOURCES)) return awaitReadiness(cluster, query)
 
   const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(cluster, each)]))
   const problems = [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers]

@@ -99,9 +99,13 @@ export class TrackedQueries<Cluster extends QuerySource> {
     if (usesExternalEtcd(cluster.options)) throw new UsageError('watch$ needs the simulated etcd')
     return new SynchronousObservable(cluster.clock.reportError, (subscriber) => {
       if (resourceInfo.name === LEASES) subscriber.add(cluster.clock.requireEveryTick())
+      const { mirror } = cluster.reader
+      mirror?.prepareRead(resourceInfo, namespace)
+      const startMs = cluster.clock.now
       let seen = cluster.reader.store ?? EMPTY_MVCC_STORE
       for (const object of this.list(resource, namespace)) subscriber.next({ type: 'ADDED', object })
       return cluster.clock.addObserver(() => {
+        mirror?.requireEveryWrite('watch$', startMs, [resourceInfo.name])
         const { store } = cluster.reader
         if (store === undefined || !isNewerStore(store, seen)) return
         const events = listWatchEvents(seen, store, resourceInfo, namespace)

@@ -147,7 +147,13 @@ export class StatusFreshness {
   }
 
   update(nowMs: number): void {
-    const { isServing } = this.reader
+    const { isServing, mirror } = this.reader
+    // A real cluster need not have Leases, so only the connection to it is checked.
+    if (mirror !== undefined) {
+      this.lastWriteMs = mirror.lastHeartbeatMs
+      this.isStale = !isServing
+      return
+    }
     const isQuiet = (): boolean => nowMs - this.lastWriteMs > MAX_WRITE_GAP_MS
     this.lastWriteMs = Math.max(this.lastWriteMs, this.clock.findLastWriteMs())
     if (isServing && isQuiet() && nowMs - this.lastProbeMs >= PROBE_INTERVAL_MS) {
@@ -217,6 +223,7 @@ export class StatusFreshness {
    */
   findProblem(needsControllers: boolean): string | undefined {
     const { isStale, silentNode, isControllerManagerSilent } = this
+    if (isStale && this.reader.mirror) return 'the connection to the cluster is interrupted, so the status is stale'
     if (isStale) return 'the control plane cannot write, so the status is stale'
     if (this.hasControllerManager && hasStaleCaches(this.system, this.reader))
       return 'caches have missed the restore of etcd, so the status is stale'

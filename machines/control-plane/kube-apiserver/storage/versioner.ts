@@ -26,6 +26,10 @@ export function withResourceVersion(value: ApiObject, revision: number): ApiObje
 }
 const versionedObjects = new WeakMap<ApiObject, ApiObject>()
 
+/** Like `withResourceVersion`, but an object that is mirrored from a real cluster keeps the version of its server. */
+export const fromStoredValue = (value: ApiObject, revision: number): ApiObject =>
+  value.metadata.resourceVersion === undefined ? withResourceVersion(value, revision) : value
+
 type Metadata = ApiObject['metadata']
 /** A ring buffer, indexed by revision, that maps versioned metadata back to the stored metadata. */
 const recentMetadata = Array.from<{ readonly read: Metadata; readonly stored: Metadata } | undefined>({ length: 1_024 })

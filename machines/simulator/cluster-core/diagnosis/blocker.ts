@@ -74,6 +74,8 @@ export interface DiagnosisReader {
   list<R extends string>(resource: R, namespace?: string): ObjectOf<R>[]
   /** Lists the objects of every resource except Events. */
   listAll(namespace?: string): ApiObject[]
+  /** Whether the objects of a namespace cannot be read, as on a real cluster. */
+  isHidden?(namespace: string): boolean
   listWorkloads(namespace: string | undefined): readonly Workload[]
   /** Whether a node is missing, is not ready, or is known to be cut off. */
   isNodeLost(name: string): boolean

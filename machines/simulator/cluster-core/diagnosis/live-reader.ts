@@ -27,8 +27,9 @@ export function createLiveReader({ system, reader, options, now }: DiagnosedClus
   return {
     get,
     list,
+    isHidden: (namespace) => reader.mirror !== undefined && namespace !== 'default',
     listAll: (namespace) =>
-      reader.profile.resources
+      (reader.mirror?.resources ?? reader.profile.resources)
         .filter(({ name, namespaced }) => !name.startsWith('events') && (namespaced || namespace === undefined))
         .flatMap((resource) => reader.list(resource, namespace)),
     listWorkloads(namespace) {

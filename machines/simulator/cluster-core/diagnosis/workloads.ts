@@ -115,6 +115,7 @@ function diagnoseRejection(reader: DiagnosisReader, controllers: readonly ApiObj
   const reference = webhook?.clientConfig.service
   if (configuration === undefined || reference === undefined) return [rejected]
   const { name, namespace } = reference
+  if (reader.isHidden?.(namespace)) return [rejected]
   const service = reader.get('services', name, namespace)
   const call = `the webhook ${webhook?.name} of ${formatName(configuration)} calls Service ${namespace}/${name}`
   return [

@@ -2,7 +2,7 @@
 
 import { type MvccRevisionChanges, type MvccStore, visitKeyRange } from '#control-plane/etcd/mvcc/store'
 import { getKeyAtRevision } from '#control-plane/etcd/mvcc/versions'
-import { withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
+import { fromStoredValue } from '#control-plane/kube-apiserver/storage/versioner'
 import { getPrefixRangeEnd, type KeyValue } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
 import { lowerBound } from '#runtime/sorted-map/search'
@@ -73,8 +73,7 @@ export class LiveList {
   }
 }
 
-const toApiObject = ({ value, modRevision }: KeyValue): ApiObject =>
-  withResourceVersion(value as ApiObject, modRevision)
+const toApiObject = ({ value, modRevision }: KeyValue): ApiObject => fromStoredValue(value as ApiObject, modRevision)
 
 function findLogEntry(store: MvccStore, revision: number): MvccRevisionChanges | undefined {
   let found: MvccRevisionChanges | undefined

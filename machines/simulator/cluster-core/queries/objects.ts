@@ -8,7 +8,7 @@ import { getLogTerm } from '#control-plane/etcd/raft/log'
 import type { ServedApi } from '#control-plane/kube-apiserver/served-resources'
 import type { KubeApiserverProtocol } from '#control-plane/kube-apiserver/setup'
 import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
-import { withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
+import { fromStoredValue } from '#control-plane/kube-apiserver/storage/versioner'
 import { getResourceCache, type WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import { getPrefixRangeEnd } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
@@ -108,7 +108,7 @@ export function getStoredObject(
 ): ApiObject | undefined {
   const history = store?.keys.get(toEtcdKey(resourceInfo, path))
   const version = history && getKeyAtRevision(history, revision)
-  return version && withResourceVersion(version.value as ApiObject, version.modRevision)
+  return version && fromStoredValue(version.value as ApiObject, version.modRevision)
 }
 
 /** Returns the last state of the object that was removed last from a key, unless that has been compacted. */

@@ -1,8 +1,10 @@
 /** The values that a condition has read from API objects, and the write that changed them. */
+
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { ResourceInfo } from '#api/schema/schema'
 import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
 import { type FieldRead, type ObjectRead, type ReadListener, reportObjectRead, withReadListener } from '#runtime/reads'
+import type { ObjectMirror } from './object-mirror.ts'
 import type { ObjectReader } from './object-reader.ts'
 
 /** What a failed condition has read. Objects are given as `Kind/namespace/name` or `Kind/name`. */
@@ -59,6 +61,10 @@ export function formatTarget(reader: ObjectReader, { resource, namespace, name }
 }
 
 export class ReadLog implements ReadListener {
+  /** On a real cluster, the resources that any evaluation has read, including those behind a view's `pods`. */
+  readonly mirroredResources = new Set<string>()
+  /** Those of them that the last evaluation has read. */
+  lastMirroredResources: readonly string[] = []
   private readonly reader: ObjectReader
   private reads = new Map<string, LoggedRead>()
   private previousReads = this.reads
@@ -76,7 +82,8 @@ export class ReadLog implements ReadListener {
     this.previousReads = this.reads
     this.reads = new Map()
     this.otherReads.clear()
-    const result = withReadListener(this, evaluate)
+    const { mirror } = this.reader
+    const result = withReadListener(this, mirror ? () => this.recordResources(mirror, evaluate) : evaluate)
     const { readRevision: revision } = this.reader
     if (result === true) this.write = undefined
     else if (revision !== this.revision && !this.write?.madeFalse) {
@@ -85,6 +92,13 @@ export class ReadLog implements ReadListener {
     }
     this.isTrue = result === true
     this.revision = revision
+    return result
+  }
+
+  private recordResources<T>(mirror: ObjectMirror, evaluate: () => T): T {
+    const { result, resources } = mirror.trackReads(evaluate)
+    this.lastMirroredResources = resources
+    for (const resource of resources) this.mirroredResources.add(resource)
     return result
   }
 

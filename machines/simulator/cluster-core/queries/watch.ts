@@ -3,7 +3,7 @@ import type { ResourceInfo } from '#api/schema/schema'
 import { listStoreChanges, type MvccStore } from '#control-plane/etcd/mvcc/store'
 import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
-import { withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
+import { fromStoredValue } from '#control-plane/kube-apiserver/storage/versioner'
 import type { ApiObject } from '#protocol/objects'
 
 /** A change to an object. For `DELETED`, `object` is its last state. */
@@ -26,7 +26,7 @@ export function listWatchEvents(
     const type = isLiveKeyVersion(kv) ? (prev === undefined ? 'ADDED' : 'MODIFIED') : 'DELETED'
     events.push({
       type,
-      object: withResourceVersion((type === 'DELETED' ? prev : kv)?.value as ApiObject, kv.modRevision),
+      object: fromStoredValue((type === 'DELETED' ? prev : kv)?.value as ApiObject, kv.modRevision),
     })
   }
   return events

@@ -153,6 +153,7 @@ function createWorkloadView<T extends ApiObject, M extends AnyStateMachine>(
   return hideActor({
     object,
     get actor() {
+      source.reader.mirror?.refuse('the actor of an object')
       return followObjectActor<M>(source.system, kind, `${namespace}/${name}`)
     },
     get pods() {
@@ -220,6 +221,7 @@ export function createPodView(source: ViewSource, name: string, namespace: strin
     phase: object?.status?.phase,
     restarts: (object ? getContainerStatuses(object) : []).reduce((sum, { restartCount }) => sum + restartCount, 0),
     get actor() {
+      source.reader.mirror?.refuse('the actor of an object')
       return createHandle<typeof podWorkerMachine>(source, 'pod-worker', (system) => {
         const pod = system === source.system ? getPod() : findPodIn(system)
         node = pod?.spec.nodeName ?? node
@@ -227,7 +229,10 @@ export function createPodView(source: ViewSource, name: string, namespace: strin
       })
     },
   })
-  const machine = (id: string) => object && findProgramActor(source.system, object, id)
+  const machine = (id: string) => {
+    source.reader.mirror?.refuse('pod().machine')
+    return object && findProgramActor(source.system, object, id)
+  }
   // Like `actor`, the method stays out of assertion diffs.
   const withMachine = Object.defineProperty(view, 'machine', { value: machine }) as typeof view &
     Pick<PodView, 'machine'>
@@ -241,6 +246,7 @@ export function createNodeView(source: ViewSource, name: string): NodeView {
     ready: isReady(object),
     unschedulable: object?.spec?.unschedulable === true,
     get actor() {
+      source.reader.mirror?.refuse('the actor of an object')
       return createHandle<typeof kubeletMachine>(source, 'kubelet', () => name)
     },
   })

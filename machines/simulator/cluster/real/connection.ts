@@ -24,6 +24,8 @@ export interface DiscoveredResource {
   /** Empty for the core group. */
   readonly group: string
   readonly version: string
+  /** The further versions in which the server offers it, which manifests may use. Default: none. */
+  readonly otherVersions?: readonly string[]
   readonly kind: string
   readonly plural: string
   readonly singular: string

@@ -80,6 +80,7 @@ export class Conditions {
     const { cluster, names, generatedFaults } = this.run
     this.requireValidCondition('always', name, predicate)
     if (!this.conditions.some(({ kind }) => kind === 'always')) this.countAction({ isOrigin: true })
+    cluster.clock.catchUp()
     const interpreter = new ConditionInterpreter(this.run, 'always', name, source)
     let failedAssertion: unknown
     const condition = new Condition(cluster, 'always', name, () => {
@@ -94,10 +95,13 @@ export class Conditions {
     })
     const period = generatedFaults.addTestedPeriod(cluster.now, Infinity)
     const verify = (): void => {
-      if (!this.isAbandoned)
-        condition.evaluate(cluster, names, (result) =>
-          requireInvariant(condition, result, cluster.now, failedAssertion),
-        )
+      if (this.isAbandoned) return
+      condition.requireEveryWrite(cluster)
+      condition.evaluate(cluster, names, (result) => {
+        const assertion = failedAssertion
+        condition.confirmViolation(cluster, result)
+        requireInvariant(condition, result, cluster.now, assertion)
+      })
     }
     this.conditions.push(condition)
     this.invariants.add(condition)
@@ -105,6 +109,8 @@ export class Conditions {
     const stop = this.run.monitor(verify)
     const end = (): void => {
       if (this.isFinished || !this.invariants.delete(condition)) return
+      cluster.clock.catchUp()
+      cluster.reader.mirror?.confirmConnection()
       stop()
       period.toMs = cluster.now
       this.lastAction = undefined
@@ -143,6 +149,7 @@ export class Conditions {
       if (condition.wasTrue || this.isAbandoned) return
       this.lastAction = undefined
       condition.evaluate(this.run.cluster, this.run.names, () => undefined)
+      if (!condition.wasTrue) condition.requireEveryWrite(this.run.cluster)
     })
   }
 
@@ -192,6 +199,7 @@ export class Conditions {
    */
   awaitAgain(goals: readonly Goal[]): void {
     if (goals.length === 0) return
+    this.run.cluster.clock.catchUp()
     for (const goal of goals) goal.restart()
     this.goals.add(...goals.map((goal) => [goal]))
     this.goals.complete()
@@ -211,6 +219,7 @@ export class Conditions {
     const isFirstSettlePeriod = this.settledAtMs === undefined
     const isNeeded = (): boolean => this.invariants.size > 0 || (isFirstSettlePeriod && conditions.some(isAwaited))
     if (this.settledAtMs !== cluster.now && isNeeded()) {
+      cluster.clock.catchUp()
       const freshness = awaitStabilityWindow(cluster, resolveWait('', {}, options).stableForMs, isNeeded)
       for (const condition of this.invariants) {
         const problem = condition.findStaleness(freshness)
@@ -287,6 +296,7 @@ export class Conditions {
     const wait = resolveWait(`eventually: ${name}`, options, this.run.options)
     // A generated fault delays the first attempt, so the condition may have needed that time.
     const actionMs = this.run.generatedFaults.fired.length === 0 ? this.lastActionMs : undefined
+    this.run.cluster.clock.catchUp()
     const goal = new Goal(this.run, this.run.names, { ...definition, wait, actionMs })
     this.conditions.push(goal.condition)
     return goal

@@ -35,6 +35,15 @@ export class Diagnostics {
     return this.lists.failed.length > 0
   }
 
+  /**
+   * Withdraws the failures so far, because what the run has observed cannot be trusted.
+   *
+   * @internal
+   */
+  discardFailures(): void {
+    this.lists.failed = []
+  }
+
   /** Adds a diagnostic without ending the run. */
   report(outcome: Outcome, diagnostic: DiagnosticInput): void {
     this.lists[outcome].push(this.addTimeAndSeed(outcome === 'failed' ? this.addCrashes(diagnostic) : diagnostic))

@@ -5,6 +5,7 @@ import type { Cluster } from '#cluster/cluster'
 import { DisruptedCallError } from '#cluster/command-retry'
 import { KubectlError } from '#cluster/kubectl-result'
 import { InvalidManifestError } from '#cluster/read-manifests'
+import { RealClusterError } from '#cluster/real/connection'
 import { StorageUnavailableError } from '#cluster-core/queries/object-reader'
 import { SchedulerPluginError } from '#control-plane/kube-scheduler/plugins/custom'
 import { builtInMachines } from '#machines/catalogue'
@@ -46,11 +47,17 @@ export const isClusterError = (error: unknown): boolean =>
     MachineCrashedError,
     StorageUnavailableError,
     DisruptedCallError,
+    RealClusterError,
   ].some((type) => error instanceof type)
 
 export function classifyError(error: unknown, cluster: Cluster): Pick<RunEndedError, 'outcome' | 'diagnostic'> {
   if (error instanceof StorageUnavailableError)
     return { outcome: 'inconclusive', diagnostic: { kind: 'coverage', property: 'storage', message: error.message } }
+  if (error instanceof RealClusterError)
+    return {
+      outcome: 'inconclusive',
+      diagnostic: { kind: 'coverage', property: 'real cluster', message: error.message },
+    }
   if (error instanceof DisruptedCallError)
     return { outcome: 'inconclusive', diagnostic: { kind: 'coverage', property: 'script', message: error.message } }
   if (error instanceof RunEndedError && error.outcome === 'inconclusive') return error

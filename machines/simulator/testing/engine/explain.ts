@@ -51,6 +51,7 @@ export const explainObjectIds = (trace: ClusterTrace, ids: readonly string[]): E
 
 /** Replays a run to trace it. Returns undefined if the replay throws, as with a nondeterministic user controller. */
 export function tryTraceRun(cluster: Cluster, recording?: Recording): ClusterTrace | undefined {
+  if (cluster.real !== undefined) return undefined
   try {
     return withoutConsoleOutput(() => cluster.history.trace(recording))
   } catch {

@@ -122,6 +122,8 @@ export class Goal {
     const { cluster } = this.run
     const faults = listScheduledFaults(cluster.system)
     this.restartOnNewFault(faults)
+    // The condition may have been false in the writes that the watch of a real cluster has missed.
+    if (cluster.reader.mirror?.findGap(this.startMs ?? Infinity, this.condition.mirroredResources)) this.restart()
     if (faults.some((fault) => isActiveGeneratedFault(fault, cluster.now))) return false
     const { withinMs } = this.definition.wait
     const { stableUntilMs = Infinity } = this.definition

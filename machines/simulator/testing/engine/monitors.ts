@@ -1,4 +1,5 @@
 /** The checks that every run makes besides its conditions. To add a rule for all tests, add a monitor to the list. */
+import { createRefusal } from '#cluster/real/support'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
 import { EntryCountReads } from '#runtime/actor-system/entry-counts'
 import { judgeEtcdHistory, recordEtcdHistories } from '../etcd/consistency.ts'
@@ -92,6 +93,10 @@ function monitorEntryCounts({ cluster, options, diagnostics }: RunContext): Moni
 function monitorEtcdHistory(run: RunContext): Monitor | undefined {
   const { cluster, options, diagnostics } = run
   if (!options.etcdLinearizable) return undefined
+  if (cluster.real !== undefined) {
+    run.end(createRefusal('the option etcdLinearizable'))
+    return undefined
+  }
   const { histories, stop } = recordEtcdHistories(cluster)
   run.onFinish(stop)
   return {
@@ -105,7 +110,7 @@ function monitorEtcdHistory(run: RunContext): Monitor | undefined {
 
 /** A violation ends the run at once, so there is nothing to report at its end. */
 function monitorInvariants(run: RunContext): undefined {
-  if (run.options.invariants === false) return
+  if (run.options.invariants === false || run.cluster.real !== undefined) return
   const { system, profile, options } = run.cluster
   const monitor = new InvariantMonitor(system, profile, listEtcdMembers(options))
   run.onFinish(system.observers.trace.subscribe(monitor.sink))

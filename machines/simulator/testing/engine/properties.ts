@@ -1,10 +1,12 @@
 /** The conditions of a run: their evaluation as time passes, and the stability window. */
+
 import type { Cluster } from '#cluster/cluster'
 import { computeDefaultWindowMs } from '#cluster/readiness'
 import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#cluster/waiting'
 import { evaluateClusterPredicate } from '#cluster-core/condition'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
+import { withoutReportingReads } from '#runtime/reads'
 import { describeAssertion, RunEndedError } from './errors.ts'
 import type { NameTracker } from './names.ts'
 import { Reads } from './reads.ts'
@@ -15,11 +17,13 @@ export type ClusterPredicate = (cluster: Cluster) => boolean | undefined
 export class Condition extends Reads {
   wasTrue = false
   private readonly predicate: ClusterPredicate
+  private readonly sinceMs: number
   private evaluatedRevision = Infinity
 
   constructor(cluster: Cluster, kind: Condition['kind'], name: string, predicate: ClusterPredicate) {
     super(cluster, kind, name)
     this.predicate = predicate
+    this.sinceMs = cluster.clock.now
   }
 
   /** Evaluates the predicate on each state since the previous call, oldest first. */
@@ -39,6 +43,31 @@ export class Condition extends Reads {
     const { evaluatedRevision: revision } = this
     this.evaluatedRevision = cluster.revision
     cluster.reader.readEachRevisionAfter(this.readsObjects ? revision : Infinity, evaluateOnce)
+  }
+
+  /** Whether a result violates an `always`. */
+  isViolatedBy(result: boolean | undefined): boolean {
+    return result === false || (result === undefined && this.wasTrue)
+  }
+
+  /** @throws {RealClusterError} When the watch of a resource that the condition reads may have missed writes. */
+  requireEveryWrite({ reader }: Cluster): void {
+    reader.mirror?.requireEveryWrite(`${this.kind}: ${this.name}`, this.sinceMs, this.mirroredResources)
+  }
+
+  /**
+   * The watches of a real cluster are not ordered, so several resources together can show a state that never existed.
+   *
+   * @throws {RunEndedError} When `result` is a violation that rests on several resources, and fresh lists show none.
+   */
+  confirmViolation(cluster: Cluster, result: boolean | undefined): void {
+    const { mirror } = cluster.reader
+    const resources = this.lastMirroredResources
+    if (mirror === undefined || resources.length < 2 || !this.isViolatedBy(result)) return
+    const freshResult = mirror.withFreshLists(() => withoutReportingReads(() => this.predicate(cluster)))
+    if (this.isViolatedBy(freshResult)) return
+    const remark = `false at ${formatVirtualTime(cluster.now)}, but a fresh list did not confirm that. The watches of ${resources.join(', ')} are not ordered, so that state may never have existed. A condition that reads one kind is exact`
+    throw new RunEndedError('inconclusive', { ...this.describe(remark), details: this.describeReads() })
   }
 
   /** Makes the next evaluation check only the current state, and skip the revisions since the previous evaluation. */
@@ -64,7 +93,7 @@ export function requireInvariant(
   nowMs: number,
   failedAssertion: unknown,
 ): void {
-  if (result === true || (result === undefined && !condition.wasTrue)) return
+  if (!condition.isViolatedBy(result)) return
   const cause = result === undefined ? ': the condition became undefined' : ''
   const thrown = failedAssertion === undefined ? [] : [describeFailedAssertion(failedAssertion)]
   const error = new RunEndedError('failed', {

@@ -78,6 +78,9 @@ export class TestRun {
     this.cleanups.push(cluster.clock.onError((error) => error instanceof RunEndedError || this.end(error)))
     this.conditions = new Conditions(this)
     this.monitors = startMonitors(this)
+    // The setup of a model runs before this, and may have caught a refusal.
+    const refusal = cluster.reader.mirror?.firstError
+    if (refusal !== undefined) this.end(refusal)
   }
 
   /** Whether the run has ended with a failure or an inconclusive result. */
@@ -240,6 +243,7 @@ export class TestRun {
       this.lookAhead()
       conditions.reportRegressions()
     })
+    this.confirmConnection()
     for (const cleanup of this.cleanups.splice(0)) cleanup()
     names.stop()
     const error = this.ending?.error
@@ -259,9 +263,25 @@ export class TestRun {
     return { result, cluster, error }
   }
 
+  /** Makes the run inconclusive, whatever its result so far, unless a real cluster was connected up to its end. */
+  private confirmConnection(): void {
+    const isUnjudged = this.hasEnded && !this.diagnostics.hasFailure
+    // The test around a matcher confirms the connection.
+    if (isUnjudged || this.options.scope === 'matcher') return
+    try {
+      this.cluster.reader.mirror?.confirmConnection()
+    } catch (error) {
+      if (this.ending?.error === error) return
+      this.diagnostics.discardFailures()
+      this.ending = undefined
+      this.end(error)
+    }
+  }
+
   /** The other conditions promise only their stability window, so only an `always` or the user asks for more. */
   private lookAhead(): void {
     const { cluster } = this
+    if (cluster.real !== undefined) return
     const minMs = this.monitoredLookAheadMs
     const { hasActiveAlways } = this.conditions
     const limit = this.options.lookAhead

@@ -20,8 +20,8 @@ export function listUnsettledReasons(cluster: Cluster): readonly string[] {
   ]
 }
 
-function findLaggingEtcdMembers({ system, options }: Cluster): readonly string[] {
-  if (usesExternalEtcd(options)) return []
+function findLaggingEtcdMembers({ system, options, real }: Cluster): readonly string[] {
+  if (real !== undefined || usesExternalEtcd(options)) return []
   const members = listEtcdMembers(options)
   const newest = findLatestEtcdStore(system, members)?.revision ?? 0
   return members.flatMap((member) => {

@@ -38,7 +38,9 @@ export function watchVersions(cluster: Cluster, resource: ResourceInfo, namespac
   const take = (): ObjectVersion[] => {
     const isList = !hasListed
     hasListed = true
-    return recorder.takeWrites().flatMap((write): ObjectVersion | [] => {
+    const { mirror } = cluster.reader
+    mirror?.prepareRead(resource, namespace)
+    return recorder.takeWrites(mirror?.store).flatMap((write): ObjectVersion | [] => {
       if (write.resource.name !== resource.name) return []
       const previous = latest.get(write.key)
       const object = write.object ?? previous

@@ -1,0 +1,143 @@
+/**
+ * A `Cluster` without actors: watches fill its store, its clock follows real time, and its commands go to the real
+ * kubectl. See docs/decisions/0049-a-real-cluster-is-a-cluster-without-actors.md.
+ */
+import type { SimulatorAssumption } from '#api/assumptions/assumption'
+import { type ClusterOptionsInput, resolveClusterOptions } from '#cluster-core/options/options'
+import { WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
+import { ActorSystem } from '#runtime/actor-system'
+import { Cluster } from '../cluster.ts'
+import { RealKubectl } from './commands.ts'
+import type { RealConnection } from './connection.ts'
+import { WatchMirror } from './mirror.ts'
+import { createServerProfile } from './profile.ts'
+import { RealSession } from './session.ts'
+import { listIgnoredOptions } from './support.ts'
+
+interface RealClusterSettings {
+  /** The image of the pod that sends requests. */
+  readonly clientImage?: string | undefined
+}
+
+/** Without actors, most members would return nothing instead of failing. The type makes a new member need an entry. */
+const MEMBER_SUPPORT: Readonly<Record<keyof Cluster, 'works' | 'refused'>> = {
+  options: 'works',
+  kubectl: 'works',
+  reader: 'works',
+  clock: 'works',
+  queries: 'works',
+  history: 'works',
+  real: 'works',
+  system: 'works',
+  profile: 'works',
+  now: 'works',
+  assumptions: 'works',
+  apply: 'works',
+  read: 'works',
+  note: 'works',
+  run: 'works',
+  addObserver: 'works',
+  runUntil: 'works',
+  waitForReady: 'works',
+  revision: 'works',
+  get: 'works',
+  object: 'works',
+  exists: 'works',
+  deployment: 'works',
+  statefulSet: 'works',
+  daemonSet: 'works',
+  replicaSet: 'works',
+  job: 'works',
+  cronJob: 'works',
+  pod: 'works',
+  node: 'works',
+  events: 'works',
+  exec: 'works',
+  logs: 'works',
+  watch$: 'works',
+  recording: 'works',
+  request: 'refused',
+  traffic: 'refused',
+  faults: 'refused',
+  etcd: 'refused',
+  fork: 'refused',
+  rewind: 'refused',
+  load: 'refused',
+  actors: 'refused',
+  actor: 'refused',
+  spawn: 'refused',
+  trace$: 'refused',
+  external: 'refused',
+  zones: 'refused',
+  cloud: 'refused',
+  addNode: 'refused',
+  removeNode: 'refused',
+  scaleNodePool: 'refused',
+  proxyRules: 'refused',
+  explain: 'refused',
+  why: 'refused',
+  staticPods: 'refused',
+  searchLogs: 'refused',
+  state: 'refused',
+}
+
+/**
+ * These are mirrored from the start, and all others on first use. A workload can come and go before the first query,
+ * and the output filter must know every Secret.
+ */
+const INITIAL_RESOURCES = ['namespaces', 'secrets', ...WORKLOAD_RESOURCES]
+
+class RealCluster extends Cluster {
+  override readonly real: NonNullable<Cluster['real']>
+  private readonly session: RealSession
+
+  constructor(connection: RealConnection, ignored: readonly string[], _settings: RealClusterSettings) {
+    const { server, epochMs } = connection
+    const profile = createServerProfile(connection)
+    const system = new ActorSystem(new Map(), { epochMs, skipIdle: false })
+    super(system, resolveClusterOptions({ kubernetesVersion: profile.features.release, epochMs, skipIdle: false }))
+    const { clock, reader } = this
+    this.real = { server, ignored }
+    this.session = new RealSession(connection, system, clock)
+    clock.peer = this.session
+    reader.mirror = new WatchMirror(this.session, system, profile)
+    this.kubectl.runner.remote = new RealKubectl(this.session, reader, clock)
+    for (const [name, support] of Object.entries(MEMBER_SUPPORT)) if (support === 'refused') this.refuseMember(name)
+    for (const resource of INITIAL_RESOURCES) reader.mirror.prepareRead(reader.resolve(resource))
+  }
+
+  override get assumptions(): readonly SimulatorAssumption[] {
+    return []
+  }
+
+  /** A method is refused only when it is called, because a scenario's context takes them all. */
+  private refuseMember(name: string): void {
+    const { session } = this
+    const refuse = (): never => session.refuse(`cluster.${name}`)
+    const inherited = Object.getOwnPropertyDescriptor(Cluster.prototype, name)
+    if (inherited !== undefined) {
+      Object.defineProperty(this, name, inherited.get ? { get: refuse } : { value: refuse })
+      return
+    }
+    // `faults` and `etcd` are groups of methods. The list of faults is rightly empty.
+    const group = Reflect.get(this, name) as object
+    for (const method of Object.getOwnPropertyNames(Object.getPrototypeOf(group)))
+      if (method !== 'constructor' && `${name}.${method}` !== 'faults.list')
+        Object.defineProperty(group, method, { value: () => session.refuse(`${name}.${method}`) })
+  }
+}
+
+/**
+ * Returns a cluster in the namespace of a connection. The caller closes the connection, also if this throws.
+ *
+ * @throws {InvalidOptionsError} When an option is unknown or invalid, as in a simulation.
+ * @throws {RealClusterError} When an option needs the simulator, or the connection fails.
+ */
+export function createRealCluster(
+  connection: RealConnection,
+  options: ClusterOptionsInput,
+  settings: RealClusterSettings = {},
+): Cluster {
+  resolveClusterOptions(options)
+  return new RealCluster(connection, listIgnoredOptions(options), settings)
+}

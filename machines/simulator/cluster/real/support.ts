@@ -1,0 +1,82 @@
+/** What each cluster option does on a real cluster. */
+import type { ClusterOptions, ClusterOptionsInput } from '#cluster-core/options/options'
+import { RealClusterError } from './connection.ts'
+
+export const createRefusal = (feature: string): RealClusterError =>
+  new RealClusterError(`${feature} is not available on a real cluster; run this test in the simulator`)
+
+/** An option that describes the cluster is ignored. One that adds code or objects to it is refused. */
+const OPTION_SUPPORT: Readonly<Record<keyof ClusterOptions, 'ignored' | 'refused'>> = {
+  kubernetesVersion: 'ignored',
+  featureGates: 'ignored',
+  nodes: 'ignored',
+  zones: 'ignored',
+  nodePools: 'ignored',
+  fakeNodes: 'ignored',
+  controlPlanes: 'ignored',
+  etcd: 'ignored',
+  etcdQuota: 'ignored',
+  seed: 'ignored',
+  capacity: 'ignored',
+  fakeCapacity: 'ignored',
+  labels: 'ignored',
+  cgroups: 'ignored',
+  runtime: 'ignored',
+  images: 'ignored',
+  cni: 'ignored',
+  proxyMode: 'ignored',
+  ipvsScheduler: 'ignored',
+  proxySettings: 'ignored',
+  systemPods: 'ignored',
+  logging: 'ignored',
+  metricsServer: 'ignored',
+  externalHosts: 'ignored',
+  ingress: 'ignored',
+  localVolumes: 'ignored',
+  csi: 'ignored',
+  disabledAdmissionPlugins: 'ignored',
+  serviceCidr: 'ignored',
+  resources: 'ignored',
+  controllerRate: 'ignored',
+  terminatedPodThreshold: 'ignored',
+  schedulerConfiguration: 'ignored',
+  schedulerRate: 'ignored',
+  latencies: 'ignored',
+  diskMs: 'ignored',
+  epochMs: 'ignored',
+  bootMs: 'ignored',
+  strict: 'ignored',
+  skipIdle: 'ignored',
+  engine: 'ignored',
+  maxObjects: 'ignored',
+  unmodelled: 'ignored',
+  ready: 'ignored',
+  apiOnly: 'refused',
+  cloud: 'refused',
+  staticPods: 'refused',
+  objects: 'refused',
+  machines: 'refused',
+  controllers: 'refused',
+  externalSystems: 'refused',
+  webhooks: 'refused',
+  schedulerPlugins: 'refused',
+  permitPlugins: 'refused',
+}
+
+const isEmpty = (value: unknown): boolean =>
+  value === undefined || (typeof value === 'object' && Object.keys(value ?? {}).length === 0)
+
+/**
+ * Returns the names of the given options that have no effect on a real cluster.
+ *
+ * @throws {RealClusterError} When the test would mean something else without one of them.
+ */
+export function listIgnoredOptions(options: ClusterOptionsInput): string[] {
+  const given = (Object.keys(OPTION_SUPPORT) as (keyof ClusterOptions)[]).filter((name) => !isEmpty(options[name]))
+  const refused = given.find((name) => OPTION_SUPPORT[name] === 'refused' && options[name] !== false)
+  if (refused !== undefined) throw createRefusal(`the option ${refused}`)
+  if (Array.isArray(options.etcd)) throw createRefusal('an external etcd')
+  for (const { image, program } of options.images ?? [])
+    if (program !== undefined) throw createRefusal(`the program for the image ${image}`)
+  return given.filter((name) => OPTION_SUPPORT[name] === 'ignored')
+}

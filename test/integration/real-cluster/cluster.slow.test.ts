@@ -1,0 +1,307 @@
+import { beforeEach, describe, expect, test } from 'vitest'
+import { createMachine } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
+import { createRealCluster } from '#cluster/real/real-cluster'
+import { addStorageWriteListener } from '#control-plane/kube-apiserver/storage/write-listeners'
+import type { ApiObject } from '#protocol/objects'
+import { ScriptedConnection } from '#test/support/scripted-connection'
+import type { ScenarioContext } from '#testing/scenario/context'
+import { type RunScenarioOptions, runScenario, scenario } from '#testing/scenario/scenario'
+
+let server: ScriptedConnection
+let cluster: Cluster
+beforeEach(() => {
+  server = new ScriptedConnection()
+  server.write(flag('on'))
+  cluster = createRealCluster(server, {})
+})
+
+const named = (name: string) => ({ name, namespace: 'default' })
+const flag = (value: string, name = 'flag') => ({
+  apiVersion: 'v1' as const,
+  kind: 'ConfigMap' as const,
+  metadata: named(name),
+  data: { value },
+})
+const widget = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: named('one') }
+const podSpec = { containers: [{ name: 'web', image: 'nginx' }] }
+const pod = (ready: string) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: named('web'),
+  spec: podSpec,
+  status: { phase: 'Running', conditions: [{ type: 'Ready', status: ready }] },
+})
+const deployment = (availableReplicas: number) => ({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: named('web'),
+  spec: { replicas: 2 },
+  status: { availableReplicas },
+})
+const isOn = (c: Cluster) => c.object('configmaps', 'flag')?.data?.['value'] === 'on'
+const writeAt = (atMs: number, ...objects: ApiObject[]) =>
+  server.at(atMs, () => objects.forEach((each) => server.write(each)))
+const setStatusAt = (atMs: number, status: ScriptedConnection['status']) =>
+  server.at(atMs, () => Object.assign(server, { status }))
+
+/** Returns the status and the diagnostics of a run, as text. */
+function play(body: (context: ScenarioContext) => unknown, options: RunScenarioOptions = {}): string {
+  const verdict = runScenario(
+    scenario('test', {}, (context) => void body(context)),
+    { cluster, within: '20s', stableFor: '10s', ...options },
+  )
+  const diagnostics = [...verdict.failures, ...verdict.inconclusive, ...verdict.warnings]
+  return [verdict.status, ...diagnostics.flatMap(({ message, details }) => [message, ...details])].join(' | ')
+}
+
+describe('queries', () => {
+  test('mirror a custom resource on first use, with the versions of the server', () => {
+    server.write(widget)
+    expect(server.watches.has('Widget')).toBe(false)
+    const seen: string[] = []
+    cluster.watch$('wd').subscribe(({ type, object }) => seen.push(`${type} ${object.metadata.resourceVersion}`))
+    writeAt(500, widget)
+    cluster.run('1s')
+    expect(seen).toEqual(['ADDED 7003', 'MODIFIED 7004'])
+    expect(cluster.object('widget', 'one')?.metadata.resourceVersion).toBe('7004')
+  })
+
+  test('never see a resource as it was before its first list', () => {
+    server.write(widget)
+    writeAt(500, flag('off'))
+    const outcome = play(({ always }) => {
+      always('first', (c) => isOn(c) || c.exists('widget', 'one'))
+      always('second', (c) => isOn(c) || c.exists('widget', 'one'))
+    })
+    expect(outcome).toBe('passed')
+  })
+
+  test('explain a timeout without watching every kind', () => {
+    server.write(pod('False'))
+    expect(play((s) => s.eventually('ready', (c) => c.pod('web').ready))).toMatch(
+      /^failed.*It read: +Pod default\/web: ready = false.*Blocked by/,
+    )
+    expect(server.watches.has('Widget')).toBe(false)
+  })
+
+  test('know a Job that has failed and expired', () => {
+    const time = '2027-01-15T08:00:00Z'
+    const status = { conditions: [{ type: 'Failed', status: 'True', lastTransitionTime: time }] }
+    const job = {
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      metadata: { ...named('once'), deletionTimestamp: time },
+      spec: { ttlSecondsAfterFinished: 0 },
+      status,
+    }
+    server.write(job)
+    server.write(job, true)
+    expect(play((s) => s.waitForReady({ within: '2s' }))).toMatch(/^failed.*once/)
+    expect(cluster.job('once').finished).toBe(true)
+  })
+
+  test('tell the output filter of a Secret that the test has not read', () => {
+    const kinds: unknown[] = []
+    addStorageWriteListener((object) => kinds.push((object as ApiObject).kind))
+    server.write({ ...flag('c2VjcmV0'), kind: 'Secret' })
+    cluster.run(1)
+    expect(kinds).toContain('Secret')
+  })
+})
+
+describe('time', () => {
+  test('the default window passes without a Lease, and nothing looks ahead', () => {
+    server.write(deployment(2))
+    writeAt(70_000, deployment(0))
+    expect(
+      play((s) => s.always('two', (c) => c.deployment('web').availableReplicas === 2), { stableFor: undefined }),
+    ).toBe('passed')
+    expect(cluster.now).toBe(60_000)
+  })
+
+  test.each<[string, (context: ScenarioContext) => unknown]>([
+    ['run', (s) => s.run('10s')],
+    ['runUntil', (s) => s.runUntil(() => false, { within: '10s' })],
+    ['eventually', (s) => s.eventually('on', isOn)],
+    ['always', (s) => s.always('on', isOn)],
+    ['waitForReady', (s) => s.waitForReady({ stableFor: '10s' })],
+    ['kubectl', (s) => s.kubectl('get pods', { within: '10s' })],
+  ])('a slow script does not shorten %s', (_, wait) => {
+    server.write(pod('True'))
+    server.onCommand = () => undefined
+    play((s) => [server.spend(30_000), wait(s)])
+    expect(cluster.now).toBe(40_000)
+  })
+
+  test('a command waits for an open window', () => {
+    play((s) => [s.eventually('on', isOn), s.kubectl('get pods'), s.kubectl('delete pod web')])
+    expect(server.commands.map(({ atMs }) => atMs)).toEqual([0, 10_000])
+  })
+
+  test('settles needs no etcd', () => {
+    server.write(pod('True'))
+    expect(play(() => undefined, { settles: true })).toBe('passed')
+  })
+})
+
+describe('always', () => {
+  test('fails on a transient state of one kind, also during a command', () => {
+    server.write(deployment(2))
+    server.onCommand = () => undefined
+    writeAt(500, deployment(1), deployment(2))
+    const outcome = play((s) => [
+      s.always('two', (c) => c.deployment('web').availableReplicas === 2),
+      s.kubectl('rollout status deploy/web'),
+    ])
+    expect(outcome).toMatch(/^failed.*availableReplicas = 1 \(was 2\)/)
+  })
+
+  test.each([
+    [[flag('off'), widget], /^inconclusive.*fresh list did not confirm.*widgets.example.com, configmaps/],
+    [[flag('off')], /^failed.*violated/],
+  ])('needs fresh lists to confirm a violation across kinds (%#)', (writes, expected) => {
+    writeAt(500, ...writes)
+    expect(play((s) => s.always('either', (c) => c.exists('widget', 'one') || isOn(c)))).toMatch(expected)
+    expect(cluster.get('widgets')).toEqual([])
+  })
+
+  test('conformsTo sees each write', () => {
+    writeAt(500, flag('off'), flag('on'))
+    expect(play(requireLifecycle)).toMatch(/^failed.*off.*on/)
+  })
+})
+
+function requireLifecycle({ conformsTo }: ScenarioContext): void {
+  const machine = createMachine({ initial: 'on', states: { on: { on: { turn: 'off' } }, off: {} } })
+  conformsTo('configmaps', machine, { state: ({ data }) => data?.['value'] ?? '' })
+}
+
+describe('a watch that cannot resume', () => {
+  test.each<[string, (context: ScenarioContext) => unknown]>([
+    ['always', (s) => s.always('on', isOn)],
+    ['sometimes', (s) => s.sometimes('off', (c) => !isOn(c))],
+    ['runUntil', (s) => s.runUntil((c) => !isOn(c), { within: '10s' })],
+    ['watch$', (s) => [s.watch$('configmaps').subscribe(), s.run('10s')]],
+    ['conformsTo', requireLifecycle],
+  ])('makes %s inconclusive', (_, body) => {
+    server.at(5_000, () => server.relist('ConfigMap'))
+    expect(play(body)).toMatch(/^inconclusive.*watch of configmaps could not resume/)
+  })
+
+  test.each([
+    ['ConfigMap', 15_000],
+    ['Secret', 10_000],
+  ])('of %s ends the window at %d ms', (kind, endMs) => {
+    server.at(5_000, () => server.relist(kind))
+    expect(play((s) => s.eventually('on', isOn, { within: '1s' }))).toBe('passed')
+    expect(cluster.now).toBe(endMs)
+  })
+
+  test('repeats waitForReady, and spares an always of another kind', () => {
+    server.write(pod('True'))
+    server.at(5_000, () => server.relist('Pod'))
+    expect(
+      play((s) => [s.always('on', isOn), s.waitForReady({ stableFor: '10s' }), s.assert(cluster.now >= 15_000)]),
+    ).toBe('passed')
+  })
+})
+
+describe.each(['silent', 'broken'] as const)('a %s connection', (status) => {
+  test.each<[string, (context: ScenarioContext) => unknown]>([
+    ['a pass', (s) => s.always('on', isOn)],
+    ['a timeout', (s) => s.eventually('off', (c) => !isOn(c), { within: '10s' })],
+    ['an assertion', (s) => [s.run('10s'), s.assert(!isOn(cluster))]],
+  ])('prevents %s', (_, body) => {
+    setStatusAt(9_000, status)
+    expect(play(body)).toMatch(/^inconclusive.*(was interrupted|token has expired)/)
+  })
+})
+
+describe('commands', () => {
+  test.each(['example.com/v1', 'example.com/v2'])(
+    'apply a custom resource of %s without a placeholder',
+    (apiVersion) => {
+      cluster.apply(JSON.stringify({ ...widget, apiVersion, spec: { any: 1 } }))
+      expect(server.commands.map(({ stdin = '' }) => JSON.parse(stdin).items)).toMatchObject([[{ apiVersion }]])
+    },
+  )
+
+  test('leave unknown fields to a server of an unknown release', () => {
+    const manifest = JSON.stringify({ ...flag('on'), future: true })
+    expect(() => cluster.apply(manifest)).toThrow('future')
+    const newer = new ScriptedConnection()
+    newer.server.version = 'v1.99.0'
+    createRealCluster(newer, {}).apply(manifest)
+    expect(newer.commands[0]?.stdin).toContain('future')
+  })
+
+  test('name the object that was rejected', () => {
+    server.onCommand = () => ({
+      exitCode: 1,
+      stdout: 'configmap/a created\n',
+      failures: [{ reason: 'Invalid', message: 'no' }],
+    })
+    expect(() => cluster.apply([flag('on', 'a'), flag('on', 'b')])).toThrow(
+      expect.objectContaining({ rejections: [expect.objectContaining({ object: 'ConfigMap/default/b' })] }),
+    )
+  })
+
+  test('wait for a Helm hook', () => {
+    const hook = {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { ...named('hook'), annotations: { 'helm.sh/hook': 'pre-install' } },
+      spec: podSpec,
+    }
+    server.at(5_000, () => server.write({ ...hook, status: { phase: 'Succeeded' } }))
+    cluster.apply([flag('on'), hook].map((each) => JSON.stringify(each)).join('\n---\n'))
+    expect(server.commands.map(({ atMs }) => atMs)).toEqual([0, 5_000])
+  })
+
+  test('follow output until it is quiet', () => {
+    server.onCommand = (_, id) => void server.emit({ type: 'line', id, line: 'hello' })
+    expect(cluster.kubectl('logs -f web')).toBe('hello\n')
+    expect(cluster.now).toBeLessThan(91_000)
+  })
+
+  test('send a request', () => {
+    server.onRequest = ({ name }) => ({ type: 'api.response', code: name === 'flag' ? 200 : 404 })
+    const get = (name: string) => cluster.kubectl.request({ verb: 'get', resource: 'configmaps', ...named(name) })
+    expect(get('flag').code).toBe(200)
+    expect(() => get('other')).toThrow('kubectl get')
+  })
+})
+
+describe('refusals', () => {
+  test.each<[string, (context: ScenarioContext) => unknown]>([
+    ['faults.powerOff', (s) => s.faults.powerOff('node-1')],
+    ['etcd.status', () => cluster.etcd.status()],
+    ['cluster.fork', (s) => s.fork()],
+    ['cluster.actors', (s) => s.actors()],
+    ['cluster.cloud', () => cluster.cloud],
+    ['the actor of an object', (s) => s.deployment('web').actor],
+    ['pod().machine', (s) => s.pod('web').machine('a')],
+    ['the namespace "shop"', (s) => s.exists('pod', 'web', 'shop')],
+    ['the namespace "kube-system"', (s) => s.exists('namespace', 'kube-system')],
+    ['cluster.state', (s) => s.eventually('runs', (c) => c.state('kubelet/node-1') === 'running')],
+    [
+      'the cluster does not serve Gadget',
+      (s) => s.apply(JSON.stringify({ ...widget, apiVersion: 'other.io/v1', kind: 'Gadget' })),
+    ],
+  ])('%s is inconclusive even if it is caught', (name, use) => {
+    expect(play((s) => expect(() => use(s)).toThrow(name))).toContain(`inconclusive | ${name}`)
+  })
+
+  test('a refusal before the run counts too', () => {
+    expect(() => cluster.fork()).toThrow('cluster.fork')
+    expect(play((s) => s.always('on', isOn))).toMatch(/^inconclusive.*cluster.fork/)
+  })
+
+  test('options are listed or refused', () => {
+    const { real } = createRealCluster(new ScriptedConnection(), { nodes: 5, seed: 2, images: [], controllers: [] })
+    expect(real?.ignored).toEqual(['nodes', 'seed'])
+    expect(() => createRealCluster(server, { machines: [createMachine({})] })).toThrow('the option machines')
+    expect(play((s) => s.always('on', isOn), { etcdLinearizable: true })).toMatch(/^inconclusive.*etcdLinearizable/)
+  })
+})
