@@ -22,7 +22,7 @@ export default {
     'test/integration/programs/{containment-host,print-run}.ts',
     'test/reference/releases/record.ts',
     'cli/jobs/{thread.ts,thread-from-source.js}!',
-    'cli/operator/{relay-thread.ts,relay-from-source.js}!',
+    'cli/{operator/relay-thread.ts,real-cluster/worker/main.ts,worker-from-source.js}!',
     'test/mutation/*.config.{js,ts}',
     'test/bench/profile.ts',
     'test/bench/bugs/record-cpu.js',

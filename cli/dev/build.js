@@ -40,6 +40,7 @@ async function buildCode() {
     'cli/library/testing',
     'cli/jobs/thread',
     'cli/operator/relay-thread',
+    'cli/real-cluster/worker/main',
   ]
   const config = createNodeBuildConfig(ROOT, DIST, Object.fromEntries(entries.map((name) => [name, `${name}.ts`])))
   await Promise.all([build({ ...config, plugins: [peerLoaders, licenseNotices] }), writeInspectorAssets()])

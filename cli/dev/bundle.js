@@ -10,6 +10,7 @@ const PEERS = Object.keys(readJson('package.json').peerDependencies)
  */
 const CHUNK_ENTRIES = {
   help: 'cli/main.ts',
+  real: 'cli/real-cluster/worker/main.ts',
   relay: 'cli/operator/relay-thread.ts',
   core: 'runtime/index.ts',
   cluster: 'machines/simulator/cluster/create.ts',

@@ -1,6 +1,5 @@
 /** The messages between the simulation and the thread that holds an operator's sockets and process. */
 import type { OutgoingHttpHeaders } from 'node:http'
-import type { MessagePort } from 'node:worker_threads'
 import type { HttpRequest } from '#control-plane/kube-apiserver/http'
 import type { PodExecOptions } from '#control-plane/kube-apiserver/pod-subresources/exec-location'
 import type { PodExecResult } from '#protocol/api'
@@ -9,12 +8,6 @@ import type { ClusterCertificates } from '../serve/certificates.ts'
 
 /** A webhook with this origin and no `caBundle` is redirected to the operator's actual webhook port. */
 export const OPERATOR_WEBHOOK_ORIGIN = 'https://localhost:9443'
-
-export interface RelayWorkerData {
-  readonly port: MessagePort
-  /** Counts the relay's messages, so that the simulation can block until there is another. */
-  readonly sentCount: Int32Array
-}
 
 export interface RelayAddress {
   readonly url: string

@@ -13,28 +13,22 @@ import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { TLSSocket } from 'node:tls'
-import { workerData } from 'node:worker_threads'
 import type { WebhookHttpRequest } from '#protocol/webhook'
+import { connectToParent } from '../blocking-worker.ts'
 import { generateClusterCertificates } from '../serve/certificates.ts'
 import { createHttpsListener, toHttpRequest } from '../serve/https-listener.ts'
 import { abortHttpResponse, isResponseClosed, readRequestBody, SWITCHING_PROTOCOLS } from '../serve/transport.ts'
 import type { HttpUpgradeRequest } from '../serve/upgrade.ts'
 import { callWebhook } from '../serve/webhook-client.ts'
 import { ProcessGroup, removeOnExit } from './process-group.ts'
-import { OPERATOR_WEBHOOK_ORIGIN, type RelayCommand, type RelayEvent, type RelayWorkerData } from './protocol.ts'
+import { OPERATOR_WEBHOOK_ORIGIN, type RelayCommand, type RelayEvent } from './protocol.ts'
 
 /**
  * The operator counts as idle after sleeping for this many event loop turns. It also sleeps briefly in TLS handshakes.
  */
 const IDLE_EVENT_LOOP_TURNS = 4
 
-const { port, sentCount } = workerData as RelayWorkerData
-
-function send(event: RelayEvent): void {
-  port.postMessage(event, [])
-  Atomics.add(sentCount, 0, 1)
-  Atomics.notify(sentCount, 0)
-}
+const { send, onCommand } = connectToParent<RelayCommand, RelayEvent>()
 
 const sendError = ({ message }: Error): void => send({ type: 'error', message })
 process.on('uncaughtException', sendError)
@@ -189,7 +183,7 @@ server.on('connection', (socket: Socket) => sockets.add(socket.once('close', () 
 server.on('request', forwardRequest)
 server.on('upgrade', forwardUpgrade)
 let previous = Promise.resolve()
-port.on('message', (command: RelayCommand) => {
+onCommand((command) => {
   previous = previous.then(() => executeCommand(command)).catch(sendError)
 })
 send({ type: 'listening', url: `https://127.0.0.1:${await listen(server)}`, certificates, kubeconfig })

@@ -1,23 +1,15 @@
 /** A blocking client for the relay thread, which holds the operator's process and sockets. */
-import { join } from 'node:path'
-import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
+import { BlockingWorker } from '../blocking-worker.ts'
 import { InvalidInputError } from '../errors.ts'
-import { PACKAGE_ROOT } from '../package-root.ts'
-import type { RelayAddress, RelayCommand, RelayEvent, RelayWorkerData } from './protocol.ts'
+import type { RelayAddress, RelayCommand, RelayEvent } from './protocol.ts'
 
-const THREAD_ENTRY_POINT = import.meta.url.endsWith('.ts')
-  ? 'cli/operator/relay-from-source.js'
-  : 'dist/cli/operator/relay-thread.js'
 const REPLY_TIMEOUT_MS = 60_000
 
 let shared: Relay | undefined
 
 export class Relay {
   readonly address: RelayAddress
-  private readonly worker: Worker
-  private readonly port: MessagePort
-  private readonly sentCount = new Int32Array(new SharedArrayBuffer(4))
-  private receivedCount = 0
+  private readonly worker = new BlockingWorker<RelayCommand, RelayEvent>('cli/operator/relay-thread')
 
   /** The relay that all runs on this thread share, since they never overlap. The relay ends with the thread. */
   static get shared(): Relay {
@@ -26,15 +18,6 @@ export class Relay {
   }
 
   private constructor() {
-    const { port1, port2 } = new MessageChannel()
-    const workerData: RelayWorkerData = { port: port2, sentCount: this.sentCount }
-    this.worker = new Worker(join(PACKAGE_ROOT, THREAD_ENTRY_POINT), {
-      workerData,
-      transferList: [port2],
-      execArgv: [],
-    })
-    this.worker.unref()
-    this.port = port1
     this.address = this.awaitEvent('listening', () => undefined)
   }
 
@@ -44,16 +27,13 @@ export class Relay {
   }
 
   send(command: RelayCommand): void {
-    this.port.postMessage(command, [])
+    this.worker.send(command)
   }
 
   /** Returns the next event, or undefined if none arrives within `timeoutMs` of real time. */
   receive(timeoutMs = 0): RelayEvent | undefined {
-    if (timeoutMs > 0) Atomics.wait(this.sentCount, 0, this.receivedCount, timeoutMs)
-    if (Atomics.load(this.sentCount, 0) === this.receivedCount) return undefined
-    this.receivedCount++
-    const event = receiveMessageOnPort(this.port)?.message as RelayEvent
-    if (event.type !== 'error') return event
+    const event = this.worker.receive(timeoutMs)
+    if (event?.type !== 'error') return event
     throw this.close(new InvalidInputError(`the operator cannot be run: ${event.message}`))
   }
 
@@ -74,7 +54,7 @@ export class Relay {
 
   private close(cause: Error): Error {
     if (this.isOpen) shared = undefined
-    void this.worker.terminate()
+    this.worker.terminate()
     return cause
   }
 }

@@ -51,6 +51,8 @@ test('only the modules for filtered and private files write output files', () =>
     'cli/output/private-file.ts',
     // The bundle of the package's own code, in a source checkout.
     'cli/programs/worker-file.ts',
+    // A temporary kubeconfig and the input of kubectl, in a folder of mode 0700.
+    'cli/real-cluster/worker/workspace.ts',
     // The database has mode 0600.
     'cli/serve/data-directory/record-store.ts',
   ])
@@ -75,6 +77,8 @@ test('a module that changes the file system checks the links in its paths, unles
     'cli/operator/relay-thread.ts',
     // The bundle of the package's own code, in a source checkout.
     'cli/programs/worker-file.ts',
+    // It writes only below a folder from `mkdtemp`.
+    'cli/real-cluster/worker/workspace.ts',
     // It opens a folder for reading, in order to lock it.
     'cli/serve/data-directory/lock.ts',
     // It removes a folder from `mkdtemp`.

@@ -1,0 +1,123 @@
+/** Recovers the data of kubectl's errors from their text (`checkErr` in kubectl/pkg/cmd/util). */
+import { type KubectlResult, toResult } from '#cluster/kubectl-result'
+import type { Status, StatusDetails } from '#protocol/api'
+import type { KubectlFailure } from '#protocol/kubectl'
+import type { ProcessOutput } from './protocol.ts'
+
+const CODES: Readonly<Record<string, number>> = {
+  BadRequest: 400,
+  Unauthorized: 401,
+  Forbidden: 403,
+  NotFound: 404,
+  MethodNotAllowed: 405,
+  AlreadyExists: 409,
+  Conflict: 409,
+  Expired: 410,
+  RequestEntityTooLarge: 413,
+  UnsupportedMediaType: 415,
+  Invalid: 422,
+  TooManyRequests: 429,
+  ServiceUnavailable: 503,
+  Timeout: 504,
+}
+/** Some verbs, such as `create configmap`, print the server's message without its reason. */
+const REASON_PATTERNS = {
+  Forbidden: / is forbidden: /,
+  Invalid: /(?:"|^The request) is invalid\b/,
+  AlreadyExists: /" already exists$/,
+  NotFound: /: [a-z][\w.-]*s(?:\.[\w.-]+)? "[^"]+" not found(?: in namespace "[^"]+")?$/,
+  Conflict: /Operation cannot be fulfilled on |Apply failed with \d+ conflict/,
+}
+const CAUSE_REASONS: Readonly<Record<string, string>> = {
+  'Invalid value': 'FieldValueInvalid',
+  'Required value': 'FieldValueRequired',
+  'Unsupported value': 'FieldValueNotSupported',
+  'Duplicate value': 'FieldValueDuplicate',
+  'Not found': 'FieldValueNotFound',
+  'Too long': 'FieldValueTooLong',
+  'Too many': 'FieldValueTooMany',
+  Forbidden: 'FieldValueForbidden',
+}
+const CAUSE_START = `(\\S+): (${Object.keys(CAUSE_REASONS).join('|')})`
+const CAUSE = new RegExp(`${CAUSE_START}(.*?)(?=(?:, |\\n\\* )${CAUSE_START}|$)`, 'gs')
+const ERROR_START =
+  /^(?=Error from server|error: |The .* is invalid|The connection to |Unable to connect |timed out waiting)/m
+const CONTAINER_EXIT = /command terminated with exit code \d+(?=\n?$)|pod \S+ terminated \(\w*\)/
+const CONTAINER_DOWN =
+  /container not found|is waiting to start|does not have a host assigned|in a completed pod|pod does not exist|container is not created or running|CONTAINER_EXITED|in a (?:stopped|deleted) state|no running task found|container .* is (?:terminated|not available)/
+const WAIT_TIMEOUT = /timed out waiting for the condition|context deadline exceeded|would exceed context deadline/
+const TRANSPORT_ERROR =
+  /Unable to connect to the server|The connection to the server|You must be logged in|provide credentials|dial tcp|(?:read|write) tcp|http2: |unexpected EOF\b.*https:|https:.*\bEOF|error reading from error stream|websocket: close|TLS handshake|when reading response body/
+const SERVER_OUTAGE =
+  /etcdserver: |error dialing backend|:10250\/|failed calling webhook|unable to handle the request|unable to return a response in the time|request did not complete within|too many requests|apiserver is shutting down|Metrics API not available/i
+
+/** Whether the server's message says that the cluster, and not the request, is at fault. */
+export const isServerOutage = (message: string): boolean => SERVER_OUTAGE.test(message)
+
+/** Returns the error that leaves the outcome of a command unknown, if there is one. */
+export const findOutage = ({ failures = [] }: KubectlResult): KubectlFailure | undefined =>
+  failures.find(
+    ({ status, message }) =>
+      isServerOutage(status?.message ?? message) || (status === undefined && TRANSPORT_ERROR.test(message)),
+  )
+
+export function parseResult(verb: string, output: ProcessOutput): KubectlResult {
+  // What a container prints is not from the server.
+  const ownText = verb === 'exec' ? '' : output.stderr
+  const warnings = ownText.match(/(?<=^Warning: ).*/gm) ?? []
+  return toResult({ ...output, warnings, failures: parseFailures(verb, output.stderr) })
+}
+
+function parseFailures(verb: string, stderr: string): KubectlFailure[] {
+  const exit = ['exec', 'run'].includes(verb) && CONTAINER_EXIT.exec(stderr)
+  if (exit) return [{ reason: 'NonZeroExitCode', message: exit[0] }]
+  const text = stderr.replace(/^Warning: .*\n/gm, '')
+  const errors = text.split(ERROR_START).filter((part) => ERROR_START.test(part))
+  if (errors.length === 0) errors.push(text)
+  return errors.map((error) => parseFailure(verb, error.trim()))
+}
+
+function parseFailure(verb: string, message: string): KubectlFailure {
+  const needsPod = verb === 'exec' || verb === 'logs'
+  const status = parseStatus(message)
+  if (needsPod && CONTAINER_DOWN.test(message)) {
+    const known = status ?? createStatus('InternalError', message)
+    return { reason: known.reason, message, status: { ...known, isContainerDown: true } }
+  }
+  if (status !== undefined) {
+    const isPodMissing = needsPod && status.reason === 'NotFound'
+    return { reason: status.reason, message, status, ...(isPodMissing && { isPodMissing }) }
+  }
+  if (!WAIT_TIMEOUT.test(message)) return { reason: 'CommandFailed', message }
+  if (needsPod) return { reason: 'CommandFailed', message, isPodMissing: true }
+  return { reason: 'WaitTimeout', message }
+}
+
+function parseStatus(text: string): Status | undefined {
+  const prefix = /^(?:error: e|E)rror from server(?: \((\w+)\))?: /.exec(text)
+  const reason = prefix?.[1] ?? Object.entries(REASON_PATTERNS).find(([, pattern]) => pattern.test(text))?.[0]
+  if (prefix === null && reason === undefined) return undefined
+  const message = text
+    .slice(prefix?.[0].length)
+    .replace(/^error: (?:failed to [^:]*: )?|^The (?=\S+ ")/, '')
+    .replace(/^.*error when \w+ "[^"]*": /s, '')
+  return createStatus(reason ?? '', message)
+}
+
+function createStatus(reason: string, message: string): Status {
+  const details = parseDetails(message)
+  const code = CODES[reason] ?? 500
+  return { kind: 'Status', apiVersion: 'v1', status: 'Failure', reason, code, message, ...(details && { details }) }
+}
+
+function parseDetails(message: string): StatusDetails | undefined {
+  const [, kind, group, name] = /^(\w+)(?:\.(\S+))? "([^"]*)" /.exec(message) ?? []
+  if (kind === undefined || name === undefined) return undefined
+  const list = / is invalid: (.*)/s.exec(message)?.[1]?.replace(/^\[(.*)\]$/s, '$1') ?? ''
+  const causes = [...list.matchAll(CAUSE)].map(([, field = '', type = '', rest]) => ({
+    reason: CAUSE_REASONS[type] as string,
+    message: type + rest,
+    field,
+  }))
+  return { name, kind, ...(group && { group }), ...(causes.length > 0 && { causes }) }
+}

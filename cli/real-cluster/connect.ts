@@ -1,0 +1,200 @@
+/** Connects a test to a fresh namespace of a real cluster, through the user's kubectl. */
+import { randomBytes } from 'node:crypto'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import type { AdminRequest } from '#cluster/command-effects'
+import {
+  type DiscoveredResource,
+  RealClusterError,
+  type RealConnection,
+  type RealEvent,
+  type RealServer,
+  type ResourceReference,
+  type TimedRealEvent,
+} from '#cluster/real/connection'
+import type { KubectlCommandLine } from '#protocol/kubectl'
+import type { ApiObject, Event } from '#protocol/objects'
+import { findOutage, isServerOutage, parseResult } from './command-result.ts'
+import { prepareCommand } from './prepare-command.ts'
+import {
+  type PreparedCommand,
+  type ProcessOutput,
+  readClock,
+  type SessionOptions,
+  type WorkerEvent,
+} from './protocol.ts'
+import { throwIfRefused } from './refusals.ts'
+import { describeRequest, toApiResponse, toRestRequest } from './requests.ts'
+import { WorkerClient } from './worker-client.ts'
+
+const NOTABLE_DELAY_MS = 2_000
+
+/**
+ * Creates the test's namespace, and returns when its guards are in force.
+ *
+ * @param report Receives lines for the user: the context, before the first write; the namespaces of other runs;
+ *   interruptions; and what the cleanup could not do.
+ * @param timeoutMs How long the server may be silent or unreachable.
+ * @throws {RealClusterError} When the cluster cannot be reached, is not marked for tests, or cannot confine a test.
+ */
+export function connectToRealCluster(
+  context: string,
+  report: (line: string) => void,
+  timeoutMs = 30_000,
+): RealConnection {
+  // kubectl takes an empty name for the current context.
+  if (context.trim() === '')
+    throw new RealClusterError(
+      'The name of the context is empty, and the current context is never used. Choose one from: kubectl config get-contexts',
+    )
+  if (process.platform === 'win32')
+    throw new RealClusterError(
+      'A test on a real cluster needs Unix sockets and a POSIX shell. On Windows, run it in WSL.',
+    )
+  const createName = (): string => `orrery-${randomBytes(5).toString('hex')}`
+  const options = { context, timeoutMs, namespace: createName(), folder: resolve(tmpdir(), createName()) }
+  const client = new WorkerClient(options)
+  try {
+    return new Connection(client, options, report)
+  } catch (error) {
+    for (const line of client.close()) report(line)
+    throw error
+  }
+}
+
+class Connection implements RealConnection {
+  readonly server: RealServer
+  readonly epochMs: number
+  readonly resources: readonly DiscoveredResource[]
+  private readonly client: WorkerClient
+  private readonly options: SessionOptions
+  private readonly report: (line: string) => void
+  private readonly commands = new Map<number, PreparedCommand>()
+  private readonly requestTitles = new Map<number, string>()
+  /** The connection is known to have worked until this time. */
+  private confirmedMs = 0
+  /** The time that the test has reached. */
+  private reachedMs = 0
+
+  constructor(client: WorkerClient, options: SessionOptions, report: (line: string) => void) {
+    this.client = client
+    this.options = options
+    this.report = report
+    const { context, namespace } = options
+    const { version, resources, notes } = client.call('inspect')
+    report(`Using the context "${context}" (Kubernetes ${version}), in the new namespace ${namespace}.`)
+    for (const note of notes) report(note)
+    client.call('createSandbox')
+    this.server = { context, version }
+    this.resources = resources
+    this.epochMs = Math.floor(readClock())
+  }
+
+  get elapsedMs(): number {
+    return Math.floor(readClock() - this.epochMs)
+  }
+
+  receive(untilMs: number): TimedRealEvent | undefined {
+    const { client, epochMs } = this
+    client.awaitEvent(epochMs + untilMs)
+    if (client.events.length === 0 && this.confirmedMs < untilMs) this.confirmSilence(untilMs)
+    const [next] = client.events
+    const atMs = Math.max(this.reachedMs, Math.floor((next?.clockMs ?? Infinity) - epochMs))
+    this.reachedMs = Math.max(this.reachedMs, Math.min(atMs, untilMs))
+    if (next === undefined || atMs > untilMs) return undefined
+    client.events.shift()
+    return { ...this.interpret(next.event), atMs }
+  }
+
+  watch(resource: ResourceReference): readonly ApiObject[] {
+    return this.client.call('watch', copyReference(resource))
+  }
+
+  list(resource: ResourceReference): readonly ApiObject[] {
+    return this.client.call('list', copyReference(resource))
+  }
+
+  start(id: number, line: KubectlCommandLine, { streams = false } = {}): void {
+    const command = prepareCommand(line, this.options.namespace, join(this.options.folder, `command-${id}`))
+    this.commands.set(id, command)
+    this.client.call('start', id, command, streams)
+  }
+
+  interrupt(id: number): void {
+    this.client.call('interrupt', id)
+  }
+
+  send(id: number, resource: ResourceReference, request: AdminRequest): void {
+    this.client.call('send', id, toRestRequest(resource, request, this.options.namespace))
+    this.requestTitles.set(id, describeRequest(request))
+  }
+
+  close(): void {
+    for (const line of this.client.close()) this.report(line)
+  }
+
+  /** A dead connection is as silent as a quiet cluster, so the test's time passes only once the server has answered. */
+  private confirmSilence(untilMs: number): void {
+    const askedAtMs = this.elapsedMs
+    const wasInterrupted = this.client.call('confirm')
+    this.confirmedMs = askedAtMs
+    if (!wasInterrupted) return
+    // The delayed writes may have happened in time, so the test sees them before any of its deadlines passes.
+    for (const queued of this.client.events) queued.clockMs = Math.min(queued.clockMs, this.epochMs + untilMs)
+    const delayMs = this.elapsedMs - askedAtMs
+    if (delayMs >= NOTABLE_DELAY_MS)
+      this.report(
+        `The connection to the context "${this.server.context}" was interrupted for ${Math.round(delayMs / 1_000)}s, so times may be off by that much.`,
+      )
+  }
+
+  private interpret(event: WorkerEvent): RealEvent {
+    if (event.type === 'exit') return this.interpretExit(event.id, event.output)
+    if (event.type === 'response') {
+      const title = this.requestTitles.get(event.id) as string
+      this.requestTitles.delete(event.id)
+      const response = toApiResponse(event.response)
+      const message = response.status?.message ?? ''
+      throwIfRefused(title, [message, ...event.response.warnings].join('\n'))
+      if (isServerOutage(message)) throw this.failWithoutResult(title, message)
+      return { ...event, response }
+    }
+    // What the guards deny to a controller, such as the operator of a custom resource, shows only in an Event.
+    if (event.type === 'write' && event.resource.kind === 'Event' && event.resource.group === '') {
+      const { involvedObject, message = '' } = event.object as Event
+      throwIfRefused(`${involvedObject.kind} ${involvedObject.name}`, message)
+    }
+    return event
+  }
+
+  private interpretExit(id: number, output: ProcessOutput): RealEvent {
+    const { verb, files } = this.commands.get(id) as PreparedCommand
+    this.commands.delete(id)
+    let { stderr } = output
+    for (const { path, originalPath } of files) stderr = stderr.replaceAll(path, () => originalPath)
+    // The rest of the command line may hold a Secret.
+    const title = `kubectl ${verb}`
+    throwIfRefused(title, stderr)
+    const result = parseResult(verb, { ...output, stderr })
+    const outage = findOutage(result)
+    if (outage !== undefined) throw this.failWithoutResult(title, outage.status?.message ?? outage.message)
+    return { type: 'exit', id, result }
+  }
+
+  private failWithoutResult(title: string, cause: string): RealClusterError {
+    // After a failed patch, the earlier lines quote the patch, which may hold a Secret.
+    const lastLine = cause.split('\n').at(-1)
+    return this.client.fail(
+      `${title} has no result, because the cluster did not serve it (${lastLine}). Check the cluster and the network, and run the test again.`,
+    )
+  }
+}
+
+/** Leaves out any other members, which might not be cloneable. */
+const copyReference = ({ group, version, kind, plural, namespaced }: ResourceReference): ResourceReference => ({
+  group,
+  version,
+  kind,
+  plural,
+  namespaced,
+})

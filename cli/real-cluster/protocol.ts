@@ -1,0 +1,82 @@
+/** The messages between a test and the thread that talks to a real cluster. */
+import { performance } from 'node:perf_hooks'
+import type { DiscoveredResource, RealEvent, ResourceReference } from '#cluster/real/connection'
+import type { KubectlFile } from '#protocol/kubectl'
+import type { ApiObject } from '#protocol/objects'
+
+/** Returns the Unix time in milliseconds, from a monotonic clock that all threads share and fake timers leave alone. */
+export const readClock = (): number => performance.timeOrigin + performance.now()
+
+export interface SessionOptions {
+  readonly context: string
+  /** The real name of the namespace to create. */
+  readonly namespace: string
+  /** The path of the private folder to create. */
+  readonly folder: string
+  /** How long the server may be silent or unreachable. */
+  readonly timeoutMs: number
+}
+
+export interface PreparedCommand {
+  /** Such as `rollout status`. */
+  readonly verb: string
+  readonly argv: readonly string[]
+  readonly stdin: string | undefined
+  /** What to write before the command starts. `content` is undefined for a path that does not exist. */
+  readonly files: readonly {
+    readonly path: string
+    readonly originalPath: string
+    readonly content: KubectlFile | undefined
+  }[]
+}
+
+export interface ProcessOutput {
+  readonly exitCode: number
+  readonly stdout: string
+  readonly stderr: string
+}
+
+export interface RestRequest {
+  readonly method: string
+  readonly path: string
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: string | undefined
+}
+
+export interface RestResponse {
+  readonly code: number
+  readonly body: string
+  readonly warnings: readonly string[]
+}
+
+/** What the test's thread can ask of the worker. It blocks until the reply. */
+export interface SessionCalls {
+  /** Checks the cluster without writing to it. */
+  inspect(): { version: string; resources: DiscoveredResource[]; notes: string[] }
+  createSandbox(): void
+  watch(resource: ResourceReference): ApiObject[]
+  list(resource: ResourceReference): ApiObject[]
+  /** Waits until the server answers and all watches are connected. Returns whether events may have been delayed. */
+  confirm(): boolean
+  start(id: number, command: PreparedCommand, streams: boolean): void
+  interrupt(id: number): void
+  send(id: number, request: RestRequest): void
+  /** Returns what could not be cleaned up. */
+  close(): string[]
+}
+
+export type WorkerCommand =
+  | { readonly type: 'open'; readonly options: SessionOptions }
+  | { readonly type: 'call'; readonly id: number; readonly method: keyof SessionCalls; readonly args: unknown[] }
+
+/** Events call the namespace `default`. The test's thread interprets output and responses. */
+export type WorkerEvent =
+  | Exclude<RealEvent, { type: 'exit' | 'response' }>
+  | { readonly type: 'exit'; readonly id: number; readonly output: ProcessOutput }
+  | { readonly type: 'response'; readonly id: number; readonly response: RestResponse }
+
+export type WorkerMessage =
+  | { readonly type: 'event'; readonly event: WorkerEvent; readonly clockMs: number }
+  | { readonly type: 'reply'; readonly id: number; readonly value: unknown }
+  /** The connection cannot be used any more, except to close it. */
+  | { readonly type: 'failure'; readonly message: string }

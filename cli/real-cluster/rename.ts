@@ -1,0 +1,87 @@
+/**
+ * Translates between `default` and the real name of the test's namespace. `default` is a common word, so it is replaced
+ * only where it means a namespace. The real name is random, so it is replaced everywhere.
+ */
+import { isUtf8 } from 'node:buffer'
+import { isRecord } from '#base/collections/records'
+
+const NAME_LABEL = 'kubernetes.io/metadata.name'
+const LABEL_MAPS = ['labels', 'matchLabels', 'selector', 'nodeSelector']
+/** The user chooses the keys of these maps, so a key `namespace` means nothing. */
+const DATA_MAPS = ['data', 'stringData', 'annotations', 'parameters', 'volumeAttributes', 'options']
+
+/** The Service `kubernetes` exists only in the real `default`. */
+const HOST_SUFFIX = String.raw`default(?<!(?<![\w-])kubernetes\.default)`
+const REFERENCE = new RegExp(
+  [
+    // web.default.svc and 10-0-0-1.default.pod.cluster.local
+    String.raw`(?<=\.)${HOST_SUFFIX}(?=\.(?:svc|pod\.cluster)(?![\w-]))`,
+    // A search domain.
+    String.raw`(?<![\w.-])default(?=\.svc\.cluster\.local)`,
+    // A bare `web.default` may be a file or a property, so it needs a scheme or a port.
+    String.raw`${HOST_SUFFIX}(?<=://(?:[^\s/]*@)?[\w.-]+\.default)(?![\w.@-])`,
+    String.raw`${HOST_SUFFIX}(?<=(?:^|[\s=@,])[a-z][a-z\d.-]*\.default)(?=:\d{2,5}\b)`,
+    String.raw`(?<=system:serviceaccounts?:)default(?![\w-])`,
+  ].join('|'),
+  'g',
+)
+
+/** Renames the host names and the user names of ServiceAccounts in any text. */
+export const renameInText = (text: string, namespace: string): string => text.replace(REFERENCE, namespace)
+
+/** Renames the value of a comparison such as `metadata.namespace=default` or `{.metadata.namespace}=default`. */
+export const renameInComparison = (text: string, namespace: string): string =>
+  text.replace(
+    /(?<=(?:metadata|involvedObject|regarding|Ref)\.namespace\}?'? ?[!=]?= ?["']?)default(?![\w.-])/g,
+    namespace,
+  )
+
+/**
+ * Returns a copy of an object, a list or a patch that refers to `namespace` in place of `default`.
+ *
+ * @param path The keys that lead to `value`, without the indexes of arrays.
+ */
+export function renameInValue(value: unknown, namespace: string, path: readonly string[] = []): unknown {
+  if (typeof value === 'string') return renameField(value, namespace, path)
+  if (Array.isArray(value)) return value.map((item) => renameInValue(item, namespace, path))
+  if (!isRecord(value)) return value
+  const renameChild = (key: string, child: unknown): unknown => {
+    const isPatchValue = path.length === 0 && key === 'value' && 'op' in value
+    if (isPatchValue) return renameInValue(child, namespace, splitPointer(String(value['path'])))
+    if (key === 'values' && value['key'] === NAME_LABEL) return renameInValue(child, namespace, [NAME_LABEL])
+    if (key === 'data' && value['kind'] === 'Secret') return renameInValue(child, namespace, ['secretData'])
+    return renameInValue(child, namespace, [...path, key])
+  }
+  return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, renameChild(key, child)]))
+}
+
+const splitPointer = (pointer: string): string[] =>
+  pointer
+    .split('/')
+    .filter((key) => !/^(?:\d*|-)$/.test(key))
+    .map((key) => key.replaceAll('~1', '/'))
+
+function renameField(text: string, namespace: string, path: readonly string[]): string {
+  const key = path.at(-1) ?? ''
+  const parent = path.at(-2) ?? ''
+  if (key === NAME_LABEL && text === 'default') return namespace
+  if (LABEL_MAPS.includes(parent)) return text
+  if (parent === 'secretData') return mapBase64(text, (decoded) => renameInText(decoded, namespace))
+  const namesNamespace = /^namespaces?$|[a-z]Namespaces?$/.test(key) && !DATA_MAPS.includes(parent)
+  if (namesNamespace && text === 'default') return namespace
+  return renameInText(text, namespace)
+}
+
+/** Changes encoded text. Binary data, and text that does not change, keep their exact encoding. */
+function mapBase64(encoded: string, change: (text: string) => string): string {
+  const bytes = Buffer.from(encoded, 'base64')
+  if (!isUtf8(bytes) || bytes.toString('base64') !== encoded) return encoded
+  return Buffer.from(change(bytes.toString())).toString('base64')
+}
+
+/** Restores `default` in output or JSON from the cluster, including the base64 of Secrets. */
+export function restoreDefault(text: string, namespace: string): string {
+  const restore = (part: string): string => part.replaceAll(namespace, 'default')
+  // A word next to a dot may be a part of a token, whose signature must stay valid.
+  return restore(text).replace(/(?<![\w+/.-])[A-Za-z\d+/]{20,}={0,2}(?![\w+/.=-])/g, (word) => mapBase64(word, restore))
+}

@@ -1,0 +1,63 @@
+/** Names what stays on the cluster. Nothing here deletes anything. */
+import type { DiscoveredResource } from '#cluster/real/connection'
+import { isTerminating, type Namespace } from '#protocol/objects'
+import { RUN_LABEL } from '../names.ts'
+import { NAMESPACES_PATH } from '../paths.ts'
+import type { ApiClient } from './api-client.ts'
+import { suggestCommand } from './kubectl-process.ts'
+import { listMetadata } from './resource-watch.ts'
+import { poll } from './waiting.ts'
+
+/** Kubernetes removes these finalizers itself, once the pods have stopped. */
+const BUILT_IN_FINALIZERS = [
+  'orphan',
+  'foregroundDeletion',
+  'kubernetes.io/pvc-protection',
+  'batch.kubernetes.io/job-tracking',
+]
+/** The namespace controller begins after five seconds, and operators then need time for their finalizers. */
+const FINALIZER_WAIT_MS = 10_000
+const NORMAL_DELETION_MS = 120_000
+
+export async function describeOtherRuns(api: ApiClient): Promise<string[]> {
+  const { items } = await api.get<{ items: Namespace[] }>(`${NAMESPACES_PATH}?labelSelector=${RUN_LABEL}`)
+  const lines: string[] = []
+  const active = items.filter((each) => !isTerminating(each)).map(({ metadata }) => metadata.name)
+  if (active.length > 0) {
+    const command = suggestCommand(api.options.context, `delete namespace ${active.join(' ')}`)
+    lines.push(`Other runs have namespaces on this cluster. If those runs have ended, run: ${command}`)
+  }
+  for (const { metadata, status } of items.filter(isTerminating)) {
+    if (Date.now() - Date.parse(metadata.deletionTimestamp as string) < NORMAL_DELETION_MS) continue
+    const causes = status?.conditions?.filter((each) => each.status === 'True').map(({ message }) => message) ?? []
+    lines.push([`The namespace ${metadata.name} of an earlier run is still being deleted`, ...causes].join('. '))
+  }
+  return lines
+}
+
+/** Names the finalizers that hold the deleted namespace. Without any, it does not wait for the pods to stop. */
+export async function describeFinalizers(api: ApiClient, resources: readonly DiscoveredResource[]): Promise<string[]> {
+  const listHeld = async (resource: DiscoveredResource) => {
+    const { items } = await listMetadata(api, resource).catch(() => ({ items: [] }))
+    return items.flatMap(({ metadata }) => {
+      const finalizers = metadata.finalizers?.filter((name) => !BUILT_IN_FINALIZERS.includes(name)) ?? []
+      return finalizers.length > 0 ? [{ resource, name: metadata.name, finalizers }] : []
+    })
+  }
+  const listAllHeld = async (kinds: readonly DiscoveredResource[]) =>
+    (await Promise.all([...new Set(kinds)].map(listHeld))).flat()
+  let held = await listAllHeld(resources.filter(({ namespaced, kind }) => namespaced && kind !== 'Event'))
+  await poll(async () => {
+    held = await listAllHeld(held.map(({ resource }) => resource))
+    return held.length === 0
+  }, FINALIZER_WAIT_MS)
+  const { context, namespace } = api.options
+  return held.map(({ resource, name, finalizers }) => {
+    const target = `${[resource.plural, resource.group].filter(Boolean).join('.')}/${name}`
+    const command = suggestCommand(
+      context,
+      `-n ${namespace} patch ${target} --type=merge -p '{"metadata":{"finalizers":null}}'`,
+    )
+    return `The namespace ${namespace} is held by the finalizers of ${target}: ${finalizers.join(', ')}. If no controller will remove them, run: ${command}`
+  })
+}

@@ -1,0 +1,87 @@
+/** All watches of a connection, and whether what they have reported is current. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ResourceReference } from '#cluster/real/connection'
+import { type ApiObject, isTerminating } from '#protocol/objects'
+import { NAMESPACES_PATH } from '../paths.ts'
+import { readClock } from '../protocol.ts'
+import type { ApiClient } from './api-client.ts'
+import type { EventQueue } from './event-queue.ts'
+import { ResourceWatch } from './resource-watch.ts'
+import { poll } from './waiting.ts'
+
+const HEARTBEAT_INTERVAL_MS = 2_000
+/** After an answer this slow, the watches may be late too. */
+const SLOW_ANSWER_MS = 1_000
+
+export class Mirror {
+  private readonly api: ApiClient
+  private readonly queue: EventQueue
+  private readonly watches: ResourceWatch[] = []
+  private interruptionCount = 0
+  /** Set from an interruption until every watch has caught up. */
+  private recovery: Promise<void> | undefined
+
+  constructor(api: ApiClient, queue: EventQueue) {
+    this.api = api
+    this.queue = queue
+  }
+
+  watch(resource: ResourceReference): Promise<ApiObject[]> {
+    const watch = new ResourceWatch(this.api, resource, {
+      onEvent: (event) => this.queue.add(event),
+      onDisconnect: () => this.interrupt(),
+    })
+    this.watches.push(watch)
+    return watch.start()
+  }
+
+  /** A watch lags behind a command, but a condition after the command must see its writes. */
+  async awaitOwnWrites(): Promise<void> {
+    await Promise.all(this.watches.filter(({ resource }) => resource.namespaced).map((watch) => watch.catchUp()))
+  }
+
+  /** Waits until the server answers and all watches are connected. Returns whether events may have been delayed. */
+  async confirm(): Promise<boolean> {
+    const wasRecovering = this.recovery !== undefined
+    const countBefore = this.interruptionCount
+    const startMs = readClock()
+    await this.api.retry(() => this.requireNamespace())
+    if (readClock() - startMs > SLOW_ANSWER_MS) this.interrupt()
+    await this.recovery
+    return wasRecovering || this.interruptionCount > countBefore
+  }
+
+  async sendHeartbeats(): Promise<never> {
+    for (;;) {
+      await sleep(HEARTBEAT_INTERVAL_MS)
+      await this.confirm()
+      this.queue.add({ type: 'heartbeat' })
+    }
+  }
+
+  private async requireNamespace(): Promise<void> {
+    const { namespace } = this.api.options
+    const path = `${NAMESPACES_PATH}/${namespace}`
+    const response = await this.api.send({ method: 'GET', path })
+    if (response.code === 404 || isTerminating(JSON.parse(this.api.requireSuccess(response, path))))
+      throw new Error(`something else has deleted the test's namespace ${namespace}. Run the test again.`)
+  }
+
+  private interrupt(): void {
+    this.interruptionCount++
+    this.recovery ??= this.recover()
+  }
+
+  private async recover(): Promise<void> {
+    this.queue.pause()
+    const catchUpUninterrupted = async (): Promise<boolean> => {
+      const countBefore = this.interruptionCount
+      await Promise.all(this.watches.map((watch) => watch.catchUp()))
+      return this.interruptionCount === countBefore
+    }
+    if (!(await poll(catchUpUninterrupted, this.api.options.timeoutMs)))
+      throw this.api.createUnreachableError('its watches keep breaking')
+    this.recovery = undefined
+    this.queue.resume()
+  }
+}

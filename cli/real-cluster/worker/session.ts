@@ -1,0 +1,145 @@
+/** The asynchronous half of a connection. Its methods are the `SessionCalls`. */
+import { join } from 'node:path'
+import type { ResourceReference } from '#cluster/real/connection'
+import type { ApiObject } from '#protocol/objects'
+import { getErrorMessage } from '#runtime/error-message'
+import { NAMESPACES_PATH } from '../paths.ts'
+import type { PreparedCommand, RestRequest, SessionCalls, SessionOptions, WorkerEvent } from '../protocol.ts'
+import { restoreDefault } from '../rename.ts'
+import { ApiClient } from './api-client.ts'
+import { EventQueue } from './event-queue.ts'
+import { listGuards, NAMESPACE_LABELS } from './guards.ts'
+import { KubectlProcess, suggestCommand } from './kubectl-process.ts'
+import { describeFinalizers, describeOtherRuns } from './leftovers.ts'
+import { Mirror } from './mirror.ts'
+import { type Discovery, discover, readClusterEntry, requireDisposable } from './preflight.ts'
+import { listObjects } from './resource-watch.ts'
+import { createKubeconfig, verifySandbox } from './sandbox.ts'
+import { createWorkspace, type Workspace, writePrivateFile } from './workspace.ts'
+
+type AsyncCalls = {
+  [Method in keyof SessionCalls]: (
+    ...args: Parameters<SessionCalls[Method]>
+  ) => ReturnType<SessionCalls[Method]> | Promise<ReturnType<SessionCalls[Method]>>
+}
+
+export class Session implements AsyncCalls {
+  private readonly options: SessionOptions
+  /** Has the user's rights. Nothing that the test has written is sent through it. */
+  private readonly user: ApiClient
+  private readonly test: ApiClient
+  private readonly kubeconfig: string
+  private readonly queue: EventQueue
+  private readonly mirror: Mirror
+  private readonly commands = new Map<number, KubectlProcess>()
+  private workspace: Workspace | undefined
+  private clusterEntry: object = {}
+  private discovery: Discovery = { resources: [], groups: [], coreResources: [] }
+  /** Set once the namespace exists. */
+  private deleteOptions: string | undefined
+
+  constructor(options: SessionOptions, emit: (event: WorkerEvent) => void) {
+    this.options = options
+    this.user = new ApiClient('user', options)
+    this.test = new ApiClient('test', options)
+    this.kubeconfig = join(options.folder, 'kubeconfig')
+    this.queue = new EventQueue(emit)
+    this.mirror = new Mirror(this.user, this.queue)
+  }
+
+  async inspect() {
+    const { user, options } = this
+    this.clusterEntry = await readClusterEntry(options)
+    this.workspace = createWorkspace(options)
+    await user.start([`--context=${options.context}`])
+    await requireDisposable(user)
+    this.discovery = await discover(user)
+    const { gitVersion } = await user.get<{ gitVersion: string }>('/version')
+    return { version: gitVersion, resources: this.discovery.resources, notes: await describeOtherRuns(user) }
+  }
+
+  async createSandbox(): Promise<void> {
+    const { user, test } = this
+    const name = this.options.namespace
+    const created = await user.create<ApiObject>(NAMESPACES_PATH, { metadata: { name, labels: NAMESPACE_LABELS } })
+    const uid = created.metadata.uid as string
+    this.deleteOptions = JSON.stringify({ apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid } })
+    this.workspace?.deleteNamespaceOnExit(this.deleteOptions)
+    for (const [path, object] of listGuards(name, uid, this.discovery)) await user.create(path, object)
+    writePrivateFile(this.kubeconfig, await createKubeconfig(user, this.clusterEntry))
+    await test.start([`--kubeconfig=${this.kubeconfig}`])
+    await verifySandbox(test)
+    void this.mirror.sendHeartbeats()
+  }
+
+  watch(resource: ResourceReference): Promise<ApiObject[]> {
+    return this.mirror.watch(resource)
+  }
+
+  async list(resource: ResourceReference): Promise<ApiObject[]> {
+    return (await this.user.retry(() => listObjects(this.user, resource))).items
+  }
+
+  confirm(): Promise<boolean> {
+    return this.mirror.confirm()
+  }
+
+  start(id: number, { argv, stdin, files }: PreparedCommand, streams: boolean): void {
+    for (const { path, content } of files) if (content !== undefined) writePrivateFile(path, content)
+    const flags = [`--kubeconfig=${this.kubeconfig}`, `--cache-dir=${join(this.options.folder, 'cache')}`]
+    const kubectl = new KubectlProcess([...flags, ...argv], stdin)
+    this.commands.set(id, kubectl)
+    if (streams) kubectl.onLine((line) => this.queue.add({ type: 'line', id, line: this.restore(line) }))
+    void kubectl.output.then(async ({ exitCode, stdout, stderr }) => {
+      this.commands.delete(id)
+      // kubectl has many words for a lost connection or an expired token, so the server is asked directly.
+      if (exitCode !== 0) await this.test.get('/api')
+      await this.mirror.awaitOwnWrites()
+      this.queue.add({
+        type: 'exit',
+        id,
+        output: { exitCode, stdout: this.restore(stdout), stderr: this.restore(stderr) },
+      })
+    })
+  }
+
+  interrupt(id: number): void {
+    this.commands.get(id)?.interrupt()
+  }
+
+  send(id: number, request: RestRequest): void {
+    void this.test.send(request).then(async ({ code, body, warnings }) => {
+      await this.mirror.awaitOwnWrites()
+      const response = { code, body: this.restore(body), warnings: warnings.map((each) => this.restore(each)) }
+      this.queue.add({ type: 'response', id, response })
+    })
+  }
+
+  async close(): Promise<string[]> {
+    const { context, namespace } = this.options
+    for (const kubectl of this.commands.values()) kubectl.kill()
+    let isDeleted = false
+    try {
+      if (this.deleteOptions === undefined) return []
+      const path = `${NAMESPACES_PATH}/${namespace}`
+      const response = await this.user.send({ method: 'DELETE', path, body: this.deleteOptions })
+      // After a conflict, the name belongs to a namespace that this run has not created.
+      const isGone = response.code === 404 || response.code === 409
+      if (!isGone) this.user.requireSuccess(response, path)
+      isDeleted = true
+      return isGone ? [] : await describeFinalizers(this.user, this.discovery.resources)
+    } catch (error) {
+      const command = suggestCommand(context, `delete namespace ${namespace}`)
+      return [
+        `The namespace ${namespace} could not be deleted: ${getErrorMessage(error)}`,
+        `To delete it, run: ${command}`,
+      ]
+    } finally {
+      this.workspace?.close(isDeleted)
+    }
+  }
+
+  private restore(text: string): string {
+    return restoreDefault(text, this.options.namespace)
+  }
+}
