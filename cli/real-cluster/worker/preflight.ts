@@ -59,7 +59,9 @@ export async function discover(api: ApiClient): Promise<Discovery> {
   const resources = new Map<string, DiscoveredResource>()
   for (const resource of [...listWatchable('', 'v1', core.resources), ...lists.flat()]) {
     const key = `${resource.plural}.${resource.group}`
-    if (!resources.has(key)) resources.set(key, resource)
+    const preferred = resources.get(key)
+    if (preferred === undefined) resources.set(key, resource)
+    else resources.set(key, { ...preferred, otherVersions: [...(preferred.otherVersions ?? []), resource.version] })
   }
   return {
     resources: [...resources.values()],

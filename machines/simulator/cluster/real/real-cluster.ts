@@ -83,9 +83,9 @@ const MEMBER_SUPPORT: Readonly<Record<keyof Cluster, 'works' | 'refused'>> = {
 
 /**
  * These are mirrored from the start, and all others on first use. A workload can come and go before the first query,
- * and the output filter must know every Secret.
+ * the output filter must know every Secret, and only an Event shows what the namespace's guards deny to a controller.
  */
-const INITIAL_RESOURCES = ['namespaces', 'secrets', ...WORKLOAD_RESOURCES]
+const INITIAL_RESOURCES = ['namespaces', 'secrets', 'events', ...WORKLOAD_RESOURCES]
 
 class RealCluster extends Cluster {
   override readonly real: NonNullable<Cluster['real']>
