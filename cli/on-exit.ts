@@ -2,7 +2,7 @@
 import { getErrorMessage } from '#runtime/error-message'
 import { printErrorLine } from './output/terminal.ts'
 
-const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+export const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 /** Signals within this time count as one, because npx delivers Ctrl-C twice. */
 const REPEATED_SIGNAL_MS = 1_000
 

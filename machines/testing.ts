@@ -45,13 +45,13 @@ export {
   type ObservedTransition,
   observeLifecycle,
 } from '#testing/lifecycle/observe'
+export type { ModelClock } from '#testing/model/external-run'
 export { createLeaderElectionModel } from '#testing/model/models/leader-election'
 export { createNodeFailureModel } from '#testing/model/models/node-failure'
 export { createPodLifecycleModel } from '#testing/model/models/pod-lifecycle'
 export { createRolloutModel } from '#testing/model/models/rollout'
 export type { PayloadArbitrary } from '#testing/model/payloads'
 export { type ModelFailure, type ModelTestCoverage, type ModelVerdict, runModel } from '#testing/model/run-model'
-export { createSimulatedTarget, type ModelClock, type ModelTarget } from '#testing/model/target'
 export { type RegisterTest, type TestModelOptions, testModel } from '#testing/model/test-model'
 export type { ModelCondition, ModelTest, TraversalOptions } from '#testing/model/test-options'
 export { type RunScenarioOptions, runScenario, type ScenarioResult } from '#testing/scenario/scenario'

@@ -17,7 +17,6 @@ import { loadManifestPaths } from '../input/manifests.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
 
 export { InvalidInputError } from '../errors.ts'
-export { createKubeconfigTarget } from '../kubeconfig-target.ts'
 export { type LoadProgramOptions, loadProgram } from '../programs/load-program.ts'
 export type { SnapshotInfo, Snapshots } from '../serve/snapshots.ts'
 export {

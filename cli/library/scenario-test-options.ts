@@ -4,6 +4,7 @@ import { closedObject } from '#base/schema'
 import type { ClusterOptionsInput } from '#cluster-core/options/options'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
+import { MAX_TIMEOUT_MS } from '#testing/model/test-model'
 import type { Scenario, ScenarioBody } from '#testing/scenario/scenario'
 import { type CheckScenarioOptions, checkScenarioEntries } from '#testing/search/seeds'
 
@@ -13,7 +14,7 @@ export interface ScenarioTestOptions extends CheckScenarioOptions {
   readonly seeds?: number | undefined
   /** The kinds of random fault to inject. Default: those of the scenario's fault profile, otherwise none. */
   readonly faults?: CheckScenarioOptions['faults']
-  /** The timeout of the test case, in milliseconds of real time. Default 600,000. */
+  /** The timeout of the test case, in milliseconds of real time. Default 600,000. A real cluster has none. */
   readonly timeoutMs?: number | undefined
 }
 const optionsSchema = closedObject({ ...checkScenarioEntries, timeoutMs: v.optional(v.number()) })
@@ -37,7 +38,9 @@ export function createScenarioTest(
       throw new UsageError(
         "scenarioTest takes a name, cluster options and a function: scenarioTest('…', {}, ({ run }) => …)",
       )
-    declare(scenario, options, options.timeoutMs ?? 600_000)
+    const { timeoutMs = 600_000 } = options
+    // A timeout is chosen for virtual time. On a real cluster, only the limits of the waits apply.
+    declare(scenario, options, process.env['ORRERY_CONTEXT'] ? MAX_TIMEOUT_MS : timeoutMs)
   }
 }
 

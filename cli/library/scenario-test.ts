@@ -4,13 +4,15 @@ import { runTaskSync } from '#testing/engine/task'
 import { runLocalSearch } from '#testing/search/search'
 import type { ScriptStep } from '../inspector/protocol.ts'
 import { recordScript } from '../inspector/script.ts'
+import { runRealScenario } from '../real-cluster/run-scenario.ts'
+import { findSessionOfEnvironment } from '../real-cluster/session.ts'
 import type { LoadedScenario } from '../test/load.ts'
 import { createScenarioSetup, ScenarioRunner } from '../test/run-scenario.ts'
 import { resolveScenarioTestOptions, type ScenarioTestOptions } from './scenario-test-options.ts'
 import { assertVerdict } from './vitest/report.ts'
 
 /**
- * Runs a scenario.
+ * Runs a scenario, on a real cluster if `ORRERY_CONTEXT` names one.
  *
  * @param around Wraps the synchronous runs.
  * @throws {Error} With the failure report, unless it passes. The caller filters the error.
@@ -21,6 +23,11 @@ export async function runScenarioTest(
   around: <T>(run: () => T) => T = (run) => run(),
 ): Promise<void> {
   const strategy = { kind: 'seeds', options: resolveScenarioTestOptions(scenario, testOptions) } as const
+  const session = findSessionOfEnvironment()
+  if (session !== undefined) {
+    const real = await runRealScenario(session, scenario, { options: strategy.options, around })
+    return assertVerdict(scenario, real.verdict, () => ({ error: real.error }))
+  }
   const scripts = new WeakMap<Cluster, () => ScriptStep[]>()
   const setup = createScenarioSetup(scenario, {}, strategy)
   const runner = new ScenarioRunner(scenario, setup, (run) => scripts.set(run.cluster, recordScript(run)))

@@ -1,20 +1,11 @@
-import { writeSync } from 'node:fs'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { setLookAheadListener } from '#testing/engine/progress'
+import { printErrorLineSync } from './terminal.ts'
 
 const INTERVAL_MS = 10_000
 
-/** A run blocks its thread, and `process.stderr` of a blocked worker thread delivers nothing. */
-function writeToStandardError(line: string): void {
-  try {
-    writeSync(2, `${line}\n`)
-  } catch {
-    // A full or closed pipe must not fail the test.
-  }
-}
-
 /** Prints a line every ten seconds while a look-ahead without a budget of steps runs in this thread. */
-export function showLookAheadProgress(print = writeToStandardError): void {
+export function showLookAheadProgress(print = printErrorLineSync): void {
   let lastMs = 0
   setLookAheadListener((elapsedMs, limitMs) => {
     const nowMs = performance.now()

@@ -1,4 +1,5 @@
 /** The only module that writes to stdout and stderr, always through the output filter. */
+import { writeSync } from 'node:fs'
 import { styleText } from 'node:util'
 import {
   filterDocument,
@@ -59,6 +60,15 @@ export const printLine = (text: string): void => {
 /** @param onWritten Called once the line has left the process. */
 export const printErrorLine = (text: string, onWritten?: () => void): void => {
   writeStderr(`${filterText(text)}\n`, onWritten)
+}
+
+/** Prints from a run that blocks its thread. `process.stderr` of a blocked worker thread delivers nothing. */
+export function printErrorLineSync(text: string): void {
+  try {
+    writeSync(2, `${filterText(text)}\n`)
+  } catch {
+    // A full or closed pipe must not fail the test.
+  }
 }
 
 /** @param indent 0 prints one line. */

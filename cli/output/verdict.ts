@@ -67,13 +67,26 @@ export function formatFaultCounts({ faults, hits, points }: Coverage): string[] 
   return counts
 }
 
+/** Names the real cluster of a test, and what was ignored there. Returns no lines for a simulation. */
+export function formatRealCluster({ realCluster }: Pick<Verdict, 'realCluster'>): string[] {
+  if (realCluster === undefined) return []
+  const { context, version, ignored } = realCluster
+  if (version === null) return [`  Real cluster:  the test did not run on the context ${context}`]
+  return [`  Real cluster:  context ${context}, Kubernetes ${version}`, `  Ignored:       ${ignored.join(', ')}`]
+}
+
 const indent = (text: string): string => text.trimEnd().replace(/^(?=.)/gm, '  ')
 
 /** Formats a failure: its message, time and explanation, and the minimal set of faults that reproduces it. */
-export function formatFailure(name: string, failure: Diagnostic & Partial<Counterexample>): string[] {
+export function formatFailure(
+  name: string,
+  failure: Diagnostic & Partial<Counterexample>,
+  { realCluster }: Pick<Verdict, 'realCluster'> = {},
+): string[] {
   const { seed, atMs, kind, explanation, programActivity = [], faults = [], exposedBy = [] } = failure
+  const origin = realCluster ? `context ${realCluster.context}` : `seed ${seed}`
   return [
-    `${colorize('red', 'FAIL')}  ${name} (seed ${seed}, at ${formatVirtualTime(atMs)})`,
+    `${colorize('red', 'FAIL')}  ${name} (${origin}, at ${formatVirtualTime(atMs)})`,
     ...toRecordedFailure(name, failure).messages.map(indent),
     ...(explanation === undefined ? [] : formatExplanation(explanation).split('\n').map(indent)),
     ...programActivity.map(indent),
@@ -157,8 +170,9 @@ export function formatVerdictLines<F extends Diagnostic>(
   }
   return [
     ...formatWarningsAndUnchecked(verdict),
-    ...failures.flatMap((failure) => [...formatFailure(name, failure), ...formatReplay(failure)]),
+    ...failures.flatMap((failure) => [...formatFailure(name, failure, verdict), ...formatReplay(failure)]),
     ...(conclusion === undefined ? [] : [conclusion]),
+    ...formatRealCluster(verdict),
     ...(status !== 'inconclusive' || failures.length > 0 ? [] : formatReplay()),
   ]
 }

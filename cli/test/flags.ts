@@ -10,6 +10,12 @@ function parseBudgetFlag(text: string): number | string {
   throw new InvalidArgumentError('Expected a whole number of runs or a duration, for example 100 or 5m.')
 }
 
+/** kubectl takes an empty name, as from an unset variable, to mean the current context. */
+function parseContextFlag(text: string): string {
+  if (text.trim() === '') throw new InvalidArgumentError('Expected the name of a context, for example kind-kind.')
+  return text
+}
+
 const createScenarioFlags = () =>
   new Command()
     .option('--seeds <n>', 'random runs (default: from the test, or 20; 1 if systematic)', parseWholeNumberFlag)
@@ -30,6 +36,7 @@ const createScenarioFlags = () =>
     .option('--settles', 'at the end, every workload must become ready and stay ready')
     .option('--stable-for <duration>', 'how long a condition must stay true (default: at least 1m)', parseDurationFlag)
     .option('--within <duration>', 'the timeout of eventually() and --settles (default: 10m)', parseDurationFlag)
+    .option('--context <name>', 'run once on the real cluster of this kubeconfig context', parseContextFlag)
     .addOption(
       new Option('--systematic', 'inject faults at every API write, singly and then in pairs').conflicts([
         'every',

@@ -10,7 +10,7 @@ import { formatPath, getPathKey, listEventKeys, type PlannedPath } from '#testin
 import { planModelPoints } from '#testing/model/path-faults'
 import type { PathResult } from '#testing/model/path-results'
 import type { PathOutcome } from '#testing/model/path-run'
-import { type ModelFailure, ModelRunner } from '#testing/model/run-model'
+import { type JudgedPaths, ModelRunner } from '#testing/model/run-model'
 import { type ModelPlan, planModelTest } from '#testing/model/test-plan'
 import { hasPassed } from '#testing/search/search'
 import { InvalidInputError } from '../errors.ts'
@@ -104,6 +104,16 @@ function findPath({ paths }: ModelPlan, { index, key }: PathJob): PlannedPath | 
   return path && getPathKey(path) === key ? path : undefined
 }
 
+/** Returns a verdict as JSON data. The events of a failure are left out, because their payloads may not be cloneable. */
+export function toModelVerdictData({ verdict, failedRuns, runner }: JudgedPaths) {
+  const { overlay: _, ...coverage } = verdict.coverage
+  const failures = verdict.failures.map(({ recording, overlay, events, ...failure }, i) => ({
+    ...failure,
+    path: formatPath((failedRuns[i] as PathOutcome).path),
+  }))
+  return { ...verdict, coverage: { ...coverage, bounded: runner.plan.isBounded }, failures }
+}
+
 export function createModelJobs(overrides: ModelOverrides, { model, name, file }: LoadedScenario) {
   if (model === undefined) throw new InvalidInputError(`${file}: "${name}" is not a model`)
   const createToken = (
@@ -114,25 +124,17 @@ export function createModelJobs(overrides: ModelOverrides, { model, name, file }
     const test = { kind: 'model', file: relative(process.cwd(), file), name, overrides, ...run } as const
     return cluster && encodeReplayToken(recordModelPath(cluster, test, recorded))
   }
-  /** Prepares a failure for the main thread. Its events are left out, because their payloads may not be cloneable. */
-  const describeFailure = (runner: ModelRunner, outcome: PathOutcome, original: ModelFailure) => {
-    const { recording, overlay, events, ...failure } = original
-    const explained = outcome.cluster ? explainFailure(outcome.cluster, failure) : failure
-    const token = outcome.cluster && createToken(outcome, describeModelRun(runner, outcome, explained))
-    return { ...explained, path: formatPath(outcome.path), ...(token !== undefined && { token }) }
-  }
   const judge = async (runner: ModelRunner, needsRun: boolean) => {
-    const { verdict, failed, failedRuns } = await runner.judgeModel()
-    const failures = verdict.failures.map((failure, i) =>
-      describeFailure(runner, failedRuns[i] as PathOutcome, failure),
-    )
-    const { overlay, ...coverage } = verdict.coverage
-    const result = {
-      ...verdict,
-      coverage: { ...coverage, bounded: runner.plan.isBounded },
-      failures,
-      token: failures[0]?.token,
-    }
+    const judged = await runner.judgeModel()
+    const { failed, failedRuns } = judged
+    const verdict = toModelVerdictData(judged)
+    const failures = verdict.failures.map((failure, i) => {
+      const outcome = failedRuns[i] as PathOutcome
+      const explained = outcome.cluster ? explainFailure(outcome.cluster, failure) : failure
+      const token = outcome.cluster && createToken(outcome, describeModelRun(runner, outcome, explained))
+      return { ...explained, ...(token !== undefined && { token }) }
+    })
+    const result = { ...verdict, failures, token: failures[0]?.token }
     if (!needsRun || result.token !== undefined) return result
     const shown = failed ?? (await withoutConsoleOutput(() => runner.showDefaultPath()))
     const modelRun = describeModelRun(runner, shown)

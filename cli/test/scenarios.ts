@@ -3,11 +3,13 @@
 import { groupBy } from '#base/collections/group-by'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { runTaskAsync } from '#testing/engine/task'
-import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
+import { createDiagnostic, type Diagnostic, judge, type Verdict } from '#testing/engine/verdict'
 import { formatModelCoverage } from '#testing/graph/coverage'
 import { listRunResults } from '#testing/model/path-results'
 import type { ModelTestCoverage } from '#testing/model/run-model'
+import { planModelTest } from '#testing/model/test-plan'
 import { driveSearch, getHarmKey, type SearchPacer } from '#testing/search/search'
+import type { CheckScenarioOptions } from '#testing/search/seeds'
 import { warnOfUnusedAcceptedFindings } from '#testing/search/systematic/accepted'
 import { type FaultCoverage, formatFaultCoverage } from '#testing/search/systematic/coverage'
 import { describeError, EXIT_CODES } from '../errors.ts'
@@ -15,6 +17,7 @@ import type { ConfigFlag } from '../input/config.ts'
 import type { ScriptStep } from '../inspector/protocol.ts'
 import { writeRequestedReport } from '../inspector/report.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
+import { STOP_SIGNALS } from '../on-exit.ts'
 import {
   applyStrictMode,
   createTestAssumptionFormatter,
@@ -28,15 +31,21 @@ import {
   formatAcceptedFileEntry,
   formatChecks,
   formatFaultCounts,
+  formatRealCluster,
   formatReplayCommands,
   formatVerdict,
   formatVerdictLines,
   getExitCode,
 } from '../output/verdict.ts'
+import { createRealModelRunner } from '../real-cluster/run-model.ts'
+import { runRealScenario } from '../real-cluster/run-scenario.ts'
+import { RealClusterSession } from '../real-cluster/session.ts'
 import { formatModelTestCoverage, type SearchSetup, withOmissions, withTestOptions } from './declared-tests.ts'
 import { announceFailure } from './first-failure.ts'
-import type { LoadedScenario } from './load.ts'
-import { driveModelJobs } from './model-jobs.ts'
+import { isLoadedModel, type LoadedModel, type LoadedScenario } from './load.ts'
+import { driveModelJobs, toModelVerdictData } from './model-jobs.ts'
+import { applyModelOverrides, type ModelOverrides } from './model-overrides.ts'
+import { runModelCode } from './recorded-model.ts'
 import { readRecording } from './recording.ts'
 import type { RecordedModelRun, RunRecording, ScenarioSetup } from './recording-setup.ts'
 import { createScenarioSetup } from './run-scenario.ts'
@@ -102,7 +111,66 @@ export async function checkScenarios(
       exitCodes.push(toExitCode(outcome, runner))
     }
   })
-  if (flags.json === true) printJson(outcomes.map(({ script, modelRun, ...outcome }) => outcome))
+  await reportOutcomes(scenarios, outcomes, exitCodes, flags)
+}
+
+/** Runs each scenario, and each path of each model, once on a real cluster. Prints the results and sets the exit code. */
+export async function confirmScenarios(
+  context: string,
+  scenarios: readonly LoadedScenario[],
+  overrides: Partial<ClusterOptions>,
+  options: CheckScenarioOptions,
+  flags: ScenarioCheckFlags,
+): Promise<void> {
+  // A listener, such as one of the user's application, cannot run while a wait blocks the thread. Without one, the signal
+  // ends the process at once, and the connection still has the namespace deleted.
+  for (const signal of STOP_SIGNALS) process.removeAllListeners(signal)
+  const session = new RealClusterSession(context)
+  const outcomes: ScenarioOutcome[] = []
+  for (const scenario of scenarios) {
+    const search = withTestOptions({ kind: 'seeds', options }, scenario)
+    const verdict = isLoadedModel(scenario)
+      ? await confirmModel(session, scenario, options)
+      : (await runRealScenario(session, scenario, { options: search.options as CheckScenarioOptions, overrides }))
+          .verdict
+    const outcome = withOmissions({ scenario: scenario.name, complete: true, ...verdict }, scenario)
+    if (flags.json !== true) for (const line of formatOutcome(outcome, getExitCode(outcome), [], flags)) printLine(line)
+    outcomes.push(outcome)
+  }
+  await reportOutcomes(scenarios, outcomes, outcomes.map(getExitCode), flags)
+}
+
+const confirmModel = (
+  session: RealClusterSession,
+  { model, file }: LoadedModel,
+  overrides: ModelOverrides,
+): Promise<Verdict> =>
+  runModelCode(file, async () => {
+    const plan = planModelTest(applyModelOverrides(model, overrides))
+    return toModelVerdictData(await createRealModelRunner(plan, session).judgeModel())
+  })
+
+/** A seed would suggest that a run on a real cluster can be repeated. */
+function toJsonOutcome({ script, modelRun, ...outcome }: ScenarioOutcome): object {
+  if (outcome.realCluster === undefined) return outcome
+  const omitSeeds = (diagnostics: readonly Diagnostic[]) => diagnostics.map(({ seed, ...diagnostic }) => diagnostic)
+  const { failures, inconclusive, warnings } = outcome
+  return {
+    ...outcome,
+    failures: omitSeeds(failures),
+    inconclusive: omitSeeds(inconclusive),
+    warnings: omitSeeds(warnings),
+  }
+}
+
+/** Prints the JSON output, writes the report files and sets the exit code. */
+async function reportOutcomes(
+  scenarios: readonly LoadedScenario[],
+  outcomes: readonly ScenarioOutcome[],
+  exitCodes: readonly number[],
+  flags: ScenarioCheckFlags,
+): Promise<void> {
+  if (flags.json === true) printJson(outcomes.map(toJsonOutcome))
   const exitCode = combineExitCodes(exitCodes)
   process.exitCode = exitCode
   writeTestReports(
@@ -214,8 +282,10 @@ function judgeIncompleteSearch(
   return { ...verdict, failures: groups.map(([first]) => first) }
 }
 
-const formatCounts = ({ coverage }: Verdict): string =>
-  `${pluralize(coverage.runs, 'run')}, ${formatChecks(coverage, ...formatFaultCounts(coverage))}`
+function formatCounts({ coverage, realCluster }: Verdict): string {
+  const faultCounts = realCluster ? [] : formatFaultCounts(coverage)
+  return `${pluralize(coverage.runs, 'run')}, ${formatChecks(coverage, ...faultCounts)}`
+}
 
 function formatCoverage({ coverage }: Verdict): string[] {
   if ('paths' in coverage) return formatModelTestCoverage(coverage as ModelTestCoverage)
@@ -223,12 +293,17 @@ function formatCoverage({ coverage }: Verdict): string[] {
 }
 
 function toReportedTest(outcome: ScenarioOutcome, { loadedConfig }: ConfigFlag): ReportedTest {
-  const coverage = formatCoverage(outcome).join('\n')
-  return {
+  const realCluster = formatRealCluster(outcome).map((line) => line.trim())
+  const coverage = [...realCluster, ...formatCoverage(outcome)].join('\n')
+  const test = {
     name: outcome.scenario,
     summary: formatCounts(outcome),
     ...(coverage !== '' && { coverage }),
     verdict: outcome,
+  }
+  if (outcome.realCluster !== undefined) return test
+  return {
+    ...test,
     formatReplay(failure?: ScenarioOutcome['failures'][number]) {
       const { token } = failure ?? outcome
       return token === undefined ? [] : formatReplayCommands(readRecording(token), loadedConfig)

@@ -1,15 +1,23 @@
 /** Models as vitest cases. It does not import vitest, because `kube-orrery/testing` uses it in Node.js too. */
 import type { TestContext } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
-import { registerModelCases, type TestModelOptions } from '#testing/model/test-model'
+import {
+  MAX_TIMEOUT_MS,
+  type ModelReporter,
+  registerModelCases,
+  type TestModelOptions,
+} from '#testing/model/test-model'
+import { planModelTest } from '#testing/model/test-plan'
 import { filterError } from '../../output/filter.ts'
+import { createRealModelRunner } from '../../real-cluster/run-model.ts'
+import { findSessionOfEnvironment } from '../../real-cluster/session.ts'
 import { filterTestErrors } from './filter.ts'
 import type { AssertModelVerdict } from './model-report.ts'
 
 /** See `testModel` in `kube-orrery/testing`. */
 export function testModelWithReports<M extends AnyStateMachine, S>(options: TestModelOptions<M, S>): void {
   let assertModelVerdict: AssertModelVerdict | undefined
-  registerModelCases(options, async (judge, context) => {
+  const report: ModelReporter = async (judge, context) => {
     const { task, onTestFailed } = context as Partial<TestContext>
     onTestFailed?.(filterTestErrors)
     // The import is lazy, because it loads much of the CLI, which other users of `kube-orrery/testing` do not need.
@@ -20,5 +28,10 @@ export function testModelWithReports<M extends AnyStateMachine, S>(options: Test
     } catch (error) {
       throw onTestFailed === undefined ? filterError(error) : error
     }
-  })
+  }
+  const session = findSessionOfEnvironment()
+  if (session === undefined) return registerModelCases(options, report)
+  // A timeout is chosen for virtual time. On a real cluster, only the limits of the waits apply.
+  const runner = createRealModelRunner(planModelTest(options), session)
+  registerModelCases({ ...options, timeoutMs: MAX_TIMEOUT_MS }, report, runner)
 }

@@ -11,7 +11,13 @@ import { createTestAssumptionFormatter } from '../../output/assumptions.ts'
 import { filterText } from '../../output/filter.ts'
 import { UnsafeLinkError } from '../../output/links.ts'
 import { getResultPath } from '../../output/results.ts'
-import { formatFailure, formatReplayCommands, formatWarningsAndUnchecked } from '../../output/verdict.ts'
+import { printErrorLineSync } from '../../output/terminal.ts'
+import {
+  formatFailure,
+  formatRealCluster,
+  formatReplayCommands,
+  formatWarningsAndUnchecked,
+} from '../../output/verdict.ts'
 import type { LoadedScenario } from '../../test/load.ts'
 import type { RunRecording } from '../../test/recording-setup.ts'
 
@@ -47,8 +53,11 @@ export async function assertVerdict<F extends Diagnostic>(
     ...formatWarningsAndUnchecked({ ...verdict, inconclusive: [] }),
   ]
   if (notes.length > 0) console.warn(filterText(notes.join('\n')))
+  const realCluster = formatRealCluster(verdict)
+  // A reporter may hide the console output of a test that has passed.
+  if (verdict.ok && realCluster.length > 0) return printErrorLineSync([`PASS  ${name}`, ...realCluster].join('\n'))
   if (verdict.ok) return printUnreachedTime(name, verdict)
-  const reasons = formatWarningsAndUnchecked({ ...verdict, warnings: [] })
+  const reasons = [...formatWarningsAndUnchecked({ ...verdict, warnings: [] }), ...realCluster]
   const [failure] = verdict.failures
   if (failure === undefined) throw new Error([`INCONCLUSIVE  ${name}`, ...reasons].join('\n'))
   const run = reproduce(failure)

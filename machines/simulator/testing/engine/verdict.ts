@@ -89,6 +89,16 @@ export interface Requirement {
   readonly unmet?: { readonly outcome: 'failed' | 'inconclusive' | 'warning'; readonly diagnostic: Diagnostic }
 }
 
+/** The real cluster on which a test was asked to run. See docs/guides/real-cluster.md. */
+export interface RealClusterSummary {
+  /** The name of the kubeconfig context. */
+  readonly context: string
+  /** The version of the API server, such as `v1.34.3`. Null if no run got to the cluster. */
+  readonly version: string | null
+  /** What applies only to a simulation, such as `nodes` and `generated faults`. */
+  readonly ignored: readonly string[]
+}
+
 /** The result of one run of a test. */
 export interface RunResult {
   readonly seed: number
@@ -110,10 +120,15 @@ export interface RunResult {
   /** Absent if the run has not looked ahead, or has failed meanwhile. */
   readonly lookAhead?: LookAheadResult | undefined
   readonly assumptions: readonly SimulatorAssumption[]
+  /** Absent in a simulation. */
+  readonly realCluster?: RealClusterSummary
 }
 
 /** The outcome of a scenario, model, fault search, manifest check or replay. See docs/reference/verdicts.md. */
-export interface Verdict<C extends Coverage = Coverage> extends VerdictFields<C, Diagnostic, SimulatorAssumption> {}
+export interface Verdict<C extends Coverage = Coverage> extends VerdictFields<C, Diagnostic, SimulatorAssumption> {
+  /** Absent in a simulation. */
+  readonly realCluster?: RealClusterSummary
+}
 
 export type DiagnosticInput = Pick<Diagnostic, 'kind' | 'property' | 'message'> & Partial<Diagnostic>
 
@@ -237,7 +252,15 @@ export function judge(
     warnings: removeDuplicates(lists.warning),
     coverage,
     assumptions: mergeSimulatorAssumptions(results.flatMap(({ assumptions }) => assumptions)),
+    ...summarizeRealCluster(results),
   }
+}
+
+function summarizeRealCluster(results: readonly RunResult[]): Pick<Verdict, 'realCluster'> {
+  const summaries = results.flatMap(({ realCluster }) => realCluster ?? [])
+  const summary = summaries.find(({ version }) => version !== null) ?? summaries[0]
+  if (summary === undefined) return {}
+  return { realCluster: { ...summary, ignored: [...new Set(summaries.flatMap(({ ignored }) => ignored))] } }
 }
 
 const NOTHING_CHECKED_DIAGNOSTIC = createDiagnostic({

@@ -1,4 +1,4 @@
-/** The run of a model's path on a system that is not simulated. */
+/** The run of a model's path on a system that has no `Cluster`. */
 import { Cluster } from '#cluster/cluster'
 import { MIN_WINDOW_MS, resolveWait } from '#cluster/waiting'
 import { UsageError } from '#runtime/options/usage-error'
@@ -19,11 +19,17 @@ import { getLastStep, isTimerEvent, type PlannedPath } from './path.ts'
 import { listConditions, type PathOutcome, type PathRun, type StateCondition } from './path-run.ts'
 import { getStepClaims } from './step-claims.ts'
 import { StepLog } from './step-log.ts'
-import type { ModelClock } from './target.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
 const POLL_INTERVAL_MS = 500
 const OVERLAP_NEEDS_CLUSTER = 'overlap: setup must return a simulated cluster, or an object with a "cluster" field'
+
+/** A wall clock. If the system under test has one in its `clock` field, its conditions are polled in real time. */
+export interface ModelClock {
+  /** Returns the milliseconds since an arbitrary fixed time. */
+  now(): number
+  sleep(durationMs: number): PromiseLike<unknown>
+}
 
 interface Invariant {
   readonly name: string

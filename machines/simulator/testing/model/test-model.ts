@@ -48,12 +48,12 @@ export function testModel<M extends AnyStateMachine, S>(options: TestModelOption
 export function registerModelCases<M extends AnyStateMachine, S>(
   options: TestModelOptions<M, S>,
   report: ModelReporter,
+  runner = new ModelRunner(planModelTest(options)),
 ): void {
-  const plan = planModelTest(options)
+  const { plan } = runner
   const { test = (globalThis as { test?: RegisterTest }).test, timeoutMs = DEFAULT_STEP_TIMEOUT_MS } = options
   if (test === undefined)
     throw new UsageError('testModel: import it from kube-orrery/vitest, pass a "test" function, or use runModel')
-  const runner = new ModelRunner(plan)
   // A model may keep its handles in variables, so its cases run one after another even in a concurrent suite.
   let previous: Promise<JudgedPaths> | undefined
   const register = (name: string, judge: () => Promise<JudgedPaths>, limitMs: number): void => {

@@ -1,10 +1,10 @@
 /** A model of a Deployment rollout. It uses only the API, so it also runs on a real cluster. */
 import { createMachine } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import type { Deployment, ReplicaSet } from '#protocol/objects'
 import { buildTemplate, buildWorkload } from '../../graph/manifests.ts'
-import { createSimulatedTarget, type ModelTarget } from '../target.ts'
 import type { ModelTest } from '../test-options.ts'
 
 const machine = createMachine({
@@ -26,15 +26,17 @@ const [ORIGINAL_IMAGE, UPDATED_IMAGE, MISSING_IMAGE] = ['nginx:1.26', 'nginx:1.2
 
 const deploy =
   (image: string, paused = false) =>
-  (target: ModelTarget) =>
-    target.apply(buildWorkload('Deployment', 'web', { replicas: 2, paused, template: buildTemplate('web', { image }) }))
+  (cluster: Cluster) =>
+    cluster.apply(
+      buildWorkload('Deployment', 'web', { replicas: 2, paused, template: buildTemplate('web', { image }) }),
+    )
 
 const isGenerationObserved = ({ metadata, status }: Deployment): boolean =>
   status?.observedGeneration === metadata.generation
 
-const describeReplicaSets = (target: ModelTarget): string[] =>
-  target
-    .get<ReplicaSet>('replicasets')
+const describeReplicaSets = (cluster: Cluster): string[] =>
+  cluster
+    .get<ReplicaSet>('replicasets', 'default')
     .filter(({ spec, status }) => spec.replicas || status?.replicas)
     .map(
       ({ spec, status }) =>
@@ -45,15 +47,14 @@ const describeReplicaSets = (target: ModelTarget): string[] =>
 /** Returns a condition: the controller has observed the Deployment, and only the given ReplicaSets have pods. */
 const hasReplicaSets =
   (...expected: string[]) =>
-  (target: ModelTarget): boolean =>
-    target.get<Deployment>('deployments').every(isGenerationObserved) &&
-    describeReplicaSets(target).join() === expected.join()
+  (cluster: Cluster): boolean =>
+    cluster.get<Deployment>('deployments', 'default').every(isGenerationObserved) &&
+    describeReplicaSets(cluster).join() === expected.join()
 
 /** Returns a test for `testModel`: a Deployment is updated, paused, given a missing image, rolled back and deleted. */
-export const createRolloutModel = (options: Partial<ClusterOptions> = {}): ModelTest<typeof machine, ModelTarget> => ({
+export const createRolloutModel = (options: Partial<ClusterOptions> = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
-  setup: () => createSimulatedTarget(createCluster({ nodes: 1, ...options })),
-  teardown: (target) => target.close(),
+  setup: () => createCluster({ nodes: 1, ...options }),
   events: {
     create: deploy(ORIGINAL_IMAGE),
     update: deploy(UPDATED_IMAGE),
@@ -61,7 +62,7 @@ export const createRolloutModel = (options: Partial<ClusterOptions> = {}): Model
     updateToMissingImage: deploy(MISSING_IMAGE),
     resume: deploy(UPDATED_IMAGE),
     rollBack: deploy(ORIGINAL_IMAGE),
-    delete: (target) => target.delete('deployment/web'),
+    delete: (cluster) => cluster.kubectl.delete('deployment/web', { wait: false }),
   },
   states: {
     absent: hasReplicaSets(),

@@ -1,0 +1,52 @@
+/** Runs each path of a model once on a real cluster. */
+import { runTaskAsync } from '#testing/engine/task'
+import { formatPath, formatStepState, type PlannedPath, type PlannedStep } from '#testing/model/path'
+import type { PathOutcome } from '#testing/model/path-run'
+import { ModelRunner } from '#testing/model/run-model'
+import { type PathController, runPath } from '#testing/model/run-path'
+import { hasFaults, type ParsedModelTest } from '#testing/model/test-options'
+import type { ModelPlan } from '#testing/model/test-plan'
+import type { RealClusterSession } from './session.ts'
+
+const NOT_REAL_MESSAGE =
+  'the model did not run on the real cluster. Its setup must call createCluster(), and return that cluster or an object with a "cluster" field.'
+
+export function createRealModelRunner(plan: ModelPlan, session: RealClusterSession): ModelRunner {
+  // Only a second run of a path could show when half of a step is over.
+  const paths = plan.paths.filter((path) => path.every(({ overlap }) => overlap !== 'halfway'))
+  const ignored = ['look-ahead']
+  if (hasFaults(plan.test)) ignored.unshift('generated faults')
+  if (paths.length < plan.paths.length) ignored.push('halfway overlaps')
+  const test = { ...plan.test, faults: 'none' } as const
+  return new ModelRunner(
+    { ...plan, test, paths },
+    { runOnRealCluster: (path) => runRealPath(session, test, path, ignored) },
+  )
+}
+
+async function runRealPath(
+  session: RealClusterSession,
+  test: ParsedModelTest,
+  path: PlannedPath,
+  ignored: readonly string[],
+): Promise<PathOutcome> {
+  const name = `${test.machine.id}: ${formatPath(path)}`
+  // The cluster is left out, because it has nothing to record, replay or inspect.
+  const { cluster: _, ...outcome } = await session.run({
+    name,
+    ignored,
+    execute(run) {
+      let index = 0
+      const controller: PathController = {
+        beforeStep(cluster) {
+          if (cluster === undefined || cluster !== run.cluster) run.refuse(NOT_REAL_MESSAGE)
+          run.label = `${name}: step ${index} (${formatStepState(path[index] as PlannedStep)})`
+          index++
+        },
+        afterStep: () => undefined,
+      }
+      return runTaskAsync(runPath(test, path, { controller }))
+    },
+  })
+  return { path: path.slice(0, 1), steps: [], error: undefined, ...outcome, systemKind: 'real-time' }
+}

@@ -1,0 +1,152 @@
+/** Runs tests on a real cluster: decides which `createCluster()` is real, and closes its connection when the run ends. */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import type { Cluster } from '#cluster/cluster'
+import { setClusterProvider } from '#cluster/create'
+import { RealClusterError, type RealConnection } from '#cluster/real/connection'
+import { createRealCluster } from '#cluster/real/real-cluster'
+import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { Awaitable } from '#testing/engine/task'
+import { createDiagnostic, createRunResult, type RunResult } from '#testing/engine/verdict'
+import { printErrorLineSync } from '../output/terminal.ts'
+import { connectToRealCluster } from './connect.ts'
+
+/** Longer than the 100 ms for which vitest holds back its messages. */
+const PAUSE_BEFORE_RUN_MS = 300
+/** A test may install fake timers later. */
+const { setTimeout: setRealTimeout } = globalThis
+
+/** Follows a run through its `await`s, so that the code of a concurrent test still gets simulated clusters. */
+const currentRun = new AsyncLocalStorage<RealRun>()
+
+interface RealRunRequest<O> {
+  /** Names the run in the lines that show its progress. */
+  readonly name: string
+  /** What the test asks for and does not get, apart from the options of its cluster. */
+  readonly ignored: readonly string[]
+  /** Runs the test, whose call of `createCluster()` returns the real cluster. */
+  execute(run: RealRun): Awaitable<O>
+}
+
+/** The runs of one process on one context. */
+export class RealClusterSession {
+  private readonly context: string
+  private connectionError: RealClusterError | undefined
+  private previousRun: Promise<unknown> = Promise.resolve()
+
+  constructor(context: string) {
+    this.context = context
+    setClusterProvider((options) => currentRun.getStore()?.provideCluster(options))
+  }
+
+  /**
+   * Runs a test once. A `RealClusterError` makes the result inconclusive, and may leave out the other fields. Runs take
+   * turns, because one that blocks the thread would use up the real time of another.
+   */
+  run<O extends { readonly result: RunResult }>(
+    request: RealRunRequest<O>,
+  ): Promise<Partial<O> & { readonly result: RunResult }> {
+    const running = this.previousRun.then(() => this.runNow(request))
+    this.previousRun = running.catch(() => undefined)
+    return running
+  }
+
+  private async runNow<O extends { readonly result: RunResult }>({ name, ignored, execute }: RealRunRequest<O>) {
+    // Output and vitest's calls to its main process finish first. Vitest 3 fails a call that is open for a minute.
+    if (this.connectionError === undefined) await new Promise((resolve) => setRealTimeout(resolve, PAUSE_BEFORE_RUN_MS))
+    const run = new RealRun(name, () => this.connect())
+    let outcome: Partial<O> = {}
+    try {
+      outcome = await currentRun.run(run, () => execute(run))
+    } catch (error) {
+      run.error ??= findRealClusterError(error)
+      if (run.error === undefined) throw error
+    } finally {
+      run.close()
+    }
+    const real = run.cluster?.real
+    const realCluster = {
+      context: this.context,
+      version: real?.server.version ?? null,
+      ignored: [...new Set([...(real?.ignored ?? []), ...ignored])],
+    }
+    const result = run.error ? toInconclusiveResult(run.error) : (outcome.result as RunResult)
+    return { ...outcome, result: { ...result, realCluster } }
+  }
+
+  /** A failed attempt is not repeated, because each may wait for a timeout. */
+  private connect(): RealConnection {
+    if (this.connectionError !== undefined) throw this.connectionError
+    try {
+      return connectToRealCluster(this.context, printErrorLineSync)
+    } catch (error) {
+      this.connectionError = findRealClusterError(error)
+      throw error
+    }
+  }
+}
+
+/** One run, which has at most one cluster. */
+class RealRun {
+  cluster: Cluster | undefined
+  /** Why the run cannot be judged. It is kept here, because the test's code may catch it. */
+  error: RealClusterError | undefined
+  /** Says where the run is, in the lines that show its progress. */
+  label: string
+  private readonly connect: () => RealConnection
+  private connection: RealConnection | undefined
+  private isClosed = false
+
+  constructor(label: string, connect: () => RealConnection) {
+    this.label = label
+    this.connect = connect
+  }
+
+  /** Returns undefined after the run, because a timer or a server that it has started still has its async context. */
+  provideCluster(options: ClusterOptionsInput): Cluster | undefined {
+    if (this.isClosed) return undefined
+    if (this.connection !== undefined)
+      this.refuse(
+        'the test creates a second cluster, but a run on a real cluster has only one. Run it on the simulator.',
+      )
+    try {
+      this.connection = this.connect()
+      const clientImage = process.env['ORRERY_CLIENT_IMAGE']
+      this.cluster = createRealCluster(this.connection, options, { ...(clientImage && { clientImage }) })
+      return this.cluster
+    } catch (error) {
+      this.error ??= findRealClusterError(error)
+      throw error
+    }
+  }
+
+  /** Makes the run inconclusive. */
+  refuse(message: string): never {
+    this.error ??= new RealClusterError(message)
+    throw this.error
+  }
+
+  close(): void {
+    this.isClosed = true
+    this.connection?.close()
+  }
+}
+
+function findRealClusterError(error: unknown): RealClusterError | undefined {
+  if (error instanceof RealClusterError) return error
+  return error instanceof Error ? findRealClusterError(error.cause) : undefined
+}
+
+const toInconclusiveResult = ({ message }: RealClusterError): RunResult =>
+  createRunResult({
+    inconclusive: [createDiagnostic({ kind: 'coverage', property: `real cluster: ${message}`, message })],
+  })
+
+const sessionsByContext = new Map<string, RealClusterSession>()
+
+/** Returns the session that `ORRERY_CONTEXT` asks for. Only the test frameworks use it, and never the CLI. */
+export function findSessionOfEnvironment(): RealClusterSession | undefined {
+  const context = process.env['ORRERY_CONTEXT']
+  if (!context) return undefined
+  if (!sessionsByContext.has(context)) sessionsByContext.set(context, new RealClusterSession(context))
+  return sessionsByContext.get(context)
+}
