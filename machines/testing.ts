@@ -24,6 +24,7 @@ export {
   type DiagnosticKind,
   formatDiagnostics,
   type Harm,
+  type RealClusterSummary,
   type UnreachedTimer,
   type Verdict,
   type VerdictStatus,

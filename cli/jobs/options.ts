@@ -8,7 +8,7 @@ import { parseWholeNumberFlag } from '../options.ts'
 const [MAX_DEFAULT_THREADS, MAX_THREADS] = [8, 256]
 
 export const createWorkersOption = () =>
-  new Option('--workers <n>', `number of worker threads (default: one per core, at most ${MAX_DEFAULT_THREADS})`)
+  new Option('--workers <n>', `threads (default: one per core, at most ${MAX_DEFAULT_THREADS})`)
     .env('ORRERY_WORKERS')
     .argParser(parseWholeNumberFlag)
 

@@ -56,6 +56,7 @@ export class RealClusterSession {
     const run = new RealRun(name, () => this.connect())
     let outcome: Partial<O> = {}
     try {
+      if (this.connectionError !== undefined) throw this.connectionError
       outcome = await currentRun.run(run, () => execute(run))
     } catch (error) {
       run.error ??= findRealClusterError(error)
@@ -75,7 +76,6 @@ export class RealClusterSession {
 
   /** A failed attempt is not repeated, because each may wait for a timeout. */
   private connect(): RealConnection {
-    if (this.connectionError !== undefined) throw this.connectionError
     try {
       return connectToRealCluster(this.context, printErrorLineSync)
     } catch (error) {

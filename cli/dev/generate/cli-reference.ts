@@ -6,14 +6,27 @@ import { listTopicOptions } from '../../output/help-topics.ts'
 
 type Row = readonly [term: string, description: string]
 
+const ENVIRONMENT_VARIABLES: readonly Row[] = [
+  [
+    'ORRERY_CONTEXT',
+    'runs `scenarioTest` and `testModel` on [the real cluster](../guides/real-cluster.md) of this kubeconfig context; `orrery test` needs `--context` instead',
+  ],
+  ['ORRERY_CLIENT_IMAGE', 'the image of the pod that sends requests on a real cluster (default: busybox:1.36)'],
+  ['ORRERY_RESULTS_DIR', 'the folder for recordings and reports (default: orrery-results)'],
+  ['ORRERY_WORKERS', 'the default of `--workers`'],
+  ['ORRERY_QUEUE', 'the default of `--queue`'],
+  ['ORRERY_NODES', 'the number of nodes under [envtest](../guides/envtest.md)'],
+  ['ORRERY_FLAGS', 'further flags for `orrery serve` under envtest'],
+]
+
 const help = new Help()
 const escapeCell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
 const toRow = (option: Option): Row => [option.flags, help.optionDescription(option)]
 const getTitle = (topic: HelpTopic): string => HELP_TOPICS[topic].heading.replace(':', '')
 
-function renderTable(rows: readonly Row[]): string[] {
+function renderTable(rows: readonly Row[], heading = 'Argument'): string[] {
   const lines = rows.map(([term, description]) => `| \`${escapeCell(term)}\` | ${escapeCell(description)} |`)
-  return rows.length === 0 ? [] : [['| Argument | Meaning |', '|---|---|', ...lines].join('\n')]
+  return rows.length === 0 ? [] : [[`| ${heading} | Meaning |`, '|---|---|', ...lines].join('\n')]
 }
 
 function renderCommand(command: CommandUnknownOpts, prefix: string): string[] {
@@ -47,6 +60,8 @@ export async function renderCliReference(): Promise<string> {
     ...commands.flatMap((command) => renderCommand(command, 'orrery')),
     ...renderTopic('cluster'),
     ...renderTopic('manifests'),
+    '## Environment variables',
+    ...renderTable(ENVIRONMENT_VARIABLES, 'Variable'),
   ]
   return `${sections.join('\n\n')}\n`
 }

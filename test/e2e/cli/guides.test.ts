@@ -151,8 +151,8 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
   'network.md': [() => runCli(rulesCommand(), 'node-1', 'docs/examples/shop', '--proxy-mode=ipvs')],
 }
 
-/** The operator of the first runs in real time, so its output varies. The example of the second has its own test. */
-const SKIPPED_PAGES = ['external-operator.md', 'two-phase-commit.md']
+/** The first two run in real time, so their output varies. The example of the third has its own test. */
+const SKIPPED_PAGES = ['external-operator.md', 'real-cluster.md', 'two-phase-commit.md']
 
 const QUOTATIONS = listGuides('.')
   .filter((page) => !SKIPPED_PAGES.includes(basename(page)))

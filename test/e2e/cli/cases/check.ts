@@ -246,6 +246,13 @@ const SCENARIOS: readonly Case[] = [
     flags: { '--verbose': prints('example.com/app') },
   },
   {
+    // test/e2e/real-cluster has the runs that get to a cluster.
+    command: 'test example.ts',
+    files: createLoggingScenario(''),
+    exitCode: 2,
+    flags: { '--context=missing': prints('did not run on the context missing') },
+  },
+  {
     command: 'test example.ts --seeds=1',
     files: BLOCKING,
     exitCode: 2,
