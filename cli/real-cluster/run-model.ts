@@ -1,6 +1,7 @@
 /** Runs each path of a model once on a real cluster. */
+import { formatStateValue } from '#runtime/inspect/state'
 import { runTaskAsync } from '#testing/engine/task'
-import { formatPath, formatStepState, type PlannedPath, type PlannedStep } from '#testing/model/path'
+import type { PlannedPath } from '#testing/model/path'
 import type { PathOutcome } from '#testing/model/path-run'
 import { ModelRunner } from '#testing/model/run-model'
 import { type PathController, runPath } from '#testing/model/run-path'
@@ -14,8 +15,8 @@ const NOT_REAL_MESSAGE =
 export function createRealModelRunner(plan: ModelPlan, session: RealClusterSession): ModelRunner {
   // Only a second run of a path could show when half of a step is over.
   const paths = plan.paths.filter((path) => path.every(({ overlap }) => overlap !== 'halfway'))
-  const ignored = ['look-ahead']
-  if (hasFaults(plan.test)) ignored.unshift('generated faults')
+  const ignored: string[] = []
+  if (hasFaults(plan.test)) ignored.push('generated faults')
   if (paths.length < plan.paths.length) ignored.push('halfway overlaps')
   const test = { ...plan.test, faults: 'none' } as const
   return new ModelRunner(
@@ -30,18 +31,24 @@ async function runRealPath(
   path: PlannedPath,
   ignored: readonly string[],
 ): Promise<PathOutcome> {
-  const name = `${test.machine.id}: ${formatPath(path)}`
+  // Payloads are left out, because a secret in one is redacted only once an action has stored it.
+  const events = path.slice(1).map(({ event }) => event.type)
+  const name = `${test.machine.id} (${events.join(' → ') || 'no events'})`
+  let stepIndex = -1
+  const describePosition = (): string => {
+    const step = path[stepIndex]
+    if (step === undefined) return `${name}: waiting in setup`
+    return `${name}: waiting for "${formatStateValue(step.state.value)}" in step ${stepIndex}`
+  }
   // The cluster is left out, because it has nothing to record, replay or inspect.
   const { cluster: _, ...outcome } = await session.run({
-    name,
+    describePosition,
     ignored,
     execute(run) {
-      let index = 0
       const controller: PathController = {
         beforeStep(cluster) {
           if (cluster === undefined || cluster !== run.cluster) run.refuse(NOT_REAL_MESSAGE)
-          run.label = `${name}: step ${index} (${formatStepState(path[index] as PlannedStep)})`
-          index++
+          stepIndex++
         },
         afterStep: () => undefined,
       }

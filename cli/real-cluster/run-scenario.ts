@@ -1,10 +1,11 @@
 /** Runs a scenario once on a real cluster. */
+import { basename } from 'node:path'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { parseRunOptions } from '#testing/engine/run-options'
 import { judge, type Verdict } from '#testing/engine/verdict'
 import type { CheckScenarioOptions } from '#testing/search/seeds'
 import type { LoadedScenario } from '../test/load.ts'
-import { createScenarioSetup, ScenarioRunner } from '../test/run-scenario.ts'
+import { createScenarioSetup, locateError, ScenarioRunner } from '../test/run-scenario.ts'
 import type { RealClusterSession } from './session.ts'
 
 interface RealScenarioSettings {
@@ -22,17 +23,23 @@ export async function runRealScenario(
   { options, overrides = {}, around = (run) => run() }: RealScenarioSettings,
 ): Promise<{ readonly verdict: Verdict; readonly error: unknown }> {
   const hasFaults = options.faults !== 'none'
-  const hasSeveralSeeds = options.seeds !== 1
-  const ignored: string[] = []
-  if (hasSeveralSeeds || options.seed !== undefined) ignored.push('seed')
-  if (hasFaults) ignored.push('generated faults')
-  ignored.push('look-ahead')
   const setup = createScenarioSetup(scenario, overrides, { kind: 'once', options: parseRunOptions(options) })
   const runner = new ScenarioRunner(scenario, setup)
   const { result, error } = await session.run({
-    name: scenario.name,
-    ignored,
+    describePosition: () => `${scenario.name}: waiting in ${locateCall(scenario.file)}`,
+    ignored: hasFaults ? ['generated faults'] : [],
     execute: () => around(() => runner.run()),
   })
-  return { verdict: judge([result], { isSample: hasFaults || hasSeveralSeeds }), error }
+  // A `sometimes` condition may need one of the runs that were left out.
+  const isSample = hasFaults || options.seeds !== 1
+  return { verdict: judge([result], { isSample }), error }
+}
+
+/** Returns the name of the file, with the line that is running, if any. */
+function locateCall(file: string): string {
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = Infinity
+  const call = new Error()
+  Error.stackTraceLimit = stackTraceLimit
+  return basename(locateError(call, file))
 }

@@ -1,14 +1,15 @@
 /** Runs tests on a real cluster: decides which `createCluster()` is real, and closes its connection when the run ends. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Cluster } from '#cluster/cluster'
-import { setClusterProvider } from '#cluster/create'
 import { RealClusterError, type RealConnection } from '#cluster/real/connection'
 import { createRealCluster } from '#cluster/real/real-cluster'
+import { setRedirectFinder } from '#cluster/real/redirect'
 import type { ClusterOptionsInput } from '#cluster-core/options/options'
 import type { Awaitable } from '#testing/engine/task'
 import { createDiagnostic, createRunResult, type RunResult } from '#testing/engine/verdict'
 import { printErrorLineSync } from '../output/terminal.ts'
 import { connectToRealCluster } from './connect.ts'
+import { showProgress } from './progress.ts'
 
 /** Longer than the 100 ms for which vitest holds back its messages. */
 const PAUSE_BEFORE_RUN_MS = 300
@@ -16,11 +17,20 @@ const PAUSE_BEFORE_RUN_MS = 300
 const { setTimeout: setRealTimeout } = globalThis
 
 /** Follows a run through its `await`s, so that the code of a concurrent test still gets simulated clusters. */
-const currentRun = new AsyncLocalStorage<RealRun>()
+const currentRun = new AsyncLocalStorage<RealRun | undefined>()
+
+/** A timer or a server that a run has started keeps that run's async context after its end. */
+function findOpenRun(): RealRun | undefined {
+  const run = currentRun.getStore()
+  return run?.isClosed ? undefined : run
+}
+
+/** A simulation has these even if the test does not set them. */
+const ALWAYS_IGNORED = ['nodes', 'kubernetesVersion', 'seed', 'look-ahead']
 
 interface RealRunRequest<O> {
-  /** Names the run in the lines that show its progress. */
-  readonly name: string
+  /** Names the run and says where it is, for the lines that show its progress. */
+  describePosition(): string
   /** What the test asks for and does not get, apart from the options of its cluster. */
   readonly ignored: readonly string[]
   /** Runs the test, whose call of `createCluster()` returns the real cluster. */
@@ -35,7 +45,7 @@ export class RealClusterSession {
 
   constructor(context: string) {
     this.context = context
-    setClusterProvider((options) => currentRun.getStore()?.provideCluster(options))
+    setRedirectFinder(findOpenRun)
   }
 
   /**
@@ -50,16 +60,20 @@ export class RealClusterSession {
     return running
   }
 
-  private async runNow<O extends { readonly result: RunResult }>({ name, ignored, execute }: RealRunRequest<O>) {
+  private async runNow<O extends { readonly result: RunResult }>({
+    describePosition,
+    ignored,
+    execute,
+  }: RealRunRequest<O>) {
     // Output and vitest's calls to its main process finish first. Vitest 3 fails a call that is open for a minute.
     if (this.connectionError === undefined) await new Promise((resolve) => setRealTimeout(resolve, PAUSE_BEFORE_RUN_MS))
-    const run = new RealRun(name, () => this.connect())
+    const run = new RealRun(describePosition, () => this.connect())
     let outcome: Partial<O> = {}
     try {
       if (this.connectionError !== undefined) throw this.connectionError
       outcome = await currentRun.run(run, () => execute(run))
     } catch (error) {
-      run.error ??= findRealClusterError(error)
+      run.error ??= findRealClusterError(run.cluster?.reader.mirror?.firstError ?? error)
       if (run.error === undefined) throw error
     } finally {
       run.close()
@@ -68,7 +82,7 @@ export class RealClusterSession {
     const realCluster = {
       context: this.context,
       version: real?.server.version ?? null,
-      ignored: [...new Set([...(real?.ignored ?? []), ...ignored])],
+      ignored: [...new Set([...ALWAYS_IGNORED, ...(real?.ignored ?? []), ...ignored])],
     }
     const result = run.error ? toInconclusiveResult(run.error) : (outcome.result as RunResult)
     return { ...outcome, result: { ...result, realCluster } }
@@ -90,33 +104,39 @@ class RealRun {
   cluster: Cluster | undefined
   /** Why the run cannot be judged. It is kept here, because the test's code may catch it. */
   error: RealClusterError | undefined
-  /** Says where the run is, in the lines that show its progress. */
-  label: string
+  isClosed = false
+  private readonly describePosition: () => string
   private readonly connect: () => RealConnection
   private connection: RealConnection | undefined
-  private isClosed = false
 
-  constructor(label: string, connect: () => RealConnection) {
-    this.label = label
+  constructor(describePosition: () => string, connect: () => RealConnection) {
+    this.describePosition = describePosition
     this.connect = connect
   }
 
-  /** Returns undefined after the run, because a timer or a server that it has started still has its async context. */
-  provideCluster(options: ClusterOptionsInput): Cluster | undefined {
-    if (this.isClosed) return undefined
+  createCluster(options: ClusterOptionsInput): Cluster {
+    if (this.error !== undefined) throw this.error
     if (this.connection !== undefined)
-      this.refuse(
-        'the test creates a second cluster, but a run on a real cluster has only one. Run it on the simulator.',
-      )
+      this.refuse('the test creates a second cluster, but a real run has only one; run this test in the simulator')
     try {
-      this.connection = this.connect()
-      const clientImage = process.env['ORRERY_CLIENT_IMAGE']
-      this.cluster = createRealCluster(this.connection, options, { ...(clientImage && { clientImage }) })
-      return this.cluster
+      const connection = this.connect()
+      this.connection = connection
+      const clientImage = process.env['ORRERY_CLIENT_IMAGE'] || undefined
+      // The cluster uses itself before `checkUse` can know it.
+      this.cluster = currentRun.run(undefined, () => createRealCluster(connection, options, { clientImage }))
     } catch (error) {
-      this.error ??= findRealClusterError(error)
+      this.error = findRealClusterError(error)
       throw error
     }
+    showProgress(this.cluster, this.describePosition)
+    return this.cluster
+  }
+
+  checkUse(cluster: object): void {
+    if (cluster === this.cluster) return
+    this.refuse(
+      "the test uses a simulated cluster, or that of another run, so it confirms nothing. Use the scenario's own cluster, or call createCluster() in the model's setup.",
+    )
   }
 
   /** Makes the run inconclusive. */

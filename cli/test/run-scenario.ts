@@ -184,7 +184,7 @@ function endRunOnProcessExit(run: TestRun): Error {
 }
 
 /** Returns `file:line` of the innermost stack frame in the file, or just the file. Transpiling does not keep columns. */
-function locateError(error: unknown, file: string): string {
+export function locateError(error: unknown, file: string): string {
   const frames = error instanceof Error ? (error.stack ?? '').split('\n') : []
   const frame = frames.find(
     (candidate) => candidate.includes(resolve(file)) || candidate.includes(pathToFileURL(file).href),
