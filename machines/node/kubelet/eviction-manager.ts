@@ -4,6 +4,7 @@
  * It also stands for the OOM watcher (pkg/kubelet/oom), which only records an Event.
  */
 import { setup } from 'xstate'
+import { type Features, getFeatures } from '#api/versions/features'
 import { type Cause, declareCauses } from '#protocol/causes'
 import { hostActor } from '#protocol/host'
 import type { EvictionManagerInput, EvictionManagerProtocol } from '#protocol/kubelet'
@@ -114,9 +115,9 @@ interface Eviction {
   readonly pod: Pod
   readonly message: string
 }
-const listStorageLimitEvictions = ({ pods }: EvictionManagerContext): Eviction[] =>
+const listStorageLimitEvictions = ({ pods }: EvictionManagerContext, features: Features): Eviction[] =>
   pods.flatMap((measured) => {
-    const message = isCriticalPod(measured.pod) ? undefined : findExceededStorageLimit(measured)
+    const message = isCriticalPod(measured.pod) ? undefined : findExceededStorageLimit(measured, features)
     return message === undefined ? [] : [{ pod: measured.pod, message }]
   })
 
@@ -187,7 +188,9 @@ export const evictionManagerMachine = setup({
       ({ usageChanged, pressure, pods }) =>
         usageChanged || pressure.length > 0 || pods.some(({ stats }) => stats.nextMeasurement !== undefined),
     ),
-    'pod exceeds a storage limit': when((context) => listStorageLimitEvictions(context).length > 0),
+    'pod exceeds a storage limit': when(
+      (context, _, delivery) => listStorageLimitEvictions(context, getFeatures(delivery)).length > 0,
+    ),
     'eviction can relieve pressure': when((context) => listPressureEvictions(context).length > 0),
     'evicted pods have stopped': when(
       'activePods.response',
@@ -211,8 +214,8 @@ export const evictionManagerMachine = setup({
     'observe eviction signals': updateWithEffects('activePods.response', (context, { pods }, { at }) =>
       observeSignals(context, pods, at),
     ),
-    'evict pods above storage limits': updateWithEffects((context) =>
-      evictPods(context, listStorageLimitEvictions(context), false),
+    'evict pods above storage limits': updateWithEffects((context, _, delivery) =>
+      evictPods(context, listStorageLimitEvictions(context, getFeatures(delivery)), false),
     ),
     'evict first-ranked pod': updateWithEffects((context) => evictPods(context, listPressureEvictions(context), true)),
     'record met threshold': effect(({ parts, thresholds }) =>

@@ -45,8 +45,12 @@ const KUBELET_INVARIANTS: readonly KubeletInvariant<KubeletContext>[] = [
       return admitted.every(
         (pod) =>
           skipsAdmission(pod) ||
-          checkPodAdmission(pod, subtractResourceUsage(activeUsage, computePodResourceUsage(pod)), step.before.node) ===
-            undefined,
+          checkPodAdmission(
+            pod,
+            subtractResourceUsage(activeUsage, computePodResourceUsage(pod)),
+            step.before.node,
+            step.before.pods.extraSysctls,
+          ) === undefined,
       )
     },
   },

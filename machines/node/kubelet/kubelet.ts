@@ -35,6 +35,7 @@ import {
 } from '#runtime/contract'
 import { retryPendingResizes } from './allocation.ts'
 import { createKubeletDependencies, spawnKubeletComponents, spawnKubeletReflector } from './components.ts'
+import { listExtraSysctls } from './node/admission.ts'
 import { recordNodeEvent, recordNodeStatusEvent, recordNodeWarning } from './node/node-events.ts'
 import {
   buildInitialNode,
@@ -275,7 +276,7 @@ export const kubeletMachine = setup({
     input,
     parts: createKubeletDependencies(input, at),
     node: buildInitialNode(input, generateMachineIds(seed, input), at, getFeatures({ environment })),
-    pods: EMPTY_POD_MANAGER_STATE,
+    pods: { ...EMPTY_POD_MANAGER_STATE, extraSysctls: listExtraSysctls(getFeatures({ environment })) },
     staticPods: loadStaticPods(input.staticPods, disk),
     problems: [INITIAL_NODE_NOT_READY_MESSAGE],
     registrationFailures: 0,

@@ -21,6 +21,8 @@ export interface TrackedPod {
   readonly replacement: Pod | undefined
 }
 export interface PodManagerState {
+  /** See `listExtraSysctls`. */
+  readonly extraSysctls?: readonly string[]
   /** Tracked pods, keyed by `namespace/name`. */
   readonly byKey: SortedMap<TrackedPod>
   readonly used: PodResourceUsage

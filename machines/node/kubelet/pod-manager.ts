@@ -136,7 +136,7 @@ function handlePodAddition(
   const rejection = skipAdmission
     ? undefined
     : (checkPressureAdmission(pod, pods.pressure) ??
-      checkPodAdmission(pod, pods.used, node) ??
+      checkPodAdmission(pod, pods.used, node, pods.extraSysctls) ??
       (pods.isShuttingDown ? SHUTDOWN_REJECTION : undefined))
   const runtimePod = pods.runtimePods.get(uid) ?? EMPTY_POD_RUNTIME_STATE
   const input: PodWorkerInput = { parts, pod, rejection, runtimeState: runtimePod, services: pods.services }

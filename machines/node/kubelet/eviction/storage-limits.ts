@@ -2,10 +2,12 @@
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { getContainerManifestSource } from '#api/assumptions/origin'
 import { parseQuantityValue } from '#api/meta/quantity'
+import { type Features, isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { core, Pod } from '#protocol/objects'
 import type { Effect } from '#runtime/contract'
 import { computePodResourceUsage } from '../node/admission.ts'
+import { isSidecar } from '../pod/runtime-state.ts'
 import { formatBytes, getPodUsageBytes, getVolumeBytes, isTmpfsVolume, type MeasuredPod } from './stats.ts'
 
 const exceeds = (bytes: number, limit: string | undefined): boolean =>
@@ -25,7 +27,7 @@ function getPodStorageLimit(pod: Pod): number {
 }
 
 /** Returns the eviction message for the first exceeded limit: that of an emptyDir, the pod, or a container. */
-export function findExceededStorageLimit({ pod, stats }: MeasuredPod): string | undefined {
+export function findExceededStorageLimit({ pod, stats }: MeasuredPod, features: Features): string | undefined {
   for (const volume of pod.spec.volumes ?? []) {
     const limit = volume.emptyDir?.sizeLimit
     if (!isTmpfsVolume(volume) && exceeds(getVolumeBytes(stats, volume), limit))
@@ -34,7 +36,9 @@ export function findExceededStorageLimit({ pod, stats }: MeasuredPod): string | 
   const podLimit = getPodStorageLimit(pod)
   if (podLimit > 0 && getPodUsageBytes({ pod, stats }, 'diskBytes') > podLimit)
     return `Pod ephemeral local storage usage exceeds the total limit of containers ${formatBytes(podLimit)}. `
-  for (const { name, resources } of pod.spec.containers) {
+  const containers = [...pod.spec.containers]
+  if (isEnabled(features, 'SidecarStorageLimits')) containers.push(...(pod.spec.initContainers ?? []).filter(isSidecar))
+  for (const { name, resources } of containers) {
     const limit = resources?.limits?.['ephemeral-storage']
     if (exceeds(getOwnProperty(stats.containers, name)?.diskBytes ?? 0, limit))
       return `Container ${name} exceeded its local ephemeral storage limit "${limit}". `

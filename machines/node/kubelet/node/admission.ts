@@ -2,6 +2,7 @@
 
 import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
 import { matchesLabelSet, matchesNodeSelectorTerms } from '#api/selectors/selector'
+import { type Features, isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { PodAdmissionRejection } from '#protocol/kubelet'
@@ -83,10 +84,16 @@ const RESOURCE_CHECK_ORDER = ['pods', 'cpu', 'memory', 'ephemeral-storage']
  * Returns why the kubelet rejects the pod, or undefined if it is admitted.
  *
  * @param used Total usage of the pods already running on the node.
+ * @param extraSysctls Those that are allowed besides the ones that every release allows.
  */
-export function checkPodAdmission(pod: Pod, used: PodResourceUsage, node: Node): PodAdmissionRejection | undefined {
+export function checkPodAdmission(
+  pod: Pod,
+  used: PodResourceUsage,
+  node: Node,
+  extraSysctls: readonly string[] = [],
+): PodAdmissionRejection | undefined {
   return (
-    checkSysctls(pod) ??
+    checkSysctls(pod, extraSysctls) ??
     checkPodOs(pod) ??
     checkResources(computePodResourceUsage(pod), used, node.status?.allocatable ?? {}) ??
     checkPredicates(pod, used, node)
@@ -107,8 +114,17 @@ const SAFE_SYSCTLS = [
   'net.ipv4.tcp_rmem',
   'net.ipv4.tcp_wmem',
 ]
-function checkSysctls({ spec }: Pod): PodAdmissionRejection | undefined {
-  const unsafe = (spec.securityContext?.sysctls ?? []).find(({ name }) => !SAFE_SYSCTLS.includes(name))
+
+/** Lists the sysctls that have become safe after the oldest supported release. */
+export function listExtraSysctls(features: Features): readonly string[] {
+  if (!isEnabled(features, 'SafeTcpSendSysctls')) return []
+  return ['net.ipv4.tcp_slow_start_after_idle', 'net.ipv4.tcp_notsent_lowat']
+}
+
+function checkSysctls({ spec }: Pod, extra: readonly string[]): PodAdmissionRejection | undefined {
+  const unsafe = (spec.securityContext?.sysctls ?? []).find(
+    ({ name }) => !SAFE_SYSCTLS.includes(name) && !extra.includes(name),
+  )
   if (unsafe === undefined) return undefined
   return { reason: 'SysctlForbidden', message: `forbidden sysctl: "${unsafe.name}" not allowlisted` }
 }

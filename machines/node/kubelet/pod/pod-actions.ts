@@ -14,6 +14,7 @@ import {
   getEphemeralContainers,
   hasAnyRegularContainerCreated,
   isSidecar,
+  selectActiveContainers,
   shouldContainerBeRestarted,
 } from './runtime-state.ts'
 
@@ -78,7 +79,8 @@ function computeActionsForReadySandbox(
   probes: ProbeResults,
   attempt: number,
 ): PodActions {
-  const init = computeInitContainerActions(pod, runtimeState, probes)
+  // Each sandbox is initialized anew, so what ran in an earlier one does not count.
+  const init = computeInitContainerActions(pod, selectActiveContainers(runtimeState), probes)
   const newEphemeral = getEphemeralContainers(pod).filter(
     ({ name }) => findLatestContainer(runtimeState, name) === undefined,
   )

@@ -55,6 +55,12 @@ export function shouldContainerBeRestarted(
 export const hasAnyRegularContainerCreated = ({ spec }: Pod, runtimeState: PodRuntimeState): boolean =>
   spec.containers.some(({ name }) => findLatestContainer(runtimeState, name) !== undefined)
 
+/** Leaves out the containers of earlier sandboxes, such as those before a reboot (`ActiveContainerStatuses`). */
+export const selectActiveContainers = ({ sandboxes, containers }: PodRuntimeState): PodRuntimeState => ({
+  sandboxes,
+  containers: containers.filter(({ podSandboxId }) => podSandboxId === sandboxes[0]?.id),
+})
+
 /** Returns whether the pod needs a new sandbox, and the attempt number to use (`PodSandboxChanged`). */
 export function checkPodSandboxChanged(runtimeState: PodRuntimeState): {
   readonly changed: boolean

@@ -20,7 +20,7 @@ import { withVolumeSources } from './persistent-volumes.ts'
 import { hasPullCredentials } from './pull-secrets.ts'
 import { listEnvConfigMapAndSecretKeys } from './references.ts'
 import { findLatestContainer, getContainerByName, isSidecar } from './runtime-state.ts'
-import { callContainerRuntime } from './sync-pod.ts'
+import { callContainerRuntime, recordMissingPullSecrets } from './sync-pod.ts'
 import { type PodWorkerContext, recordPodEvent } from './worker.ts'
 
 type Context = PodWorkerContext
@@ -219,6 +219,7 @@ export function handleImagePullFailure(context: Context, error: string, at: numb
     [
       recordContainerEvent(context, 'Warning', 'Failed', `Failed to pull image "${image}": ${error}`),
       recordContainerEvent(context, 'Warning', 'Failed', 'Error: ErrImagePull'),
+      ...(isEnabled(context.features, 'ReportPullSecretsOnFailure') ? recordMissingPullSecrets(context) : []),
     ],
   ]
 }

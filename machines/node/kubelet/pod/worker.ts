@@ -189,6 +189,7 @@ export const computeCurrentPodStatus = (
       resizeConditions: context.resizeConditions,
       reportsResources: isEnabled(context.features, 'InPlacePodVerticalScaling'),
       reportsPodResources: isEnabled(context.features, 'InPlacePodLevelResourcesVerticalScaling'),
+      reportsReinitialization: isEnabled(context.features, 'PendingWhileSidecarsRestart'),
       observed: observePodGeneration(context.pod, context.features),
     },
     at,

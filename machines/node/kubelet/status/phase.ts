@@ -13,7 +13,12 @@ type Statuses = readonly core.ContainerStatus[]
 const findStatus = (statuses: Statuses, name: string) => statuses.find((status) => status.name === name)
 
 /** Computes the pod's phase. If `terminal` is true, no container will restart, regardless of `restartPolicy`. */
-export function computePodPhase({ spec }: Pod, statuses: Statuses, terminal: boolean): PodPhase {
+export function computePodPhase(
+  { spec }: Pod,
+  statuses: Statuses,
+  terminal: boolean,
+  hasInitialized = hasAnyRegularContainerStarted(spec, statuses),
+): PodPhase {
   const init = spec.initContainers ?? []
   const ordinary = init.filter((container) => !isSidecar(container)).map(({ name }) => findStatus(statuses, name))
   const sidecars = init.filter(isSidecar).map(({ name }) => findStatus(statuses, name))
@@ -28,7 +33,7 @@ export function computePodPhase({ spec }: Pod, statuses: Statuses, terminal: boo
   }
   if (init.some((each) => hasInitFailed(findStatus(statuses, each.name)) && !willRestart(each))) return 'Failed'
   if (ordinary.some(isInitPending)) return 'Pending'
-  if (sidecars.some(isSidecarPending) && !hasAnyRegularContainerStarted(spec, statuses)) return 'Pending'
+  if (sidecars.some(isSidecarPending) && !hasInitialized) return 'Pending'
   if ([...sidecars, ...regular].some(hasNeverStarted)) return 'Pending'
   if ([...sidecars, ...regular].some((status) => status === undefined)) return 'Pending'
   if ([...sidecars, ...regular].some((status) => status?.state?.running !== undefined)) return 'Running'

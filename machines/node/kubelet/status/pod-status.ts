@@ -7,7 +7,7 @@ import { formatRfc3339 } from '#base/time/time'
 import type { KillPodRequest } from '#protocol/node-pressure'
 import type { core, Pod } from '#protocol/objects'
 import { generateRestartingAllCondition, shouldAllContainersRestart } from '../pod/restart-all.ts'
-import { checkPodSandboxChanged } from '../pod/runtime-state.ts'
+import { checkPodSandboxChanged, hasAnyRegularContainerCreated, selectActiveContainers } from '../pod/runtime-state.ts'
 import {
   generateContainersReadyCondition,
   generatePodConditions,
@@ -21,7 +21,7 @@ import {
   type ContainerStatusInputs,
   toResourceStatus,
 } from './container-statuses.ts'
-import { computePodPhase, isPodPhaseTerminal } from './phase.ts'
+import { computePodPhase, hasAnyRegularContainerStarted, isPodPhaseTerminal } from './phase.ts'
 
 export interface PodStatusInputs extends ContainerStatusInputs {
   readonly hostIP: string
@@ -29,6 +29,8 @@ export interface PodStatusInputs extends ContainerStatusInputs {
   readonly resizeConditions?: readonly core.PodCondition[]
   /** Whether the status repeats the pod-level resources that are allocated. */
   readonly reportsPodResources?: boolean
+  /** Whether the pod is Pending while its sidecars start in a new sandbox. */
+  readonly reportsReinitialization?: boolean
   readonly observed?: Pick<core.PodStatus, 'observedGeneration'>
   /** Why the kubelet is failing the pod, such as `DeadlineExceeded`. */
   readonly failure: { readonly reason: string; readonly message: string } | undefined
@@ -43,7 +45,11 @@ export function generateApiPodStatus(inputs: PodStatusInputs, at: number): core.
   const ephemeralContainerStatuses = buildEphemeralContainerStatuses(inputs)
   const allStatuses = [...initContainerStatuses, ...containerStatuses]
   const restartsAll = !inputs.terminal && shouldAllContainersRestart(pod, inputs.running)
-  const computedPhase = computePodPhase(pod, allStatuses, inputs.terminal)
+  const isReinitializing =
+    inputs.reportsReinitialization === true &&
+    !hasAnyRegularContainerCreated(pod, selectActiveContainers(inputs.running))
+  const hasInitialized = !isReinitializing && hasAnyRegularContainerStarted(pod.spec, allStatuses)
+  const computedPhase = computePodPhase(pod, allStatuses, inputs.terminal, hasInitialized)
   const phase = preserveTerminalPhase(
     inputs,
     restartsAll && isPodPhaseTerminal(computedPhase) ? 'Pending' : computedPhase,

@@ -8,6 +8,7 @@ import {
   parseUniqueVolumeName,
 } from '#api/storage/attachment'
 import { isNodeExpansionPending, RESIZE_CONDITIONS } from '#api/storage/expansion'
+import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import { recordEvent } from '#client/controller/sync'
 import {
   buildGetRequest,
@@ -41,7 +42,14 @@ import {
 } from '#runtime/contract'
 import { nodeStatusActor } from '../node-status.ts'
 import type { FilesystemStatus, RemoteFilesystemInput, RemoteFilesystemProtocol } from './remote-filesystem.ts'
-import { formatClaimError, getClaimName, getVolumeSource, validateClaim, validateMount } from './volumes.ts'
+import {
+  formatClaimError,
+  getClaimName,
+  getVolumeSource,
+  validateClaim,
+  validateMount,
+  validateSingleUse,
+} from './volumes.ts'
 
 export interface PodVolumeInput {
   readonly parts: KubeletDependencies
@@ -90,8 +98,12 @@ const getClaimError = ({ pod, volume }: Context, reply: ApiResponse): string | u
     ? validateClaim(pod, volume, reply.object as PersistentVolumeClaim)
     : `failed to fetch PVC from API server: ${reply.status?.message}`
 
-const getMountError = (context: Context, reply: InformerCacheResponse): string | undefined =>
-  validateMount(context.persistentVolume as PersistentVolume, getNode(context, reply) as Node)
+function getMountError(context: Context, reply: InformerCacheResponse, features: Features): string | undefined {
+  const persistentVolume = context.persistentVolume as PersistentVolume
+  const error = validateMount(persistentVolume, getNode(context, reply) as Node)
+  if (isEnabled(features, 'SameClaimInSeveralVolumes')) return error
+  return error ?? validateSingleUse(context.pod, context.volume, persistentVolume)
+}
 
 function markResizeFinished({ parts, persistentVolume, ...context }: Context) {
   const claim = context.claim as PersistentVolumeClaim
@@ -136,7 +148,7 @@ const podVolumeSetup = withCreateStateConfig(
       }),
       'node cannot mount volume': when(
         'cache.response',
-        (context, reply) => getMountError(context, reply) !== undefined,
+        (context, reply, delivery) => getMountError(context, reply, getFeatures(delivery)) !== undefined,
       ),
       'volume is on the node': when(({ source }) => source?.filesystem === undefined),
       'file system is connected': when('filesystem.status', (_, { isConnected }) => isConnected),
@@ -169,8 +181,8 @@ const podVolumeSetup = withCreateStateConfig(
       'record claim error': effect('api.response', (context, reply) =>
         recordFailedMount(context, formatClaimError(context.pod, context.volume, getClaimError(context, reply) ?? '')),
       ),
-      'record mount error': effect('cache.response', (context, reply) =>
-        recordFailedMount(context, getMountError(context, reply)),
+      'record mount error': effect('cache.response', (context, reply, delivery) =>
+        recordFailedMount(context, getMountError(context, reply, getFeatures(delivery))),
       ),
       'report volume in use': effect((context) => setInUse(context, context.attachedName)),
       'report volume unused': effect((context) => setInUse(context, undefined)),

@@ -25,6 +25,16 @@ export const UNGATED_CHANGES = {
   GarbageCollectorVersionPrecondition: '1.34',
   /** kube-proxy waits a whole `minSyncPeriod` after every sync, and no longer allows a burst (kubernetes#131615). */
   ProxySyncWithoutBurst: '1.34',
+  /** A pod whose sidecars are starting in a new sandbox is Pending (kubernetes#128516). */
+  PendingWhileSidecarsRestart: '1.33',
+  /** Several volumes of a pod may name the same claim of a CSI volume (kubernetes#122140). */
+  SameClaimInSeveralVolumes: '1.35',
+  /** The kubelet allows the sysctls `tcp_slow_start_after_idle` and `tcp_notsent_lowat` (kubernetes#138389). */
+  SafeTcpSendSysctls: '1.37',
+  /** A sidecar's own limit on ephemeral storage is enforced (kubernetes#138462). */
+  SidecarStorageLimits: '1.37',
+  /** Missing image pull secrets are reported only when a pull fails (kubernetes#138432). */
+  ReportPullSecretsOnFailure: '1.37',
   /** Pods have `metadata.generation`. */
   PodGeneration: '1.33',
   /** A resize may lower a memory limit without restarting the container. */

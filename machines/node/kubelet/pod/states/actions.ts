@@ -1,7 +1,7 @@
 /** The actions of the pod worker machine. */
 
 import { observePodGeneration } from '#api/meta/conditions'
-import { getFeatures } from '#api/versions/features'
+import { getFeatures, isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerStatus, ExecResult, ProbeResponse, RunPodSandboxResponse } from '#protocol/cri'
 import { containerKillerActor } from '#protocol/kubelet'
@@ -159,7 +159,9 @@ export const podWorkerActions = {
         'failed to sync cache: timed out',
     ),
   ),
-  'record missing pull secrets': effect(recordMissingPullSecrets),
+  'record missing pull secrets': effect((context) =>
+    isEnabled(context.features, 'ReportPullSecretsOnFailure') ? [] : recordMissingPullSecrets(context),
+  ),
   'start the probe workers': updateWithEffects((context, _, { self }) =>
     context.probesStarted
       ? [{}, []]

@@ -1,0 +1,97 @@
+/** Changes to the kubelet that have no feature gate, each in the releases before and after it. */
+import { expect, test } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import { deploy, podYaml } from './pod-helpers.ts'
+
+const APP = 'containers: [{name: app, image: nginx}]'
+const script = (name: string, text: string, fields = '') =>
+  `{name: ${name}, image: "busybox:1.36", command: [sh, -c, "${text}"], ${fields}}`
+
+function listRunning(cluster: Cluster): string {
+  const { initContainerStatuses = [], containerStatuses = [] } = cluster.pod('a').object?.status ?? {}
+  return [...initContainerStatuses, ...containerStatuses]
+    .flatMap(({ name, state }) => (state?.running ? name : []))
+    .join()
+}
+
+function rebootUntil(cluster: Cluster, running: string): void {
+  cluster.waitForReady()
+  cluster.faults.powerOff('node-1')
+  cluster.run('5s')
+  cluster.faults.powerOn('node-1')
+  cluster.runUntil(() => listRunning(cluster) === running, { within: '1m' })
+}
+
+test.for(['1.32', '1.36'] as const)('in %s, all init containers run again in order after a reboot', (release) => {
+  const init = `initContainers: [${script('first', 'sleep 5')}, ${script('second', 'sleep 5')}]`
+  const cluster = deploy(release, podYaml(`${init}, ${APP}`))
+  rebootUntil(cluster, 'first')
+  const seen = new Set<string>()
+  cluster.addObserver(() => seen.add(listRunning(cluster)))
+  cluster.run('30s')
+  expect([...seen].filter(Boolean)).toEqual(['first', 'second', 'app'])
+})
+
+test.for([
+  ['1.32', 'Running'],
+  ['1.33', 'Pending'],
+] as const)('in %s, a pod is %s while its sidecar starts after a reboot', ([release, phase]) => {
+  const probe = 'restartPolicy: Always, startupProbe: {exec: {command: ["true"]}, initialDelaySeconds: 10}'
+  const cluster = deploy(release, podYaml(`initContainers: [${script('proxy', 'sleep 1d', probe)}], ${APP}`))
+  rebootUntil(cluster, 'proxy')
+  cluster.run('5s')
+  expect([listRunning(cluster), cluster.pod('a').phase]).toEqual(['proxy', phase])
+  cluster.waitForReady()
+})
+
+test.for([
+  ['1.34', 'Pending'],
+  ['1.35', 'Running'],
+] as const)('in %s, a pod with two volumes of one claim is %s', ([kubernetesVersion, phase]) => {
+  const cluster = createCluster({ cloud: 'aws', nodes: 1, kubernetesVersion })
+  const claim = 'accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}'
+  const volumes = ['one', 'two'].map((name) => `{name: ${name}, persistentVolumeClaim: {claimName: data}}`)
+  const mounts = 'volumeMounts: [{name: one, mountPath: /one}, {name: two, mountPath: /two}]'
+  cluster.apply(`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {${claim}}}`)
+  cluster.apply(podYaml(`volumes: [${volumes}], containers: [${script('app', 'sleep 1d', mounts)}]`))
+  cluster.run('2m')
+  expect(cluster.pod('a').phase).toBe(phase)
+  expect(cluster.events('pod/a').some(({ message }) => message?.includes('also names'))).toBe(phase === 'Pending')
+})
+
+test.for(['tcp_slow_start_after_idle', 'tcp_notsent_lowat'])('the sysctl %s is safe from 1.37', (name) => {
+  const spec = `securityContext: {sysctls: [{name: net.ipv4.${name}, value: "0"}]}, ${APP}`
+  const baseline =
+    '{apiVersion: v1, kind: Namespace, metadata: {name: default, labels: {pod-security.kubernetes.io/enforce: baseline}}}'
+  expect(deploy('1.36', podYaml(spec)).pod('a').object?.status?.reason).toBe('SysctlForbidden')
+  expect(() => deploy('1.36', baseline, podYaml(spec))).toThrow('forbidden sysctls')
+  expect(deploy('1.37', baseline, podYaml(spec)).pod('a').phase).toBe('Running')
+})
+
+test.for([
+  ['1.36', undefined],
+  ['1.37', 'Evicted'],
+] as const)('in %s, a sidecar above its storage limit gives its pod the reason %s', ([release, reason]) => {
+  const limit = (size: string) => `resources: {limits: {ephemeral-storage: ${size}}}`
+  const fill = 'dd if=/dev/zero of=/tmp/log bs=1M count=20; sleep 1d'
+  const sidecar = script('log', fill, `restartPolicy: Always, ${limit('10Mi')}`)
+  const app = script('app', 'sleep 1d', limit('1Gi'))
+  const cluster = deploy(release, podYaml(`initContainers: [${sidecar}], containers: [${app}]`))
+  cluster.run('2m')
+  expect(cluster.pod('a').object?.status?.reason).toBe(reason)
+})
+
+test.for([
+  ['1.36', 'nginx', true],
+  ['1.37', 'nginx', false],
+  ['1.37', 'private', true],
+] as const)(
+  'in %s, a missing pull secret for the image %s is reported: %s',
+  ([kubernetesVersion, image, isReported]) => {
+    const cluster = createCluster({ nodes: 1, kubernetesVersion, images: [{ image: 'private', pull: 'private' }] })
+    cluster.apply(podYaml(`imagePullSecrets: [{name: key}], containers: [{name: app, image: ${image}}]`))
+    cluster.run('20s')
+    expect(cluster.events('pod/a').some(({ reason }) => reason === 'FailedToRetrieveImagePullSecret')).toBe(isReported)
+  },
+)
