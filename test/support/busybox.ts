@@ -26,7 +26,7 @@ const findProgram = (name: string): string | undefined =>
     .map((directory) => join(directory, name))
     .find(existsSync)
 
-const BUSYBOX = findProgram('busybox')
+export const BUSYBOX = findProgram('busybox')
 const REAL_TIMEOUT_MS = 20_000
 const VIRTUAL_TIMEOUT_MS = 60_000
 
@@ -57,7 +57,7 @@ export interface ComparisonOptions {
 }
 
 /** Creates a folder whose `bin` has the programs and, unless an image has its own tools, BusyBox's applets. */
-function installApplets(busybox: string, programs: ComparisonOptions['programs'] = {}, image?: string): string {
+export function installApplets(busybox: string, programs: ComparisonOptions['programs'] = {}, image?: string): string {
   const root = mkdtempSync(join(tmpdir(), 'orrery-busybox-'))
   mkdirSync(join(root, 'bin'))
   const applets = execFileSync(busybox, ['--list'], { encoding: 'utf8' }).trim().split('\n')

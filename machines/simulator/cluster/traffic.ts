@@ -89,6 +89,9 @@ export const asMeasurement = <Options extends RequestOptions>(options: Options):
   [IS_MEASUREMENT]: true,
 })
 
+export const readTrafficContext = (system: ActorSystem, address: Address): TrafficContext | undefined =>
+  readContext<'traffic'>(system, address) ?? getClusterObservers(system).realTraffic.get(address)?.context
+
 function noteCounterRead(system: ActorSystem, address: Address, { last }: TrafficContext, kind: CounterRead): void {
   const reads = getClusterObservers(system).counterReads
   if (last === undefined) reads.set(address, 'too early')
@@ -219,7 +222,7 @@ export class Traffic<Event extends EventObject = EventObject> {
 
   private read(kind: CounterRead, { isCumulative = false } = {}): TrafficContext {
     const system = this.#getSystem()
-    const context = readContext(system, this.address)
+    const context = readTrafficContext(system, this.address)
     if (context === undefined)
       throw new UsageError(
         `${this.address} does not exist in this cluster; start the traffic before the fork or the time that you rewind to`,
@@ -373,22 +376,10 @@ export const listTrafficWithOperations = (system: ActorSystem): Address[] =>
     (address) => system.machineId(address) === 'traffic' && readContext<'traffic'>(system, address)?.input.operations,
   )
 
-/** @param measurement Set by a manifest check, whose traffic from a workload ends with its first pod. */
-export function startTraffic<Operation extends TrafficOperation>(
-  cluster: TrafficCluster,
-  url: string,
-  options: TrafficOptions<Operation>,
-  measurement?: TrafficMeasurement,
-): Traffic<Operation['event']> {
+/** @throws {UsageError} When the URL or an option is invalid. */
+export function parseTrafficOptions(url: string, options: TrafficOptions) {
   rejectUnknownOptions(options, TRAFFIC_OPTIONS)
-  const {
-    from,
-    namespace = 'default',
-    timeout = DEFAULT_TIMEOUT_MS,
-    perSecond = 10,
-    requests,
-    keepAlive = false,
-  } = options
+  const { timeout = DEFAULT_TIMEOUT_MS, perSecond = 10, requests } = options
   const target = typeof url === 'string' ? parseUrl(url) : undefined
   const timeoutMs = toMilliseconds(timeout)
   if (target === undefined)
@@ -399,6 +390,24 @@ export function startTraffic<Operation extends TrafficOperation>(
     throw new UsageError(`timeout must be a positive duration, not ${timeout}`)
   if (requests !== undefined && !(Number.isInteger(requests) && requests > 0))
     throw new UsageError(`requests must be a positive integer, not ${requests}`)
+  return {
+    target,
+    payload: createPayload(target, options),
+    timeoutMs,
+    intervalMs: 1_000 / perSecond,
+    limit: requests ?? 0,
+  }
+}
+
+/** @param measurement Set by a manifest check, whose traffic from a workload ends with its first pod. */
+export function startTraffic<Operation extends TrafficOperation>(
+  cluster: TrafficCluster,
+  url: string,
+  options: TrafficOptions<Operation>,
+  measurement?: TrafficMeasurement,
+): Traffic<Operation['event']> {
+  const { target, payload, timeoutMs, intervalMs, limit } = parseTrafficOptions(url, options)
+  const { from, namespace = 'default', keepAlive = false } = options
   const { system } = cluster
   const {
     clientHost,
@@ -407,7 +416,6 @@ export function startTraffic<Operation extends TrafficOperation>(
     destination = target,
     ...source
   } = resolveTrafficSource(cluster, target, from, namespace)
-  const payload = createPayload(target, options)
   const input: TrafficInput = {
     ...source,
     ...(measurement ? { measurement } : workload && { workload }),
@@ -419,8 +427,8 @@ export function startTraffic<Operation extends TrafficOperation>(
         seed: deriveRandom(system.seed, 'operations', listTrafficWithOperations(system).length),
       },
     }),
-    intervalMs: 1_000 / perSecond,
-    limit: requests ?? 0,
+    intervalMs,
+    limit,
     startMs: system.now,
     firstId: deriveRandom(system.seed, `traffic at ${system.now}`) >>> 11,
   }
@@ -431,8 +439,13 @@ export function startTraffic<Operation extends TrafficOperation>(
   return new Traffic(cluster, address)
 }
 
+/** Returns the options of traffic that consists of one request. */
+export function toSingleRequest(options: RequestOptions): TrafficOptions {
+  rejectUnknownOptions(options, REQUEST_OPTIONS)
+  return { ...options, requests: 1 }
+}
+
 /** Starts the traffic of one request. */
 export function startRequest(cluster: TrafficCluster, url: string, options: RequestOptions): Traffic {
-  rejectUnknownOptions(options, REQUEST_OPTIONS)
-  return startTraffic(cluster, url, { ...options, requests: 1 })
+  return startTraffic(cluster, url, toSingleRequest(options))
 }

@@ -1,6 +1,7 @@
 /** What a cluster and its faults tell tests and traces, besides what the runtime's own observers report. */
 
 import type { EventObject } from 'xstate'
+import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import { Emitter } from '#runtime/actor-system/observers'
 import type { Address, Effect } from '#runtime/contract'
@@ -20,6 +21,13 @@ export interface Interception {
 /** Whether any request had finished when the counters of some traffic were last read, and what was read. */
 export type CounterRead = 'read' | 'only latency' | 'too early'
 
+/** Traffic that a pod of a real cluster sends. */
+interface RealTrafficGenerator {
+  readonly context: TrafficContext
+  /** Stops sending, and advances time until the requests in flight have ended. */
+  finish(): void
+}
+
 /** None of this is recorded or copied: a fork starts without listeners, reads or expectations. */
 class ClusterObservers {
   /** Reporting interceptions as operations would change the run. */
@@ -30,6 +38,8 @@ class ClusterObservers {
   readonly beforeRequest = new Emitter<[]>()
   /** What has been read of each traffic generator, by its address. */
   readonly counterReads = new Map<Address, CounterRead>()
+  /** A real cluster has no actors, so its traffic generators are kept here. */
+  readonly realTraffic = new Map<Address, RealTrafficGenerator>()
   /** Whether a search may inject faults that are not on the schedule yet. */
   expectsGeneratedFaults = false
   /** Whether a command is being repeated because of an outage, and so is no new action of the script. */

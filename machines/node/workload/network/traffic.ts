@@ -240,37 +240,32 @@ function recordResult(
   return { history: context.history.update(toHistoryKey(id), (entry) => entry && completeEntry(entry, result, endMs)) }
 }
 
-function countResult(
+/** Returns the counters that a finished request changes. The times are on the scale of `cluster.now`. */
+export function measureResult(
   context: TrafficContext,
-  { id, source, result, isStateful, delayReason }: RequestFinished,
-  clock: HostClock,
-): ActionResult<TrafficContext> {
-  const { input, servers } = context
+  { result, delayReason }: Pick<RequestFinished, 'result' | 'delayReason'>,
+  sentAtMs: number,
+  nowMs: number,
+): Partial<TrafficContext> {
+  const { input, servers, succeeded, failed } = context
   const { failure, server = '' } = result
   const latency = addLatency(context.latency, result.durationMs, failure?.reason ?? delayReason)
-  const entry = [result.durationMs, context.succeeded, context.failed] as const
-  const recent = context.recent && addRecentResult(context.recent, getVirtualTimeMs(context, clock), entry)
+  const recent = context.recent && addRecentResult(context.recent, nowMs, [result.durationMs, succeeded, failed])
   const measured = { last: result, latency, ...(recent && { recent }) }
-  if (failure !== undefined) {
-    const outages = addFailureToOutages(
-      context.outages,
-      failure,
-      context.history?.get(toHistoryKey(id))?.startMs ?? input.startMs + (id - input.firstId) * input.intervalMs,
-      input.intervalMs,
-    )
-    const failover = isNodeSilent(source, result) ? { sourceIndex: id % input.sources.length } : { failovers: 0 }
-    return [{ ...measured, failed: context.failed + 1, outages, ...failover }, reportGap(context, result)]
-  }
-  return [
-    {
-      ...measured,
-      ...(isStateful && { isStateful }),
-      failovers: 0,
-      succeeded: context.succeeded + 1,
-      servers: { ...servers, [server]: (servers[server] ?? 0) + 1 },
-    },
-    reportGap(context, result),
-  ]
+  if (failure === undefined)
+    return { ...measured, succeeded: succeeded + 1, servers: { ...servers, [server]: (servers[server] ?? 0) + 1 } }
+  const outages = addFailureToOutages(context.outages, failure, sentAtMs, input.intervalMs)
+  return { ...measured, failed: failed + 1, outages }
+}
+
+function countResult(context: TrafficContext, event: RequestFinished, clock: HostClock): ActionResult<TrafficContext> {
+  const { input, history } = context
+  const { id, source, result, isStateful } = event
+  const sentAtMs = history?.get(toHistoryKey(id))?.startMs ?? input.startMs + (id - input.firstId) * input.intervalMs
+  const measured = measureResult(context, event, sentAtMs, getVirtualTimeMs(context, clock))
+  const failover = isNodeSilent(source, result) ? { sourceIndex: id % input.sources.length } : { failovers: 0 }
+  const hasChangedServer = result.failure === undefined && isStateful
+  return [{ ...measured, ...failover, ...(hasChangedServer && { isStateful }) }, reportGap(context, result)]
 }
 
 function reportGap({ input, history }: TrafficContext, { failure, hops, hasBinaryBody }: RequestResult) {
@@ -305,6 +300,26 @@ function isSucceeding(context: TrafficContext): boolean {
 
 const getIdleTimeMs = (context: TrafficContext): number =>
   context.isLookingAhead && context.input.limit === 0 && !context.isStateful && isSucceeding(context) ? Infinity : 0
+
+export const createTrafficContext = (input: TrafficInput, startedAt: number): TrafficContext => ({
+  input,
+  startedAt,
+  sent: 0,
+  unsent: 0,
+  senderLostAtMs: undefined,
+  succeeded: 0,
+  failed: 0,
+  outages: [],
+  servers: {},
+  latency: EMPTY_HISTOGRAM,
+  ...(input.measurement === undefined && { recent: SortedMap.of() }),
+  last: undefined,
+  idleClients: [],
+  sourceIndex: 0,
+  failovers: 0,
+  isLookingAhead: false,
+  ...(input.operations && { history: SortedMap.of<HistoryEntry>() }),
+})
 
 export const trafficMachine = setup({
   types: { context: {} as TrafficContext, events: {} as Events, input: {} as TrafficInput },
@@ -357,27 +372,7 @@ export const trafficMachine = setup({
 }).createMachine({
   id: 'traffic',
   description: 'Sends requests at a constant rate and records failures and outages.',
-  context: initialContext(
-    (input: TrafficInput, clock): TrafficContext => ({
-      input,
-      startedAt: getMonotonicTime(clock),
-      sent: 0,
-      unsent: 0,
-      senderLostAtMs: undefined,
-      succeeded: 0,
-      failed: 0,
-      outages: [],
-      servers: {},
-      latency: EMPTY_HISTOGRAM,
-      ...(input.measurement === undefined && { recent: SortedMap.of() }),
-      last: undefined,
-      idleClients: [],
-      sourceIndex: 0,
-      failovers: 0,
-      isLookingAhead: false,
-      ...(input.operations && { history: SortedMap.of<HistoryEntry>() }),
-    }),
-  ),
+  context: initialContext((input: TrafficInput, clock) => createTrafficContext(input, getMonotonicTime(clock))),
   initial: 'sending',
   entry: 'monitor source pod',
   on: {

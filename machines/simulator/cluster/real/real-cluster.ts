@@ -5,8 +5,12 @@
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { type ClusterOptionsInput, resolveClusterOptions } from '#cluster-core/options/options'
 import { WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
+import type { RequestResult } from '#node/workload/network/types'
 import { ActorSystem } from '#runtime/actor-system'
 import { Cluster } from '../cluster.ts'
+import type { RequestOptions, Traffic, TrafficOperation, TrafficOptions } from '../traffic.ts'
+import type { LimitOptions } from '../waiting.ts'
+import { RealClient } from './client/client.ts'
 import { RealKubectl } from './commands.ts'
 import type { RealConnection } from './connection.ts'
 import { WatchMirror } from './mirror.ts'
@@ -56,8 +60,8 @@ const MEMBER_SUPPORT: Readonly<Record<keyof Cluster, 'works' | 'refused'>> = {
   logs: 'works',
   watch$: 'works',
   recording: 'works',
-  request: 'refused',
-  traffic: 'refused',
+  request: 'works',
+  traffic: 'works',
   faults: 'refused',
   etcd: 'refused',
   fork: 'refused',
@@ -90,8 +94,9 @@ const INITIAL_RESOURCES = ['namespaces', 'secrets', 'events', ...WORKLOAD_RESOUR
 class RealCluster extends Cluster {
   override readonly real: NonNullable<Cluster['real']>
   private readonly session: RealSession
+  private readonly client: RealClient
 
-  constructor(connection: RealConnection, ignored: readonly string[], _settings: RealClusterSettings) {
+  constructor(connection: RealConnection, ignored: readonly string[], settings: RealClusterSettings) {
     const { server, epochMs } = connection
     const profile = createServerProfile(connection)
     const system = new ActorSystem(new Map(), { epochMs, skipIdle: false })
@@ -102,12 +107,24 @@ class RealCluster extends Cluster {
     clock.peer = this.session
     reader.mirror = new WatchMirror(this.session, system, profile)
     this.kubectl.runner.remote = new RealKubectl(this.session, reader, clock)
+    this.client = new RealClient(this, this.session, settings.clientImage)
     for (const [name, support] of Object.entries(MEMBER_SUPPORT)) if (support === 'refused') this.refuseMember(name)
     for (const resource of INITIAL_RESOURCES) reader.mirror.prepareRead(reader.resolve(resource))
   }
 
   override get assumptions(): readonly SimulatorAssumption[] {
     return []
+  }
+
+  override request(url: string, options: RequestOptions & LimitOptions = {}): RequestResult {
+    return this.client.request(url, options)
+  }
+
+  override traffic<const O extends TrafficOperation>(
+    url: string,
+    options: TrafficOptions<O> = {},
+  ): Traffic<O['event']> {
+    return this.client.traffic(url, options)
   }
 
   /** A method is refused only when it is called, because a scenario's context takes them all. */

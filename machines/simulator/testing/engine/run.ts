@@ -21,7 +21,7 @@ import { parseRunOptions, type RunOptions } from './run-options.ts'
 import { ScriptReads } from './script-reads.ts'
 import { awaitSettled, countStartedFaults } from './settle-period.ts'
 import { countHits } from './targets.ts'
-import { prepareTrafficForLookAhead } from './traffic.ts'
+import { finishRealTraffic, prepareTrafficForLookAhead } from './traffic.ts'
 import { createRunResult, type DiagnosticInput, type RunResult } from './verdict.ts'
 
 /** A run that has ended. Only `result` is JSON data. */
@@ -281,7 +281,11 @@ export class TestRun {
   /** The other conditions promise only their stability window, so only an `always` or the user asks for more. */
   private lookAhead(): void {
     const { cluster } = this
-    if (cluster.real !== undefined) return
+    if (cluster.real !== undefined) {
+      // The test around a matcher may still use its traffic.
+      if (this.options.scope !== 'matcher') finishRealTraffic(cluster)
+      return
+    }
     const minMs = this.monitoredLookAheadMs
     const { hasActiveAlways } = this.conditions
     const limit = this.options.lookAhead

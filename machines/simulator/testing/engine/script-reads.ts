@@ -3,7 +3,7 @@ import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { describeUnmetCondition } from '#cluster/readiness'
-import { readContext } from '#cluster-core/queries/actor-context'
+import { readTrafficContext } from '#cluster/traffic'
 import { type ConditionReads, formatTarget, ReadLog } from '#cluster-core/queries/read-log'
 import { createView } from '#cluster-core/queries/workload-views'
 import type { TrafficContext } from '#node/workload/network/traffic'
@@ -63,7 +63,7 @@ export class ScriptReads implements ScriptListener {
     this.countConditions = countConditions
     this.stop = addScriptListener(system, this)
     const stopObserving = observeActions(run.cluster, () => {
-      const traffic = listTrafficGenerators(system).map((each) => [each, readContext<'traffic'>(system, each)] as const)
+      const traffic = listTrafficGenerators(system).map((each) => [each, readTrafficContext(system, each)] as const)
       this.lastAction = { revision: reader.revision, traffic: new Map(traffic) }
     })
     run.onFinish(this.stop)
@@ -92,7 +92,7 @@ export class ScriptReads implements ScriptListener {
   }
 
   onCounterRead(address: string, counter: TrafficCounter): void {
-    const last = readContext<'traffic'>(this.run.cluster.system, address as Address)?.last
+    const last = readTrafficContext(this.run.cluster.system, address as Address)?.last
     if (last?.failure !== undefined) this.addService(last.ip)
     this.add(`${address}/${counter}`, { type: 'counter', address: address as Address, counter })
   }

@@ -1,8 +1,7 @@
 /** Checks that test traffic was really sent and examined. Otherwise "no request failed" would prove nothing. */
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
-import { listTrafficWithOperations } from '#cluster/traffic'
-import { readContext } from '#cluster-core/queries/actor-context'
+import { listTrafficWithOperations, readTrafficContext } from '#cluster/traffic'
 import { type CounterRead, getClusterObservers } from '#faults/observers'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ActorSystem } from '#runtime/actor-system'
@@ -13,8 +12,15 @@ import type { CoverageCheck } from './names.ts'
 /** The longest pause in traffic that causes no warning. A rollout or restart of the sending pod takes less. */
 const MAX_TRAFFIC_PAUSE_MS = 60_000
 
-export const listTrafficGenerators = (system: ActorSystem): readonly Address[] =>
-  system.addresses.filter((address) => system.machineId(address) === 'traffic')
+export const listTrafficGenerators = (system: ActorSystem): readonly Address[] => [
+  ...system.addresses.filter((address) => system.machineId(address) === 'traffic'),
+  ...getClusterObservers(system).realTraffic.keys(),
+]
+
+/** A real cluster has no look-ahead, in which a request that hangs at the end of the script would fail. */
+export function finishRealTraffic({ system }: Cluster): void {
+  for (const traffic of getClusterObservers(system).realTraffic.values()) traffic.finish()
+}
 
 export function stopOperations({ system }: Cluster): void {
   for (const address of listTrafficWithOperations(system)) system.send(address, { type: 'traffic.stop' })
@@ -36,7 +42,7 @@ export function prepareTrafficForLookAhead({ system }: Cluster, hasActiveAlways:
  */
 export const listTrafficRequirements = ({ system }: Cluster, { mustReadCounters = true }): CoverageCheck[] =>
   listTrafficGenerators(system).flatMap((address) => {
-    const traffic = readContext<'traffic'>(system, address) as TrafficContext
+    const traffic = readTrafficContext(system, address) as TrafficContext
     const reader = mustReadCounters
       ? checkCountersWereRead(traffic, address, getClusterObservers(system).counterReads.get(address))
       : undefined

@@ -1,0 +1,148 @@
+/** Follows one run of the client script, and counts its requests as the `traffic` actor does. */
+import { decodeBase64 } from '#base/encoding/base64'
+import { createClusterResolverConfig } from '#node/workload/network/resolver'
+import { createTrafficContext, measureResult, type TrafficContext } from '#node/workload/network/traffic'
+import type { PacketPayload } from '#protocol/packet'
+import { formatElapsedTime } from '#runtime/options/duration'
+import type { ClusterClock } from '../../clock.ts'
+import { createCommandLine } from '../../kubectl-line.ts'
+import type { KubectlResult } from '../../kubectl-result.ts'
+import { RealClusterError } from '../connection.ts'
+import type { RealSession } from '../session.ts'
+import { CLIENT_CONTAINER } from './pod.ts'
+import { toRequestResult } from './result.ts'
+import { type ClientPlan, createClientScript, createStopScript, parseClientLine } from './script.ts'
+
+/** A client that is later than this could miss a whole outage. */
+const MAX_LAG_MS = 1_000
+/** How long kubectl may take to reach the pod, or a line to come back. */
+const MAX_DELAY_MS = 30_000
+
+interface GeneratorPlan extends ClientPlan {
+  readonly pod: string
+  readonly payload: PacketPayload
+}
+
+export class TrafficGenerator {
+  context: TrafficContext
+  private readonly session: RealSession
+  private readonly clock: ClusterClock
+  private readonly plan: GeneratorPlan
+  /** By index, oldest first. */
+  private readonly inFlight = new Map<number, { readonly sentAtMs: number; base64: string }>()
+  private readonly stopObserving: () => void
+  private nextDueMs: number
+  private isSending = true
+
+  /** Starts the script, and advances time until it has sent its first request. */
+  constructor(session: RealSession, clock: ClusterClock, plan: GeneratorPlan) {
+    this.session = session
+    this.clock = clock
+    this.plan = plan
+    this.context = this.createContext()
+    this.nextDueMs = session.presentMs
+    this.stopObserving = clock.addObserver(() => this.checkProgress())
+    session.start(this.toCommand(createClientScript(plan)), {
+      onLine: (line) => session.use(() => this.handleLine(line)),
+      onExit: (result) => {
+        if (!this.hasFinished) this.failWithExit(result)
+        this.stopObserving()
+      },
+    })
+    this.waitUntil(() => this.context.sent > 0, 0)
+  }
+
+  get hasFinished(): boolean {
+    return !this.isSending && this.inFlight.size === 0
+  }
+
+  /** Advances time until no more requests are sent, so that none meets the test's next action. */
+  stop(): void {
+    if (!this.isSending) return
+    this.session.start(this.toCommand(createStopScript(this.plan)), {
+      onExit: (result) => {
+        if (result.exitCode !== 0 && this.isSending) this.failWithExit(result)
+      },
+    })
+    // An observer must not advance time.
+    if (!this.clock.isStepping) this.waitUntil(() => !this.isSending, 0)
+  }
+
+  finish(): void {
+    this.stop()
+    this.waitUntil(() => this.hasFinished, this.plan.timeoutMs)
+  }
+
+  private waitUntil(condition: () => boolean, expectedMs: number): void {
+    if (!this.clock.advance(condition, { withinMs: expectedMs + MAX_DELAY_MS })) this.failWithSilence()
+  }
+
+  private toCommand(script: string) {
+    return createCommandLine(['exec', '-i', this.plan.pod, '-c', CLIENT_CONTAINER, '--', 'sh'], script)
+  }
+
+  private createContext(): TrafficContext {
+    const { host, port, payload, timeoutMs, intervalMs, limit } = this.plan
+    const { now } = this.clock
+    const request = { host, port, payload, timeoutMs, resolver: createClusterResolverConfig('default') }
+    return createTrafficContext({ request, sources: [], intervalMs, limit, startMs: now, firstId: 0 }, now)
+  }
+
+  private handleLine(text: string): void {
+    const line = parseClientLine(text)
+    if (line?.type === 'sent') return this.countSent(line.index, line.elapsedMs)
+    if (line?.type === 'stopped') {
+      this.isSending = false
+      return
+    }
+    const request = line && this.inFlight.get(line.index)
+    // The line is not quoted, because it may hold a part of a response.
+    if (line === undefined || request === undefined) this.fail('printed an unexpected line. Check its image')
+    if (line.type === 'data') {
+      request.base64 += line.base64
+      return
+    }
+    const result = toRequestResult(this.plan.payload, line, decodeBase64(request.base64).bytes)
+    this.inFlight.delete(line.index)
+    this.context = { ...this.context, ...measureResult(this.context, { result }, request.sentAtMs, this.clock.now) }
+  }
+
+  private countSent(index: number, elapsedMs: number): void {
+    const { intervalMs } = this.plan
+    const lagMs = elapsedMs - index * intervalMs
+    if (lagMs > MAX_LAG_MS)
+      this.fail(`fell ${formatElapsedTime(lagMs)} behind its rate. Lower perSecond, or use a less busy cluster`)
+    // The traffic starts with its first request, and not with the command.
+    const context = index === 0 ? this.createContext() : this.context
+    this.context = { ...context, sent: context.sent + 1 }
+    this.inFlight.set(index, { sentAtMs: context.input.startMs + elapsedMs, base64: '' })
+    this.nextDueMs = this.clock.now + intervalMs
+  }
+
+  /** The stream of a pod whose node has failed may stay open, which would look like traffic without failures. */
+  private checkProgress(): void {
+    const overdueMs = this.clock.now - MAX_DELAY_MS
+    const [oldest] = this.inFlight.values()
+    if (this.isSending && this.nextDueMs < overdueMs) this.failWithSilence()
+    if (oldest !== undefined && oldest.sentAtMs + this.plan.timeoutMs < overdueMs) this.failWithSilence()
+  }
+
+  private failWithSilence(): never {
+    this.fail('does not respond. Check its node, and run the test again')
+  }
+
+  private failWithExit({ exitCode, stderr }: KubectlResult): never {
+    const cause = stderr.trim().replaceAll('\n', '; ') || `exit code ${exitCode}`
+    this.fail(
+      `has failed (${cause}). The test must not delete it, and ORRERY_CLIENT_IMAGE must name an image of BusyBox 1.35 or later`,
+    )
+  }
+
+  private fail(problem: string): never {
+    const { pod, host, port } = this.plan
+    this.stopObserving()
+    return this.session.fail(
+      new RealClusterError(`the pod ${pod}, which sends the requests to ${host}:${port}, ${problem}`),
+    )
+  }
+}
