@@ -21,6 +21,7 @@ export default {
     'test/integration/programs/{connections,databases,libraries,oracle/libraries}/*.mjs',
     'test/integration/programs/{containment-host,print-run}.ts',
     'test/reference/releases/record.ts',
+    'test/reference/node/usage/record-*.ts',
     'cli/jobs/{thread.ts,thread-from-source.js}!',
     'cli/{operator/relay-thread.ts,real-cluster/worker/main.ts,worker-from-source.js}!',
     'test/mutation/*.config.{js,ts}',

@@ -294,8 +294,8 @@ export interface ProcessSettings {
   readonly supplementalGroups?: readonly number[] | undefined
   readonly sharesProcesses?: boolean | undefined
   readonly cpuCount?: number | undefined
-  /** Set in an init container that is not a sidecar. */
-  readonly isInitContainer?: true
+  /** Set in a Job, an init container or a pod that runs once, but not in a sidecar. */
+  readonly runsToCompletion?: true
 }
 /** All processes of one container and their shared state. */
 export interface ShellState {

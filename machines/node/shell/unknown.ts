@@ -6,6 +6,7 @@ import { NODE_COMMAND } from '#node/workload/start/node-arguments'
 import { isStartScript, PACKAGE_MANAGER } from '#node/workload/start/package-scripts'
 import { requireProgram } from '#protocol/program-registry'
 import type { ShellCommandInvocation } from './commands/command.ts'
+import { describeCommand } from './describe-command.ts'
 import { InputPendingError } from './errors.ts'
 import { UnsupportedScriptError } from './limits.ts'
 import { hasWriter } from './pipes.ts'
@@ -92,10 +93,6 @@ export function stubUnsimulatedProgram(
 const isProgramStart = (run: ShellRunContext, process: ShellProcess): boolean =>
   run.nodeProgram !== undefined && !process.isExec
 
-/** Gives the name and a subcommand or file. Other arguments may hold the values of Secrets. */
-export const describeCommand = ([name = '', operand = '']: readonly string[]): string =>
-  /^[a-z./][a-z:./_-]*$/.test(operand) ? `${name} ${operand}` : name
-
 /** Records the assumption that a command works. The caller of `kubectl exec` is told that its result rests on that. */
 export function recordAssumedResult(
   run: ShellRunContext,
@@ -134,8 +131,12 @@ export function endsStartScript(run: ShellRunContext, process: ShellProcess): bo
   const frame = parent?.frames.at(-1)
   const isFirstStage = parent !== undefined && frame?.is === 'pipeline' && frame.stages[0]?.pid === process.pid
   const caller = isFirstStage ? parent : process
-  return !process.isExec && listCallers(run, caller).some(runsStartScript) && !precedesMainCommand(run, caller)
+  return listCallers(run, caller).some(runsStartScript) && mayAssumeEntry(run, caller)
 }
+
+/** The program's entry is usually a server, so it never stands for an unknown command that has to finish. */
+export const mayAssumeEntry = (run: ShellRunContext, process: ShellProcess): boolean =>
+  !process.isExec && !run.settings.runsToCompletion && !precedesMainCommand(run, process)
 
 /** In `./migrate && exec ./server`, the first program must finish. So must one before the user's own program. */
 export function precedesMainCommand(run: ShellRunContext, process: ShellProcess): boolean {

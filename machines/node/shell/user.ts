@@ -5,7 +5,6 @@ import type { ProcessSettings } from './process.ts'
 
 export function toProcessSettings(config: ContainerConfig, image: ImageBehaviour): ProcessSettings {
   const { runAsUser: user = image.user, runAsGroup, supplementalGroups, sharesProcesses, cpuCount, origin } = config
-  const isInitContainer = origin?.runsToCompletion === true && origin.field.includes('.initContainers[')
   return {
     user,
     needsNonRootImage: origin?.needsNonRootImage,
@@ -13,7 +12,7 @@ export function toProcessSettings(config: ContainerConfig, image: ImageBehaviour
     supplementalGroups,
     sharesProcesses,
     cpuCount,
-    ...(isInitContainer && { isInitContainer }),
+    ...(origin?.runsToCompletion && { runsToCompletion: true }),
   }
 }
 

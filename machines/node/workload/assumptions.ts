@@ -14,10 +14,11 @@ import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
 import type { CpuSettings } from './cpu/types.ts'
 import { UNKNOWN_CONTENT_KEY, type VolumeFileChange } from './files.ts'
 import type { ContainerProgram } from './program.ts'
-import { hasUncountedStress } from './stress.ts'
+import { listUncountedUsage } from './stress.ts'
 import type { WebRequest, WebResponse } from './web/static-files.ts'
 
 const MAX_DETAIL_LENGTH = 200
+const USAGE_NAMES = { cpuMillis: 'CPU', memoryBytes: 'memory' }
 
 /** The description of a leak already consists of excerpts, and ends with the likely cause. */
 const shortenDetail = (feature: ContainerSimulationGap['feature'], detail: string): string =>
@@ -48,24 +49,20 @@ export function listStartupGaps(container: Container): readonly ContainerSimulat
   const errors = listBehaviourAnnotationErrors(getBehaviourAnnotation(annotations, metadata.name))
   const gaps = errors.map((detail): ContainerSimulationGap => ({ feature: 'invalid-profile', detail }))
   if (assumption !== undefined) gaps.push(assumption)
-  const declaresUsage = (profile.cpuMillis ?? profile.memoryBytes) !== undefined
-  if (!declaresUsage && hasUncountedStress(image, [...command, ...args].join(' ')))
-    gaps.push({ feature: 'unknown-program', detail: 'stress, whose CPU and memory usage is not fully counted' })
+  const uncounted = listUncountedUsage(image, [...command, ...args].join(' '))
+    .filter((field) => profile[field] === undefined)
+    .map((field) => USAGE_NAMES[field])
+  if (uncounted.length > 0)
+    gaps.push({
+      feature: 'unknown-program',
+      detail: `stress, whose ${uncounted.join(' and ')} usage is not fully counted`,
+    })
   if (origin?.needsNonRootImage && behaviour.user === undefined) gaps.push({ feature: 'image-user', detail: image })
   const settings = toProcessSettings(container.config, behaviour)
   for (const mount of container.config.mounts)
     if (hasUnreadableFile(settings, mount))
       gaps.push({ feature: 'file-ownership', detail: `a mode in the volume ${mount.volume} forbids reading` })
   return [...gaps, ...(origin?.undeclaredServicePorts ?? []).flatMap((port) => listPortGaps(container, port))]
-}
-
-/** Reports a process of a script that has exhausted the node's memory, and is killed whatever its OOM score. */
-export function listScriptOomGaps({ resources }: ContainerConfig): readonly ContainerSimulationGap[] {
-  const hasLimit = [resources.limits?.['memory'], resources.podMemoryLimit].some(
-    (limit) => parseQuantityValue(limit) > 0,
-  )
-  if (hasLimit) return []
-  return [{ feature: 'oom-victim', detail: 'tail /dev/zero has no memory limit, but kills no other container' }]
 }
 
 /** Reports the throttling of a container that has no requests for it to slow down. */

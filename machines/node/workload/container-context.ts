@@ -52,11 +52,11 @@ import {
   setTimer,
 } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
-import { listScriptOomGaps, listStartupGaps, listVolumeWriteGaps, recordContainerSimulationGap } from './assumptions.ts'
+import { listStartupGaps, listVolumeWriteGaps, recordContainerSimulationGap } from './assumptions.ts'
 import { markContentUnknown, withVolumeFile } from './files.ts'
 import { type AccessLog, getContainerLog, markIncompleteLog, rotateLog } from './log.ts'
 import { pushLogLines } from './log-follow.ts'
-import { reportMemoryDemand } from './memory/container-side.ts'
+import { reportMemoryDemand, reportMemoryPeak } from './memory/container-side.ts'
 import { syncShellPorts } from './network/container-ports.ts'
 import { syncNetworkClients } from './network/container-requests.ts'
 import type { FailedConnection } from './network/types.ts'
@@ -293,6 +293,10 @@ export const getCurrentShellState = ({ shell, idleLoopMs }: ContainerContext, cl
     clock,
   )
 
+/** `oomKilled` stays set, so it does not show a second kill. */
+const hasExhaustedMemory = (before: ShellState, after: ShellState): boolean =>
+  !after.isPaused && before.processes.some(({ blocked }) => blocked?.on === 'memory' && blocked.until <= after.now)
+
 /** Converts the result of a shell run into log lines, exec responses, volume changes, timers and an exit status. */
 export function applyShellResult(
   context: ContainerContext,
@@ -325,8 +329,7 @@ export function applyShellResult(
   if (shell.exitCode !== undefined) reply(1, { exitCode: shell.exitCode, stdout: '', stderr: '' })
   for (const { pid, stdout, stderr } of prompted) reply(pid, { exitCode: 0, stdout, stderr, waitingShellPid: pid })
   const next = { ...context, shell, log }
-  if (shell.oomKilled && !context.shell.oomKilled)
-    effects.push(...recordContainerSimulationGap(context.config, listScriptOomGaps(context.config)))
+  if (hasExhaustedMemory(context.shell, shell)) effects.push(...reportMemoryPeak(context))
   const isGroupKilled = shell.oomKilled && context.config.oomGroupKill === true
   const exitCode = isGroupKilled ? 137 : shell.exitCode
   // After a group kill, no process was left to write this run's output.

@@ -42,6 +42,7 @@ import { createCriError, execInContainer, handleExecTimeout, handleTerminalInput
 import { causesOomKill, isOverMemoryLimit, storeFault, updatePause } from './faults.ts'
 import { getContainerLog, markIncompleteLog } from './log.ts'
 import { type LogDue, pushWholeLog } from './log-follow.ts'
+import { reportMemoryPeak } from './memory/container-side.ts'
 import { bindContainerPorts } from './network/container-ports.ts'
 import { stopKubectlCommands } from './network/container-requests.ts'
 import { readResolverConfig } from './network/resolver.ts'
@@ -150,7 +151,10 @@ export const containerSetup = setup({
       const exits = getProgramExit(context.program.behaviour)
       return { exit: createExitStatus(context, exits?.code ?? 0, exits?.oomKilled === true, clock) }
     }),
-    'record OOM kill': update((context, _, clock) => ({ exit: createExitStatus(context, 137, true, clock) })),
+    'record OOM kill': updateWithEffects((context, _, clock) => [
+      { exit: createExitStatus(context, 137, true, clock) },
+      reportMemoryPeak(context),
+    ]),
     'record crash': update('container.crash', (context, { exitCode, isOomKill, reason }, clock) => ({
       killReason: reason,
       exit: createExitStatus(context, exitCode, isOomKill, clock),

@@ -46,6 +46,10 @@ export interface MemoryDemandChanged {
   readonly neededBytes: number
   readonly container: OomCandidate
 }
+/** A process of the sending container has allocated until it was killed, at `neededBytes` at the latest. */
+export interface MemoryPeaked extends Omit<MemoryDemandChanged, 'type'> {
+  readonly type: 'memory.peaked'
+}
 /** Replaces the line in the kernel's log from which the kubelet learns of a node-wide OOM kill. */
 export interface SystemOomOccurred {
   readonly type: 'memory.systemOom'
@@ -55,7 +59,7 @@ export interface SystemOomOccurred {
 export interface OomKillerProtocol {
   readonly machine: 'oom-killer'
   readonly input: { readonly capacityBytes: number }
-  readonly events: MemoryDemandChanged | HostUsageChanged
+  readonly events: MemoryDemandChanged | MemoryPeaked | HostUsageChanged
 }
 export const oomKillerActor = defineActor<OomKillerProtocol>('oom-killer')
 

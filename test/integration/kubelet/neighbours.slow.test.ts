@@ -101,13 +101,44 @@ test('the neighbour that starves a container is named, and the harm ends with it
   expect(timeRequest(cluster)).toBeCloseTo(50, -1)
 })
 
+const limitTo = (memory: string) => ({ requests: { memory: '3Gi' }, limits: { memory } })
+
 test.each([
-  ['tail /dev/zero', {}, 'oom-victim', true],
-  ['tail /dev/zero', { memory: '64Mi' }, 'oom-victim', false],
-  ['stress-ng --cpu 0', {}, 'unknown-program', true],
-  ['stress-ng --cpu 1', {}, 'unknown-program', false],
-])('`%s` with the limits %j raises %s: %s', (command, limits, expected, isRaised) => {
-  const container = { image: 'shop/tools', command: command.split(' '), resources: { limits } }
-  const { assumptions } = deployInTurn(buildPod('agent', container, ONCE))
-  expect(assumptions.some(({ feature }) => feature === expected)).toBe(isRaised)
+  ['tail /dev/zero', {}, '5Gi', ['api', 'agent']],
+  ['tail /dev/zero', {}, '3Gi', ['agent']],
+  ['tail /dev/zero', { requests: { memory: '3Gi' } }, '3Gi', ['api', 'agent']],
+  ['tail /dev/zero', limitTo('5Gi'), '3Gi', ['agent']],
+  ['tail /dev/zero', limitTo('6Gi'), '3Gi', ['api', 'agent']],
+  ['stress --vm 1 --vm-bytes 9G', limitTo('6Gi'), '3Gi', ['api', 'agent']],
+])('`%s` with %j, beside an api that uses %s, kills %j', (command, resources, memory, killed) => {
+  const cluster = deployInTurn(
+    buildPod('api', {}, ONCE, `memory: ${memory}`),
+    buildPod('agent', { image: 'shop/tools', command: command.split(' '), resources }, ONCE),
+  )
+  expect(listKilled(cluster)).toEqual(killed)
+  expect(explain(cluster, 'api').includes('while container c of Pod default/agent needed')).toBe(killed.includes('api'))
+})
+
+test.each([
+  'tail -c 1 /dev/zero',
+  'tail -n +2 /dev/zero',
+  'tail < /dev/zero',
+  'head -c 9000m /dev/zero | tail',
+  'sort /dev/zero',
+])('`%s` is reported as not simulated', (script) => {
+  const cluster = deployInTurn(buildPod('agent', { command: ['sh', '-c', script] }, ONCE))
+  expect(listKilled(cluster)).toEqual([])
+  expect(cluster.assumptions.map(({ feature }) => feature)).toEqual([expect.stringMatching(/shell-syntax|image-file/)])
+})
+
+test.each([
+  ['stress-ng --cpu 1', '', []],
+  ['stress-ng --matrix 1', '', ['CPU and memory']],
+  ['stress-ng --cpu 0', 'memory: 1Gi', ['CPU']],
+  ['stress-ng --cpu 0', 'cpu: 1', []],
+  ['stress-ng --vm 1 --vm-bytes 80%', 'cpu: 1', ['memory']],
+])('`%s` with the annotation %j reports %j as not counted', (command, annotation, kinds) => {
+  const container = { image: 'shop/tools', command: command.split(' ') }
+  const { assumptions } = deployInTurn(buildPod('agent', container, ONCE, annotation))
+  expect(assumptions.flatMap(({ detail = '' }) => /whose (.*) usage/.exec(detail)?.[1] ?? [])).toEqual(kinds)
 })

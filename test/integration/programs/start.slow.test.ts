@@ -1,7 +1,8 @@
-/** How a container's command leads to a program. npm, dash and ash are compared with the real ones. */
+/** How a container's command leads to a program. npm, tsx, dash and ash are compared with the real ones. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { constants, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -43,7 +44,17 @@ const FILES = {
   'node_modules/@shop/schema-kit/cli': "#!/usr/bin/env node\nconsole.log('schema', ...process.argv.slice(2))",
   'node_modules/.bin/native': '\x7fELF',
   'seed.ts': 'enum Step { seed }\nconsole.log(Step[0], ...process.argv.slice(2))',
-  'task.ts': '',
+  'typed/main.ts': `
+    import { type Unused, Box } from './box.js'
+    import { name } from './folder'
+    console.log(new Box(1), name, typeof require, require.main === module)
+    process.exitCode = 6`,
+  'typed/box.ts': 'export type Unused = 1\nexport class Box { constructor(readonly size: number) {} }',
+  'typed/folder/index.ts': "export const name: number = 'unchecked'",
+  'typed/module.mts':
+    "console.log(await Promise.resolve<string>(typeof require), import.meta.url.split('/').pop())\nthrow 1",
+  'task.ts': "console.log('task.ts')",
+  'b.ts': "console.log('b.ts')",
   'task/index.js': "console.log('task')",
   'load-seed.js': "require('./seed')",
   'bare/package.json': '{}',
@@ -111,9 +122,9 @@ beforeAll(async () => {
 })
 afterAll(() => rmSync(folder, { recursive: true }))
 
-function startPod(container: object): Cluster {
+function startPod(container: object, restartPolicy = 'Never'): Cluster {
   const cluster = base.fork()
-  const spec = { restartPolicy: 'Never', containers: [{ name: 'main', image: 'plain', ...container }] }
+  const spec = { restartPolicy, containers: [{ name: 'main', image: 'plain', ...container }] }
   cluster.apply(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'app' }, spec }))
   cluster.runUntil((c) => c.pod('app').object?.status?.phase !== 'Pending')
   cluster.run('1s')
@@ -142,8 +153,7 @@ describe('commands', () => {
     ['library', 'node library.mjs', false],
     ['other', 'node missing.js', false],
   ])('the entry of %s ends at once under `%s`, which counts as a wrong guess: %s', (image, command, isWrong) => {
-    const cluster = startPod({ image, command: command.split(' ') })
-    waitForExit(cluster)
+    const cluster = startPod({ image, command: command.split(' ') }, 'Always')
     expect(listAssumptions(cluster).includes('unsupported-call')).toBe(isWrong)
   })
 
@@ -186,7 +196,10 @@ describe('commands', () => {
     ['tsx load-seed.js', 'seed', ''],
     ['npx ts-node -T -P tsconfig.json -r ./a.js seed -T', 'a\nseed -T', 'program-shell'],
   ])('%s logs %j', (command, log, assumptions) => {
-    const cluster = startPod({ command: command.split(' ') })
+    const cluster = startPod(
+      { command: command.split(' ') },
+      assumptions.includes('program-entry') ? 'Always' : 'Never',
+    )
     expect([cluster.logs('app').trim(), listAssumptions(cluster)]).toEqual([log, assumptions])
     // Without this note, a test is inconclusive.
     expect(cluster.system.notes.get(PROGRAM_START_TOPIC) !== undefined).toBe(log.startsWith('server'))
@@ -200,9 +213,9 @@ describe('commands', () => {
   test.each(['server', 'npm run start:wrapped --', 'npm run start:prod --'])(
     'the assumptions about `%s` leave out the arguments',
     (command) => {
-      const cluster = startPod({ command: [...command.split(' '), '--password', 's3cret'] })
+      const cluster = startPod({ command: [...command.split(' '), 'secret', '--password', 'secret'] }, 'Always')
       expect(listAssumptions(cluster)).toContain('program-entry')
-      expect(JSON.stringify(cluster.assumptions)).not.toContain('s3cret')
+      expect(JSON.stringify(cluster.assumptions)).not.toContain('secret')
     },
   )
 
@@ -226,6 +239,8 @@ test.each([
   ['true', 'npx absent up s3cret && node .', false, 'inconclusive'],
   ['true', 'absent up; host-cli dist/server.js', false, 'inconclusive'],
   ['node dist/absent.js', 'node .', false, 'inconclusive'],
+  ['npm run start:absent', 'node .', false, 'inconclusive'],
+  ['true', 'npm run start:absent && node .', false, 'inconclusive'],
   ['npx absent up', 'node .', false, 'inconclusive'],
   ['absent up', 'node --env-file=.env .', true, 'inconclusive'],
   ['absent up', 'npx absent up && tsx src/server.js', true, 'passed'],
@@ -245,7 +260,33 @@ test.each([
   )
   expect([verdict.status, log]).toEqual([status, expect.stringContaining('server')])
   if (status === 'inconclusive')
-    expect(verdict.inconclusive[0]?.message).toMatch(/^`(absent up|node dist\/absent\.js)` was skipped in Pod/)
+    expect(verdict.inconclusive[0]?.message).toMatch(
+      /^`(absent up|npm run start:absent|node dist\/absent\.js)` was skipped in Pod/,
+    )
+})
+
+describe.each(['containers', 'initContainers'])("in a Job's %s", (field) => {
+  test.each([
+    ['node -r ./a.js dist/migrate secret', 'node dist/migrate'],
+    ['tsx scripts/v2.ts', 'tsx scripts/v2.ts'],
+    ['npm -s run start:migrate secret', 'npm run start:migrate'],
+    ['yarn start:migrate secret', 'yarn start:migrate'],
+    ['npm run start:wrapped', 'host-cli'],
+    ['npx absent secret', 'absent'],
+  ])('`%s` is skipped as `%s`, and the server does not run', (command, detail) => {
+    const cluster = base.fork()
+    const spec = {
+      restartPolicy: 'Never',
+      containers: [{ name: 'main', image: 'plain', command: ['true'] }],
+      [field]: [{ name: 'task', image: 'plain', command: command.split(' ') }],
+    }
+    cluster.apply(
+      JSON.stringify({ apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'task' }, spec: { template: { spec } } }),
+    )
+    cluster.kubectl('wait --for=condition=Complete job/task')
+    expect(cluster.assumptions.filter(({ feature }) => feature === 'skipped-command')).toMatchObject([{ detail }])
+    expect(cluster.system.notes.get(PROGRAM_START_TOPIC)).toBeUndefined()
+  })
 })
 
 describe('a package with only server.js', () => {
@@ -343,6 +384,24 @@ describe('compared with the real programs', () => {
     const [code, signal] = await once(child, 'close')
     return { log: log.trim(), exitCode: code ?? 128 + constants.signals[signal as NodeJS.Signals] }
   }
+
+  test.each([
+    'seed a --no-cache',
+    '--no-cache --tsconfig tsconfig.json -r ./a.js --import ./c.mjs seed.ts',
+    'load-seed.js',
+    'task',
+    'typed/main.ts',
+    'seed.js',
+    'b',
+    'b.js',
+    'typed/module.mts',
+  ])('tsx %s', async (line) => {
+    const tsx = createRequire(import.meta.url).resolve('tsx/cli')
+    const expected = await runOnHost([process.execPath, tsx, ...line.split(' ')], 'dash')
+    const cluster = startPod({ command: ['sh', '-c', `exec tsx ${line} 2>/dev/null`] })
+    expect(waitForExit(cluster)).toEqual(expected)
+    expect(listAssumptions(cluster)).not.toContain('skipped-command')
+  })
 
   test.for([
     ['dash', 'npm start'],

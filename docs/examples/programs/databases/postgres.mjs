@@ -84,6 +84,14 @@ async function openDatabase() {
 }
 
 const flags = process.argv.slice(2).filter((argument) => argument !== 'postgres')
+// With these, the real program does one task and exits, as an init container expects.
+const task = flags.find((flag) => /^(-[CV?]|--(version|help|single|boot|check|describe-config))$/.test(flag))
+if (task !== undefined) {
+  report(`postgres ${task}`)
+  // The warning is emitted on the next tick.
+  await new Promise((resolve) => setImmediate(resolve))
+  process.exit(1)
+}
 if (flags.length > 0) report(`The stand-in for PostgreSQL ignores its arguments: ${flags.join(' ')}`, 'ORRERY_WARNING')
 if (!POSTGRES_PASSWORD && process.env.POSTGRES_HOST_AUTH_METHOD !== 'trust')
   report('Without POSTGRES_PASSWORD, the stand-in accepts any password. PostgreSQL may not start.', 'ORRERY_WARNING')

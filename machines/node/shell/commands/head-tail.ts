@@ -93,7 +93,9 @@ const tail = defineTool({
     const [, first = '', ...rest] = invocation.argv
     if (/^[-+]\d/.test(first) && rest.length > Math.min(operands.length, 1))
       assumeBusyBox(invocation, `${first} with several files or another option`)
-    if (operands.includes('/dev/zero')) return { on: 'memory', until: run.now + OOM_DELAY_MS }
+    // Only the search for the last lines keeps all of an endless line in memory.
+    const keepsLastLines = options.bytes === undefined && !options.lines?.startsWith('+')
+    if (keepsLastLines && operands.includes('/dev/zero')) return { on: 'memory', until: run.now + OOM_DELAY_MS }
     const amount = options.bytes ?? options.lines ?? '10'
     if (hasGnuSuffix(invocation, amount)) return failShellCommand(invocation, `invalid number '${amount}'`)
     const count = parseCount(invocation, amount.replace(/^[-+]/, ''))

@@ -10,11 +10,12 @@ import {
   toNodeWords,
 } from '#node/workload/start/node-arguments'
 import { parseRunScript } from '#node/workload/start/package-scripts'
-import { resolveScript } from '#node/workload/start/resolve-script'
+import { resolveScript, toSourcePath } from '#node/workload/start/resolve-script'
+import { describeCommand } from '../describe-command.ts'
 import { isBusyBoxImage } from '../dialect.ts'
 import { UnsupportedScriptError } from '../limits.ts'
 import { needsChild, type ProcessBlockReason, recordShellSimulationGap } from '../process.ts'
-import { describeCommand, endsStartScript, INIT_PROGRAM, isBaseImageTool, precedesMainCommand } from '../unknown.ts'
+import { endsStartScript, INIT_PROGRAM, isBaseImageTool, mayAssumeEntry, precedesMainCommand } from '../unknown.ts'
 import {
   readStdin,
   resolveCommandPath,
@@ -119,7 +120,8 @@ function findScript(invocation: NodeInvocation, name: string): string | undefine
   const { run, image, packageFolder } = invocation
   const path = resolveCommandPath(invocation, name)
   if ([path, `${path}.js`].some((each) => getFileEntry(run.files, each)?.kind === 'file')) return path
-  const script = resolveScript(image, packageFolder, path)
+  const isRunner = TYPESCRIPT_RUNNER.test(invocation.argv[0] ?? '')
+  const script = resolveScript(image, packageFolder, isRunner ? toSourcePath(image, packageFolder, path) : path)
   if (script?.isAssumed) recordShellSimulationGap(run, 'program-entry', `${name} is ${script.file}`)
   return script && `${packageFolder}/${script.file}`
 }
@@ -142,8 +144,7 @@ function startNode(invocation: NodeInvocation, words: readonly string[], unknown
   if (parsed === undefined) return undefined
   const script = findScript(invocation, parsed.script)
   if (script === undefined) {
-    // The entry is usually a server, which would keep an init container from ending.
-    if (process.isExec || run.settings.isInitContainer || precedesMainCommand(run, process)) return undefined
+    if (!mayAssumeEntry(run, process)) return undefined
     recordShellSimulationGap(run, 'program-entry', `${parsed.script} is ${image.entry}`)
   }
   for (const option of parsed.unsupportedOptions) recordShellSimulationGap(run, 'unsupported-call', `node ${option}`)

@@ -9,6 +9,7 @@ import {
   type PackageScriptsFrame,
   type RunScriptCommand,
 } from '#node/workload/start/package-scripts'
+import { describeCommand } from '../describe-command.ts'
 import { isBusyBoxImage } from '../dialect.ts'
 import {
   type Mutable,
@@ -19,7 +20,7 @@ import {
   writeToShellOutputSink,
 } from '../process.ts'
 import { SIGNAL_NUMBERS, type SignalForwarding } from '../signal-types.ts'
-import { describeCommand, precedesMainCommand } from '../unknown.ts'
+import { mayAssumeEntry, precedesMainCommand } from '../unknown.ts'
 import { DEFAULT_PATH } from '../variables.ts'
 import { type ShellCommandInvocation, type ShellCommandOutcome, startChildCommand } from './command.ts'
 
@@ -49,6 +50,7 @@ export function runPackageScripts(
       writeToShellOutputSink(run, process.err, `${tool} error Missing script: "${name}"\n`)
       return 1
     }
+    if (!mayAssumeEntry(run, process)) return undefined
     scripts[name] = joinShellWords(['node', entry])
     recordShellSimulationGap(run, 'program-entry', `the missing script of ${description} runs ${entry}`)
   }

@@ -7,7 +7,7 @@ import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { declareCauses } from '#protocol/causes'
 import { hostActor } from '#protocol/host'
 import { evictionManagerActor } from '#protocol/kubelet'
-import type { OomKillerProtocol } from '#protocol/node-pressure'
+import type { MemoryPeaked, OomKillerProtocol } from '#protocol/node-pressure'
 import type { ContainerCrashRequest } from '#protocol/workload'
 import {
   type ActionResult,
@@ -41,7 +41,7 @@ const { update, effect, updateWithEffects, when } = createActionHelpers<Context,
 /** A host's PIDs are not simulated, so victims are numbered from here. */
 const FIRST_PID = 10_000
 
-function killVictim(context: Context, _: unknown, { self }: EventDeliveryMetadata): ActionResult<Context> {
+function killVictim(context: Context, _: unknown, { self }: EventDeliveryMetadata): [Context, Effect[]] {
   const node = getAddressHost(self)
   const victim = selectVictim(context)
   if (victim === undefined) throw new Error(`Invariant violated: the OOM killer of ${node} has no victim`)
@@ -58,11 +58,31 @@ function killVictim(context: Context, _: unknown, { self }: EventDeliveryMetadat
   return [{ ...memory, killCount: context.killCount + 1 }, effects]
 }
 
+/** Kills the containers that the kernel would have chosen before the sender's process, which has already ended. */
+function killVictimsOfPeak(
+  context: Context,
+  event: MemoryPeaked,
+  delivery: EventDeliveryMetadata,
+): ActionResult<Context> {
+  const { container, neededBytes } = event
+  const address = delivery.from
+  const effects: Effect[] = []
+  let current = { ...context, ...setDemand(context, { address, container, neededBytes }) }
+  while (current.consumers.some((each) => each.address === address && isWaitingForMemory(each))) {
+    const [next, kill] = killVictim(current, event, delivery)
+    // With cgroup v1, the sender's other processes live on, and keep their memory.
+    effects.push(...kill.filter((each) => each.do !== 'send' || each.to !== address))
+    current = next
+  }
+  const steadyBytes = context.consumers.find((each) => each.address === address)?.neededBytes ?? 0
+  return [{ ...current, ...setDemand(current, { address, container, neededBytes: steadyBytes }) }, effects]
+}
+
 /** A kill is caused by the largest consumer or the one that was allocating, and if possible not by the victim. */
 const KILL_CAUSES = declareCauses<Context>({
   queue: ({ event, from }) => (event.type === 'memory.demandChanged' ? [{ key: from }] : []),
-  step({ before, after }) {
-    if (after.killCount === before.killCount) return undefined
+  step({ event, before, after }) {
+    if (after.killCount === before.killCount || event.type === 'memory.peaked') return undefined
     const victim = selectVictim(before)
     const bySize = before.consumers.toSorted((a, b) => b.neededBytes - a.neededBytes)
     const culprit = bySize.find((each) => each !== victim && isWaitingForMemory(each)) ?? bySize[0]
@@ -93,6 +113,7 @@ export const oomKillerMachine = setup({
     'free memory of lost container': update('peer.lost', (context, { address }) =>
       setDemand(context, { address, neededBytes: 0 }),
     ),
+    'kill containers that outscore the sender': updateWithEffects('memory.peaked', killVictimsOfPeak),
     'kill container with highest score': updateWithEffects(killVictim),
   },
 }).createMachine({
@@ -106,6 +127,7 @@ export const oomKillerMachine = setup({
   initial: 'idle',
   on: {
     'memory.demandChanged': { actions: 'store container demand' },
+    'memory.peaked': { actions: 'kill containers that outscore the sender' },
     'usage.hostChanged': { actions: 'store host demand' },
     'peer.lost': { actions: 'free memory of lost container' },
   },

@@ -1,5 +1,5 @@
 /** The names and the faults of the calls that real clients make to the stand-ins. */
-import { beforeAll, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
 import { recordTrace } from '#inspection/recorder'
 import { type Cluster, createCluster } from '#machines/index'
@@ -46,6 +46,40 @@ test('the stand-ins raise no assumptions about missing files', () => {
   expect(listFeatures()).not.toContain('program-file')
 })
 
+describe('a second client of PostgreSQL that is paused for a minute', () => {
+  beforeAll(() => {
+    cluster.kubectl('run other --image=client --port=80')
+    cluster.kubectl('expose pod other')
+    cluster.run('10s')
+  })
+
+  /** The transaction takes 2 s. */
+  function pauseAfter(timeout: '1s' | '5s') {
+    cluster.request('http://other/slow-transaction', { timeout })
+    return cluster.faults.inject({ kind: 'pause', pods: 'pod/other', duration: '1m' })
+  }
+
+  test('delays nobody after its transaction', () => {
+    const pause = pauseAfter('5s')
+    expect(call('/count-slow')).toBe('1 after 0s')
+    expect(listFeatures()).not.toContain('stand-in-limit')
+    pause.end()
+  })
+
+  test('delays a query until it commits, which is reported as a limit of the stand-in', () => {
+    pauseAfter('1s')
+    expect(call('/count-slow')).toBe('2 after 60s')
+    expect(listFeatures()).toContain('stand-in-limit')
+    expect(listFeatures()).not.toContain('unsupported-call')
+  })
+
+  test('is rolled back when it is killed', () => {
+    pauseAfter('1s')
+    cluster.faults.inject({ kind: 'crash', pods: 'pod/other' })
+    expect(call('/count-slow')).toBe('2 after 0s')
+  })
+})
+
 const GET = { system: 'redis:6379', call: 'GET' }
 const INSERT = { system: 'postgres:5432', call: 'INSERT INTO orders' }
 
@@ -60,7 +94,6 @@ test('a query may wait for the transaction of a silent connection', () => {
   cluster.faults.inject({ kind: 'lose-response', silent: true, ...INSERT, times: 1 }, { owner: 'generated' })
   cluster.request('http://client/transaction', { timeout: '10s' })
   expect(call('/insert')).toBe('1 after 50s')
-  expect(listFeatures()).toContain('stand-in-limit')
   expect(listFeatures()).not.toContain('unsupported-call')
 })
 

@@ -28,6 +28,14 @@ const handlers = {
       client.release(true)
     }
   },
+  async '/slow-transaction'() {
+    const client = await pool.connect()
+    await client.query("begin; insert into orders values ('slow secret')")
+    await new Promise((resolve) => setTimeout(resolve, 2_000))
+    await client.query('commit')
+    client.release()
+  },
+  '/count-slow': async () => (await pool.query("select from orders where item = 'slow secret'")).rowCount,
   async '/quit'() {
     redis.quit().catch(() => {})
     await once(redis.stream, 'close')

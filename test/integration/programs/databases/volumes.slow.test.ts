@@ -59,3 +59,11 @@ test('PostgreSQL runs SQL scripts in order as its user, and reports other script
   const reports = ['/var/lib/pgsql without PGDATA', 'after "shop has 7"', 'initialization script 2.sh']
   expect(listReports(cluster)).toEqual(reports.map((text) => expect.stringContaining(text)))
 })
+
+test.for([
+  ['postgres', 'postgres'],
+  ['redis', 'redis-server'],
+] as const)('%s does not silently serve in place of --version', async ([image, name]) => {
+  const cluster = await startStandIn(image, '/data', { command: [name, '--version'] })
+  expect(listReports(cluster)).toEqual([expect.stringContaining('version')])
+})

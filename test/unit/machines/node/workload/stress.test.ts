@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { hasUncountedStress, parseStressCommand } from '#node/workload/stress'
+import { listUncountedUsage, parseStressCommand } from '#node/workload/stress'
 
 const after = (afterMs: number) => ({ exits: { afterMs, code: 0 } })
 
@@ -15,6 +15,12 @@ test.each([
   ['tools', 'stress-ng --vm 1 --vm-bytes 80% -t 5', { cpuMillis: 1_000, ...after(5_000) }],
   ['tools', 'stress-ng --cpu 1 --cpu-ops 9', {}],
   ['tools', 'stress --dry-run --cpu 1', {}],
+  ['tools', 'sh -e -c  /usr/bin/stress  --cpu  1', { cpuMillis: 1_000, exits: 'never' }],
+  ['stress', '-m 1 --vm-bytes 1G -t 2h', { cpuMillis: 1_000, memoryBytes: 2 ** 30, ...after(7_200_000) }],
+  ['tools', 'stress -m 1 --vm-bytes 1.5G', { cpuMillis: 1_000, exits: 'never' }],
+  ['tools', 'sh -c sleep 9; stress --cpu 1', {}],
+  ['no-stress', '--cpu 1', {}],
+  ['stress-test', '--cpu 1', {}],
   ['tools', 'stress --version', {}],
   ['tools', '--cpu 1', {}],
   ['tools', 'sh -c stress --cpu 1 -t 5; sleep 99', {}],
@@ -22,19 +28,32 @@ test.each([
   expect(parseStressCommand(image, command)).toEqual(expected)
 })
 
+const CPU = ['cpuMillis']
+const MEMORY = ['memoryBytes']
+const BOTH = [...CPU, ...MEMORY]
+
 test.each([
-  ['tools', 'stress --cpu=8', false],
-  ['tools', 'stress -c8', false],
-  ['tools', 'sh -c exec /bin/stress --vm "1" --vm-bytes 1G -t 5m -v;', false],
-  ['tools/stress', '--cpu 1', false],
-  ['tools/stress', 'sleep 5', false],
-  ['tools', 'server --stress -v', false],
-  ['tools/stress', '-cpus 2', true],
-  ['tools', 'stress-ng --cpu 0 --vm 1', true],
-  ['tools', 'stress-ng --cpu 50%', true],
-  ['tools', 'stress-ng --vm 1 --vm-bytes 80%', true],
-  ['tools', 'stress-ng --cpu 1 --matrix 4', true],
-  ['tools', 'sh -c sleep 1; stress --cpu 1', true],
-])('in %s, `%s` has usage that is not counted: %s', (image, command, expected) => {
-  expect(hasUncountedStress(image, command)).toBe(expected)
+  ['tools', 'stress-ng --cpu=16 -l50 -t30 --metrics-brief', []],
+  ['tools', 'sh -c exec /bin/stress --vm "1"  --vm-bytes 10G -t 5m -v;', []],
+  ['tools', 'stress --vm 1 --vm-bytes 4096', []],
+  ['tools/stress', '--cpu 1', []],
+  ['tools/stress', 'sleep 5', []],
+  ['tools', '', []],
+  ['tools', 'server --stress -v', []],
+  ['tools', '/server --stress --cpu 1', []],
+  ['tools', 'stress-test --cpu 1', []],
+  ['tools', 'sh -c sudo apt-get install stress -y', []],
+  ['tools', 'sh -c apk add stress-ng --no-cache; stress-ng --version; stress-ng', []],
+  ['tools', 'sh -c echo "stress --cpu 1"; kubectl logs stress -f', []],
+  ['tools/stress', '', BOTH],
+  ['tools/stress', '-cpus 2', CPU],
+  ['tools', 'stress-ng --cpu 0 --vm 1', CPU],
+  ['tools', 'stress-ng --cpu 50%', CPU],
+  ['tools', 'stress-ng --vm 1 --vm-bytes 80%', MEMORY],
+  ['tools', 'stress-ng --cpu 1 --cache 4', BOTH],
+  ['tools', 'sh -c stress $OPTIONS', BOTH],
+  ['tools', 'sh -c apt-get install stress -y && stress --cpu 1 && sleep 1', CPU],
+  ['tools', 'sh -c while true; do a=1 timeout 5s nice -n 1 stress -m 1; done', BOTH],
+])('in %s, `%s` leaves %j uncounted', (image, command, expected) => {
+  expect(listUncountedUsage(image, command)).toEqual(expected)
 })

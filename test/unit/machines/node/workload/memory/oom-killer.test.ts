@@ -43,4 +43,17 @@ test('a container that is removed by force frees its memory', () => {
   expect(listVictims(allocate('a 600 0, b 600 0').on({ type: 'peer.lost', address: 'a', reason: 'ended' }))).toEqual([])
 })
 
+test.each([
+  [400, 0, [], 0],
+  [401, 0, ['a'], 1],
+  [1_001, 0, ['a'], 2],
+  [1_001, 201, [], 1],
+])('a peak of %i with the adjustment %i kills %j, in %i kills', (neededBytes, oomScoreAdj, victims, killCount) => {
+  const container = { name: 'b', processName: 'b', oomScoreAdj }
+  const actor = allocate('a 600 0, b 100 0').on({ type: 'memory.peaked', container, neededBytes }, { from: 'b' })
+  const crashes = actor.effectsOfType('send').filter(({ event }) => event.type === 'container.crash')
+  expect([crashes.map(({ to }) => to), actor.context.killCount]).toEqual([victims, killCount])
+  expect(actor.context.consumers.at(-1)).toMatchObject({ address: 'b', neededBytes: 100, heldBytes: 100 })
+})
+
 expectFullCoverage(oomKillerMachine)
