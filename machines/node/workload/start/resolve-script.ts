@@ -58,3 +58,9 @@ export function resolveScript(image: ImageWithEntry, packageFolder: string, path
   }
   return isNamedAfterEntry(image, path) ? { file: image.entry, isAssumed: true } : undefined
 }
+
+/** tsx takes `a.ts` for a missing `a.js`, and prefers it to the folder `a`. Any other path is returned as it is. */
+export function toSourcePath({ modules }: ImageWithEntry, packageFolder: string, path: string): string {
+  const exists = (candidate: string) => modules.some((file) => `${packageFolder}/${file}` === candidate)
+  return [path, path.replace(/(?<=\.[cm]?)js$/, 'ts'), `${path}.js`, `${path}.ts`].find(exists) ?? path
+}
