@@ -1,13 +1,26 @@
 import { expect, test } from 'vitest'
 import { BUILD_OUTPUT, isHiddenFromImage, SECRET } from '#cli/programs/hidden-files'
 
-test.each(['.idea', 'src/.cache', 'redist/.a', 'builder/.a', 'Dist/.a', 'web/.next/cache', '.next/.env', 'dist/.NPMRC.bak', 'build/.prod.env'])('%s is hidden', (path) => {
+test.each([
+  '.idea',
+  'src/.cache',
+  'redist/.a',
+  'builder/.a',
+  'Dist/.a',
+  'web/.next/cache',
+  '.next/.env',
+  'dist/.NPMRC.bak',
+  'build/.prod.env',
+])('%s is hidden', (path) => {
   expect(isHiddenFromImage(path)).toBe(true)
 })
 
-test.each(['a.js', '.next', 'web/.output', 'dist/.manifest', 'dist/.environment', '.next/server'])('%s is in the image', (path) => {
-  expect(isHiddenFromImage(path)).toBe(false)
-})
+test.each(['a.js', '.next', 'web/.output', 'dist/.manifest', 'dist/.environment', '.next/server'])(
+  '%s is in the image',
+  (path) => {
+    expect(isHiddenFromImage(path)).toBe(false)
+  },
+)
 
 test('paths may have the separator of Windows', () => {
   expect('a\\.git\\config').toMatch(SECRET)

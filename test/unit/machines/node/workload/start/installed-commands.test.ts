@@ -13,13 +13,22 @@ const dependencyCommands = {
   nodemon: 'node_modules/nodemon/cli.js',
 }
 
-test.each(['knex', 'node_modules/.bin/knex', '/app/node_modules/.bin/knex up', 'knex a b node', 'knex nested honest a'])('`%s` runs the installed file', (command) => {
+test.each([
+  'knex',
+  'node_modules/.bin/knex',
+  '/app/node_modules/.bin/knex up',
+  'knex a b node',
+  'knex nested honest a',
+])('`%s` runs the installed file', (command) => {
   expect(findInstalledCommand({ dependencyCommands }, command.split(' '))).toBe(dependencyCommands.knex)
 })
 
-test.each(['absent', 'constructor', 'nodemon', 'knex -- node .', 'knex npm start', 'knex pm2 a', 'knex pm2-runtime a'])('`%s` is unknown, a launcher or a wrapper', (command) => {
-  expect(findInstalledCommand({ dependencyCommands }, command.split(' '))).toBeUndefined()
-})
+test.each(['absent', 'constructor', 'nodemon', 'knex -- node .', 'knex npm start', 'knex pm2 a', 'knex pm2-runtime a'])(
+  '`%s` is unknown, a launcher or a wrapper',
+  (command) => {
+    expect(findInstalledCommand({ dependencyCommands }, command.split(' '))).toBeUndefined()
+  },
+)
 
 test.each([
   ['knex@3.1', 'knex'],
