@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Fault } from '#faults/kinds'
 import { createRunResult } from '#testing/engine/verdict'
-import { countPoints, orderPoints, warnOfUntriedPoints } from '#testing/search/point-plan'
+import { countPoints, formatPointCoverage, orderPoints, warnOfUntriedPoints } from '#testing/search/point-plan'
 
 const createSite = (key: string, fields = {}) => ({
   key,
@@ -28,9 +28,22 @@ test('named kinds restrict the points', () => {
   expect(order(['all'])).toHaveLength(6)
 })
 
+test('a delayed response is tried only on request, and `pods` selects the faults of pods', () => {
+  const faults = [{ kind: 'delay-response' }, { kind: 'crash', pods: 'pod/a' }]
+  const select = (selection?: string) => orderPoints([createSite('a', { faults })], selection).map(({ kind }) => kind)
+  expect([undefined, 'pods', 'delay-response'].map(select)).toEqual([['crash'], ['crash'], ['delay-response']])
+})
+
+test('a single point is counted in the singular', () => {
+  const points = countPoints([createRunResult({})], 1)
+  expect(formatPointCoverage(points)).toBe('0 of 1 fault point')
+})
+
 test('a point whose fault did not fire is not tried, and a larger budget would not help it', () => {
   const results = [createRunResult({}), createRunResult({ faults: [{ kind: 'crash', process: 'a' }] })]
   expect(countPoints(results, 2)).toEqual({ tried: 1, unfired: 1, total: 2 })
   expect(warnOfUntriedPoints(countPoints(results, 2))).toEqual([])
-  expect(warnOfUntriedPoints(countPoints(results, 3))[0]?.message).toContain('1 of 3 fault points')
+  expect(warnOfUntriedPoints(countPoints(results, 3))).toMatchObject([
+    { kind: 'coverage', property: 'fault points', message: expect.stringContaining('1 of 3 fault points') },
+  ])
 })
