@@ -61,7 +61,7 @@ export class ScenarioRunner {
       body: requireSynchronous(body),
       setup: (cluster) => initialManifests && applyManifestInput(cluster, initialManifests),
       guard: (run, script) => {
-        trackRunForCrashReport(() => this.record(run.cluster.recording))
+        if (run.cluster.real === undefined) trackRunForCrashReport(() => this.record(run.cluster.recording))
         onRun?.(run)
         this.onScriptedRun?.(run)
         interceptExit(

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
+import { matchers } from '#cli/library/vitest/matchers'
 import type { Cluster } from '#cluster/cluster'
 import { createRealCluster } from '#cluster/real/real-cluster'
 import { addStorageWriteListener } from '#control-plane/kube-apiserver/storage/write-listeners'
@@ -166,6 +167,25 @@ describe('always', () => {
     expect(cluster.get('widgets')).toEqual([])
   })
 
+  test('fails on a transient state that an assertion finds in a whole view', () => {
+    server.write(deployment(2))
+    writeAt(500, deployment(1), deployment(2))
+    const hasTwo = (c: Cluster) => expect(c.deployment('web')).toMatchObject({ availableReplicas: 2 })
+    expect(play((s) => s.always('two', hasTwo))).toMatch(/^failed/)
+  })
+
+  test('cannot end while the connection is interrupted', () => {
+    setStatusAt(1_000, 'silent')
+    setStatusAt(11_000, 'connected')
+    const outcome = play((s) => {
+      const handle = s.always('on', isOn)
+      s.run('3s')
+      handle.end()
+      s.run('20s')
+    })
+    expect(outcome).toMatch(/^inconclusive.*was interrupted/)
+  })
+
   test('conformsTo sees each write', () => {
     writeAt(500, flag('off'), flag('on'))
     expect(play(requireLifecycle)).toMatch(/^failed.*off.*on/)
@@ -279,6 +299,7 @@ describe('refusals', () => {
     ['etcd.status', () => cluster.etcd.status()],
     ['cluster.fork', (s) => s.fork()],
     ['cluster.actors', (s) => s.actors()],
+    ['cluster.recording', () => cluster.recording],
     ['cluster.cloud', () => cluster.cloud],
     ['the actor of an object', (s) => s.deployment('web').actor],
     ['pod().machine', (s) => s.pod('web').machine('a')],
@@ -304,4 +325,17 @@ describe('refusals', () => {
     expect(() => createRealCluster(server, { machines: [createMachine({})] })).toThrow('the option machines')
     expect(play((s) => s.always('on', isOn), { etcdLinearizable: true })).toMatch(/^inconclusive.*etcdLinearizable/)
   })
+})
+
+test('the matchers pass and fail without a fork or a replay', () => {
+  expect.extend(matchers)
+  server.write(pod('True'))
+  const outcome = play(() => {
+    expect(cluster).toBecomeReady({ stableFor: '2s' })
+    expect(cluster).toAlwaysSatisfy(isOn)
+    expect(cluster).not.toHaveEvent('Killing')
+    expect(cluster.pod('web')).toHaveCondition('Ready')
+    expect(cluster).toEventuallySatisfy((c) => !isOn(c), { within: '1s' })
+  })
+  expect(outcome).toMatch(/^failed.*to satisfy.*within 1s.*It read/s)
 })

@@ -15,6 +15,8 @@ export interface ObjectMirror {
   readonly isConnected: boolean
   /** The first refusal or failure of the connection. */
   readonly firstError: Error | undefined
+  /** While this is set, the `pods` of a new view can be read by name, but not by listing the view's fields. */
+  hidesViewPods: boolean
   /**
    * Mirrors a resource unless it is mirrored already, and returns the first revision of `store` that has its objects.
    *

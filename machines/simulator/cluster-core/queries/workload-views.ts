@@ -23,6 +23,7 @@ import type { ActorSystem } from '#runtime/actor-system'
 import { reportFieldReads } from '#runtime/reads'
 import type { ClusterOptions } from '../options/options.ts'
 import { followObjectActor } from './actors.ts'
+import type { ObjectMirror } from './object-mirror.ts'
 import { ObjectReader } from './object-reader.ts'
 import { findRemovedObject } from './objects.ts'
 import { findProgramActor, type ProgramActorSnapshot } from './programs.ts'
@@ -107,14 +108,26 @@ export interface NodeView extends ObjectView<Node, typeof kubeletMachine> {
 const hideActor = <T extends object>(view: T): T => Object.defineProperty(view, 'actor', { enumerable: false })
 
 /** Lets a test know which fields its conditions read. */
-const trackView = <T extends { readonly object: unknown }>(
-  { system }: ViewSource,
+function trackView<T extends { readonly object: unknown }>(
+  { system, reader }: ViewSource,
   view: T,
   resource: string,
   name: string,
   namespace?: string,
   isKnown = view.object !== undefined,
-): T => reportFieldReads(system, view, { resource, namespace, name, isKnown })
+): T {
+  if (reader.mirror !== undefined) inheritLazyFields(view, reader.mirror)
+  return reportFieldReads(system, view, { resource, namespace, name, isKnown })
+}
+
+/** A failed assertion reads every own field of a view to print it, which must not count as a use on a real cluster. */
+function inheritLazyFields(view: object, mirror: ObjectMirror): void {
+  const fields: PropertyDescriptorMap = { actor: { get: () => mirror.refuse('the actor of an object') } }
+  const pods = Object.getOwnPropertyDescriptor(view, 'pods')
+  if (pods !== undefined && mirror.hidesViewPods) fields['pods'] = { ...pods, enumerable: false }
+  for (const field of Object.keys(fields)) Reflect.deleteProperty(view, field)
+  Object.setPrototypeOf(view, Object.defineProperties({}, fields))
+}
 
 const INTERMEDIATE_OWNERS: Readonly<Record<string, string>> = { deployment: 'replicasets', cronjob: 'jobs' }
 
@@ -153,7 +166,6 @@ function createWorkloadView<T extends ApiObject, M extends AnyStateMachine>(
   return hideActor({
     object,
     get actor() {
-      source.reader.mirror?.refuse('the actor of an object')
       return followObjectActor<M>(source.system, kind, `${namespace}/${name}`)
     },
     get pods() {
@@ -221,7 +233,6 @@ export function createPodView(source: ViewSource, name: string, namespace: strin
     phase: object?.status?.phase,
     restarts: (object ? getContainerStatuses(object) : []).reduce((sum, { restartCount }) => sum + restartCount, 0),
     get actor() {
-      source.reader.mirror?.refuse('the actor of an object')
       return createHandle<typeof podWorkerMachine>(source, 'pod-worker', (system) => {
         const pod = system === source.system ? getPod() : findPodIn(system)
         node = pod?.spec.nodeName ?? node
@@ -246,7 +257,6 @@ export function createNodeView(source: ViewSource, name: string): NodeView {
     ready: isReady(object),
     unschedulable: object?.spec?.unschedulable === true,
     get actor() {
-      source.reader.mirror?.refuse('the actor of an object')
       return createHandle<typeof kubeletMachine>(source, 'kubelet', () => name)
     },
   })

@@ -30,6 +30,7 @@ interface Watch {
 export class WatchMirror implements ObjectMirror {
   readonly profile: ApiProfile
   store: MvccStore = EMPTY_MVCC_STORE
+  hidesViewPods = false
   private readonly session: RealSession
   private readonly system: ActorSystem
   private readonly watches = new Map<string, Watch>()

@@ -4,6 +4,7 @@ import type { Cluster } from '#cluster/cluster'
 import { computeDefaultWindowMs } from '#cluster/readiness'
 import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#cluster/waiting'
 import { evaluateClusterPredicate } from '#cluster-core/condition'
+import type { ObjectMirror } from '#cluster-core/queries/object-mirror'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { withoutReportingReads } from '#runtime/reads'
@@ -64,10 +65,25 @@ export class Condition extends Reads {
     const { mirror } = cluster.reader
     const resources = this.lastMirroredResources
     if (mirror === undefined || resources.length < 2 || !this.isViolatedBy(result)) return
+    if (this.isViolatedByOneResource(cluster, mirror)) return
     const freshResult = mirror.withFreshLists(() => withoutReportingReads(() => this.predicate(cluster)))
     if (this.isViolatedBy(freshResult)) return
     const remark = `false at ${formatVirtualTime(cluster.now)}, but a fresh list did not confirm that. The watches of ${resources.join(', ')} are not ordered, so that state may never have existed. A condition that reads one kind is exact`
     throw new RunEndedError('inconclusive', { ...this.describe(remark), details: this.describeReads() })
+  }
+
+  /** Whether the other resources were read only because a failed assertion has printed a view with its pods. */
+  private isViolatedByOneResource(cluster: Cluster, mirror: ObjectMirror): boolean {
+    mirror.hidesViewPods = true
+    try {
+      const { result, resources } = mirror.trackReads(() => withoutReportingReads(() => this.predicate(cluster)))
+      return result === false && resources.length === 1
+    } catch {
+      // The condition has copied a view, and does need its pods.
+      return false
+    } finally {
+      mirror.hidesViewPods = false
+    }
   }
 
   /** Makes the next evaluation check only the current state, and skip the revisions since the previous evaluation. */

@@ -75,7 +75,7 @@ export class StepLog {
 
   private getPosition(): RecordingPosition | undefined {
     if (!this.cluster?.system.hasRecording) return undefined
-    const { end, operations } = this.cluster.recording
+    const { end, operations } = this.cluster.history.recording
     return { ...end, operations: operations.length }
   }
 }
