@@ -97,6 +97,12 @@ test.for<[string, (string | number)[], RegExp]>([
   ['falls silent', [], /^inconclusive.*does not respond/],
   ['loses a request', ['sent 1 100000', 'stopped'], /^inconclusive.*does not respond/],
   ['falls behind', ['sent 1 1101000'], /^inconclusive.*behind its rate/],
+  [
+    'is late while a request times out',
+    ['sent 1 100000', 'sent 2 301000', 'ended 1 1000000 138'],
+    /^inconclusive.*CPU/,
+  ],
+  ['notices a timeout late', ['sent 1 100000', 'ended 1 1101000 138'], /^inconclusive.*CPU/],
   ['cannot run nc', ['sent 1 100000', "ended 1 9 2 can't fork"], /^inconclusive.*can't fork/],
   ['prints something else', ['hello'], /^inconclusive.*unexpected line/],
 ])('the verdict when the client %s', ([, lines, expected]) => {
@@ -107,6 +113,13 @@ test.for<[string, (string | number)[], RegExp]>([
 test('failures that the test never reads get the ordinary warning', () => {
   print('sent 0 0', 'ended 0 9 1 bad address', 'stopped')
   expect(play(({ assert }) => assert.ok(cluster.traffic('web')))).toContain('were never read')
+})
+
+test('the Events of the client pod are hidden', () => {
+  for (const name of ['orrery-client-1', 'web'])
+    server.write({ kind: 'Event', metadata: { name, namespace: 'default' }, involvedObject: { kind: 'Pod', name } })
+  cluster.run('1s')
+  expect(cluster.events().map(({ metadata }) => metadata.name)).toEqual(['web'])
 })
 
 test('a pod that cannot start makes the test inconclusive', () => {

@@ -13,6 +13,7 @@ import { getPrefixRangeEnd } from '#protocol/etcd'
 import { type ApiObject, isTerminating, objectKey } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import { recordNote } from '#runtime/actor-system/apply-effects'
+import { isClientPodEvent } from './client/pod.ts'
 import { RealClusterError, type ResourceReference } from './connection.ts'
 import type { ObjectEvent, RealSession } from './session.ts'
 
@@ -172,6 +173,7 @@ export class WatchMirror implements ObjectMirror {
     for (const object of deleted) deleteKeyRange(transaction, { key: toEtcdKey(resource, objectKey(object)) })
     for (const object of written) {
       if (resource.name === 'namespaces' && object.metadata.name !== 'default') continue
+      if (isClientPodEvent(object)) continue
       // The output filter learns the values of Secrets here.
       notifyStorageWriteListeners(object)
       putKey(transaction, toEtcdKey(resource, objectKey(object)), deepFreeze(object), 0)

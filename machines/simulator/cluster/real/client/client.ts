@@ -25,7 +25,13 @@ import { RealClusterError } from '../connection.ts'
 import type { RealSession } from '../session.ts'
 import { TrafficGenerator } from './generator.ts'
 import { formatHttpRequest } from './http.ts'
-import { createClientPod, describeInterference, describeStartProblem, INTERFERING_RESOURCES } from './pod.ts'
+import {
+  CLIENT_POD_PREFIX,
+  createClientPod,
+  describeInterference,
+  describeStartProblem,
+  INTERFERING_RESOURCES,
+} from './pod.ts'
 import { RealTraffic, refuseUnknownFields } from './real-traffic.ts'
 import { NAMESPACE_SUFFIX } from './script.ts'
 
@@ -128,7 +134,7 @@ export class RealClient {
   }
 
   private get podName(): string {
-    return `orrery-client-${this.podCount}`
+    return `${CLIENT_POD_PREFIX}${this.podCount}`
   }
 
   /** The watches leave the pod out, so it is polled. A test may have deleted an earlier one along with its own pods. */

@@ -15,6 +15,8 @@ import { type ClientPlan, createClientScript, createStopScript, parseClientLine 
 
 /** A client that is later than this could miss a whole outage. */
 const MAX_LAG_MS = 1_000
+/** A client that has waited this long for a CPU cannot tell whether a timeout is its own fault. */
+const MAX_STALL_MS = 100
 /** How long kubectl may take to reach the pod, or a line to come back. */
 const MAX_DELAY_MS = 30_000
 
@@ -33,6 +35,8 @@ export class TrafficGenerator {
   private readonly stopObserving: () => void
   private nextDueMs: number
   private isSending = true
+  /** The index of the last request that was sent over `MAX_STALL_MS` late. */
+  private lastLateIndex = -1
 
   /** Starts the script, and advances time until it has sent its first request. */
   constructor(session: RealSession, clock: ClusterClock, plan: GeneratorPlan) {
@@ -103,6 +107,9 @@ export class TrafficGenerator {
       return
     }
     const result = toRequestResult(this.plan.payload, line, decodeBase64(request.base64).bytes)
+    const hasStalled = this.lastLateIndex >= line.index || line.durationMs > this.plan.timeoutMs + MAX_STALL_MS
+    if (hasStalled && result.failure?.error === 'timeout')
+      this.fail('was short of CPU while a request timed out. Lower perSecond, or use a less busy cluster')
     this.inFlight.delete(line.index)
     this.context = { ...this.context, ...measureResult(this.context, { result }, request.sentAtMs, this.clock.now) }
   }
@@ -112,6 +119,7 @@ export class TrafficGenerator {
     const lagMs = elapsedMs - index * intervalMs
     if (lagMs > MAX_LAG_MS)
       this.fail(`fell ${formatElapsedTime(lagMs)} behind its rate. Lower perSecond, or use a less busy cluster`)
+    if (lagMs > MAX_STALL_MS) this.lastLateIndex = index
     // The traffic starts with its first request, and not with the command.
     const context = index === 0 ? this.createContext() : this.context
     this.context = { ...context, sent: context.sent + 1 }

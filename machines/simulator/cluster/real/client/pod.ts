@@ -2,7 +2,7 @@
 import type { NetworkPolicySpec } from 'kubernetes-types/networking/v1.js'
 import type { ResourceQuota } from '#api/quota/usage'
 import { matchesLabelSelector } from '#api/selectors/selector'
-import type { ApiObject, Pod, PodDisruptionBudget } from '#protocol/objects'
+import type { ApiObject, Event, Pod, PodDisruptionBudget } from '#protocol/objects'
 import { CLIENT_POD_LABEL } from '../connection.ts'
 import { NAMESPACE_VARIABLE } from './script.ts'
 
@@ -10,7 +10,18 @@ const LABELS = { [CLIENT_POD_LABEL]: 'true' }
 
 export const CLIENT_CONTAINER = 'client'
 
-/** The pod meets the restricted Pod Security Standard, and has no access to the API. */
+export const CLIENT_POD_PREFIX = 'orrery-client-'
+
+/** An Event does not have the label that hides its pod. */
+export function isClientPodEvent(object: ApiObject): boolean {
+  const subject = object.kind === 'Event' ? (object as Event).involvedObject : undefined
+  return subject?.kind === 'Pod' && subject.name?.startsWith(CLIENT_POD_PREFIX) === true
+}
+
+/**
+ * The pod meets the restricted Pod Security Standard, and has no access to the API. It requests no resources, so that
+ * on a busy node it slows down, and notices that, instead of starving the server.
+ */
 export const createClientPod = (name: string, image: string): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
@@ -28,7 +39,6 @@ export const createClientPod = (name: string, image: string): Pod => ({
         image,
         command: ['sh', '-c', 'trap exit TERM; sleep 86400 & wait'],
         env: [{ name: NAMESPACE_VARIABLE, valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } }],
-        resources: { requests: { cpu: '100m', memory: '32Mi' } },
         securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
         volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }],
       },
