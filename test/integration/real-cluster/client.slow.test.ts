@@ -90,7 +90,7 @@ test.for<[string, (string | number)[], RegExp]>([
   ['ends in order', [2_000, 'stopped', 'exit'], /^passed$/],
   [
     'has a request that hangs at the end',
-    [900, 'sent 1 900000', 500, 'stopped', 500, 'ended 1 1000000 138'],
+    [900, 'sent 1 100000', 500, 'stopped', 500, 'ended 1 1000000 138'],
     /^failed/,
   ],
   ['is killed', [500, 'exit'], /^inconclusive.*exit code 137/],
