@@ -1,6 +1,6 @@
 /**
- * The kernel's OOM killer on one node. The first container with declared memory usage starts it, and it knows only such
- * containers. It needs neither the kubelet nor the container runtime.
+ * The kernel's OOM killer on one node. The first container that declares or exhausts memory starts it, and it knows
+ * only such containers. It needs neither the kubelet nor the container runtime.
  */
 import { setup } from 'xstate'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'

@@ -30,3 +30,7 @@ test('paths may have the separator of Windows', () => {
 test('the current directory is neither a secret nor build output', () => {
   expect([SECRET.test('./a'), BUILD_OUTPUT.test('./a')]).toEqual([false, false])
 })
+
+test('only the last segment counts, so that an entry in a hidden folder keeps its neighbours', () => {
+  expect(isHiddenFromImage('.server/routes.js')).toBe(false)
+})

@@ -28,7 +28,7 @@ test.each([
   ['PasswordMessage', 'auxiliary', encode('p', 'secret\0')],
   ['Terminate', 'auxiliary', encode('X')],
   ['Sync', 'auxiliary', encode('S')],
-  ['Parse', 'auxiliary', encode('P', '\0select 1\0\0\0')],
+  ['Parse', 'auxiliary', encode('P', 'name\0select 1\0\0\0')],
   ['Execute', 'write', encode('E', '\0\0\0\0\0')],
 ])("PostgreSQL's %s is recognized, but not within data", (name, access, bytes) => {
   expect(listPostgresCommands(bytes, prepared).commands).toEqual([{ name, access }])

@@ -23,6 +23,8 @@ test.each([
   ['delete from', 'DELETE FROM', 'write'],
   ['commit', 'COMMIT', 'write'],
   ['listen secret', 'LISTEN', 'auxiliary'],
+  ['select 12from secret', 'SELECT', 'read'],
+  ['select (1) from t', 'SELECT FROM t', 'read'],
   ['with', 'SQL', 'write'],
 ])('%j is %s (%s)', (sql, name, access) => {
   expect(describeSql(sql)).toEqual([{ name, access }])

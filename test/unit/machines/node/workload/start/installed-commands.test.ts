@@ -23,12 +23,18 @@ test.each([
   expect(findInstalledCommand({ dependencyCommands }, command.split(' '))).toBe(dependencyCommands.knex)
 })
 
-test.each(['absent', 'constructor', 'nodemon', 'knex -- node .', 'knex npm start', 'knex pm2 a', 'knex pm2-runtime a'])(
-  '`%s` is unknown, a launcher or a wrapper',
-  (command) => {
-    expect(findInstalledCommand({ dependencyCommands }, command.split(' '))).toBeUndefined()
-  },
-)
+test.each([
+  'absent',
+  'constructor',
+  'knode_modules/.bin/nex',
+  'nodemon',
+  'knex -- node .',
+  'knex npm start',
+  'knex pm2 a',
+  'knex pm2-runtime a',
+])('`%s` is unknown, a launcher or a wrapper', (command) => {
+  expect(findInstalledCommand({ dependencyCommands }, command.split(' '))).toBeUndefined()
+})
 
 test.each([
   ['knex@3.1', 'knex'],
