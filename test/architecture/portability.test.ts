@@ -49,7 +49,7 @@ const POSIX_ASSUMPTIONS = {
 }
 /** Benchmarks, long runs and recorders are for maintainers. The other files serve tests that are skipped on Windows. */
 const POSIX_ONLY =
-  /^test\/(bench|soak)\/|^test\/support\/(real-\w+|install-node)\.ts|^test\/e2e\/(cli\/workspace|kubectl\/session|operator\/fixtures)\.ts/
+  /^test\/(bench|soak)\/|\/record-stress\.ts|^test\/support\/(real-\w+|install-node)\.ts|^test\/e2e\/(cli\/workspace|kubectl\/session|operator\/fixtures)\.ts/
 
 test('code that assumes a POSIX system handles Windows, or is skipped there', () => {
   const paths = ['cli', 'test'].flatMap((directory) => listFiles(directory))

@@ -4,6 +4,8 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 
+if (process.platform !== 'linux') throw new Error('This recorder reads /proc. Run it on Linux.')
+
 const COMMANDS = [
   'stress --cpu 2',
   'stress -c3 -t 2m',
