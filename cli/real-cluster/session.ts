@@ -40,6 +40,7 @@ interface RealRunRequest<O> {
 /** The runs of one process on one context. */
 export class RealClusterSession {
   private readonly context: string
+  private readonly reportedLines = new Set<string>()
   private connectionError: RealClusterError | undefined
   private previousRun: Promise<unknown> = Promise.resolve()
 
@@ -88,10 +89,16 @@ export class RealClusterSession {
     return { ...outcome, result: { ...result, realCluster } }
   }
 
+  /** Every connection names the same leftovers of other runs. */
+  private report(line: string): void {
+    if (!this.reportedLines.has(line)) printErrorLineSync(line)
+    this.reportedLines.add(line)
+  }
+
   /** A failed attempt is not repeated, because each may wait for a timeout. */
   private connect(): RealConnection {
     try {
-      return connectToRealCluster(this.context, printErrorLineSync)
+      return connectToRealCluster(this.context, (line) => this.report(line))
     } catch (error) {
       this.connectionError = findRealClusterError(error)
       throw error

@@ -69,7 +69,8 @@ export function withoutFailureReports<T>(run: () => T): T {
   }
 }
 
-const isInTestRun = (cluster: Cluster): boolean => isInScenario || cluster.queries.listener !== undefined
+const isInTestRun = (cluster: Cluster): boolean =>
+  isInScenario || cluster.real !== undefined || cluster.queries.listener !== undefined
 
 function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: Diagnostic): string {
   if (isInTestRun(cluster) || cluster.real !== undefined)

@@ -44,7 +44,9 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
     for (const each of assumptions) shownAssumptions.add(JSON.stringify(each))
     // Node.js's test runner has no task, and runs each test file as the main module of a process.
     const file = task?.file?.filepath ?? process.argv[1] ?? ''
-    await assertVerdict({ name, file }, { ...verdict, assumptions, warnings }, (failure) => {
+    // Each case that passes on a real cluster says so, which must not read like the verdict of the whole model.
+    const title = verdict.realCluster && task ? task.name : name
+    await assertVerdict({ name: title, file }, { ...verdict, assumptions, warnings }, (failure) => {
       const outcome = failed as PathOutcome
       const { cluster, error } = outcome
       if (cluster === undefined) return { error }

@@ -121,7 +121,7 @@ test('a test that uses a simulated cluster or none, or hides a refusal, is incon
   const source = `
     const base = createCluster({ nodes: 1 })
     const paths = [[{ type: 'add' }]]
-    scenarioTest('outer', {}, ({ assert }) => { assert(base.get('nodes').length === 1) })
+    scenarioTest('outer', {}, ({ eventually }) => { eventually('a node exists', () => base.get('nodes').length === 1) })
     scenarioTest('second', {}, ({ assert }) => { try { createCluster() } catch {} assert(true) })
     testModel(model('fork', { setup: () => base.fork() }))
     testModel(model('none', { setup: () => ({}), paths, events: { add() {} }, states: { '*': () => true } }))
