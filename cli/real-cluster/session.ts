@@ -149,6 +149,8 @@ class RealRun {
   /** Makes the run inconclusive. */
   refuse(message: string): never {
     this.error ??= new RealClusterError(message)
+    // Otherwise an `eventually` would retry its condition until the time is up.
+    this.cluster?.clock.reportError(this.error)
     throw this.error
   }
 
