@@ -46,9 +46,9 @@ test('only the modules for filtered and private files write output files', () =>
     'cli/output/files.ts',
     // It writes to a descriptor from `openPrivateFile`.
     'cli/output/log.ts',
-    // It writes only virtual times, to standard error.
-    'cli/output/look-ahead-progress.ts',
     'cli/output/private-file.ts',
+    // Filtered lines on standard error.
+    'cli/output/terminal.ts',
     // The bundle of the package's own code, in a source checkout.
     'cli/programs/worker-file.ts',
     // A temporary kubeconfig and the input of kubectl, in a folder of mode 0700.
