@@ -26,6 +26,7 @@ const REASON_PATTERNS = {
   Invalid: /(?:"|^The request) is invalid\b/,
   AlreadyExists: /" already exists$/,
   NotFound: /: [a-z][\w.-]*s(?:\.[\w.-]+)? "[^"]+" not found(?: in namespace "[^"]+")?$/,
+  InternalError: /Internal error occurred: /,
   Conflict: /Operation cannot be fulfilled on |Apply failed with \d+ conflict/,
 }
 const CAUSE_REASONS: Readonly<Record<string, string>> = {
@@ -47,7 +48,7 @@ const CONTAINER_DOWN =
   /container not found|is waiting to start|does not have a host assigned|in a completed pod|pod does not exist|container is not created or running|CONTAINER_EXITED|in a (?:stopped|deleted) state|no running task found|container .* is (?:terminated|not available)/
 const WAIT_TIMEOUT = /timed out waiting for the condition|context deadline exceeded|would exceed context deadline/
 const TRANSPORT_ERROR =
-  /Unable to connect to the server|The connection to the server|You must be logged in|provide credentials|dial tcp|(?:read|write) tcp|http2: |unexpected EOF\b.*https:|https:.*\bEOF|error reading from error stream|websocket: close|TLS handshake|when reading response body/
+  /Unable to connect to the server|The connection to the server|You must be logged in|provide credentials|^error: (?:unexpected )?EOF$|dial tcp|(?:read|write) tcp|http2: |unexpected EOF\b.*https:|https:.*\bEOF|error reading from error stream|websocket: close|TLS handshake|when reading response body/
 const SERVER_OUTAGE =
   /etcdserver: |error dialing backend|:10250\/|failed calling webhook|unable to handle the request|unable to return a response in the time|request did not complete within|too many requests|apiserver is shutting down|Metrics API not available/i
 

@@ -17,8 +17,9 @@ import type { ApiObject, Event } from '#protocol/objects'
 import { findOutage, isServerOutage, parseResult } from './command-result.ts'
 import { prepareCommand } from './prepare-command.ts'
 import {
+  type CommandExit,
+  OUTAGE_MS,
   type PreparedCommand,
-  type ProcessOutput,
   readClock,
   type SessionOptions,
   type WorkerEvent,
@@ -26,8 +27,6 @@ import {
 import { throwIfRefused } from './refusals.ts'
 import { describeRequest, toApiResponse, toRestRequest } from './requests.ts'
 import { WorkerClient } from './worker-client.ts'
-
-const NOTABLE_DELAY_MS = 2_000
 
 /**
  * Creates the test's namespace, and returns when its guards are in force.
@@ -142,14 +141,14 @@ class Connection implements RealConnection {
     // The delayed writes may have happened in time, so the test sees them before any of its deadlines passes.
     for (const queued of this.client.events) queued.clockMs = Math.min(queued.clockMs, this.epochMs + untilMs)
     const delayMs = this.elapsedMs - askedAtMs
-    if (delayMs >= NOTABLE_DELAY_MS)
+    if (delayMs >= OUTAGE_MS)
       this.report(
         `The connection to the context "${this.server.context}" was interrupted for ${Math.round(delayMs / 1_000)}s, so times may be off by that much.`,
       )
   }
 
   private interpret(event: WorkerEvent): RealEvent {
-    if (event.type === 'exit') return this.interpretExit(event.id, event.output)
+    if (event.type === 'exit') return this.interpretExit(event)
     if (event.type === 'response') {
       const title = this.requestTitles.get(event.id) as string
       this.requestTitles.delete(event.id)
@@ -167,7 +166,7 @@ class Connection implements RealConnection {
     return event
   }
 
-  private interpretExit(id: number, output: ProcessOutput): RealEvent {
+  private interpretExit({ id, output, hadOutage }: CommandExit): RealEvent {
     const { verb, files } = this.commands.get(id) as PreparedCommand
     this.commands.delete(id)
     let { stderr } = output
@@ -178,6 +177,8 @@ class Connection implements RealConnection {
     const result = parseResult(verb, { ...output, stderr })
     const outage = findOutage(result)
     if (outage !== undefined) throw this.failWithoutResult(title, outage.status?.message ?? outage.message)
+    if (hadOutage && result.reason === 'WaitTimeout')
+      throw this.failWithoutResult(title, 'it timed out during an outage')
     return { type: 'exit', id, result }
   }
 

@@ -7,6 +7,9 @@ import type { ApiObject } from '#protocol/objects'
 /** Returns the Unix time in milliseconds, from a monotonic clock that all threads share and fake timers leave alone. */
 export const readClock = (): number => performance.timeOrigin + performance.now()
 
+/** A server that does not answer for this long has an outage. */
+export const OUTAGE_MS = 2_000
+
 export interface SessionOptions {
   readonly context: string
   /** The real name of the namespace to create. */
@@ -69,10 +72,18 @@ export type WorkerCommand =
   | { readonly type: 'open'; readonly options: SessionOptions }
   | { readonly type: 'call'; readonly id: number; readonly method: keyof SessionCalls; readonly args: unknown[] }
 
+export interface CommandExit {
+  readonly type: 'exit'
+  readonly id: number
+  readonly output: ProcessOutput
+  /** Whether there was an outage while the command ran. */
+  readonly hadOutage: boolean
+}
+
 /** Events call the namespace `default`. The test's thread interprets output and responses. */
 export type WorkerEvent =
   | Exclude<RealEvent, { type: 'exit' | 'response' }>
-  | { readonly type: 'exit'; readonly id: number; readonly output: ProcessOutput }
+  | CommandExit
   | { readonly type: 'response'; readonly id: number; readonly response: RestResponse }
 
 export type WorkerMessage =

@@ -2,7 +2,8 @@
  * Runs real Kubernetes programs, for recorders and for comparisons with the simulator.
  *
  * `ORRERY_KUBERNETES_DIR` names a directory with one folder per release, such as `1.34.3/bin/kube-apiserver`.
- * etcd is taken from the PATH. The programs run only in a network namespace whose one interface is loopback.
+ * etcd is taken from the PATH. The programs listen on loopback, and scripts run them only in a network namespace that
+ * has no other interface.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
@@ -51,20 +52,32 @@ const findProgram = (release: string, program: string): string =>
 export const isIsolated = (): boolean =>
   Object.values(networkInterfaces()).every((addresses = []) => addresses.every(({ internal }) => internal))
 
-/** Returns why a release, such as `1.34.3`, cannot run here, or undefined if it can. */
-export function explainUnavailable(release: string, programs = ['kube-apiserver']): string | undefined {
+/** Returns why the programs of a release, such as `1.34.3`, are incomplete, or undefined if they are installed. */
+export function explainMissing(release: string, programs = ['kube-apiserver']): string | undefined {
   const missing = programs.map((program) => findProgram(release, program)).find((path) => !existsSync(path))
   if (missing !== undefined) return `${missing} is missing`
   if (getInstalledEtcdVersion() === undefined) return 'etcd is not on the PATH'
-  if (isIsolated() || spawnSync('unshare', [...UNSHARE_FLAGS, 'true']).status === 0) return undefined
+  return undefined
+}
+
+/** Returns the arguments with which `unshare` runs a command in a new loopback-only namespace. */
+export function toUnshareArguments(command: readonly string[]): string[] {
+  return [...UNSHARE_FLAGS, 'sh', '-c', 'PATH=$PATH:/usr/sbin ip link set lo up && exec "$@"', 'sh', ...command]
+}
+
+export const canIsolate = (): boolean => spawnSync('unshare', toUnshareArguments(['true'])).status === 0
+
+/** Returns why a release cannot run here in isolation, or undefined if it can. */
+export function explainUnavailable(release: string, programs?: string[]): string | undefined {
+  const missing = explainMissing(release, programs)
+  if (missing !== undefined || isIsolated() || canIsolate()) return missing
   return 'unshare cannot create a network namespace'
 }
 
 /** Runs a script with this process's Node.js options in a new loopback-only namespace, and returns its exit status. */
 export function runIsolated(scriptAndArgs: readonly string[]): number {
-  const shell = ['sh', '-c', 'PATH=$PATH:/usr/sbin ip link set lo up && exec "$@"', 'sh']
-  const command = [...UNSHARE_FLAGS, ...shell, process.execPath, ...process.execArgv, ...scriptAndArgs]
-  return spawnSync('unshare', command, { stdio: 'inherit' }).status ?? 1
+  const args = toUnshareArguments([process.execPath, ...process.execArgv, ...scriptAndArgs])
+  return spawnSync('unshare', args, { stdio: 'inherit' }).status ?? 1
 }
 
 /**
@@ -90,11 +103,14 @@ export async function startRealApiServer(
   release: string,
   options: {
     readonly flags?: readonly string[]
+    /** Lets a test run where `unshare` is forbidden. It must create nothing that the server calls, such as a webhook. */
+    readonly isIsolationOptional?: boolean
     readonly etcdFlags?: readonly string[]
     readonly featureGates?: Readonly<Record<string, boolean>>
   } = {},
 ): Promise<RealApiServer> {
-  if (!isIsolated()) throw new Error('real servers run only in a loopback-only namespace: call isolateScript first')
+  if (!isIsolated() && !options.isIsolationOptional)
+    throw new Error('real servers run only in a loopback-only namespace: call isolateScript first')
   const folder = mkdtempSync(join(tmpdir(), 'orrery-kubernetes-'))
   const etcd = await startEtcd(options.etcdFlags)
   const port = await findFreePort()

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ResourceReference } from '#cluster/real/connection'
 import { type ApiObject, isTerminating } from '#protocol/objects'
 import { NAMESPACES_PATH } from '../paths.ts'
-import { readClock } from '../protocol.ts'
+import { OUTAGE_MS, readClock } from '../protocol.ts'
 import type { ApiClient } from './api-client.ts'
 import type { EventQueue } from './event-queue.ts'
 import { ResourceWatch } from './resource-watch.ts'
@@ -14,6 +14,8 @@ const HEARTBEAT_INTERVAL_MS = 2_000
 const SLOW_ANSWER_MS = 1_000
 
 export class Mirror {
+  /** When the latest outage ended, by `readClock`. */
+  outageEndMs = 0
   private readonly api: ApiClient
   private readonly queue: EventQueue
   private readonly watches: ResourceWatch[] = []
@@ -48,6 +50,7 @@ export class Mirror {
     await this.api.retry(() => this.requireNamespace())
     if (readClock() - startMs > SLOW_ANSWER_MS) this.interrupt()
     await this.recovery
+    if (readClock() - startMs > OUTAGE_MS) this.outageEndMs = readClock()
     return wasRecovering || this.interruptionCount > countBefore
   }
 

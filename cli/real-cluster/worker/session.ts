@@ -4,7 +4,14 @@ import type { ResourceReference } from '#cluster/real/connection'
 import type { ApiObject } from '#protocol/objects'
 import { getErrorMessage } from '#runtime/error-message'
 import { NAMESPACES_PATH } from '../paths.ts'
-import type { PreparedCommand, RestRequest, SessionCalls, SessionOptions, WorkerEvent } from '../protocol.ts'
+import {
+  type PreparedCommand,
+  type RestRequest,
+  readClock,
+  type SessionCalls,
+  type SessionOptions,
+  type WorkerEvent,
+} from '../protocol.ts'
 import { restoreDefault } from '../rename.ts'
 import { ApiClient } from './api-client.ts'
 import { EventQueue } from './event-queue.ts'
@@ -87,16 +94,18 @@ export class Session implements AsyncCalls {
   start(id: number, { argv, stdin, files }: PreparedCommand, streams: boolean): void {
     for (const { path, content } of files) if (content !== undefined) writePrivateFile(path, content)
     const flags = [`--kubeconfig=${this.kubeconfig}`, `--cache-dir=${join(this.options.folder, 'cache')}`]
+    const startMs = readClock()
     const kubectl = new KubectlProcess([...flags, ...argv], stdin)
     this.commands.set(id, kubectl)
     if (streams) kubectl.onLine((line) => this.queue.add({ type: 'line', id, line: this.restore(line) }))
     void kubectl.output.then(async ({ exitCode, stdout, stderr }) => {
       this.commands.delete(id)
       // kubectl has many words for a lost connection or an expired token, so the server is asked directly.
-      if (exitCode !== 0) await this.test.get('/api')
+      if (exitCode !== 0) await Promise.all([this.test.get('/api'), this.mirror.confirm()])
       await this.mirror.awaitOwnWrites()
       this.queue.add({
         type: 'exit',
+        hadOutage: this.mirror.outageEndMs > startMs,
         id,
         output: { exitCode, stdout: this.restore(stdout), stderr: this.restore(stderr) },
       })

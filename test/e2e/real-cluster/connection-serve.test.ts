@@ -1,0 +1,47 @@
+/** `orrery serve` passes for a real cluster, with every guard in force. */
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
+import { createTempDirectory } from '#test/unit/cli/helpers'
+import { createDriver } from './connection-driver.ts'
+import { STRIP_TYPES } from './control-plane.ts'
+
+const EVENTUALLY = { timeout: 90_000, interval: 1_000 }
+
+test('the connection works against orrery serve', { timeout: 240_000 }, async (context) => {
+  skipOnWindows('Unix sockets')
+  skipUnlessInstalled(context, 'kubectl', spawnSync('kubectl', ['version', '--client']).status === 0)
+  const folder = createTempDirectory()
+  const flag = `--kubeconfig=${join(folder, 'kubeconfig')}`
+  vi.stubEnv('KUBECONFIG', join(folder, 'kubeconfig'))
+  const main = fileURLToPath(new URL('../../../cli/main.ts', import.meta.url))
+  const server = spawn(process.execPath, [...STRIP_TYPES, main, 'serve', '--port=0', '--nodes=1', '--speed=5x', flag], {
+    stdio: 'ignore',
+  })
+  onTestFinished(() => void server.kill())
+  const admin = (line: string) =>
+    execFileSync('kubectl', [flag, `--cache-dir=${folder}`, ...line.split(' ')], { encoding: 'utf8', stdio: 'pipe' })
+  await vi.waitFor(() => admin('label namespace kube-system kube-orrery/disposable=true'), EVENTUALLY)
+
+  const { connection, find, run, events, namespace, reports } = createDriver('orrery')
+  onTestFinished(() => connection.close())
+  connection.watch(find('pods'))
+  expect(run('create deployment web --image=nginx:1.27').stderr).toBe('')
+  expect(run('rollout status deployment/web').stderr).toBe('')
+  expect(events.findLast(({ type }) => type === 'write')).toMatchObject({
+    object: { kind: 'Pod', metadata: { namespace: 'default' }, status: { phase: 'Running' } },
+  })
+  expect(run(`exec deployment/web -- sh -c 'exit 3'`)).toMatchObject({ exitCode: 3, reason: 'NonZeroExitCode' })
+  const patchPods = (spec: string) => () => run(`patch deployment web -p '{"spec":{"template":{"spec":${spec}}}}'`)
+  expect(patchPods('{"priorityClassName":"system-node-critical"}')).toThrow('system priority')
+  expect(patchPods('{"hostPID":true}')).toThrow('PodSecurity')
+  expect(() => run('create role wide --verb=patch --resource=namespaces')).toThrow('grants rights')
+  expect(() => run('delete namespace kube-node-lease')).toThrow('is refused')
+  expect(() => run('delete rolebinding kube-orrery')).toThrow('is refused')
+  connection.close()
+  expect(reports.join()).not.toContain('could not')
+  const kinds = 'namespace,clusterrole,clusterrolebinding,validatingadmissionpolicy,validatingadmissionpolicybinding'
+  await expect.poll(() => admin(`get ${kinds} ${namespace} --ignore-not-found`), EVENTUALLY).toBe('')
+})

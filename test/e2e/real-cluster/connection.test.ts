@@ -1,0 +1,438 @@
+/** Every guard and every error of the connection to a real cluster, against a real kube-apiserver. */
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { connectToRealCluster } from '#cli/real-cluster/connect'
+import { createCluster } from '#cluster/create'
+import type { KubectlResult } from '#cluster/kubectl-result'
+import { expectFileMode, skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
+import { explainMissing } from '#test/support/real-kubernetes'
+import { createTempDirectory } from '#test/unit/cli/helpers'
+import { createDriver, type Driver } from './connection-driver.ts'
+import { RELEASE, STRIP_TYPES, startControlPlane } from './control-plane.ts'
+
+const isInstalled = explainMissing(RELEASE) === undefined && spawnSync('kubectl', ['version', '--client']).status === 0
+const MARK = 'label namespace kube-system kube-orrery/disposable=true --overwrite'
+const EVENTUALLY = { timeout: 60_000, interval: 1_000 }
+const SHORT_TIMEOUT_MS = 5_000
+const WIDGETS = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: 'widgets.example.com' },
+  spec: {
+    group: 'example.com',
+    scope: 'Namespaced',
+    names: { kind: 'Widget', plural: 'widgets' },
+    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }],
+  },
+}
+const containers = [{ name: 'web', image: 'nginx' }]
+
+let plane: Awaited<ReturnType<typeof startControlPlane>>
+let shared: Driver
+
+beforeAll(async () => {
+  if (!isInstalled) return
+  plane = await startControlPlane()
+  process.env['KUBECONFIG'] = plane.kubeconfig
+  plane.admin('create -f -', WIDGETS)
+  plane.admin(MARK)
+  shared = createDriver('admin')
+  for (const line of [
+    'create deployment web --image=nginx',
+    'expose deployment web --port=80',
+    'create cronjob tick --image=nginx --schedule=@daily',
+  ])
+    expect(shared.run(line).stderr).toBe('')
+}, 240_000)
+beforeEach((context) => {
+  skipOnWindows('Unix sockets')
+  skipUnlessInstalled(context, `kubectl, etcd or $ORRERY_KUBERNETES_DIR/${RELEASE}/bin/kube-apiserver`, isInstalled)
+})
+afterEach(async () => {
+  vi.unstubAllEnvs()
+  await plane?.setNetwork('up')
+})
+afterAll(async () => {
+  shared?.connection.close()
+  await plane?.stop()
+})
+
+function connect(context = 'test', timeoutMs?: number): Driver {
+  const driver = createDriver(context, timeoutMs)
+  onTestFinished(() => driver.connection.close())
+  return driver
+}
+
+const expectError = (action: () => unknown, message: RegExp): void =>
+  expect(action).toThrow(expect.objectContaining({ name: 'RealClusterError', message: expect.stringMatching(message) }))
+
+const listActiveRuns = (): string =>
+  plane.admin('get namespaces -l kube-orrery/run --field-selector=status.phase=Active -o jsonpath={..metadata.name}')
+
+function addAccountContext(name: string, clusterRole: string): void {
+  plane.admin(`create serviceaccount ${name}`)
+  plane.admin(`create clusterrolebinding ${name} --clusterrole=${clusterRole} --serviceaccount=default:${name}`)
+  plane.addContext(name, { token: plane.admin(`create token ${name}`) })
+}
+
+describe('connecting', () => {
+  test('an empty or unknown context does not fall back to the current one', () => {
+    expectError(() => connect(''), /is empty.*get-contexts/)
+    expectError(() => connect('typo'), /^Context "typo": kubectl cannot use this context.*get-contexts/)
+  })
+
+  test('a missing kubectl', () => {
+    vi.stubEnv('PATH', createTempDirectory())
+    expectError(connect, /kubectl is not on the PATH. Install/)
+  })
+
+  test('a cluster that is not marked for tests', () => {
+    plane.admin(MARK.replace('true', 'false'))
+    onTestFinished(() => void plane.admin(MARK))
+    expectError(connect, new RegExp(`kubectl --context test ${MARK}$`))
+    expect(plane.admin('get namespaces -l kube-orrery/run -o name')).toBe(`namespace/${shared.namespace}`)
+  })
+
+  test('invalid credentials, and a credential plugin that fails', () => {
+    plane.addContext('expired', { token: 'expired' })
+    plane.addContext('plugin', { exec: { apiVersion: 'client.authentication.k8s.io/v1beta1', command: 'false' } })
+    for (const context of ['expired', 'plugin']) expectError(() => connect(context), /have expired.*Log in/)
+  })
+
+  test('an unreachable server', async () => {
+    await plane.setNetwork('down')
+    expectError(connect, /cannot be reached.*kubectl --context test cluster-info/)
+  })
+
+  test('missing rights leave no namespace behind', () => {
+    plane.admin('create clusterrole namespaces --verb=get,list,create,delete --resource=namespaces')
+    addAccountContext('weak', 'namespaces')
+    expectError(() => connect('weak'), /you lack a right.*validatingadmissionpolicies.*cluster-admin/)
+    expect(listActiveRuns()).toBe(shared.namespace)
+  })
+
+  test('the context is reported before the first write, and a server that confines nobody is refused', () => {
+    plane.admin('create clusterrolebinding open --clusterrole=cluster-admin --group=system:serviceaccounts')
+    onTestFinished(() => void plane.admin('delete clusterrolebinding open'))
+    const reports: string[][] = []
+    expectError(
+      () => connectToRealCluster('test', (line) => reports.push([line, listActiveRuns()])),
+      /does not confine/,
+    )
+    expect(reports[0]).toEqual([expect.stringContaining(`"test" (Kubernetes v${RELEASE})`), shared.namespace])
+  })
+})
+
+describe('guards', () => {
+  const patchPods = (spec: string) => `patch deployment web -p '{"spec":{"template":{"spec":${spec}}}}'`
+  const critical = '{"priorityClassName":"system-node-critical"}'
+
+  test.each<[string, RegExp]>([
+    ...[
+      '--context',
+      '--kubeconfig',
+      '--token',
+      '--server',
+      '-s',
+      '--user',
+      '--kuberc',
+      '--as',
+      '--as-group',
+      '--as-uid',
+    ].map((flag): [string, RegExp] => [`get pods ${flag}=admin`, new RegExp(flag)]),
+    ['get pods -- --context=admin', /looks like a flag/],
+    ['config use-context admin', /config/],
+    ['config set-context --current --namespace=kube-system', /kube-system/],
+    ['config set-context --current', /cannot change its context/],
+    ['delete pods --all -nkube-system', /"kube-system"/],
+    ['delete pods --all -A', /--all-namespaces/],
+    ['drain node-1', /nodes are outside/],
+    ['delete namespace kube-node-lease', /cannot delete resource "namespaces"/],
+    ['delete namespace default', /cannot delete resource "namespaces"/],
+    ['label namespace default pod-security.kubernetes.io/enforce-', /cannot patch resource "namespaces"/],
+    ['create priorityclass high --value=1000', /cannot create resource "priorityclasses"/],
+    ['create role wide --verb=patch --resource=namespaces', /grants rights.*namespaces/],
+    ['create role wide --verb=escalate --resource=roles', /grants rights.*escalate/],
+    ['create rolebinding wide --clusterrole=cluster-admin --serviceaccount=default:default', /grants rights/],
+    ['create service loadbalancer public --tcp=80', /LoadBalancer/],
+    ['expose deployment web --name=public --port=80 --type=LoadBalancer', /LoadBalancer/],
+    [`patch service web -p '{"spec":{"type":"LoadBalancer"}}'`, /LoadBalancer/],
+    [`patch service web -p '{"spec":{"externalIPs":["192.0.2.1"]}}'`, /externalIPs/],
+    [`run urgent --image=nginx --overrides='{"spec":${critical}}'`, /system priority/],
+    [patchPods(critical), /system priority/],
+    [`patch cronjob tick -p '{"spec":{"jobTemplate":{"spec":{"template":{"spec":${critical}}}}}}'`, /system priority/],
+    [`run host --image=nginx --overrides='{"spec":{"hostPID":true}}'`, /PodSecurity.*hostPID/],
+    [`${patchPods('{"hostPID":true}')} --dry-run=server`, /PodSecurity.*hostPID/],
+    ['delete serviceaccount,role,rolebinding kube-orrery', /the account that runs/],
+  ])('%s is refused', (line, message) => expectError(() => shared.run(line), message))
+
+  test('manifests and requests meet the same guards', () => {
+    const metadata = { name: 'public' }
+    const service = {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
+      spec: { type: 'LoadBalancer', ports: [{ port: 80 }] },
+    }
+    const create = (resource: string, body: object) => () => shared.send({ verb: 'create', resource, body })
+    expectError(() => shared.apply(service), /LoadBalancer/)
+    expectError(
+      () => shared.apply({ ...service, metadata: { ...metadata, namespace: 'kube-public' } }),
+      /"kube-public"/,
+    )
+    expectError(create('services', service), /LoadBalancer/)
+    expectError(create('nodes', { metadata }), /cannot create resource "nodes"/)
+    expectError(
+      create('jobs', { metadata, spec: { template: { spec: { containers, restartPolicy: 'Never', hostPID: true } } } }),
+      /PodSecurity/,
+    )
+    expectError(() => shared.send({ verb: 'list', resource: 'secrets', namespace: 'kube-system' }), /"kube-system"/)
+    expect(plane.admin(`get services -n ${shared.namespace} -o name`)).toBe('service/web')
+  })
+
+  test('the Namespace is protected even from an account that has every right in it', () => {
+    const { namespace } = shared
+    plane.admin(
+      `create rolebinding root -n ${namespace} --clusterrole=cluster-admin --serviceaccount=${namespace}:root`,
+    )
+    expectError(
+      () => shared.run('label ns/default a=b --as=system:serviceaccount:default:root'),
+      /change to the Namespace/,
+    )
+  })
+
+  test('other namespaces are not affected', () => {
+    expect(plane.admin('create service loadbalancer public --tcp=80 --dry-run=server')).toContain('created')
+  })
+
+  test("the test's own quota and RBAC give ordinary results", async () => {
+    const { run } = shared
+    expect(run('create quota none --hard=services.nodeports=0').exitCode).toBe(0)
+    await expect
+      .poll(() => run('create service nodeport port --tcp=80 --dry-run=server').status, EVENTUALLY)
+      .toMatchObject({ code: 403, message: expect.stringContaining('exceeded quota') })
+    expect(run('create rolebinding app --role=app --serviceaccount=default:app').stderr).toBe('')
+    expect(run(`create role app --verb='*' --resource=services`).stderr).toBe('')
+    expect(run('get service web --as=system:serviceaccount:default:app').exitCode).toBe(0)
+    expect(run('get secrets --as=system:serviceaccount:default:app').reason).toBe('Forbidden')
+  })
+
+  test('custom resources and LimitRanges can be written, and nodes read', () => {
+    expect(shared.apply({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'a' } }).stderr).toBe('')
+    expect(shared.connection.list(shared.find('widgets'))).toMatchObject([{ kind: 'Widget' }])
+    expect(shared.send({ verb: 'create', resource: 'limitranges', body: { metadata: { name: 'a' } } }).code).toBe(201)
+    expect(shared.run('get nodes').exitCode).toBe(0)
+  })
+
+  test('our own objects are hidden, and survive the deletion of all others', () => {
+    const { run, send, connection, find } = shared
+    expect(run('delete serviceaccounts,roles,rolebindings --all').stdout).toContain('"default" deleted')
+    expect(send({ verb: 'deletecollection', resource: 'rolebindings' }).code).toBe(200)
+    expect(run('get roles,rolebindings -o name')).toMatchObject({ exitCode: 0, stdout: '' })
+    expect(connection.watch(find('roles'))).toEqual([])
+    expect(connection.watch(find('namespaces'))).toMatchObject([{ metadata: { name: 'default' } }])
+  })
+})
+
+describe('commands', () => {
+  test("errors have the simulator's reason, code and fields", () => {
+    const cluster = createCluster({ nodes: 1 })
+    const summarize = ({ exitCode, reason, status, failures }: KubectlResult) => ({
+      exitCode,
+      reason,
+      code: status?.code,
+      fields: status?.details?.causes?.map((cause) => [cause.field, cause.reason]),
+      missingPods: failures?.map((each) => each.isPodMissing),
+    })
+    for (const line of [
+      'create deployment idle --image=nginx --replicas=0',
+      'create deployment idle --image=nginx',
+      'get pods a b',
+      'scale deployment missing --replicas=1',
+      'create configmap Bad_Name',
+      `patch deployment idle -p '{"spec":{"replicas":-1,"minReadySeconds":-1}}'`,
+      `patch deployment idle -p '{"metadata":{"resourceVersion":"1"}}'`,
+      'wait deployment/idle --for=delete --timeout=1s',
+      'exec missing -- true',
+      'logs deployment/idle',
+    ])
+      expect.soft(summarize(shared.run(line)), line).toEqual(summarize(cluster.kubectl.attempt(line)))
+  })
+
+  test('files are renamed, and data reads back as it was written', () => {
+    const { run, namespace } = shared
+    const yaml =
+      'apiVersion: v1\nkind: Secret\nmetadata: {name: a, namespace: default}\nstringData: {namespace: default, host: db.default.svc}'
+    expect(run('apply -k base', { files: { base: yaml } }).stdout).toBe('secret/a created\n')
+    expect(run('delete -f . --dry-run=server', { files: { '.': { 'a.yaml': yaml } } }).stdout).toContain('deleted')
+    expect(run('apply -f missing.yaml').stderr).toContain('"missing.yaml" does not exist')
+    const get = 'get secret a -o jsonpath={.data}'
+    expect(JSON.parse(run(get).stdout)).toEqual({ namespace: btoa('default'), host: btoa('db.default.svc') })
+    expect(JSON.parse(plane.admin(`${get} -n ${namespace}`))).toEqual({
+      namespace: btoa('default'),
+      host: btoa(`db.${namespace}.svc`),
+    })
+    const files = { 'x/a.txt': '1', 'y/a.txt': '2' }
+    expect(run('create cm a --from-file=x/a.txt --from-file=b=y/a.txt -o jsonpath={.data}', { files }).stdout).toBe(
+      '{"a.txt":"1","b":"2"}',
+    )
+  })
+
+  test('a response follows its writes', () => {
+    const { connection, find, send, events } = shared
+    connection.watch(find('configmaps'))
+    for (let i = 0; i < 20; i++)
+      for (const verb of ['create', 'delete'] as const) {
+        const metadata = { name: `map-${i}`, namespace: 'default' }
+        send({ verb, resource: 'configmaps', ...metadata, body: { metadata } })
+        expect(events.findLast(({ type }) => type === 'write')).toMatchObject({
+          object: { metadata },
+          isDeleted: verb === 'delete',
+        })
+      }
+  })
+
+  test('a command streams until it is interrupted', () => {
+    const id = shared.start('get service web --watch -o name', {}, true)
+    expect(shared.next('line').line).toBe('service/web')
+    shared.connection.interrupt(id)
+    expect(shared.next('exit').result.stdout).toBe('service/web\n')
+  })
+})
+
+describe('a broken connection', () => {
+  test.each(['down', 'silent'] as const)('time does not pass while the network is %s', async (state) => {
+    const { connection, find, namespace } = connect()
+    connection.watch(find('configmaps'))
+    await plane.setNetwork(state)
+    plane.admin(`create configmap missed -n ${namespace}`)
+    const untilMs = connection.elapsedMs
+    const repaired = plane.setNetwork('up', 1_500)
+    let event = connection.receive(untilMs)
+    while (event?.type === 'heartbeat') event = connection.receive(untilMs)
+    expect(event).toMatchObject({ type: 'write', object: { metadata: { name: 'missed' } } })
+    await repaired
+  })
+
+  test('a watch that cannot resume lists again', async () => {
+    const { connection, find, namespace, next } = connect()
+    connection.watch(find('podtemplates'))
+    await plane.setNetwork('down')
+    const object = {
+      apiVersion: 'v1',
+      kind: 'PodTemplate',
+      metadata: { name: 'missed', namespace },
+      template: { spec: { containers } },
+    }
+    const version = plane.admin('create -f - -o jsonpath={.metadata.resourceVersion}', object)
+    const readPast = () =>
+      plane.admin(`get --raw '/api/v1/podtemplates?resourceVersionMatch=Exact&resourceVersion=${version}'`)
+    await vi.waitFor(() => expect(readPast).toThrow('too old'), EVENTUALLY)
+    await plane.setNetwork('up')
+    expect(next('relist').objects).toMatchObject([{ metadata: { name: 'missed' } }])
+  })
+
+  test.each(['down', 'silent'] as const)('a command has no result if the network stays %s', async (state) => {
+    const { connection, run, reports, namespace } = connect('test', SHORT_TIMEOUT_MS)
+    await plane.setNetwork(state)
+    expectError(() => run('get pods'), /cannot be reached/)
+    expectError(() => connection.receive(0), /cannot be reached/)
+    if (state === 'silent') return
+    connection.close()
+    expect(reports.at(-1)).toContain(`kubectl --context test delete namespace ${namespace}`)
+  })
+
+  test('a wait that times out during an outage has no result', async () => {
+    const { start, next } = connect()
+    start('wait serviceaccount/default --for=delete --timeout=2s')
+    await plane.setNetwork('silent', 1_000)
+    const repaired = plane.setNetwork('up', 5_000)
+    expectError(() => next('exit'), /has no result/)
+    await repaired
+  })
+
+  test("the user's token or the test's expires during a run", async () => {
+    addAccountContext('temporary', 'cluster-admin')
+    const first = connect('temporary')
+    const second = connect()
+    plane.admin('delete serviceaccount temporary')
+    plane.admin(`delete serviceaccount kube-orrery -n ${second.namespace}`)
+    expectError(() => first.next('exit'), /your credentials have expired/)
+    await vi.waitFor(() => expectError(() => second.run('get pods'), /ServiceAccount has expired/), EVENTUALLY)
+  })
+})
+
+describe('cleanup', () => {
+  test('closing deletes only its own namespace, and names finalizers and other runs', async () => {
+    const { connection, send, reports, namespace } = connect()
+    send({
+      verb: 'create',
+      resource: 'configmaps',
+      body: { metadata: { name: 'held', finalizers: ['example.com/hold'] } },
+    })
+    connection.close()
+    expect(reports[1]).toContain(shared.namespace)
+    expect(reports.at(-1)).toContain('configmaps/held: example.com/hold')
+    expect(listActiveRuns()).toContain(shared.namespace)
+    expectError(() => connection.receive(0), /has ended/)
+    plane.admin(reports.at(-1)?.split('run: kubectl ')[1] as string)
+    const kinds = 'namespace,clusterrole,clusterrolebinding,validatingadmissionpolicy,validatingadmissionpolicybinding'
+    await expect.poll(() => plane.admin(`get ${kinds} ${namespace} --ignore-not-found`), EVENTUALLY).toBe('')
+  })
+
+  function replaceNamespace(name: string): void {
+    plane.admin(`delete namespace ${name} --wait=false`)
+    plane.admin(`replace --raw /api/v1/namespaces/${name}/finalize -f -`, {
+      ...JSON.parse(plane.admin(`get namespace ${name} -o json`)),
+      spec: {},
+    })
+    plane.admin('create -f -', {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name, labels: { 'kube-orrery/run': 'true' } },
+    })
+  }
+
+  test('another namespace of the same name is not deleted', () => {
+    const { connection, namespace } = connect()
+    replaceNamespace(namespace)
+    connection.close()
+    expect(listActiveRuns()).toContain(namespace)
+  })
+
+  test.each([
+    ['SIGINT', false],
+    ['SIGKILL', false],
+    ['SIGKILL', true],
+  ] as const)('%s removes processes, private files and the namespace (replaced: %s)', async (signal, isReplaced) => {
+    const temporary = createTempDirectory()
+    const script = `const { createDriver } = await import(${JSON.stringify(new URL('connection-driver.ts', import.meta.url))})
+      const driver = createDriver('test')
+      driver.start('get pods --watch')
+      console.log(driver.namespace)
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 120_000)`
+    const env = { ...process.env, TMPDIR: temporary }
+    const child = spawn(process.execPath, [...STRIP_TYPES, '--input-type=module', '--eval', script], {
+      env,
+      detached: true,
+    })
+    onTestFinished(() => void child.kill())
+    const namespace = String(await once(child.stdout, 'data')).trim()
+    const listFolders = () => readdirSync(temporary).filter((name) => name.startsWith('orrery-'))
+    const folder = join(temporary, listFolders()[0] as string)
+    expectFileMode(folder, 0o700)
+    expectFileMode(join(folder, 'kubeconfig'), 0o600)
+    expect(readFileSync(join(folder, 'kubeconfig'), 'utf8')).not.toContain(
+      JSON.parse(readFileSync(plane.kubeconfig, 'utf8')).users[0].user.token,
+    )
+    if (isReplaced) replaceNamespace(namespace)
+    // A terminal signals the whole process group.
+    process.kill(-(child.pid as number), signal)
+    await expect.poll(() => spawnSync('pgrep', ['-f', folder]).status, EVENTUALLY).toBe(1)
+    expect(listFolders()).toEqual([])
+    expect(listActiveRuns().includes(namespace)).toBe(isReplaced)
+  })
+})

@@ -1,0 +1,68 @@
+/** A real control plane behind a network that a test can break. */
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { Worker } from 'node:worker_threads'
+import { splitWords } from '#cluster/split-words'
+import { canIsolate, toUnshareArguments } from '#test/support/real-kubernetes'
+
+export const RELEASE = '1.34.3'
+export const STRIP_TYPES = ['--import', new URL('../../support/strip-types.js', import.meta.url).href]
+
+/** The context `test` uses the network that can break. `admin` uses another one. */
+export async function startControlPlane() {
+  const folder = mkdtempSync(join(tmpdir(), 'orrery-test-'))
+  const socketPath = join(folder, 'api')
+  const args = [...STRIP_TYPES, fileURLToPath(new URL('control-plane-host.ts', import.meta.url)), RELEASE, socketPath]
+  const host = canIsolate()
+    ? spawn('unshare', toUnshareArguments([process.execPath, ...args]))
+    : spawn(process.execPath, args)
+  host.stderr.pipe(process.stderr)
+  const [token] = await Promise.race([once(host.stdout, 'data'), once(host, 'exit')])
+  if (host.exitCode !== null) throw new Error('the control plane has not started')
+  const startNetwork = async (name: string) => {
+    const thread = new Worker(new URL('network-thread.js', import.meta.url), { workerData: socketPath, execArgv: [] })
+    const [port] = await once(thread, 'message')
+    return {
+      thread,
+      entry: { name, cluster: { server: `https://127.0.0.1:${port}`, 'insecure-skip-tls-verify': true } },
+    }
+  }
+  const networks = [await startNetwork('test'), await startNetwork('admin')] as const
+  const kubeconfig = join(folder, 'kubeconfig')
+  const config = {
+    clusters: networks.map(({ entry }) => entry),
+    users: [] as object[],
+    contexts: [] as object[],
+    'current-context': 'admin',
+  }
+  const addContext = (name: string, user: object, cluster = 'test'): void => {
+    config.users.push({ name, user })
+    config.contexts.push({ name, context: { cluster, user: name } })
+    writeFileSync(kubeconfig, JSON.stringify(config))
+  }
+  for (const name of ['test', 'admin']) addContext(name, { token: String(token).trim() }, name)
+  const flags = [`--kubeconfig=${kubeconfig}`, `--cache-dir=${folder}`]
+  return {
+    kubeconfig,
+    addContext,
+    admin: (line: string, object?: object): string =>
+      execFileSync('kubectl', [...flags, ...splitWords(line)], {
+        input: JSON.stringify(object),
+        encoding: 'utf8',
+        stdio: 'pipe',
+      }).trim(),
+    async setNetwork(state: 'up' | 'down' | 'silent', afterMs = 0): Promise<void> {
+      networks[0].thread.postMessage({ state, afterMs }, [])
+      await once(networks[0].thread, 'message')
+    },
+    async stop(): Promise<void> {
+      host.stdin.end()
+      await Promise.all([once(host, 'exit'), ...networks.map(({ thread }) => thread.terminate())])
+      rmSync(folder, { recursive: true })
+    },
+  }
+}
