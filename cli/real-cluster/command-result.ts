@@ -25,7 +25,7 @@ const REASON_PATTERNS = {
   Forbidden: / is forbidden: /,
   Invalid: /(?:"|^The request) is invalid\b/,
   AlreadyExists: /" already exists$/,
-  NotFound: /: [a-z][\w.-]*s(?:\.[\w.-]+)? "[^"]+" not found(?: in namespace "[^"]+")?$/,
+  NotFound: /(?::|to scale) [a-z][\w.-]*s(?:\.[\w.-]+)? "[^"]+" not found(?: in namespace "[^"]+")?$/,
   InternalError: /Internal error occurred: /,
   Conflict: /Operation cannot be fulfilled on |Apply failed with \d+ conflict/,
 }
@@ -100,7 +100,7 @@ function parseStatus(text: string): Status | undefined {
   if (prefix === null && reason === undefined) return undefined
   const message = text
     .slice(prefix?.[0].length)
-    .replace(/^error: (?:failed to [^:]*: )?|^The (?=\S+ ")/, '')
+    .replace(/^error: (?:failed to [^:]*: |no objects passed to scale )?|^The (?=\S+ ")/, '')
     .replace(/^.*error when \w+ "[^"]*": /s, '')
   return createStatus(reason ?? '', message)
 }

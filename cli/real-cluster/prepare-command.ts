@@ -8,7 +8,7 @@ import { FLAGS, type Flag, type FlagName, type Flags, formatFlagName } from '#ma
 import type { KubectlCommandLine, KubectlFile } from '#protocol/kubectl'
 import { excludeHidden } from './names.ts'
 import type { PreparedCommand } from './protocol.ts'
-import { createRefusal, requireOwnNamespace } from './refusals.ts'
+import { createGuardError, requireOwnNamespace } from './refusals.ts'
 import { renameInComparison, renameInText } from './rename.ts'
 import { renameInYaml } from './rename-yaml.ts'
 
@@ -48,31 +48,37 @@ export function prepareCommand(line: KubectlCommandLine, namespace: string, fold
   if (['exec', 'logs'].includes(parsed.name)) argv.push('--pod-running-timeout=1s')
   if (parsed.command.length > 0) argv.push('--', ...parsed.command.map((word) => renameInText(word, namespace)))
   const renameStdin = flags.filename?.includes('-') ? renameInYaml : renameInText
-  return { verb: parsed.name, argv, files, stdin: line.stdin && renameStdin(line.stdin, namespace) }
+  const isEndless = parsed.name === 'get' && Boolean(flags.watch || flags.watchOnly)
+  return { verb: parsed.name, isEndless, argv, files, stdin: line.stdin && renameStdin(line.stdin, namespace) }
 }
 
 function parse(argv: readonly string[]): ParsedCommandLine {
   try {
     return parseCommandLine(argv)
   } catch (error) {
-    if (error instanceof CommandLineError) throw createRefusal('A kubectl command', error.message.replace(/;.*/s, ''))
+    if (error instanceof CommandLineError)
+      throw createGuardError('A kubectl command', error.message.replace(/;.*/s, ''))
     throw error
   }
 }
 
 function checkCommand({ name, flags, operands }: ParsedCommandLine): void {
   const title = `kubectl ${name}`
-  if (name.startsWith('config')) throw createRefusal(title, 'a test cannot change its context')
-  if (NODE_VERBS.includes(name)) throw createRefusal(title, "nodes are outside the test's namespace")
+  if (name.startsWith('config')) throw createGuardError(title, 'a test cannot change its context')
+  if (NODE_VERBS.includes(name)) throw createGuardError(title, "nodes are outside the test's namespace")
   if (flags.allNamespaces && name !== 'auth can-i')
-    throw createRefusal(`${title} --all-namespaces`, 'a test has only its own namespace')
+    throw createGuardError(`${title} --all-namespaces`, 'a test has only its own namespace')
   // The test's own ServiceAccounts have only rights that it has granted, and it can grant only those that it has.
   const isOtherUser = flags.as !== undefined && !/^system:serviceaccount:default:[^:]+$/.test(flags.as)
   if (isOtherUser || flags.asGroup !== undefined)
-    throw createRefusal(`${title} with --as or --as-group`, 'a test can act only as a ServiceAccount of its namespace')
+    throw createGuardError(
+      `${title} with --as or --as-group`,
+      'a test can act only as a ServiceAccount of its namespace',
+    )
   if (name === 'auth can-i' && flags.as === undefined)
-    throw createRefusal(`${title} without --as`, 'the test is not an administrator here, so the answer would differ')
-  if (operands.some((operand) => /^-./.test(operand))) throw createRefusal(title, 'a name after "--" looks like a flag')
+    throw createGuardError(`${title} without --as`, 'the test is not an administrator here, so the answer would differ')
+  if (operands.some((operand) => /^-./.test(operand)))
+    throw createGuardError(title, 'a name after "--" looks like a flag')
 }
 
 /** Keeps the client pod and the test's ServiceAccount out of lists, and out of `delete --all`. */

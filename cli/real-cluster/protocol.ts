@@ -24,6 +24,8 @@ export interface PreparedCommand {
   /** Such as `rollout status`. */
   readonly verb: string
   readonly argv: readonly string[]
+  /** Whether the command runs until it is interrupted. */
+  readonly isEndless: boolean
   readonly stdin: string | undefined
   /** What to write before the command starts. `content` is undefined for a path that does not exist. */
   readonly files: readonly {

@@ -2,14 +2,17 @@
 import { RealClusterError } from '#cluster/real/connection'
 import { ACCOUNT_NAME, POLICY_MESSAGE_PREFIX } from './names.ts'
 
-export const createRefusal = (what: string, why: string): RealClusterError =>
+export const createGuardError = (what: string, why: string): RealClusterError =>
   new RealClusterError(
     `${what} is refused on a real cluster: ${why}. Change the test, or run it only in the simulator.`,
   )
 
 export function requireOwnNamespace(namespace: string | undefined): void {
   if (namespace && namespace !== 'default')
-    throw createRefusal(`The namespace "${namespace}"`, 'a test has only its own namespace, which it calls "default"')
+    throw createGuardError(
+      `The namespace "${namespace}"`,
+      'a test has only its own namespace, which it calls "default"',
+    )
 }
 
 const ACCOUNT = `[Uu]ser "system:serviceaccount:default:${ACCOUNT_NAME}"`
@@ -25,6 +28,6 @@ const DENIALS: readonly (readonly [pattern: RegExp, explanation: string])[] = [
 export function throwIfRefused(what: string, text: string): void {
   for (const [pattern, explanation] of DENIALS) {
     const detail = pattern.exec(text.replaceAll('\\"', '"'))?.[1]
-    if (detail !== undefined) throw createRefusal(what, `${explanation} ${detail}`)
+    if (detail !== undefined) throw createGuardError(what, `${explanation} ${detail}`)
   }
 }

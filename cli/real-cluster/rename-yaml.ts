@@ -20,7 +20,7 @@ export function renameInYaml(text: string, namespace: string): string {
   const edits = parseAllDocuments(text, { uniqueKeys: false, logLevel: 'silent' }).flatMap((document) => {
     const value = readDocument(document)
     checkNamespaces(value)
-    return listEdits(document.contents, renameInValue(value, namespace))
+    return listEdits(document.contents, renameInValue(value, namespace), namespace)
   })
   let result = text
   for (const { start, end, value } of edits.reverse()) {
@@ -49,13 +49,13 @@ function checkNamespaces(value: unknown): void {
   if (Array.isArray(items)) for (const item of items) checkNamespaces(item)
 }
 
-function listEdits(node: unknown, value: unknown): Edit[] {
-  if (isSeq(node) && Array.isArray(value)) return node.items.flatMap((item, i) => listEdits(item, value[i]))
+function listEdits(node: unknown, value: unknown, namespace: string): Edit[] {
+  if (isSeq(node) && Array.isArray(value)) return node.items.flatMap((item, i) => listEdits(item, value[i], namespace))
   if (isMap(node) && isRecord(value))
-    return node.items.flatMap((pair) => listEdits(pair.value, value[String(pair.key)]))
+    return node.items.flatMap((pair) => listEdits(pair.value, value[String(pair.key)], namespace))
   if (typeof value !== 'string' || !(isAlias(node) || isScalar(node)) || !node.range) return []
   if (isScalar(node) && (typeof node.value !== 'string' || node.value === value)) return []
   // An alias and its anchor may be renamed differently, so an alias that is concerned is written out.
-  if (isAlias(node) && !/default|orrery-/.test(value)) return []
+  if (isAlias(node) && !value.includes('default') && !value.includes(namespace)) return []
   return [{ start: node.range[0], end: node.range[1], value }]
 }

@@ -82,6 +82,8 @@ function mapBase64(encoded: string, change: (text: string) => string): string {
 /** Restores `default` in output or JSON from the cluster, including the base64 of Secrets. */
 export function restoreDefault(text: string, namespace: string): string {
   const restore = (part: string): string => part.replaceAll(namespace, 'default')
-  // A word next to a dot may be a part of a token, whose signature must stay valid.
-  return restore(text).replace(/(?<![\w+/.-])[A-Za-z\d+/]{20,}={0,2}(?![\w+/.=-])/g, (word) => mapBase64(word, restore))
+  // A word next to a dot may be a part of a token, whose signature must stay valid. No Secret exceeds the length.
+  return restore(text).replace(/(?<![\w+/.-])[A-Za-z\d+/]{20,1500000}={0,2}(?![\w+/.=-])/g, (word) =>
+    mapBase64(word, restore),
+  )
 }

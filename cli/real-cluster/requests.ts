@@ -7,7 +7,7 @@ import { SortedMap } from '#runtime/sorted-map'
 import { excludeHidden } from './names.ts'
 import { isNamespaceResource, toCollectionPath } from './paths.ts'
 import type { RestRequest, RestResponse } from './protocol.ts'
-import { createRefusal, requireOwnNamespace } from './refusals.ts'
+import { createGuardError, requireOwnNamespace } from './refusals.ts'
 import { renameInComparison, renameInValue } from './rename.ts'
 
 const METHODS = {
@@ -34,7 +34,7 @@ export const describeRequest = ({ verb, resource, name, subresource }: AdminRequ
 export function toRestRequest(resource: ResourceReference, request: AdminRequest, namespace: string): RestRequest {
   const { verb, subresource } = request
   if (verb === 'watch' || STREAMING_SUBRESOURCES.includes(subresource))
-    throw createRefusal(describeRequest(request), 'only a kubectl command can read a stream')
+    throw createGuardError(describeRequest(request), 'only a kubectl command can read a stream')
   if (resource.namespaced) requireOwnNamespace(request.namespace)
   const { dryRun, gracePeriodSeconds, propagationPolicy, preconditions, ...parameters } = request.options ?? {}
   const query = new URLSearchParams()
@@ -47,7 +47,7 @@ export function toRestRequest(resource: ResourceReference, request: AdminRequest
     query.set('labelSelector', excludeHidden(parameters.labelSelector))
   else if (verb !== 'create' || subresource !== undefined) {
     // Without a name, a deletion would be one of the whole collection.
-    if (!request.name) throw createRefusal(describeRequest(request), 'it names no object')
+    if (!request.name) throw createGuardError(describeRequest(request), 'it names no object')
     const isOwnNamespace = isNamespaceResource(resource) && request.name === 'default'
     path += `/${isOwnNamespace ? namespace : encodeURIComponent(request.name)}`
   }

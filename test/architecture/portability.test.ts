@@ -47,9 +47,12 @@ const POSIX_ASSUMPTIONS = {
   'a file mode': /\.mode & 0o\d+\)\.to/,
   'a signal that only ends a process on Windows': /\.kill\('SIG(INT|HUP|STOP)'\)/,
 }
-/** Benchmarks, long runs and recorders are for maintainers. The other files serve tests that are skipped on Windows. */
+/**
+ * Benchmarks, long runs and recorders are for maintainers. Real clusters are refused on Windows. The other files serve
+ * tests that are skipped on Windows.
+ */
 const POSIX_ONLY =
-  /^test\/(bench|soak)\/|\/record-stress\.ts|^test\/support\/(real-\w+|install-node)\.ts|^test\/e2e\/(cli\/workspace|kubectl\/session|operator\/fixtures)\.ts/
+  /^test\/(bench|soak)\/|\/record-stress\.ts|^cli\/real-cluster\/worker\/|^test\/support\/(real-\w+|install-node)\.ts|^test\/e2e\/(cli\/workspace|kubectl\/session|operator\/fixtures)\.ts/
 
 test('code that assumes a POSIX system handles Windows, or is skipped there', () => {
   const paths = ['cli', 'test'].flatMap((directory) => listFiles(directory))

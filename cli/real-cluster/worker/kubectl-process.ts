@@ -24,6 +24,7 @@ export const suggestCommand = (context: string, args: string): string =>
 
 export class KubectlProcess {
   readonly output: Promise<ProcessOutput>
+  isInterrupted = false
   private readonly child: ChildProcessWithoutNullStreams
 
   constructor(args: readonly string[], stdin = '') {
@@ -44,6 +45,7 @@ export class KubectlProcess {
   }
 
   interrupt(): void {
+    this.isInterrupted = true
     this.child.kill('SIGINT')
     this.killAfter(INTERRUPT_GRACE_MS)
   }

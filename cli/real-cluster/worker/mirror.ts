@@ -37,8 +37,8 @@ export class Mirror {
     return watch.start()
   }
 
-  /** A watch lags behind a command, but a condition after the command must see its writes. */
-  async awaitOwnWrites(): Promise<void> {
+  /** Waits for the writes in the namespace so far. A condition after a command must see that command's writes. */
+  async catchUp(): Promise<void> {
     await Promise.all(this.watches.filter(({ resource }) => resource.namespaced).map((watch) => watch.catchUp()))
   }
 
@@ -55,9 +55,12 @@ export class Mirror {
   }
 
   async sendHeartbeats(): Promise<never> {
+    let startMs = readClock()
     for (;;) {
-      await sleep(HEARTBEAT_INTERVAL_MS)
-      await this.confirm()
+      await sleep(Math.max(0, startMs + HEARTBEAT_INTERVAL_MS - readClock()))
+      startMs = readClock()
+      // One watch can stall while the server still answers, as when a firewall drops an idle connection.
+      await Promise.all([this.confirm(), this.catchUp()])
       this.queue.add({ type: 'heartbeat' })
     }
   }

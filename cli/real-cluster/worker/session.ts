@@ -91,7 +91,7 @@ export class Session implements AsyncCalls {
     return this.mirror.confirm()
   }
 
-  start(id: number, { argv, stdin, files }: PreparedCommand, streams: boolean): void {
+  start(id: number, { argv, stdin, files, isEndless }: PreparedCommand, streams: boolean): void {
     for (const { path, content } of files) if (content !== undefined) writePrivateFile(path, content)
     const flags = [`--kubeconfig=${this.kubeconfig}`, `--cache-dir=${join(this.options.folder, 'cache')}`]
     const startMs = readClock()
@@ -100,9 +100,12 @@ export class Session implements AsyncCalls {
     if (streams) kubectl.onLine((line) => this.queue.add({ type: 'line', id, line: this.restore(line) }))
     void kubectl.output.then(async ({ exitCode, stdout, stderr }) => {
       this.commands.delete(id)
+      // `kubectl get --watch` reports success when its connection breaks.
+      if (isEndless && exitCode === 0 && !kubectl.isInterrupted)
+        throw this.test.createUnreachableError('the watch of kubectl get has ended')
       // kubectl has many words for a lost connection or an expired token, so the server is asked directly.
       if (exitCode !== 0) await Promise.all([this.test.get('/api'), this.mirror.confirm()])
-      await this.mirror.awaitOwnWrites()
+      await this.mirror.catchUp()
       this.queue.add({
         type: 'exit',
         hadOutage: this.mirror.outageEndMs > startMs,
@@ -118,7 +121,7 @@ export class Session implements AsyncCalls {
 
   send(id: number, request: RestRequest): void {
     void this.test.send(request).then(async ({ code, body, warnings }) => {
-      await this.mirror.awaitOwnWrites()
+      await this.mirror.catchUp()
       const response = { code, body: this.restore(body), warnings: warnings.map((each) => this.restore(each)) }
       this.queue.add({ type: 'response', id, response })
     })

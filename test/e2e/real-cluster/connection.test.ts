@@ -227,6 +227,23 @@ describe('guards', () => {
     expect(shared.run('get nodes').exitCode).toBe(0)
   })
 
+  test("the client pod's Events are hidden, and an Event about a guard is a refusal", () => {
+    const { connection, find, send } = connect()
+    connection.watch(find('events'))
+    const record = (name: string) => {
+      const involvedObject = { kind: 'Pod', name, namespace: 'default' }
+      const body = {
+        metadata: { name: `${name}.1` },
+        involvedObject,
+        message: 'violates PodSecurity "baseline:latest"',
+      }
+      return send({ verb: 'create', resource: 'events', body })
+    }
+    expect(record('orrery-client-1').code).toBe(201)
+    expect(connection.list(find('events'))).toEqual([])
+    expectError(() => record('web'), /^Pod web is refused/)
+  })
+
   test('our own objects are hidden, and survive the deletion of all others', () => {
     const { run, send, connection, find } = shared
     expect(run('delete serviceaccounts,roles,rolebindings --all').stdout).toContain('"default" deleted')
@@ -245,7 +262,7 @@ describe('commands', () => {
       reason,
       code: status?.code,
       fields: status?.details?.causes?.map((cause) => [cause.field, cause.reason]),
-      missingPods: failures?.map((each) => each.isPodMissing),
+      isPodMissing: failures?.some((each) => each.isPodMissing),
     })
     for (const line of [
       'create deployment idle --image=nginx --replicas=0',
@@ -343,6 +360,15 @@ describe('a broken connection', () => {
     if (state === 'silent') return
     connection.close()
     expect(reports.at(-1)).toContain(`kubectl --context test delete namespace ${namespace}`)
+  })
+
+  test('a command that watches does not end quietly', async () => {
+    const { start, next } = connect()
+    start('get serviceaccounts --watch', {}, true)
+    next('line')
+    await plane.setNetwork('down', 1_000)
+    await plane.setNetwork('up')
+    expectError(() => next('exit'), /the watch of kubectl get has ended|has no result|cannot be reached/)
   })
 
   test('a wait that times out during an outage has no result', async () => {
