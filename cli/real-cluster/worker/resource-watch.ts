@@ -1,6 +1,6 @@
 /** Lists and watches one resource, as client-go's Reflector does. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CLIENT_POD_PREFIX, type ResourceReference } from '#cluster/real/connection'
+import type { ResourceReference } from '#cluster/real/connection'
 import type { Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { excludeHidden } from '../names.ts'
@@ -28,10 +28,6 @@ type WatchEvent =
 /** The versions of some hosted clusters exceed 2^53. */
 export const getVersion = ({ metadata }: Versioned): bigint => BigInt(metadata.resourceVersion ?? 0)
 
-/** An Event does not have the labels of its object, but is named after it. */
-const isHiddenEvent = ({ kind, metadata }: ApiObject): boolean =>
-  kind === 'Event' && metadata.name.startsWith(CLIENT_POD_PREFIX)
-
 function toListPath(resource: ResourceReference, namespace: string): string {
   const query = new URLSearchParams({ labelSelector: excludeHidden() })
   if (isNamespaceResource(resource)) query.set('fieldSelector', `metadata.name=${namespace}`)
@@ -48,8 +44,7 @@ export async function listObjects(
   const body = api.requireSuccess(await api.send({ method: 'GET', path, headers: { accept } }), path)
   const { metadata, items }: ObjectList = JSON.parse(restoreDefault(body, namespace))
   const type = { apiVersion: toApiVersion(resource), kind: resource.kind }
-  const objects = (items ?? []).map((item) => ({ ...item, ...type }))
-  return { metadata, items: objects.filter((object) => !isHiddenEvent(object)) }
+  return { metadata, items: (items ?? []).map((item) => ({ ...type, ...item })) }
 }
 
 export const listMetadata = (api: ApiClient, resource: ResourceReference): Promise<ObjectList> =>
@@ -142,7 +137,6 @@ export class ResourceWatch {
   }
 
   private report(object: ApiObject, isDeleted: boolean): void {
-    if (isHiddenEvent(object)) return
     if (isDeleted) this.known.delete(object.metadata.uid)
     else this.known.set(object.metadata.uid, getVersion(object))
     this.listener.onEvent({ type: 'write', resource: this.resource, object, isDeleted })

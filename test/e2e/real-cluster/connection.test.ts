@@ -227,7 +227,7 @@ describe('guards', () => {
     expect(shared.run('get nodes').exitCode).toBe(0)
   })
 
-  test("the client pod's Events are hidden, and an Event about a guard is a refusal", () => {
+  test('an Event about a guard is a refusal', () => {
     const { connection, find, send } = connect()
     connection.watch(find('events'))
     const record = (name: string) => {
@@ -239,8 +239,6 @@ describe('guards', () => {
       }
       return send({ verb: 'create', resource: 'events', body })
     }
-    expect(record('orrery-client-1').code).toBe(201)
-    expect(connection.list(find('events'))).toEqual([])
     expectError(() => record('web'), /^Pod web is refused/)
   })
 

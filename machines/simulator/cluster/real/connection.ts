@@ -10,8 +10,6 @@ import type { KubectlResult } from '../kubectl-result.ts'
 
 /** Pods with this label send the requests of a test. They are left out of every list and watch. */
 export const CLIENT_POD_LABEL = 'kube-orrery/client'
-/** Starts the names of those pods. Their Events are left out too. */
-export const CLIENT_POD_PREFIX = 'orrery-client-'
 
 /** Where a test runs. */
 export interface RealServer {

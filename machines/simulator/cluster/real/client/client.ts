@@ -21,7 +21,7 @@ import {
   toSingleRequest,
 } from '../../traffic.ts'
 import { type LimitOptions, resolveLimit } from '../../waiting.ts'
-import { CLIENT_POD_PREFIX, RealClusterError } from '../connection.ts'
+import { RealClusterError } from '../connection.ts'
 import type { RealSession } from '../session.ts'
 import { TrafficGenerator } from './generator.ts'
 import { formatHttpRequest } from './http.ts'
