@@ -1,5 +1,5 @@
 /**
- * A stand-in for the image `redis`, with the protocol RESP2. It has the commands of redis-commands.mjs, MULTI and Lua
+ * A stand-in for the image `redis`, with RESP2 and RESP3. It has the commands of redis-commands.mjs, MULTI and Lua
  * scripts, and reports everything else as not simulated. It saves its data when the real server would.
  */
 import { createHash } from 'node:crypto'
@@ -174,6 +174,8 @@ function requireOneOf(word, ...allowed) {
   return OK
 }
 
+const VERSION = '7.0.0'
+
 const SERVER_COMMANDS = {
   ...COMMANDS,
   eval: variadic((source, keyCount, ...words) => runScript(addScript(source), keyCount, ...words)),
@@ -181,7 +183,7 @@ const SERVER_COMMANDS = {
   script: variadic((action, source = '') => requireOneOf(action, 'LOAD') && addScript(source)),
   select: (index) => requireOneOf(index, '0'),
   client: variadic((action) => requireOneOf(action, 'SETNAME', 'SETINFO')),
-  info: () => 'redis_version:7.0.0\r\nloading:0\r\nrole:master\r\n',
+  info: () => `redis_version:${VERSION}\r\nloading:0\r\nrole:master\r\n`,
 }
 
 /** Returns the error for a command that cannot even be queued. */
@@ -215,12 +217,50 @@ function authenticate(session, args) {
   return isRight ? OK : { err: 'WRONGPASS invalid username-password pair or user is disabled.' }
 }
 
+/** Answers HELLO, which selects the protocol, and may also authenticate and name the client. */
+function greet(session, [protocol = session.protocol, ...options]) {
+  if (protocol !== '2' && protocol !== '3') return { err: 'NOPROTO unsupported protocol version' }
+  while (options.length > 0) {
+    const option = options.shift().toUpperCase()
+    if (option === 'AUTH' && options.length >= 2) {
+      const reply = authenticate(session, options.splice(0, 2))
+      if (reply !== OK) return reply
+    } else if (option === 'SETNAME' && options.length >= 1) options.shift()
+    else return { err: `ERR Syntax error in HELLO option '${option}'` }
+  }
+  if (!session.isAuthenticated) return { err: 'NOAUTH HELLO must be called with the client already authenticated' }
+  session.protocol = protocol
+  const server = { server: 'redis', version: VERSION, proto: Number(protocol), id: session.id }
+  const fields = Object.entries({ ...server, mode: 'standalone', role: 'master', modules: [] }).flat()
+  return protocol === '3' ? { map: fields } : fields
+}
+
+const toDouble = (score) => (typeof score === 'string' ? { double: score } : score)
+const toScoredPairs = (words) => words.flatMap((word, i) => (i % 2 === 0 ? [[word, toDouble(words[i + 1])]] : []))
+
+/** Gives a reply the type that it has in RESP3. Commands return those of RESP2, which scripts see too. */
+function toResp3([command, ...args], reply) {
+  const name = command.toUpperCase()
+  if (reply?.err) return reply
+  if (name === 'HGETALL') return { map: reply }
+  if (name === 'SMEMBERS') return { set: reply }
+  if (name === 'INFO') return { verbatim: `txt:${reply}` }
+  if (['ZADD', 'ZINCRBY', 'ZSCORE'].includes(name)) return toDouble(reply)
+  if (name === 'ZMSCORE') return reply.map(toDouble)
+  if (name.startsWith('ZPOP')) return args.length > 1 ? toScoredPairs(reply) : toScoredPairs(reply).flat()
+  const hasScores = /^Z(REV)?RANGE/.test(name) && args.some((word, i) => i >= 3 && /^withscores$/i.test(word))
+  return hasScores ? toScoredPairs(reply) : reply
+}
+
+function executeForClient({ protocol }, words) {
+  const reply = execute(words, SERVER_COMMANDS)
+  return protocol === '3' ? toResp3(words, reply) : reply
+}
+
 function answer(session, words) {
   const name = words[0].toUpperCase()
   const { transaction } = session
-  if (!['AUTH', 'CLIENT', 'SELECT'].includes(name)) session.isStuckAtHello = name === 'HELLO'
-  // This answer makes most clients fall back to RESP2. The others give up, which is reported when they close.
-  if (name === 'HELLO') return { err: "ERR unknown command 'HELLO'" }
+  if (name === 'HELLO' && transaction === undefined) return greet(session, words.slice(1))
   if (name === 'QUIT') return OK
   if (name === 'AUTH') return authenticate(session, words.slice(1))
   if (!session.isAuthenticated) return { err: 'NOAUTH Authentication required.' }
@@ -233,9 +273,9 @@ function answer(session, words) {
     if (transaction === undefined) return { err: `ERR ${name} without MULTI` }
     if (name === 'DISCARD') return OK
     if (transaction.hasError) return { err: 'EXECABORT Transaction discarded because of previous errors.' }
-    return transaction.commands.map((queued) => execute(queued, SERVER_COMMANDS))
+    return transaction.commands.map((queued) => executeForClient(session, queued))
   }
-  if (transaction === undefined) return execute(words, SERVER_COMMANDS)
+  if (transaction === undefined) return executeForClient(session, words)
   const error = validate(words, SERVER_COMMANDS)
   transaction.hasError ||= error !== undefined
   transaction.commands.push(words)
@@ -265,25 +305,27 @@ function parseCommand(text) {
   return { words, length: offset }
 }
 
-function encodeReply(reply) {
-  if (reply === null) return '$-1\r\n'
+function encodeReply(reply, protocol) {
+  const encodeAll = (items) => items.map((item) => encodeReply(item, protocol)).join('')
+  if (reply === null) return protocol === '3' ? '_\r\n' : '$-1\r\n'
   if (typeof reply === 'number') return `:${reply}\r\n`
   if (typeof reply === 'string') return `$${reply.length}\r\n${reply}\r\n`
-  if (Array.isArray(reply)) return `*${reply.length}\r\n${reply.map(encodeReply).join('')}`
+  if (Array.isArray(reply)) return `*${reply.length}\r\n${encodeAll(reply)}`
+  if ('map' in reply) return `%${reply.map.length / 2}\r\n${encodeAll(reply.map)}`
+  if ('set' in reply) return `~${reply.set.length}\r\n${encodeAll(reply.set)}`
+  if ('double' in reply) return `,${reply.double}\r\n`
+  if ('verbatim' in reply) return `=${reply.verbatim.length}\r\n${reply.verbatim}\r\n`
   return 'ok' in reply ? `+${reply.ok}\r\n` : `-${reply.err.replaceAll(/\s/g, ' ')}\r\n`
 }
 
 /** As in Redis, the commands of all connections run one after another. */
 let previous = Promise.resolve()
+let connectionCount = 0
 
 createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 300_000 }, (socket) => {
-  const session = { isAuthenticated: requirepass === '' }
+  const session = { id: ++connectionCount, protocol: '2', isAuthenticated: requirepass === '' }
   let text = ''
   socket.on('error', () => socket.destroy())
-  socket.on('close', () => {
-    if (session.isStuckAtHello)
-      reportNotSimulated('The Redis command HELLO, without which a client gave up (use RESP2)')
-  })
   socket.setEncoding('latin1').on('data', (data) => {
     text += data
     for (let command = parseCommand(text); command !== undefined; command = parseCommand(text)) {
@@ -294,7 +336,7 @@ createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 300_000 },
           await loadLua().catch(({ code }) => reportNotSimulated(`A script of Redis without wasmoon-lua5.1 (${code})`))
         const reply = answer(session, words)
         saveChanges()
-        socket.write(encodeReply(reply), 'latin1')
+        socket.write(encodeReply(reply, session.protocol), 'latin1')
         if (/^quit$/i.test(words[0])) socket.end()
       })
     }

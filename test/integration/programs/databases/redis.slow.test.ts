@@ -136,6 +136,34 @@ test('each command has the reply and the effect that it has in Redis', async (co
   expect(standIn.takeReports()).toEqual([])
 })
 
+/** Returns the bytes of the replies, without the texts of errors and what differs between two real servers. */
+async function readRawReplies(port: number, script: string): Promise<string> {
+  const socket = createConnection(port).setEncoding('latin1')
+  for (const line of `${script}, quit`.split(', ')) {
+    const words = line.split(' ').map((word) => `$${word.length}\r\n${word}\r\n`)
+    socket.write(`*${words.length}\r\n${words.join('')}`, 'latin1')
+  }
+  const replies = (await socket.toArray()).join('')
+  return replies.replaceAll(/^(-[A-Z]+) .*/gm, '$1').replaceAll(/^(version\r\n.*|id)\r\n.*/gm, '')
+}
+
+test('after HELLO, each reply has the bytes that it has in Redis', async (context) => {
+  skipUnlessInstalled(context, 'redis-server', spawnSync('redis-server', ['--version']).status === 0)
+  const real = await connect('redis-server', '--bind', '127.0.0.1')
+  const standIn = await connectToStandIn()
+  const hello = 'hello 3 auth default secret setname a'
+  const commands = [...COMMANDS, 'multi, hgetall k, zscore k a, exec', "eval return(redis.call('hgetall','k')) 0"]
+  const inEachState = (command: string) => ['ping', ...VALUES].map((state) => `flushall, ${state}, ${command}`)
+  const scripts = [
+    `hello 3, hello 4, hello 3 auth default wrong, hello 3 x, ${hello}, hello, get k, hello 2, get k`,
+    ...commands.map((command) => [hello, ...inEachState(command)].join(', ')),
+  ]
+  for (const script of scripts)
+    expect.soft(await readRawReplies(standIn.port, script), script).toBe(await readRawReplies(real.port, script))
+  for (const { port } of [real, standIn]) expect(await readRawReplies(port, `${hello}, info`)).toMatch(/^=\d+\r\ntxt:/m)
+  expect(standIn.takeReports()).toEqual([])
+})
+
 test('the comparison covers every command', async () => {
   const implemented = await import(pathToFileURL(`${STAND_IN_FOLDER}/redis-commands.mjs`).href)
   const compared = new Set([...COMMANDS, ...LEXICAL_COMMANDS].map((line) => line.split(' ')[0]))
@@ -143,9 +171,7 @@ test('the comparison covers every command', async () => {
 })
 
 test('any other command or option is reported', async () => {
-  const { run, takeReports, port } = await connectToStandIn()
-  createConnection(port).end('HELLO 3\r\nCLIENT SETNAME a\r\n').resume()
-  await expect.poll(takeReports, { timeout: 30_000 }).toEqual([expect.stringContaining('HELLO')])
+  const { run, takeReports } = await connectToStandIn()
   for (const command of REFUSED) {
     expect(await run(command), command).toEqual(['"ERR"'])
     await expect.poll(takeReports, { message: command, timeout: 30_000 }).toHaveLength(1)
