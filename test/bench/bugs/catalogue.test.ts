@@ -1,9 +1,9 @@
 import { readdirSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { BUGS, hasRightCause } from './catalogue.ts'
+import { CATALOGUE, hasRightCause, INDEPENDENT } from './catalogue.ts'
 
-test('the benchmark has every scenario of the catalogue', () => {
-  expect(BUGS.map(({ name }) => `${name}.ts`).sort()).toEqual(readdirSync('docs/examples/bugs/scenarios').sort())
+test.each([CATALOGUE, INDEPENDENT])('the benchmark has every scenario of $folder', ({ bugs, folder }) => {
+  expect(bugs.map(({ name }) => `${name}.ts`).sort()).toEqual(readdirSync(folder).sort())
 })
 
 test.each([

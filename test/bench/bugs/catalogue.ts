@@ -1,4 +1,4 @@
-/** The bugs of docs/examples/bugs/scenarios, and how a search must report each. The search never sees this list. */
+/** The bugs of the catalogue and the independent ones, and how a search must report each. The search never sees these lists. */
 import type { Fault } from '#faults/kinds'
 
 export interface Bug {
@@ -38,6 +38,22 @@ export const BUGS: readonly Bug[] = [
   },
   { name: 'leaked-resource', violates: 'no bucket is left', causes: [...INTERRUPTIONS, 'conflict'] },
 ]
+
+const OUTAGES = [...KILLS, ...STALLS, 'fail-request'] as const
+
+const INDEPENDENT_BUGS: readonly Bug[] = [
+  { name: 'exhausted-reconnects', violates: 'the service answers', causes: OUTAGES },
+  { name: 'forgotten-script', violates: 'the service answers', causes: KILLS },
+  { name: 'popped-job', violates: 'an accepted job is done', causes: [...KILLS, ...STALLS, ...LOSSES] },
+  { name: 'drained-pool', violates: 'the service answers', causes: OUTAGES },
+  { name: 'stuck-breaker', violates: 'the service answers', causes: OUTAGES },
+  { name: 'crossed-replies', violates: 'users get their own profile', causes: STALLS },
+  { name: 'subscription-gap', violates: 'every revoked token is denied', causes: INTERRUPTIONS },
+  { name: 'skipped-rollback', violates: 'every rollback takes effect', causes: INTERRUPTIONS },
+]
+
+export const CATALOGUE = { folder: 'docs/examples/bugs/scenarios', bugs: BUGS }
+export const INDEPENDENT = { folder: 'test/bench/bugs/independent/scenarios', bugs: INDEPENDENT_BUGS }
 
 /** Whether the expected check has failed, and the shrunk run still needs a fault that can expose the bug. */
 export function hasRightCause({ violates, causes }: Bug, { message, faults }: Failure): boolean {

@@ -2,17 +2,21 @@
 import { Command, Option } from '@commander-js/extra-typings'
 import { median } from '../median.ts'
 import { printHeader, printRow } from '../table.ts'
-import { BUGS, type Bug, hasRightCause } from './catalogue.ts'
+import { type Bug, CATALOGUE, hasRightCause, INDEPENDENT } from './catalogue.ts'
 import { searchBug, VERSIONS } from './search.ts'
 
 const program = new Command('npm run bench:bugs --')
   .argument('[flags...]', 'flags for orrery test, after another --')
-  .addOption(new Option('--only <bugs...>', 'the bugs to search').choices(BUGS.map(({ name }) => name)))
+  .option('--independent', 'search the independent bugs in place of the catalogue')
+  .option('--only <bugs...>', 'the bugs to search')
   .addOption(new Option('--version <version>', 'search only this version of each').choices(VERSIONS))
   .parse()
-const { only, version } = program.opts()
-const options = { cwd: '.', executable: 'cli/orrery.js', flags: program.args }
-const selected = BUGS.filter(({ name }) => only?.includes(name) ?? true)
+const { independent, only, version } = program.opts()
+const collection = independent ? INDEPENDENT : CATALOGUE
+const names = collection.bugs.map(({ name }) => name)
+if (only?.some((name) => !names.includes(name))) program.error(`--only: choose from ${names.join(', ')}`)
+const options = { cwd: '.', executable: 'cli/orrery.js', folder: collection.folder, flags: program.args }
+const selected = collection.bugs.filter(({ name }) => only?.includes(name) ?? true)
 
 if (version !== 'repaired') await searchFaultyVersions(selected)
 if (version !== 'faulty') await searchRepairedVersions(selected)

@@ -1,7 +1,7 @@
 /** Searches one bug of the catalogue with `orrery test`, in a process of its own. */
 import { x } from 'tinyexec'
 import type { SearchVerdict } from '#testing/search/search'
-import type { Bug } from './catalogue.ts'
+import { type Bug, CATALOGUE } from './catalogue.ts'
 
 export const VERSIONS = ['faulty', 'repaired'] as const
 export const SEARCH_TIMEOUT_MS = 20 * 60_000
@@ -11,6 +11,8 @@ interface SearchOptions {
   readonly cwd: string
   /** The path of `cli/orrery.js` in a build. */
   readonly executable: string
+  /** The folder of the scenario, relative to `cwd`. Default: that of the catalogue. */
+  readonly folder?: string
   readonly flags?: readonly string[] | undefined
 }
 
@@ -26,10 +28,10 @@ interface BugSearch {
 export async function searchBug(
   { name }: Bug,
   version: (typeof VERSIONS)[number],
-  { cwd, executable, flags = [] }: SearchOptions,
+  { cwd, executable, folder = CATALOGUE.folder, flags = [] }: SearchOptions,
 ): Promise<BugSearch> {
   const preload = new URL('record-cpu.js', import.meta.url).href
-  const args = ['--import', preload, executable, 'test', `docs/examples/bugs/scenarios/${name}.ts`, '--json', ...flags]
+  const args = ['--import', preload, executable, 'test', `${folder}/${name}.ts`, '--json', ...flags]
   const env = { REPAIRED: version === 'repaired' ? '1' : '' }
   const { stdout, stderr } = await x(process.execPath, args, { timeout: SEARCH_TIMEOUT_MS, nodeOptions: { cwd, env } })
   if (!stdout.startsWith('[')) throw new Error(`orrery test gave no verdict for ${name}:\n${stdout}${stderr}`)
