@@ -72,7 +72,8 @@ function lookUp(absolutePath: string): Location {
 
 function walk(absolutePath: string): Location {
   const location = locations.get(absolutePath) ?? lookUp(absolutePath)
-  locations.set(absolutePath, location)
+  // Outside the package, a new file drops only its own entry, so the error of a path below it must not be kept.
+  if (location.error === undefined || isInPackage(location.path)) locations.set(absolutePath, location)
   return location
 }
 
@@ -160,7 +161,8 @@ export function changeStored(path: string, change: ProgramFileChange): void {
   // The directories above a stored file stay as they are, and asking for them again would cost a round trip each.
   const keepsDirectories = change.type !== 'remove' && walk(getParent(path)).entry?.isStored
   const cachedEntry = locations.get(path)?.entry
-  const isFileChange = change.type === 'write' || cachedEntry?.kind === 'file'
+  const createsFile = change.type === 'create' && change.kind === 'file'
+  const isFileChange = createsFile || change.type === 'write' || cachedEntry?.kind === 'file'
   const mayHaveLinks = isInPackage(path)
   if (keepsDirectories && isFileChange && !mayHaveLinks) locations.delete(path)
   else locations.clear()
