@@ -20,7 +20,7 @@ import { listSparedHosts, type UserCode } from './user-code.ts'
 export type { FaultOwner } from './definition.ts'
 
 export interface FaultState {
-  /** Counts from 1 in the order of injection. */
+  /** Counts from 1 in the order of injection. A generated fault may take the place of one that was cancelled. */
   readonly id: number
   readonly fault: Fault
   readonly owner: FaultOwner
@@ -111,6 +111,12 @@ function getEndMs(fault: Fault, startMs: number | undefined): number | undefined
   return startMs === undefined || duration === undefined ? undefined : startMs + toMilliseconds(duration)
 }
 
+/** Whether an entry is a generated fault that was cancelled before its time. */
+function isCancelledPlan(entry: FaultState | undefined, nowMs: number): boolean {
+  if (entry?.owner !== 'generated' || entry.startsAtMs === undefined) return false
+  return entry.status === 'ended' && entry.startsAtMs > nowMs
+}
+
 export const isWaitingToShow = ({ injected, effects }: ScheduledFault): boolean =>
   injected === 0 && effects.some(({ effect }) => effect.isShownBy !== undefined)
 
@@ -163,11 +169,15 @@ export class FaultSchedule {
 
   /** Adds a pending fault and returns its ID. */
   add(fault: Fault, owner: FaultOwner): number {
-    const id = this.all.length + 1
-    const startsAtMs = getStartMs(fault, this.cluster.system.now)
+    const { now } = this.cluster.system
+    const startsAtMs = getStartMs(fault, now)
+    // A search plans its next fault anew at each action of the script, which must not lengthen the schedule.
+    const replacesLast = owner === 'generated' && startsAtMs !== undefined && isCancelledPlan(this.all.at(-1), now)
+    const kept = replacesLast ? this.all.slice(0, -1) : this.all
+    const id = kept.length + 1
     const times = { startsAtMs, startedAtMs: undefined, endsAtMs: getEndMs(fault, startsAtMs) }
     const progress = { injected: 0, rank: 0, matched: 0, effects: [], followed: [], withheld: [] }
-    this.save([...this.all, { id, fault, original: fault, owner, status: 'pending', ...times, ...progress }])
+    this.save([...kept, { id, fault, original: fault, owner, status: 'pending', ...times, ...progress }])
     return id
   }
 

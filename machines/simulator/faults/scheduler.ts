@@ -90,8 +90,12 @@ function execute(schedule: FaultSchedule, command: FaultCommand): void {
       if (startsAtMs === undefined) return
       return startsAtMs > now ? schedule.setTimer('start', id, startsAtMs) : start(schedule, id)
     }
-    case 'start':
-      return start(schedule, command.id)
+    case 'start': {
+      // The timer may be that of a cancelled fault, whose ID another has taken.
+      const { startsAtMs = now } = schedule.get(command.id)
+      if (startsAtMs <= now) start(schedule, command.id)
+      return
+    }
     case 'release':
       return release(schedule, command.id, now)
     case 'end':

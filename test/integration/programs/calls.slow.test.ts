@@ -260,6 +260,8 @@ describe('the default search', () => {
         /^pause .* for 1m/,
         /^silently/,
         /^stall/,
+        /^delay the response/,
+        /^crash .* before .* to ledger:80/,
       ].map((pattern) => expect.stringMatching(pattern)),
     )
   })
@@ -283,6 +285,11 @@ describe('the default search', () => {
   test('advises on a request that meets a fault', () => {
     const verdict = checkScenario(withStandIn(order('/repaired')), { seeds: 1, faults: ['crash'] })
     expect(formatDiagnostics(verdict)).toContain('A generated crash fault was active; if the request may fail then')
+  })
+
+  test('says that an outage was active when the script demanded an answer', () => {
+    const verdict = checkScenario(withStandIn(order('/repaired')), { seeds: 1, faults: ['fail-request'] })
+    expect(formatDiagnostics(verdict)).toContain('A generated fail-request fault was still active')
   })
 
   test('does not count a generated silence against the limit of an eventually', () => {

@@ -5,9 +5,11 @@
  */
 import type { Cluster } from '#cluster/cluster'
 import { hasTakenEffect } from '#cluster/default-limits'
+import { addLabel } from '#cluster-core/queries/read-log'
 import { type Fault, getTrigger } from '#faults/kinds'
 import { getClusterObservers } from '#faults/observers'
 import { type FaultHandle, type FaultState, getStartMs, nameChosenPods } from '#faults/schedule'
+import { formatVirtualTime } from '#runtime/options/duration'
 
 /** An action of the script, for which faults are generated. Times are virtual milliseconds since power-on. */
 interface ScriptAction {
@@ -28,6 +30,9 @@ export interface TestedPeriod {
   toMs: number
 }
 
+/** For how long after a fault a failure mentions that the cluster may not have recovered. */
+const RECENT_MS = 60_000
+
 type TimedFault = Fault & { readonly start: number }
 
 export class GeneratedFaults {
@@ -38,6 +43,7 @@ export class GeneratedFaults {
   private readonly waits: TestedPeriod[] = []
   private source: readonly Fault[] | FaultGenerator = []
   private action = 0
+  private actionStartMs = 0
   private originMs = 0
   /** The timed faults that have not started, earliest first. */
   private queue: TimedFault[] = []
@@ -86,6 +92,19 @@ export class GeneratedFaults {
     return this.handles.filter(hasTakenEffect).map(nameChosenPods)
   }
 
+  /** Explains a failed assertion or command that has left the cluster no time to recover from a fault. */
+  describeRecentFault(): string[] {
+    const { now } = this.cluster
+    const sinceMs = Math.max(this.actionStartMs, now - RECENT_MS)
+    const recent = this.handles.findLast((handle) => hasTakenEffect(handle) && getEndMs(handle) >= sinceMs)
+    if (recent === undefined) return []
+    const agoMs = now - getEndMs(recent)
+    const timing = agoMs < 0 ? 'was still active' : `acted until ${formatVirtualTime(agoMs)} before this failure`
+    return addLabel('Timing', [
+      `A generated ${recent.fault.kind} fault ${timing}. Neither run() nor a timeout of your own waits for recovery. If the result may come later, use eventually.`,
+    ])
+  }
+
   /** Takes the faults of a script that starts now. Those without an `anchor` keep their own `start`. */
   inject(source: readonly Fault[] | FaultGenerator): void {
     const isGenerator = typeof source === 'function'
@@ -104,6 +123,7 @@ export class GeneratedFaults {
    */
   beginAction({ isOrigin = false } = {}): void {
     this.action++
+    this.actionStartMs = this.cluster.now
     if (isOrigin) this.originMs = this.cluster.now
     this.queue = this.queue.filter(({ anchor }) => anchor === undefined)
     this.add(this.listFaultsOfAction())
@@ -173,7 +193,7 @@ export class GeneratedFaults {
   private scheduleNext(): void {
     const { system, now } = this.cluster
     this.detach()
-    if (this.next?.handle.status === 'pending') this.next.handle.end()
+    if (this.next?.handle.status === 'pending') this.cancel(this.next.handle)
     this.next = undefined
     this.queue = this.queue.filter(({ start }) => start >= now)
     const [first] = this.queue
@@ -188,11 +208,20 @@ export class GeneratedFaults {
     proceedOnceStarted()
   }
 
+  private cancel(handle: FaultHandle): void {
+    handle.end()
+    this.handles.splice(this.handles.indexOf(handle), 1)
+  }
+
   private schedule(fault: Fault): FaultHandle {
     const handle = this.cluster.faults.inject(fault, { owner: 'generated' })
     this.handles.push(handle)
     return handle
   }
+}
+
+function getEndMs({ status, startedAtMs = -Infinity, endsAtMs }: FaultState): number {
+  return endsAtMs ?? (status === 'active' ? Infinity : startedAtMs)
 }
 
 const overlaps = ({ startedAtMs = Infinity, endsAtMs = Infinity }: FaultState, period: TestedPeriod): boolean =>

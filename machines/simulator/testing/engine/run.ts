@@ -141,6 +141,7 @@ export class TestRun {
     const isFromScript = diagnostic.kind === 'assertion' && !this.cluster.clock.isStepping
     const cause = isFromScript ? this.scriptReads?.describe() : undefined
     const details = [...remarks, ...(cause?.details ?? []), ...(diagnostic.details ?? [])]
+    if (isFromScript || diagnostic.kind === 'command') details.push(...this.generatedFaults.describeRecentFault())
     this.diagnostics.report(outcome, { ...diagnostic, ...cause, details })
   }
 

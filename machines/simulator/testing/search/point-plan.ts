@@ -28,8 +28,8 @@ export function observeSites(cluster: Cluster, action: number): () => FaultSite[
 
 /** @param kinds The option `faults`, as a list. */
 function isSelected(fault: Fault, kinds: readonly string[]): boolean {
-  if (kinds.includes('default')) return fault.kind !== 'delay-response'
-  return kinds.includes('all') || kinds.includes(fault.kind) || (kinds.includes('pods') && 'pods' in fault)
+  if (kinds.includes('default') || kinds.includes('all')) return true
+  return kinds.includes(fault.kind) || (kinds.includes('pods') && 'pods' in fault)
 }
 
 /**

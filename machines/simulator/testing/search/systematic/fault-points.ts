@@ -183,7 +183,7 @@ function listFaultsAtCall(point: Occurrence): Fault[] {
   // A controller chooses no timeouts, and keeps no connections of its own.
   if (target === undefined) return [lost, failed, crash, ...FAULT_BUILDERS_BY_KIND['stale-cache'](point), outage, pause]
   const { system } = start.request
-  return [
+  const faults: Fault[] = [
     lost,
     failed,
     crash,
@@ -194,6 +194,10 @@ function listFaultsAtCall(point: Occurrence): Fault[] {
     { ...lost, stall: true },
     ...FAULT_BUILDERS_BY_KIND['delay-response'](point),
   ]
+  const { isRead, isAuxiliary } = classifyRequest(write.request)
+  if (isRead || isAuxiliary) return faults
+  // The crash after the previous call does not replace this one: the first call of a poll usually finds no work.
+  return [...faults, { ...crash, start: { ...start, before: true } }]
 }
 
 /** The answer to a read promises nothing, and a script relies on it to judge the run, so it is never lost. */

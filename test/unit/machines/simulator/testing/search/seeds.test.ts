@@ -80,6 +80,32 @@ test.each<[string, ScenarioBody]>([
   expect(Math.max(...startsMs)).toBeLessThan(20_000)
 })
 
+test('the faults that actions cancel neither pile up nor start another early', () => {
+  const body: ScenarioBody = (s) => {
+    for (let i = 0; i < 20; i++) {
+      s.apply(CONFIG_MAP)
+      s.run('1s')
+    }
+    const started = s.faults.list().filter(({ startedAtMs }) => startedAtMs !== undefined)
+    expect(s.faults.list()).toHaveLength(started.length + 1)
+    for (const { startedAtMs, startsAtMs } of started) expect(startedAtMs).toBe(startsAtMs)
+  }
+  expect(check(body, { seeds: 1, faults: ['reset'], every: '4s' })).toMatchObject({ status: 'passed', failures: [] })
+})
+
+test.each<[string, ScenarioBody, string | undefined]>([
+  ['during it', (s) => s.run('1s'), 'was still active'],
+  ['soon after it', (s) => s.run('5s'), 'acted until 3.000s before this failure'],
+  ['long after it', (s) => s.run('63s'), undefined],
+  ['after a later command', (s) => void [s.run('5s'), s.apply(CONFIG_MAP)], undefined],
+])('what an assertion says about a generated fault if it fails %s', (_, wait, timing) => {
+  const failing = scenario('test', { nodes: 0 }, (s) => void [wait(s), s.assert(false)])
+  const { failures } = runScenario(failing, {
+    faults: [{ kind: 'pause', process: 'kube-scheduler/cp-1', duration: '2s' }],
+  })
+  expect(/A generated pause fault (.*?)\. /.exec(failures[0]?.details.join() ?? '')?.[1]).toBe(timing)
+})
+
 test('a limit in milliseconds is reported with a unit', () => {
   const { failures } = check((s) => s.eventually('x', () => false), { seeds: 1, faults: 'none', within: 1_500 })
   expect(failures[0]?.message).toBe('eventually: x (not within 1.5s)')
