@@ -17,6 +17,9 @@ for (const call of [
   () => fs.renameSync(`${dir}/none`, `${dir}/x`),
   () => fs.statSync(`${dir}/none`),
   () => fs.closeSync(999),
+  () => fs.statSync(`${dir}/later/f`),
+  () => fs.writeFileSync(`${dir}/later`, ''),
+  () => fs.statSync(`${dir}/later/f`),
 ]) {
   try {
     call()
