@@ -1,6 +1,8 @@
 /** `kube-orrery` in Node.js, where kubectl command lines can read files. */
 import { enableKubectlFiles } from '../input/kubectl-files.ts'
+import { enableSimulationNotice } from '../real-cluster/simulation-notice.ts'
 
 enableKubectlFiles()
+enableSimulationNotice()
 
 export * from '#machines/index'

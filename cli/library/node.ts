@@ -15,6 +15,7 @@ import type { HelmOptions } from '../input/helm.ts'
 import { enableKubectlFiles } from '../input/kubectl-files.ts'
 import { loadManifestPaths } from '../input/manifests.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
+import { enableSimulationNotice } from '../real-cluster/simulation-notice.ts'
 
 export { InvalidInputError } from '../errors.ts'
 export { type LoadProgramOptions, loadProgram } from '../programs/load-program.ts'
@@ -28,6 +29,7 @@ export {
 } from '../serve/start-server.ts'
 
 enableKubectlFiles()
+enableSimulationNotice()
 
 /**
  * Reads YAML and JSON manifests from files, folders (recursively), standard input (`-`), kustomizations and Helm charts.

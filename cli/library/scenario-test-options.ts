@@ -39,7 +39,7 @@ export function createScenarioTest(
         "scenarioTest takes a name, cluster options and a function: scenarioTest('…', {}, ({ run }) => …)",
       )
     const { timeoutMs = 600_000 } = options
-    // A timeout is chosen for virtual time. On a real cluster, only the limits of the waits apply.
+    // A timeout is chosen for virtual time. A scenario is synchronous, so the limits of its waits are enough.
     declare(scenario, options, process.env['ORRERY_CONTEXT'] ? MAX_TIMEOUT_MS : timeoutMs)
   }
 }

@@ -1,9 +1,11 @@
 /** `kube-orrery/testing` in Node.js, where a model's failure can be saved as a recording and a report. */
 import { enableKubectlFiles } from '../input/kubectl-files.ts'
 import { showLookAheadProgress } from '../output/look-ahead-progress.ts'
+import { enableSimulationNotice } from '../real-cluster/simulation-notice.ts'
 
 showLookAheadProgress()
 enableKubectlFiles()
+enableSimulationNotice()
 
 export * from '#machines/testing'
 export { testModelWithReports as testModel } from './vitest/model-test.ts'

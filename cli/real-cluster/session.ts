@@ -5,6 +5,7 @@ import { RealClusterError, type RealConnection } from '#cluster/real/connection'
 import { createRealCluster } from '#cluster/real/real-cluster'
 import { setRedirectFinder } from '#cluster/real/redirect'
 import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import { describeRealClusterError } from '#testing/engine/errors'
 import type { Awaitable } from '#testing/engine/task'
 import { createDiagnostic, createRunResult, type RunResult } from '#testing/engine/verdict'
 import { printErrorLineSync } from '../output/terminal.ts'
@@ -25,8 +26,8 @@ function findOpenRun(): RealRun | undefined {
   return run?.isClosed ? undefined : run
 }
 
-/** A simulation has these even if the test does not set them. */
-const ALWAYS_IGNORED = ['nodes', 'kubernetesVersion', 'seed', 'look-ahead']
+/** A simulation has these even if the test does not set them. A query without a namespace covers all namespaces there. */
+const ALWAYS_IGNORED = ['nodes', 'kubernetesVersion', 'seed', 'look-ahead', 'objects in other namespaces']
 
 interface RealRunRequest<O> {
   /** Names the run and says where it is, for the lines that show its progress. */
@@ -40,12 +41,14 @@ interface RealRunRequest<O> {
 /** The runs of one process on one context. */
 export class RealClusterSession {
   private readonly context: string
+  private readonly openConnection: typeof connectToRealCluster
   private readonly reportedLines = new Set<string>()
   private connectionError: RealClusterError | undefined
   private previousRun: Promise<unknown> = Promise.resolve()
 
-  constructor(context: string) {
+  constructor(context: string, openConnection = connectToRealCluster) {
     this.context = context
+    this.openConnection = openConnection
     setRedirectFinder(findOpenRun)
   }
 
@@ -98,7 +101,7 @@ export class RealClusterSession {
   /** A failed attempt is not repeated, because each may wait for a timeout. */
   private connect(): RealConnection {
     try {
-      return connectToRealCluster(this.context, (line) => this.report(line))
+      return this.openConnection(this.context, (line) => this.report(line))
     } catch (error) {
       this.connectionError = findRealClusterError(error)
       throw error
@@ -165,10 +168,8 @@ function findRealClusterError(error: unknown): RealClusterError | undefined {
   return error instanceof Error ? findRealClusterError(error.cause) : undefined
 }
 
-const toInconclusiveResult = ({ message }: RealClusterError): RunResult =>
-  createRunResult({
-    inconclusive: [createDiagnostic({ kind: 'coverage', property: `real cluster: ${message}`, message })],
-  })
+const toInconclusiveResult = (error: RealClusterError): RunResult =>
+  createRunResult({ inconclusive: [createDiagnostic(describeRealClusterError(error))] })
 
 const sessionsByContext = new Map<string, RealClusterSession>()
 

@@ -4,7 +4,7 @@ import { getErrorMessage } from '#runtime/error-message'
 import { RunEndedError } from '#testing/engine/errors'
 import { followEvents, listEventKeys, type PlannedPath } from '#testing/model/path'
 import { ModelRunner } from '#testing/model/run-model'
-import { DEFAULT_STEP_TIMEOUT_MS, listCaseNames, MAX_TIMEOUT_MS } from '#testing/model/test-model'
+import { DEFAULT_STEP_TIMEOUT_MS, describeModelTimeout, listCaseNames, MAX_TIMEOUT_MS } from '#testing/model/test-model'
 import { type ModelPlan, planModelTest } from '#testing/model/test-plan'
 import { InvalidInputError } from '../errors.ts'
 import { interceptExit } from '../input/intercept-exit.ts'
@@ -75,9 +75,8 @@ export function withModelTimeout<T>(
 ): Promise<T> {
   const limitMs = Math.min(paths.flat().length * (test.timeoutMs ?? DEFAULT_STEP_TIMEOUT_MS), MAX_TIMEOUT_MS)
   if (limitMs === 0) return running
-  const message = `the model's code did not finish within ${limitMs} ms. Look for a promise that never settles, or raise timeoutMs.`
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error(message)), limitMs)
+    const timer = setTimeout(() => reject(new Error(describeModelTimeout(limitMs))), limitMs)
     running.finally(() => clearTimeout(timer)).then(resolve, reject)
   })
 }

@@ -8,6 +8,7 @@ import type { AnyStateMachine } from 'xstate'
 import type { TestModelOptions } from '#testing/model/test-model'
 import { enableKubectlFiles } from '../../input/kubectl-files.ts'
 import { showLookAheadProgress } from '../../output/look-ahead-progress.ts'
+import { enableSimulationNotice } from '../../real-cluster/simulation-notice.ts'
 import { withFilteredMessages } from './filter.ts'
 import { type ClusterMatchers, matchers } from './matchers.ts'
 import { testModelWithReports } from './model-test.ts'
@@ -34,6 +35,7 @@ export const testModel = <M extends AnyStateMachine, S>(options: TestModelOption
 expect.extend(withFilteredMessages(matchers))
 showLookAheadProgress()
 enableKubectlFiles()
+enableSimulationNotice()
 
 declare module 'vitest' {
   interface Matchers extends ClusterMatchers {}

@@ -4,6 +4,7 @@ import type { StateValue } from 'xstate'
 import { closedObject } from '#base/schema'
 import { WaitTimeoutError } from '#cluster/checked-waits'
 import { Cluster } from '#cluster/cluster'
+import { RealClusterError } from '#cluster/real/connection'
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import type { ApiObject } from '#protocol/objects'
@@ -73,8 +74,7 @@ const isInTestRun = (cluster: Cluster): boolean =>
   isInScenario || cluster.real !== undefined || cluster.queries.listener !== undefined
 
 function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: Diagnostic): string {
-  if (isInTestRun(cluster) || cluster.real !== undefined)
-    return [diagnostic.message, ...diagnostic.details].join('\n  ')
+  if (isInTestRun(cluster)) return [diagnostic.message, ...diagnostic.details].join('\n  ')
   const assumptions = formatAssumptionSummary(cluster.assumptions)
   if (assumptions.length > 0) console.warn(filterText(assumptions.join('\n')))
   const failure = toRecordedFailure(name ?? 'expectation', diagnostic)
@@ -129,7 +129,11 @@ function runClusterMatcher(
     failure?.kind === 'eventually' || failure?.kind === 'always' ? (error as Error).cause : undefined
   if (state.isNot && lastException !== undefined) throw lastException
   const remarks = formatWarningsAndUnchecked({ inconclusive, warnings: [] })
-  if (inconclusive.length > 0 && (failure === undefined || state.isNot)) throw new UsageError(remarks.join('\n'))
+  if (inconclusive.length > 0 && (failure === undefined || state.isNot)) {
+    if (received.real === undefined) throw new UsageError(remarks.join('\n'))
+    // The order of the watches can leave a correct test undecided, and a UsageError would give it no verdict at all.
+    throw new RealClusterError(inconclusive.map(({ message }) => message).join('\n'))
+  }
   printWarnings(state, received, result)
   const pass = failure === undefined
   const hasLookedAhead = 'lookAhead' in options

@@ -31,7 +31,7 @@ export function testModelWithReports<M extends AnyStateMachine, S>(options: Test
   }
   const session = findSessionOfEnvironment()
   if (session === undefined) return registerModelCases(options, report)
-  // A timeout is chosen for virtual time. On a real cluster, only the limits of the waits apply.
   const runner = createRealModelRunner(planModelTest(options), session)
+  // The framework's timeout would count the real time of the waits, so the runner applies `timeoutMs` itself.
   registerModelCases({ ...options, timeoutMs: MAX_TIMEOUT_MS }, report, runner)
 }

@@ -94,8 +94,6 @@ export async function assertOperator(
   pacer?: SearchPacer,
   listWarnings: (verdict: Verdict) => readonly Diagnostic[] = () => [],
 ): Promise<void> {
-  if (process.env['ORRERY_CONTEXT'])
-    printErrorLine(`${scenario.name}: ORRERY_CONTEXT does not apply to operatorTest, which runs on the simulator.`)
   const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, {}, strategy))
   const { verdict } = withoutFailureReports(() =>
     runner.withStrategy((search) => runTaskSync(runLocalSearch(search, undefined, pacer))),

@@ -151,7 +151,7 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
   'network.md': [() => runCli(rulesCommand(), 'node-1', 'docs/examples/shop', '--proxy-mode=ipvs')],
 }
 
-/** The first two run in real time, so their output varies. The example of the third has its own test. */
+/** The first runs in real time, so its output varies. The other two have their own tests. */
 const SKIPPED_PAGES = ['external-operator.md', 'real-cluster.md', 'two-phase-commit.md']
 
 const QUOTATIONS = listGuides('.')

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { type RunningServer, startServer } from '#cli/serve/start-server'
 import { findOnPath } from '#test/support/find-on-path'
+import { listGuides, listQuotedOutputs } from '#test/support/guides'
 import { type InstalledPackage, installPackage } from '#test/support/installed-package'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 
@@ -99,6 +100,27 @@ test('scenarios pass, fail or are inconclusive, and the result names the cluster
   }
 })
 
+test('the guide quotes the present output', async () => {
+  // The README's scenario would take minutes, so a shorter one has its name and its sorts of check.
+  const source = `
+    scenarioTest('a rollout keeps two replicas available', { nodes: 3 }, (s) => {
+      addNote(s)
+      s.runUntil(hasNote)
+      s.always('the note stays', hasNote)
+      s.run('10s')
+    }, { faults: ['crash'], stableFor: 0 })`
+  const { out, err } = await runCli(source, '--context orrery')
+  const listLines = (text: string): string[] =>
+    text
+      .replaceAll('disposable', 'orrery')
+      .replaceAll('rollout.ts', 'real.test.ts')
+      .replaceAll(/v1\.[^\s)]+|orrery-\w+|\d+m\d+|\d+/g, 'N')
+      .split('\n')
+      .filter((line) => /\w/.test(line))
+  const page = listGuides('.').find((path) => path.endsWith('real-cluster.md')) as string
+  expect(new Set(listLines(err + out))).toEqual(new Set(listQuotedOutputs(page).flatMap(listLines)))
+})
+
 test('each path of a model runs once in a fresh namespace, without faults or shrinking', async () => {
   const source = `
     testModel(model('good', { faults: 'all' }))
@@ -145,7 +167,7 @@ test('a test that uses a simulated cluster or none, or hides a refusal, is incon
 test('after a failed connection, no further path is tried', async () => {
   const { code, out, err } = await runCli("testModel(model('note'))", '--context missing')
   expect(code).toBe(2)
-  expect(out).toMatch(/^INCONCLUSIVE {2}note.*\n.*did not run on the context missing\n.* 0\/2 states/m)
+  expect(out).toMatch(/^INCONCLUSIVE {2}note \(0 runs.*\n.*did not run on the context missing\n.* 0\/2 states/m)
   expect(err.match(/setup of/g)).toHaveLength(1)
 })
 
@@ -168,7 +190,7 @@ test('a wait shows its progress, and Ctrl-C ends it', async () => {
   expect(await ended).toMatchObject({ signal: 'SIGINT', out: '' })
 })
 
-test('under vitest, only scenarioTest and testModel get the real cluster, and they have no timeout', async () => {
+test('under vitest, only scenarioTest and testModel get the real cluster, and their waits have no timeout', async () => {
   const source = `
     import { describe, test } from 'vitest'
     let enter, leave
@@ -188,5 +210,6 @@ test('under vitest, only scenarioTest and testModel get the real cluster, and th
   expect(out, err).toContain('1 failed | 5 passed')
   for (const heading of ['PASS  passes', 'PASS  note', 'FAIL  fails'])
     expect(err).toMatch(new RegExp(`${heading}.*\\n(  .*\\n)*  ${REAL_CLUSTER_LINE.source}`))
+  expect(err.match(/A test uses the simulator/g)).toHaveLength(1)
   expect(out + err).not.toMatch(SIMULATION_ONLY)
 })

@@ -339,3 +339,10 @@ test('the matchers pass and fail without a fork or a replay', () => {
   })
   expect(outcome).toMatch(/^failed.*to satisfy.*within 1s.*It read/s)
 })
+
+test('a matcher that is undecided makes its test inconclusive', () => {
+  expect.extend(matchers)
+  writeAt(500, flag('off'), widget)
+  const outcome = play(() => expect(cluster).toAlwaysSatisfy((c) => c.exists('widget', 'one') || isOn(c)))
+  expect(outcome).toMatch(/^inconclusive.*fresh list did not confirm/)
+})

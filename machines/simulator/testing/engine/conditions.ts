@@ -98,6 +98,7 @@ export class Conditions {
       if (this.isAbandoned) return
       condition.requireEveryWrite(cluster)
       condition.evaluate(cluster, names, (result) => {
+        // The confirmation calls the predicate again, which overwrites `failedAssertion`.
         const assertion = failedAssertion
         condition.confirmViolation(cluster, result)
         requireInvariant(condition, result, cluster.now, assertion)

@@ -50,14 +50,17 @@ export const isClusterError = (error: unknown): boolean =>
     RealClusterError,
   ].some((type) => error instanceof type)
 
+/** The message is part of the property, so that a model lists the reason of each path. */
+export const describeRealClusterError = ({ message }: Error): DiagnosticInput => ({
+  kind: 'coverage',
+  property: `real cluster: ${message}`,
+  message,
+})
+
 export function classifyError(error: unknown, cluster: Cluster): Pick<RunEndedError, 'outcome' | 'diagnostic'> {
   if (error instanceof StorageUnavailableError)
     return { outcome: 'inconclusive', diagnostic: { kind: 'coverage', property: 'storage', message: error.message } }
-  if (error instanceof RealClusterError)
-    return {
-      outcome: 'inconclusive',
-      diagnostic: { kind: 'coverage', property: 'real cluster', message: error.message },
-    }
+  if (error instanceof RealClusterError) return { outcome: 'inconclusive', diagnostic: describeRealClusterError(error) }
   if (error instanceof DisruptedCallError)
     return { outcome: 'inconclusive', diagnostic: { kind: 'coverage', property: 'script', message: error.message } }
   if (error instanceof RunEndedError && error.outcome === 'inconclusive') return error

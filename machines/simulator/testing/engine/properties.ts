@@ -68,7 +68,7 @@ export class Condition extends Reads {
     if (this.isViolatedByOneResource(cluster, mirror)) return
     const freshResult = mirror.withFreshLists(() => withoutReportingReads(() => this.predicate(cluster)))
     if (this.isViolatedBy(freshResult)) return
-    const remark = `false at ${formatVirtualTime(cluster.now)}, but a fresh list did not confirm that. The watches of ${resources.join(', ')} are not ordered, so that state may never have existed. A condition that reads one kind is exact`
+    const remark = `false at ${formatVirtualTime(cluster.now)}, but a fresh list did not confirm that. The watches of ${resources.join(', ')} are not ordered, so that state may never have existed. A condition that reads one kind is exact: for example, filter get('pods') by label in place of a view's pods`
     throw new RunEndedError('inconclusive', { ...this.describe(remark), details: this.describeReads() })
   }
 

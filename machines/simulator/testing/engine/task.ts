@@ -42,11 +42,18 @@ export function runTaskSync<T>(task: Task<T>, inspect?: (value: unknown) => void
   return next.value
 }
 
-/** Runs a task, and awaits each value that it yields. A rejection is thrown inside the task. */
-export async function runTaskAsync<T>(task: Task<T>): Promise<T> {
+/**
+ * Runs a task, and awaits each value that it yields. A rejection is thrown inside the task.
+ *
+ * @param toPromise Returns the promise to await for a yielded value, such as one with a timeout.
+ */
+export async function runTaskAsync<T>(
+  task: Task<T>,
+  toPromise = (value: unknown): Promise<unknown> => Promise.resolve(value),
+): Promise<T> {
   let next = task.next()
   while (!next.done)
-    next = await Promise.resolve(next.value).then(
+    next = await toPromise(next.value).then(
       (value) => task.next(value),
       (error: unknown) => task.throw(error),
     )

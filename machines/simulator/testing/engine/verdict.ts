@@ -275,7 +275,8 @@ function measureCoverage(results: readonly RunResult[], hasFailed: boolean): Cov
   const shortest = hasFailed ? undefined : findShortestLookAhead(results)
   const hits = results.flatMap((result) => result.hits ?? [])
   return {
-    runs: results.length,
+    // A test that did not get to its real cluster has a result, but has not run.
+    runs: results.filter(({ realCluster }) => realCluster?.version !== null).length,
     conditions: results.reduce((most, { conditions }) => Math.max(most, conditions), 0),
     checks: [...new Set(results.flatMap(({ checks }) => checks))],
     faults: results.reduce((sum, { faults }) => sum + faults.length, 0),

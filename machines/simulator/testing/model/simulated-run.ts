@@ -1,4 +1,4 @@
-/** The run of a model's path on a simulated cluster. */
+/** The run of a model's path on a `Cluster`, which is simulated unless the test was given a context. */
 
 import type { AnyMachineSnapshot } from 'xstate'
 import type { Cluster } from '#cluster/cluster'

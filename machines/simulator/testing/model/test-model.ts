@@ -15,7 +15,10 @@ export type RegisterTest = (name: string, body: () => Promise<void>, timeoutMs: 
 export interface TestModelOptions<M extends AnyStateMachine, S> extends ModelTest<M, S> {
   /** The `test` function of vitest. It can be omitted with `kube-orrery/vitest`, or if globals are enabled. */
   readonly test?: RegisterTest
-  /** The wall-clock timeout for each step of a path, in milliseconds. Default 600,000. */
+  /**
+   * The wall-clock timeout for each step of a path, in milliseconds. Default 600,000. On a real cluster, it applies to
+   * each promise that the model returns, and the cluster's waits and commands do not count.
+   */
   readonly timeoutMs?: number
 }
 
@@ -79,6 +82,9 @@ export function listCaseNames(plan: ModelPlan): string[] {
   const summary = `${paths.length} ${subject} ${verb} ${formatModelCoverage(coverage)}${isBounded ? ' (bounded)' : ''}`
   return [...listCasePaths(plan).map(formatPath), summary].map((name) => `${test.machine.id}: ${name}`)
 }
+
+export const describeModelTimeout = (limitMs: number): string =>
+  `the model's code did not finish within ${limitMs} ms. Look for a promise that never settles, or raise timeoutMs.`
 
 export const DEFAULT_STEP_TIMEOUT_MS = 600_000
 /** The longest delay that JavaScript timers accept. */
