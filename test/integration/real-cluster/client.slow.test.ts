@@ -12,7 +12,7 @@ let server: ScriptedConnection
 let cluster: Cluster
 
 function setPodStatus(status: core.PodStatus): void {
-  const object = { metadata: { name: 'client' }, status }
+  const object = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'client' }, status }
   server.onRequest = () => ({ type: 'api.response', code: 200, object })
 }
 
@@ -117,7 +117,12 @@ test('failures that the test never reads get the ordinary warning', () => {
 
 test('the Events of the client pod are hidden', () => {
   for (const name of ['orrery-client-1', 'web'])
-    server.write({ kind: 'Event', metadata: { name, namespace: 'default' }, involvedObject: { kind: 'Pod', name } })
+    server.write({
+      apiVersion: 'v1',
+      kind: 'Event',
+      metadata: { name, namespace: 'default' },
+      involvedObject: { kind: 'Pod', name },
+    })
   cluster.run('1s')
   expect(cluster.events().map(({ metadata }) => metadata.name)).toEqual(['web'])
 })
@@ -148,9 +153,21 @@ test.for<[string, TrafficOptions, string]>([
   expect(server.commands).toEqual([])
 })
 
+test('an observer that stops traffic at every step runs one command', () => {
+  print(...SUCCESS, 2_000, 'stopped')
+  const traffic = cluster.traffic('web')
+  cluster.addObserver(() => traffic.stop())
+  cluster.run('3s')
+  expect(server.commands.filter(({ stdin }) => stdin?.includes('/stop'))).toHaveLength(1)
+})
+
+const inNamespace = (name: string) => ({ 'kubernetes.io/metadata.name': name })
+const allowNamespace = (name: string) => ({
+  ingress: [{ from: [{ namespaceSelector: { matchLabels: inNamespace(name) } }] }],
+})
 const web = { matchLabels: { app: 'web' } }
 const write = (kind: string, spec: object) =>
-  server.write({ kind, metadata: { name: 'a', namespace: 'default' }, spec })
+  server.write({ apiVersion: 'v1', kind, metadata: { name: 'a', namespace: 'default' }, spec })
 
 test.for<[string, object, object]>([
   ['ResourceQuota', { hard: { secrets: '1' } }, { hard: { pods: '3' } }],
@@ -158,8 +175,10 @@ test.for<[string, object, object]>([
   ['PodDisruptionBudget', { selector: web }, { selector: {} }],
   ['NetworkPolicy', { podSelector: {}, policyTypes: ['Ingress'] }, { podSelector: {}, policyTypes: ['Egress'] }],
   ['NetworkPolicy', { ingress: [{ from: [{ podSelector: web }] }] }, { ingress: [{ from: [{ podSelector: {} }] }] }],
+  ['NetworkPolicy', allowNamespace('monitoring'), allowNamespace('default')],
 ])('a %s may have %j, but not %j', ([kind, harmless, interfering]) => {
   print(...SUCCESS)
+  server.write({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default', labels: inNamespace('default') } })
   write(kind, harmless)
   cluster.traffic('web')
   write(kind, interfering)

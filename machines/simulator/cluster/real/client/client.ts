@@ -69,7 +69,7 @@ export class RealClient {
     this.session = session
     this.image = image
     session.objectEvents.subscribe((event) => {
-      if (this.podCount === 0) return
+      if (this.podCount === 0 || !INTERFERING_RESOURCES.includes(event.resource.plural)) return
       // A policy affects only requests, whereas a quota also counts an idle pod.
       if (event.resource.kind === 'NetworkPolicy' && this.generators.every(({ hasFinished }) => hasFinished)) return
       if (event.type === 'relist') this.rejectInterference(event.objects)
@@ -127,7 +127,8 @@ export class RealClient {
   }
 
   private rejectInterference(objects: readonly ApiObject[]): void {
-    const reason = objects.map(describeInterference).find((each) => each !== undefined)
+    const labels = this.cluster.reader.find('namespaces', 'default')?.metadata.labels ?? {}
+    const reason = objects.map((object) => describeInterference(object, labels)).find((each) => each !== undefined)
     if (reason === undefined) return
     const message = `on a real cluster, requests come from a pod in the test's namespace, and ${reason}; leave that object out, or run this test in the simulator`
     this.session.fail(new RealClusterError(message))

@@ -35,6 +35,7 @@ export class TrafficGenerator {
   private readonly stopObserving: () => void
   private nextDueMs: number
   private isSending = true
+  private isStopping = false
   /** The index of the last request that was sent over `MAX_STALL_MS` late. */
   private lastLateIndex = -1
 
@@ -63,13 +64,18 @@ export class TrafficGenerator {
   /** Advances time until no more requests are sent, so that none meets the test's next action. */
   stop(): void {
     if (!this.isSending) return
+    // An observer must not advance time, so it may ask many times before the script has stopped.
+    if (!this.isStopping) this.requestStop()
+    if (!this.clock.isStepping) this.waitUntil(() => !this.isSending, 0)
+  }
+
+  private requestStop(): void {
+    this.isStopping = true
     this.session.start(this.toCommand(createStopScript(this.plan)), {
       onExit: (result) => {
         if (result.exitCode !== 0 && this.isSending) this.failWithExit(result)
       },
     })
-    // An observer must not advance time.
-    if (!this.clock.isStepping) this.waitUntil(() => !this.isSending, 0)
   }
 
   finish(): void {

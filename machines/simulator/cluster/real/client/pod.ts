@@ -1,10 +1,12 @@
 /** The hidden pod from which a test's requests are sent, and the objects to which it is not hidden. */
-import type { NetworkPolicySpec } from 'kubernetes-types/networking/v1.js'
+import type { NetworkPolicyPeer, NetworkPolicySpec } from 'kubernetes-types/networking/v1.js'
 import type { ResourceQuota } from '#api/quota/usage'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import type { ApiObject, Event, Pod, PodDisruptionBudget } from '#protocol/objects'
 import { CLIENT_POD_LABEL } from '../connection.ts'
 import { NAMESPACE_VARIABLE } from './script.ts'
+
+type Labels = Readonly<Record<string, string>>
 
 const LABELS = { [CLIENT_POD_LABEL]: 'true' }
 
@@ -59,12 +61,13 @@ export function describeStartProblem({ status }: Pod): { readonly text: string; 
 export const INTERFERING_RESOURCES = ['resourcequotas', 'poddisruptionbudgets', 'networkpolicies']
 
 /** The simulator's client is no pod. Returns why an object would make the client pod change the outcome of a test. */
-export function describeInterference(object: ApiObject): string | undefined {
+export function describeInterference(object: ApiObject, namespaceLabels: Labels): string | undefined {
   const subject = `the ${object.kind} ${object.metadata.name}`
   if (object.kind === 'ResourceQuota' && limitsPods(object as ResourceQuota)) return `${subject} would count that pod`
   const isSelected =
     (object.kind === 'PodDisruptionBudget' && selectsClient((object as PodDisruptionBudget).spec?.selector)) ||
-    (object.kind === 'NetworkPolicy' && appliesToClient((object as ApiObject & { spec: NetworkPolicySpec }).spec))
+    (object.kind === 'NetworkPolicy' &&
+      appliesToClient((object as ApiObject & { spec: NetworkPolicySpec }).spec, namespaceLabels))
   return isSelected ? `${subject} may select that pod` : undefined
 }
 
@@ -74,8 +77,19 @@ const selectsClient = (selector: Parameters<typeof matchesLabelSelector>[0]): bo
 const limitsPods = ({ spec }: ResourceQuota): boolean =>
   Object.keys(spec?.hard ?? {}).some((name) => /^(?:count\/|requests\.|limits\.)?(?:pods|cpu|memory)$/.test(name))
 
-function appliesToClient({ podSelector, policyTypes = [], ingress = [] }: NetworkPolicySpec): boolean {
+function appliesToClient(
+  { podSelector, policyTypes = [], ingress = [] }: NetworkPolicySpec,
+  namespaceLabels: Labels,
+): boolean {
   if (policyTypes.includes('Egress') && selectsClient(podSelector ?? {})) return true
   const peers = ingress.flatMap(({ from = [] }) => from)
-  return peers.some((peer) => peer.ipBlock === undefined && selectsClient(peer.podSelector ?? {}))
+  return peers.some((peer) => mayIncludeClient(peer, namespaceLabels))
+}
+
+function mayIncludeClient(
+  { ipBlock, namespaceSelector, podSelector }: NetworkPolicyPeer,
+  namespaceLabels: Labels,
+): boolean {
+  if (ipBlock !== undefined) return false
+  return matchesLabelSelector(namespaceSelector ?? {}, namespaceLabels) && selectsClient(podSelector ?? {})
 }

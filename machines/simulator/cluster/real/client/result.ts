@@ -9,7 +9,7 @@ import { type ConnectionEnd, EXIT_CODES, MAX_RESPONSE_MEBIBYTES } from './script
 const NETWORK_ERRORS: readonly (readonly [RegExp, RequestFailure['error'], reason: string])[] = [
   [/bad address/, 'unknown-host', 'the host name was not resolved'],
   [/Connection refused/, 'refused', 'the connection was refused'],
-  [/No route to host|unreachable/, 'unreachable', 'the host was unreachable'],
+  [/No route to host|is unreachable|Network unreachable/, 'unreachable', 'the host was unreachable'],
   [/reset by peer|Broken pipe/, 'reset', 'the connection was reset'],
   [/timed out/, 'timeout', 'the connection timed out'],
 ]
