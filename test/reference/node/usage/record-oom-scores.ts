@@ -1,9 +1,14 @@
 /**
- * Records `oom-scores.json` in kubectl's current context, in a namespace of its own. The node needs 16Gi to allocate,
- * which the pods only request. A runtime without the privilege to lower a score raises a negative one to its own.
+ * Records `oom-scores.json` in the context that the argument names, in a namespace of its own. The node needs 16Gi to
+ * allocate, which the pods only request.
+ *
+ * A runtime without the privilege to lower a score raises a negative one to its own.
  */
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
+
+const [context = ''] = process.argv.slice(2)
+if (context === '') throw new Error('Name the context of a disposable cluster, because critical pods may evict others.')
 
 const NAMESPACE = 'orrery-oom-scores'
 const requesting = (memory: string) => ({ resources: { requests: { memory } } })
@@ -31,7 +36,7 @@ const SPECS: Record<string, { containers: object[]; initContainers?: object[]; [
 }
 
 const kubectl = (line: string, input = ''): string =>
-  execFileSync('kubectl', ['-n', NAMESPACE, ...line.split(' ')], { input, encoding: 'utf8' })
+  execFileSync('kubectl', ['--context', context, '-n', NAMESPACE, ...line.split(' ')], { input, encoding: 'utf8' })
 
 function toContainer(name: string, fields: object, staysRunning: boolean) {
   const script = `cat /proc/1/oom_score_adj; exec sleep ${staysRunning ? 600 : 0}`
