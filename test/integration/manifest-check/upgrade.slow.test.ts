@@ -226,3 +226,22 @@ describe('workloads are skipped', () => {
     },
   )
 })
+
+test("in 1.32, a Service that names a sidecar's port is an error, whatever its program does", () => {
+  const sidecar = {
+    name: 'proxy',
+    image: 'shop/proxy:1',
+    restartPolicy: 'Always',
+    ports: [{ name: 'proxy', containerPort: 81 }],
+  }
+  const manifests = [web({}, { initContainers: [sidecar] }), service({ ports: [{ port: 80, targetPort: 'proxy' }] })]
+  const { findings } = checkManifests(manifests, {
+    ...SMALL,
+    experiments: ['deploy'],
+    cluster: { nodes: 1, zones: 1, kubernetesVersion: '1.32' },
+  })
+  expect(findings.find(({ cause }) => cause === 'port-not-served')).toMatchObject({
+    severity: 'error',
+    evidence: expect.arrayContaining([expect.stringContaining('Before Kubernetes 1.33')]),
+  })
+})

@@ -1,4 +1,4 @@
-/** Changes to the kubelet that have no feature gate, each in the releases before and after it. */
+/** Changes to nodes and their endpoints that have no feature gate, each in the releases before and after it. */
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
@@ -46,10 +46,11 @@ test.for([
 })
 
 test.for([
-  ['1.34', 'Pending'],
-  ['1.35', 'Running'],
-] as const)('in %s, a pod with two volumes of one claim is %s', ([kubernetesVersion, phase]) => {
-  const cluster = createCluster({ cloud: 'aws', nodes: 1, kubernetesVersion })
+  ['1.34', { cloud: 'aws' }, 'Pending'],
+  ['1.34', {}, 'Pending'],
+  ['1.35', { cloud: 'aws' }, 'Running'],
+] as const)('in %s with %j, a pod with two volumes of one claim is %s', ([kubernetesVersion, options, phase]) => {
+  const cluster = createCluster({ ...options, nodes: 1, kubernetesVersion })
   const claim = 'accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}'
   const volumes = ['one', 'two'].map((name) => `{name: ${name}, persistentVolumeClaim: {claimName: data}}`)
   const mounts = 'volumeMounts: [{name: one, mountPath: /one}, {name: two, mountPath: /two}]'
@@ -93,5 +94,59 @@ test.for([
     cluster.apply(podYaml(`imagePullSecrets: [{name: key}], containers: [{name: app, image: ${image}}]`))
     cluster.run('20s')
     expect(cluster.events('pod/a').some(({ reason }) => reason === 'FailedToRetrieveImagePullSecret')).toBe(isReported)
+  },
+)
+
+const SETUP = script('setup', 'sleep 6')
+const PROXY = script(
+  'proxy',
+  'sleep 1d',
+  'restartPolicy: Always, startupProbe: {exec: {command: ["true"]}, initialDelaySeconds: 10}',
+)
+
+// A v1.34.3 kubelet reported these phases and running containers after the pause process was killed.
+test.for([
+  ['setup', [SETUP, script('next', 'sleep 6')], 'Pending:setup Running: Pending:next Running: Running:app'],
+  ['proxy', [PROXY, SETUP], 'Pending:proxy Pending:proxy,setup Pending:proxy Running:proxy,app'],
+] as const)('a new sandbox that starts with %s has the phases of a real one', ([first, containers, expected]) => {
+  const cluster = deploy('1.34', podYaml(`initContainers: [${containers}], ${APP}`))
+  rebootUntil(cluster, first)
+  const states: string[] = []
+  cluster.addObserver(() => states.push(`${cluster.pod('a').phase}:${listRunning(cluster)}`))
+  cluster.run('40s')
+  expect(states.filter((state, i) => state !== states[i - 1]).join(' ')).toBe(expected)
+})
+
+test.for([
+  ['1.32', 'http', false],
+  ['1.32', '80', true],
+  ['1.33', 'http', true],
+] as const)('in %s, the targetPort %s reaches a sidecar: %s', ([release, port, isReached]) => {
+  const sidecar = '{name: proxy, image: nginx, restartPolicy: Always, ports: [{name: http, containerPort: 80}]}'
+  const cluster = deploy(release, podYaml(`initContainers: [${sidecar}], containers: [${script('app', 'sleep 1d')}]`))
+  cluster.kubectl('label pod a app=a')
+  cluster.kubectl(`expose pod a --port=80 --target-port=${port}`)
+  cluster.run('5s')
+  expect(cluster.request('a').status === 200).toBe(isReached)
+  expect(JSON.stringify(cluster.reader.find('endpoints', 'a')).includes('"port":80')).toBe(isReached)
+})
+
+test.for([
+  ['1.33', 'false', false],
+  ['1.34', 'false', true],
+  ['1.34', '', false],
+] as const)(
+  'in %s, a node whose exclusion label becomes %j serves a load balancer: %s',
+  ([kubernetesVersion, value, serves]) => {
+    const cluster = createCluster({ cloud: 'aws', nodes: 1, kubernetesVersion })
+    const label = 'label nodes --all --overwrite node.kubernetes.io/exclude-from-external-load-balancers'
+    cluster.kubectl('run a --image=nginx --port=80')
+    cluster.kubectl('expose pod a --type=LoadBalancer')
+    cluster.run('1m')
+    for (const each of ['true', value]) {
+      cluster.kubectl(`${label}=${each}`)
+      cluster.run('5m')
+    }
+    expect(cluster.request('a', { from: 'outside' }).status === 200).toBe(serves)
   },
 )

@@ -3,6 +3,7 @@
  * worker updates the hosts of all load balancers when Nodes change.
  */
 import { setup } from 'xstate'
+import { type Features, getFeatures } from '#api/versions/features'
 import { WORK_QUEUE_CAUSES } from '#client/controller/causes'
 import type { ControllerContext, ControllerDefinition, RequeueDelayElapsedEvent } from '#client/controller/definition'
 import { dispatchQueuedKeys, enqueueAffectedKeys, enqueueAfter, enqueueAllObjects } from '#client/controller/enqueue'
@@ -31,6 +32,7 @@ interface SyncedHosts {
   readonly hosts: readonly Node[]
 }
 interface Context extends ControllerContext {
+  readonly features: Features
   readonly synced: SortedMap<SyncedHosts>
   readonly nodesChanged: boolean
   /** The host update in progress, and its error. */
@@ -61,7 +63,8 @@ export const serviceLbController: ControllerDefinition = {
 }
 
 const { update, updateWithEffects, effect, when } = createActionHelpers<Context, Events>()
-const listHosts = ({ view }: Context) => view.nodes?.objects.values().filter(isLoadBalancerHost) ?? []
+const listHosts = ({ view, features }: Context) =>
+  view.nodes?.objects.values().filter((node) => isLoadBalancerHost(node, features)) ?? []
 const toNames = (hosts: readonly Node[]) => hosts.map(({ metadata }) => metadata.name)
 
 function findHostUpdate(context: Context): SyncedHosts | undefined {
@@ -87,9 +90,11 @@ export const serviceLbControllerMachine = setup({
     'load balancer is gone': when('cloud.response', (_, { result }) => result === false),
   },
   actions: {
-    'store updated cache': update('cache.changed', ({ view, nodesChanged }, { resource, cache, deltas }) => ({
+    'store updated cache': update('cache.changed', ({ view, nodesChanged, features }, { resource, cache, deltas }) => ({
       view: { ...view, [resource]: cache },
-      nodesChanged: nodesChanged || (resource === 'nodes' && (deltas as CacheDelta<Node>[]).some(needsHostSync)),
+      nodesChanged:
+        nodesChanged ||
+        (resource === 'nodes' && (deltas as CacheDelta<Node>[]).some((delta) => needsHostSync(delta, features))),
     })),
     'enqueue all services': updateWithEffects((context, _, { at }) =>
       enqueueAllObjects(serviceLbController, context, at),
@@ -154,8 +159,9 @@ export const serviceLbControllerMachine = setup({
   id: 'service-lb-controller',
   description: 'Syncs LoadBalancer Services one at a time, and keeps the hosts of their load balancers up to date.',
   meta: { ...WORK_QUEUE_CAUSES, slide: { sidePaths: ['call.lost'] } },
-  context: initialContext((input: ControllerInput, { at }) => ({
+  context: initialContext((input: ControllerInput, { at, environment }) => ({
     ...input,
+    features: getFeatures({ environment }),
     view: {} as InformerCaches,
     queue: createWorkQueue(at),
     alive: SortedMap.of<true>(),

@@ -1,4 +1,5 @@
 /** Decides which Services get a load balancer, which Nodes it targets, and which changes affect it. */
+import { type Features, isEnabled } from '#api/versions/features'
 import { semanticEqual } from '#base/collections/equality'
 import type { CacheDelta } from '#protocol/cache'
 import type { Node, Service } from '#protocol/objects'
@@ -40,18 +41,25 @@ export function needsServiceSync({ previous, current }: CacheDelta<Service>): bo
   )
 }
 
-const isExcluded = ({ metadata }: Node): boolean => metadata.labels?.[EXCLUSION_LABEL] !== undefined
+/** What Go's `strconv.ParseBool` reads as false. Any other value excludes a node, even an empty one. */
+const FALSE_VALUES = ['0', 'f', 'F', 'false', 'False', 'FALSE']
+
+function isExcluded({ metadata }: Node, features: Features): boolean {
+  const value = metadata.labels?.[EXCLUSION_LABEL]
+  if (value === undefined) return false
+  return !isEnabled(features, 'ParseLoadBalancerExclusion') || !FALSE_VALUES.includes(value)
+}
 
 /** Readiness does not count: the load balancer's own health checks detect failed nodes. */
-export const isLoadBalancerHost = (node: Node): boolean =>
+export const isLoadBalancerHost = (node: Node, features: Features): boolean =>
   node.metadata.deletionTimestamp === undefined &&
-  !isExcluded(node) &&
+  !isExcluded(node, features) &&
   !node.spec?.taints?.some(({ key }) => key === AUTOSCALER_TAINT)
 
-export const needsHostSync = ({ previous, current }: CacheDelta<Node>): boolean =>
+export const needsHostSync = ({ previous, current }: CacheDelta<Node>, features: Features): boolean =>
   previous === undefined ||
   current === undefined ||
-  isExcluded(previous) !== isExcluded(current) ||
+  isExcluded(previous, features) !== isExcluded(current, features) ||
   previous.spec?.providerID !== current.spec?.providerID
 
 /** Compares two lists that are sorted by name (`nodesSufficientlyEqual`). */

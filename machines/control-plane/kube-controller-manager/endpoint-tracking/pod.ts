@@ -3,6 +3,8 @@
  * pkg/api/v1/pod).
  */
 
+import { type Features, isEnabled } from '#api/versions/features'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty } from '#base/collections/own-property'
 import { isPodReady, isPodTerminal } from '#client/controller/pod-utils'
 import { type core, isTerminating, type Pod, type Service } from '#protocol/objects'
@@ -42,6 +44,14 @@ export function findTargetPort(
       if (name === target && containerProtocol === protocol) return containerPort
   return undefined
 }
+
+/** Returns the pods as `FindPort` of the release sees them. Before 1.33, it does not search sidecars. */
+export function withSearchedContainers(pods: readonly Pod[], features: Features): readonly Pod[] {
+  return isEnabled(features, 'SidecarNamedPorts') ? pods : pods.map(omitInitContainers)
+}
+
+/** Both controllers cache endpoints by the identity of the pod. */
+const omitInitContainers = memoizeByIdentity((pod: Pod): Pod => ({ ...pod, spec: { ...pod.spec, initContainers: [] } }))
 
 /**
  * Reports whether the pod's endpoint may have changed (`pod`) and whether different Services may select it (`labels`),

@@ -102,7 +102,7 @@ function getMountError(context: Context, reply: InformerCacheResponse, features:
   const persistentVolume = context.persistentVolume as PersistentVolume
   const error = validateMount(persistentVolume, getNode(context, reply) as Node)
   if (isEnabled(features, 'SameClaimInSeveralVolumes')) return error
-  return error ?? validateSingleUse(context.pod, context.volume, persistentVolume)
+  return error ?? validateSingleUse(context.pod, context.volume)
 }
 
 function markResizeFinished({ parts, persistentVolume, ...context }: Context) {

@@ -73,13 +73,13 @@ export function validateClaim(pod: Pod, volume: core.Volume, claim: PersistentVo
 }
 
 /**
- * Before 1.35, the kubelet tracks a CSI volume under only one of its names in a pod, and waits for the others for ever.
+ * Before 1.35, the kubelet tracks a claim under only one of its names in a pod, and waits for the others for ever.
  * It gives no reason, so this message is the simulator's own.
  */
-export function validateSingleUse(pod: Pod, volume: core.Volume, { spec }: PersistentVolume): string | undefined {
+export function validateSingleUse(pod: Pod, volume: core.Volume): string | undefined {
   const claim = getClaimName(pod, volume)
-  const other = listManagedVolumes(pod).findLast((each) => getClaimName(pod, each) === claim)
-  if (spec.csi === undefined || other === undefined || other.name === volume.name) return undefined
+  const other = listManagedVolumes(pod).findLast((each) => !each.nfs && getClaimName(pod, each) === claim)
+  if (other === undefined || other.name === volume.name) return undefined
   return `Unable to attach or mount volumes: unmounted volumes=[${volume.name}]: the volume ${other.name} also names the claim ${claim}, which needs Kubernetes 1.35; mount one volume twice instead`
 }
 

@@ -27,7 +27,11 @@ export const UNGATED_CHANGES = {
   ProxySyncWithoutBurst: '1.34',
   /** A pod whose sidecars are starting in a new sandbox is Pending (kubernetes#128516). */
   PendingWhileSidecarsRestart: '1.33',
-  /** Several volumes of a pod may name the same claim of a CSI volume (kubernetes#122140). */
+  /** A Service's `targetPort` may be the name of a sidecar's port (kubernetes#128850). */
+  SidecarNamedPorts: '1.33',
+  /** A node whose label `exclude-from-external-load-balancers` is false is not excluded (kubernetes#131085). */
+  ParseLoadBalancerExclusion: '1.34',
+  /** Several volumes of a pod may name the same claim (kubernetes#122140). */
   SameClaimInSeveralVolumes: '1.35',
   /** The kubelet allows the sysctls `tcp_slow_start_after_idle` and `tcp_notsent_lowat` (kubernetes#138389). */
   SafeTcpSendSysctls: '1.37',

@@ -1,11 +1,13 @@
 /** Rules for requests that fail without any disruption. */
 
 import { matchesLabelSet } from '#api/selectors/selector'
+import { isEnabled } from '#api/versions/features'
+import type { core } from '#protocol/objects'
 import { mayBeProvided } from '../change/references.ts'
 import { describeFailure, type FactOf, listFacts } from '../observation/facts.ts'
 import { getInput, isInitialDeployment, type Observation } from '../observation/observation.ts'
 import { findDependencies } from '../queries/dependencies.ts'
-import { findDenyingPolicy, getId, getPodSpec, getTemplatePod, listContainers } from '../queries/objects.ts'
+import { findDenyingPolicy, getId, getPodSpec, getTemplatePod } from '../queries/objects.ts'
 import { findMissingOperatorAssumption } from '../queries/operators.ts'
 import { describePorts, listUndeclaredPorts } from '../queries/ports.ts'
 import { findPortAssumption, findProgramAssumption, getUserProfile, PROGRAM_ASSUMPTIONS } from '../queries/programs.ts'
@@ -73,9 +75,15 @@ export const portNotServed = defineRule({
       if (backend === undefined) return []
       const { cluster } = getInput(observation)
       // Kubernetes resolves a port name from the pod spec, whatever the program does.
-      const lacksName =
-        typeof port.targetPort === 'string' &&
-        !listContainers(getPodSpec(backend)).some(({ ports }) => ports?.some(({ name }) => name === port.targetPort))
+      const { containers, initContainers = [] } = getPodSpec(backend)
+      const hasName = ({ ports = [] }: core.Container) => ports.some(({ name }) => name === port.targetPort)
+      const isInSidecar = initContainers.some((each) => each.restartPolicy === 'Always' && hasName(each))
+      const isFound =
+        containers.some(hasName) || (isInSidecar && isEnabled(cluster.profile.features, 'SidecarNamedPorts'))
+      const lacksName = typeof port.targetPort === 'string' && !isFound
+      const evidence = [describeFailure(fact), `The targetPort is ${port.targetPort}, and ${describePorts(backend)}`]
+      if (lacksName && isInSidecar)
+        evidence.push("Before Kubernetes 1.33, a Service finds a sidecar's port only by its number")
       const assumption = cluster.assumptions.find(
         ({ feature, object }) => object === backend.id && PROGRAM_ASSUMPTIONS.includes(feature),
       )
@@ -85,7 +93,7 @@ export const portNotServed = defineRule({
         workload: backend.id,
         detail: `${service.metadata.name}:${port.port}`,
         message: `requests to port ${port.port} fail`,
-        evidence: [describeFailure(fact), `The targetPort is ${port.targetPort}, and ${describePorts(backend)}`],
+        evidence,
         assumption: lacksName ? undefined : (assumption?.assumed ?? findPortAssumption(cluster, backend)),
       }
     }),

@@ -3,6 +3,7 @@
 import { type Features, isEnabled } from '#api/versions/features'
 import { semanticEqual } from '#base/collections/equality'
 import type { Endpoints, Pod, Service } from '#protocol/objects'
+import { withSearchedContainers } from '../../endpoint-tracking/pod.ts'
 import { withTriggerTimeAnnotation } from '../../endpoint-tracking/trigger-time.ts'
 import { computeEndpointSubsets, truncateEndpointSubsets } from './subsets.ts'
 
@@ -18,7 +19,7 @@ export function computeDesiredEndpoints(
   triggerTime: string | undefined,
   features: Features,
 ): Endpoints | undefined {
-  const allSubsets = computeEndpointSubsets(service, pods)
+  const allSubsets = computeEndpointSubsets(service, withSearchedContainers(pods, features))
   const subsets = truncateEndpointSubsets(allSubsets)
   const labels = {
     ...service.metadata.labels,

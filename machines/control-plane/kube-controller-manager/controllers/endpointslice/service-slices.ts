@@ -3,6 +3,7 @@
  * pkg/controller/endpointslice).
  */
 import { setup } from 'xstate'
+import { type Features, getFeatures } from '#api/versions/features'
 import { buildEvent, finishSync } from '#client/controller/sync'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import {
@@ -21,6 +22,7 @@ import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { EndpointSlice, Service } from '#protocol/objects'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
+import { withSearchedContainers } from '../../endpoint-tracking/pod.ts'
 import { selectObjectsByLabels } from '../../endpoint-tracking/selector-cache.ts'
 import {
   computeLastChangeTriggerTime,
@@ -84,7 +86,9 @@ export const serviceSlicesMachine = setup({
   },
   actions: {
     'read state from caches': update('sync.requested', (context, { view }) => readState(context, view)),
-    'plan slice changes': update('sync.requested', (context, { view }) => computePlan(context, view)),
+    'plan slice changes': update('sync.requested', (context, { view }, delivery) =>
+      computePlan(context, view, getFeatures(delivery)),
+    ),
     'record topology hint events': effect(({ recorder, service, plan, hadHints }) =>
       service === undefined
         ? []
@@ -266,13 +270,13 @@ function readState(context: Context, view: InformerCaches): Partial<Context> {
   return { service, outdated, tracker: outdated ? context.tracker : EMPTY_SLICE_TRACKER }
 }
 
-function computePlan(context: Context, view: InformerCaches): Partial<Context> {
+function computePlan(context: Context, view: InformerCaches, features: Features): Partial<Context> {
   const { service, outdated, key } = context
   if (service?.spec.selector === undefined || isExternalName(service) || outdated) return {}
   const pods = selectObjectsByLabels(getObjectsInNamespace(view.pods, getKeyNamespace(key)), service.spec.selector)
   const [times, trigger] = computeLastChangeTriggerTime(context.times, service, pods)
   const nodes = view.nodes?.objects
-  const plan = planEndpointSlices(service, pods, listCachedSlices(view, context), {
+  const plan = planEndpointSlices(service, withSearchedContainers(pods, features), listCachedSlices(view, context), {
     getNode: (name) => nodes?.get(name),
     getZoneCpuRatios: () => nodes && computeZoneCpuRatios(nodes),
   })
