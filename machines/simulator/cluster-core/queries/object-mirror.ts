@@ -1,4 +1,4 @@
-/** The objects of a real cluster, as queries and the test engine see them. See docs/decisions/0049-a-real-cluster-is-a-cluster-without-actors.md. */
+/** The objects of a real cluster, as queries and the test engine see them. See docs/decisions/0050-a-real-cluster-is-a-cluster-without-actors.md. */
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 
