@@ -11,7 +11,7 @@ import { formatEndpoint } from '#node/kube-proxy/endpoints'
 import type { NodeNetwork } from '#node/kube-proxy/forward'
 import type { ServicePortInfo } from '#node/kube-proxy/rules'
 import { getContainerByName } from '#node/kubelet/pod/runtime-state'
-import { getPostStartHook } from '#node/kubelet/pod/start-container'
+import { findRestartBackoff, getPostStartHook } from '#node/kubelet/pod/start-container'
 import type { PodWorkerContext } from '#node/kubelet/pod/worker'
 import { getProbeSpec, type ProbeState } from '#node/kubelet/probe/probe-state'
 import type { RecordEventMessage } from '#protocol/cache'
@@ -123,7 +123,7 @@ function listStartActivities(record: TraceRecord, context: PodWorkerContext): Ac
     if (reason !== 'BackOff') return []
     if (message.includes('pulling')) return [{ type: 'back-off', key, label: 'back off before the next pull' }]
     const container = /\{(.*)\}/.exec(involvedObject.fieldPath ?? '')?.[1] ?? ''
-    const wait = formatDuration(context.restartBackOffs[container]?.ms ?? 0)
+    const wait = formatDuration(findRestartBackoff(context, container)?.ms ?? 0)
     return [{ type: 'back-off', key, label: `back off ${wait} before restarting ${container}` }]
   })
   if (!hasStartedHook) return setbacks

@@ -65,11 +65,14 @@ export function detectPodEndpointChanges(
     !areLabelsEqual(oldPod.metadata.labels, newPod.metadata.labels) ||
     oldPod.spec.hostname !== newPod.spec.hostname ||
     oldPod.spec.subdomain !== newPod.spec.subdomain
+  // Upstream ignores the phase, so a pod that finishes while unready stays listed until its Service's next sync. It
+  // does notice a terminating pod, because it compares the deletion timestamps as pointers.
+  const hasFinishedTerminating = isTerminating(newPod) && isPodTerminal(oldPod) !== isPodTerminal(newPod)
   const pod =
     oldPod.metadata.deletionTimestamp !== newPod.metadata.deletionTimestamp ||
     oldPod.metadata.uid !== newPod.metadata.uid ||
     isPodReady(oldPod) !== isPodReady(newPod) ||
-    isPodTerminal(oldPod) !== isPodTerminal(newPod) ||
+    hasFinishedTerminating ||
     getPodIps(oldPod).join() !== getPodIps(newPod).join() ||
     oldPod.spec.nodeName !== newPod.spec.nodeName
   return { pod, labels }

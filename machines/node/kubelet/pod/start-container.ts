@@ -12,7 +12,7 @@ import type { core } from '#protocol/objects'
 import { isStaticPod } from '#protocol/static-pods'
 import { containerActor } from '#protocol/workload'
 import { type ActionResult, type Address, call, type Effect, getAddressHost } from '#runtime/contract'
-import { increaseBackoff, isInBackoffSince, isInBackoffSinceUpdate } from './backoff.ts'
+import { type BackoffEntry, increaseBackoff, isInBackoffSince, isInBackoffSinceUpdate } from './backoff.ts'
 import { formatPodWithUid, generateContainerConfig, verifyRunAsNonRoot } from './container-config.ts'
 import type { DownwardApiContext } from './environment.ts'
 import { formatImagePulledMessage, getImagePullPolicy, validateImageName } from './images.ts'
@@ -76,12 +76,21 @@ export const handleContainerStartFailure = (
   [recordContainerEvent(context, 'Warning', 'Failed', `Error: ${text}`)],
 ]
 
+/** A container that is changed gets a new key, and so restarts at once (`GetBackoffKey`). */
+function getBackoffKey({ pod, features }: Context, name: string): string {
+  const { image, resources: { requests, limits } = {} } = getContainerByName(pod, name)
+  if (!isEnabled(features, 'ResizeResetsRestartBackoff')) return `${name} ${image}`
+  // No other resource can be resized.
+  return [name, image, requests?.['cpu'], requests?.['memory'], limits?.['cpu'], limits?.['memory']].join(' ')
+}
+export const findRestartBackoff = (context: Context, name: string): BackoffEntry | undefined =>
+  getOwnProperty(context.restartBackOffs, getBackoffKey(context, name))
+
 /** Returns whether the container exited too recently to be restarted (`doBackOff`). */
 export function isInRestartBackoff(context: Context, at: number): boolean {
   const since = getLastExitTime(context)
   return (
-    since !== undefined &&
-    isInBackoffSince(getOwnProperty(context.restartBackOffs, getStartingContainerName(context)), since, at)
+    since !== undefined && isInBackoffSince(findRestartBackoff(context, getStartingContainerName(context)), since, at)
   )
 }
 /** Returns the container's last exit time as of the start of this sync, so a kill during the sync does not count. */
@@ -93,13 +102,13 @@ export function increaseRestartBackoff(context: Context, at: number): Partial<Co
   const name = getStartingContainerName(context)
   const since = getLastExitTime(context)
   if (since === undefined) return {}
-  const backOff = increaseBackoff(getOwnProperty(context.restartBackOffs, name), since, at)
-  return { restartBackOffs: { ...context.restartBackOffs, [name]: backOff } }
+  const backOff = increaseBackoff(findRestartBackoff(context, name), since, at)
+  return { restartBackOffs: { ...context.restartBackOffs, [getBackoffKey(context, name)]: backOff } }
 }
 export function reportCrashLoopBackOff(context: Context): ActionResult<Context> {
   const name = getStartingContainerName(context)
   const podDescription = formatPodWithUid(context.pod)
-  const wait = formatDuration(getOwnProperty(context.restartBackOffs, name)?.ms ?? 0)
+  const wait = formatDuration(findRestartBackoff(context, name)?.ms ?? 0)
   return [
     markContainerStartFailed(
       context,

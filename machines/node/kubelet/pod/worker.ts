@@ -51,7 +51,7 @@ export interface PodWorkerContext {
   readonly probes: ProbeResults
   readonly probesStarted: boolean
   readonly startErrors: ContainerStartErrors
-  /** Restart backoffs are keyed by container name. Pull backoffs and errors are keyed by image. */
+  /** Restart backoffs are keyed by `getBackoffKey`. Pull backoffs and errors are keyed by image. */
   readonly restartBackOffs: Readonly<Record<string, BackoffEntry>>
   readonly pullBackOffs: Readonly<Record<string, BackoffEntry>>
   readonly pullErrors: Readonly<Record<string, string>>
@@ -189,7 +189,7 @@ export const computeCurrentPodStatus = (
       resizeConditions: context.resizeConditions,
       reportsResources: isEnabled(context.features, 'InPlacePodVerticalScaling'),
       reportsPodResources: isEnabled(context.features, 'InPlacePodLevelResourcesVerticalScaling'),
-      reportsReinitialization: isEnabled(context.features, 'PendingWhileSidecarsRestart'),
+      readsInitializationFromRuntime: isEnabled(context.features, 'PodInitializedFromRuntime'),
       observed: observePodGeneration(context.pod, context.features),
     },
     at,

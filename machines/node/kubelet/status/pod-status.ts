@@ -29,8 +29,8 @@ export interface PodStatusInputs extends ContainerStatusInputs {
   readonly resizeConditions?: readonly core.PodCondition[]
   /** Whether the status repeats the pod-level resources that are allocated. */
   readonly reportsPodResources?: boolean
-  /** Whether the pod is Pending while its sidecars start in a new sandbox. */
-  readonly reportsReinitialization?: boolean
+  /** Whether the containers of the newest sandbox, and not the statuses, tell that the pod has initialized. */
+  readonly readsInitializationFromRuntime?: boolean
   readonly observed?: Pick<core.PodStatus, 'observedGeneration'>
   /** Why the kubelet is failing the pod, such as `DeadlineExceeded`. */
   readonly failure: { readonly reason: string; readonly message: string } | undefined
@@ -45,10 +45,9 @@ export function generateApiPodStatus(inputs: PodStatusInputs, at: number): core.
   const ephemeralContainerStatuses = buildEphemeralContainerStatuses(inputs)
   const allStatuses = [...initContainerStatuses, ...containerStatuses]
   const restartsAll = !inputs.terminal && shouldAllContainersRestart(pod, inputs.running)
-  const isReinitializing =
-    inputs.reportsReinitialization === true &&
-    !hasAnyRegularContainerCreated(pod, selectActiveContainers(inputs.running))
-  const hasInitialized = !isReinitializing && hasAnyRegularContainerStarted(pod.spec, allStatuses)
+  const hasInitialized = inputs.readsInitializationFromRuntime
+    ? hasAnyRegularContainerCreated(pod, selectActiveContainers(inputs.running))
+    : hasAnyRegularContainerStarted(pod.spec, allStatuses)
   const computedPhase = computePodPhase(pod, allStatuses, inputs.terminal, hasInitialized)
   const phase = preserveTerminalPhase(
     inputs,

@@ -25,8 +25,8 @@ export const UNGATED_CHANGES = {
   GarbageCollectorVersionPrecondition: '1.34',
   /** kube-proxy waits a whole `minSyncPeriod` after every sync, and no longer allows a burst (kubernetes#131615). */
   ProxySyncWithoutBurst: '1.34',
-  /** A pod whose sidecars are starting in a new sandbox is Pending (kubernetes#128516). */
-  PendingWhileSidecarsRestart: '1.33',
+  /** A pod with sidecars is Pending in a new sandbox, and no longer during a crash loop (kubernetes#128516). */
+  PodInitializedFromRuntime: '1.33',
   /** A Service's `targetPort` may be the name of a sidecar's port (kubernetes#128850). */
   SidecarNamedPorts: '1.33',
   /** A node whose label `exclude-from-external-load-balancers` is false is not excluded (kubernetes#131085). */
@@ -39,6 +39,8 @@ export const UNGATED_CHANGES = {
   SidecarStorageLimits: '1.37',
   /** Missing image pull secrets are reported only when a pull fails (kubernetes#138432). */
   ReportPullSecretsOnFailure: '1.37',
+  /** A resize resets a container's restart backoff, as a new image does in every release. */
+  ResizeResetsRestartBackoff: '1.34',
   /** Pods have `metadata.generation`. */
   PodGeneration: '1.33',
   /** A resize may lower a memory limit without restarting the container. */

@@ -76,9 +76,10 @@ const createActions = (controller: ControllerDefinition) => ({
   ),
   'enqueue delayed key': update('key.due', ({ queue }, { key }) => ({ queue: enqueueKeyWithElapsedDelay(queue, key) })),
   'reset key backoff': update('sync.finished', ({ queue }, { key }) => ({ queue: forgetWorkQueueKey(queue, key) })),
-  'requeue with backoff': updateWithEffects('sync.finished', ({ queue }, { key }, { at }) => {
+  'requeue with backoff': updateWithEffects('sync.finished', ({ queue }, { key, requeueAfterMs }, { at }) => {
     const [next, backOffMs] = recordWorkQueueKeyFailure(queue, key, at, controller.retries)
-    return enqueueAfter(next, key, backOffMs, at)
+    // A sync may have called `AddAfter` before it failed, and the queue keeps the earlier of two delays.
+    return enqueueAfter(next, key, Math.min(backOffMs, requeueAfterMs ?? backOffMs), at)
   }),
   'requeue after requested delay': updateWithEffects(
     'sync.finished',

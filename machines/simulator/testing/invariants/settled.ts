@@ -45,7 +45,8 @@ function findStaleEndpoints(cluster: Cluster, service: Service): readonly string
     .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name)
   const actual = slices
     .flatMap(({ endpoints }) => endpoints ?? [])
-    .filter(({ conditions }) => conditions?.ready === true)
+    // With `publishNotReadyAddresses`, only `serving` tells whether the pod is ready.
+    .filter(({ conditions }) => conditions?.ready === true && conditions.serving !== false)
     .flatMap(({ addresses }) => addresses[0] ?? [])
     .sort()
   return expected.join() === actual.join()

@@ -88,7 +88,9 @@ function selectPodsToReplace(pairs: readonly NodePods[], unavailable: number): r
   const missing = pairs.filter((pair) => !isOutdated(pair) && !isUpToDate(pair)).length
   const notServing = outdated.filter(({ isOldAvailable }) => !isOldAvailable)
   const serving = outdated.filter(({ isOldAvailable }) => isOldAvailable)
-  return getOldPods([...notServing, ...serving.slice(0, Math.max(0, unavailable - missing))])
+  // Unavailable old pods count too, or each further broken template would take down more nodes (kubernetes#123233).
+  const remaining = Math.max(0, unavailable - missing - notServing.length)
+  return getOldPods([...notServing, ...serving.slice(0, remaining)])
 }
 const isUpToDate = ({ old, isNextAvailable, hasExcessPods }: NodePods): boolean =>
   !hasExcessPods && old === undefined && isNextAvailable

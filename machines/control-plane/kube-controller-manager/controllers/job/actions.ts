@@ -231,7 +231,9 @@ const statusActions = {
   ),
   'cancel request': effect(() => closeChannel('')),
   'finish sync': effect((context, _, { at }) => finishSync(context, 'done', computeJobRequeueDelayMs(context, at))),
-  'requeue with backoff': effect((context) => finishSync(context, 'failed')),
+  'requeue with backoff': effect((context, _, { at }) =>
+    finishSync(context, 'failed', computeJobRequeueDelayMs(context, at)),
+  ),
   'report object deleted': effect((context) => finishSync(context, 'gone')),
   'clear sync state': update(() => EMPTY_SYNC_STATE),
 }

@@ -58,8 +58,12 @@ describe('detectPodEndpointChanges', () => {
     ['IP changed', makePod('a', { ip: '10.244.0.9' }), { pod: true, labels: false }],
     ['node changed', makePod('a', { spec: { nodeName: 'node-2' } }), { pod: true, labels: false }],
     ['pod started terminating', makePod('a', terminating), { pod: true, labels: false }],
-    ['pod reached a terminal phase', makePod('a', { status: { phase: 'Succeeded' } }), { pod: true, labels: false }],
+    ['only the phase changed', makePod('a', { status: { phase: 'Succeeded' } }), { pod: false, labels: false }],
   ])('%s', (_, newPod, expected) => {
     expect(detectPodEndpointChanges(oldPod, newPod)).toEqual(expected)
+  })
+  test('a terminating pod reached a terminal phase', () => {
+    const finished = makePod('a', { ...terminating, status: { phase: 'Succeeded' } })
+    expect(detectPodEndpointChanges(makePod('a', terminating), finished).pod).toBe(true)
   })
 })

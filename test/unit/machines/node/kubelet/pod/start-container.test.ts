@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import {
+  findRestartBackoff,
   getLifecycleHookError,
   increaseRestartBackoff,
   isInRestartBackoff,
@@ -59,7 +60,7 @@ test('restart backoff starts at the last observed exit and ignores a kill in the
   expect(increaseRestartBackoff(first, START_TIME_MS)).toEqual({})
   const second = createContext(createPodRuntimeState(createContainerStatus({ attempt: 1 }), createExitedContainer(0)))
   const after = { ...second, ...increaseRestartBackoff(second, START_TIME_MS + 6_000) }
-  expect(after.restartBackOffs['c']).toEqual({ ms: 10_000, at: START_TIME_MS + 6_000 })
+  expect(findRestartBackoff(after, 'c')).toEqual({ ms: 10_000, at: START_TIME_MS + 6_000 })
   expect(isInRestartBackoff(after, START_TIME_MS + 9_000)).toBe(true)
   expect(isInRestartBackoff(after, START_TIME_MS + 10_000)).toBe(false)
 })

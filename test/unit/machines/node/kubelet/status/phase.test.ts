@@ -46,7 +46,7 @@ test('is Pending while init containers run, and Failed if one fails with Never',
   )
   expect(computePodPhase(podWithInit('Always'), [], false)).toBe('Pending')
 })
-test('a pod with a sidecar is Pending while its crashed container waits, as on a real kubelet', () => {
+test('a pod with a sidecar is Pending while its crashed container waits, as on a real kubelet 1.32', () => {
   const podWithSidecar = createPod({ initContainers: [{ name: 's', restartPolicy: 'Always' }] })
   expect(
     computePodPhase(podWithSidecar, [createStatus('s', RUNNING), createStatus('c', WAITING, terminated(1))], false),

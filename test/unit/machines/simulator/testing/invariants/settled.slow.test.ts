@@ -47,6 +47,15 @@ test('reports a Service with stale endpoints', () => {
   waitUntilSettled(cluster)
 })
 
+test('accepts the endpoint that a finished pod leaves in a Service with publishNotReadyAddresses', () => {
+  const cluster = base.fork()
+  cluster.kubectl('run p --image=busybox:1.36 --restart=Never -- sleep 10')
+  cluster.kubectl('expose pod p --port=80')
+  cluster.kubectl(`patch service p -p '{"spec":{"publishNotReadyAddresses":true}}'`)
+  cluster.run('1m')
+  expect(listUnsettledReasons(cluster)).toEqual([])
+})
+
 test('reports terminating pods, NotReady nodes and lagging etcd members', () => {
   const cluster = deployWeb()
   waitUntilSettled(cluster)

@@ -52,6 +52,8 @@ describe('without a surge', () => {
       [next('a', notReady), old('b', notReady), old('c', notReady)],
       ['old-b', 'old-c'],
     ],
+    ['an unavailable old pod uses up a limit of 1', 1, [old('a'), old('b', notReady)], ['old-b']],
+    ['an unavailable old pod leaves 1 of 2', 2, [old('a'), old('b'), old('c', notReady)], ['old-c', 'old-a']],
     ['a node with excess pods counts as unavailable', 1, [next('a'), makePod('x', 'a'), old('b')], []],
     ['a node with both versions counts as unavailable', 1, [next('a'), old('a'), old('b')], []],
     ['nothing is left to do', 1, [next('a'), next('b')], []],
