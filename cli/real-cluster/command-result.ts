@@ -62,6 +62,10 @@ export const findOutage = ({ failures = [] }: KubectlResult): KubectlFailure | u
       isServerOutage(status?.message ?? message) || (status === undefined && TRANSPORT_ERROR.test(message)),
   )
 
+/** Returns a flag that the simulator has accepted, and that the installed version of kubectl lacks. */
+export const findUnknownFlag = ({ failures }: KubectlResult): string | undefined =>
+  failures?.[0]?.message.match(/^error: unknown flag: (\S+)/)?.[1]
+
 export function parseResult(verb: string, output: ProcessOutput): KubectlResult {
   // What a container prints is not from the server.
   const ownText = verb === 'exec' ? '' : output.stderr

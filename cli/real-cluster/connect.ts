@@ -14,7 +14,7 @@ import {
 } from '#cluster/real/connection'
 import type { KubectlCommandLine } from '#protocol/kubectl'
 import type { ApiObject, Event } from '#protocol/objects'
-import { findOutage, isServerOutage, parseResult } from './command-result.ts'
+import { findOutage, findUnknownFlag, isServerOutage, parseResult } from './command-result.ts'
 import { prepareCommand } from './prepare-command.ts'
 import {
   type CommandExit,
@@ -24,7 +24,8 @@ import {
   type SessionOptions,
   type WorkerEvent,
 } from './protocol.ts'
-import { throwIfRefused } from './refusals.ts'
+import { createGuardError, throwIfRefused } from './refusals.ts'
+import { listAmbiguousHosts } from './rename.ts'
 import { describeRequest, toApiResponse, toRestRequest } from './requests.ts'
 import { WorkerClient } from './worker-client.ts'
 
@@ -70,6 +71,7 @@ class Connection implements RealConnection {
   private readonly report: (line: string) => void
   private readonly commands = new Map<number, PreparedCommand>()
   private readonly requestTitles = new Map<number, string>()
+  private readonly ambiguousHosts = new Set<string>()
   /** The connection is known to have worked until this time. */
   private confirmedMs = 0
   /** The time that the test has reached. */
@@ -115,6 +117,7 @@ class Connection implements RealConnection {
 
   start(id: number, line: KubectlCommandLine, { streams = false } = {}): void {
     const command = prepareCommand(line, this.options.namespace, join(this.options.folder, `command-${id}`))
+    this.checkAmbiguousHosts([command.argv, command.stdin, command.files.map(({ content }) => content)])
     this.commands.set(id, command)
     this.client.call('start', id, command, streams)
   }
@@ -124,7 +127,9 @@ class Connection implements RealConnection {
   }
 
   send(id: number, resource: ResourceReference, request: AdminRequest): void {
-    this.client.call('send', id, toRestRequest(resource, request, this.options.namespace))
+    const restRequest = toRestRequest(resource, request, this.options.namespace)
+    this.checkAmbiguousHosts(restRequest.body)
+    this.client.call('send', id, restRequest)
     this.requestTitles.set(id, describeRequest(request))
   }
 
@@ -136,18 +141,49 @@ class Connection implements RealConnection {
   private confirmSilence(untilMs: number): void {
     const askedAtMs = this.elapsedMs
     const wasInterrupted = this.client.call('confirm')
+    if (wasInterrupted) this.markInterruption(untilMs)
     this.confirmedMs = askedAtMs
-    if (!wasInterrupted) return
-    // The delayed writes may have happened in time, so the test sees them before any of its deadlines passes.
-    for (const queued of this.client.events) queued.clockMs = Math.min(queued.clockMs, this.epochMs + untilMs)
     const delayMs = this.elapsedMs - askedAtMs
-    if (delayMs >= OUTAGE_MS)
+    if (wasInterrupted && delayMs >= OUTAGE_MS)
       this.report(
         `The connection to the context "${this.server.context}" was interrupted for ${Math.round(delayMs / 1_000)}s, so times may be off by that much.`,
       )
   }
 
+  /** A delayed event may have happened at any time of the interruption, so no wait may be decided in that period. */
+  private markInterruption(untilMs: number): void {
+    const { events } = this.client
+    const heartbeat = { type: 'heartbeat' } as const
+    const hasDelayedEvents = events.some(({ event }) => event.type !== 'heartbeat')
+    if (!hasDelayedEvents) {
+      events.unshift({ event: heartbeat, clockMs: this.epochMs + untilMs })
+      return
+    }
+    // Times never decrease, so the delayed events get the time of this heartbeat.
+    events.unshift(
+      { event: { type: 'interruption' }, clockMs: this.epochMs + this.confirmedMs },
+      { event: heartbeat, clockMs: readClock() },
+    )
+  }
+
+  /**
+   * Refuses a `web.default` that was not renamed, if `web` is a Service. As a host name, it would miss the test's
+   * Service, or reach one in the real `default`. The Service may come later, so each result is checked too.
+   */
+  private checkAmbiguousHosts(sent?: unknown): void {
+    for (const name of listAmbiguousHosts(sent)) this.ambiguousHosts.add(name)
+    if (this.ambiguousHosts.size === 0) return
+    const name = this.client.call('listServiceNames').find((each) => this.ambiguousHosts.has(each))
+    if (name === undefined) return
+    this.ambiguousHosts.delete(name)
+    throw createGuardError(
+      `The text "${name}.default"`,
+      `as a host name it would lead outside the test's namespace, unlike "${name}" or "${name}.default.svc"`,
+    )
+  }
+
   private interpret(event: WorkerEvent): RealEvent {
+    if (event.type === 'exit' || event.type === 'response') this.checkAmbiguousHosts()
     if (event.type === 'exit') return this.interpretExit(event)
     if (event.type === 'response') {
       const title = this.requestTitles.get(event.id) as string
@@ -175,6 +211,9 @@ class Connection implements RealConnection {
     const title = `kubectl ${verb}`
     throwIfRefused(title, stderr)
     const result = parseResult(verb, { ...output, stderr })
+    const unknownFlag = findUnknownFlag(result)
+    if (unknownFlag !== undefined)
+      throw this.client.fail(`your ${title} has no flag ${unknownFlag}. Install a kubectl that has it.`)
     const outage = findOutage(result)
     if (outage !== undefined) throw this.failWithoutResult(title, outage.status?.message ?? outage.message)
     if (hadOutage && result.reason === 'WaitTimeout')

@@ -61,6 +61,8 @@ export interface SessionCalls {
   createSandbox(): void
   watch(resource: ResourceReference): ApiObject[]
   list(resource: ResourceReference): ApiObject[]
+  /** Returns the names of the Services in the test's namespace and in the real `default`. */
+  listServiceNames(): string[]
   /** Waits until the server answers and all watches are connected. Returns whether events may have been delayed. */
   confirm(): boolean
   start(id: number, command: PreparedCommand, streams: boolean): void

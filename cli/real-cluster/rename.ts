@@ -8,19 +8,24 @@ import { isRecord } from '#base/collections/records'
 const NAME_LABEL = 'kubernetes.io/metadata.name'
 const LABEL_MAPS = ['labels', 'matchLabels', 'selector', 'nodeSelector']
 /** The user chooses the keys of these maps, so a key `namespace` means nothing. */
-const DATA_MAPS = ['data', 'stringData', 'annotations', 'parameters', 'volumeAttributes', 'options']
+const DATA_MAPS = ['stringData', 'annotations', 'parameters', 'volumeAttributes', 'options']
 
 /** The Service `kubernetes` exists only in the real `default`. */
 const HOST_SUFFIX = String.raw`default(?<!(?<![\w-])kubernetes\.default)`
+const SHORT_HOST = String.raw`[a-z][a-z\d.-]*\.default`
+const HOST_SETTING = String.raw`(?:(?:HOST|HOSTNAME|ADDR|ADDRESS|SERVER|ENDPOINT|URL)=|--host[= ])`
+/** The argument of `-o` is a file. */
+const NETWORK_COMMAND = String.raw`\b(?:curl|wget|nc|nslookup|dig|ping|telnet) (?:[^\n;|&<>]{0,200} )?(?<! -\w*[oO] )`
 const REFERENCE = new RegExp(
   [
     // web.default.svc and 10-0-0-1.default.pod.cluster.local
     String.raw`(?<=\.)${HOST_SUFFIX}(?=\.(?:svc|pod\.cluster)(?![\w-]))`,
     // A search domain.
     String.raw`(?<![\w.-])default(?=\.svc\.cluster\.local)`,
-    // A bare `web.default` may be a file or a property, so it needs a scheme or a port.
+    // A bare `web.default` may be a file or a property, so it needs a scheme, a port, or a place where a host belongs.
     String.raw`${HOST_SUFFIX}(?<=://(?:[^\s/]*@)?[\w.-]+\.default)(?![\w.@-])`,
-    String.raw`${HOST_SUFFIX}(?<=(?:^|[\s=@,])[a-z][a-z\d.-]*\.default)(?=:\d{2,5}\b)`,
+    String.raw`${HOST_SUFFIX}(?<=(?:^|[\s=@,"'])${SHORT_HOST})(?=:(?:\d{2,5}\b|\$[({]?\w*PORT))`,
+    String.raw`${HOST_SUFFIX}(?<=(?:${HOST_SETTING}|${NETWORK_COMMAND})["']?${SHORT_HOST})(?![\w.@=-])`,
     String.raw`(?<=system:serviceaccounts?:)default(?![\w-])`,
   ].join('|'),
   'g',
@@ -28,6 +33,25 @@ const REFERENCE = new RegExp(
 
 /** Renames the host names and the user names of ServiceAccounts in any text. */
 export const renameInText = (text: string, namespace: string): string => text.replace(REFERENCE, namespace)
+
+/** Renames `text` as if `context` stood before it. */
+const renameAfter = (context: string, text: string, namespace: string): string =>
+  renameInText(context + text, namespace).slice(renameInText(context, namespace).length)
+
+/** Renames the words of a container's command. */
+export const renameInCommand = (words: readonly string[], namespace: string): string[] =>
+  words.map((word, i) => renameAfter(`${words.slice(0, i).join(' ')} `, word, namespace))
+
+const AMBIGUOUS_HOST = new RegExp(String.raw`(?<![\w/-])[a-z][a-z\d-]*(?=\.${HOST_SUFFIX}(?![\w.-]))`, 'g')
+
+/** Returns `web` for each `web.default` that is left in the strings of a renamed value, also in base64. */
+export function listAmbiguousHosts(value: unknown): string[] {
+  if (typeof value !== 'string') return Object.values(value ?? {}).flatMap(listAmbiguousHosts)
+  const encoded = value.match(/[A-Za-z\d+/]{12,4000}/g) ?? []
+  const decoded = encoded.map((word) => Buffer.from(word, 'base64').toString())
+  // In JSON, the letter of an escaped line break would become a part of the name.
+  return [value.replace(/\\[nt]/g, ' '), ...decoded].flatMap((text) => text.match(AMBIGUOUS_HOST) ?? [])
+}
 
 /** Renames the value of a comparison such as `metadata.namespace=default` or `{.metadata.namespace}=default`. */
 export const renameInComparison = (text: string, namespace: string): string =>
@@ -49,11 +73,16 @@ export function renameInValue(value: unknown, namespace: string, path: readonly 
     const isPatchValue = path.length === 0 && key === 'value' && 'op' in value
     if (isPatchValue) return renameInValue(child, namespace, splitPointer(String(value['path'])))
     if (key === 'values' && value['key'] === NAME_LABEL) return renameInValue(child, namespace, [NAME_LABEL])
-    if (key === 'data' && value['kind'] === 'Secret') return renameInValue(child, namespace, ['secretData'])
+    const isVariable = path.at(-1) === 'env' && key === 'value' && typeof child === 'string'
+    if (isVariable) return renameAfter(`${value['name']}=`, child, namespace)
+    if (['command', 'args'].includes(key) && isWordList(child)) return renameInCommand(child, namespace)
     return renameInValue(child, namespace, [...path, key])
   }
   return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, renameChild(key, child)]))
 }
+
+const isWordList = (value: unknown): value is string[] =>
+  Array.isArray(value) && value.every((item) => typeof item === 'string')
 
 const splitPointer = (pointer: string): string[] =>
   pointer
@@ -66,8 +95,11 @@ function renameField(text: string, namespace: string, path: readonly string[]): 
   const parent = path.at(-2) ?? ''
   if (key === NAME_LABEL && text === 'default') return namespace
   if (LABEL_MAPS.includes(parent)) return text
-  if (parent === 'secretData') return mapBase64(text, (decoded) => renameInText(decoded, namespace))
-  const namesNamespace = /^namespaces?$|[a-z]Namespaces?$/.test(key) && !DATA_MAPS.includes(parent)
+  const renameEntry = (entry: string): string => renameAfter(`${key}=`, entry, namespace)
+  // A patch has no kind, so any `data` may be that of a Secret.
+  if (parent === 'data') return renameEntry(mapBase64(text, renameEntry))
+  if (DATA_MAPS.includes(parent)) return renameEntry(text)
+  const namesNamespace = /^namespaces?$|[a-z]Namespaces?$/.test(key)
   if (namesNamespace && text === 'default') return namespace
   return renameInText(text, namespace)
 }

@@ -14,7 +14,7 @@ import {
 const REPLY_TIMEOUT_MS = 180_000
 
 export class WorkerClient {
-  readonly events: { readonly event: WorkerEvent; clockMs: number }[] = []
+  readonly events: { readonly event: WorkerEvent; readonly clockMs: number }[] = []
   private readonly worker = new BlockingWorker<WorkerCommand, WorkerMessage>('cli/real-cluster/worker/main')
   private readonly context: string
   private failure: RealClusterError | undefined

@@ -40,6 +40,11 @@ export class KubectlProcess {
     this.output = this.collectOutput()
   }
 
+  /** The signal that has ended the process, if one has. */
+  get signal(): NodeJS.Signals | null {
+    return this.child.signalCode
+  }
+
   onLine(listener: (line: string) => void): void {
     createInterface({ input: this.child.stdout, crlfDelay: Infinity }).on('line', listener)
   }

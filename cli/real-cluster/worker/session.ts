@@ -87,6 +87,14 @@ export class Session implements AsyncCalls {
     return (await this.user.retry(() => listObjects(this.user, resource))).items
   }
 
+  async listServiceNames(): Promise<string[]> {
+    const { user, options } = this
+    const list = (namespace: string) =>
+      user.retry(() => user.get<{ items: ApiObject[] }>(`${NAMESPACES_PATH}/${namespace}/services`))
+    const lists = await Promise.all([options.namespace, 'default'].map(list))
+    return lists.flatMap(({ items }) => items.map(({ metadata }) => metadata.name))
+  }
+
   confirm(): Promise<boolean> {
     return this.mirror.confirm()
   }
@@ -100,6 +108,8 @@ export class Session implements AsyncCalls {
     if (streams) kubectl.onLine((line) => this.queue.add({ type: 'line', id, line: this.restore(line) }))
     void kubectl.output.then(async ({ exitCode, stdout, stderr }) => {
       this.commands.delete(id)
+      if (kubectl.signal !== null && !kubectl.isInterrupted)
+        throw new Error(`something else has ended kubectl with ${kubectl.signal}. Run the test again.`)
       // `kubectl get --watch` reports success when its connection breaks.
       if (isEndless && exitCode === 0 && !kubectl.isInterrupted)
         throw this.test.createUnreachableError('the watch of kubectl get has ended')

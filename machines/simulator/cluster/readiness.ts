@@ -148,7 +148,8 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   }
   cluster.clock.advance(isDecided, { every: POLL_MS, wakeAtMs })
   // A workload may have been unready in the writes that a watch has missed.
-  if (cluster.reader.mirror?.findGap(startMs, WORKLOAD_RESOURCES)) return awaitReadiness(cluster, query)
+  if (unstable.length === 0 && cluster.reader.mirror?.findGap(startMs, WORKLOAD_RESOURCES))
+    return awaitReadiness(cluster, query)
 
   const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(cluster, each)]))
   const problems = [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers]

@@ -3,6 +3,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { connectToRealCluster } from '#cli/real-cluster/connect'
 import { createCluster } from '#cluster/create'
@@ -13,7 +14,9 @@ import { createTempDirectory } from '#test/unit/cli/helpers'
 import { createDriver, type Driver } from './connection-driver.ts'
 import { RELEASE, STRIP_TYPES, startControlPlane } from './control-plane.ts'
 
-const isInstalled = explainMissing(RELEASE) === undefined && spawnSync('kubectl', ['version', '--client']).status === 0
+const isInstalled =
+  explainMissing(RELEASE, ['kube-apiserver', 'kube-controller-manager']) === undefined &&
+  spawnSync('kubectl', ['version', '--client']).status === 0
 const MARK = 'label namespace kube-system kube-orrery/disposable=true --overwrite'
 const EVENTUALLY = { timeout: 60_000, interval: 1_000 }
 const SHORT_TIMEOUT_MS = 5_000
@@ -204,6 +207,17 @@ describe('guards', () => {
     )
   })
 
+  test('a name that may be a host is refused once it is that of a Service, here or in the real default', () => {
+    const { run, send, namespace } = shared
+    plane.admin('create service clusterip outside --tcp=80')
+    expectError(() => run('create configmap peer --from-literal=a=outside.default'), /"outside.default" is refused/)
+    const body = { metadata: { name: 'peer' }, data: { a: 'web.default' } }
+    expectError(() => send({ verb: 'create', resource: 'configmaps', body }), /"web.default.svc"/)
+    expect(run('create configmap peer --from-literal=a=later.default --from-literal=HOST=web.default').stderr).toBe('')
+    expect(plane.admin(`get configmap peer -n ${namespace} -o jsonpath={.data.HOST}`)).toBe(`web.${namespace}`)
+    expectError(() => run('create service clusterip later --tcp=80'), /"later.default" is refused/)
+  })
+
   test('other namespaces are not affected', () => {
     expect(plane.admin('create service loadbalancer public --tcp=80 --dry-run=server')).toContain('created')
   })
@@ -228,7 +242,7 @@ describe('guards', () => {
   })
 
   test('an Event about a guard is a refusal', () => {
-    const { connection, find, send } = connect()
+    const { connection, find, send, next } = shared
     connection.watch(find('events'))
     const record = (name: string) => {
       const involvedObject = { kind: 'Pod', name, namespace: 'default' }
@@ -240,6 +254,7 @@ describe('guards', () => {
       return send({ verb: 'create', resource: 'events', body })
     }
     expectError(() => record('web'), /^Pod web is refused/)
+    next('response')
   })
 
   test('our own objects are hidden, and survive the deletion of all others', () => {
@@ -310,6 +325,16 @@ describe('commands', () => {
       }
   })
 
+  test('a kubectl that is killed has no result', () => {
+    const { start, next, namespace } = connect()
+    const selector = `--field-selector=metadata.name!=${namespace}`
+    start(`get serviceaccounts --watch ${selector}`, {}, true)
+    next('line')
+    const { stdout } = spawnSync('pgrep', ['-f', `^[^ ]*kubectl .*${selector}`], { encoding: 'utf8' })
+    process.kill(Number.parseInt(stdout, 10), 'SIGKILL')
+    expectError(() => next('exit'), /has ended kubectl with SIGKILL/)
+  })
+
   test('a command streams until it is interrupted', () => {
     const id = shared.start('get service web --watch -o name', {}, true)
     expect(shared.next('line').line).toBe('service/web')
@@ -319,21 +344,21 @@ describe('commands', () => {
 })
 
 describe('a broken connection', () => {
-  test.each(['down', 'silent'] as const)('time does not pass while the network is %s', async (state) => {
-    const { connection, find, namespace } = connect()
-    connection.watch(find('configmaps'))
-    await plane.setNetwork(state)
-    plane.admin(`create configmap missed -n ${namespace}`)
-    const untilMs = connection.elapsedMs
-    const repaired = plane.setNetwork('up', 1_500)
-    let event = connection.receive(untilMs)
-    while (event?.type === 'heartbeat') event = connection.receive(untilMs)
-    expect(event).toMatchObject({ type: 'write', object: { metadata: { name: 'missed' } } })
-    await repaired
-  })
-
-  test('a watch that cannot resume lists again', async () => {
+  test('a watch resumes with the writes that were delayed, or else lists again', async () => {
     const { connection, find, namespace, next } = connect()
+    connection.watch(find('configmaps'))
+    for (const state of ['down', 'silent'] as const) {
+      await plane.setNetwork(state)
+      plane.admin(`create configmap ${state} -n ${namespace}`)
+      const untilMs = connection.elapsedMs
+      const repaired = plane.setNetwork('up', 3_000)
+      const types: string[] = []
+      for (let event = connection.receive(untilMs); event; event = connection.receive(untilMs)) types.push(event.type)
+      expect(types.at(-1)).toBe('interruption')
+      expect(next('write').object.metadata.name).toBe(state)
+      await repaired
+    }
+
     connection.watch(find('podtemplates'))
     await plane.setNetwork('down')
     const object = {
@@ -351,7 +376,11 @@ describe('a broken connection', () => {
   })
 
   test.each(['down', 'silent'] as const)('a command has no result if the network stays %s', async (state) => {
-    const { connection, run, reports, namespace } = connect('test', SHORT_TIMEOUT_MS)
+    // On a busy machine, the setup itself can exceed the short limit.
+    const { connection, run, reports, namespace } = await vi.waitFor(
+      () => connect('test', SHORT_TIMEOUT_MS),
+      EVENTUALLY,
+    )
     await plane.setNetwork(state)
     expectError(() => run('get pods'), /cannot be reached/)
     expectError(() => connection.receive(0), /cannot be reached/)
@@ -408,11 +437,12 @@ describe('cleanup', () => {
   })
 
   function replaceNamespace(name: string): void {
-    plane.admin(`delete namespace ${name} --wait=false`)
+    // Without its finalizer, the namespace is left alone by its controller, and a second deletion removes it.
     plane.admin(`replace --raw /api/v1/namespaces/${name}/finalize -f -`, {
       ...JSON.parse(plane.admin(`get namespace ${name} -o json`)),
       spec: {},
     })
+    plane.admin(`delete namespace ${name} ${name} --wait=false --ignore-not-found`)
     plane.admin('create -f -', {
       apiVersion: 'v1',
       kind: 'Namespace',
@@ -444,7 +474,8 @@ describe('cleanup', () => {
       detached: true,
     })
     onTestFinished(() => void child.kill())
-    const namespace = String(await once(child.stdout, 'data')).trim()
+    const namespace = String(await Promise.race([once(child.stdout, 'data'), text(child.stderr)])).trim()
+    expect(namespace).toMatch(/^orrery-/)
     const listFolders = () => readdirSync(temporary).filter((name) => name.startsWith('orrery-'))
     const folder = join(temporary, listFolders()[0] as string)
     expectFileMode(folder, 0o700)

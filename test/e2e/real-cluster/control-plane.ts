@@ -21,7 +21,8 @@ export async function startControlPlane() {
     ? spawn('unshare', toUnshareArguments([process.execPath, ...args]))
     : spawn(process.execPath, args)
   host.stderr.pipe(process.stderr)
-  const [token] = await Promise.race([once(host.stdout, 'data'), once(host, 'exit')])
+  const exited = once(host, 'exit')
+  const [token] = await Promise.race([once(host.stdout, 'data'), exited])
   if (host.exitCode !== null) throw new Error('the control plane has not started')
   const startNetwork = async (name: string) => {
     const thread = new Worker(new URL('network-thread.js', import.meta.url), { workerData: socketPath, execArgv: [] })
@@ -61,7 +62,7 @@ export async function startControlPlane() {
     },
     async stop(): Promise<void> {
       host.stdin.end()
-      await Promise.all([once(host, 'exit'), ...networks.map(({ thread }) => thread.terminate())])
+      await Promise.all([exited, ...networks.map(({ thread }) => thread.terminate())])
       rmSync(folder, { recursive: true })
     },
   }

@@ -218,12 +218,53 @@ describe('a watch that cannot resume', () => {
     expect(cluster.now).toBe(endMs)
   })
 
+  test('does not extend a limit', () => {
+    server.at(5_000, () => server.relist('ConfigMap'))
+    writeAt(12_000, flag('off'))
+    expect(play((s) => s.eventually('off', (c) => !isOn(c), { within: '10s' }))).toMatch(/^inconclusive.*not resume/)
+  })
+
+  test('does not extend the limit of waitForReady', () => {
+    server.write(pod('False'))
+    server.at(5_000, () => server.relist('Pod'))
+    writeAt(12_000, pod('True'))
+    expect(play((s) => s.waitForReady({ within: '10s' }))).toMatch(/^failed/)
+  })
+
   test('repeats waitForReady, and spares an always of another kind', () => {
     server.write(pod('True'))
     server.at(5_000, () => server.relist('Pod'))
     expect(
       play((s) => [s.always('on', isOn), s.waitForReady({ stableFor: '10s' }), s.assert(cluster.now >= 15_000)]),
     ).toBe('passed')
+  })
+})
+
+describe('writes that an interruption delays from 2.1s to 3.9s', () => {
+  const isOff = (c: Cluster) => !isOn(c)
+
+  test.each<[string, string, (context: ScenarioContext) => unknown]>([
+    ['a limit before it', 'failed', (s) => s.eventually('off', isOff, { within: '1s' })],
+    ['a limit in it', 'inconclusive', (s) => s.eventually('off', isOff, { within: '3s' })],
+    ['a limit after it', 'passed', (s) => s.eventually('off', isOff, { within: '4s' })],
+    ['runUntil', 'inconclusive', (s) => s.runUntil(isOff, { within: '3s' })],
+    ['a longer runUntil', 'passed', (s) => s.runUntil(isOff, { within: '4s' })],
+    ['waitForReady', 'inconclusive', (s) => s.waitForReady({ within: '3s' })],
+    ['a window that would end in it', 'failed', (s) => [s.eventually('on', isOn, { stableFor: '3s' }), s.run('9s')]],
+    ['an always that holds', 'passed', (s) => s.always('exists', (c) => c.exists('configmaps', 'flag'))],
+    ['an always that is violated', 'failed', (s) => s.always('on', isOn)],
+    ['an assertion', 'passed', (s) => [s.run('3s'), s.assert(isOff(cluster))]],
+  ])('%s: %s', (_, status, body) => {
+    server.write(pod('False'))
+    isOn(cluster)
+    server.at(2_100, () => {
+      server.emit({ type: 'interruption' })
+      server.spend(1_800)
+      server.emit({ type: 'heartbeat' })
+      server.write(flag('off'))
+      server.write(pod('True'))
+    })
+    expect(play(body)).toMatch(new RegExp(`^${status}`))
   })
 })
 

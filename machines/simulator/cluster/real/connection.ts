@@ -48,6 +48,8 @@ export type RealEvent =
   | { readonly type: 'relist'; readonly resource: ResourceReference; readonly objects: readonly ApiObject[] }
   /** The server has answered and every watch is connected. This is sent about every two seconds. */
   | { readonly type: 'heartbeat' }
+  /** The objects are outdated until the next heartbeat. The events that the interruption has delayed follow that. */
+  | { readonly type: 'interruption' }
   /** A line of the standard output of a command that was started with `streams`. */
   | { readonly type: 'line'; readonly id: number; readonly line: string }
   /** The end of a command. It follows the command's writes to every watched resource. */

@@ -116,6 +116,11 @@ class RealCluster extends Cluster {
     return []
   }
 
+  override run(...args: Parameters<Cluster['run']>): void {
+    super.run(...args)
+    this.session.skipInterruption()
+  }
+
   override request(url: string, options: RequestOptions & LimitOptions = {}): RequestResult {
     return this.client.request(url, options)
   }

@@ -37,6 +37,7 @@ export class RealSession implements RealTimePeer {
   /** The events that `confirmConnection` has received ahead of the clock. */
   private readonly backlog: TimedRealEvent[] = []
   private lastId = 0
+  private isInterrupted = false
 
   constructor(connection: RealConnection, system: ActorSystem, clock: ClusterClock) {
     this.connection = connection
@@ -50,7 +51,7 @@ export class RealSession implements RealTimePeer {
   }
 
   get isConnected(): boolean {
-    return this.clock.now - this.lastHeartbeatMs <= MAX_SILENCE_MS
+    return !this.isInterrupted && this.clock.now - this.lastHeartbeatMs <= MAX_SILENCE_MS
   }
 
   /** Ends the running test as inconclusive, even if the script catches the error. */
@@ -119,11 +120,16 @@ export class RealSession implements RealTimePeer {
     return false
   }
 
+  /** Advances the clock past an interruption that it has stopped in, so that the script reads no outdated objects. */
+  skipInterruption(): void {
+    if (this.isInterrupted) this.clock.catchUp()
+  }
+
   /** See `ObjectMirror.confirmConnection`. */
   confirmConnection(): void {
     const { backlog, clock } = this
     const untilMs = this.lastHeartbeatMs + MAX_SILENCE_MS
-    for (let index = 0; ; index++) {
+    for (let index = 0; !this.isInterrupted; index++) {
       const event = backlog[index] ?? this.use((connection) => connection.receive(untilMs))
       if (event === undefined) break
       backlog[index] = event
@@ -145,6 +151,10 @@ export class RealSession implements RealTimePeer {
     switch (event.type) {
       case 'heartbeat':
         this.lastHeartbeatMs = event.atMs
+        this.isInterrupted = false
+        break
+      case 'interruption':
+        this.isInterrupted = true
         break
       case 'line':
         this.commands.get(event.id)?.onLine?.(event.line)

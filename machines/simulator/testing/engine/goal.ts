@@ -123,7 +123,8 @@ export class Goal {
     const faults = listScheduledFaults(cluster.system)
     this.restartOnNewFault(faults)
     // The condition may have been false in the writes that the watch of a real cluster has missed.
-    if (cluster.reader.mirror?.findGap(this.startMs ?? Infinity, this.condition.mirroredResources)) this.restart()
+    if (cluster.reader.mirror?.findGap(this.trueSinceMs ?? Infinity, this.condition.mirroredResources))
+      this.restartWindow()
     if (faults.some((fault) => isActiveGeneratedFault(fault, cluster.now))) return false
     const { withinMs } = this.definition.wait
     const { stableUntilMs = Infinity } = this.definition
@@ -138,6 +139,8 @@ export class Goal {
     if (this.advancesTime) this.schedulePoll(this.startMs, this.window === undefined ? deadlineMs : stableUntilMs)
     if (this.window === undefined) {
       if (cluster.now < deadlineMs) return true
+      const subject = `"${this.definition.name}" cannot be judged`
+      cluster.reader.mirror?.requireEveryWrite(subject, this.startMs, this.condition.mirroredResources)
       throw this.isStale(freshness) ? this.createStaleError(freshness) : this.createTimeoutError()
     }
     this.isReached = true

@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest'
-import { renameInComparison, renameInText, renameInValue, restoreDefault } from '#cli/real-cluster/rename'
+import {
+  listAmbiguousHosts,
+  renameInComparison,
+  renameInText,
+  renameInValue,
+  restoreDefault,
+} from '#cli/real-cluster/rename'
 import { renameInYaml } from '#cli/real-cluster/rename-yaml'
 
 const NS = 'orrery-0123456789'
@@ -16,6 +22,18 @@ test.each([
   `my-kubernetes.${NS}.svc`,
   'https://kubernetes.default.svc.cluster.local',
   'kubernetes.default:443',
+  `http://web.${NS}:80`,
+  `{"peer":"web.${NS}:80"}`,
+  `web.${NS}:$(WEB_PORT)`,
+  `DB_HOST="db-0.db.${NS}"`,
+  `psql --host db.${NS}`,
+  `wget -qO- web.${NS}/ready; cat site.default`,
+  `curl -so site.default web.${NS}`,
+  `until nc -z db.${NS} 5432`,
+  `search ${NS}.svc.cluster.local`,
+  `10-0-0-1.${NS}.pod.cluster.local`,
+  'nslookup kubernetes.default',
+  'const server = module.default',
   'nginx.conf.default',
   'http://web/a.default',
   'http://a.default.example.com',
@@ -43,6 +61,49 @@ test.each<{ value: unknown }>([
   {
     value: { kind: 'Secret', data: { host: btoa(`db.${NS}.svc`), binary: btoa('\xff db.default.svc'), invalid: '%' } },
   },
+  { value: { data: { url: btoa(`db.${NS}.svc`), HOST: `db.${NS}`, padded: `${btoa('db.default.svc')}\n` } } },
+  {
+    value: {
+      env: [
+        { name: 'DB_HOST', value: `db.${NS}`, other: 'db.default' },
+        { name: 'FILE', value: 'db.default' },
+        { value: 1 },
+      ],
+    },
+  },
+  { value: { tags: [{ name: 'DB_HOST', value: 'db.default' }], words: ['nc', 'db.default'] } },
+  { value: { command: ['run.default', 'nc', '-z', `db.${NS}`], args: ['curl', `a.${NS}`, `b.${NS}`, 'c'] } },
+  { value: { command: 'a', args: ['a', 1, null] } },
+  {
+    value: {
+      targetNamespace: NS,
+      watchedNamespaces: [NS],
+      subnamespace: 'default',
+      namespaceClass: 'default',
+      myNamespaceClass: 'default',
+    },
+  },
+  { value: { labels: { [NAME_LABEL]: 'other' }, key: NAME_LABEL, operator: 'default' } },
+  {
+    value: [
+      { op: 'add', path: '/namespaces/-', value: NS, from: 'default' },
+      { path: '/namespace', value: 'default' },
+    ],
+  },
+  { value: { nested: { op: 'add', path: '/namespace', value: 'default' } } },
+  ...['/namespaces/10', '/labels/kubernetes.io~1metadata.name'].map((path) => ({
+    value: [{ op: 'add', path, value: NS }],
+  })),
+  ...[
+    'matchLabels',
+    'selector',
+    'nodeSelector',
+    'stringData',
+    'annotations',
+    'parameters',
+    'volumeAttributes',
+    'options',
+  ].map((map) => ({ value: { spec: { [map]: { namespace: 'default' } } } })),
 ])('object %#', ({ value }) => {
   const written = JSON.parse(restoreDefault(JSON.stringify(value), NS))
   expect(renameInValue(written, NS)).toEqual(value)
@@ -64,9 +125,51 @@ test.each([
   ['name: &a default\nnamespace: *a', `name: &a default\nnamespace: "${NS}"`],
   ['{"namespace":"default"}', `{"namespace":"${NS}"}`],
   ['a: [namespace: default', 'a: [namespace: default'],
+  ['a: [{namespace: default}, b.default.svc]', `a: [{namespace: "${NS}"}, "b.${NS}.svc"]`],
+  ['a: 1\na: b\nnamespace: default', `a: 1\na: b\nnamespace: "${NS}"`],
+  ...[
+    'a: &a b\nc: *a',
+    'a: &a [1]\nc: *a',
+    'a: *unknown',
+    'a: &a 1\nc: *a',
+    'a: &a [*a]',
+    'a: [b]\na:',
+    'a: {b: c}\na:',
+    'a: [b]\na: c',
+    'metadata: {namespace: 1}',
+  ].map((text) => [text, text]),
 ])('YAML keeps all other bytes: %j', (text, expected) => expect(renameInYaml(text, NS)).toBe(expected))
 
 test('a token is not restored, because it is signed', () => {
   const token = `header.${btoa(`{"namespace":"${NS}"}`)}.signature`
   expect(restoreDefault(token, NS)).toBe(token)
+})
+
+test.each([
+  `{.metadata.namespace}=${NS}`,
+  `'{.claimRef.namespace}'=${NS}`,
+  `@.metadata.namespace != "${NS}"`,
+  'metadata.namespace=default-2',
+])('comparison: %s', (text) => {
+  expect(renameInComparison(restoreDefault(text, NS), NS)).toBe(text)
+})
+
+test.each(['metadata: {namespace: shop}', 'items: [{metadata: {namespace: shop}}]'])('%s is refused', (text) => {
+  expect(() => renameInYaml(text, NS)).toThrow(/^The namespace "shop" is refused.*only its own namespace/)
+})
+
+test('the name is restored in text and in base64', () => {
+  expect(restoreDefault(`${NS} "${btoa(NS)}" ${btoa(`a.${NS}`)}`, NS)).toBe(
+    `default "${btoa('default')}" ${btoa('a.default')}`,
+  )
+})
+
+test('the names that may be hosts are listed', () => {
+  const hosts = ['db-0.db.default,peer.default', { text: 'a\\nweb.default/b' }, btoa('cache-1.default'), undefined]
+  expect(listAmbiguousHosts(hosts)).toEqual(['db', 'peer', 'web', 'cache-1'])
+  expect(listAmbiguousHosts('kubernetes.default /etc/site.default a.defaults a.default.b')).toEqual([])
+})
+
+test('a document with many aliases is renamed', () => {
+  expect(renameInYaml(`a: &a b\nc: [${'*a,'.repeat(200)}]\nnamespace: default`, NS)).toContain(NS)
 })
