@@ -10,6 +10,7 @@ import {
   type RealEvent,
   type RealServer,
   type ResourceReference,
+  type StartOptions,
   type TimedRealEvent,
 } from '#cluster/real/connection'
 import type { KubectlCommandLine } from '#protocol/kubectl'
@@ -25,7 +26,7 @@ import {
   type WorkerEvent,
 } from './protocol.ts'
 import { createGuardError, throwIfRefused } from './refusals.ts'
-import { listAmbiguousHosts } from './rename.ts'
+import { listAmbiguousHosts, restoreDefault } from './rename.ts'
 import { describeRequest, toApiResponse, toRestRequest } from './requests.ts'
 import { WorkerClient } from './worker-client.ts'
 
@@ -115,11 +116,15 @@ class Connection implements RealConnection {
     return this.client.call('list', copyReference(resource))
   }
 
-  start(id: number, line: KubectlCommandLine, { streams = false } = {}): void {
+  start(id: number, line: KubectlCommandLine, { streams = false, isEncoded = false }: StartOptions = {}): void {
     const command = prepareCommand(line, this.options.namespace, join(this.options.folder, `command-${id}`))
-    this.checkAmbiguousHosts([command.argv, command.stdin, command.files.map(({ content }) => content)])
+    if (!isEncoded) this.checkAmbiguousHosts([command.argv, command.stdin, command.files.map(({ content }) => content)])
     this.commands.set(id, command)
-    this.client.call('start', id, command, streams)
+    this.client.call('start', id, command, { streams, isEncoded })
+  }
+
+  restoreDefault(text: string): string {
+    return restoreDefault(text, this.options.namespace)
   }
 
   interrupt(id: number): void {

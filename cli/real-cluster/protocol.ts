@@ -1,6 +1,6 @@
 /** The messages between a test and the thread that talks to a real cluster. */
 import { performance } from 'node:perf_hooks'
-import type { DiscoveredResource, RealEvent, ResourceReference } from '#cluster/real/connection'
+import type { DiscoveredResource, RealEvent, ResourceReference, StartOptions } from '#cluster/real/connection'
 import type { KubectlFile } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 
@@ -65,7 +65,7 @@ export interface SessionCalls {
   listServiceNames(): string[]
   /** Waits until the server answers and all watches are connected. Returns whether events may have been delayed. */
   confirm(): boolean
-  start(id: number, command: PreparedCommand, streams: boolean): void
+  start(id: number, command: PreparedCommand, options: StartOptions): void
   interrupt(id: number): void
   send(id: number, request: RestRequest): void
   /** Returns what could not be cleaned up. */

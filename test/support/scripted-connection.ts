@@ -114,6 +114,10 @@ export class ScriptedConnection implements RealConnection {
     })
   }
 
+  restoreDefault(text: string): string {
+    return text.replaceAll('orrery-scripted', 'default')
+  }
+
   interrupt(id: number): void {
     this.emit({ type: 'exit', id, result: { ...SUCCESS, exitCode: 130 } })
   }

@@ -1,6 +1,6 @@
 /** The asynchronous half of a connection. Its methods are the `SessionCalls`. */
 import { join } from 'node:path'
-import type { ResourceReference } from '#cluster/real/connection'
+import type { ResourceReference, StartOptions } from '#cluster/real/connection'
 import type { ApiObject } from '#protocol/objects'
 import { getErrorMessage } from '#runtime/error-message'
 import { NAMESPACES_PATH } from '../paths.ts'
@@ -99,13 +99,14 @@ export class Session implements AsyncCalls {
     return this.mirror.confirm()
   }
 
-  start(id: number, { argv, stdin, files, isEndless }: PreparedCommand, streams: boolean): void {
+  start(id: number, { argv, stdin, files, isEndless }: PreparedCommand, { streams, isEncoded }: StartOptions): void {
     for (const { path, content } of files) if (content !== undefined) writePrivateFile(path, content)
     const flags = [`--kubeconfig=${this.kubeconfig}`, `--cache-dir=${join(this.options.folder, 'cache')}`]
     const startMs = readClock()
     const kubectl = new KubectlProcess([...flags, ...argv], stdin)
     this.commands.set(id, kubectl)
-    if (streams) kubectl.onLine((line) => this.queue.add({ type: 'line', id, line: this.restore(line) }))
+    if (streams)
+      kubectl.onLine((line) => this.queue.add({ type: 'line', id, line: isEncoded ? line : this.restore(line) }))
     void kubectl.output.then(async ({ exitCode, stdout, stderr }) => {
       this.commands.delete(id)
       if (kubectl.signal !== null && !kubectl.isInterrupted)

@@ -335,6 +335,14 @@ describe('commands', () => {
     expectError(() => next('exit'), /has ended kubectl with SIGKILL/)
   })
 
+  test.each([true, false])('base64 in a line is left alone if the command is encoded (%s)', (isEncoded) => {
+    const { connection, namespace, next } = shared
+    const argv = ['get', 'service/web', `--template=${btoa(namespace)}`]
+    connection.start(-1 - Number(isEncoded), { command: 'line', argv, text: '' }, { streams: true, isEncoded })
+    expect(atob(next('line').line)).toBe(isEncoded ? namespace : 'default')
+    next('exit')
+  })
+
   test('a command streams until it is interrupted', () => {
     const id = shared.start('get service web --watch -o name', {}, true)
     expect(shared.next('line').line).toBe('service/web')

@@ -1,5 +1,5 @@
 /** `request` and `traffic` over a scripted connection. client-script.slow.test.ts tests what runs in the pod. */
-import { beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, test, vi } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createRealCluster } from '#cluster/real/real-cluster'
 import type { TrafficOptions } from '#cluster/traffic'
@@ -59,6 +59,14 @@ test('a result has what a client can see, and refuses the rest', () => {
   const result = cluster.request('web.default.svc')
   expect({ ...result }).toEqual({ status: 200, headers: {}, body: 'hello', durationMs: 5 })
   expect(play(() => expect(() => result.pod).toThrow())).toMatch(/^inconclusive.*"pod" of a request's result/)
+})
+
+test("the namespace's name is restored only after the length of a response has been read", () => {
+  const start = vi.spyOn(server, 'start')
+  const response = btoa('HTTP/1.1 200 OK\r\ncontent-length: 15\r\n\r\norrery-scripted')
+  print('sent 0 0', `data 0 ${response}`, 'ended 0 5000 0', 'stopped')
+  expect(cluster.request('web').body).toBe('default')
+  expect(start.mock.calls[0]?.at(-1)).toEqual({ streams: true, isEncoded: true })
 })
 
 test('traffic has the ordinary statistics', () => {

@@ -60,6 +60,13 @@ export type RealEvent =
 /** `atMs` is the time of arrival, in milliseconds since `epochMs`. It never decreases. */
 export type TimedRealEvent = RealEvent & { readonly atMs: number }
 
+export interface StartOptions {
+  /** Whether each line of the standard output becomes an event. Default false. */
+  readonly streams?: boolean
+  /** Whether the input and the lines carry encoded messages, whose lengths a translation would break. Default false. */
+  readonly isEncoded?: boolean
+}
+
 /**
  * One fresh namespace of a real cluster. Every method blocks for a limited time at most. Each but `close` throws a
  * `RealClusterError` when the connection has failed, or when the test has asked for something that is refused.
@@ -78,7 +85,9 @@ export interface RealConnection {
   /** Returns the present objects of a resource, from a consistent read. */
   list(resource: ResourceReference): readonly ApiObject[]
   /** Starts the real kubectl with the test's ServiceAccount. `id` is any number that has not been used yet. */
-  start(id: number, command: KubectlCommandLine, options?: { readonly streams?: boolean }): void
+  start(id: number, command: KubectlCommandLine, options?: StartOptions): void
+  /** Replaces the real name of the namespace with `default`. */
+  restoreDefault(text: string): string
   /** Ends a command as Ctrl-C would. Its `exit` follows, with what it has printed. */
   interrupt(id: number): void
   /** Sends an API request with the test's ServiceAccount. */

@@ -19,7 +19,7 @@ const MAX_SILENCE_MS = 6_000
 export type ObjectEvent = Extract<RealEvent, { readonly type: 'write' | 'relist' }>
 
 /** The listeners are called while the clock advances, at the time of arrival and before the cluster's observers. */
-interface CommandListeners {
+export interface CommandListeners {
   /** Receives each line of the standard output as it is printed. */
   readonly onLine?: ((line: string) => void) | undefined
   readonly onExit?: (result: KubectlResult) => void
@@ -81,10 +81,10 @@ export class RealSession implements RealTimePeer {
    *
    * @returns A function that interrupts the command if it is still running.
    */
-  start(command: KubectlCommandLine, listeners: CommandListeners): () => void {
+  start(command: KubectlCommandLine, listeners: CommandListeners, { isEncoded = false } = {}): () => void {
     const id = ++this.lastId
     this.commands.set(id, listeners)
-    this.use((connection) => connection.start(id, command, { streams: listeners.onLine !== undefined }))
+    this.use((connection) => connection.start(id, command, { streams: listeners.onLine !== undefined, isEncoded }))
     return () => {
       if (this.commands.has(id)) this.use((connection) => connection.interrupt(id))
     }

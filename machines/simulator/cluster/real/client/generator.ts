@@ -8,7 +8,7 @@ import type { ClusterClock } from '../../clock.ts'
 import { createCommandLine } from '../../kubectl-line.ts'
 import type { KubectlResult } from '../../kubectl-result.ts'
 import { RealClusterError } from '../connection.ts'
-import type { RealSession } from '../session.ts'
+import type { CommandListeners, RealSession } from '../session.ts'
 import { CLIENT_CONTAINER } from './pod.ts'
 import { toRequestResult } from './result.ts'
 import { type ClientPlan, createClientScript, createStopScript, parseClientLine } from './script.ts'
@@ -47,13 +47,14 @@ export class TrafficGenerator {
     this.context = this.createContext()
     this.nextDueMs = session.presentMs
     this.stopObserving = clock.addObserver(() => this.checkProgress())
-    session.start(this.toCommand(createClientScript(plan)), {
+    const listeners: CommandListeners = {
       onLine: (line) => session.use(() => this.handleLine(line)),
       onExit: (result) => {
         if (!this.hasFinished) this.failWithExit(result)
         this.stopObserving()
       },
-    })
+    }
+    session.start(this.toCommand(createClientScript(plan)), listeners, { isEncoded: true })
     this.waitUntil(() => this.context.sent > 0, 0)
   }
 
@@ -112,7 +113,10 @@ export class TrafficGenerator {
       request.base64 += line.base64
       return
     }
-    const result = toRequestResult(this.plan.payload, line, decodeBase64(request.base64).bytes)
+    const received = toRequestResult(this.plan.payload, line, decodeBase64(request.base64).bytes)
+    const result: typeof received = JSON.parse(
+      this.session.use((connection) => connection.restoreDefault(JSON.stringify(received))),
+    )
     const hasStalled = this.lastLateIndex >= line.index || line.durationMs > this.plan.timeoutMs + MAX_STALL_MS
     if (hasStalled && result.failure?.error === 'timeout')
       this.fail('was short of CPU while a request timed out. Lower perSecond, or use a less busy cluster')
