@@ -3,9 +3,16 @@ import { expect, test } from 'vitest'
 import { builtInMachines } from '#machines/catalogue'
 import { listFiles, readText } from './files.ts'
 
+/** The `spawn` of Node.js starts a child process, not an actor. */
+function removeNodeSpawn(code: string): string {
+  if (!/\bspawn\b[^{}]*\} from 'node:child_process'/.test(code)) return code
+  return code.replaceAll(/(?<![.\w])spawn\(/g, '(')
+}
+
 const sources = [...listFiles('machines'), ...listFiles('cli')]
   .filter((path) => path.endsWith('.ts') && !path.endsWith('.generated.ts'))
   .map((path) => ({ path, code: readText(path).replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*/gm, '') }))
+  .map(({ path, code }) => ({ path, code: removeNodeSpawn(code) }))
 
 const findAll = (pattern: RegExp): string[] =>
   sources.flatMap(({ path, code }) => [...code.matchAll(pattern)].map(([match]) => `${path}: ${match}`))
@@ -43,8 +50,6 @@ test('every spawn names its machine, which the compiler compares with the addres
       .map((match) => match.slice(0, match.indexOf(':')))
       .sort(),
   ).toEqual([
-    // A child process, not an actor.
-    'cli/operator/process-group.ts',
     // A controller. All controllers have one protocol.
     'machines/control-plane/apiextensions/index.ts',
     // The request handlers, whose inputs are typed by machine.

@@ -8,9 +8,11 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFin
 import { connectToRealCluster } from '#cli/real-cluster/connect'
 import { createCluster } from '#cluster/create'
 import type { KubectlResult } from '#cluster/kubectl-result'
+import { createRealCluster } from '#cluster/real/real-cluster'
 import { expectFileMode, skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { explainMissing } from '#test/support/real-kubernetes'
 import { createTempDirectory } from '#test/unit/cli/helpers'
+import { runScenario, scenario } from '#testing/scenario/scenario'
 import { createDriver, type Driver } from './connection-driver.ts'
 import { RELEASE, STRIP_TYPES, startControlPlane } from './control-plane.ts'
 
@@ -395,6 +397,23 @@ describe('a broken connection', () => {
     if (state === 'silent') return
     connection.close()
     expect(reports.at(-1)).toContain(`kubectl --context test delete namespace ${namespace}`)
+  })
+
+  test('a wait whose limit passes during an outage is inconclusive', () => {
+    const { connection, namespace } = connect()
+    const cluster = createRealCluster(connection, {})
+    let isInterrupted = false
+    const hasMap = (): boolean => {
+      const exists = cluster.exists('configmaps', 'late')
+      if (isInterrupted) return exists
+      isInterrupted = true
+      void plane.setNetwork('silent')
+      plane.admin(`create configmap late -n ${namespace}`)
+      void plane.setNetwork('up', 3_000)
+      return exists
+    }
+    const waiting = scenario('waiting', {}, (s) => s.eventually('it exists', hasMap, { within: '1s', stableFor: 0 }))
+    expect(runScenario(waiting, { cluster }).status).toBe('inconclusive')
   })
 
   test('a command that watches does not end quietly', async () => {

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Worker } from 'node:worker_threads'
+import { MessageChannel, Worker } from 'node:worker_threads'
 import { splitWords } from '#cluster/split-words'
 import { canIsolate, toUnshareArguments } from '#test/support/real-kubernetes'
 
@@ -57,8 +57,9 @@ export async function startControlPlane() {
         stdio: 'pipe',
       }).trim(),
     async setNetwork(state: 'up' | 'down' | 'silent', afterMs = 0): Promise<void> {
-      networks[0].thread.postMessage({ state, afterMs }, [])
-      await once(networks[0].thread, 'message')
+      const { port1, port2 } = new MessageChannel()
+      networks[0].thread.postMessage({ state, afterMs, replyPort: port2 }, [port2])
+      await once(port1, 'message')
     },
     async stop(): Promise<void> {
       host.stdin.end()

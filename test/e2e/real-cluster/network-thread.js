@@ -31,6 +31,6 @@ parentPort.on('message', (change) => {
   setTimeout(() => {
     state = change.state
     sockets.forEach(applyState)
-    parentPort.postMessage(state, [])
+    change.replyPort.postMessage(state, [])
   }, change.afterMs)
 })
