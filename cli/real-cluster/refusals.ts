@@ -16,6 +16,7 @@ export function requireOwnNamespace(namespace: string | undefined): void {
 }
 
 const ACCOUNT = `[Uu]ser "system:serviceaccount:default:${ACCOUNT_NAME}"`
+const DEFINITION_DENIAL = new RegExp(`${ACCOUNT} cannot (?:create|patch|update) resource "customresourcedefinitions"`)
 const DENIALS: readonly (readonly [pattern: RegExp, explanation: string])[] = [
   [new RegExp(`${POLICY_MESSAGE_PREFIX}(.*)`), 'it involves'],
   [new RegExp(`${ACCOUNT} (cannot .*)`), 'a test is confined to the objects in its namespace, and'],
@@ -26,8 +27,13 @@ const DENIALS: readonly (readonly [pattern: RegExp, explanation: string])[] = [
 
 /** @throws {RealClusterError} When the server's errors or warnings in `text` come from one of the guards. */
 export function throwIfRefused(what: string, text: string): void {
+  const unescaped = text.replaceAll('\\"', '"')
+  if (DEFINITION_DENIAL.test(unescaped))
+    throw new RealClusterError(
+      `${what} is refused on a real cluster: a test cannot create or change customresourcedefinitions. Apply the same definition to the cluster yourself first.`,
+    )
   for (const [pattern, explanation] of DENIALS) {
-    const detail = pattern.exec(text.replaceAll('\\"', '"'))?.[1]
+    const detail = pattern.exec(unescaped)?.[1]
     if (detail !== undefined) throw createGuardError(what, `${explanation} ${detail}`)
   }
 }

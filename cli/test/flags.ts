@@ -35,7 +35,7 @@ const createScenarioFlags = () =>
     .option('--etcd-linearizable', 'also check that etcd reads, writes and watches are consistent')
     .option('--settles', 'at the end, every workload must become ready and stay ready')
     .option('--stable-for <duration>', 'how long a condition must stay true (default: at least 1m)', parseDurationFlag)
-    .option('--within <duration>', 'the timeout of eventually() and --settles (default: 10m)', parseDurationFlag)
+    .option('--within <duration>', 'the limit for conditions and readiness (default: 10m)', parseDurationFlag)
     .option('--context <name>', 'run once on the real cluster of this kubeconfig context', parseContextFlag)
     .addOption(
       new Option('--systematic', 'inject faults at every API write, singly and then in pairs').conflicts([

@@ -22,10 +22,14 @@ const NORMAL_DELETION_MS = 120_000
 export async function describeOtherRuns(api: ApiClient): Promise<string[]> {
   const { items } = await api.get<{ items: Namespace[] }>(`${NAMESPACES_PATH}?labelSelector=${RUN_LABEL}`)
   const lines: string[] = []
-  const active = items.filter((each) => !isTerminating(each)).map(({ metadata }) => metadata.name)
+  const active = items.filter((each) => !isTerminating(each))
   if (active.length > 0) {
-    const command = suggestCommand(api.options.context, `delete namespace ${active.join(' ')}`)
-    lines.push(`Other runs have namespaces on this cluster. If those runs have ended, run: ${command}`)
+    const names = active.map(({ metadata }) => `${metadata.name} (created ${metadata.creationTimestamp})`)
+    // A command with these names could be pasted without thought, and would then end the tests of other people.
+    const command = suggestCommand(api.options.context, 'delete namespace NAME')
+    lines.push(
+      `Other runs have namespaces that may still be in use: ${names.join(', ')}. Remove a leftover with: ${command}`,
+    )
   }
   for (const { metadata, status } of items.filter(isTerminating)) {
     if (Date.now() - Date.parse(metadata.deletionTimestamp as string) < NORMAL_DELETION_MS) continue

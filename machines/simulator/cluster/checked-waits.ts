@@ -84,14 +84,14 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
   throw new WaitTimeoutError(`not within ${within}: ${name}`, cluster, describeUnmetCondition(cluster, log))
 }
 
-export function waitForReady(cluster: WaitTarget, options?: WaitOptions): void {
-  const { within, stableForMs } = resolveWait('waitForReady', options)
+export function waitForReady(cluster: WaitTarget, options: WaitOptions | undefined, defaults: WaitOptions): void {
+  const { within, stableForMs } = resolveWait('waitForReady', options, defaults)
   cluster.clock.checkedWaits++
   const {
     workloads,
     problems,
     isStale = false,
-  } = awaitReadiness(cluster, { within: options?.within, stableFor: stableForMs })
+  } = awaitReadiness(cluster, { within: options?.within ?? defaults.within, stableFor: stableForMs })
   rejectUnmodelled(cluster)
   const unready = workloads.find(({ ready }) => !ready)?.object
   if (problems.length > 0)

@@ -32,6 +32,7 @@ const MEMBER_SUPPORT: Readonly<Record<keyof Cluster, 'works' | 'refused'>> = {
   queries: 'works',
   history: 'works',
   real: 'works',
+  waitDefaults: 'works',
   system: 'works',
   profile: 'works',
   now: 'works',

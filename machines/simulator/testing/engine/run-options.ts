@@ -7,7 +7,7 @@ import { durationSchema, parseOptions } from '#runtime/options/parse'
 
 /**
  * The options that every kind of test gives to its runs. `within` and `stableFor` are the defaults for `eventually`,
- * `always` and `settles`.
+ * `always`, `settles` and a scenario's `waitForReady`.
  */
 export interface CommonRunOptions extends WaitOptions {
   /**

@@ -126,6 +126,10 @@ test("a flag that kubectl lacks is told from one that a container's program lack
 
 test.each([
   ['denied request: kube-orrery refuses externalIPs', 'it involves externalIPs. Change'],
+  [
+    'User "system:serviceaccount:default:kube-orrery" cannot patch resource "customresourcedefinitions"',
+    'yourself first',
+  ],
   ['User \\"system:serviceaccount:default:kube-orrery\\" cannot get nodes', 'its namespace, and cannot get nodes'],
   ['user "system:serviceaccount:default:kube-orrery" grants permissions not currently held:\n{a}', 'such as {a}'],
   ['would violate PodSecurity "baseline:latest": hostPID', 'its pods violate PodSecurity "baseline:latest": hostPID'],
