@@ -57,3 +57,17 @@ test('a budget limits the points, and the random runs still follow', () => {
   }
   expect(runSearch(createSeedStrategy(createSiteScenario('record'), options), undefined, pacer)).toMatchObject(expected)
 })
+
+test('a budget that ends before the first point gives no pass', () => {
+  const pacer = {
+    notePlan: () => undefined,
+    noteResult: () => undefined,
+    isOver: () => true,
+    getHints: () => undefined,
+  }
+  const strategy = createSeedStrategy(createSiteScenario('record'), { faults: ['crash'], seeds: 1 })
+  expect(runSearch(strategy, undefined, pacer)).toMatchObject({
+    status: 'inconclusive',
+    inconclusive: [{ property: 'fault points' }],
+  })
+})

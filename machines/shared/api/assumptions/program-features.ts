@@ -13,7 +13,7 @@ export const PROGRAM_GAPS = {
   'skipped-command': {
     category: 'assumed',
     assumed: 'A Node.js program does not need a command of its start that was skipped. A failure is inconclusive.',
-    override: "Install the command in the program's package, or give the container a `command` without it.",
+    override: "Add the command or file to the program's package, or give the container a `command` without it.",
   },
   'stand-in-limit': {
     category: 'assumed',
