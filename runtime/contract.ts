@@ -39,12 +39,16 @@ export interface CallLostEvent {
   readonly type: 'call.lost'
   readonly channel: string
   readonly reason: 'refused' | 'reset'
+  /** Set if connecting timed out: `dial` for an unreachable host, and `handshake` for a paused process. */
+  readonly timeout?: 'dial' | 'handshake'
 }
 /** The stream on `channel` was ended by the server (`ended`), or failed for a reason listed in `CallLostEvent`. */
 export interface StreamEndedEvent {
   readonly type: 'stream.ended'
   readonly channel: string
   readonly reason: 'ended' | 'refused' | 'reset'
+  /** Set if connecting timed out: `dial` for an unreachable host, and `handshake` for a paused process. */
+  readonly timeout?: 'dial' | 'handshake'
 }
 /** Delivered to the server of a stream when the client closes the stream or terminates. */
 export interface StreamClosedEvent {

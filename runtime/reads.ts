@@ -33,6 +33,8 @@ export interface ReadListener {
   onSystemRead(system: object): void
   onFieldRead(read: FieldRead): void
   onObjectRead(read: ObjectRead): void
+  /** Returns what a condition receives in place of the object that it has queried, if anything. */
+  replaceObject?(object: object): object | undefined
   /**
    * Something else was read, such as the counters of some traffic. `describe` returns one line for a report.
    *
@@ -120,6 +122,10 @@ export function reportRead<System extends object>(system: System): System {
 }
 
 export const reportObjectRead = (system: object, read: ObjectRead): void => findListener(system)?.onObjectRead(read)
+
+/** Returns the object, or the replacement with which a failed condition is explained. */
+export const toQueryResult = <T extends object>(object: T): T =>
+  (evaluation?.listener.replaceObject?.(object) as T | undefined) ?? object
 
 export const reportOtherRead = (system: object, id: string, describe: () => string, cumulativeSinceMs?: number): void =>
   findListener(system)?.onOtherRead?.(id, describe, cumulativeSinceMs)

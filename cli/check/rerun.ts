@@ -1,8 +1,9 @@
 /** Builds the command that reproduces a finding without its recording, which holds Secrets and must stay private. */
 import type { CommandUnknownOpts } from '@commander-js/extra-typings'
 import { listScalars } from '#base/collections/scalars'
+import { SENSITIVE_NAME } from '#base/credentials'
 import type { Finding } from '#check/types'
-import { REDACTED, SENSITIVE_NAME } from '#inspection/redact'
+import { REDACTED } from '#inspection/redact'
 import type { ApiObject } from '#protocol/objects'
 import { toRelativePath } from '../input/confine.ts'
 import { redactSecrets } from '../output/filter.ts'

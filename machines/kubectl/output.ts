@@ -79,13 +79,21 @@ const formatMultilineError = (prefix: string, messages: ReadonlySet<string>): st
     ? prefix + [...messages].join('')
     : [prefix, ...[...messages].map((message) => `* ${message}`)].join('\n')
 
-export const toConnectionFailure = ({ reason }: CallLostEvent | StreamEndedEvent): KubectlFailure =>
-  reason === 'refused'
+const CONNECT_TIMEOUT_MESSAGES = { dial: 'dial tcp: i/o timeout', handshake: 'net/http: TLS handshake timeout' }
+
+export function toConnectionFailure({ reason, timeout }: CallLostEvent | StreamEndedEvent): KubectlFailure {
+  if (timeout !== undefined)
+    return {
+      reason: 'RequestTimeout',
+      message: `Unable to connect to the server: ${CONNECT_TIMEOUT_MESSAGES[timeout]}`,
+    }
+  return reason === 'refused'
     ? {
         reason: 'ConnectionRefused',
         message: 'The connection to the server was refused - did you specify the right host or port?',
       }
     : { reason: 'ConnectionReset', message: 'Unable to connect to the server: EOF' }
+}
 
 /** Go's HTTP client timed out waiting for response headers. */
 export const REQUEST_TIMEOUT_FAILURE: KubectlFailure = {

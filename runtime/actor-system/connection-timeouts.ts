@@ -1,7 +1,7 @@
 /**
  * Timeouts for requests to an unresponsive peer. A request on an existing connection fails when the HTTP/2 health check
  * does (see faults.ts). A request that needs a new connection fails at its connect timeout. It was never sent, so it is
- * reported as `refused` and does not arrive after the outage.
+ * reported as `refused` with a `timeout`, and does not arrive after the outage.
  */
 import type { Address } from '../contract.ts'
 import type { OpenChannel } from './channel-table.ts'
@@ -68,12 +68,9 @@ export function handleConnectTimeout(state: ActorSystemState, { from, number, ke
   const channel = findChannel(state, from, number)
   if (channel === undefined || !removePendingRequest(state, outageKey, number)) return
   state.streams.delete(number)
-  enqueueDisconnectNotice(state, {
-    from: channel.to,
-    to: from,
-    event: createChannelLostEvent(channel, 'refused'),
-    number,
-  })
+  const timeout = outageKey.includes('>') ? 'dial' : 'handshake'
+  const event = { ...createChannelLostEvent(channel, 'refused'), timeout }
+  enqueueDisconnectNotice(state, { from: channel.to, to: from, event, number })
 }
 
 /** Whether an item is the connect timeout of a request whose client has given up, so that it will do nothing. */

@@ -39,9 +39,12 @@ export class MachineCrashedError extends Error {
   override name = 'MachineCrashedError'
   /** The id of the machine that threw. */
   readonly machine: string | undefined
+  /** The message without the time, seed and delivery number. */
+  readonly summary: string
 
-  constructor(message: string, options: ErrorOptions & { readonly machine?: string } = {}) {
-    super(message, options)
+  constructor(summary: string, options: ErrorOptions & { readonly machine?: string; readonly position?: string } = {}) {
+    super(options.position === undefined ? summary : `${options.position}, ${summary}`, options)
+    this.summary = summary
     this.machine = options.machine
   }
 }
@@ -208,9 +211,10 @@ export class ActorStepper {
     const { now, cause, options } = this.state
     if (isAssertionError(error) || error instanceof ActorUsageError) this.observers.defer(error)
     else if (!(error instanceof DiskFullError)) {
-      const location = `${item.to} (${logic.id}) at ${formatVirtualTime(now)}, delivery ${cause}, seed ${options.seed}`
-      const message = `${location} crashed on ${item.event.type} from ${item.from}: ${getErrorMessage(error)}`
-      const failure = new MachineCrashedError(message, { cause: error, machine: logic.id })
+      const sender = item.from === '' || item.from === item.to ? '' : ` from ${item.from}`
+      const message = `actor ${item.to} (${logic.id}) crashed on the event ${item.event.type}${sender}: ${getErrorMessage(error)}`
+      const position = `At ${formatVirtualTime(now)} (seed ${options.seed}, delivery ${cause})`
+      const failure = new MachineCrashedError(message, { cause: error, machine: logic.id, position })
       if (options.strict) {
         this.observers.finishFailedStep(() => this.keepFailure(item.to, actor, error))
         throw failure

@@ -202,7 +202,7 @@ export function describeUnmetCondition(cluster: ObservedCluster, log: ReadLog) {
     .filter((line) => !blockers.includes(line) && !errors.includes(line))
     .map((line) => `  ${line}`)
   const details = [
-    ...log.describeReads(),
+    ...log.describeFailure(),
     ...addLabel('Blocked by', blockers),
     ...errors,
     ...(others.length > 0 ? ['These problems of listed objects may be unrelated:', ...others] : []),

@@ -1,5 +1,6 @@
 /** Records the XState actors inside Node.js programs like the actors of the simulation. */
 import { createMachine, type StateValue } from 'xstate'
+import { SENSITIVE_NAME } from '#base/credentials'
 import { isProcessRunning } from '#cluster-core/queries/programs'
 import type { ContainerContext } from '#node/workload/container-context'
 import { findMachineStep, type ProgramActorStepped } from '#node/workload/node-process/observation'
@@ -9,7 +10,7 @@ import { describeStatechart, listActiveStatePaths, type Statechart } from '#runt
 import type { TraceRecord } from '#runtime/trace'
 import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
 import { formatEventType, toProgramMachineId } from './labels.ts'
-import { REDACTED, SENSITIVE_NAME, type SecretRedactor } from './redact.ts'
+import { REDACTED, type SecretRedactor } from './redact.ts'
 import type { TraceStep, TraceStepDetails } from './trace.ts'
 
 /** The part of a trace recorder that this one writes to. */

@@ -4,13 +4,6 @@ import { encodeBase64 } from '#base/encoding/base64'
 import type { ApiObject } from '#protocol/objects'
 
 export const REDACTED = '<redacted>'
-/** The name of a variable, flag or value that is likely to hold a secret. */
-export const SENSITIVE_NAME = /pass|pwd|secret|token|credential|key$|salt|dsn$|webhook|auth$/i
-
-/** Whether a text has a URL with a user, or assigns to a sensitive name, as `user=a;password=b` does. */
-export const hasCredentials = (text: string): boolean =>
-  /(:\/\/|:)[^/\s]*@/.test(text) ||
-  (text.match(/[\w-]+(?=["']?[=: ])/g) ?? []).some((name) => SENSITIVE_NAME.test(name))
 
 /** Tools such as kubectl and kapp copy a whole Secret into an annotation, so only these annotations are kept. */
 const PUBLIC_ANNOTATION = /^(kubernetes\.io\/service-account\.|meta\.helm\.sh\/)/

@@ -131,7 +131,7 @@ test('the readiness of a node follows its runtime, whatever set the timer of the
   cluster.run('55s')
   expect(ask(cluster, 'node/node-1')).toMatch(/\?\n.*containerd on node-1 was stopped\n.*runtime is down$/)
   cluster.run('25s')
-  expect(ask(cluster, 'node/node-1')).toMatch(/\?\n.*containerd on node-1 was started\n.*Ready=True/)
+  expect(ask(cluster, 'node/node-1')).toMatch(/\?\n.*was stopped\n.*containerd on node-1 was started\n.*Ready=True/)
 })
 
 test('pressure and its eviction are caused by the resource that ran out', () => {

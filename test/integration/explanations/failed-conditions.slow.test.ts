@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { traceCluster } from '#cli/inspector/report'
 import { toRecordedFailure } from '#cli/test/recording-setup'
+import { ReadLog } from '#cluster-core/queries/read-log'
 import { listChanges } from '#inspection/changes/changes'
 import { explainRun, findDefaultSelection, findOpeningStep } from '#inspection/summary'
 import { ClusterTrace } from '#inspection/trace'
@@ -43,7 +44,7 @@ test.each<[string, ScenarioBody, RegExp]>([
       always('no label', (c) => c.object('deployments', 'web')?.metadata.labels?.['a'] === undefined)
       kubectl.label('deployment/web', { a: 'b' })
     },
-    /Changed by: +kubectl .*Deployment default\/web/,
+    /web: metadata.labels.a = "b"\n +Changed by: +kubectl .*Deployment default\/web/,
   ],
   [
     'an invariant that never held',
@@ -115,4 +116,41 @@ test('the HTML report has the same explanation', () => {
   const { lines = [] } = explainRun(trace, findOpeningStep(trace)) ?? {}
   expect(lines.at(-1)?.label).toBe('Changed by')
   expect(lines.map(({ text }) => text)).toEqual(failure?.explanation?.lines.map(({ text }) => text))
+})
+
+test.each([
+  ['configmap', 'mode', 'data.mode = "slow"'],
+  ['configmap', 'a.b', 'data["a.b"] = undefined'],
+  ['configmap', 'password', 'data.password = (not shown: may be secret)'],
+  ['configmap', 'url', 'data.url = (not shown: may be secret)'],
+  ['secret', 'mode', 'data.mode = (not shown: may be secret)'],
+])('a failure names the field of a %s that was read: %s', (kind, key, expected) => {
+  const result = run(({ kubectl, eventually }) => {
+    const literals = '--from-literal=mode=slow --from-literal=password=abc --from-literal=url=db://a:b@c'
+    kubectl(`create ${kind === 'secret' ? 'secret generic' : kind} app ${literals}`)
+    eventually('fast', (c) => c.object(kind as 'configmaps', 'app')?.data?.[key] === 'fast', { within })
+  })
+  expect(formatDiagnostics(result)).toContain(`default/app: ${expected}`)
+})
+
+test('harm that is reported after an outage is traced to its start', () => {
+  const result = run(({ always, cluster, faults }) => {
+    always('two ready', (c) => c.deployment('web').readyReplicas === 2)
+    faults.inject({ kind: 'power', host: cluster.deployment('web').pods[0]?.spec.nodeName ?? '', duration: '1s' })
+    cluster.run('30s')
+  })
+  expect(formatDiagnostics(result)).toMatch(/Because: +node-\d lost power\n +node-\d was powered on/)
+})
+
+test('a condition that advances time is not called again for its report', () => {
+  const cluster = base.fork()
+  const condition = () => {
+    cluster.kubectl('get nodes')
+    return cluster.object('deployments', 'web')?.spec.replicas === 9
+  }
+  const log = new ReadLog(cluster.reader)
+  log.record(condition)
+  const { now } = cluster
+  expect(log.describeFailure().join()).toContain('exists = true')
+  expect(cluster.now).toBe(now)
 })

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { createCluster } from '#cluster/create'
+import { runKubectl } from '#cluster/run-kubectl'
 import { runTaskSync } from '#testing/engine/task'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
@@ -80,4 +81,30 @@ test('a systematic search says that it spares the actor', () => {
 
 test.each(['snapshot', 'pod'])('spawn suggests no unrelated option for %s', (name) => {
   expect(() => base.spawn(account, { [name]: 'x' })).toThrow(`${name}: unknown field. Choose from host, id,`)
+})
+
+test('an exception in an actor is reported with its source line', () => {
+  const fail = () => {
+    throw new Error('no funds')
+  }
+  const text = report(({ cluster, run }) => {
+    cluster.spawn(createMachine({ id: 'payer', after: { 1000: { actions: fail } } }))
+    run('2s')
+  })
+  expect(text).toMatch(/actor payer\/workstation \(payer\) crashed on the event xstate.after.1000.payer: no funds/)
+  expect(text).toMatch(/thrown at spawned-actors.test.ts:\d+/)
+  expect(text).not.toContain('delivery')
+})
+
+test.each([
+  [{ kind: 'partition', from: 'node-1' }, 'i/o timeout'],
+  [{ kind: 'power', host: 'cp-1' }, 'i/o timeout'],
+  [{ kind: 'pause', process: 'kube-apiserver/cp-1' }, 'TLS handshake timeout'],
+  [{ kind: 'stop', process: 'kube-apiserver/cp-1' }, 'was refused'],
+] as const)('runKubectl tells a timeout from a refusal: %o', (fault, message) => {
+  const cluster = base.fork()
+  cluster.faults.inject(fault)
+  cluster.run('1s')
+  cluster.spawn(createMachine({ id: 'reader', invoke: { src: runKubectl, input: 'get nodes' } }), { host: 'node-1' })
+  expect(() => cluster.run('40s')).toThrow(message)
 })

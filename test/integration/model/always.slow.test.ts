@@ -146,3 +146,23 @@ test.each([
   expect(status).toBe('passed')
   expect(cluster.system.idle.skippedMs).toBeGreaterThan(3_000_000)
 })
+
+test('the summary has the shortest failure that the fault search of any case has found', async () => {
+  const plan = planModelTest({
+    ...createModel(),
+    paths: [CREATE_RIGHT, [{ type: 'skip' }]],
+    always: { 'node is on': (c: Cluster) => c.system.isUp('node-1') || !(c.exists('cm', 'a') || c.exists('cm', 'b')) },
+    events: {
+      create: () => undefined,
+      left: () => undefined,
+      right: (c: Cluster) => c.kubectl('create cm a'),
+      skip: (c: Cluster) => c.kubectl('create cm b'),
+    },
+    faults: ['power'],
+  })
+  const runner = new ModelRunner(plan)
+  const lengths = []
+  for (const path of plan.paths) lengths.push((await runner.judgePath(path)).failed?.path.length)
+  expect(lengths).toEqual([3, 2])
+  expect((await runner.judgeModel()).failed?.path).toHaveLength(2)
+})

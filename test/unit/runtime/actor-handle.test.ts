@@ -133,7 +133,7 @@ describe('subscribers learn of the end', () => {
   test('by an exception, which also fails the run', async () => {
     const { actor, deliver } = startCounter()
     const seen = recordNotifications(actor)
-    expect(() => deliver('fail')).toThrow('crashed on fail')
+    expect(() => deliver('fail')).toThrow('crashed on the event fail')
     expect([seen, actor.getSnapshot().status]).toEqual([[failure], 'error'])
     await expect(toPromise(actor)).rejects.toBe(failure)
   })

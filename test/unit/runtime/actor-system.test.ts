@@ -153,7 +153,7 @@ describe('ActorSystem', () => {
   test('reports the seed and address when a spawned actor throws at start', () => {
     expect(() => new RuntimeHarness([]).system.spawn('failing/a', 'throw-on-start', {})).toThrow(MachineCrashedError)
     expect(() => new RuntimeHarness([], { interpreted: true }).system.spawn('failing/a', 'throw-on-start', {})).toThrow(
-      'failing/a (throw-on-start) at 0.000s, delivery 1, seed 42 crashed on actor.started from : startup failed',
+      'At 0.000s (seed 42, delivery 1), actor failing/a (throw-on-start) crashed on the event actor.started: startup failed',
     )
   })
 })

@@ -5,6 +5,7 @@
 import { setup } from 'xstate'
 import type { ApiResponse, PodExecResult, Status } from '#protocol/api'
 import type { CriErrorResponse, CriResponse, ExecInput, ExecResult, ExecSync } from '#protocol/cri'
+import type { HttpResponse } from '#protocol/network'
 import {
   type Address,
   type CallId,
@@ -16,6 +17,7 @@ import {
 } from '#runtime/contract'
 import { newFailureStatus, withContainerDown, withUnavailableBackend } from '../statuses.ts'
 import type { PodExecOptions } from './exec-location.ts'
+import { dialKubelet, formatConnectionLoss, KUBELET_DIAL_TIMEOUT_MS } from './kubelet-connection.ts'
 import type { ContainerLocation } from './log-location.ts'
 
 export interface ExecHandlerInput {
@@ -25,7 +27,7 @@ export interface ExecHandlerInput {
   readonly location: ContainerLocation
   readonly options: PodExecOptions
 }
-type Events = CriResponse | CriErrorResponse | CallLostEvent
+type Events = HttpResponse | CriResponse | CriErrorResponse | CallLostEvent
 const { effect } = createActionHelpers<ExecHandlerInput, Events>()
 
 function buildCriRequest({ location: { containerId }, options }: ExecHandlerInput): ExecSync | ExecInput {
@@ -42,7 +44,9 @@ const toErrorResult = (failure: Status): PodExecResult => ({ stdout: '', stderr:
 
 export const apiCommandRunnerMachine = setup({
   types: { context: {} as ExecHandlerInput, events: {} as Events, input: {} as ExecHandlerInput },
+  delays: { 'dial timeout': KUBELET_DIAL_TIMEOUT_MS },
   actions: {
+    'dial kubelet': effect(({ location }) => dialKubelet(location.node)),
     'send command to node': effect((context) => call(context.location.runtime, buildCriRequest(context), 'node')),
     'respond with command output': effect('cri.response', (context, { reply }) =>
       respondWithResult(context, toExecResponse(reply as ExecResult)),
@@ -52,17 +56,26 @@ export const apiCommandRunnerMachine = setup({
       const status = newExecError(`Internal error occurred: error executing command in container: ${error}`)
       return respondWithResult(context, toErrorResult(isContainerDown ? withContainerDown(status) : status))
     }),
-    'respond with node connection error': effect('call.lost', (context, { reason }) => {
-      const message = formatDialError(context, reason === 'refused' ? 'connect: connection refused' : 'EOF')
-      return respondWithResult(context, toErrorResult(withUnavailableBackend('kubelet', newExecError(message))))
-    }),
+    'respond with node connection error': effect('call.lost', (context, lost) =>
+      respondWithDialError(context, formatConnectionLoss(lost)),
+    ),
+    'respond with node timeout': effect((context) => respondWithDialError(context, 'i/o timeout')),
   },
 }).createMachine({
   id: 'api-command-runner',
-  description: 'Sends one exec request to the container runtime and waits without a timeout.',
+  description:
+    'Connects to the kubelet, then sends one exec request to the container runtime and waits without a timeout.',
   context: initialContext((input: ExecHandlerInput) => input),
-  initial: 'running',
+  initial: 'dialing',
   states: {
+    dialing: {
+      entry: 'dial kubelet',
+      on: {
+        'http.response': 'running',
+        'call.lost': { target: 'done', actions: 'respond with node connection error' },
+      },
+      after: { 'dial timeout': { target: 'done', actions: 'respond with node timeout' } },
+    },
     running: {
       entry: 'send command to node',
       on: {
@@ -74,6 +87,11 @@ export const apiCommandRunnerMachine = setup({
     done: { type: 'final' },
   },
 })
+
+function respondWithDialError(context: ExecHandlerInput, reason: string) {
+  const status = newExecError(formatDialError(context, reason))
+  return respondWithResult(context, toErrorResult(withUnavailableBackend('kubelet', status)))
+}
 
 function formatDialError(
   { pod, location: { nodeIP, container }, options: { command } }: ExecHandlerInput,

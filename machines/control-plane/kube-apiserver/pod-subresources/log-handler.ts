@@ -7,6 +7,7 @@ import { setup } from 'xstate'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
+import type { HttpResponse } from '#protocol/network'
 import type { Node, Pod } from '#protocol/objects'
 import type { LogResponse } from '#protocol/workload'
 import {
@@ -30,6 +31,7 @@ import {
 } from '../storage/etcd-requests.ts'
 import { getRequestObjectKey } from '../watch-cache/reads.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
+import { dialKubelet, formatConnectionLoss, KUBELET_DIAL_TIMEOUT_MS } from './kubelet-connection.ts'
 import {
   type ContainerLocation,
   type LogLocationResult,
@@ -49,8 +51,10 @@ interface Context extends PodLogHandlerInput {
   readonly pod: Pod | undefined
   readonly location: LogLocationResult
   readonly memberIndex: number
+  readonly isConnected: boolean
+  readonly log: LogResponse | undefined
 }
-type Events = EtcdResponse | EtcdErrorResponse | LogResponse | CallLostEvent
+type Events = EtcdResponse | EtcdErrorResponse | HttpResponse | LogResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<Context, Events>()
 
 const getEtcdMember = ({ etcd: endpoints, memberIndex }: Context) =>
@@ -64,10 +68,11 @@ const recordIncompleteLog = ({ namespace, name }: Context['request']) =>
 
 export const apiLogReaderMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as PodLogHandlerInput },
-  delays: { 'request timeout': 60_000, 'dial timeout': 30_000 },
+  delays: { 'request timeout': 60_000, 'dial timeout': KUBELET_DIAL_TIMEOUT_MS },
   guards: {
     'container was located': when(({ location }) => isContainerLocation(location)),
     'pod is not scheduled': when(({ location }) => location === 'unscheduled'),
+    'kubelet and runtime have responded': when(({ isConnected, log }) => isConnected && log !== undefined),
     'another etcd member is available': when(
       'call.lost',
       ({ memberIndex, etcd: endpoints }) => memberIndex + 1 < endpoints.length,
@@ -89,21 +94,27 @@ export const apiLogReaderMachine = setup({
       const nodes = getResourceCache(cache, 'nodes').objects
       return { pod, location: resolveLogLocation(request, pod, (name) => nodes.get(name) as Node | undefined) }
     }),
+    'dial kubelet': effect((context) => dialKubelet(getLocation(context).node)),
+    'note connection': update(() => ({ isConnected: true })),
+    'store log': update('log.response', (_, log) => ({ log })),
     'request log from node': effect((context) => {
       const { runtime, containerId } = getLocation(context)
       return call(runtime, { type: 'log.request', containerId }, 'node')
     }),
     'select next etcd member': update(({ memberIndex }) => ({ memberIndex: memberIndex + 1 })),
-    'respond with log': effect('log.response', (context, { lines, error, isLogIncomplete }, { at }) => [
-      ...(isLogIncomplete ? [recordIncompleteLog(context.request)] : []),
-      respondToClient(context, {
-        type: 'api.response',
-        code: 200,
-        ...(context.pod === undefined ? {} : { object: context.pod }),
-        // The kubelet has already sent status 200 when it finds that the log is gone.
-        log: error === undefined ? lines : [{ at, stream: 'stdout', text: error }],
-      }),
-    ]),
+    'respond with log': effect((context, _, { at }) => {
+      const { lines, error, isLogIncomplete } = context.log as LogResponse
+      return [
+        ...(isLogIncomplete ? [recordIncompleteLog(context.request)] : []),
+        respondToClient(context, {
+          type: 'api.response',
+          code: 200,
+          ...(context.pod === undefined ? {} : { object: context.pod }),
+          // The kubelet has already sent status 200 when it finds that the log is gone.
+          log: error === undefined ? lines : [{ at, stream: 'stdout', text: error }],
+        }),
+      ]
+    }),
     'respond No Content': effect((context) => respondToClient(context, { type: 'api.response', code: 204, log: [] })),
     'respond with error': effect((context) =>
       respondWithError(context, (context.location as { readonly status: Status }).status),
@@ -115,15 +126,8 @@ export const apiLogReaderMachine = setup({
       respondWithError(context, toEtcdConnectionStatus(reason)),
     ),
     'respond with etcd timeout': effect((context) => respondWithError(context, toEtcdConnectionStatus('reset'))),
-    'respond with node connection error': effect('call.lost', (context, { reason }) =>
-      respondWithError(
-        context,
-        newKubeletDialError(
-          context.request,
-          getLocation(context),
-          reason === 'refused' ? 'connect: connection refused' : 'EOF',
-        ),
-      ),
+    'respond with node connection error': effect('call.lost', (context, lost) =>
+      respondWithError(context, newKubeletDialError(context.request, getLocation(context), formatConnectionLoss(lost))),
     ),
     'respond with node timeout': effect((context) =>
       respondWithError(context, newKubeletDialError(context.request, getLocation(context), 'i/o timeout')),
@@ -132,7 +136,14 @@ export const apiLogReaderMachine = setup({
 }).createMachine({
   id: 'api-log-reader',
   context: initialContext(
-    (input: PodLogHandlerInput): Context => ({ pod: undefined, location: 'unscheduled', memberIndex: 0, ...input }),
+    (input: PodLogHandlerInput): Context => ({
+      pod: undefined,
+      location: 'unscheduled',
+      memberIndex: 0,
+      isConnected: false,
+      log: undefined,
+      ...input,
+    }),
   ),
   entry: 'simulate processing time',
   initial: 'readingPod',
@@ -163,9 +174,12 @@ export const apiLogReaderMachine = setup({
       ],
     },
     waitingForNode: {
-      entry: 'request log from node',
+      description: 'Reading a log changes nothing, so it does not wait for the connection to the kubelet.',
+      entry: ['dial kubelet', 'request log from node'],
+      always: { guard: 'kubelet and runtime have responded', target: 'done', actions: 'respond with log' },
       on: {
-        'log.response': { target: 'done', actions: 'respond with log' },
+        'http.response': { actions: 'note connection' },
+        'log.response': { actions: 'store log' },
         'call.lost': { target: 'done', actions: 'respond with node connection error' },
       },
       after: { 'dial timeout': { target: 'done', actions: 'respond with node timeout' } },

@@ -11,6 +11,7 @@ import type { Endpoints, Node, Pod, Service } from '#protocol/objects'
 import { deriveRandom } from '#runtime/contract'
 import { newBadRequest, newFailureStatus, newNotFound } from '../statuses.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
+import { KUBELET_PORT } from './kubelet-connection.ts'
 
 export interface PodProxyTarget {
   /** The container runtime of the pod's node. Undefined if the address is outside the cluster. */
@@ -40,8 +41,6 @@ export function resolveProxyTarget(cache: WatchCache, request: ApiRequest, seed:
   if (!ip) return newBadRequest('address not allowed')
   return { runtime: findRuntime(cache, pod.spec.nodeName), ip, port: port === '' ? getDefaultPort(pod) : Number(port) }
 }
-
-const KUBELET_PORT = 10_250
 
 function resolveKubelet(cache: WatchCache, name: string, port: number): PodProxyTarget | Status {
   const node = getResourceCache(cache, 'nodes').objects.get(name) as Node | undefined

@@ -2,9 +2,9 @@
 
 import { POD_SPEC_PATHS } from '#api/assumptions/origin'
 import { groupBy } from '#base/collections/group-by'
+import { hasCredentials, SENSITIVE_NAME } from '#base/credentials'
 import { decodeBase64 } from '#base/encoding/base64'
 import type { Workload } from '#cluster-core/queries/workloads'
-import { hasCredentials, SENSITIVE_NAME } from '#inspection/redact'
 import { getPlaceholderReason } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
 import { ExpansionLimitError, expandEnvReferences, makeEnvironmentVariables } from '#node/kubelet/pod/environment'

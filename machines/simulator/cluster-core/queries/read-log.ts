@@ -4,6 +4,7 @@ import { formatObjectId } from '#api/assumptions/assumption'
 import type { ResourceInfo } from '#api/schema/schema'
 import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
 import { type FieldRead, type ObjectRead, type ReadListener, reportObjectRead, withReadListener } from '#runtime/reads'
+import { FieldTrace } from './field-trace.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import type { ObjectReader } from './object-reader.ts'
 
@@ -55,7 +56,10 @@ export function formatField({ field, value }: Pick<ObjectRead, 'field' | 'value'
   return field === 'object' ? 'exists' : field
 }
 
-export function formatTarget(reader: ObjectReader, { resource, namespace, name }: ObjectRead): string {
+export function formatTarget(
+  reader: ObjectReader,
+  { resource, namespace, name }: Omit<ObjectRead, 'field' | 'value'>,
+): string {
   if (name === undefined) return `the whole list of ${resource}${namespace === undefined ? '' : ` in ${namespace}`}`
   return `${reader.resolve(resource).kind} ${toNamespacedKey(namespace, name)}`
 }
@@ -69,6 +73,8 @@ export class ReadLog implements ReadListener {
   private reads = new Map<string, LoggedRead>()
   private previousReads = this.reads
   private readonly otherReads = new Map<string, () => string>()
+  /** The last evaluation, unless repeating it could advance time or send requests to a real cluster. */
+  private lastEvaluation: (() => unknown) | undefined
   private revision = 0
   private isTrue = false
   private write: ConditionReads['write']
@@ -82,8 +88,10 @@ export class ReadLog implements ReadListener {
     this.previousReads = this.reads
     this.reads = new Map()
     this.otherReads.clear()
-    const { mirror } = this.reader
+    const { mirror, nowMs: startMs } = this.reader
     const result = withReadListener(this, mirror ? () => this.recordResources(mirror, evaluate) : evaluate)
+    const isRepeatable = mirror === undefined && this.reader.nowMs === startMs
+    this.lastEvaluation = isRepeatable ? evaluate : undefined
     const { readRevision: revision } = this.reader
     if (result === true) this.write = undefined
     else if (revision !== this.revision && !this.write?.madeFalse) {
@@ -135,14 +143,53 @@ export class ReadLog implements ReadListener {
     return queries.flatMap(({ value }) => (value as ApiObject | ApiObject[] | undefined) ?? [])
   }
 
+  /**
+   * Like `describeReads`, with the fields of plain objects. Only a proxy can see those, and a proxy could change the
+   * result, so the condition is called once more after it has failed.
+   */
+  describeFailure(): string[] {
+    const traces = new Map<string, FieldTrace>()
+    const proxies = new Map<string | undefined, ApiObject>()
+    for (const [target, [read, ...viewReads]] of this.groupByTarget()) {
+      if (read?.field !== 'object' || read.value === undefined || viewReads.length > 0) continue
+      const trace = new FieldTrace(read.value as ApiObject)
+      traces.set(target, trace)
+      proxies.set((read.value as ApiObject).metadata.uid, trace.proxy)
+    }
+    if (traces.size === 0 || this.lastEvaluation === undefined) return this.describeReads()
+    const listener: ReadListener = {
+      onSystemRead() {},
+      onObjectRead() {},
+      // A view reads many fields of its object, which the condition has not asked for.
+      onFieldRead: ({ target }) => void traces.delete(formatTarget(this.reader, target)),
+      replaceObject: (object) => proxies.get((object as ApiObject).metadata.uid),
+    }
+    try {
+      withReadListener(listener, this.lastEvaluation)
+    } catch {
+      // The failure is already known, and the fields that were read before the exception still explain it.
+    }
+    return this.formatReads(traces)
+  }
+
   /** Describes the last evaluation, one line for each object or list. A condition decides on what it reads last. */
   describeReads(): string[] {
+    return this.formatReads(new Map())
+  }
+
+  private groupByTarget(): Map<string, LoggedRead[]> {
     const byTarget = new Map<string, LoggedRead[]>()
     for (const read of this.reads.values()) {
       const target = formatTarget(this.reader, read)
       byTarget.set(target, [...(byTarget.get(target) ?? []), read])
     }
-    const lines = [...byTarget].map(([target, reads]) => `${target}: ${formatValues(reads)}`)
+    return byTarget
+  }
+
+  private formatReads(traces: ReadonlyMap<string, FieldTrace>): string[] {
+    const lines = [...this.groupByTarget()].map(
+      ([target, reads]) => `${target}: ${traces.get(target)?.describe() || formatValues(reads)}`,
+    )
     for (const describe of this.otherReads.values()) lines.push(describe())
     if (lines.length === 0) return this.addHeading(['no API object, so the cause is unknown'])
     const omitted = lines.length > MAX_TARGETS ? [`… ${lines.length - MAX_TARGETS} more`] : []

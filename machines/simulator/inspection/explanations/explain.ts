@@ -202,7 +202,12 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
   const chain = new Set(results)
   for (const change of chain) {
     const original = isAboutPresent ? findCauseBeforeDelay(snapshot, change) : undefined
-    const causes = [all[change.cause], snapshot.findWaitingWrite(change), findLostDependency(snapshot, change)]
+    const causes = [
+      all[change.cause],
+      snapshot.findWaitingWrite(change),
+      snapshot.findOutageStart(change),
+      findLostDependency(snapshot, change),
+    ]
     for (const cause of original ? [original] : causes) if (cause) chain.add(cause)
   }
   for (const change of chain) {

@@ -236,6 +236,15 @@ export class TraceSnapshot implements DiagnosisReader {
     return id === undefined ? undefined : this.changes.find(({ kind, faultId }) => kind === 'fault' && faultId === id)
   }
 
+  /** For the end of an outage, finds its start. A component can often report the harm only when it is back. */
+  findOutageStart({ id, outage }: Change): Change | undefined {
+    if (!outage?.isOver) return undefined
+    const key = getOutageKey(outage)
+    return this.changes.findLast(
+      (each) => each.id < id && each.outage?.isOver === false && getOutageKey(each.outage) === key,
+    )
+  }
+
   /** Finds the partition or the loss of power that keeps one host from reaching another. */
   findLinkOutage(from: string, to: string): Change | undefined {
     const outages = this.changes.flatMap((change) => (change.outage ? { ...change.outage, change } : []))

@@ -85,8 +85,12 @@ function describeError(error: unknown, cluster: Cluster): DiagnosticInput {
       message: pluginError.message,
     }
   if (error instanceof MachineCrashedError) {
-    const kind = isBuiltInMachine(error.machine, cluster) ? 'internal' : 'invariant'
-    return { kind, property: `${error.machine} does not crash`, message: error.message }
+    const property = `${error.machine} does not crash`
+    if (isBuiltInMachine(error.machine, cluster)) return { kind: 'internal', property, message: error.message }
+    // The simulator throws the error of a failed `runKubectl`, so its stack has no line of the actor.
+    const location = error.cause instanceof KubectlError ? '' : formatLocation(error.cause)
+    const details = location === '' ? [] : [`The exception was thrown${location}.`]
+    return { kind: 'invariant', property, message: error.summary, details }
   }
   return describeAssertion(error)
 }

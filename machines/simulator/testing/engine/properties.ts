@@ -114,7 +114,11 @@ export function requireInvariant(
   const thrown = failedAssertion === undefined ? [] : [describeFailedAssertion(failedAssertion)]
   const error = new RunEndedError('failed', {
     ...condition.describe(`violated at ${formatVirtualTime(nowMs)}${cause}`),
-    details: [...thrown, ...condition.describeReads(), ...(condition.wasTrue ? [] : ['The condition was never true.'])],
+    details: [
+      ...thrown,
+      ...condition.describeFailure(),
+      ...(condition.wasTrue ? [] : ['The condition was never true.']),
+    ],
     // A violated `always` is explained by the write that broke it, so the objects that it read are left out.
     reads: { ...condition.summarize(), objects: [] },
   })

@@ -18,7 +18,7 @@ describe('a machine that throws', () => {
     harness.wait(30)
     expect(() => harness.deliver('one/a', { type: 'fail' })).toThrow(MachineCrashedError)
     expect(() => createMonitoredHarness(true).harness.wait(30).deliver('one/a', { type: 'fail' })).toThrow(
-      'one/a (puppet) at 0.030s, delivery 4, seed 42 crashed on fail from director/stage: injected failure',
+      'At 0.030s (seed 42, delivery 4), actor one/a (puppet) crashed on the event fail from director/stage: injected failure',
     )
   })
 
@@ -70,7 +70,7 @@ describe('an invalid effect:', () => {
     harness.system.spawn('two/a', 'puppet', {})
     expect(() => harness.perform('one/a', effect)).toThrow(message)
     expect(() => createMonitoredHarness(true).harness.perform('one/a', INVALID_EFFECTS[0][1])).toThrow(
-      /^one\/a \(puppet\) at 0\.000s, delivery 4, seed 42/,
+      /^At 0\.000s \(seed 42, delivery 4\), actor one\/a \(puppet\)/,
     )
   })
 

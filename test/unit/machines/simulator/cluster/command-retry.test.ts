@@ -217,3 +217,18 @@ test("the command of a model's action outlasts a random outage that begins durin
   const { result } = runTaskSync(runPath(model, paths[0] as PlannedPath, { search: { faults: [outage] } }))
   expect(result).toMatchObject({ failures: [], faults: [{ kind: 'power' }] })
 })
+
+test.each<[Fault, string]>([
+  [{ kind: 'stop', process: 'kubelet/node-1', duration: '2m' }, 'connect: connection refused'],
+  [{ kind: 'partition', from: 'node-1', duration: '2m' }, 'i/o timeout'],
+  [{ kind: 'power', host: 'node-1', duration: '2m' }, 'i/o timeout'],
+])('exec and logs need the kubelet, and wait for it if the fault is random: %o', (fault, reason) => {
+  const pod = base.deployment('web').pods.find(({ spec }) => spec.nodeName === 'node-1')?.metadata.name ?? ''
+  const cluster = base.fork()
+  cluster.faults.inject(fault)
+  cluster.run('50s')
+  for (const line of [`logs ${pod}`, `exec ${pod} -- hostname`]) {
+    expect(() => cluster.kubectl(line)).toThrow(`:10250: ${reason}`)
+    expect(() => forkWithRandomFault(fault).kubectl(line)).not.toThrow()
+  }
+})

@@ -10,14 +10,22 @@ const location = {
   container: 'c',
   containerId: 'abc',
 }
-const startExec = (overrides: object = {}) => {
+const startDialing = (overrides: object = {}) => {
   const options = { command: ['ls', '/'], stdin: false, tty: false, isUpgrade: true, ...overrides }
   return startMachine(apiCommandRunnerMachine, { client: 'client/out', call: 5, pod: 'default/web', location, options })
 }
+const connected = { type: 'http.response', status: 200, body: 'ok' }
+const startExec = (overrides: object = {}) => startDialing(overrides).on(connected)
 const getExecResult = (actor: ReturnType<typeof startExec>) =>
   (actor.effectsOfType('respond')[0]?.event as ApiResponse).execResult
 const exitResponse = (exitCode: number) => ({ type: 'cri.response', reply: { exitCode, stdout: 'out', stderr: 'err' } })
 
+test('sends no command unless the kubelet is reached', () => {
+  expect(startDialing().effectsOfType('call')).toMatchObject([{ to: 'kubelet/node-1' }])
+  const refused = { type: 'call.lost', channel: 'kubelet', reason: 'refused' }
+  expect(getExecResult(startDialing().on(refused))?.failure?.message).toMatch(/connection refused$/)
+  expect(getExecResult(startDialing().after('dial timeout'))?.failure?.message).toMatch(/i\/o timeout$/)
+})
 test('runs the command on the node without a timeout', () => {
   expect(startExec().effectsOfType('call')[0]).toMatchObject({
     to: 'containerd/node-1',

@@ -65,12 +65,14 @@ test('reads the pod from etcd and the log from its node', () => {
     event: { key: '/registry/pods/default/web' },
   })
   const waiting = readingPod.on(podResponse('node-1'))
-  expect(waiting.effectsOfType('call')[0]).toMatchObject({
+  expect(waiting.effectsOfType('call')[1]).toMatchObject({
     to: 'containerd/node-1',
     event: { type: 'log.request', containerId: 'abc' },
   })
   const lines = [{ at: 1, stream: 'stdout', text: 'hi\n' }]
-  const done = waiting.on({ type: 'log.response', lines })
+  const read = waiting.on({ type: 'log.response', lines })
+  expect(read.done).toBe(false)
+  const done = read.on({ type: 'http.response', status: 200, body: 'ok' })
   expect(getResponse(done)).toMatchObject({ code: 200, log: lines, object: { metadata: { name: 'web' } } })
   expect(done.done).toBe(true)
 })

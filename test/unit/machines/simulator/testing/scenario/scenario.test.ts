@@ -109,7 +109,9 @@ test('the crash of a machine fails the run, even inside try', () => {
     cluster.system.send('thrower/workstation', { type: 'go' })
     expect(() => run('1s')).toThrow()
   })
-  expect(failures).toMatchObject([{ kind: 'invariant', message: expect.stringMatching(/crashed on go.*never again/) }])
+  expect(failures).toMatchObject([
+    { kind: 'invariant', message: expect.stringMatching(/crashed on the event go.*never again/) },
+  ])
   const internal = runOnFork(({ cluster, run }) => {
     cluster.system.send('etcd/cp-1', { type: 'etcd.Txn' })
     run('1s')
