@@ -1,0 +1,102 @@
+/** Sidecars and init containers. */
+import {
+  deployment,
+  execAction,
+  fileProbe,
+  IDLE,
+  job,
+  onSigterm,
+  pod,
+  SHARED_MOUNT,
+  SHARED_VOLUME,
+  service,
+  shell,
+  sidecar,
+} from '../manifests.ts'
+import { deploy, expectCompletion, findContainerStatus, findPodCondition, isRunning, waitUntil } from '../steps.ts'
+import type { VerdictCase } from '../types.ts'
+
+export const SIDECAR_CASES: readonly VerdictCase[] = [
+  {
+    name: 'job-native-sidecar',
+    body(s) {
+      s.apply(job('sleep 2', {}, { initContainers: [sidecar('proxy', IDLE)] }))
+      expectCompletion(s)
+    },
+  },
+  {
+    name: 'job-plain-sidecar',
+    body(s) {
+      s.apply(job('', {}, { containers: [shell('sleep 2'), shell(IDLE, { name: 'proxy' })] }))
+      expectCompletion(s)
+    },
+  },
+  {
+    name: 'init-waits-for-service',
+    body(s) {
+      const initContainers = [shell('until wget -qO- http://web; do sleep 2; done', { name: 'wait' })]
+      s.apply(pod({}, { initContainers }))
+      s.run('20s')
+      s.assert.equal(s.pod('app').phase, 'Pending')
+      deploy(s, deployment({ replicas: 1 }), service())
+    },
+  },
+  {
+    // Only the signal waits for later sidecars, not the hook. The exit code of a sidecar does not fail the pod.
+    name: 'sidecars-stop-in-reverse',
+    body(s) {
+      const lifecycle = { preStop: execAction('echo hook >> /shared/log') }
+      const initContainers = [
+        sidecar('first', onSigterm('cat /shared/log; exit 3'), { ...SHARED_MOUNT, lifecycle }),
+        sidecar('second', onSigterm('sleep 12; echo second >> /shared/log; exit 0'), SHARED_MOUNT),
+      ]
+      s.apply(pod(shell('sleep 3'), { initContainers, restartPolicy: 'Never', ...SHARED_VOLUME }))
+      waitUntil(s, (c) => c.pod('app').phase === 'Succeeded')
+      s.assert.deepEqual(
+        [s.logs('app', { container: 'first' }), findContainerStatus(s, 'first')?.state?.terminated?.exitCode],
+        ['hook\nsecond\n', 3],
+      )
+    },
+  },
+  {
+    // The sidecar restarts despite the policy of the pod, and the main container waits for it.
+    name: 'sidecar-startup-fails',
+    body(s) {
+      const script = `if [ -f /shared/tried ]; then touch /tmp/ok; fi; touch /shared/tried; ${IDLE}`
+      const proxy = sidecar('proxy', script, { ...SHARED_MOUNT, startupProbe: fileProbe({ periodSeconds: 3 }) })
+      s.apply(pod(shell(IDLE), { initContainers: [proxy], restartPolicy: 'Never', ...SHARED_VOLUME }))
+      waitUntil(s, (c) => isRunning(c, 'proxy'))
+      s.assert.deepEqual(
+        [s.pod('app').phase, findPodCondition(s, 'Initialized')?.status, findContainerStatus(s, 'proxy')?.ready],
+        ['Pending', 'False', false],
+      )
+      const seconds = waitUntil(s, isRunning)
+      s.assert.equal(findContainerStatus(s, 'proxy')?.restartCount, 1)
+      s.assert(seconds < 25, 'the first restart of the sidecar was delayed')
+    },
+  },
+  {
+    // A sidecar in back-off makes the pod unready, but does not keep the main container from restarting.
+    name: 'sidecar-crash-loop',
+    body(s) {
+      const proxy = sidecar('proxy', 'until [ -f /shared/crash ]; do sleep 1; done; exit 1', SHARED_MOUNT)
+      const main = shell('until [ -f /tmp/exit ]; do sleep 1; done', SHARED_MOUNT)
+      s.apply(pod(main, { initContainers: [proxy], ...SHARED_VOLUME }))
+      waitUntil(s, (c) => c.pod('app').ready)
+      s.exec('app', 'touch /shared/crash')
+      waitUntil(s, (c) => findContainerStatus(c, 'proxy')?.restartCount === 3)
+      s.run('4s')
+      s.exec('app', 'touch /tmp/exit')
+      s.run('12s')
+      s.assert.deepEqual(
+        [
+          s.pod('app').phase,
+          s.pod('app').ready,
+          findPodCondition(s, 'Initialized')?.status,
+          findContainerStatus(s)?.restartCount,
+        ],
+        ['Running', false, 'True', 1],
+      )
+    },
+  },
+]
