@@ -22,6 +22,7 @@ export default {
     'test/integration/programs/{containment-host,print-run}.ts',
     'test/reference/releases/record.ts',
     'test/reference/node/usage/record-*.ts',
+    'test/reference/verdicts/selected.ts',
     'cli/jobs/{thread.ts,thread-from-source.js}!',
     'cli/{operator/relay-thread.ts,real-cluster/worker/main.ts,worker-from-source.js}!',
     'test/e2e/real-cluster/{control-plane-host.ts,network-thread.js}',

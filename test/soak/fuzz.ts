@@ -10,8 +10,8 @@ import {
   toRealRelease,
 } from '../integration/fuzz/differential.ts'
 import { BATCH_SIZE, Fuzzer, formatFailure } from '../integration/fuzz/fuzzer.ts'
+import { explainUnavailable, isIsolated, runIsolated } from '../support/real-kubernetes.ts'
 import { type SoakTotals, ThrottledLogger } from './outcome.ts'
-import { canRunHere } from './real-control-plane.ts'
 
 /** @param cases Rounded up to whole batches. */
 export function runFuzzer(outcome: SoakTotals, cases: number, firstBatch: number): void {
@@ -29,6 +29,18 @@ export function runFuzzer(outcome: SoakTotals, cases: number, firstBatch: number
   const failed = [...fuzzer.failures.values()].reduce((sum, { count }) => sum + count, 0)
   outcome.failed += failed
   outcome.passed += fuzzer.cases - failed
+}
+
+/**
+ * Returns whether this process can start the API server of `release`. Otherwise it prints why they are skipped, or runs
+ * that part of the soak in a loopback-only namespace and counts the result.
+ */
+function canRunHere(totals: SoakTotals, release: string, args: readonly string[]): boolean {
+  const reason = explainUnavailable(release)
+  if (reason !== undefined) console.log(`SKIPPED on real Kubernetes ${release}: ${reason}`)
+  else if (isIsolated()) return true
+  else totals[runIsolated([...process.argv.slice(1), ...args]) === 0 ? 'passed' : 'failed']++
+  return false
 }
 
 const REQUIRED_AGREEMENT = 0.999

@@ -17,16 +17,20 @@ const DEFAULTS = {
   'idle-cases': { full: 1_000, quick: 1 },
   kills: { full: 200, quick: 2 },
   searches: { full: 10, quick: 1 },
+  concurrency: { full: 8, quick: 8 },
   states: { full: 20_000_000, quick: 100_000 },
 }
 type NumericFlag = keyof typeof DEFAULTS
 const NUMERIC_FLAGS = Object.keys(DEFAULTS) as NumericFlag[]
 
-const NAME_FLAGS = ['only', 'scenario', 'controller', 'release'] as const
+const NAME_FLAGS = ['only', 'scenario', 'controller', 'release', 'test'] as const
 type NameFlag = (typeof NAME_FLAGS)[number]
 
 export interface SoakOptions {
   readonly isQuick: boolean
+  /** The kubeconfig context of a real cluster. */
+  readonly context: string | undefined
+  readonly shouldRecord: boolean
   readonly numbers: Readonly<Record<NumericFlag, number>>
   /** The names that each flag selects. A flag that was not given has no entry. */
   readonly names: Readonly<Partial<Record<NameFlag, readonly string[]>>>
@@ -37,7 +41,11 @@ export interface SoakOptions {
  * @throws {Error} For an unknown flag or name, and for a number that is not a positive integer.
  */
 export function parseSoakOptions(args: string[], knownNames: Record<NameFlag, readonly string[]>): SoakOptions {
-  const flags: Record<string, { type: 'string' | 'boolean' }> = { quick: { type: 'boolean' } }
+  const flags: Record<string, { type: 'string' | 'boolean' }> = {
+    quick: { type: 'boolean' },
+    context: { type: 'string' },
+    record: { type: 'boolean' },
+  }
   for (const flag of [...NUMERIC_FLAGS, ...NAME_FLAGS]) flags[flag] = { type: 'string' }
   const { values } = parseArgs({ args, options: flags })
   const isQuick = values['quick'] === true
@@ -58,7 +66,7 @@ export function parseSoakOptions(args: string[], knownNames: Record<NameFlag, re
     if (unknown !== undefined) throw new Error(`--${flag} ${unknown}: expected one of ${knownNames[flag].join(', ')}`)
     names[flag] = selected
   }
-  return { isQuick, numbers, names }
+  return { isQuick, context: values['context']?.toString(), shouldRecord: values['record'] === true, numbers, names }
 }
 
 /** Returns `count` consecutive items, wrapping around. Each increment of `turn` selects the next ones. */

@@ -9,7 +9,7 @@ import { listSoakOnlyTestsByFile } from './soak-only-tests.ts'
 const root = createTempDirectory()
 
 describe('the flags of the soak', () => {
-  const knownNames = { only: ['fuzz', 'oracle'], scenario: ['drain'], controller: ['job'], release: ['1.34'] }
+  const knownNames = { only: ['fuzz', 'oracle'], scenario: ['drain'], controller: ['job'], release: ['1.34'], test: [] }
   const parse = (...args: string[]) => parseSoakOptions(args, knownNames)
 
   test('--quick changes the defaults, and a flag overrides them', () => {

@@ -9,6 +9,8 @@ export interface KnownDifference {
   /** With `race`, the real verdict depends on timing. With `rights`, the real run is inconclusive. */
   readonly kind: 'race' | 'design' | 'rights'
   readonly reason: string
+  /** The verdict of the simulator, which CI checks in place of the real one. */
+  readonly simulated: 'passed' | 'failed'
 }
 
 interface CaseFields {

@@ -61,7 +61,11 @@ export const DEPLOYMENT_CASES: readonly VerdictCase[] = [
   },
   {
     name: 'misspelled-tag',
-    knownDifference: { kind: 'design', reason: 'The simulator asks no registry which tags exist.' },
+    knownDifference: {
+      kind: 'design',
+      simulated: 'passed',
+      reason: 'The simulator asks no registry which tags exist.',
+    },
     body(s) {
       deploy(s, deployment({ replicas: 1 }, { image: 'nginx:1.266' }))
     },
@@ -117,7 +121,11 @@ export const DEPLOYMENT_CASES: readonly VerdictCase[] = [
   },
   {
     name: 'ready-in-5s',
-    knownDifference: { kind: 'race', reason: 'A real node may have the image already. A simulated one pulls it.' },
+    knownDifference: {
+      kind: 'race',
+      simulated: 'failed',
+      reason: 'A real node may have the image already. A simulated one pulls it.',
+    },
     body(s) {
       s.apply(deployment())
       s.run('5s')
@@ -126,7 +134,11 @@ export const DEPLOYMENT_CASES: readonly VerdictCase[] = [
   },
   {
     name: 'pods-right-after-scale',
-    knownDifference: { kind: 'race', reason: 'The controllers may create the pod before kubectl has exited.' },
+    knownDifference: {
+      kind: 'race',
+      simulated: 'failed',
+      reason: 'The controllers may create the pod before kubectl has exited.',
+    },
     body(s) {
       deploy(s, deployment({ replicas: 1 }))
       s.kubectl.scale('deployment/web', 2)
@@ -135,7 +147,11 @@ export const DEPLOYMENT_CASES: readonly VerdictCase[] = [
   },
   {
     name: 'pods-after-rollout-status',
-    knownDifference: { kind: 'race', reason: 'The last old pod may be gone before kubectl has exited.' },
+    knownDifference: {
+      kind: 'race',
+      simulated: 'failed',
+      reason: 'The last old pod may be gone before kubectl has exited.',
+    },
     body(s) {
       deploy(s, deployment())
       updateImage(s)
@@ -145,7 +161,11 @@ export const DEPLOYMENT_CASES: readonly VerdictCase[] = [
   },
   {
     name: 'wait-right-after-apply',
-    knownDifference: { kind: 'race', reason: 'The controllers may create the pods before kubectl lists them.' },
+    knownDifference: {
+      kind: 'race',
+      simulated: 'failed',
+      reason: 'The controllers may create the pods before kubectl lists them.',
+    },
     body(s) {
       s.apply(deployment())
       s.kubectl('wait pod -l app=web --for=condition=Ready --timeout=60s')
@@ -155,6 +175,7 @@ export const DEPLOYMENT_CASES: readonly VerdictCase[] = [
     name: 'two-updates-then-undo',
     knownDifference: {
       kind: 'race',
+      simulated: 'passed',
       reason: 'The controller may not have recorded a revision before the next command.',
     },
     body(s) {

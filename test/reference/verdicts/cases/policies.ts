@@ -2,9 +2,9 @@
 import type { ScenarioContext } from '#testing/scenario/context'
 import { deployment, disruptionBudget, pod, resourceQuota, rollingUpdate } from '../manifests.ts'
 import { deploy, expectRollout, getFirstPodName, requireAvailable, SOON, updateImage } from '../steps.ts'
-import type { KnownDifference, VerdictCase } from '../types.ts'
+import type { VerdictCase } from '../types.ts'
 
-const NEEDS_NODE_RIGHTS: KnownDifference = { kind: 'rights', reason: 'A test may not cordon a real node.' }
+const NEEDS_NODE_RIGHTS = { kind: 'rights', reason: 'A test may not cordon a real node.' } as const
 
 function evictFirstPod(s: ScenarioContext): void {
   const name = getFirstPodName(s)
@@ -40,14 +40,14 @@ export const POLICY_CASES: readonly VerdictCase[] = [
   },
   {
     name: 'node-drain',
-    knownDifference: NEEDS_NODE_RIGHTS,
+    knownDifference: { ...NEEDS_NODE_RIGHTS, simulated: 'passed' },
     body(s) {
       drainUnderBudget(s, 1)
     },
   },
   {
     name: 'node-drain-blocked',
-    knownDifference: NEEDS_NODE_RIGHTS,
+    knownDifference: { ...NEEDS_NODE_RIGHTS, simulated: 'failed' },
     body(s) {
       drainUnderBudget(s, 2)
     },

@@ -50,6 +50,7 @@ export const REQUEST_CASES: readonly VerdictCase[] = [
     runsAlone: true,
     knownDifference: {
       kind: 'race',
+      simulated: 'failed',
       reason: 'kube-proxy may remove an endpoint before a request reaches the stopped server.',
     },
     body(s) {

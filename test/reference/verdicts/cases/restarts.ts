@@ -34,7 +34,7 @@ export const RESTART_CASES: readonly VerdictCase[] = [
   },
   {
     name: 'exit-after-an-hour',
-    knownDifference: { kind: 'design', reason: 'Only the simulator looks ahead to the exit.' },
+    knownDifference: { kind: 'design', simulated: 'failed', reason: 'Only the simulator looks ahead to the exit.' },
     body(s) {
       deploy(s, pod(shell('sleep 3600')))
       forbidRestarts(s)
