@@ -6,7 +6,7 @@
 import { setup } from 'xstate'
 import { observePodGeneration } from '#api/meta/conditions'
 import { RESIZE_IN_PROGRESS, RESIZE_PENDING } from '#api/scheduling/pod-resize'
-import { getFeatures } from '#api/versions/features'
+import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import { type PodResizeInput, type PodResizeProtocol, podWorkerActor, type ResizeDecided } from '#protocol/kubelet'
 import { type core, objectKey, type Pod, toObjectReference } from '#protocol/objects'
 import { createActionHelpers, type Effect, initialContext, type ProtocolEvent, send } from '#runtime/contract'
@@ -22,24 +22,33 @@ const { update, effect, updateWithEffects, when } = createActionHelpers<PodResiz
 const whenDecided = (expected: ResizeDecided['decision']) =>
   when('resize.decided', (_, { decision }) => decision === expected)
 
-/** Records an Event such as `Pod resize started: {"containers":[…],"generation":2}`. */
-function recordResizeEvent({ parts }: PodResizeContext, pod: Pod, stage: string, error?: string): Effect {
+/** Records an Event such as `Pod resize started: {"containers":[…],"generation":2}`, if the release has it. */
+function recordResizeEvent(
+  { parts }: PodResizeContext,
+  features: Features,
+  pod: Pod,
+  stage: string,
+  error?: string,
+): Effect[] {
+  if (!isEnabled(features, stage === 'completed' ? 'ResizeCompletedEvent' : 'ResizeStageEvents')) return []
   const summarize = (containers: readonly core.Container[] | undefined) =>
     containers?.map(({ name, resources }) => ({ name, resources }))
   const { spec, metadata } = pod
   const summary = {
     initContainers: summarize(spec.initContainers),
     containers: summarize(spec.containers),
-    generation: metadata.generation,
+    ...(isEnabled(features, 'ResizeStageEvents') && { generation: metadata.generation }),
     error,
   }
-  return send(parts.recorder, {
-    type: 'event.record',
-    involvedObject: toObjectReference(pod),
-    kind: error === undefined ? 'Normal' : 'Warning',
-    reason: `Resize${stage.charAt(0).toUpperCase()}${stage.slice(1)}`,
-    message: `Pod resize ${stage}: ${JSON.stringify(summary)}`,
-  })
+  return [
+    send(parts.recorder, {
+      type: 'event.record',
+      involvedObject: toObjectReference(pod),
+      kind: error === undefined ? 'Normal' : 'Warning',
+      reason: `Resize${stage.charAt(0).toUpperCase()}${stage.slice(1)}`,
+      message: `Pod resize ${stage}: ${JSON.stringify(summary)}`,
+    }),
+  ]
 }
 
 const reportPending = (reason: 'Deferred' | 'Infeasible') =>
@@ -48,7 +57,7 @@ const reportPending = (reason: 'Deferred' | 'Infeasible') =>
     const pending = { type: RESIZE_PENDING, status: 'True', reason, message, ...observed }
     const isRepeated =
       context.pending?.reason === reason && context.pending.observedGeneration === observed.observedGeneration
-    return [{ pending }, isRepeated ? [] : [recordResizeEvent(context, desired, reason, message)]]
+    return [{ pending }, isRepeated ? [] : recordResizeEvent(context, getFeatures(delivery), desired, reason, message)]
   })
 
 export const podResizeMachine = setup({
@@ -69,15 +78,15 @@ export const podResizeMachine = setup({
     'clear PodResizePending': update(() => ({ pending: undefined })),
     'report PodResizeInProgress': updateWithEffects('resize.decided', (context, { pod }, delivery) => [
       { inProgress: { type: RESIZE_IN_PROGRESS, status: 'True', ...observePodGeneration(pod, getFeatures(delivery)) } },
-      recordResizeEvent(context, pod, 'started'),
+      recordResizeEvent(context, getFeatures(delivery), pod, 'started'),
     ]),
-    'report Error': updateWithEffects('resize.actuated', (context, { error = '' }) => [
+    'report Error': updateWithEffects('resize.actuated', (context, { error = '' }, delivery) => [
       { inProgress: context.inProgress && { ...context.inProgress, reason: 'Error', message: error } },
-      recordResizeEvent(context, context.pod, 'error', error),
+      recordResizeEvent(context, getFeatures(delivery), context.pod, 'error', error),
     ]),
-    'clear PodResizeInProgress': updateWithEffects((context) => [
+    'clear PodResizeInProgress': updateWithEffects((context, _, delivery) => [
       { inProgress: undefined },
-      recordResizeEvent(context, context.pod, 'completed'),
+      recordResizeEvent(context, getFeatures(delivery), context.pod, 'completed'),
     ]),
     'store pod': update((_, event) => ('pod' in event ? { pod: event.pod } : {})),
     'update pod worker': effect(({ parts, pod, pending, inProgress }) =>

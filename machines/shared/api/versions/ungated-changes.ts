@@ -45,6 +45,10 @@ export const UNGATED_CHANGES = {
   PodGeneration: '1.33',
   /** A resize may lower a memory limit without restarting the container. */
   ResizeLowersMemoryLimit: '1.34',
+  /** The kubelet records the Event ResizeCompleted (kubernetes#130387). */
+  ResizeCompletedEvent: '1.34',
+  /** Every stage of a resize has an Event, which names the pod's generation (kubernetes#134825). */
+  ResizeStageEvents: '1.35',
   /** The API server refuses a resize that the pod's node could never fit. */
   PodResizeValidator: '1.36',
   /** New CEL expressions may use a library one release after it was added, so that a cluster can be rolled back. */

@@ -28,7 +28,8 @@ export const REQUEST_CASES: readonly VerdictCase[] = [
     name: 'service-selector',
     body(s) {
       deploy(s, deployment({ replicas: 1 }), service({ app: 'other' }))
-      s.assert.equal(s.request('http://web').failure?.error, undefined)
+      // Linux may report the refusal only after it has repeated the SYN, which takes the whole default timeout.
+      s.assert.equal(s.request('http://web', { timeout: '5s' }).failure?.error, undefined)
     },
   },
   {

@@ -63,7 +63,7 @@ export const RESIZE_CASES: readonly VerdictCase[] = [
     },
   },
   {
-    // No part of an infeasible resize is applied, and reverting it clears the condition.
+    // No part of an infeasible resize is applied, and reverting it clears the condition. Neither has an Event.
     name: 'resize-infeasible',
     body(s) {
       start(s)
@@ -75,7 +75,7 @@ export const RESIZE_CASES: readonly VerdictCase[] = [
       )
       resizeMain(s, RESOURCES)
       s.assert.deepEqual([findPodCondition(s, 'PodResizePending')?.reason, getObservedGeneration(s)], [undefined, '3'])
-      s.assert.deepEqual(listEventReasons(s, /Resize/), ['ResizeInfeasible'])
+      s.assert.deepEqual(listEventReasons(s, /Resize/), [])
     },
   },
   {

@@ -10,9 +10,9 @@ const start = () =>
   startMachine(podResizeMachine, { parts: KUBELET_DEPENDENCIES, pod: createPod() }, 'pod-resize/node-1/default/web')
 type Actor = ReturnType<typeof start>
 
-function decide(actor: Actor, decision: string, generation: number): Actor {
+function decide(actor: Actor, decision: string, generation: number, release = delivery): Actor {
   const pod = createPod({}, { generation })
-  return actor.on({ type: 'resize.decided', decision, message: 'no room', desired: pod, pod }, delivery)
+  return actor.on({ type: 'resize.decided', decision, message: 'no room', desired: pod, pod }, release)
 }
 const getConditions = ({ effects }: Actor) => getSentEvents(effects, 'pod.updated')[0]?.['resizeConditions']
 const getReasons = ({ effects }: Actor) => getSentEvents(effects, 'event.record').map((event) => event['reason'])
@@ -26,8 +26,20 @@ test('a deferred resize is reported once, and starts when it fits', () => {
   expect(getReasons(decide(deferred, 'deferred', 2))).toEqual([])
   const started = decide(deferred, 'allocated', 2)
   expect(getConditions(started)).toEqual([{ type: 'PodResizeInProgress', status: 'True', observedGeneration: 2 }])
-  const completed = started.on({ type: 'resize.actuated', generation: 2 })
+  const completed = started.on({ type: 'resize.actuated', generation: 2 }, delivery)
   expect([getConditions(completed), getReasons(completed)]).toEqual([[], ['ResizeCompleted']])
+})
+
+test.each([
+  ['1.33', []],
+  ['1.34', ['ResizeCompleted']],
+  ['1.35', ['ResizeDeferred', 'ResizeStarted', 'ResizeCompleted']],
+] as const)('Kubernetes %s records the Events %j', (kubernetesVersion, expected) => {
+  const release = { environment: resolveFeatures({ kubernetesVersion }) }
+  const deferred = decide(start(), 'deferred', 2, release)
+  const started = decide(deferred, 'allocated', 2, release)
+  const completed = started.on({ type: 'resize.actuated', generation: 2 }, release)
+  expect([deferred, started, completed].flatMap(getReasons)).toEqual(expected)
 })
 
 test('a resize can be infeasible while an earlier one fails', () => {
