@@ -150,3 +150,20 @@ test.for([
     expect(cluster.request('a', { from: 'outside' }).status === 200).toBe(serves)
   },
 )
+
+test.for([
+  ['1.36', ''],
+  ['1.37', 'app'],
+] as const)(
+  'in %s, "%s" runs after the only regular container has exited while its sidecar is down',
+  ([release, running]) => {
+    const proxy = script('proxy', 'sleep 10; exit 1', 'restartPolicy: Always')
+    const app = script('app', 'until [ -f /tmp/exit ]; do sleep 1; done')
+    const cluster = deploy(release, podYaml(`initContainers: [${proxy}], containers: [${app}]`))
+    cluster.runUntil((c) => c.pod('a').restarts === 3 && listRunning(c) === 'app')
+    cluster.exec('a', 'touch /tmp/exit')
+    cluster.run('15s')
+    expect(listRunning(cluster)).toBe(running)
+    cluster.runUntil(() => listRunning(cluster) === 'proxy,app', { within: '1m' })
+  },
+)

@@ -4,6 +4,7 @@
  */
 
 import { getRestartPolicy, shouldRestartAfterExit } from '#api/meta/restart-policy'
+import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import type { ContainerResources, ContainerStatus } from '#protocol/cri'
 import type { PodRuntimeState } from '#protocol/kubelet'
 import type { core, Pod } from '#protocol/objects'
@@ -44,11 +45,16 @@ export interface PodActions {
   readonly start: readonly string[]
 }
 
-export function computePodActions(pod: Pod, runtimeState: PodRuntimeState, probes: ProbeResults): PodActions {
+export function computePodActions(
+  pod: Pod,
+  runtimeState: PodRuntimeState,
+  probes: ProbeResults,
+  features = getFeatures({}),
+): PodActions {
   const { changed, attempt } = checkPodSandboxChanged(runtimeState)
   return changed
     ? computeActionsForNewSandbox(pod, runtimeState, attempt)
-    : computeActionsForReadySandbox(pod, runtimeState, probes, attempt)
+    : computeActionsForReadySandbox(pod, runtimeState, probes, attempt, features)
 }
 
 /** Starts the pod from the beginning in a new sandbox, unless no container is left to run. */
@@ -78,9 +84,10 @@ function computeActionsForReadySandbox(
   runtimeState: PodRuntimeState,
   probes: ProbeResults,
   attempt: number,
+  features: Features,
 ): PodActions {
   // Each sandbox is initialized anew, so what ran in an earlier one does not count.
-  const init = computeInitContainerActions(pod, selectActiveContainers(runtimeState), probes)
+  const init = computeInitContainerActions(pod, selectActiveContainers(runtimeState), probes, features)
   const newEphemeral = getEphemeralContainers(pod).filter(
     ({ name }) => findLatestContainer(runtimeState, name) === undefined,
   )
@@ -173,10 +180,15 @@ const INITIALIZED: InitActions = { initialized: true, killPod: false, kill: [], 
  * Finds the last init container that was created, then waits for it, restarts it or starts the next one. Earlier
  * sidecars are kept running, as are all sidecars once the pod is initialized.
  */
-function computeInitContainerActions(pod: Pod, runtimeState: PodRuntimeState, probes: ProbeResults): InitActions {
+function computeInitContainerActions(
+  pod: Pod,
+  runtimeState: PodRuntimeState,
+  probes: ProbeResults,
+  features: Features,
+): InitActions {
   const init = pod.spec.initContainers ?? []
   if (init.length === 0) return INITIALIZED
-  const wasInitialized = hasAnyRegularContainerCreated(pod, runtimeState)
+  const wasInitialized = hasPodInitialized(pod, runtimeState, features)
   const currentIndex = wasInitialized
     ? init.length
     : init.findLastIndex(({ name }) => findLatestContainer(runtimeState, name) !== undefined)
@@ -194,6 +206,16 @@ function computeInitContainerActions(pod: Pod, runtimeState: PodRuntimeState, pr
     kill: [...sidecarResults.flatMap(({ kill }) => kill), ...current.kill],
     start: [...sidecarResults.flatMap(({ start }) => start), ...current.start],
   }
+}
+
+/**
+ * Before 1.37, a regular container that has exited is no proof of initialization, so the last init container decides.
+ * If that is a sidecar which is down, no regular container restarts until the sidecar has started again.
+ */
+function hasPodInitialized(pod: Pod, runtimeState: PodRuntimeState, features: Features): boolean {
+  if (isEnabled(features, 'InitializedAfterContainersExit')) return hasAnyRegularContainerCreated(pod, runtimeState)
+  const states = pod.spec.containers.map(({ name }) => findLatestContainer(runtimeState, name)?.state)
+  return states.includes('CREATED') || states.includes('RUNNING')
 }
 
 /** Computes the actions for the init container at `index`, the last one created. */

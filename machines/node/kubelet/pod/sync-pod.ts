@@ -173,7 +173,7 @@ export function handleProbeResult(
   ]
 }
 
-export function planPodSync({ pod, syncSnapshot, probes }: Context): Partial<Context> {
+export function planPodSync({ pod, syncSnapshot, probes, features }: Context): Partial<Context> {
   if (shouldAllContainersRestart(pod, syncSnapshot)) {
     const containers = listContainersToReset(pod, syncSnapshot)
     const kill = getAllContainersToKill(pod, { ...syncSnapshot, containers }).map((each) => ({
@@ -182,7 +182,7 @@ export function planPodSync({ pod, syncSnapshot, probes }: Context): Partial<Con
     }))
     return { actions: { ...NO_POD_ACTIONS, kill }, syncRequested: true, isResetting: true }
   }
-  const actions = computePodActions(pod, syncSnapshot, probes)
+  const actions = computePodActions(pod, syncSnapshot, probes, features)
   if (actions.killPod) return { actions: { ...actions, kill: getAllContainersToKill(pod, syncSnapshot) } }
   const isKept = (id: string) => actions.kill.every(({ containerId }) => containerId !== id)
   const update = listContainersToUpdate(pod, syncSnapshot).filter(({ containerId }) => isKept(containerId))

@@ -35,6 +35,8 @@ export const UNGATED_CHANGES = {
   SameClaimInSeveralVolumes: '1.35',
   /** The kubelet allows the sysctls `tcp_slow_start_after_idle` and `tcp_notsent_lowat` (kubernetes#138389). */
   SafeTcpSendSysctls: '1.37',
+  /** A pod stays initialized when all its regular containers have exited (kubernetes#138514). */
+  InitializedAfterContainersExit: '1.37',
   /** A sidecar's own limit on ephemeral storage is enforced (kubernetes#138462). */
   SidecarStorageLimits: '1.37',
   /** Missing image pull secrets are reported only when a pull fails (kubernetes#138432). */

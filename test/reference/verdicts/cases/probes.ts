@@ -83,6 +83,11 @@ export const PROBE_CASES: readonly VerdictCase[] = [
   {
     // The readiness probe runs as soon as the startup probe has succeeded.
     name: 'readiness-follows-startup',
+    knownDifference: {
+      kind: 'design',
+      simulated: 'failed',
+      reason: 'A simulated cluster is new, and a kubelet that is younger than the period delays the first probe.',
+    },
     body(s) {
       const startupProbe = fileProbe({ periodSeconds: 2, failureThreshold: 30 })
       const readinessProbe = fileProbe({ periodSeconds: 90 })

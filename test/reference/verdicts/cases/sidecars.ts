@@ -76,7 +76,7 @@ export const SIDECAR_CASES: readonly VerdictCase[] = [
     },
   },
   {
-    // A sidecar in back-off makes the pod unready, but does not keep the main container from restarting.
+    // A sidecar in back-off makes the pod unready, and before 1.37 keeps the only regular container from restarting.
     name: 'sidecar-crash-loop',
     body(s) {
       const proxy = sidecar('proxy', 'until [ -f /shared/crash ]; do sleep 1; done; exit 1', SHARED_MOUNT)
@@ -95,7 +95,7 @@ export const SIDECAR_CASES: readonly VerdictCase[] = [
           findPodCondition(s, 'Initialized')?.status,
           findContainerStatus(s)?.restartCount,
         ],
-        ['Running', false, 'True', 1],
+        ['Running', false, 'True', 0],
       )
     },
   },
