@@ -55,7 +55,6 @@ export default {
     'kubectl',
     'mvn',
     'openssl',
-    'pgrep',
     'redis-server',
     'unshare',
   ],

@@ -28,10 +28,14 @@ test('named kinds restrict the points', () => {
   expect(order(['all'])).toHaveLength(6)
 })
 
-test('a delayed response is tried only on request, and `pods` selects the faults of pods', () => {
+test('the default selects every fault, and `pods` selects the faults of pods', () => {
   const faults = [{ kind: 'delay-response' }, { kind: 'crash', pods: 'pod/a' }]
   const select = (selection?: string) => orderPoints([createSite('a', { faults })], selection).map(({ kind }) => kind)
-  expect([undefined, 'pods', 'delay-response'].map(select)).toEqual([['crash'], ['crash'], ['delay-response']])
+  expect([undefined, 'pods', 'delay-response'].map(select)).toEqual([
+    ['delay-response', 'crash'],
+    ['crash'],
+    ['delay-response'],
+  ])
 })
 
 test('a single point is counted in the singular', () => {
