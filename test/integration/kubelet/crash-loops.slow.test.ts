@@ -23,7 +23,7 @@ test.each([
 test.each([
   ['1.32', 'set image pod/p c=busybox:1.37', 4],
   ['1.34', 'set image pod/p c=busybox:1.37', 4],
-  ['1.33', RESIZE, 3],
+  ['1.33', RESIZE, 4],
   ['1.34', RESIZE, 4],
 ] as const)('in %s, `%s` in the backoff after 3 restarts leads to %i', (kubernetesVersion, command, restarts) => {
   const cluster = createCluster({ nodes: 1, kubernetesVersion })

@@ -77,9 +77,8 @@ export const handleContainerStartFailure = (
 ]
 
 /** A container that is changed gets a new key, and so restarts at once (`GetBackoffKey`). */
-function getBackoffKey({ pod, features }: Context, name: string): string {
+function getBackoffKey({ pod }: Context, name: string): string {
   const { image, resources: { requests, limits } = {} } = getContainerByName(pod, name)
-  if (!isEnabled(features, 'ResizeResetsRestartBackoff')) return `${name} ${image}`
   // No other resource can be resized.
   return [name, image, requests?.['cpu'], requests?.['memory'], limits?.['cpu'], limits?.['memory']].join(' ')
 }

@@ -41,8 +41,6 @@ export const UNGATED_CHANGES = {
   SidecarStorageLimits: '1.37',
   /** Missing image pull secrets are reported only when a pull fails (kubernetes#138432). */
   ReportPullSecretsOnFailure: '1.37',
-  /** A resize resets a container's restart backoff, as a new image does in every release. */
-  ResizeResetsRestartBackoff: '1.34',
   /** Pods have `metadata.generation`. */
   PodGeneration: '1.33',
   /** A resize may lower a memory limit without restarting the container. */
