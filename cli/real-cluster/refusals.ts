@@ -11,7 +11,7 @@ export function requireOwnNamespace(namespace: string | undefined): void {
   if (namespace && namespace !== 'default')
     throw createGuardError(
       `The namespace "${namespace}"`,
-      'a test has only its own namespace, which it calls "default"',
+      'a test has only its own namespace, which it calls "default", so manifests and commands must name that one or none',
     )
 }
 

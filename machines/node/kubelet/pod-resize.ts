@@ -30,14 +30,16 @@ function recordResizeEvent(
   stage: string,
   error?: string,
 ): Effect[] {
-  if (!isEnabled(features, stage === 'completed' ? 'ResizeCompletedEvent' : 'ResizeStageEvents')) return []
+  const hasAllStages = isEnabled(features, 'ResizeStageEvents')
+  const isRecorded = stage === 'completed' ? isEnabled(features, 'ResizeCompletedEvent') : hasAllStages
+  if (!isRecorded) return []
   const summarize = (containers: readonly core.Container[] | undefined) =>
     containers?.map(({ name, resources }) => ({ name, resources }))
   const { spec, metadata } = pod
   const summary = {
     initContainers: summarize(spec.initContainers),
     containers: summarize(spec.containers),
-    ...(isEnabled(features, 'ResizeStageEvents') && { generation: metadata.generation }),
+    ...(hasAllStages && { generation: metadata.generation }),
     error,
   }
   return [

@@ -149,13 +149,18 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
   options.beforeScript?.(run)
   run.inject(typeof faults === 'function' ? faults : faults.filter((fault) => !countsRequestsOfSetup(fault)))
   const reads = run.logScriptReads()
-  const result: unknown = body(createScenarioContext(run))
+  let result: unknown
+  try {
+    result = body(createScenarioContext(run))
+  } finally {
+    // An assertion that fails is a check too.
+    if (run.assertions.count > 0) run.diagnostics.countCheck('assertions')
+  }
   assertSynchronousResult(result, 'a scenario')
   if (result === false)
     throw new UsageError(
       'the scenario returned false, which is not a check. Use always(), eventually() or an assertion.',
     )
-  if (run.assertions.count > 0) run.diagnostics.countCheck('assertions')
   if (run.hasEnded) return
   stopOperations(cluster)
   const { checksInForks = typeof faults !== 'function' && faults.length === 0 } = options

@@ -189,3 +189,7 @@ test.each(['always', 'eventually'] as const)('a misspelled state in the conditio
     })
   expect(run).toThrow('has no state "faild". Did you mean "failed"?')
 })
+
+test('an assertion that fails counts as a check', () => {
+  expect(runBody(({ assert }) => assert.equal(1, 2)).coverage.checks).toEqual(['assertions'])
+})
