@@ -77,7 +77,14 @@ test.each([
 
 test.each([
   [3, { seed: 3, faults: [], details: [] }],
-  [99, { seed: 1, faults: [{ kind: 'crash' }], details: [expect.stringContaining('only have changed the timing')] }],
+  [
+    99,
+    {
+      seed: 1,
+      faults: [{ kind: 'crash' }],
+      details: [expect.stringContaining('Timing:'), expect.stringContaining('only have changed the timing')],
+    },
+  ],
 ])('a failure that seed %i shows without faults is not blamed on a fault', (unluckySeed, expected) => {
   const race = scenario('race', { nodes: 0, images }, ({ cluster: { system }, run, assert }) => {
     run('30s')

@@ -61,7 +61,7 @@ test.each([
 test('an exception elsewhere crashes only that process, which restarts', () => {
   const { errors, call, starts } = start({ strict: false })
   call(throwing({ type: 'etcd.Range' }, 'key'), 'etcd/cp-1')
-  expect(errors).toEqual([expect.stringMatching(/^etcd\/cp-1 .*injected$/)])
+  expect(errors).toEqual([expect.stringMatching(/actor etcd\/cp-1 .*injected$/)])
   expect([starts('etcd/cp-1'), starts(SERVER)]).toEqual([2, 1])
 })
 
