@@ -52,8 +52,8 @@ export class Condition extends Reads {
   }
 
   /** @throws {RealClusterError} When the watch of a resource that the condition reads may have missed writes. */
-  requireEveryWrite({ reader }: Cluster): void {
-    reader.mirror?.requireEveryWrite(`${this.kind}: ${this.name}`, this.sinceMs, this.mirroredResources)
+  requireEveryWrite(cluster: Cluster): void {
+    cluster.reader.mirror?.requireEveryWrite(`${this.kind}: ${this.name}`, this.sinceMs, this.mirroredResources)
   }
 
   /**
