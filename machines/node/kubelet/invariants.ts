@@ -4,9 +4,9 @@
  */
 import type { EventObject } from 'xstate'
 import { getOwnProperty } from '#base/collections/own-property'
-import type { InformerCacheChanged } from '#protocol/cache'
+import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
 import type { PodTerminated } from '#protocol/kubelet'
-import { isTerminating, objectKey, type Pod } from '#protocol/objects'
+import { objectKey, type Pod } from '#protocol/objects'
 import type { KubeletContext } from './kubelet.ts'
 import {
   addResourceUsage,
@@ -17,7 +17,7 @@ import {
   subtractResourceUsage,
 } from './node/admission.ts'
 import type { PodWorkerContext } from './pod/worker.ts'
-import { isPodPhaseTerminal } from './status/phase.ts'
+import { skipsAdmission } from './pod-manager.ts'
 
 export interface KubeletStateTransition<C> {
   readonly before: C
@@ -48,7 +48,7 @@ const KUBELET_INVARIANTS: readonly KubeletInvariant<KubeletContext>[] = [
           checkPodAdmission(
             pod,
             subtractResourceUsage(activeUsage, computePodResourceUsage(pod)),
-            step.before.node,
+            step.after.node,
             step.before.pods.extraSysctls,
           ) === undefined,
       )
@@ -109,18 +109,18 @@ function getAdmittedPods({ before, after, event }: KubeletStateTransition<Kubele
     return current.wasResized ? (current.pod ?? pod) : pod
   })
 }
-function getAdmissionCandidates({ pods }: KubeletContext, event: EventObject): readonly Pod[] {
+function getAdmissionCandidates({ pods, deferredDeltas }: KubeletContext, event: EventObject): readonly Pod[] {
   if (event.type === 'cache.changed') {
     const { resource, deltas } = event as InformerCacheChanged
-    return resource === 'pods' ? deltas.flatMap(({ current }) => (current === undefined ? [] : [current as Pod])) : []
+    return resource === 'pods' ? listCurrentPods(deltas) : []
   }
-  if (event.type !== 'pod.terminated') return []
+  if (event.type !== 'pod.terminated') return listCurrentPods(deferredDeltas)
   const next = pods.byKey.get((event as PodTerminated).key)?.replacement
   return next === undefined ? [] : [next]
 }
 
-/** Pods that are being deleted or are in a terminal phase bypass admission. */
-const skipsAdmission = (pod: Pod): boolean => isTerminating(pod) || isPodPhaseTerminal(pod.status?.phase)
+const listCurrentPods = (deltas: readonly CacheDelta[]): Pod[] =>
+  deltas.flatMap(({ current }) => (current === undefined ? [] : [current as Pod]))
 
 function matchesTotalUsage(used: PodResourceUsage, work: KubeletContext['pods']['byKey']): boolean {
   let sum = EMPTY_RESOURCE_USAGE

@@ -5,7 +5,7 @@
 
 import { setup } from 'xstate'
 import { generateUid } from '#api/meta/names'
-import { getFeatures } from '#api/versions/features'
+import { getFeatures, isEnabled } from '#api/versions/features'
 import {
   buildCreateRequest,
   buildGetRequest,
@@ -14,11 +14,11 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import type { InformerCache } from '#protocol/cache'
+import type { CacheDelta, InformerCache } from '#protocol/cache'
 import { hostActor } from '#protocol/host'
 import type { KubeletDependencies, KubeletInput, KubeletProtocol, NodeStatusOverwritten } from '#protocol/kubelet'
 import { type ActivePodsResponse, DEFAULT_SHUTDOWN_GRACE_PERIODS, type UsageRequest } from '#protocol/node-pressure'
-import type { core, Node } from '#protocol/objects'
+import type { core, Node, Pod } from '#protocol/objects'
 import { containerActor } from '#protocol/workload'
 import {
   type CallLostEvent,
@@ -49,6 +49,7 @@ import { findAdvertisedResources, hasStatusDrifted } from './node/status-drift.t
 import { nodeLeaseActor } from './node-lease.ts'
 import { nodeStatusActor } from './node-status.ts'
 import {
+  addsPodWithUnmetAffinity,
   handlePodTerminated,
   handleServiceChanges,
   killOrphanedPods,
@@ -79,6 +80,9 @@ export interface KubeletContext {
   readonly staticPods: StaticPods
   readonly problems: readonly string[]
   readonly registrationFailures: number
+  readonly isRegistered: boolean
+  /** The pod changes that wait while the Node is read again. */
+  readonly deferredDeltas: readonly CacheDelta[]
 }
 type Events = ProtocolEvent<KubeletProtocol> | ApiResponse | CallLostEvent | StaticPodDue
 
@@ -137,6 +141,14 @@ export const kubeletMachine = setup({
     }),
     'services changed': when('cache.changed', (_, { resource }) => resource === 'services'),
     'shutdown has not begun': when(({ pods }) => !pods.isShuttingDown),
+    'new pod may fail on stale labels': when(
+      'cache.changed',
+      ({ node, isRegistered }, { resource, deltas }, delivery) => {
+        if (resource !== 'pods' || !isRegistered) return false
+        if (!isEnabled(getFeatures(delivery), 'RereadNodeForAffinity')) return false
+        return deltas.some((delta) => addsPodWithUnmetAffinity(delta as CacheDelta<Pod>, node))
+      },
+    ),
     'pods changed': when('cache.changed', (_, { resource }) => resource === 'pods'),
   },
   actions: {
@@ -164,7 +176,12 @@ export const kubeletMachine = setup({
     'get the node': effect(({ parts }) =>
       call(parts.apiserver, buildGetRequest(parts.user, { resource: 'nodes', name: parts.node }), 'node'),
     ),
-    'store node': update('api.response', (_, { object }) => ({ node: object as Node })),
+    'store node': update('api.response', (_, { object }) => ({ node: object as Node, isRegistered: true })),
+    // The status remains the informer's, because an overwritten status is detected by comparison with it.
+    'store node labels and taints': update('api.response', ({ node }, { object }) => {
+      const { metadata, spec = {} } = object as Node
+      return { node: { ...node, metadata, spec } }
+    }),
     'update node from cache': update('cache.changed', ({ node, parts }, { cache }) => ({
       node: (cache.objects.get(parts.node) as Node | undefined) ?? node,
     })),
@@ -213,6 +230,13 @@ export const kubeletMachine = setup({
     'dispatch to pod workers': updateWithEffects('cache.changed', (context, { deltas }) =>
       handleApiPodDeltas(context, deltas),
     ),
+    'defer pod changes': update('cache.changed', ({ deferredDeltas }, { deltas }) => ({
+      deferredDeltas: [...deferredDeltas, ...deltas],
+    })),
+    'dispatch deferred changes': updateWithEffects((context) => {
+      const [change, effects] = handleApiPodDeltas(context, context.deferredDeltas)
+      return [{ ...change, deferredDeltas: [] }, effects]
+    }),
     'store manifest': updateWithEffects('manifest.changed', storeManifest),
     'sync static pods': updateWithEffects((context, _, delivery) => syncStaticPods(context, delivery)),
     'start waiting static pod': updateWithEffects('staticPod.due', (context, { key }, delivery) =>
@@ -280,6 +304,8 @@ export const kubeletMachine = setup({
     staticPods: loadStaticPods(input.staticPods, disk),
     problems: [INITIAL_NODE_NOT_READY_MESSAGE],
     registrationFailures: 0,
+    isRegistered: false,
+    deferredDeltas: [],
   })),
   entry: ['start kubelet components', 'record startup events'],
   type: 'parallel',
@@ -370,9 +396,30 @@ export const kubeletMachine = setup({
         },
         serving: {
           on: {
-            'cache.changed': { guard: 'pods changed', actions: 'dispatch to pod workers' },
+            'cache.changed': [
+              { guard: 'new pod may fail on stale labels', target: 'rereadingNode', actions: 'defer pod changes' },
+              { guard: 'pods changed', actions: 'dispatch to pod workers' },
+            ],
             'runtime.listed': { actions: 'send full relist to workers' },
           },
+        },
+        rereadingNode: {
+          description: 'Since v1.35, the Node is read again before a pod is rejected for node affinity.',
+          entry: 'get the node',
+          on: {
+            'api.response': [
+              {
+                guard: 'request succeeded',
+                target: 'serving',
+                actions: ['store node labels and taints', 'dispatch deferred changes'],
+              },
+              { target: 'serving', actions: 'dispatch deferred changes' },
+            ],
+            'call.lost': { target: 'serving', actions: 'dispatch deferred changes' },
+            'cache.changed': { guard: 'pods changed', actions: 'defer pod changes' },
+            'runtime.listed': { actions: 'send full relist to workers' },
+          },
+          after: { 'request timeout': { target: 'serving', actions: ['cancel request', 'dispatch deferred changes'] } },
         },
       },
     },

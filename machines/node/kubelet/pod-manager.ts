@@ -20,13 +20,14 @@ import {
   podWorkerActor,
   type RuntimePodsListed,
 } from '#protocol/kubelet'
-import { type Node, objectKey, type Pod } from '#protocol/objects'
+import { isTerminating, type Node, objectKey, type Pod } from '#protocol/objects'
 import { type Effect, send, spawn } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { pushPendingResize, retryPendingResizes } from './allocation.ts'
 import { checkPressureAdmission } from './eviction/pressure.ts'
 import {
   addResourceUsage,
+  affinityMatches,
   checkPodAdmission,
   computePodResourceUsage,
   subtractResourceUsage,
@@ -121,6 +122,15 @@ export const listActivePods = ({ byKey }: PodManagerState): Pod[] =>
     .values()
     .flatMap(({ pod, usage, stopped }) => (pod === undefined || usage === undefined || stopped ? [] : [pod]))
 
+/** Pods that are being deleted or are in a terminal phase bypass admission. */
+export const skipsAdmission = (pod: Pod): boolean => isTerminating(pod) || isPodPhaseTerminal(pod.status?.phase)
+
+/** Whether a change adds a pod whose node selector or required affinity the node does not satisfy. */
+export function addsPodWithUnmetAffinity({ previous, current }: CacheDelta<Pod>, node: Node): boolean {
+  if (current === undefined || current.metadata.uid === previous?.metadata.uid) return false
+  return !skipsAdmission(current) && !affinityMatches(current.spec, node)
+}
+
 function handlePodAddition(
   pods: PodManagerState,
   key: string,
@@ -132,8 +142,7 @@ function handlePodAddition(
   const pod = withAllocatedResources(desired)
   const isResizing = pod !== desired || pod.status?.conditions?.some(isResizeCondition)
   const uid = pod.metadata.uid ?? ''
-  const skipAdmission = isPodPhaseTerminal(pod.status?.phase) || pod.metadata.deletionTimestamp !== undefined
-  const rejection = skipAdmission
+  const rejection = skipsAdmission(pod)
     ? undefined
     : (checkPressureAdmission(pod, pods.pressure) ??
       checkPodAdmission(pod, pods.used, node, pods.extraSysctls) ??

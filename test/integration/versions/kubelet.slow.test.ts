@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { deploy, podYaml } from './pod-helpers.ts'
+import { deploy, getCondition, podYaml } from './pod-helpers.ts'
 
 const APP = 'containers: [{name: app, image: nginx}]'
 const script = (name: string, text: string, fields = '') =>
@@ -165,5 +165,61 @@ test.for([
     cluster.run('15s')
     expect(listRunning(cluster)).toBe(running)
     cluster.runUntil(() => listRunning(cluster) === 'proxy,app', { within: '1m' })
+  },
+)
+
+test.for([
+  ['1.33', 5],
+  ['1.34', 0],
+] as const)('in %s, the NoExecute taint follows Ready=Unknown after %i s', ([kubernetesVersion, seconds]) => {
+  const cluster = createCluster({ nodes: 2, kubernetesVersion })
+  cluster.faults.powerOff('node-2')
+  cluster.runUntil((c) => !c.node('node-2').ready)
+  const unknownAt = cluster.now
+  cluster.runUntil((c) => c.node('node-2').object?.spec?.taints?.some(({ effect }) => effect === 'NoExecute') === true)
+  expect((cluster.now - unknownAt) / 1_000).toBeCloseTo(seconds, 0)
+})
+
+test.for([
+  ['1.35', 'False'],
+  ['1.36', 'True'],
+] as const)('in %s, PodReadyToStartContainers is %s during the image pull', ([kubernetesVersion, status]) => {
+  const cluster = createCluster({ nodes: 1, kubernetesVersion, images: [{ image: 'large', pullMs: 60_000 }] })
+  cluster.apply(podYaml('containers: [{name: app, image: large}]'))
+  cluster.run('20s')
+  expect(getCondition(cluster, 'PodReadyToStartContainers')?.status).toBe(status)
+  expect(cluster.pod('a').object?.status?.podIP).toBeUndefined()
+})
+
+test.for([
+  ['1.34', 'ssd', 'Failed'],
+  ['1.35', 'ssd', 'Running'],
+  ['1.35', 'hdd', 'Failed'],
+] as const)('in %s, after a label %s that the kubelet has not seen, a pod for ssd is %s', ([release, disk, phase]) => {
+  const cluster = deploy(release)
+  cluster.faults.inject({ kind: 'hold-watch', resource: 'nodes', user: 'system:node:node-1' })
+  cluster.kubectl(`label node node-1 disk=${disk}`)
+  cluster.apply(podYaml(`nodeName: node-1, nodeSelector: {disk: ssd}, ${APP}`))
+  cluster.run('20s')
+  expect(cluster.pod('a').phase).toBe(phase)
+})
+
+test.for([
+  ['1.34', 'true', [1, 0]],
+  ['1.35', '! mkdir /data/tried', [1, 0]],
+  ['1.36', '! mkdir /data/tried', [1, 1]],
+] as const)(
+  'in %s, if the second init container runs `%s`, the restarts after a reboot are %j',
+  ([release, command, counts]) => {
+    const second = script('second', command, 'volumeMounts: [{name: data, mountPath: /data}]')
+    const cluster = deploy(
+      release,
+      podYaml(`volumes: [{name: data, emptyDir: {}}], initContainers: [${SETUP}, ${second}], ${APP}`),
+    )
+    rebootUntil(cluster, 'setup')
+    cluster.runUntil(() => listRunning(cluster) === 'app')
+    expect(cluster.pod('a').object?.status?.initContainerStatuses?.map(({ restartCount }) => restartCount)).toEqual(
+      counts,
+    )
   },
 )

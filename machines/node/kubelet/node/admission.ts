@@ -193,7 +193,7 @@ const predicateFailure = (name: string, text: string): PodAdmissionRejection => 
   message: `Predicate ${name} failed: ${text}`,
 })
 
-function affinityMatches({ nodeSelector, affinity }: core.PodSpec, node: Node): boolean {
+export function affinityMatches({ nodeSelector, affinity }: core.PodSpec, node: Node): boolean {
   if (nodeSelector !== undefined && !matchesLabelSet(nodeSelector, node.metadata.labels)) return false
   const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
   return required === undefined || matchesNodeSelectorTerms(required.nodeSelectorTerms, node)

@@ -16,6 +16,9 @@ export const findLatestContainer = ({ containers }: PodRuntimeState, name: strin
 /** Applies to init containers only: a regular container may have this policy too. */
 export const isSidecar = (container: core.Container): boolean => container.restartPolicy === 'Always'
 
+export const isInitContainer = ({ spec }: Pod, name: string): boolean =>
+  (spec.initContainers ?? []).some((container) => container.name === name)
+
 /** Returns the pod's init containers followed by its regular containers. */
 export const getInitAndRegularContainers = ({ spec }: Pod): readonly core.Container[] => [
   ...(spec.initContainers ?? []),

@@ -19,7 +19,7 @@ import { formatImagePulledMessage, getImagePullPolicy, validateImageName } from 
 import { withVolumeSources } from './persistent-volumes.ts'
 import { hasPullCredentials } from './pull-secrets.ts'
 import { listEnvConfigMapAndSecretKeys } from './references.ts'
-import { findLatestContainer, getContainerByName, isSidecar } from './runtime-state.ts'
+import { findLatestContainer, getContainerByName, isInitContainer, isSidecar } from './runtime-state.ts'
 import { callContainerRuntime, recordMissingPullSecrets } from './sync-pod.ts'
 import { type PodWorkerContext, recordPodEvent } from './worker.ts'
 
@@ -258,6 +258,9 @@ const buildConfig = (context: Context) => {
 function getReportedRestartCount(context: Context): number {
   const { containerStatuses = [], initContainerStatuses = [] } = context.status
   const name = getStartingContainerName(context)
+  // Upstream counts log files, which `purgeInitContainers` deletes. With this gate, a reported count never falls.
+  const wasPurged = context.actions.attempt > 0 && isInitContainer(context.pod, name)
+  if (wasPurged && !isEnabled(context.features, 'RestartAllContainersOnContainerExits')) return 0
   return [...containerStatuses, ...initContainerStatuses].find((status) => status.name === name)?.restartCount ?? 0
 }
 

@@ -5,7 +5,7 @@ import { isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import { buildGetRequest } from '#client/requests'
 import { CONTAINER_RUNTIMES, parseRuntimeName, type RuntimeAddress } from '#protocol/container-runtimes'
-import type { CriErrorResponse, CriRequest, RunPodSandboxResponse } from '#protocol/cri'
+import type { ContainerStatus, CriErrorResponse, CriRequest, RunPodSandboxResponse } from '#protocol/cri'
 import {
   type ContainerCleanupRequest,
   type ContainerKillerInput,
@@ -18,7 +18,7 @@ import {
 import { type core, isTerminating } from '#protocol/objects'
 import { type ActionResult, type Address, call, deriveRandom, type Effect, send, spawn } from '#runtime/contract'
 import { needsImmediateReadinessProbe, parseContainerId } from '../status/container-statuses.ts'
-import { applyProbeResultToPodStatus } from '../status/pod-status.ts'
+import { applyProbeResultToPodStatus, markSandboxReady } from '../status/pod-status.ts'
 import { getDelayToKubeletTickAtOrAfterMs } from '../ticks.ts'
 import { generatePodSandboxConfig } from './container-config.ts'
 import { checkHostPathType } from './host-paths.ts'
@@ -42,6 +42,7 @@ import {
   getContainerByName,
   getContainersToDeleteInPod,
   getInitAndRegularContainers,
+  isInitContainer,
   mergePodRuntimeState,
 } from './runtime-state.ts'
 import { buildTokenRequest, getTokenKey, getTokenRefreshTime, listPodTokenProjections } from './tokens.ts'
@@ -193,14 +194,29 @@ export function planPodSync({ pod, syncSnapshot, probes, features }: Context): P
 export const areContainersReadyForReset = ({ isResetting, pod, runtimeState }: Context): boolean =>
   isResetting && listContainersToReset(pod, runtimeState).every(({ state }) => state !== 'RUNNING')
 
-export function resetContainers({ pod, parts, runtimeState, removed, status }: Context): ActionResult<Context> {
-  const containers = listContainersToReset(pod, runtimeState).map(({ id }) => id)
+export function resetContainers(context: Context): ActionResult<Context> {
+  const [change, effects] = removeContainers(context, listContainersToReset(context.pod, context.runtimeState))
+  return [{ ...change, isResetting: false, status: markContainersRemoved(context.status), startErrors: {} }, effects]
+}
+
+/**
+ * Removes the init containers of earlier sandboxes. They stay in this sync's snapshot, so only the first one, which this
+ * sync starts, counts as restarted.
+ */
+export function purgeInitContainers(context: Context): ActionResult<Context> {
+  const { pod, syncSnapshot } = context
+  const instances = syncSnapshot.containers.filter(({ metadata }) => isInitContainer(pod, metadata.name))
+  return instances.length === 0 ? [{}, []] : removeContainers(context, instances)
+}
+
+function removeContainers(
+  { parts, runtimeState, removed }: Context,
+  instances: readonly ContainerStatus[],
+): ActionResult<Context> {
+  const containers = instances.map(({ id }) => id)
   const change = {
-    isResetting: false,
     runtimeState: mergePodRuntimeState(runtimeState, EMPTY_POD_RUNTIME_STATE, containers),
     removed: [...removed, ...containers],
-    status: markContainersRemoved(status),
-    startErrors: {},
   }
   return [change, [send(parts.containerDeletor, { type: 'cleanup.request', containers, sandboxes: [] })]]
 }
@@ -261,6 +277,12 @@ export function requestRunPodSandbox(context: Context): Effect[] {
 export const storeCreatedSandbox = (reply: RunPodSandboxResponse): Partial<Context> => ({
   sandbox: { id: reply.podSandboxId, ips: reply.ips },
 })
+
+export function reportSandboxReady(context: Context, at: number): ActionResult<Context> {
+  if (!isEnabled(context.features, 'ReportSandboxBeforePull')) return [{}, []]
+  const status = markSandboxReady(context.pod, context.status, at)
+  return [{ status }, setPodStatus(context, status, { mayRun: true })]
+}
 
 /** Formats a CRI error as gRPC does. */
 export const formatGrpcError = ({ code, error }: Pick<CriErrorResponse, 'code' | 'error'>): string =>

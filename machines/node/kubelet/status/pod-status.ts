@@ -155,6 +155,14 @@ function withPodStatusTimestamps(status: core.PodStatus, old: core.PodStatus, po
 /** Unset timestamps are serialized as null, which the API types do not allow. */
 const NULL_TIME = null as unknown as string
 
+/** Sets `PodReadyToStartContainers`. The pod's IP follows only with the next sync (`OnPodSandboxReady`). */
+export function markSandboxReady(pod: Pod, old: core.PodStatus, at: number): core.PodStatus {
+  const conditions = (old.conditions ?? []).map((condition) =>
+    condition.type === 'PodReadyToStartContainers' ? { ...condition, status: 'True' } : condition,
+  )
+  return withPodStatusTimestamps({ ...old, conditions }, old, pod, at)
+}
+
 /**
  * Updates one container's `ready` or `started` field and the pod's readiness conditions (`SetContainerReadiness`,
  * `SetContainerStartup`).

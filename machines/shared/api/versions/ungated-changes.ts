@@ -31,6 +31,12 @@ export const UNGATED_CHANGES = {
   SidecarNamedPorts: '1.33',
   /** A node whose label `exclude-from-external-load-balancers` is false is not excluded (kubernetes#131085). */
   ParseLoadBalancerExclusion: '1.34',
+  /** An unreachable node is queued for its NoExecute taint in the pass that sets its condition (kubernetes#120816). */
+  TaintFromCurrentCondition: '1.34',
+  /** The kubelet reads its Node again before it rejects a pod for node affinity (kubernetes#134445). */
+  RereadNodeForAffinity: '1.35',
+  /** `PodReadyToStartContainers` is reported before images are pulled and containers start (kubernetes#134660). */
+  ReportSandboxBeforePull: '1.36',
   /** Several volumes of a pod may name the same claim (kubernetes#122140). */
   SameClaimInSeveralVolumes: '1.35',
   /** The kubelet allows the sysctls `tcp_slow_start_after_idle` and `tcp_notsent_lowat` (kubernetes#138389). */

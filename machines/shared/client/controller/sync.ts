@@ -4,7 +4,11 @@ import type { ObjectReconcilerInput, RecordEventMessage, SyncFinished } from '#p
 import { type ApiObject, toObjectReference } from '#protocol/objects'
 import { type SendEffect, send } from '#runtime/contract'
 
-/** Returns the effect that reports a sync's outcome. Send exactly one per `sync.requested`. */
+/**
+ * Returns the effect that reports a sync's outcome. Send exactly one per `sync.requested`.
+ *
+ * @param requeueAfterMs After a failure, pass it only if upstream sets the timer regardless of errors.
+ */
 export const finishSync = (
   { supervisor, key }: ObjectReconcilerInput,
   outcome: SyncFinished['outcome'],

@@ -39,7 +39,7 @@ export const HOOK_CASES: readonly VerdictCase[] = [
     },
   },
   {
-    // The hook delays the next container, and every update of the status.
+    // The hook delays the next container, and before 1.36 every update of the status.
     name: 'post-start-blocks',
     body(s) {
       const containers = [

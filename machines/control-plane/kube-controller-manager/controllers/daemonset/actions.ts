@@ -59,7 +59,7 @@ const syncActions = {
   ),
   'cancel request': effect(() => closeChannel('')),
   'finish sync': effect((context) => finishSync(context, 'done', context.requeueAfterMs)),
-  'requeue with backoff': effect((context) => finishSync(context, 'failed')),
+  'requeue with backoff': effect((context) => finishSync(context, 'failed', context.requeueAfterMs)),
   'report object deleted': effect((context) => finishSync(context, 'gone')),
   'clear sync state': update(() => EMPTY_SYNC_STATE),
 }

@@ -3,6 +3,7 @@
  * handlers.
  */
 
+import { getFeatures, isEnabled } from '#api/versions/features'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { isPodReady } from '#client/controller/pod-utils'
 import type { CacheDelta, ControllerInput, InformerCache } from '#protocol/cache'
@@ -62,14 +63,15 @@ type Decision = readonly [change: Partial<NodeMonitorState>, effects: readonly E
 
 const getLeaseKey = memoizeByIdentity(({ metadata }: Node): string => toNamespacedKey('kube-node-lease', metadata.name))
 
-/** The monitor's address, current time and random seed. */
-type Pass = Pick<EventDeliveryMetadata, 'self' | 'at' | 'seed'>
+/** The monitor's address, current time, random seed and release. */
+type Pass = Pick<EventDeliveryMetadata, 'self' | 'at' | 'seed' | 'environment'>
 
 export function monitorNodeHealth(
   context: NodeMonitorState,
   leases: InformerCache<Lease>,
-  { self, at, seed }: Pass,
+  { self, at, seed, environment }: Pass,
 ): Decision {
+  const usesCurrentCondition = isEnabled(getFeatures({ environment }), 'TaintFromCurrentCondition')
   const effects: Effect[] = []
   const notify = (node: string, event: NodeMonitorMessage): void => {
     effects.push(send(nodeHealthActor.under(self, node), event))
@@ -90,7 +92,9 @@ export function monitorNodeHealth(
       notify(name, { type: 'heartbeat.stopped', node, pods: pods() })
     else if (context.nodesToRetry.has(name) && isNotReady(node))
       notify(name, { type: 'pods.markNotReady', pods: pods() })
-    const [next, event] = processTaintBaseEviction(zone, node, name, overdue)
+    // Before 1.34, taints follow the condition from before this pass, unless the node has never posted one.
+    const isUnreachable = overdue && (usesCurrentCondition || getNodeReadyStatus(node) === undefined)
+    const [next, event] = processTaintBaseEviction(zone, node, name, isUnreachable)
     if (next !== zone) {
       zone = next
       zones = zones.set(key, zone)
@@ -129,24 +133,21 @@ const EMPTY_SET = SortedMap.of<true>()
 
 const isNotReady = (node: Node): boolean => (getNodeReadyStatus(node) ?? 'True') !== 'True'
 
-/** Decides on NoExecute taints from the Ready condition that the node had before this pass. */
+/** Decides on NoExecute taints. `isUnreachable` overrides the Ready condition, which the node's actor has yet to write. */
 function processTaintBaseEviction(
   zone: ZoneEvictionState,
   node: Node,
   name: string,
-  overdue: boolean,
+  isUnreachable: boolean,
 ): readonly [zone: ZoneEvictionState, event: NodeMonitorMessage | undefined] {
-  const readiness = getNodeReadyStatus(node) ?? (overdue ? 'Unknown' : undefined)
-  if (readiness === 'True')
+  if (!isUnreachable && getNodeReadyStatus(node) === 'True')
     return [
       removeFromTaintQueue(zone, name),
       hasNoExecuteTaint(node, NOT_READY_TAINT_KEY) || hasNoExecuteTaint(node, UNREACHABLE_TAINT_KEY)
         ? { type: 'node.reachable', node }
         : undefined,
     ]
-  // An overdue node that never posted its status is queued as unreachable; its actor taints it after writing the
-  // condition.
-  const key = getNoExecuteTaintKey(node) ?? (readiness === undefined ? undefined : UNREACHABLE_TAINT_KEY)
+  const key = isUnreachable ? UNREACHABLE_TAINT_KEY : getNoExecuteTaintKey(node)
   if (key === undefined || hasNoExecuteTaint(node, key)) return [zone, undefined]
   if (hasNoExecuteTaint(node, key === NOT_READY_TAINT_KEY ? UNREACHABLE_TAINT_KEY : NOT_READY_TAINT_KEY))
     return [zone, { type: 'taint.swap', node }]

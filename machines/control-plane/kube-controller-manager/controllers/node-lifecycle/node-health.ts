@@ -38,6 +38,7 @@ export const nodeHealthMachine = nodeHealthSetup.createMachine({
     tries: 0,
     pods: [],
     podUpdateFailed: false,
+    isWritingConditions: false,
     ...input,
   })),
   initial: 'known',

@@ -148,7 +148,7 @@ export const claimBindingActions = {
       ? finishSync(context, 'done')
       : finishSync(context, 'done', 0, { roundMs: BINDER_RESYNC_PERIOD_MS }),
   ),
-  'requeue with backoff': effect((context) => finishSync(context, 'failed')),
+  'requeue with backoff': effect((context) => finishSync(context, 'failed', BINDER_RESYNC_PERIOD_MS)),
   'report object deleted': effect((context) => finishSync(context, 'gone')),
   'clear sync state': update(() => EMPTY_SYNC_STATE),
 }

@@ -14,6 +14,7 @@ import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { PersistentVolumeClaim as Claim, PersistentVolume as Volume } from '#protocol/objects'
 import { type CallLostEvent, call, closeChannel, createActionHelpers } from '#runtime/contract'
+import { BINDER_RESYNC_PERIOD_MS } from './claim-actions.ts'
 import {
   evaluateVolumeBinding,
   getClaimRefKey,
@@ -155,7 +156,7 @@ export const persistentVolumeActions = {
   'finish sync and requeue if volume needs more work': effect((context) =>
     finishSync(context, 'done', isSettled(context) ? undefined : 0),
   ),
-  'requeue with backoff': effect((context) => finishSync(context, 'failed')),
+  'requeue with backoff': effect((context) => finishSync(context, 'failed', BINDER_RESYNC_PERIOD_MS)),
   'report object deleted': effect((context) => finishSync(context, 'gone')),
   'clear sync state': update(() => EMPTY_SYNC_STATE),
 }

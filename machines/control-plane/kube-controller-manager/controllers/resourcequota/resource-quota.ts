@@ -78,7 +78,7 @@ export const resourceQuotaMachine = setup({
     }),
     'cancel request': effect(() => closeChannel()),
     'finish sync': effect((context) => finishSync(context, 'done', RESYNC_MS)),
-    'requeue with backoff': effect((context) => finishSync(context, 'failed')),
+    'requeue with backoff': effect((context) => finishSync(context, 'failed', RESYNC_MS)),
     'report object deleted': effect((context) => finishSync(context, 'gone')),
     'clear sync state': update(() => ({
       quota: undefined,

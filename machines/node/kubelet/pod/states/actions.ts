@@ -56,7 +56,9 @@ import {
   notifyProbesOfExistingContainers,
   PROBE_KINDS,
   planPodSync,
+  purgeInitContainers,
   recordMissingPullSecrets,
+  reportSandboxReady,
   requestRunPodSandbox,
   requestStopPodSandbox,
   resetContainers,
@@ -196,8 +198,10 @@ export const podWorkerActions = {
     actions: { ...actions, killPod: false },
     sandbox: undefined,
   })),
+  'purge init containers': updateWithEffects(purgeInitContainers),
   'create sandbox': effect(requestRunPodSandbox),
   'store sandbox': update('cri.response', (_, { reply }) => storeCreatedSandbox(reply as RunPodSandboxResponse)),
+  'report sandbox ready': updateWithEffects((context, _, { at }) => reportSandboxReady(context, at)),
   'record FailedCreatePodSandBox': updateWithEffects((context, event) => [
     { failed: true },
     recordPodEvent(

@@ -69,9 +69,9 @@ export const podSyncingState = podWorkerSetup.createStateConfig({
       after: { 'runtime request timeout': { target: 'finishingSync', actions: 'fail the sync' } },
     },
     creatingSandbox: {
-      entry: 'create sandbox',
+      entry: ['purge init containers', 'create sandbox'],
       on: {
-        'cri.response': { target: 'executingActions', actions: 'store sandbox' },
+        'cri.response': { target: 'executingActions', actions: ['store sandbox', 'report sandbox ready'] },
         'cri.failed': { target: 'finishingSync', actions: 'record FailedCreatePodSandBox' },
         'call.lost': { target: 'finishingSync', actions: 'record FailedCreatePodSandBox' },
       },

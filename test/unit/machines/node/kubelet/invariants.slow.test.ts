@@ -37,6 +37,8 @@ const createContext = (actualNode: Node): KubeletContext =>
     input: {},
     problems: [],
     registrationFailures: 0,
+    isRegistered: true,
+    deferredDeltas: [],
   }) as unknown as KubeletContext
 /** Returns the violations caused by admitting pods against `assumedNode` when the kubelet's node is `actualNode`. */
 function findViolationsAfter(actualNode: Node, assumedNode: Node, event: InformerCacheChanged): readonly string[] {

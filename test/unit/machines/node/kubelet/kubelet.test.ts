@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import { kubeletMachine } from '#node/kubelet/kubelet'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
@@ -146,6 +147,24 @@ test('admits pods against the latest Node', () => {
   expect(actor.on(podAddedEvent(oversized)).effectsOfType('spawn')).toMatchObject([
     { input: { rejection: { reason: 'OutOfcpu' } } },
   ])
+})
+
+test('defers pod changes while it reads the Node again, and uses the cached Node if that fails', () => {
+  const environment = resolveFeatures({ kubernetesVersion: '1.35' })
+  const reading = startServing()
+    .on(podAddedEvent(createPod({ nodeSelector: { a: 'b' } })), { environment })
+    .on(runtimeListedEvent())
+    .on(cacheChangedEvent('pods', [{ key: 'default/other', current: createPod({}, { name: 'other', uid: 'u2' }) }]))
+  const admitted = { input: { rejection: undefined } }
+  const labelled = { ...NODE, metadata: { ...NODE.metadata, labels: { a: 'b' } } }
+  expect(reading.on(apiSuccess(labelled)).effectsOfType('spawn')).toMatchObject([admitted, admitted])
+  for (const actor of [
+    reading.on(apiSuccess(NODE)),
+    reading.on(apiFailure(503, 'Unavailable')),
+    reading.on(callLostEvent('node')),
+    reading.after('request timeout'),
+  ])
+    expect(actor.effectsOfType('spawn')).toMatchObject([{ input: { rejection: { reason: 'NodeAffinity' } } }, admitted])
 })
 
 test('requests a status update when a Node condition becomes Unknown', () => {

@@ -59,6 +59,8 @@ export const nodeHealthActions = {
       NODE_STATUS_REQUEST_CHANNEL,
     ),
   ),
+  'suspend taint requests': update(() => ({ isWritingConditions: true })),
+  'resume taint requests': update(() => ({ isWritingConditions: false })),
   'count attempt': update(({ tries }) => ({ tries: tries + 1 })),
   'get live node': effect(({ apiserver, user, node }) =>
     call(apiserver, buildGetRequest(user, toObjectRequestTarget('nodes', node)), NODE_STATUS_REQUEST_CHANNEL),

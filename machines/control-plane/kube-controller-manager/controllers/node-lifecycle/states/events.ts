@@ -18,6 +18,7 @@ export interface NodeHealthContext extends NodeHealthInput {
   readonly pods: readonly Pod[]
   /** At least one pod could not be marked as not ready. */
   readonly podUpdateFailed: boolean
+  readonly isWritingConditions: boolean
 }
 export type NodeHealthEvent = ProtocolEvent<NodeHealthProtocol> | ApiResponse | CallLostEvent
 

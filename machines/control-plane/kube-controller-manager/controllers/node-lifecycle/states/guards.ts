@@ -55,7 +55,8 @@ export const nodeHealthGuards = {
     ({ node, pendingTaintChange }) =>
       pendingTaintChange !== undefined && applyTaintChange(node, pendingTaintChange) !== undefined,
   ),
-  'node has no Ready condition': when(({ node }) => getNodeReadyStatus(node) === undefined),
+  'conditions are being written': when(({ isWritingConditions }) => isWritingConditions),
+  'condition write has ended': when(({ isWritingConditions }) => !isWritingConditions),
   'taint request succeeded': when('api.response', (_, reply, { channel }) =>
     succeededOnChannel(reply, channel, NODE_TAINTS_REQUEST_CHANNEL),
   ),

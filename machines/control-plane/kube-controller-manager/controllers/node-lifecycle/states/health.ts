@@ -58,6 +58,8 @@ export const nodeHealthRegion = nodeHealthSetup.createStateConfig({
     },
     markingUnknown: {
       description: 'No heartbeat arrived within the grace period. Sets the node conditions to Unknown.',
+      entry: 'suspend taint requests',
+      exit: 'resume taint requests',
       initial: 'writing',
       states: {
         writing: {

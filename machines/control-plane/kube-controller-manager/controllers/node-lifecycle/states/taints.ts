@@ -1,6 +1,12 @@
 /** The state region that keeps a node's taints consistent with its conditions. */
 import { nodeHealthSetup } from './setup.ts'
 
+const STORE_TAINT_REQUESTS = {
+  'taint.allowed': { actions: ['store node', 'request NoExecute taint'] },
+  'taint.swap': { actions: ['store node', 'request NoExecute taint'] },
+  'node.reachable': { actions: ['store node', 'request NoExecute taint removal'] },
+} as const
+
 export const nodeTaintsRegion = nodeHealthSetup.createStateConfig({
   initial: 'settled',
   states: {
@@ -15,21 +21,20 @@ export const nodeTaintsRegion = nodeHealthSetup.createStateConfig({
     checkingTaints: {
       entry: 'clear pending taint change',
       always: [
+        { guard: 'conditions are being written', target: 'waitingForConditions' },
         { guard: 'taints need update', target: 'patching' },
-        {
-          guard: 'node has no Ready condition',
-          target: 'settled',
-          description: 'The requested taint is applied once the first Ready condition has been written.',
-        },
         { target: 'settled', actions: 'reset taint state' },
       ],
+    },
+    waitingForConditions: {
+      description: 'The requested taint depends on the Ready condition that the same monitor pass sets.',
+      always: { guard: 'condition write has ended', target: 'checkingTaints' },
+      on: STORE_TAINT_REQUESTS,
     },
     patching: {
       entry: 'patch the taints',
       on: {
-        'taint.allowed': { actions: ['store node', 'request NoExecute taint'] },
-        'taint.swap': { actions: ['store node', 'request NoExecute taint'] },
-        'node.reachable': { actions: ['store node', 'request NoExecute taint removal'] },
+        ...STORE_TAINT_REQUESTS,
         'api.response': [
           { guard: 'taint request succeeded', target: 'checkingTaints', actions: 'store node from response' },
           { guard: 'retryable taint conflict', target: 'backingOff', actions: 'count conflict' },

@@ -57,7 +57,7 @@ describe('a monitor pass', () => {
     expect(pass(first.context, NOW_MS + 5_000).messages).toEqual([])
   })
 
-  test('reports a stopped heartbeat after 50 s and allows tainting in the next pass', () => {
+  test('reports a stopped heartbeat after 50 s and allows tainting in the same pass', () => {
     const first = pass(
       {
         ...stateWith(makeNode('a'), makeNode('b')),
@@ -68,10 +68,8 @@ describe('a monitor pass', () => {
     const alive = pass(first.context, NOW_MS + 45_000, leases(['b', '2026-01-01T00:00:45.000000Z']))
     expect(alive.messages).toEqual([])
     const lost = pass(alive.context, NOW_MS + 50_000)
-    expect(lost.messages).toEqual(['a heartbeat.stopped'])
-    expect(lost.effects).toMatchObject([{ event: { pods: [{ metadata: { name: 'p' } }] } }])
-    const evicting = pass(withNodes(lost.context, makeNode('a', 'Unknown')), NOW_MS + 55_000)
-    expect(evicting.messages).toEqual(['a taint.allowed'])
+    expect(lost.messages).toEqual(['a heartbeat.stopped', 'a taint.allowed'])
+    expect(lost.effects[0]).toMatchObject({ event: { pods: [{ metadata: { name: 'p' } }] } })
   })
 
   test('lets one node of a zone be tainted every 10 s', () => {

@@ -252,9 +252,17 @@ describe('taints', () => {
       type: 'taint.allowed',
       node: makeNodeWithoutConditions('a'),
     })
-    expect([taints(waiting), waiting.context.noExecuteAction]).toEqual(['settled', 'match-condition'])
+    expect([taints(waiting), waiting.context.noExecuteAction]).toEqual(['waitingForConditions', 'match-condition'])
     const patching = waiting.on(okResponse(withVersion(makeNode('a', 'Unknown'), 2)), onChannel('status'))
     expect(taints(patching)).toBe('patching')
+  })
+
+  test.each(['taint.allowed', 'taint.swap', 'node.reachable'])('forget %s if the condition is not written', (type) => {
+    const node = makeNode('a')
+    const waiting = stopped().on({ type: 'taint.allowed', node }).on({ type, node })
+    expect(waiting.context.noExecuteAction).toBe(type === 'node.reachable' ? 'none' : 'match-condition')
+    const failed = waiting.on(callLostEvent('status'))
+    expect([taints(failed), failed.context.noExecuteAction]).toEqual(['settled', 'keep'])
   })
 
   test('ignore a node version older than the stored one', () => {
