@@ -22,7 +22,7 @@ const body = (actor: Harness) => firstRequest(actor)?.body
 const eventsAndOutcome = (actor: Harness) =>
   actor.effectsOfType('send').map(({ event }) => {
     const { reason, outcome, requeueAfterMs } = event as { reason?: string; outcome?: string; requeueAfterMs?: number }
-    return reason ?? (requeueAfterMs === undefined ? outcome : 'resync')
+    return reason ?? (outcome === 'failed' || requeueAfterMs === undefined ? outcome : 'resync')
   })
 const a = makeClaim('a')
 const fast = { storageClassName: 'fast' }

@@ -16,7 +16,7 @@ const requestedPhase = (actor: Harness) =>
 const eventsAndOutcome = (actor: Harness) =>
   actor.effectsOfType('send').map(({ event }) => {
     const { reason, outcome, requeueAfterMs } = event as { reason?: string; outcome?: string; requeueAfterMs?: number }
-    return reason ?? (requeueAfterMs === undefined ? outcome : 'resync')
+    return reason ?? (outcome === 'failed' || requeueAfterMs === undefined ? outcome : 'resync')
   })
 const a = makeClaim('a')
 const boundClaim = makeClaim('a', { volumeName: 'v' })
