@@ -49,6 +49,8 @@ export interface StreamEndedEvent {
   readonly reason: 'ended' | 'refused' | 'reset'
   /** Set if connecting timed out: `dial` for an unreachable host, and `handshake` for a paused process. */
   readonly timeout?: 'dial' | 'handshake'
+  /** Set if the client gave up on an open connection, because the server did not answer its health check. */
+  readonly unresponsive?: true
 }
 /** Delivered to the server of a stream when the client closes the stream or terminates. */
 export interface StreamClosedEvent {

@@ -221,7 +221,13 @@ export function resetConnections(
     for (const item of state.network.held.get(pair) ?? []) reportLostMessage(state, item)
     state.network.held.delete(pair)
   }
-  for (const notice of disconnectHosts(state, a, b, cause)) enqueueDisconnectNotice(state, notice)
+  for (const notice of disconnectHosts(state, a, b, cause))
+    enqueueDisconnectNotice(state, cause === 'partition' ? markUnresponsive(notice) : notice)
+}
+
+function markUnresponsive(notice: DisconnectNotice): DisconnectNotice {
+  if (notice.event.type !== 'stream.ended') return notice
+  return { ...notice, event: { ...notice.event, unresponsive: true } as EventObject }
 }
 
 function scheduleHealthCheck(state: ActorSystemState, from: string, to: string): void {
@@ -254,7 +260,7 @@ function timeOutPoweredOffHost(state: ActorSystemState, name: string, boots: num
   const host = getHostState(state, name)
   if (host.up || host.boots !== boots) return
   state.hosts.set(name, { ...host, timedOut: true, pendingNotices: [] })
-  for (const notice of host.pendingNotices) enqueueDisconnectNotice(state, notice)
+  for (const notice of host.pendingNotices) enqueueDisconnectNotice(state, markUnresponsive(notice))
 }
 
 /**
@@ -267,7 +273,7 @@ function timeOutPausedProcess(state: ActorSystemState, process: Address, since: 
   state.paused.set(process, { ...pausedProcess, timedOut: true })
   const isInbound = (client: Address, { to }: OpenChannel): boolean =>
     getProcessAddress(state, to) === process && getProcessAddress(state, client) !== process
-  for (const notice of breakChannels(state, isInbound)) enqueueDisconnectNotice(state, notice)
+  for (const notice of breakChannels(state, isInbound)) enqueueDisconnectNotice(state, markUnresponsive(notice))
 }
 
 const createStreamClosedNotice = (client: Address, { number, to }: OpenChannel): DisconnectNotice => ({

@@ -16,7 +16,7 @@ export default scenario('a lost node', { nodes: 3 }, ({ cluster, faults, apply, 
   traffic.stop()
   const failed = traffic.failed - failedAtStartup
   cluster.note(`Until the rules changed, the Service still used the dead pod: ${failed} requests failed.`)
-  cluster.note('Five minutes later the pod is evicted, and replaced on node-1.', { change: 'DisruptionTarget' })
+  cluster.note('Five minutes later the pod is evicted, and replaced on another node.', { change: 'DisruptionTarget' })
   runUntil(() => cluster.deployment('web').availableReplicas === 3, { within: '6m' })
   run('1s')
   cluster.note('The old pod stays Terminating, because the kubelet of node-2 cannot confirm that it has ended.')

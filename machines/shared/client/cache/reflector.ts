@@ -84,6 +84,7 @@ export const reflectorMachine = setup({
     'resourceVersion is unavailable': when('api.response', (_, reply) => isVersionUnavailableError(reply)),
     'watch rejected with 429': when('watch.failed', (_, { status }) => status.code === 429),
     'connection refused': when('stream.ended', (_, { reason }) => reason === 'refused'),
+    'health check failed': when('stream.ended', (_, { unresponsive }) => unresponsive === true),
     'watch was very short': when(
       ({ hasReceivedEvents, openedAt }, _, { at }) => !hasReceivedEvents && at - openedAt < VERY_SHORT_WATCH_MS,
     ),
@@ -179,11 +180,16 @@ export const reflectorMachine = setup({
         ],
         'stream.ended': [
           { guard: 'connection refused', target: 'waitingToWatch' },
+          {
+            guard: 'health check failed',
+            target: 'backingOff',
+            description: 'Unlike a reset, "http2: client connection lost" is an error of the watch.',
+          },
           { guard: 'watch was very short', target: 'backingOff' },
           {
             target: 'watching',
             reenter: true,
-            description: 'The watch timed out normally after 5 to 10 min, or the connection broke.',
+            description: 'The watch timed out normally after 5 to 10 min, or the connection was reset.',
           },
         ],
       },

@@ -49,6 +49,7 @@ describe.each(Object.entries(OUTAGES))('%s', (name, [begin, end]) => {
       ['call.lost', 'q', 'reset', CONNECTION_HEALTH_CHECK_MS],
       ['stream.ended', 's', 'reset', CONNECTION_HEALTH_CHECK_MS],
     ])
+    expect(harness.last('client/a', 'stream.ended').event).toMatchObject({ unresponsive: true })
     expect([harness.system.internals.streams.size, harness.system.internals.inbound.size]).toEqual([0, 0])
   })
 

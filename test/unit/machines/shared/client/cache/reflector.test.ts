@@ -112,6 +112,13 @@ describe('a reflector', () => {
     expect(again.effectsOfType('call')).toEqual([])
   })
 
+  test('relists after a failed health check, as a v1.34.3 kubelet did in a partition', () => {
+    const actor = watching()
+      .on(watchEvent('b', 6))
+      .on({ ...streamEnded('reset'), unresponsive: true })
+    expect(actor.after('retry backoff').state).toBe('listing')
+  })
+
   test('relists when a watch ends immediately without events', () => {
     const actor = watching().on(streamEnded('ended'))
     expect(actor.state).toBe('backingOff')
