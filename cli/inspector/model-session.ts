@@ -21,7 +21,8 @@ import { formatWarningsAndUnchecked } from '../output/verdict.ts'
 import { withOmissions } from '../test/declared-tests.ts'
 import type { LoadedModel } from '../test/load.ts'
 import { describeModelRun, formatRedactedEvent, summarizeModel } from '../test/model-run.ts'
-import { runModelCode, withModelTimeout } from '../test/recorded-model.ts'
+import { withModelTimeout } from '../test/model-timeout.ts'
+import { runModelCode } from '../test/recorded-model.ts'
 import { ChunkLog } from './chunk-log.ts'
 import { ClickedRun, RunAbandonedError } from './clicked-run.ts'
 import { OpenSystems } from './open-systems.ts'
@@ -195,7 +196,7 @@ export class ModelSession implements InspectorBackend {
   private async show(request: PathRequest): Promise<void> {
     const { kind, path } = request
     const running = kind === 'planned' ? this.runPlannedPath(path) : this.runClickedPath(request)
-    const shown = await withModelTimeout(this.plan, running, [path])
+    const shown = await withModelTimeout(this.plan.test, running, path.length)
     this.systems.throwIfClosed()
     this.shown = shown
     this.request = request
@@ -269,9 +270,9 @@ export class ModelSession implements InspectorBackend {
         this.runOfAll = { finishedPaths }
         this.publish()
         await sleep(PROGRESS_PAUSE_MS)
-        await withModelTimeout(plan, runner.checkPath(path), [path])
+        await withModelTimeout(plan.test, runner.checkPath(path), path.length)
       }
-      const judged = await withModelTimeout(plan, runner.judgeModel(), plan.paths)
+      const judged = await withModelTimeout(plan.test, runner.judgeModel(), plan.paths.flat().length)
       const verdict = withOmissions(judged.verdict, this.test)
       const remarks = formatWarningsAndUnchecked(verdict).map((line) => stripVTControlCharacters(filterText(line)))
       this.runOfAll = { finishedPaths: plan.paths.length, status: verdict.status, remarks }

@@ -26,7 +26,8 @@ import {
 } from '../test/declared-tests.ts'
 import { isLoadedModel, type LoadedModel, type LoadedScenario, loadInputFiles } from '../test/load.ts'
 import { describeModelRun } from '../test/model-run.ts'
-import { runModelCode, withModelTimeout } from '../test/recorded-model.ts'
+import { withModelTimeout } from '../test/model-timeout.ts'
+import { runModelCode } from '../test/recorded-model.ts'
 import { readRecording } from '../test/recording.ts'
 import {
   listProgramsFromFlags,
@@ -115,8 +116,8 @@ export function runModelPath({ file, name, model }: LoadedModel, events: readonl
     const path = events && followNamedEvents(plan, events)
     // Standard output is for the picture or the answer.
     const outcome = await withoutConsoleOutput(() => {
-      if (path !== undefined) return withModelTimeout(plan, runner.showPath(path), [path])
-      return withModelTimeout(plan, runner.showDefaultPath(), plan.paths)
+      if (path !== undefined) return withModelTimeout(plan.test, runner.showPath(path), path.length)
+      return withModelTimeout(plan.test, runner.showDefaultPath(), plan.paths.flat().length)
     })
     const { cluster } = outcome
     if (cluster === undefined)

@@ -1,4 +1,5 @@
 /** A blocking client for the relay thread, which holds the operator's process and sockets. */
+import { getErrorMessage } from '#runtime/error-message'
 import { BlockingWorker } from '../blocking-worker.ts'
 import { InvalidInputError } from '../errors.ts'
 import type { RelayAddress, RelayCommand, RelayEvent } from './protocol.ts'
@@ -9,7 +10,7 @@ let shared: Relay | undefined
 
 export class Relay {
   readonly address: RelayAddress
-  private readonly worker = new BlockingWorker<RelayCommand, RelayEvent>('cli/operator/relay-thread')
+  private readonly worker: BlockingWorker<RelayCommand, RelayEvent>
 
   /** The relay that all runs on this thread share, since they never overlap. The relay ends with the thread. */
   static get shared(): Relay {
@@ -18,6 +19,11 @@ export class Relay {
   }
 
   private constructor() {
+    try {
+      this.worker = new BlockingWorker('cli/operator/relay-thread')
+    } catch (error) {
+      throw new InvalidInputError(`the operator cannot be run: ${getErrorMessage(error)}`)
+    }
     this.address = this.awaitEvent('listening', () => undefined)
   }
 

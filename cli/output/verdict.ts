@@ -5,7 +5,7 @@ import { groupBy } from '#base/collections/group-by'
 import { isBuiltInExperiment } from '#cluster/options/check-settings'
 import { describeFault, type Fault } from '#faults/kinds'
 import { formatExplanation } from '#inspection/explanations/format'
-import { formatVirtualTime } from '#runtime/options/duration'
+import { formatRoundedDuration, formatVirtualTime } from '#runtime/options/duration'
 import { type Coverage, type Diagnostic, formatLookAhead, type Harm, type Verdict } from '#testing/engine/verdict'
 import { formatPointCoverage } from '#testing/search/point-plan'
 import type { Counterexample } from '#testing/search/search'
@@ -67,12 +67,15 @@ export function formatFaultCounts({ faults, hits, points }: Coverage): string[] 
   return counts
 }
 
-/** Names the real cluster of a test, and what was ignored there. Returns no lines for a simulation. */
+/** Names the real cluster of a test, the time spent there and what was ignored. Returns no lines for a simulation. */
 export function formatRealCluster({ realCluster }: Pick<Verdict, 'realCluster'>): string[] {
   if (realCluster === undefined) return []
-  const { context, version, ignored } = realCluster
+  const { context, version, watchedMs, ignored } = realCluster
   if (version === null) return [`  Real cluster:  the test did not run on the context ${context}`]
-  return [`  Real cluster:  context ${context}, Kubernetes ${version}`, `  Ignored:       ${ignored.join(', ')}`]
+  return [
+    `  Real cluster:  context ${context}, Kubernetes ${version}, watched for ${formatRoundedDuration(watchedMs)}`,
+    `  Ignored:       ${ignored.join(', ')}`,
+  ]
 }
 
 const indent = (text: string): string => text.trimEnd().replace(/^(?=.)/gm, '  ')

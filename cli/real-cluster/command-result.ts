@@ -55,12 +55,18 @@ const SERVER_OUTAGE =
 /** Whether the server's message says that the cluster, and not the request, is at fault. */
 export const isServerOutage = (message: string): boolean => SERVER_OUTAGE.test(message)
 
-/** Returns the error that leaves the outcome of a command unknown, if there is one. */
-export const findOutage = ({ failures = [] }: KubectlResult): KubectlFailure | undefined =>
-  failures.find(
-    ({ status, message }) =>
-      isServerOutage(status?.message ?? message) || (status === undefined && TRANSPORT_ERROR.test(message)),
-  )
+/**
+ * Returns the error that leaves the outcome of a command unknown, if there is one.
+ *
+ * @param hadOutage Whether our own connection has failed meanwhile. Only a rejection by the server or the exit code of
+ *   a container is then a result, whatever kubectl's words. Those matter when only kubectl's connection has failed.
+ */
+export const findOutage = ({ failures = [] }: KubectlResult, hadOutage = false): KubectlFailure | undefined =>
+  failures.find(({ reason, status, message }) => {
+    if (isServerOutage(status?.message ?? message)) return true
+    if (status !== undefined) return hadOutage && status.code >= 500
+    return reason !== 'NonZeroExitCode' && (hadOutage || TRANSPORT_ERROR.test(message))
+  })
 
 /** Returns a flag that the simulator has accepted, and that the installed version of kubectl lacks. */
 export const findUnknownFlag = ({ failures }: KubectlResult): string | undefined =>

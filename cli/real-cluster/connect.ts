@@ -138,6 +138,10 @@ class Connection implements RealConnection {
     this.requestTitles.set(id, describeRequest(request))
   }
 
+  confirmLeaders(): void {
+    this.client.call('confirmLeaders')
+  }
+
   close(): void {
     for (const line of this.client.close()) this.report(line)
   }
@@ -219,10 +223,8 @@ class Connection implements RealConnection {
     const unknownFlag = findUnknownFlag(result)
     if (unknownFlag !== undefined)
       throw this.client.fail(`your ${title} has no flag ${unknownFlag}. Install a kubectl that has it.`)
-    const outage = findOutage(result)
+    const outage = findOutage(result, hadOutage)
     if (outage !== undefined) throw this.failWithoutResult(title, outage.status?.message ?? outage.message)
-    if (hadOutage && result.reason === 'WaitTimeout')
-      throw this.failWithoutResult(title, 'it timed out during an outage')
     return { type: 'exit', id, result }
   }
 

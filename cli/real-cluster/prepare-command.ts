@@ -23,7 +23,7 @@ const NODE_VERBS = ['cordon', 'uncordon', 'drain', 'taint']
  */
 export function prepareCommand(line: KubectlCommandLine, namespace: string, folder: string): PreparedCommand {
   const parsed = parse(line.argv)
-  requireOwnNamespace(parsed.flags.namespace ?? line.namespace)
+  requireOwnNamespace(`kubectl ${parsed.name}`, parsed.flags.namespace ?? line.namespace)
   checkCommand(parsed)
   const files: PreparedCommand['files'][number][] = []
   const formatValue = (name: FlagName, value: string): string => {

@@ -65,6 +65,7 @@ export interface SessionCalls {
   listServiceNames(): string[]
   /** Waits until the server answers and all watches are connected. Returns whether events may have been delayed. */
   confirm(): boolean
+  confirmLeaders(): void
   start(id: number, command: PreparedCommand, options: StartOptions): void
   interrupt(id: number): void
   send(id: number, request: RestRequest): void
@@ -80,7 +81,7 @@ export interface CommandExit {
   readonly type: 'exit'
   readonly id: number
   readonly output: ProcessOutput
-  /** Whether there was an outage while the command ran. */
+  /** Whether the command has ended by itself, and there was an outage while it ran. */
   readonly hadOutage: boolean
 }
 

@@ -44,8 +44,12 @@ function readDocument(document: Document): unknown {
 /** The server would refuse such an object too, but only after kubectl has applied the others. */
 function checkNamespaces(value: unknown): void {
   if (!isRecord(value)) return
-  const { metadata, items } = value
-  if (isRecord(metadata) && typeof metadata['namespace'] === 'string') requireOwnNamespace(metadata['namespace'])
+  const { kind, metadata, items } = value
+  if (isRecord(metadata) && typeof metadata['namespace'] === 'string') {
+    // A patch has neither a kind nor a name.
+    const subject = kind && metadata['name'] ? `${kind} "${metadata['name']}"` : 'An object'
+    requireOwnNamespace(subject, metadata['namespace'])
+  }
   if (Array.isArray(items)) for (const item of items) checkNamespaces(item)
 }
 

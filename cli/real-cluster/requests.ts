@@ -35,7 +35,7 @@ export function toRestRequest(resource: ResourceReference, request: AdminRequest
   const { verb, subresource } = request
   if (verb === 'watch' || STREAMING_SUBRESOURCES.includes(subresource))
     throw createGuardError(describeRequest(request), 'only a kubectl command can read a stream')
-  if (resource.namespaced) requireOwnNamespace(request.namespace)
+  if (resource.namespaced) requireOwnNamespace(describeRequest(request), request.namespace)
   const { dryRun, gracePeriodSeconds, propagationPolicy, preconditions, ...parameters } = request.options ?? {}
   const query = new URLSearchParams()
   for (const [key, value] of Object.entries(parameters)) if (value !== undefined) query.set(key, String(value))

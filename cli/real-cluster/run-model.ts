@@ -5,10 +5,9 @@ import type { PlannedPath } from '#testing/model/path'
 import type { PathOutcome } from '#testing/model/path-run'
 import { ModelRunner } from '#testing/model/run-model'
 import { type PathController, runPath } from '#testing/model/run-path'
-import { DEFAULT_STEP_TIMEOUT_MS, describeModelTimeout } from '#testing/model/test-model'
 import { hasFaults, type ParsedModelTest } from '#testing/model/test-options'
 import type { ModelPlan } from '#testing/model/test-plan'
-import { withIdleTimeout } from './idle-timeout.ts'
+import { withModelTimeout } from '../test/model-timeout.ts'
 import type { RealClusterSession } from './session.ts'
 
 const NOT_REAL_MESSAGE =
@@ -54,9 +53,8 @@ async function runRealPath(
         },
         afterStep: () => undefined,
       }
-      const { timeoutMs = DEFAULT_STEP_TIMEOUT_MS } = test
-      const onTimeout = (): never => run.refuse(describeModelTimeout(timeoutMs))
-      return runTaskAsync(runPath(test, path, { controller }), (value) => withIdleTimeout(value, timeoutMs, onTimeout))
+      const refuse = (message: string): never => run.refuse(message)
+      return runTaskAsync(runPath(test, path, { controller }), (value) => withModelTimeout(test, value, 1, refuse))
     },
   })
   return { path: path.slice(0, 1), steps: [], error: undefined, ...outcome, systemKind: 'real-time' }

@@ -76,8 +76,11 @@ export class RealClusterSession {
     try {
       if (this.connectionError !== undefined) throw this.connectionError
       outcome = await currentRun.run(run, () => execute(run))
+      run.confirmCluster()
     } catch (error) {
       run.error ??= findRealClusterError(run.cluster?.reader.mirror?.firstError ?? error)
+      // A wait in a model's setup fails by throwing, so no verdict has confirmed the connection.
+      run.confirmCluster({ includesConnection: true })
       if (run.error === undefined) throw error
     } finally {
       run.close()
@@ -86,6 +89,7 @@ export class RealClusterSession {
     const realCluster = {
       context: this.context,
       version: real?.server.version ?? null,
+      watchedMs: run.cluster?.clock.now ?? 0,
       ignored: [...new Set([...ALWAYS_IGNORED, ...(real?.ignored ?? []), ...ignored])],
     }
     const result = run.error ? toInconclusiveResult(run.error) : (outcome.result as RunResult)
@@ -155,6 +159,19 @@ class RealRun {
     // Otherwise an `eventually` would retry its condition until the time is up.
     this.cluster?.clock.reportError(this.error)
     throw this.error
+  }
+
+  /** Makes the run inconclusive if a broken cluster may have decided it. */
+  confirmCluster({ includesConnection = false } = {}): void {
+    const mirror = this.cluster?.reader.mirror
+    if (this.error !== undefined || mirror?.firstError !== undefined) return
+    try {
+      if (includesConnection) mirror?.confirmConnection()
+      this.connection?.confirmLeaders()
+    } catch (error) {
+      if (!(error instanceof RealClusterError)) throw error
+      this.error = error
+    }
   }
 
   close(): void {

@@ -1,5 +1,6 @@
 /** The blocking end of the channel to the worker: calls, and the queue of events that arrive meanwhile. */
 import { RealClusterError } from '#cluster/real/connection'
+import { getErrorMessage } from '#runtime/error-message'
 import { BlockingWorker } from '../blocking-worker.ts'
 import {
   readClock,
@@ -15,7 +16,7 @@ const REPLY_TIMEOUT_MS = 180_000
 
 export class WorkerClient {
   readonly events: { readonly event: WorkerEvent; readonly clockMs: number }[] = []
-  private readonly worker = new BlockingWorker<WorkerCommand, WorkerMessage>('cli/real-cluster/worker/main')
+  private readonly worker: BlockingWorker<WorkerCommand, WorkerMessage>
   private readonly context: string
   private failure: RealClusterError | undefined
   private callCount = 0
@@ -23,6 +24,11 @@ export class WorkerClient {
 
   constructor(options: SessionOptions) {
     this.context = options.context
+    try {
+      this.worker = new BlockingWorker('cli/real-cluster/worker/main')
+    } catch (error) {
+      throw this.fail(getErrorMessage(error))
+    }
     this.worker.send({ type: 'open', options })
   }
 

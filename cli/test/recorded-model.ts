@@ -2,10 +2,10 @@
 import type { Fault } from '#faults/kinds'
 import { getErrorMessage } from '#runtime/error-message'
 import { RunEndedError } from '#testing/engine/errors'
-import { followEvents, listEventKeys, type PlannedPath } from '#testing/model/path'
+import { followEvents, listEventKeys } from '#testing/model/path'
 import { ModelRunner } from '#testing/model/run-model'
-import { DEFAULT_STEP_TIMEOUT_MS, describeModelTimeout, listCaseNames, MAX_TIMEOUT_MS } from '#testing/model/test-model'
-import { type ModelPlan, planModelTest } from '#testing/model/test-plan'
+import { listCaseNames } from '#testing/model/test-model'
+import { planModelTest } from '#testing/model/test-plan'
 import { InvalidInputError } from '../errors.ts'
 import { interceptExit } from '../input/intercept-exit.ts'
 import { loadScenarios } from './load.ts'
@@ -61,24 +61,6 @@ export async function runModelCode<T>(file: string, run: () => Promise<T>): Prom
     if (error instanceof InvalidInputError) throw error
     throw new InvalidInputError(`${file}: ${getErrorMessage(error)}`, { cause: error })
   }
-}
-
-/**
- * Applies a model's `timeoutMs` outside a test runner. As in vitest, 0 is no limit, and the code is not stopped.
- *
- * @throws {Error} When `running` has not settled after that time for each step of `paths`.
- */
-export function withModelTimeout<T>(
-  { test }: ModelPlan,
-  running: Promise<T>,
-  paths: readonly PlannedPath[],
-): Promise<T> {
-  const limitMs = Math.min(paths.flat().length * (test.timeoutMs ?? DEFAULT_STEP_TIMEOUT_MS), MAX_TIMEOUT_MS)
-  if (limitMs === 0) return running
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error(describeModelTimeout(limitMs))), limitMs)
-    running.finally(() => clearTimeout(timer)).then(resolve, reject)
-  })
 }
 
 async function findModel({ name, testCase, overrides }: RecordedModelPath, file: string) {

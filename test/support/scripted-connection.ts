@@ -36,6 +36,7 @@ export class ScriptedConnection implements RealConnection {
   elapsedMs = 0
   /** A silent connection delivers nothing, and a broken one throws. */
   status: 'connected' | 'silent' | 'broken' = 'connected'
+  hasLeaders = true
   readonly commands: (KubectlCommandLine & { readonly atMs: number })[] = []
   readonly watches = new Map<string | undefined, ResourceReference>()
   /** Returns undefined for a command that runs until it is interrupted. */
@@ -124,6 +125,10 @@ export class ScriptedConnection implements RealConnection {
 
   send(id: number, _resource: ResourceReference, request: AdminRequest): void {
     this.at(this.elapsedMs + 10, () => this.emit({ type: 'response', id, response: this.onRequest(request) }))
+  }
+
+  confirmLeaders(): void {
+    if (!this.hasLeaders) throw new RealClusterError('kube-scheduler does not renew its Lease')
   }
 
   close(): void {

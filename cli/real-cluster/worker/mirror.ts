@@ -14,7 +14,7 @@ const HEARTBEAT_INTERVAL_MS = 2_000
 const SLOW_ANSWER_MS = 1_000
 
 export class Mirror {
-  /** When the latest outage ended, by `readClock`. */
+  /** When a watch last broke, or a long silence of the server ended, by `readClock`. */
   outageEndMs = 0
   private readonly api: ApiClient
   private readonly queue: EventQueue
@@ -31,7 +31,10 @@ export class Mirror {
   watch(resource: ResourceReference): Promise<ApiObject[]> {
     const watch = new ResourceWatch(this.api, resource, {
       onEvent: (event) => this.queue.add(event),
-      onDisconnect: () => this.interrupt(),
+      onDisconnect: (isBroken) => {
+        if (isBroken) this.outageEndMs = readClock()
+        this.interrupt()
+      },
     })
     this.watches.push(watch)
     return watch.start()

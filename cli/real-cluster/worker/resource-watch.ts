@@ -10,6 +10,7 @@ import { restoreDefault } from '../rename.ts'
 import type { ApiClient } from './api-client.ts'
 import { poll } from './waiting.ts'
 
+const OK = 200
 const GONE = 410
 const WATCH_TIMEOUT_SECONDS = 300
 const RECONNECT_DELAY_MS = 200
@@ -52,7 +53,8 @@ export const listMetadata = (api: ApiClient, resource: ResourceReference): Promi
 
 export interface WatchListener {
   onEvent(event: WorkerEvent): void
-  onDisconnect(): void
+  /** @param isBroken False if the server has ended the watch in order, as it does every few minutes. */
+  onDisconnect(isBroken: boolean): void
 }
 
 export class ResourceWatch {
@@ -105,13 +107,13 @@ export class ResourceWatch {
     for (;;) {
       const code = await this.follow().catch(() => undefined)
       this.isConnected = false
-      this.listener.onDisconnect()
+      this.listener.onDisconnect(code !== OK && code !== GONE)
       if (code === GONE) this.listener.onEvent({ type: 'relist', resource: this.resource, objects: await this.list() })
       await sleep(RECONNECT_DELAY_MS)
     }
   }
 
-  /** Reports the events of one request. Returns the code of the error that has ended it, if there is one. */
+  /** Reports the events of one request. Returns the code of the error that has ended it, or else 200. */
   private async follow(): Promise<number | undefined> {
     const { namespace, timeoutMs } = this.api.options
     const query = `watch=true&allowWatchBookmarks=true&timeoutSeconds=${WATCH_TIMEOUT_SECONDS}&resourceVersion=${this.version}`
@@ -120,7 +122,7 @@ export class ResourceWatch {
       { method: 'GET', path },
       AbortSignal.timeout(WATCH_TIMEOUT_SECONDS * 1_000 + timeoutMs),
     )
-    if (response.statusCode !== 200) return response.destroy().statusCode
+    if (response.statusCode !== OK) return response.destroy().statusCode
     this.isConnected = true
     let partial = ''
     for await (const chunk of response.setEncoding('utf8')) {
@@ -133,7 +135,7 @@ export class ResourceWatch {
         if (event.type !== 'BOOKMARK') this.report(event.object, event.type === 'DELETED')
       }
     }
-    return undefined
+    return OK
   }
 
   private report(object: ApiObject, isDeleted: boolean): void {

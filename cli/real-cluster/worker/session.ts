@@ -1,7 +1,7 @@
 /** The asynchronous half of a connection. Its methods are the `SessionCalls`. */
 import { join } from 'node:path'
 import type { ResourceReference, StartOptions } from '#cluster/real/connection'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, Lease } from '#protocol/objects'
 import { getErrorMessage } from '#runtime/error-message'
 import { NAMESPACES_PATH } from '../paths.ts'
 import {
@@ -17,6 +17,7 @@ import { ApiClient } from './api-client.ts'
 import { EventQueue } from './event-queue.ts'
 import { listGuards, NAMESPACE_LABELS } from './guards.ts'
 import { KubectlProcess, suggestCommand } from './kubectl-process.ts'
+import { confirmLeader, listLeaderLeases } from './leaders.ts'
 import { describeFinalizers, describeOtherRuns } from './leftovers.ts'
 import { Mirror } from './mirror.ts'
 import { type Discovery, discover, readClusterEntry, requireDisposable } from './preflight.ts'
@@ -42,6 +43,7 @@ export class Session implements AsyncCalls {
   private workspace: Workspace | undefined
   private clusterEntry: object = {}
   private discovery: Discovery = { resources: [], groups: [], coreResources: [] }
+  private initialLeases: readonly Lease[] = []
   /** Set once the namespace exists. */
   private deleteOptions: string | undefined
 
@@ -76,6 +78,7 @@ export class Session implements AsyncCalls {
     writePrivateFile(this.kubeconfig, await createKubeconfig(user, this.clusterEntry))
     await test.start([`--kubeconfig=${this.kubeconfig}`])
     await verifySandbox(test)
+    this.initialLeases = await listLeaderLeases(user)
     void this.mirror.sendHeartbeats()
   }
 
@@ -99,6 +102,10 @@ export class Session implements AsyncCalls {
     return this.mirror.confirm()
   }
 
+  async confirmLeaders(): Promise<void> {
+    await Promise.all(this.initialLeases.map((lease) => confirmLeader(this.user, lease)))
+  }
+
   start(id: number, { argv, stdin, files, isEndless }: PreparedCommand, { streams, isEncoded }: StartOptions): void {
     for (const { path, content } of files) if (content !== undefined) writePrivateFile(path, content)
     const flags = [`--kubeconfig=${this.kubeconfig}`, `--cache-dir=${join(this.options.folder, 'cache')}`]
@@ -119,7 +126,7 @@ export class Session implements AsyncCalls {
       await this.mirror.catchUp()
       this.queue.add({
         type: 'exit',
-        hadOutage: this.mirror.outageEndMs > startMs,
+        hadOutage: !kubectl.isInterrupted && this.mirror.outageEndMs > startMs,
         id,
         output: { exitCode, stdout: this.restore(stdout), stderr: this.restore(stderr) },
       })

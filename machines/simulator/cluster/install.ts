@@ -168,6 +168,18 @@ export const describeMissingObjects = (cluster: InstallTarget, manifests: readon
       ),
     )
 
+/** A real cluster would refuse the first query or command too, but those do not know the manifest's file. */
+function requireMirroredNamespace({ reader }: InstallTarget, manifests: readonly LocatedManifest[]): void {
+  for (const manifest of manifests) {
+    const { namespace } = manifest.object.metadata
+    if (!namespace || namespace === 'default') continue
+    reader.mirror?.refuse(
+      formatObjectProblem(manifest, `the namespace "${namespace}"`, 'metadata.namespace'),
+      'remove the namespace from the manifests, or set it to "default"',
+    )
+  }
+}
+
 /**
  * Applies Namespaces, CRDs and placeholders, then the pre hooks, the other objects in order, and the post hooks.
  * A GitOps application with hooks does so on its own, after the objects that its hooks may need.
@@ -181,6 +193,7 @@ export function* planInstall(
   selects: (manifest: LocatedManifest) => boolean = () => true,
 ): InstallSteps {
   const manifests = input.filter(selects)
+  requireMirroredNamespace(cluster, manifests)
   const assumed =
     assumeMissing === true ? findMissingObjects(input).map((each) => each.placeholder) : assumeMissing || []
   // On a real cluster, the operators that these objects stand in for must be installed.

@@ -147,9 +147,8 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
     return Math.min(...[deadlineMs, ...windowEnds, lastStableAtMs].filter((atMs) => atMs > checkedAtMs))
   }
   cluster.clock.advance(isDecided, { every: POLL_MS, wakeAtMs })
-  // A workload may have been unready in the writes that a watch has missed.
-  if (unstable.length === 0 && cluster.reader.mirror?.findGap(startMs, WORKLOAD_RESOURCES))
-    return awaitReadiness(cluster, query)
+  // In the writes that a watch has missed, a workload may have been unready, or have become ready in time.
+  cluster.reader.mirror?.requireEveryWrite('readiness cannot be judged', startMs, WORKLOAD_RESOURCES)
 
   const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(cluster, each)]))
   const problems = [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers]

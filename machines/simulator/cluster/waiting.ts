@@ -148,7 +148,7 @@ export class StatusFreshness {
 
   update(nowMs: number): void {
     const { isServing, mirror } = this.reader
-    // A real cluster need not have Leases, so only the connection to it is checked.
+    // The Leases of a real cluster are checked when the run ends, so only the connection is checked here.
     if (mirror !== undefined) {
       this.lastWriteMs = mirror.lastHeartbeatMs
       this.isStale = !isServing

@@ -40,6 +40,7 @@ test('the connection works against orrery serve', { timeout: 240_000 }, async (c
   expect(() => run('create role wide --verb=patch --resource=namespaces')).toThrow('grants rights')
   expect(() => run('delete namespace kube-node-lease')).toThrow('is refused')
   expect(() => run('delete rolebinding kube-orrery')).toThrow('is refused')
+  connection.confirmLeaders()
   connection.close()
   expect(reports.join()).not.toContain('could not')
   // The simulated garbage collector ignores admission policies. Ours match nothing once the namespace is gone.

@@ -1,7 +1,7 @@
 /** Every guard and every error of the connection to a real cluster, against a real kube-apiserver. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
@@ -9,6 +9,7 @@ import { connectToRealCluster } from '#cli/real-cluster/connect'
 import { createCluster } from '#cluster/create'
 import type { KubectlResult } from '#cluster/kubectl-result'
 import { createRealCluster } from '#cluster/real/real-cluster'
+import { findOnPath } from '#test/support/find-on-path'
 import { expectFileMode, skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { explainMissing } from '#test/support/real-kubernetes'
 import { createTempDirectory } from '#test/unit/cli/helpers'
@@ -160,6 +161,7 @@ describe('guards', () => {
     ['label namespace default pod-security.kubernetes.io/enforce-', /cannot patch resource "namespaces"/],
     ['create priorityclass high --value=1000', /cannot create resource "priorityclasses"/],
     ['create role wide --verb=patch --resource=namespaces', /grants rights.*namespaces/],
+    [`create role wide --verb=get --resource='*'`, /of roles "wide" is refused.*in place of "\*"/],
     ['create role wide --verb=escalate --resource=roles', /grants rights.*escalate/],
     ['create rolebinding wide --clusterrole=cluster-admin --serviceaccount=default:default', /grants rights/],
     ['create service loadbalancer public --tcp=80', /LoadBalancer/],
@@ -434,6 +436,27 @@ describe('a broken connection', () => {
     await repaired
   })
 
+  test('an error in unknown words is a result only if the connection has held meanwhile', async () => {
+    const folder = createTempDirectory()
+    const script = `#!/bin/sh
+      case "$*" in *describe*) until rm '${folder}/end' 2>/dev/null; do sleep 0.1; done; echo 'new words' >&2; exit 1; esac
+      exec '${findOnPath('kubectl')}' "$@"`
+    writeFileSync(join(folder, 'kubectl'), script, { mode: 0o700 })
+    vi.stubEnv('PATH', `${folder}:${process.env['PATH']}`)
+    const { connection, find, start, next } = connect()
+    const finish = () => {
+      writeFileSync(join(folder, 'end'), '')
+      return next('exit').result
+    }
+    connection.watch(find('pods'))
+    start('describe pods')
+    expect(finish().reason).toBe('CommandFailed')
+    start('describe pods')
+    await plane.setNetwork('down')
+    await plane.setNetwork('up')
+    expectError(finish, /has no result.*new words/)
+  })
+
   test("the user's token or the test's expires during a run", async () => {
     addAccountContext('temporary', 'cluster-admin')
     const first = connect('temporary')
@@ -443,6 +466,24 @@ describe('a broken connection', () => {
     expectError(() => first.next('exit'), /your credentials have expired/)
     await vi.waitFor(() => expectError(() => second.run('get pods'), /ServiceAccount has expired/), EVENTUALLY)
   })
+})
+
+test('a leader must renew its Lease and keep it, if it has one', () => {
+  expect(plane.admin('get leases -n kube-system -o name')).toContain('kube-controller-manager')
+  shared.connection.confirmLeaders()
+  const elect = (holderIdentity: string) =>
+    plane.admin('apply -f -', {
+      apiVersion: 'coordination.k8s.io/v1',
+      kind: 'Lease',
+      metadata: { name: 'kube-scheduler', namespace: 'kube-system' },
+      spec: { holderIdentity, leaseDurationSeconds: 1 },
+    })
+  elect('first')
+  onTestFinished(() => void plane.admin('delete lease kube-scheduler -n kube-system'))
+  expectError(() => connect().connection.confirmLeaders(), /kube-scheduler does not renew its Lease/)
+  const { connection } = connect()
+  elect('second')
+  expectError(() => connection.confirmLeaders(), /kube-scheduler has lost its leader/)
 })
 
 describe('cleanup', () => {

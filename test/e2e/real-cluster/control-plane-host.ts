@@ -12,6 +12,7 @@ process.stdin.resume().on('close', () => process.exit())
 const flags = ['--authorization-mode=RBAC', '--watch-cache-sizes=podtemplates#0', '--etcd-compaction-interval=1s']
 const server = await startRealApiServer(release, { flags, isIsolationOptional: true })
 server.startComponent('kube-controller-manager', [
+  '--leader-elect=true',
   '--controllers=serviceaccount,namespace,garbagecollector,resourcequota,clusterrole-aggregation',
 ])
 const port = Number(new URL(server.config.getCurrentCluster()?.server ?? '').port)

@@ -224,19 +224,16 @@ describe('a watch that cannot resume', () => {
     expect(play((s) => s.eventually('off', (c) => !isOn(c), { within: '10s' }))).toMatch(/^inconclusive.*not resume/)
   })
 
-  test('does not extend the limit of waitForReady', () => {
-    server.write(pod('False'))
+  test.each(['False', 'True'])('makes waitForReady inconclusive (ready: %s)', (ready) => {
+    server.write(pod(ready))
     server.at(5_000, () => server.relist('Pod'))
-    writeAt(12_000, pod('True'))
-    expect(play((s) => s.waitForReady({ within: '10s' }))).toMatch(/^failed/)
+    expect(play((s) => s.waitForReady({ within: '10s' }))).toMatch(/^inconclusive.*watch of pods could not resume/)
   })
 
-  test('repeats waitForReady, and spares an always of another kind', () => {
-    server.write(pod('True'))
+  test('spares a later wait, and an always of another kind', () => {
+    server.write(pod('False'))
     server.at(5_000, () => server.relist('Pod'))
-    expect(
-      play((s) => [s.always('on', isOn), s.waitForReady({ stableFor: '10s' }), s.assert(cluster.now >= 15_000)]),
-    ).toBe('passed')
+    expect(play((s) => [s.always('on', isOn), s.run('6s'), s.waitForReady()])).toMatch(/^failed.*not ready/)
   })
 })
 
@@ -250,12 +247,14 @@ describe('writes that an interruption delays from 2.1s to 3.9s', () => {
     ['runUntil', 'inconclusive', (s) => s.runUntil(isOff, { within: '3s' })],
     ['a longer runUntil', 'passed', (s) => s.runUntil(isOff, { within: '4s' })],
     ['waitForReady', 'inconclusive', (s) => s.waitForReady({ within: '3s' })],
+    ['a command', 'inconclusive', (s) => s.kubectl('wait pod/web --for=condition=Ready', { within: '3s' })],
     ['a window that would end in it', 'failed', (s) => [s.eventually('on', isOn, { stableFor: '3s' }), s.run('9s')]],
     ['an always that holds', 'passed', (s) => s.always('exists', (c) => c.exists('configmaps', 'flag'))],
     ['an always that is violated', 'failed', (s) => s.always('on', isOn)],
     ['an assertion', 'passed', (s) => [s.run('3s'), s.assert(isOff(cluster))]],
   ])('%s: %s', (_, status, body) => {
     server.write(pod('False'))
+    server.onCommand = () => undefined
     isOn(cluster)
     server.at(2_100, () => {
       server.emit({ type: 'interruption' })
@@ -353,6 +352,12 @@ describe('refusals', () => {
     ],
   ])('%s is inconclusive even if it is caught', (name, use) => {
     expect(play((s) => expect(() => use(s)).toThrow(name))).toContain(`inconclusive | ${name}`)
+  })
+
+  test('a manifest in another namespace is named, and nothing is applied', () => {
+    const manifests = [flag('on'), { ...flag('on'), metadata: { name: 'prices', namespace: 'shop' } }]
+    expect(play((s) => s.apply(manifests))).toMatch(/^inconclusive.*ConfigMap.shop.prices.*remove the namespace/)
+    expect(server.commands).toEqual([])
   })
 
   test('a refusal before the run counts too', () => {

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
+import { formatRealCluster } from '#cli/output/verdict'
 import { createRealModelRunner } from '#cli/real-cluster/run-model'
 import { RealClusterSession } from '#cli/real-cluster/session'
 import { enableSimulationNotice } from '#cli/real-cluster/simulation-notice'
@@ -56,6 +57,61 @@ test('paths that have no connection are not counted as runs', async () => {
     throw new RealClusterError('no such context')
   })
   expect(await confirm()).toMatchObject({ status: 'inconclusive', coverage: { runs: 0, paths: 2 } })
+})
+
+test.each<[string, boolean, (cluster: Cluster) => void]>([
+  ['a pass', true, () => undefined],
+  ['a failure', false, () => undefined],
+  ['a timeout in setup', true, (c) => c.runUntil(() => false, { within: '1s' })],
+])('a dead scheduler prevents %s', async (_, holds, prepare) => {
+  const setup = () => {
+    const cluster = createCluster()
+    server.hasLeaders = false
+    prepare(cluster)
+    return cluster
+  }
+  const verdict = await confirm({ setup, states: { idle: () => holds }, within: '1s' })
+  expect(verdict.status).toBe('inconclusive')
+  expect(verdict.inconclusive[0]?.message).toContain('kube-scheduler')
+})
+
+test('a timeout in setup is an error only if the connection works', async () => {
+  const setupWith = (status: ScriptedConnection['status']) => () => {
+    const cluster = createCluster()
+    server.status = status
+    cluster.runUntil(() => false, { within: '1s' })
+    return cluster
+  }
+  await expect(confirm({ setup: setupWith('connected') })).rejects.toThrow('not within 1s')
+  expect((await confirm({ setup: setupWith('silent') })).inconclusive[0]?.message).toContain('was interrupted')
+})
+
+test("a gap in a watch leaves a model's timer unjudged", async () => {
+  const hasNote = (c: Cluster) => c.exists('configmaps', 'note')
+  const plan = planModelTest({
+    machine: createMachine({ initial: 'absent', states: { absent: { after: { 20000: 'present' } }, present: {} } }),
+    setup() {
+      const cluster = createCluster()
+      server.at(40_000, () => {
+        server.status = 'silent'
+        server.write({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'note', namespace: 'default' } })
+        server.status = 'connected'
+        server.relist('ConfigMap')
+      })
+      return cluster
+    },
+    events: {},
+    states: { absent: (c: Cluster) => !hasNote(c), present: hasNote },
+    stableFor: 0,
+  })
+  const { verdict } = await createRealModelRunner(plan, new RealClusterSession('scripted', connect)).judgeModel()
+  expect(verdict.status).toBe('inconclusive')
+  expect(verdict.inconclusive[0]?.message).toContain('could not resume')
+})
+
+test('the result says for how long its paths were watched', async () => {
+  const verdict = await confirm({ events: { a: (c) => c.run('1m'), b: (c) => c.run('5s') } })
+  expect(formatRealCluster(verdict)[0]).toMatch(/, watched for 1m5s$/)
 })
 
 test('each path names its own refusal', async () => {

@@ -37,6 +37,6 @@ export interface ObjectMirror {
    * @throws {RealClusterError} When the watches may be disconnected at the clock's present time.
    */
   confirmConnection(): void
-  /** @throws {RealClusterError} Always. It says that `feature` needs the simulator. */
-  refuse(feature: string): never
+  /** @throws {RealClusterError} Always. It says that `feature` needs the simulator, or else gives `advice`. */
+  refuse(feature: string, advice?: string): never
 }

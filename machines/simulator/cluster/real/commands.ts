@@ -63,6 +63,8 @@ export class RealKubectl implements RemoteKubectl {
 
   stop(commandId: number): void {
     const execution = this.executions.get(commandId) as Execution
+    // The interruption may be why the command has reached its limit, or has gone quiet.
+    if (!this.session.isConnected) this.session.confirmConnection()
     execution.isStopped = true
     execution.interrupt?.()
     if (!this.clock.advance(() => execution.interrupt === undefined, { withinMs: INTERRUPT_TIMEOUT_MS }))

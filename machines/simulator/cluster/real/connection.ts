@@ -92,6 +92,8 @@ export interface RealConnection {
   interrupt(id: number): void
   /** Sends an API request with the test's ServiceAccount. */
   send(id: number, resource: ResourceReference, request: AdminRequest): void
+  /** Throws unless the controller manager and the scheduler have been leading since the start, if they have Leases. */
+  confirmLeaders(): void
   /** Ends all commands and watches, and deletes the namespace. Further calls do nothing. */
   close(): void
 }

@@ -66,8 +66,8 @@ export class WatchMirror implements ObjectMirror {
     this.session.confirmConnection()
   }
 
-  refuse(feature: string): never {
-    return this.session.refuse(feature)
+  refuse(feature: string, advice?: string): never {
+    return this.session.refuse(feature, advice)
   }
 
   prepareRead(requested: ResourceInfo, namespace = 'default', name = 'default'): number {

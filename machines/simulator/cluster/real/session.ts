@@ -62,8 +62,8 @@ export class RealSession implements RealTimePeer {
   }
 
   /** Fails because `feature` needs the simulator. */
-  refuse(feature: string): never {
-    return this.fail(createRefusal(feature))
+  refuse(feature: string, advice?: string): never {
+    return this.fail(createRefusal(feature, advice))
   }
 
   /** Calls the connection, and passes its errors to `fail`. */

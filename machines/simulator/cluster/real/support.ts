@@ -2,8 +2,8 @@
 import type { ClusterOptions, ClusterOptionsInput } from '#cluster-core/options/options'
 import { RealClusterError } from './connection.ts'
 
-export const createRefusal = (feature: string): RealClusterError =>
-  new RealClusterError(`${feature} is not available on a real cluster; run this test in the simulator`)
+export const createRefusal = (feature: string, advice = 'run this test in the simulator'): RealClusterError =>
+  new RealClusterError(`${feature} is not available on a real cluster; ${advice}`)
 
 /** An option that describes the cluster is ignored. One that adds code or objects to it is refused. */
 const OPTION_SUPPORT: Readonly<Record<keyof ClusterOptions, 'ignored' | 'refused'>> = {

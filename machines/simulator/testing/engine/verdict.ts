@@ -95,6 +95,8 @@ export interface RealClusterSummary {
   readonly context: string
   /** The version of the API server, such as `v1.34.3`. Null if no run got to the cluster. */
   readonly version: string | null
+  /** For how long the cluster was watched, in milliseconds of real time, summed over the runs. */
+  readonly watchedMs: number
   /** What applies only to a simulation, such as `nodes` and `generated faults`. */
   readonly ignored: readonly string[]
 }
@@ -260,7 +262,8 @@ function summarizeRealCluster(results: readonly RunResult[]): Pick<Verdict, 'rea
   const summaries = results.flatMap(({ realCluster }) => realCluster ?? [])
   const summary = summaries.find(({ version }) => version !== null) ?? summaries[0]
   if (summary === undefined) return {}
-  return { realCluster: { ...summary, ignored: [...new Set(summaries.flatMap(({ ignored }) => ignored))] } }
+  const watchedMs = summaries.reduce((sum, each) => sum + each.watchedMs, 0)
+  return { realCluster: { ...summary, watchedMs, ignored: [...new Set(summaries.flatMap(({ ignored }) => ignored))] } }
 }
 
 const NOTHING_CHECKED_DIAGNOSTIC = createDiagnostic({

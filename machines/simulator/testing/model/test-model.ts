@@ -83,9 +83,6 @@ export function listCaseNames(plan: ModelPlan): string[] {
   return [...listCasePaths(plan).map(formatPath), summary].map((name) => `${test.machine.id}: ${name}`)
 }
 
-export const describeModelTimeout = (limitMs: number): string =>
-  `the model's code did not finish within ${limitMs} ms. Look for a promise that never settles, or raise timeoutMs.`
-
 export const DEFAULT_STEP_TIMEOUT_MS = 600_000
 /** The longest delay that JavaScript timers accept. */
 export const MAX_TIMEOUT_MS = 2 ** 31 - 1

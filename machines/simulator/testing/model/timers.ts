@@ -99,6 +99,8 @@ class ConditionWatch {
 
   /** Like `update`, for an observer. See `Goal.sample`. */
   sample(): void {
+    // A change that the watch of a real cluster has missed would seem to come late, or never.
+    this.goal.condition.requireEveryWrite(this.run.cluster)
     const isTrue = this.goal.sample()
     if (isTrue !== undefined) this.record(isTrue)
   }

@@ -142,3 +142,20 @@ test.each(['User "system:serviceaccount:default:app" cannot get nodes', 'exceede
 test('a refusal has the type that makes a test inconclusive', () => {
   expect(createGuardError('It', 'no').name).toBe('RealClusterError')
 })
+
+test.each([
+  ['error: new words', true],
+  [TIMEOUT, true],
+  ['Error from server (ServiceUnavailable): new words', true],
+  [NOT_FOUND, false],
+  ['command terminated with exit code 1', false],
+])('whether an outage of our own connection explains "%s"', (error, expected) => {
+  expect(findOutage(parse('exec', error), true) !== undefined).toBe(expected)
+})
+
+test('a refusal names the object that the guard has denied, and no other', () => {
+  const errors = `pods "a" is forbidden: exceeded quota
+    roles.rbac.authorization.k8s.io "b" is forbidden: user "system:serviceaccount:default:kube-orrery" grants permissions not currently held:
+    {APIGroups:[""], Resources:["*"], Verbs:["get"]}`
+  expect(() => throwIfRefused('kubectl apply', errors)).toThrow(/^kubectl apply of roles "b" is refused.*in place of/)
+})

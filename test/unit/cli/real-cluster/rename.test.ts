@@ -154,8 +154,11 @@ test.each([
   expect(renameInComparison(restoreDefault(text, NS), NS)).toBe(text)
 })
 
-test.each(['metadata: {namespace: shop}', 'items: [{metadata: {namespace: shop}}]'])('%s is refused', (text) => {
-  expect(() => renameInYaml(text, NS)).toThrow(/^The namespace "shop" is refused.*only its own namespace/)
+test.each([
+  ['metadata: {namespace: shop}', 'An object'],
+  ['items: [{kind: Pod, metadata: {name: web, namespace: shop}}]', 'Pod "web"'],
+])('%s is refused', (text, subject) => {
+  expect(() => renameInYaml(text, NS)).toThrow(`${subject} in the namespace "shop" is refused`)
 })
 
 test('the name is restored in text and in base64', () => {

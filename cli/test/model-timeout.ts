@@ -1,0 +1,40 @@
+/** Applies a model's `timeoutMs` where no test runner does. */
+import { DEFAULT_STEP_TIMEOUT_MS } from '#testing/model/test-model'
+import type { ParsedModelTest } from '#testing/model/test-options'
+
+const TICK_MS = 100
+/** A test may install fake timers later. */
+const { setInterval: setRealInterval, clearInterval: clearRealInterval } = globalThis
+
+function throwError(message: string): never {
+  throw new Error(message)
+}
+
+/**
+ * Awaits a value, and rejects with the exception of `fail` if that takes more than `timeoutMs` for each step. As in
+ * vitest, 0 is no limit, and the code is not stopped. The time is counted in ticks of the event loop, so a wait that
+ * blocks the thread costs one tick, however long it is.
+ */
+export async function withModelTimeout<T>(
+  { timeoutMs = DEFAULT_STEP_TIMEOUT_MS }: ParsedModelTest,
+  value: T | Promise<T>,
+  stepCount: number,
+  fail = throwError,
+): Promise<T> {
+  const limitMs = timeoutMs * stepCount
+  if (limitMs === 0) return value
+  let timer: NodeJS.Timeout | undefined
+  let idleMs = 0
+  const expired = new Promise<void>((resolve) => {
+    timer = setRealInterval(() => {
+      idleMs += TICK_MS
+      if (idleMs > limitMs) resolve()
+    }, TICK_MS)
+  })
+  const message = `the model's code did not finish within ${limitMs} ms. Look for a promise that never settles, or raise timeoutMs.`
+  try {
+    return await Promise.race([value, expired.then(() => fail(message))])
+  } finally {
+    clearRealInterval(timer)
+  }
+}
