@@ -197,6 +197,7 @@ describe('guards', () => {
       /PodSecurity/,
     )
     expectError(() => shared.send({ verb: 'list', resource: 'secrets', namespace: 'kube-system' }), /"kube-system"/)
+    expectError(() => shared.send({ verb: 'watch', resource: 'pods' }), /only a kubectl command can read a stream/)
     expect(plane.admin(`get services -n ${shared.namespace} -o name`)).toBe('service/web')
   })
 
@@ -313,6 +314,11 @@ describe('commands', () => {
     expect(run('create cm a --from-file=x/a.txt --from-file=b=y/a.txt -o jsonpath={.data}', { files }).stdout).toBe(
       '{"a.txt":"1","b":"2"}',
     )
+  })
+
+  test('a version that is not served gets a Status', () => {
+    const request = { verb: 'list', resource: 'widgets', apiVersion: 'example.com/v9' } as const
+    expect(shared.send(request).status).toMatchObject({ code: 404, message: expect.stringContaining('page not found') })
   })
 
   test('a response follows its writes', () => {

@@ -193,3 +193,15 @@ test.for<[string, object, object]>([
   expect(() => cluster.run('1s')).toThrow(`the ${kind} a`)
   expect(() => cluster.request('web')).toThrow(`the ${kind} a`)
 })
+
+test('a request ends at its limit', () => {
+  print('sent 0 0')
+  expect(() => cluster.request('web', { timeout: '10s', within: '1s' })).toThrow('did not end within 1s')
+})
+
+test('a client may exit once it has finished, and its traffic can still be read', () => {
+  print(...SUCCESS, 'stopped', 'exit')
+  const traffic = cluster.traffic('web')
+  cluster.run('1m')
+  expect(traffic.in(cluster).sent).toBe(1)
+})

@@ -3,6 +3,7 @@ import { createMachine } from 'xstate'
 import { matchers } from '#cli/library/vitest/matchers'
 import type { Cluster } from '#cluster/cluster'
 import { createRealCluster } from '#cluster/real/real-cluster'
+import { listIgnoredOptions } from '#cluster/real/support'
 import { addStorageWriteListener } from '#control-plane/kube-apiserver/storage/write-listeners'
 import type { ApiObject } from '#protocol/objects'
 import { ScriptedConnection } from '#test/support/scripted-connection'
@@ -167,6 +168,14 @@ describe('always', () => {
     expect(cluster.get('widgets')).toEqual([])
   })
 
+  test('keeps the objects of a kind that only the confirmation has read', () => {
+    server.write({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: named('app') })
+    writeAt(500, flag('off'), widget)
+    const holds = (c: Cluster) => (c.exists('widget', 'one') ? c.exists('serviceaccounts', 'app') : isOn(c))
+    expect(play((s) => s.always('either', holds))).toMatch(/^inconclusive.*fresh list/)
+    expect(cluster.exists('serviceaccounts', 'app')).toBe(true)
+  })
+
   test('fails on a transient state that an assertion finds in a whole view', () => {
     server.write(deployment(2))
     writeAt(500, deployment(1), deployment(2))
@@ -184,6 +193,11 @@ describe('always', () => {
       s.run('20s')
     })
     expect(outcome).toMatch(/^inconclusive.*was interrupted/)
+  })
+
+  test('loses no write that arrives while its end is confirmed', () => {
+    writeAt(500, flag('off'))
+    expect(play((s) => [s.always('on', isOn).end(), s.runUntil((c) => !isOn(c))])).toBe('passed')
   })
 
   test('conformsTo sees each write', () => {
@@ -325,6 +339,12 @@ describe('commands', () => {
     expect(cluster.now).toBeLessThan(91_000)
   })
 
+  test('have no result if kubectl ignores an interruption', () => {
+    server.onCommand = () => undefined
+    server.interrupt = () => undefined
+    expect(play((s) => s.kubectl('get pods', { within: '1s' }))).toMatch(/^inconclusive.*kubectl did not end/)
+  })
+
   test('send a request', () => {
     server.onRequest = ({ name }) => ({ type: 'api.response', code: name === 'flag' ? 200 : 404 })
     const get = (name: string) => cluster.kubectl.request({ verb: 'get', resource: 'configmaps', ...named(name) })
@@ -345,6 +365,7 @@ describe('refusals', () => {
     ['pod().machine', (s) => s.pod('web').machine('a')],
     ['the namespace "shop"', (s) => s.exists('pod', 'web', 'shop')],
     ['the namespace "kube-system"', (s) => s.exists('namespace', 'kube-system')],
+    ['componentstatuses cannot be queried', (s) => s.get('componentstatuses')],
     ['cluster.state', (s) => s.eventually('runs', (c) => c.state('kubelet/node-1') === 'running')],
     [
       'the cluster does not serve Gadget',
@@ -363,6 +384,11 @@ describe('refusals', () => {
   test('a refusal before the run counts too', () => {
     expect(() => cluster.fork()).toThrow('cluster.fork')
     expect(play((s) => s.always('on', isOn))).toMatch(/^inconclusive.*cluster.fork/)
+  })
+
+  test('a program is refused, and any other image profile is ignored', () => {
+    expect(listIgnoredOptions({ images: [{ image: 'app' }] })).toEqual(['images'])
+    expect(() => listIgnoredOptions({ images: [{ image: 'app', program: 'app' }] })).toThrow('the program for')
   })
 
   test('options are listed or refused', () => {
