@@ -25,7 +25,7 @@ const LOADER = `
     await import(url)
     Atomics.store(loadState, 0, ${LOADED})
   } catch (error) {
-    port.postMessage(String(error))
+    port.postMessage(String(error).replace(' imported from ' + import.meta.url, ''))
     Atomics.store(loadState, 0, ${FAILED})
   }
   Atomics.notify(loadState, 0)`
