@@ -388,7 +388,7 @@ describe('refusals', () => {
 
   test('a program is refused, and any other image profile is ignored', () => {
     expect(listIgnoredOptions({ images: [{ image: 'app' }] })).toEqual(['images'])
-    expect(() => listIgnoredOptions({ images: [{ image: 'app', program: 'app' }] })).toThrow('the program for')
+    expect(() => listIgnoredOptions({ images: [{ image: 'app', program: {} as never }] })).toThrow('the program for')
   })
 
   test('options are listed or refused', () => {
