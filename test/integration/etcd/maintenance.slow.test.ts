@@ -220,7 +220,7 @@ describe('why', () => {
           7.036s  etcd reached its quota and raised the alarm NOSPACE
          11.516s  kubelet pulled an image for Pod default/web-7887448d46-2tmdx: docker.io/library/nginx:latest
          11.636s  kubelet started container nginx of Pod default/web-7887448d46-2tmdx
-         32.010s  kubelet could not patch Pod default/web-7887448d46-2tmdx: etcdserver: mvcc: database space exceeded
+         37.529s  kubelet could not patch Pod default/web-7887448d46-2tmdx: etcdserver: mvcc: database space exceeded
          38.036s  container nginx of Pod default/web-7887448d46-2tmdx has not started yet
          38.036s  etcd has the alarm NOSPACE and refuses writes: compact it, defragment it and disarm the alarm"
     `)
