@@ -34,11 +34,17 @@ test('a quota is counted within its resync period after a long outage', () => {
 test('a claim is bound within the resync period after a long series of conflicts', () => {
   const cluster = base.fork()
   const common = 'accessModes: [ReadWriteOnce], storageClassName: manual'
-  cluster.faults.inject({ kind: 'conflict', resource: 'persistentvolumes', duration: '3m' })
+  cluster.faults.inject({
+    kind: 'fail-request',
+    code: 409,
+    verb: 'update',
+    resource: 'persistentvolumes',
+    duration: '4m',
+  })
   cluster.apply(`{apiVersion: v1, kind: PersistentVolume, metadata: {name: disk},
     spec: {${common}, capacity: {storage: 1Gi}, hostPath: {path: /data}}}`)
   cluster.apply(`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data},
     spec: {${common}, resources: {requests: {storage: 1Gi}}}}`)
-  cluster.run('3m31s')
+  cluster.run('4m31s')
   expect(cluster.get('persistentvolumeclaims', 'default')).toMatchObject([{ status: { phase: 'Bound' } }])
 })
