@@ -39,6 +39,7 @@ export function createKubeletDependencies(input: KubeletInput, startedAt: number
     capacity: getNodeCapacity(input),
     cgroups: input.cgroups ?? 2,
     startedAt,
+    ...(startedAt === input.clusterStartedAt && { isLongRunning: true }),
   }
 }
 

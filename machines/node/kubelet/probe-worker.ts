@@ -123,9 +123,10 @@ export const probeWorkerMachine = setup({
     'probe timeout': delay((context) => getProbeTimeoutMs(getProbeSpec(context))),
   },
   guards: {
-    'the kubelet has just started': when(
-      (context, _, { at }) => at - context.parts.startedAt < getProbePeriodMs(getProbeSpec(context)),
-    ),
+    'the kubelet has just started': when((context, _, { at }) => {
+      const { isLongRunning, startedAt } = context.parts
+      return !isLongRunning && at - startedAt < getProbePeriodMs(getProbeSpec(context))
+    }),
     'container needs probing': when(
       (context) => shouldProbeContainer(context, context.kind) || hasProbedContainerExited(context),
     ),

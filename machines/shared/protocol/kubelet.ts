@@ -41,6 +41,11 @@ export interface KubeletInput {
   readonly cgroups?: 1 | 2
   /** Identifies one boot of the host, which sets it. Without it, every start of the kubelet counts as a boot. */
   readonly bootSeed?: number
+  /**
+   * When the first kubelets of the cluster start, in ms since the epoch. Those stand for kubelets that have been running
+   * for long, so they do not spread their first probes as a restarted or added one does.
+   */
+  readonly clusterStartedAt?: number
   /** `--cloud-provider=external`: cloud-controller-manager initializes the Node and owns its addresses. */
   readonly externalCloudProvider?: true
   /** `--register-with-taints` */
@@ -65,6 +70,8 @@ export interface KubeletDependencies {
   readonly cgroups?: 1 | 2
   /** The kubelet's start time in ms. Its one-second loops tick at whole seconds from this time. */
   readonly startedAt: number
+  /** Set if the kubelet has started with the cluster. See `KubeletInput.clusterStartedAt`. */
+  readonly isLongRunning?: true
 }
 
 /** A pod's sandboxes and containers (newest first), as last reported by the container runtime. */

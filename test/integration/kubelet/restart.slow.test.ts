@@ -64,3 +64,14 @@ test('a reboot resets readiness', () => {
   cluster.faults.inject({ kind: 'power', host: 'node-1', duration: '1s' })
   expect(listReadiness(cluster)).toEqual([true, false, true])
 })
+
+test('only a kubelet that starts later than the cluster delays the first probe at random', () => {
+  const cluster = createCluster({ nodes: 2 })
+  restartKubelet(cluster)
+  const nodes = ['node-1', 'node-2', cluster.addNode()]
+  cluster.run('30s')
+  const readinessProbe = { exec, periodSeconds: 86_400 }
+  for (const nodeName of nodes) cluster.apply(buildPod(nodeName, { readinessProbe }, { nodeName }))
+  cluster.run('10s')
+  expect(nodes.map((name) => cluster.pod(name).ready)).toEqual([false, true, false])
+})

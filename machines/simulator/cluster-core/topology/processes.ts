@@ -161,6 +161,7 @@ function createKubeletInput(host: string, options: ClusterOptions): KubeletInput
     capacity: capacity ?? allocatable ?? options.capacity,
     ...(allocatable === undefined ? {} : { allocatable }),
     cgroups: options.cgroups,
+    clusterStartedAt: options.epochMs + options.bootMs,
     labels: getOwnProperty(options.labels, host) ?? {},
     taints: [],
   }
