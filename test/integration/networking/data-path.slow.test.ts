@@ -89,9 +89,10 @@ describe('clients in containers', () => {
   test('curl --retry backs off, and a loop without sleep is throttled', () => {
     const cluster = base.fork()
     cluster.exec('client', 'curl --retry 2 --retry-connrefused empty')
-    expect(Math.floor((cluster.now - base.now) / 1_000)).toBe(3)
+    // Each of the three refusals takes a second, and curl waits for one and then two.
+    expect(Math.floor((cluster.now - base.now) / 1_000)).toBe(6)
     cluster.exec('client', 'for i in $(seq 120); do curl web; done')
-    expect(cluster.now - base.now).toBeGreaterThan(5_000)
+    expect(cluster.now - base.now).toBeGreaterThan(8_000)
   })
 
   test('a host outside the cluster responds and is reported', () => {
@@ -113,11 +114,35 @@ describe('requests and traffic', () => {
     ['node-1:8080', 'outside', 'container refused'],
     ['10.244.0.2', 'outside', 'route timeout'],
     ['10.244.1.99', 'pod/client', 'route unreachable'],
-    ['empty', 'pod/client', 'service refused'],
+    ['empty', 'pod/client', 'service timeout'],
     ['missing', 'pod/client', 'dns unknown-host'],
   ])('%s from %s: failure %s', (url, from, expected) => {
     const { failure } = base.fork().request(url, { from })
     expect(failure && `${failure.hop} ${failure.error}`).toBe(expected)
+  })
+
+  // A pod of a real 1.34.3 was refused after 1.02 s, ten times out of ten.
+  test('a Service without endpoints refuses a client in the cluster after a second, and one outside at once', () => {
+    const cluster = base.fork()
+    cluster.kubectl.scale('deployment/web', 0)
+    cluster.run('15s')
+    const results = [
+      cluster.request('web', { timeout: '5s' }),
+      cluster.request('web', { timeout: '5s', from: 'pod/client' }),
+      cluster.request('web', { timeout: '5s', from: 'node/node-1' }),
+      cluster.request('node-2:30080', { timeout: '5s', from: 'outside' }),
+    ]
+    expect(results.map(({ failure }) => failure?.error)).toEqual(Array(4).fill('refused'))
+    expect(results.map(({ durationMs }) => Math.floor(durationMs / 1_000))).toEqual([1, 1, 1, 0])
+  })
+
+  test('a request succeeds if its Service gets an endpoint before the SYN is sent again', () => {
+    const cluster = base.fork()
+    const traffic = cluster.traffic('empty', { timeout: '5s', requests: 1 })
+    cluster.run(100)
+    cluster.kubectl(`patch service/empty -p '{"spec":{"selector":{"app":"web"}}}'`)
+    cluster.run('2s')
+    expect([traffic.succeeded, Math.floor(traffic.latencyMs.max / 1_000)]).toEqual([1, 1])
   })
 
   test.each<[string, object, string]>([

@@ -2,7 +2,7 @@
 import type { ApiResponse } from '#protocol/api'
 import type { KubectlFinished } from '#protocol/kubectl'
 import type { Connection, DnsRecord } from '#protocol/network'
-import { createPacket, type Packet, type PacketOutcome, type PacketReply } from '#protocol/packet'
+import { createPacket, type Packet, type PacketFailure, type PacketOutcome, type PacketReply } from '#protocol/packet'
 import {
   type ActionResult,
   type Address,
@@ -162,6 +162,20 @@ export function backOffAfterOutage({ startedAt, resolvedAt }: Context, atMs: num
 
 export const isConnectionReused = ({ connection, current }: Context): boolean =>
   connection < current.id * MAX_PACKETS_PER_REQUEST
+
+/**
+ * Whether the Service rules of the client's own node have rejected the first SYN. Their ICMP error arrives while
+ * `connect` still holds the socket, so Linux only notes it as a soft error, and sends the SYN again (`tcp_v4_err`).
+ */
+export function isSoftError({ retries, current }: Context, outcome: PacketOutcome, from: Address): boolean {
+  const isRejected = outcome.kind === 'refused' && outcome.hop === 'service'
+  return isRejected && retries === 0 && from === current.source.firstHop
+}
+
+/** For the client, a SYN with a soft error is a dropped one. Its reason still explains a timeout. */
+export function storeSoftError(_: Context, reply: PacketReply): Partial<Context> {
+  return { reply: { ...reply, outcome: { ...(reply.outcome as PacketFailure), kind: 'dropped' } } }
+}
 
 /** Notices from different hops travel on different links, so an earlier one can arrive last. */
 export function isCurrentReply({ packetId, reply }: Context, { packet, outcome }: PacketReply): boolean {

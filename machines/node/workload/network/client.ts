@@ -24,6 +24,7 @@ import {
   finishRequest,
   isConnectionReused,
   isCurrentReply,
+  isSoftError,
   listSearchNames,
   type NetworkClientContext,
   readAccessReview,
@@ -31,6 +32,7 @@ import {
   sendRequestPacket,
   startRequest,
   storeDnsAnswer,
+  storeSoftError,
   tryNextSearchName,
 } from './client-context.ts'
 import type { NetworkClientProtocol, RequestStarted } from './types.ts'
@@ -81,6 +83,10 @@ export const networkClientMachine = setup({
       ({ kind }, context) => (kind === 'refused' || kind === 'unreachable') && isConnectionReused(context),
     ),
     'packet was dropped': whenReply(({ kind }) => kind === 'dropped'),
+    'own node rejected the first SYN': when(
+      'packet.reply',
+      (context, reply, { from }) => isCurrentReply(context, reply) && isSoftError(context, reply.outcome, from),
+    ),
     // Without any reply, the sender's own node has failed, and no kernel is left to retransmit.
     'packet was lost on its way': when(
       'message.lost',
@@ -122,6 +128,7 @@ export const networkClientMachine = setup({
     ),
     'send packet': updateWithEffects((context, _, { self }) => sendRequestPacket(context, self)),
     'store reply': update('packet.reply', (_, reply) => ({ reply })),
+    'store soft error': update('packet.reply', storeSoftError),
     'monitor server': updateWithEffects((_, __, { from }) => [{ peer: from }, monitor(from)]),
     'record connection reset': update(({ reply }) => {
       const reason = `${reply?.packet.hops.at(-1)?.detail} exited before it responded`
@@ -216,6 +223,12 @@ export const networkClientMachine = setup({
               { guard: 'connection for kubectl is open', target: 'runningKubectl', actions: 'store reply' },
               { guard: 'packet was dropped', target: '.backingOff', actions: ['store reply', 'back off after drop'] },
               { guard: 'reused connection was closed', target: '.sent', actions: ['store reply', 'close connection'] },
+              {
+                guard: 'own node rejected the first SYN',
+                target: '.backingOff',
+                actions: ['store soft error', 'back off after drop'],
+                description: 'Linux reports the refusal of a Service without endpoints only for the second SYN.',
+              },
             ],
             'message.lost': {
               guard: 'packet was lost on its way',

@@ -15,7 +15,7 @@ export function classifyDelivery({
 }: Partial<Pick<RequestResult, 'failure' | 'status' | 'ip'>>): RequestDelivery {
   if (failure === undefined) return 'possible'
   const { hop, error, policies } = failure
-  if (hop === 'dns' || ip === '') return 'undelivered'
+  if (hop === 'dns' || hop === 'service' || ip === '') return 'undelivered'
   if (error === 'refused' || error === 'unreachable') return 'undelivered'
   // A denial behind an Ingress names no policies. It does not count, because the proxy goes on to its next endpoint.
   if (policies !== undefined) return 'undelivered'

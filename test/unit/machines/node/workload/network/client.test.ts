@@ -74,6 +74,26 @@ test('a dropped packet is retransmitted, and a late reply is ignored', () => {
   expect(getResult(reply(actor, OK)).status).toBe(200)
   expect(getResult(actor.after('connect timeout')).failure).toMatchObject({ hop: 'service', error: 'timeout' })
 })
+test('only the first SYN that the Service rules of the own node reject is sent again', () => {
+  const rejection = { kind: 'refused', hop: 'service', reason: 'no endpoints' }
+  const replyFromOwnNode = (actor: Client, outcome: object, id = actor.context.packetId) =>
+    actor.on({ type: 'packet.reply', packet: { ...createTestPacket(''), id }, outcome }, { from: 'netfilter/node-1' })
+  const waiting = replyFromOwnNode(connect(), rejection)
+  expect(waiting.effectsOfType('setTimer')).toMatchObject([{ afterMs: 1_000 }])
+  expect(getResult(waiting.after('request timeout')).failure).toEqual({
+    hop: 'service',
+    error: 'timeout',
+    reason: 'no endpoints',
+  })
+  const refusals = [
+    replyFromOwnNode(waiting.after('retransmission timeout'), rejection),
+    replyFromOwnNode(connect(), { ...rejection, hop: 'container' }),
+    reply(connect(), rejection),
+  ]
+  expect(refusals.map((actor) => getResult(actor).failure?.error)).toEqual(['refused', 'refused', 'refused'])
+  expect(getResult(replyFromOwnNode(connect(), { ...rejection, kind: 'reset' })).failure?.error).toBe('reset')
+  expect(replyFromOwnNode(connect(), rejection, 1).effects).toEqual([])
+})
 test.each([
   [1, 999, 2_000],
   [2_999, 1, 4_000],
