@@ -1,7 +1,7 @@
 /** ConfigMaps in volumes and in the environment. */
 import type { ScenarioContext } from '#testing/scenario/context'
 import { configMap, deployment, IDLE, pod, shell } from '../manifests.ts'
-import { deploy, expectRollout, isRunning, waitUntil } from '../steps.ts'
+import { deploy, expectRollout, findContainerStatus, isRunning, listEventReasons, waitUntil } from '../steps.ts'
 import type { VerdictCase } from '../types.ts'
 
 const OLD_SETTINGS = configMap({ MODE: 'old' })
@@ -85,6 +85,51 @@ export const CONFIGURATION_CASES: readonly VerdictCase[] = [
       s.exec('app', 'touch /tmp/exit')
       waitUntil(s, (c) => c.pod('app').restarts === 1 && isRunning(c))
       s.assert.equal(s.exec('app', 'echo $MODE; cat /etc/MODE').stdout, 'new\nnew')
+    },
+  },
+  {
+    // A volume that names a missing key keeps the pod from starting, until the key appears.
+    name: 'config-key-arrives-late',
+    body(s) {
+      const volumes = [{ name: 'settings', configMap: { name: 'settings', items: [{ key: 'LEVEL', path: 'level' }] } }]
+      s.apply([OLD_SETTINGS, pod(shell(IDLE, AS_DIRECTORY), { volumes })])
+      s.run('12s')
+      s.assert.deepEqual(
+        [findContainerStatus(s)?.state?.waiting?.reason, listEventReasons(s, /Failed/)],
+        ['ContainerCreating', ['FailedMount']],
+      )
+      s.apply(configMap({ MODE: 'old', LEVEL: 'debug' }))
+      waitUntil(s, isRunning)
+      s.assert.equal(s.exec('app', 'ls /etc/app; cat /etc/app/level').stdout, 'level\ndebug')
+    },
+  },
+  {
+    // A running container keeps its files when the ConfigMap is deleted, and even restarts with them.
+    name: 'config-deleted-while-mounted',
+    body(s) {
+      s.apply([OLD_SETTINGS, pod(shell('until [ -f /tmp/exit ]; do sleep 1; done', AS_DIRECTORY), VOLUME)])
+      waitUntil(s, isRunning)
+      s.kubectl.delete('configmap/settings')
+      const files = syncAndListFiles(s, 'deleted')
+      s.exec('app', 'touch /tmp/exit')
+      s.run('20s')
+      s.assert.deepEqual(
+        [files, s.pod('app').restarts, isRunning(s), listEventReasons(s, /Failed/)],
+        ['MODE\n', 1, true, ['FailedMount']],
+      )
+    },
+  },
+  {
+    // The kubelet stops watching an immutable ConfigMap, so a running pod never sees its replacement.
+    name: 'config-immutable-replaced',
+    body(s) {
+      s.apply([{ ...OLD_SETTINGS, immutable: true }, pod(shell(IDLE, AS_DIRECTORY), VOLUME)])
+      waitUntil(s, isRunning)
+      s.run('5s')
+      s.kubectl.delete('configmap/settings')
+      s.apply(NEW_SETTINGS)
+      syncAndListFiles(s, 'replaced')
+      s.assert.equal(s.exec('app', 'cat /etc/app/MODE').stdout, 'old')
     },
   },
 ]

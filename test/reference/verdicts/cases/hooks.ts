@@ -92,4 +92,45 @@ export const HOOK_CASES: readonly VerdictCase[] = [
       s.assert.deepEqual(listEventReasons(s, /Hook/), ['FailedPreStopHook'])
     },
   },
+  {
+    // The container is killed through its preStop hook, and a pod that never restarts keeps the exit code.
+    name: 'post-start-fails-once',
+    body(s) {
+      const lifecycle = { postStart: execAction('sleep 2; exit 1'), preStop: execAction('touch /tmp/hook') }
+      const script = onSigterm('ls /tmp; exit 5')
+      s.apply(pod(shell(script, { lifecycle }), { restartPolicy: 'Never' }))
+      waitUntil(s, (c) => c.pod('app').phase === 'Failed')
+      s.run('3s')
+      s.assert.deepEqual(
+        [findContainerStatus(s)?.state?.terminated?.exitCode, s.logs('app'), listEventReasons(s, /Hook|Killing/)],
+        [5, 'hook\n', ['FailedPostStartHook', 'Killing']],
+      )
+    },
+  },
+  {
+    // This fails: a second deletion with a shorter grace period does not hasten the end of a stopping container.
+    name: 'grace-period-shortened',
+    body(s) {
+      s.apply(pod({ image: SHELL_IMAGE, command: ['sleep', '100000'] }, { terminationGracePeriodSeconds: 70 }))
+      waitUntil(s, (c) => c.pod('app').ready)
+      s.kubectl.delete('pod/app', { wait: false })
+      s.run('5s')
+      s.kubectl('delete pod/app --wait=false --grace-period=10')
+      s.assert(waitUntil(s, (c) => !c.exists('pods', 'app')) < 30, 'the first grace period still applied')
+    },
+  },
+  {
+    // A pod that is past its deadline is stopped with its hook and its grace period.
+    name: 'deadline-runs-pre-stop',
+    body(s) {
+      const lifecycle = { preStop: execAction('touch /tmp/hook') }
+      s.apply(pod(shell(onSigterm('ls /tmp; exit 0'), { lifecycle }), { activeDeadlineSeconds: 10 }))
+      waitUntil(s, (c) => c.pod('app').phase === 'Failed')
+      s.run('8s')
+      s.assert.deepEqual(
+        [s.pod('app').object?.status?.reason, findContainerStatus(s)?.state?.terminated?.exitCode, s.logs('app')],
+        ['DeadlineExceeded', 0, 'hook\n'],
+      )
+    },
+  },
 ]

@@ -83,11 +83,6 @@ export const PROBE_CASES: readonly VerdictCase[] = [
   {
     // The readiness probe runs as soon as the startup probe has succeeded.
     name: 'readiness-follows-startup',
-    knownDifference: {
-      kind: 'design',
-      simulated: 'failed',
-      reason: 'A simulated cluster is new, and a kubelet that is younger than the period delays the first probe.',
-    },
     body(s) {
       const startupProbe = fileProbe({ periodSeconds: 2, failureThreshold: 30 })
       const readinessProbe = fileProbe({ periodSeconds: 90 })
@@ -115,6 +110,59 @@ export const PROBE_CASES: readonly VerdictCase[] = [
         [wasReady, findPodCondition(s, 'Ready')?.status, isRunning(s), hasLivenessFailed],
         ['True', 'False', true, false],
       )
+    },
+  },
+  {
+    // Readiness needs three successes in a row, and ends with the first failure.
+    name: 'readiness-thresholds',
+    body(s) {
+      const readinessProbe = fileProbe({ periodSeconds: 6, successThreshold: 3, failureThreshold: 1 })
+      s.apply(pod(shell(IDLE, { readinessProbe })))
+      waitUntil(s, isRunning)
+      s.run('5s')
+      s.exec('app', 'touch /tmp/ok')
+      const untilReady = waitUntil(s, (c) => c.pod('app').ready)
+      s.exec('app', 'rm /tmp/ok')
+      const untilUnready = waitUntil(s, (c) => !c.pod('app').ready)
+      s.assert(untilReady > 10 && untilReady < 21, 'readiness did not take three probes')
+      s.assert(untilUnready < 9, 'one failure did not end readiness')
+    },
+  },
+  {
+    // The first probe of each kind after the initial delay is the next tick of its period.
+    name: 'initial-delay-waits-for-tick',
+    body(s) {
+      const readinessProbe = fileProbe({ initialDelaySeconds: 10, periodSeconds: 40 })
+      s.apply(pod(shell(`touch /tmp/ok; ${IDLE}`, { readinessProbe })))
+      waitUntil(s, isRunning)
+      const seconds = waitUntil(s, (c) => c.pod('app').ready)
+      s.assert(seconds > 30, 'the probe ran before its tick')
+      s.assert(seconds < 45, 'the probe ran after its tick')
+    },
+  },
+  {
+    // A container that its startup probe kills fails a pod that never restarts, unless it exits with 0.
+    name: 'startup-probe-ends-pod',
+    body(s) {
+      const startupProbe = fileProbe({ periodSeconds: 2, failureThreshold: 2 })
+      s.apply(pod(shell(IDLE, { startupProbe }), { restartPolicy: 'Never' }))
+      waitUntil(s, (c) => findContainerStatus(c)?.state?.terminated !== undefined)
+      s.run('8s')
+      s.assert.deepEqual(
+        [s.pod('app').phase, s.pod('app').restarts, findPodCondition(s, 'Ready')?.reason],
+        ['Succeeded', 0, 'PodCompleted'],
+      )
+    },
+  },
+  {
+    // A probe whose command does not exist reports an error, which is no failure, so nothing restarts.
+    name: 'liveness-command-missing',
+    body(s) {
+      const livenessProbe = { exec: { command: ['/bin/check-health'] }, periodSeconds: 2, timeoutSeconds: 4 }
+      s.apply(pod(shell(IDLE, { livenessProbe })))
+      waitUntil(s, isRunning)
+      s.run('20s')
+      s.assert.deepEqual([s.pod('app').restarts > 0, listEventReasons(s, /Killing|Unhealthy/)], [false, ['Unhealthy']])
     },
   },
 ]

@@ -1,7 +1,7 @@
 /** Requests to a Service, and those that are lost while its pods change. */
 import type { ScenarioContext } from '#testing/scenario/context'
-import { type ContainerFields, deployment, httpProbe, rollingUpdate, service } from '../manifests.ts'
-import { deploy, updateImage } from '../steps.ts'
+import { type ContainerFields, deployment, httpProbe, IDLE, rollingUpdate, service, shell } from '../manifests.ts'
+import { deploy, getFirstPodName, updateImage, waitUntil } from '../steps.ts'
 import type { VerdictCase } from '../types.ts'
 
 const sleepBeforeStop = (seconds: number): ContainerFields => ({ lifecycle: { preStop: { sleep: { seconds } } } })
@@ -28,8 +28,17 @@ export const REQUEST_CASES: readonly VerdictCase[] = [
     name: 'service-selector',
     body(s) {
       deploy(s, deployment({ replicas: 1 }), service({ app: 'other' }))
-      // Linux may report the refusal only after it has repeated the SYN, which takes the whole default timeout.
-      s.assert.equal(s.request('http://web', { timeout: '5s' }).failure?.error, undefined)
+      s.assert.equal(s.request('http://web').failure?.error, undefined)
+    },
+  },
+  {
+    // Linux reports the refusal only after it has sent the SYN again.
+    name: 'service-refuses-late',
+    body(s) {
+      s.apply(service())
+      s.run('5s')
+      const { failure, durationMs } = s.request('http://web', { timeout: '5s' })
+      s.assert.deepEqual([failure?.error, Math.floor(durationMs / 1_000)], ['refused', 1])
     },
   },
   {
@@ -88,6 +97,37 @@ export const REQUEST_CASES: readonly VerdictCase[] = [
       s.assert(requests.succeeded > 0 && requests.failed === 0, 'the terminating pod did not serve every request')
       s.run('16s')
       s.assert(requests.last('4s').succeeded === 0 && requests.failed > 0, 'the stopped pod served a request')
+    },
+  },
+  {
+    // A pod that is ready before it listens loses the requests that it is given.
+    name: 'traffic-without-readiness-probe',
+    runsAlone: true,
+    body(s) {
+      const server = shell(`sleep 10; mkdir -p /www; echo ok > /www/index.html; httpd -p 80 -h /www; ${IDLE}`)
+      s.apply([deployment({ replicas: 1 }, server), service()])
+      waitUntil(s, (c) => c.deployment('web').availableReplicas === 1)
+      s.run('15s')
+      const requests = s.traffic('http://web', { perSecond: 10 })
+      s.kubectl.scale('deployment/web', 2)
+      s.run('20s')
+      s.assert.equal(requests.outages[0]?.error, 'refused')
+      s.assert(requests.failed > 20 && requests.failed < 70, 'not about half of the requests of ten seconds were lost')
+      s.assert.equal(requests.last('4s').failed, 0)
+    },
+  },
+  {
+    // A pod that loses the Service's label leaves it without losing a request, and is replaced.
+    name: 'traffic-relabelled-pod',
+    runsAlone: true,
+    body(s) {
+      s.apply([deployment({}, { readinessProbe: httpProbe() }), service()])
+      waitUntil(s, (c) => c.deployment('web').availableReplicas === 2)
+      s.run('5s')
+      const requests = s.traffic('http://web', { perSecond: 10 })
+      s.kubectl(`label pod/${getFirstPodName(s)} app-`)
+      s.run('15s')
+      s.assert.deepEqual([requests.failed, requests.succeeded > 100, s.get('pods').length], [0, true, 3])
     },
   },
 ]

@@ -94,4 +94,46 @@ export const RESIZE_CASES: readonly VerdictCase[] = [
       )
     },
   },
+  {
+    // A resize may not change the QoS class, remove a limit, or go through the pod itself.
+    name: 'resize-refused',
+    body(s) {
+      start(s)
+      const attempt = (resources: object, ...flags: string[]): number => {
+        const patch = JSON.stringify({ spec: { containers: [{ name: 'main', resources }] } })
+        return s.kubectl.attempt(['patch', 'pod/app', '--patch', patch, ...flags]).exitCode
+      }
+      const guaranteed = { cpu: '20m', memory: '128Mi' }
+      s.assert.deepEqual(
+        [
+          attempt({ requests: guaranteed, limits: guaranteed }, '--subresource=resize'),
+          attempt({ limits: { memory: null } }, '--subresource=resize'),
+          attempt({ requests: { cpu: '30m' } }),
+          attempt({ limits: { cpu: '500m' } }, '--subresource=resize'),
+        ],
+        [1, 1, 1, 0],
+      )
+    },
+  },
+  {
+    // A pod that is still initializing starts its container with the new size.
+    name: 'resize-during-init',
+    body(s) {
+      const initContainers = [shell('sleep 25', { name: 'init' })]
+      s.apply(pod(shell(IDLE, { resources: RESOURCES }), { initContainers }))
+      waitUntil(s, (c) => isRunning(c, 'init'))
+      resizeMain(s, { limits: { memory: '200Mi' } })
+      waitUntil(s, (c) => c.pod('app').ready)
+      s.run('5s')
+      const status = findContainerStatus(s)
+      s.assert.deepEqual(
+        [
+          status?.restartCount,
+          status?.resources?.limits?.['memory'],
+          findPodCondition(s, 'PodResizeInProgress')?.status,
+        ],
+        [0, '200Mi', undefined],
+      )
+    },
+  },
 ]

@@ -9,6 +9,7 @@ import {
   pod,
   SHARED_MOUNT,
   SHARED_VOLUME,
+  SHELL_IMAGE,
   service,
   shell,
   sidecar,
@@ -97,6 +98,51 @@ export const SIDECAR_CASES: readonly VerdictCase[] = [
         ],
         ['Running', false, 'True', 0],
       )
+    },
+  },
+  {
+    // The readiness of a sidecar counts for the pod, but does not delay the main container.
+    name: 'sidecar-unready',
+    body(s) {
+      s.apply(pod(shell(IDLE), { initContainers: [sidecar('proxy', IDLE, { readinessProbe: fileProbe() })] }))
+      waitUntil(s, isRunning)
+      s.run('8s')
+      const { status, message } = findPodCondition(s, 'Ready') ?? {}
+      s.assert.deepEqual([status, message], ['False', 'containers with unready status: [proxy]'])
+      s.exec('app', 'touch /tmp/ok', { container: 'proxy' })
+      s.assert(waitUntil(s, (c) => c.pod('app').ready) < 10, 'the pod stayed unready')
+    },
+  },
+  {
+    // A failed init container ends a pod that never restarts, and the earlier sidecar with it.
+    name: 'init-fails-after-sidecar',
+    body(s) {
+      const initContainers = [sidecar('proxy', IDLE), shell('sleep 2; exit 4', { name: 'migrate' })]
+      s.apply(pod(shell(IDLE), { initContainers, restartPolicy: 'Never' }))
+      waitUntil(s, (c) => c.pod('app').phase === 'Failed')
+      s.run('8s')
+      s.assert.deepEqual(
+        [
+          findContainerStatus(s, 'proxy')?.state?.terminated?.exitCode,
+          findContainerStatus(s, 'migrate')?.state?.terminated?.exitCode,
+          findContainerStatus(s)?.state?.waiting?.reason,
+        ],
+        [0, 4, 'PodInitializing'],
+      )
+    },
+  },
+  {
+    // A main container that ignores SIGTERM uses up the grace period. The sidecar then gets two seconds.
+    name: 'sidecar-after-grace-period',
+    body(s) {
+      const initContainers = [sidecar('proxy', onSigterm('sleep 10; exit 0'))]
+      const main = { image: SHELL_IMAGE, command: ['sleep', '100000'] }
+      s.apply(pod(main, { initContainers, terminationGracePeriodSeconds: 8 }))
+      waitUntil(s, (c) => c.pod('app').ready)
+      s.kubectl.delete('pod/app', { wait: false })
+      const seconds = waitUntil(s, (c) => !c.exists('pods', 'app'))
+      s.assert(seconds > 9, 'the sidecar had no time of its own')
+      s.assert(seconds < 16, 'the sidecar outlasted the grace period')
     },
   },
 ]
