@@ -42,8 +42,8 @@ export interface KubeletInput {
   /** Identifies one boot of the host, which sets it. Without it, every start of the kubelet counts as a boot. */
   readonly bootSeed?: number
   /**
-   * When the first kubelets of the cluster start, in ms since the epoch. Those stand for kubelets that have been running
-   * for long, so they do not spread their first probes as a restarted or added one does.
+   * When the first kubelets of the cluster start, in ms since the epoch. A kubelet that starts then counts as
+   * long-running, so it does not delay first probes at random, as a restarted or added kubelet does.
    */
   readonly clusterStartedAt?: number
   /** `--cloud-provider=external`: cloud-controller-manager initializes the Node and owns its addresses. */

@@ -67,7 +67,7 @@ export function resolveTrafficSource(
   const inside = { clientHost: getAddressHost(ROUTER_ADDRESS), resolver }
   if (from === undefined) {
     if (listHostsWithNetwork(cluster.system).length === 0)
-      throw new PreconditionError('no node is running to send requests from; fake nodes have no network')
+      throw new PreconditionError('no node can send the request, because each one is powered off, booting or fake')
     return { ...inside, nodeRole: 'client', sources: listTrafficSources(cluster, 'client') }
   }
   const [, resource, name] = /^([^/]+)\/([^/]+)$/.exec(typeof from === 'string' ? from : '') ?? []

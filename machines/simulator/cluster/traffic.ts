@@ -82,6 +82,8 @@ const TRAFFIC_OPTIONS = [...REQUEST_OPTIONS, 'perSecond', 'requests', 'keepAlive
 const OPERATION_FIELDS = ['event', 'path', 'method', 'headers', 'body']
 
 const IS_MEASUREMENT = Symbol('isMeasurement')
+/** The check sends no SYN twice. The second would have no time left, and would blame a pod for a Service's outage. */
+const MEASUREMENT_CONNECT_TIMEOUT_MS = 1_000
 
 /** Marks the requests of the manifest check, which cost their server no CPU time. */
 export const asMeasurement = <Options extends RequestOptions>(options: Options): Options => ({
@@ -419,7 +421,15 @@ export function startTraffic<Operation extends TrafficOperation>(
   const input: TrafficInput = {
     ...source,
     ...(measurement ? { measurement } : workload && { workload }),
-    request: { host: destination.host, port: destination.port, payload, resolver, timeoutMs, keepAlive },
+    request: {
+      host: destination.host,
+      port: destination.port,
+      payload,
+      resolver,
+      timeoutMs,
+      keepAlive,
+      ...(IS_MEASUREMENT in options && { connectTimeoutMs: MEASUREMENT_CONNECT_TIMEOUT_MS }),
+    },
     ...(options.operations !== undefined && {
       operations: {
         choices: planOperations(target, options),

@@ -188,7 +188,7 @@ test.each([
       deploy({ image: 'nginx', behaviour: '' }, cluster)
       const requests = traffic('http://api', { perSecond: 1, timeout: '20s' })
       run('2s')
-      if (fate === 'refused') cluster.kubectl('label pod api app-')
+      if (fate === 'refused') cluster.kubectl(`patch service api -p '{"spec":{"ports":[{"port":80,"targetPort":81}]}}'`)
       if (fate === 'hanging') cluster.faults.inject({ kind: 'pause', pods: 'pod/api' })
       run('5s')
       if (readsFailures) assert.ok(requests.failed > 0)

@@ -75,3 +75,11 @@ test('only a kubelet that starts later than the cluster delays the first probe a
   cluster.run('10s')
   expect(nodes.map((name) => cluster.pod(name).ready)).toEqual([false, true, false])
 })
+
+test('the kubelet of a node in a cluster dump probes at once', () => {
+  const dump = createCluster({ nodes: 1 }).kubectl('get nodes -o json')
+  const cluster = createCluster({ objects: JSON.parse(dump).items })
+  cluster.apply(buildPod('web', { readinessProbe: { exec, periodSeconds: 86_400 } }))
+  cluster.run('10s')
+  expect(cluster.pod('web').ready).toBe(true)
+})

@@ -138,9 +138,10 @@ describe('requests and traffic', () => {
 
   test('a request succeeds if its Service gets an endpoint before the SYN is sent again', () => {
     const cluster = base.fork()
-    const traffic = cluster.traffic('empty', { timeout: '5s', requests: 1 })
-    cluster.run(100)
     cluster.kubectl(`patch service/empty -p '{"spec":{"selector":{"app":"web"}}}'`)
+    // kube-proxy syncs the Service at once, and its endpoints a second later.
+    cluster.run(500)
+    const traffic = cluster.traffic('empty', { timeout: '5s', requests: 1 })
     cluster.run('2s')
     expect([traffic.succeeded, Math.floor(traffic.latencyMs.max / 1_000)]).toEqual([1, 1])
   })

@@ -125,10 +125,13 @@ test('every rollout without a preStop hook loses requests, as on a real 1.34.3',
   cluster.kubectl(['patch', 'deployment/web', '-p', JSON.stringify(patch)])
   cluster.waitForReady()
   const traffic = cluster.traffic('http://web')
-  for (const release of [1, 2, 3]) {
+  for (const release of [1, 2, 3, 4, 5, 6]) {
     const { failed } = traffic
     cluster.kubectl(`set env deployment/web RELEASE=${release}`)
     cluster.run('15s')
-    expect(traffic.failed - failed).toBeGreaterThan(5)
+    expect(traffic.failed).toBeGreaterThan(failed)
   }
+  // For a second, each of ten requests goes to the old pod or the new one at random. So six rollouts lose 30 on average,
+  // with a standard deviation of 4.
+  expect(Math.abs(traffic.failed - 30)).toBeLessThanOrEqual(8)
 })

@@ -37,7 +37,9 @@ test('a counter with compare-and-swap is linearizable, although faults leave man
       faults.inject({ kind: 'slow-http', pods: 'pod/store-0', latency: '600ms', duration: '5s' })
       run('28s')
       const adds = requests.history.filter(({ event }) => event.type === 'add')
-      unanswered = adds.filter(({ failure }) => failure && failure.error !== 'refused').length
+      unanswered = adds.filter(
+        ({ failure }) => failure && failure.error !== 'refused' && failure.hop !== 'service',
+      ).length
     },
   )
   expect(checkScenario(adding, { seeds: 1, budget: 0, faults: ['crash'], every: '10s' })).toMatchObject({

@@ -164,15 +164,16 @@ export const isConnectionReused = ({ connection, current }: Context): boolean =>
   connection < current.id * MAX_PACKETS_PER_REQUEST
 
 /**
- * Whether the Service rules of the client's own node have rejected the first SYN. Their ICMP error arrives while
- * `connect` still holds the socket, so Linux only notes it as a soft error, and sends the SYN again (`tcp_v4_err`).
+ * Returns whether the Service rules of the client's own node have rejected the first SYN. The ICMP error of those rules
+ * arrives while `connect` still holds the socket, so Linux only notes a soft error, and sends the SYN again
+ * (`tcp_v4_err`).
  */
 export function isSoftError({ retries, current }: Context, outcome: PacketOutcome, from: Address): boolean {
   const isRejected = outcome.kind === 'refused' && outcome.hop === 'service'
   return isRejected && retries === 0 && from === current.source.firstHop
 }
 
-/** For the client, a SYN with a soft error is a dropped one. Its reason still explains a timeout. */
+/** For the client, a SYN with a soft error is a dropped one. The rejection's reason still explains a timeout. */
 export function storeSoftError(_: Context, reply: PacketReply): Partial<Context> {
   return { reply: { ...reply, outcome: { ...(reply.outcome as PacketFailure), kind: 'dropped' } } }
 }
@@ -195,12 +196,17 @@ export function readAccessReview({ code, object }: ApiResponse): number | undefi
   return status?.allowed === false ? 403 : 200
 }
 
+/** A Service that stopped an earlier SYN may let the latest one through, so the earlier reply proves nothing. */
+function isObsolete({ packetId }: Context, { packet, outcome }: PacketReply): boolean {
+  return packet.id !== packetId && outcome.kind === 'dropped' && outcome.hop === 'service'
+}
+
 function describeFailure(context: Context): RequestFailure | undefined {
   const { reply, current, ip, records } = context
   const { request, source } = current
   if (context.apiStatus !== undefined) return undefined
   if (request.payload === undefined && (ip !== '' || records.length > 0)) return undefined
-  if (reply === undefined)
+  if (reply === undefined || isObsolete(context, reply))
     return { hop: 'client', error: 'timeout', reason: `no response from ${getAddressHost(source.firstHop)}` }
   const { outcome, packet } = reply
   if (outcome.kind === 'dns') {

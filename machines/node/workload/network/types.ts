@@ -47,8 +47,8 @@ export interface RequestFailure {
   /** `client` means that the node which should send the request did not respond. */
   readonly hop: NetworkHopKind | 'client'
   /**
-   * What a real client would see. `status` is an HTTP status of 400 or above. Inside the cluster, a Service without
-   * endpoints refuses a connection only after 1 s, so a request with the default timeout sees `timeout`.
+   * What a real client would see. `status` is an HTTP status of 400 or above. Inside the cluster, a refusal at the hop
+   * `service`, as by a Service without endpoints, takes 1 s, so a request with the default timeout sees `timeout`.
    */
   readonly error: 'unknown-host' | 'refused' | 'unreachable' | 'reset' | 'timeout' | 'status'
   /** The cause, which a real client would not see. */

@@ -29,7 +29,8 @@ import { withNodePlacement } from './node-placement.ts'
 import { getCloudStorageObjects, getCsiControllerFlags } from './storage.ts'
 import { FAKE_NODE_PREFIX, getControlPlaneEndpoint, type ProcessInputFactories } from './topology.ts'
 
-export const createProcessInputFactories = (options: ClusterOptions): ProcessInputFactories => ({
+/** @param powerOnMs The virtual time at which the cluster's own nodes are first powered on. */
+export const createProcessInputFactories = (options: ClusterOptions, powerOnMs = 0): ProcessInputFactories => ({
   etcd: (host, members) => ({
     name: host,
     members,
@@ -67,7 +68,7 @@ export const createProcessInputFactories = (options: ClusterOptions): ProcessInp
     })
   },
   loadBalancer: (backends) => ({ backends }),
-  kubelet: (host) => withNodePlacement(createKubeletInput(host, options), options),
+  kubelet: (host) => withNodePlacement(createKubeletInput(host, options, powerOnMs), options),
   containerd: (host) => ({
     node: host,
     nodeIP: getHostIp(host, options.objects),
@@ -149,7 +150,7 @@ const withMetricsResources = memoizeByIdentity((resources: readonly CustomResour
   ...createMetricsApiResources(METRICS_SERVER_ADDRESS),
 ])
 
-function createKubeletInput(host: string, options: ClusterOptions): KubeletInput {
+function createKubeletInput(host: string, options: ClusterOptions, powerOnMs: number): KubeletInput {
   const { capacity, allocatable } = (getNodesFromClusterDump(options.objects).get(host)?.node.status ?? {}) as Partial<
     Record<string, Resources>
   >
@@ -161,7 +162,7 @@ function createKubeletInput(host: string, options: ClusterOptions): KubeletInput
     capacity: capacity ?? allocatable ?? options.capacity,
     ...(allocatable === undefined ? {} : { allocatable }),
     cgroups: options.cgroups,
-    clusterStartedAt: options.epochMs + options.bootMs,
+    clusterStartedAt: options.epochMs + powerOnMs + options.bootMs,
     labels: getOwnProperty(options.labels, host) ?? {},
     taints: [],
   }

@@ -72,7 +72,15 @@ test('a dropped packet is retransmitted, and a late reply is ignored', () => {
   const actor = reply(connect(), { kind: 'dropped', hop: 'service' }).after('retransmission timeout')
   expect(reply(actor, OK, 1).effects).toEqual([])
   expect(getResult(reply(actor, OK)).status).toBe(200)
-  expect(getResult(actor.after('connect timeout')).failure).toMatchObject({ hop: 'service', error: 'timeout' })
+  const droppedAgain = reply(actor, { kind: 'dropped', hop: 'service' })
+  expect(getResult(droppedAgain.after('connect timeout')).failure).toMatchObject({ hop: 'service', error: 'timeout' })
+})
+test.each([
+  ['service', 'client'],
+  ['route', 'route'],
+])('after a drop at the hop %s, a timeout during the next SYN is at the hop %s', (hop, expected) => {
+  const actor = reply(connect(), { kind: 'dropped', hop }).after('retransmission timeout')
+  expect(getResult(actor.after('request timeout')).failure).toMatchObject({ hop: expected, error: 'timeout' })
 })
 test('only the first SYN that the Service rules of the own node reject is sent again', () => {
   const rejection = { kind: 'refused', hop: 'service', reason: 'no endpoints' }
