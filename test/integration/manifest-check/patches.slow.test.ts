@@ -3,9 +3,9 @@ import { checkManifests } from '#machines/testing'
 import { object } from './fixtures.ts'
 
 test('patches are verified although they change which workloads the drains find without a budget', () => {
-  const manifests = ['orders', 'stock', 'billing'].flatMap((name) => {
+  const manifests = Object.entries({ orders: 1, stock: 4, billing: 10 }).flatMap(([name, periodSeconds]) => {
     const labels = { app: name }
-    const readinessProbe = { httpGet: { port: 8080 }, initialDelaySeconds: 3 }
+    const readinessProbe = { httpGet: { port: 8080 }, initialDelaySeconds: 3, periodSeconds }
     const container = { name: 'app', image: `example.com/${name}:1`, ports: [{ containerPort: 8080 }], readinessProbe }
     const template = { metadata: { labels }, spec: { containers: [container] } }
     return [

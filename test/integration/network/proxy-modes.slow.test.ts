@@ -22,9 +22,9 @@ describe.each([
     expect(Object.keys(countByServer(cluster, { from: 'deployment/web' }))).toHaveLength(3)
     expect(Object.keys(countByServer(cluster, { from: 'outside' }, 'http://node-2:30080'))).toHaveLength(3)
     expect(cluster.proxyRules('node-1')).toContain(`${endpointPrefix}${findShopPod(cluster, 'cart').ip}:6379`)
-    const { failure, durationMs } = cluster.request('http://api:81', IN_SHOP)
+    const { failure } = cluster.request('http://api:81', { ...IN_SHOP, timeout: '5s' })
     expect(failure?.reason).toContain('Service shop/api has no port 81/TCP')
-    expect(durationMs < 500 ? 'refused' : 'dropped').toBe(unknownPort)
+    expect(failure?.error === 'timeout' ? 'dropped' : failure?.error).toBe(unknownPort)
   })
 
   test('keeps an established connection on its endpoint when the selector changes', () => {
