@@ -1,9 +1,11 @@
 /**
  * The Vitest reporter for `npm test`. It prints failures in full, the reasons for skips and a final `N passed, N failed`
  * line, and on a terminal the progress. A run of more than 20 files also lists the slowest.
- * `ORRERY_MACHINE_COVERAGE=1` adds each machine's coverage.
+ * `ORRERY_MACHINE_COVERAGE=1` adds each machine's coverage, and `ORRERY_FAILURE_LOG` names a file to which the start of
+ * each failure is appended.
  */
 
+import { appendFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { SerializedError, TestCase, TestModule, TestModuleState, TestRunEndReason } from 'vitest/node'
 import { DefaultReporter } from 'vitest/node'
@@ -18,6 +20,7 @@ interface CoverageMeta {
 
 const LONG_FILE_MS = 10_000
 const SLOWEST_FILE_COUNT = 20
+const MAX_LOGGED_ERROR_LENGTH = 1_500
 
 export default class Reporter extends DefaultReporter {
   /** Files that take long are listed too, so that a CI log shows progress. */
@@ -41,6 +44,8 @@ export default class Reporter extends DefaultReporter {
     for (const line of [...coverage, ...formatSlowestFiles(modules), ...formatSkips(tests)]) this.log(line)
     const otherFailures = modules.filter((module) => failedOutsideTests(module)).length
     this.log(formatSummary(tests, otherFailures + errors.length))
+    const failureLog = process.env['ORRERY_FAILURE_LOG']
+    if (failureLog) appendFileSync(failureLog, formatFailures(modules, errors))
   }
 }
 
@@ -67,6 +72,22 @@ function formatSlowestFiles(modules: readonly TestModule[]): string[] {
 /** Returns whether a file failed without a failing test, for example on import or in a hook. */
 const failedOutsideTests = (module: TestModule): boolean =>
   module.state() === 'failed' && ![...module.children.allTests()].some((test) => test.result().state === 'failed')
+
+function formatFailures(modules: readonly TestModule[], unhandledErrors: readonly SerializedError[]): string {
+  const format = (place: string, errors: readonly SerializedError[] = []): string[] =>
+    errors.map(({ message, stack }) => `FAIL ${place}\n${(stack || message).slice(0, MAX_LOGGED_ERROR_LENGTH)}\n`)
+  const failures = modules.flatMap((module) => {
+    const file = module.relativeModuleId
+    const ofSuites = [...module.children.allSuites()].flatMap((suite) =>
+      format(`${file} > ${suite.fullName}`, suite.errors()),
+    )
+    const ofTests = [...module.children.allTests('failed')].flatMap((test) =>
+      format(`${file} > ${test.fullName}`, test.result().errors),
+    )
+    return [...format(file, module.errors()), ...ofSuites, ...ofTests]
+  })
+  return [...failures, ...format('outside the tests', unhandledErrors)].join('')
+}
 
 function formatSummary(tests: readonly TestCase[], otherFailures: number): string {
   const count = (state: string): number => tests.filter((test) => test.result().state === state).length
