@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, test } from 'vitest'
+import { asMeasurement } from '#cluster/traffic'
 import { type Cluster, type ClusterOptions, createCluster, type TrafficOptions } from '#machines/index'
 import { replayRecording } from '#runtime/record'
 
@@ -136,11 +137,21 @@ describe('requests and traffic', () => {
     expect(results.map(({ durationMs }) => Math.floor(durationMs / 1_000))).toEqual([1, 1, 1, 0])
   })
 
-  test('a request succeeds if its Service gets an endpoint before the SYN is sent again', () => {
+  /** kube-proxy syncs the Service at once, and its endpoints a second later. */
+  function forkJustBeforeEndpoints() {
     const cluster = base.fork()
     cluster.kubectl(`patch service/empty -p '{"spec":{"selector":{"app":"web"}}}'`)
-    // kube-proxy syncs the Service at once, and its endpoints a second later.
     cluster.run(500)
+    return cluster
+  }
+
+  test('a request of the manifest check reports the Service that has stopped its first SYN', () => {
+    const { failure } = forkJustBeforeEndpoints().request('empty', asMeasurement({ timeout: '5s' }))
+    expect(failure).toMatchObject({ hop: 'service', error: 'timeout' })
+  })
+
+  test('a request succeeds if its Service gets an endpoint before the SYN is sent again', () => {
+    const cluster = forkJustBeforeEndpoints()
     const traffic = cluster.traffic('empty', { timeout: '5s', requests: 1 })
     cluster.run('2s')
     expect([traffic.succeeded, Math.floor(traffic.latencyMs.max / 1_000)]).toEqual([1, 1])

@@ -196,9 +196,10 @@ export function readAccessReview({ code, object }: ApiResponse): number | undefi
   return status?.allowed === false ? 403 : 200
 }
 
-/** A Service that stopped an earlier SYN may let the latest one through, so the earlier reply proves nothing. */
+/** A Service or a NetworkPolicy that stopped an earlier SYN may let the latest one through, so its reply proves nothing. */
 function isObsolete({ packetId }: Context, { packet, outcome }: PacketReply): boolean {
-  return packet.id !== packetId && outcome.kind === 'dropped' && outcome.hop === 'service'
+  if (packet.id === packetId || outcome.kind !== 'dropped') return false
+  return outcome.hop === 'service' || 'policies' in outcome
 }
 
 function describeFailure(context: Context): RequestFailure | undefined {

@@ -76,10 +76,11 @@ test('a dropped packet is retransmitted, and a late reply is ignored', () => {
   expect(getResult(droppedAgain.after('connect timeout')).failure).toMatchObject({ hop: 'service', error: 'timeout' })
 })
 test.each([
-  ['service', 'client'],
-  ['route', 'route'],
-])('after a drop at the hop %s, a timeout during the next SYN is at the hop %s', (hop, expected) => {
-  const actor = reply(connect(), { kind: 'dropped', hop }).after('retransmission timeout')
+  [{ hop: 'service' }, 'client'],
+  [{ hop: 'network-policy', policies: [] }, 'client'],
+  [{ hop: 'route' }, 'route'],
+])('after the drop %j, a timeout during the next SYN is at the hop %s', (drop, expected) => {
+  const actor = reply(connect(), { kind: 'dropped', ...drop }).after('retransmission timeout')
   expect(getResult(actor.after('request timeout')).failure).toMatchObject({ hop: expected, error: 'timeout' })
 })
 test('only the first SYN that the Service rules of the own node reject is sent again', () => {

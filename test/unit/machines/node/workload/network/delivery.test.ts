@@ -1,0 +1,12 @@
+import { expect, test } from 'vitest'
+import { classifyDelivery } from '#node/workload/network/delivery'
+
+test.each([
+  ['service', 'undelivered'],
+  ['dns', 'undelivered'],
+  ['route', 'unacknowledged'],
+  ['client', 'possible'],
+  ['container', 'possible'],
+] as const)('a request that timed out at the hop %s is %s', (hop, expected) => {
+  expect(classifyDelivery({ ip: '10.96.0.2', failure: { hop, error: 'timeout', reason: '' } })).toBe(expected)
+})
