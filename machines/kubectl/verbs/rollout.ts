@@ -171,12 +171,11 @@ function* undo(session: Session, target: LiveTarget): Steps {
   const { toRevision: wanted, dryRun } = session.flags
   const revisions = yield* listRevisions(session, target)
   const revision = wanted ? revisions.find(({ number }) => number === wanted) : revisions.at(-2)
-  if (revision === undefined)
-    throw new CommandError(
-      wanted
-        ? `unable to find specified revision ${wanted} in history`
-        : `no rollout history found for ${target.info.singular} "${target.name}"`,
-    )
+  if (revision === undefined) {
+    if (wanted) throw new CommandError(`unable to find specified revision ${wanted} in history`)
+    if (target.info.kind !== 'Deployment') throw new CommandError('no last revision to roll back to')
+    throw new CommandError(`no rollout history found for deployment "${target.name}"`)
+  }
   if (isPaused(target))
     throw new CommandError(
       "you cannot rollback a paused deployment; resume it first with 'kubectl rollout resume' and try again",

@@ -66,6 +66,7 @@ test.for(['statefulset', 'daemonset'])('rollout undo restores the template of a 
   const cluster = createObjects()
   const getImage = () => cluster.kubectl(`get ${kind}/x -o jsonpath={.spec.template.spec.containers[0].image}`)
   const before = getImage()
+  expect(() => cluster.kubectl.rolloutUndo(`${kind}/x`)).toThrow('error: no last revision to roll back to')
   cluster.kubectl.setImage(`${kind}/x`, { c: 'nginx:1.27' })
   cluster.kubectl.rolloutStatus(`${kind}/x`)
   expect(getImage()).not.toBe(before)
