@@ -34,7 +34,7 @@ import { freezePayload } from './explore/freeze.ts'
 import { resolveStateNodes, withCheckedMatches } from './inspect/checked-matches.ts'
 import { formatStateValue } from './inspect/state.ts'
 import { UsageError } from './options/usage-error.ts'
-import { reportOtherRead } from './reads.ts'
+import { reportOtherRead, toSnapshotResult } from './reads.ts'
 import { getStatechart } from './xstate/actor-kind.ts'
 import { mapActorReferences, toActorReferences } from './xstate/actor-reference.ts'
 import { findPendingActor, listPendingActors, type PendingActor } from './xstate/pending.ts'
@@ -131,8 +131,9 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     const system = this.#system
     const address = this.#locate(system)
     const reading = this.#read(system) ?? NOT_STARTED
-    reportOtherRead(system, `actor ${address}`, () => `actor ${address}: ${describeReading(reading)}`)
-    const snapshot = this.#show(system, reading)
+    const label = `actor ${address}`
+    reportOtherRead(system, label, () => `${label}: ${describeReading(reading)}`)
+    const snapshot = toSnapshotResult(this.#show(system, reading), label)
     if (currentCheck === undefined || !isMachineSnapshot(snapshot)) return snapshot
     return withCheckedMatches(snapshot, adviseOnTransientState)
   }
@@ -399,7 +400,7 @@ function listSpawnedChildren(system: ActorSystem, parent: Address): Address[] {
 
 const NOT_STARTED: ActorReading = { status: 'stopped', snapshot: { value: {}, context: {}, status: 'stopped' } }
 
-/** Never shows the context, which may be secret. */
+/** Leaves out the context, which may be secret. A report adds only the fields that a condition has read. */
 function describeReading({ status, snapshot }: ActorReading): string {
   const state = formatStateValue(snapshot.value)
   const hasState = state !== '' && (status === 'active' || status === 'done')

@@ -33,8 +33,13 @@ export interface ReadListener {
   onSystemRead(system: object): void
   onFieldRead(read: FieldRead): void
   onObjectRead(read: ObjectRead): void
-  /** Returns what a condition receives in place of the object that it has queried, if anything. */
-  replaceObject?(object: object): object | undefined
+  /**
+   * Returns what a condition receives in place of an API object or of an actor's context.
+   *
+   * @param otherReadId For a context, the ID with which the actor was reported to `onOtherRead`.
+   */
+  readonly replaceData?: (data: object, otherReadId?: string) => object
+  onCall?(call: CallRead): void
   /**
    * Something else was read, such as the counters of some traffic. `describe` returns one line for a report.
    *
@@ -43,7 +48,7 @@ export interface ReadListener {
   onOtherRead?(id: string, describe: () => string, cumulativeSinceMs?: number): void
 }
 
-/** A call that took virtual time and gave the script a result, such as a request or `kubectl get`. */
+/** A call that took virtual time and gave a result, such as a request or `kubectl get`. */
 export interface CallRead {
   readonly startMs: number
   /** The call and its outcome, for a report. */
@@ -123,9 +128,22 @@ export function reportRead<System extends object>(system: System): System {
 
 export const reportObjectRead = (system: object, read: ObjectRead): void => findListener(system)?.onObjectRead(read)
 
-/** Returns the object, or the replacement with which a failed condition is explained. */
-export const toQueryResult = <T extends object>(object: T): T =>
-  (evaluation?.listener.replaceObject?.(object) as T | undefined) ?? object
+export const reportCall = (system: object, call: CallRead): void => findListener(system)?.onCall?.(call)
+
+/** Returns an API object or a list of them. While a failed condition is explained, the objects are replacements. */
+export function toQueryResult<T>(result: T): T {
+  const replace = evaluation?.listener.replaceData
+  if (replace === undefined || typeof result !== 'object' || result === null) return result
+  return (Array.isArray(result) ? result.map((object) => replace(object)) : replace(result)) as T
+}
+
+/** Like `toQueryResult`, for the context of an actor that was reported to `reportOtherRead` as `id`. */
+export function toSnapshotResult<T extends object>(snapshot: T, id: string): T {
+  const replace = evaluation?.listener.replaceData
+  if (replace === undefined) return snapshot
+  const { context } = snapshot as { readonly context?: unknown }
+  return typeof context === 'object' && context !== null ? { ...snapshot, context: replace(context, id) } : snapshot
+}
 
 export const reportOtherRead = (system: object, id: string, describe: () => string, cumulativeSinceMs?: number): void =>
   findListener(system)?.onOtherRead?.(id, describe, cumulativeSinceMs)
@@ -149,13 +167,14 @@ export function reportFieldReads<View extends object>(
   const madeIn = evaluation
   return new Proxy(view, {
     get(target, field) {
-      const value: unknown = Reflect.get(target, field)
+      let value: unknown = Reflect.get(target, field)
       const listener = findListener(system)
       if (listener === undefined || typeof field !== 'string' || !Object.hasOwn(target, field)) return value
       const isFromEarlierView = evaluation === undefined ? madeAtMs !== system.internals.now : madeIn !== evaluation
       const read = { target: viewTarget, field, value, isFromEarlierView }
       if (typeof value !== 'function') listener.onFieldRead(read)
       if (evaluation === undefined) return value
+      if (field === 'object' || field === 'pods') value = toQueryResult(value)
       return !viewTarget.isKnown && Array.isArray(value) && value.length === 0 ? createEmptyList(read) : value
     },
   })

@@ -362,8 +362,11 @@ async function findMachine([name, ...others]: readonly string[], flags: DrawFlag
     )
   if (main !== undefined && main !== machine.id)
     printErrorLine(`The machine ${machine.id} runs the process. For the statechart of its main work, draw ${main}.`)
-  const describesKind = (kind: string): boolean =>
-    findResourceByAlias(profile, name.replaceAll('-', ''))?.kind === kind || machine === findLifecycleMachine(kind)
+  const namedKind = findResourceByAlias(profile, name.replaceAll('-', ''))?.kind
+  const lifecycle = namedKind === undefined ? undefined : findLifecycleMachine(namedKind)
+  if (lifecycle !== undefined && lifecycle !== machine)
+    printErrorLine(`For the states of a ${namedKind} itself, draw ${lifecycle.id}.`)
+  const describesKind = (kind: string): boolean => namedKind === kind || machine === findLifecycleMachine(kind)
   const resource = profile.resources.find(({ kind }) => KINDS_WITH_PHASES.includes(kind) && describesKind(kind))
   if (resource !== undefined && (flags.slide || name !== machine.id))
     printErrorLine(

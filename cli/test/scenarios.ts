@@ -59,7 +59,7 @@ export type ScenarioCheckFlags = RunnerFlags &
 /** One element of the JSON output. */
 interface ScenarioOutcome extends Verdict {
   readonly scenario: string
-  /** False after Ctrl-C, or an error in the middle of an operator's search. Failures are then not shrunk. */
+  /** False after Ctrl-C, or an error that has ended this test. Failures are then not shrunk. */
   readonly complete: boolean
   readonly failures: readonly (Verdict['failures'][number] &
     Partial<ReturnType<SearchJobs['conclude']>['failures'][number]>)[]
@@ -90,9 +90,10 @@ export async function checkScenarios(
       timer.startSearch(scenario.name, searchesLeft, runner.threads)
       if (scenario.plannedCoverage !== undefined)
         printErrorLine(`${scenario.file}: the following paths cover ${formatModelCoverage(scenario.plannedCoverage)}`)
+      const judgeError = createErrorJudge(scenario, scenarios)
       const found = scenario.model
-        ? await judgeModel(runner, scenario, strategy, flags)
-        : await searchScenario({ runner, timer }, scenario, setup, flags, outcomes)
+        ? await judgeModel(runner, scenario, strategy, flags).catch((error: unknown) => judgeError(error, []))
+        : await searchScenario({ runner, timer, judgeError }, scenario, setup, flags)
       const isLastSystematic = searchesLeft === 1 && strategy.kind === 'systematic'
       const unmatched = isLastSystematic ? warnOfUnusedAcceptedFindings([...outcomes, found], strategy.options) : []
       const verdict = withOmissions({ ...found, warnings: [...found.warnings, ...unmatched] }, scenario)
@@ -129,10 +130,11 @@ export async function confirmScenarios(
   const outcomes: ScenarioOutcome[] = []
   for (const scenario of scenarios) {
     const search = withTestOptions({ kind: 'seeds', options }, scenario)
-    const verdict = isLoadedModel(scenario)
-      ? await confirmModel(session, scenario, options)
-      : (await runRealScenario(session, scenario, { options: search.options as CheckScenarioOptions, overrides }))
-          .verdict
+    const settings = { options: search.options as CheckScenarioOptions, overrides }
+    const confirmation = isLoadedModel(scenario)
+      ? confirmModel(session, scenario, options)
+      : runRealScenario(session, scenario, settings).then((run) => run.verdict)
+    const verdict = await confirmation.catch((error: unknown) => createErrorJudge(scenario, scenarios)(error, []))
     const outcome = withOmissions({ scenario: scenario.name, complete: true, ...verdict }, scenario)
     if (flags.json !== true) for (const line of formatOutcome(outcome, getExitCode(outcome), [], flags)) printLine(line)
     outcomes.push(outcome)
@@ -220,11 +222,14 @@ async function judgeModel(
 }
 
 async function searchScenario(
-  { runner, timer }: { readonly runner: JobRunner; readonly timer: SearchTimer },
+  {
+    runner,
+    timer,
+    judgeError,
+  }: { readonly runner: JobRunner; readonly timer: SearchTimer; readonly judgeError: ErrorJudge },
   scenario: LoadedScenario,
   setup: ScenarioSetup,
   { report, loadedConfig }: ScenarioCheckFlags,
-  earlier: readonly ScenarioOutcome[],
 ): Promise<ScenarioOutcome> {
   const { name } = scenario
   const batch = runner.open('search', setup, scenario)
@@ -247,17 +252,14 @@ async function searchScenario(
     results = await runTaskAsync(driveSearch<unknown, RunRecording>(batch, name, pacer))
     return runTaskAsync(batch.run('conclude', results, `${name}: judging the runs`))
   }
-  const verdict = await search().catch((error: unknown) => {
-    // Operator runs are slow, so the finished ones are still reported after an error such as a timeout.
-    const { exitCode, message } = describeError(error)
-    const hasResults = finished.length > 0 || earlier.length > 0
-    if (scenario.operatorCommand === undefined || !hasResults || exitCode === EXIT_CODES.internal) throw error
-    return message
-  })
+  let verdict: Awaited<ReturnType<typeof search>>
+  try {
+    verdict = await search()
+  } catch (error) {
+    return judgeError(error, finished)
+  }
   if (verdict === undefined)
     return { scenario: name, complete: false, ...judgeIncompleteSearch(results, 'the test was interrupted') }
-  if (typeof verdict === 'string')
-    return { scenario: name, complete: false, ...judgeIncompleteSearch(finished, verdict) }
   const shown =
     results.find(({ result }) => result.inconclusive.length > 0) ?? (report === undefined ? undefined : results[0])
   const token =
@@ -265,6 +267,21 @@ async function searchScenario(
   // If generated faults have fired, the token is that of a later run.
   const script = results.find(({ result }) => result.faults.length === 0)?.script
   return { scenario: name, complete: true, ...verdict, token, script }
+}
+
+/** Turns the error that has ended a test into its outcome, or throws the error to end the command. */
+type ErrorJudge = (error: unknown, finished: readonly RecordedJobResult[]) => ScenarioOutcome
+
+/** An error ends the command only if it is internal, or if no other result would be lost. */
+function createErrorJudge(scenario: LoadedScenario, scenarios: readonly LoadedScenario[]): ErrorJudge {
+  return (error, finished) => {
+    const { exitCode, message } = describeError(error)
+    // An operator that cannot finish its first run would fail the other tests in the same way, and slowly.
+    const hasOtherResults =
+      scenario.operatorCommand === undefined ? scenarios.length > 1 : finished.length > 0 || scenario !== scenarios[0]
+    if (exitCode === EXIT_CODES.internal || !hasOtherResults) throw error
+    return { scenario: scenario.name, complete: false, ...judgeIncompleteSearch(finished, message) }
+  }
 }
 
 /** Returns the verdict of a search that ended early. Each failure has the faults and token of the first run that showed it. */

@@ -30,7 +30,7 @@ import {
 import type { Pod } from '#protocol/objects'
 import type { ExternalOperation } from '#runtime/actor-system'
 import { type Address, type CallLostEvent, describeActor, MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
-import { type CallRead, findScriptListener } from '#runtime/reads'
+import { type CallRead, reportCall } from '#runtime/reads'
 import { rejectUnmodelled, type WaitTarget } from './checked-waits.ts'
 import { type AdminRequest, planRequestRepeat, type RepeatPlan } from './command-effects.ts'
 import { awaitPrecondition, CommandRetrier } from './command-retry.ts'
@@ -49,6 +49,8 @@ const QUIET_MS = 90_000
 const toAddress = (commandId: number) => kubectlActor.at('workstation', commandId)
 const getTitle = (command: KubectlCommand): string =>
   command.command === 'line' ? redactCommandLine(command) : `kubectl ${command.command}`
+
+const findNotSimulated = ({ failures }: KubectlResult) => failures?.find(({ reason }) => reason === 'NotSimulated')
 
 const toTimeoutFailure = (awaited: string, withinMs: number): KubectlFailure => ({
   reason: 'WaitTimeout',
@@ -162,7 +164,7 @@ export class KubectlRunner {
 
   private reportRead(call: Omit<CallRead, 'targets'>, requests: Iterable<AdminRequest>): void {
     const targets = [...requests].filter(({ verb, name }) => verb === 'list' || name !== undefined)
-    findScriptListener(this.cluster.system)?.onCall({ ...call, targets })
+    reportCall(this.cluster.system, { ...call, targets })
   }
 
   /** Like `run`, but returns the result whatever the exit code. */
@@ -200,13 +202,16 @@ export class KubectlRunner {
       if (endsWhenQuiet()) this.followUntilQuiet(commandId, Math.max(0, deadline.atMs - clock.now))
       const result = this.getResult(commandId) ?? this.interrupt(commandId, withinMs)
       this.recordWarnings(command, result)
-      const unknown = result.failures?.find(({ reason }) => reason === 'NotSimulated')
-      if (unknown !== undefined) throw new CommandLineError(unknown.message)
-      if (result.exitCode !== 0) throw new KubectlError(getTitle(command), result, listSentSecrets(command))
+      const hasFailed = result.exitCode !== 0 && findNotSimulated(result) === undefined
+      if (hasFailed) throw new KubectlError(getTitle(command), result, listSentSecrets(command))
       return result
     }
     try {
-      return this.retrier.run(attempt, limit)
+      const result = this.retrier.run(attempt, limit)
+      // An error from inside the retrier would have too deep a stack to show the script's line.
+      const notSimulated = findNotSimulated(result)
+      if (notSimulated !== undefined) throw new CommandLineError(notSimulated.message)
+      return result
     } finally {
       if (findProgress() !== undefined) system.operate({ op: 'stop', process: toAddress(commandId) })
     }

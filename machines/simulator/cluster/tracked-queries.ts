@@ -15,7 +15,6 @@ import type { Address } from '#runtime/contract'
 import { formatStateValue } from '#runtime/inspect/state'
 import { SynchronousObservable, withSynchronousErrors } from '#runtime/observable'
 import { UsageError } from '#runtime/options/usage-error'
-import { toQueryResult } from '#runtime/reads'
 import type { ClusterClock } from './clock.ts'
 import { LEASES } from './idle-time.ts'
 
@@ -58,7 +57,7 @@ export class TrackedQueries<Cluster extends QuerySource> {
     const object = this.cluster.reader.find(resourceInfo, name, namespace)
     this.listener?.onQuery(resourceInfo, namespace, name, object === undefined ? 'missing' : 'found')
     reportQuery(this.cluster.system, resourceInfo, namespace, name, object)
-    return object && toQueryResult(object)
+    return object
   }
 
   /** Leases change with every heartbeat, so a condition that reads them depends on the time. */

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
 import { traceCluster } from '#cli/inspector/report'
 import { toRecordedFailure } from '#cli/test/recording-setup'
 import { ReadLog } from '#cluster-core/queries/read-log'
@@ -80,6 +81,55 @@ test.each<[string, ScenarioBody, RegExp]>([
     ({ eventually }) => eventually('late', (c) => c.now < 0, { within }),
     /It read: +no API object, so the cause is unknown($|\nWARN)/,
   ],
+  [
+    'the object of a view, without the fields that the view itself reads',
+    ({ always }) => void always('paused', (c) => c.deployment('web').object?.spec.paused === true),
+    /It read: +Deployment default\/web: spec.paused = undefined\n/,
+  ],
+  [
+    'the pod of a view at which every has stopped',
+    ({ always, kubectl, cluster }) => {
+      always('no label', (c) => c.deployment('web').pods.every((pod) => pod.metadata.labels?.['a'] === undefined))
+      kubectl.label(`pod/${cluster.deployment('web').pods[1]?.metadata.name}`, { a: 'b' })
+    },
+    /pods.length = 2\n +Pod default\/web-\S+: metadata.labels.a = undefined\n +Pod default\/web-\S+: metadata.labels.a = "b"\n/,
+  ],
+  [
+    'equal items of a list in one line',
+    ({ always }) => void always('done', (c) => c.get('pods', 'default').some((p) => p.status?.phase === 'Succeeded')),
+    /items.length = 2\n +Pod default\/web-\S+ and 1 more: status.phase = "Running"\n +The condition was never/,
+  ],
+  [
+    'only the last of many different items',
+    ({ always }) => void always('named', (c) => c.get('namespaces').some(({ metadata }) => metadata.name === 'x')),
+    /items.length = 5\n +… Namespace kube-public: .*\n +Namespace kube-system: .*\n +Namespace other: metadata.name = "other"\n/,
+  ],
+  [
+    'an Event',
+    ({ always }) => void always('hot', (c) => c.events('deployment/web').some(({ reason }) => reason === 'Hot')),
+    /Event default\/web\S*: reason = "ScalingReplicaSet"/,
+  ],
+  [
+    'no fields if proxies change the result',
+    ({ always, cluster }) => {
+      const [first] = cluster.deployment('web').pods
+      always('other', (c) => c.get('pods', 'default').every((pod) => pod.metadata.name !== '' && pod !== first))
+    },
+    /items.length = 2\n +The condition was never/,
+  ],
+  [
+    'a command in the condition',
+    ({ eventually }) =>
+      eventually('b', (c) => c.deployment('web').available && c.exec('deploy/web', 'echo a').stdout === 'b', {
+        within,
+      }),
+    /available = true\n +the output of kubectl exec .*deploy\/web/,
+  ],
+  [
+    'a request in the condition',
+    ({ eventually }) => eventually('up', (c) => c.request('http://absent').status === 200, { within }),
+    /It read: +the traffic to absent:80: .*no record.*$/,
+  ],
   ['an assertion', ({ assert }) => assert.equal(1, 2), /expected 1 to be 2$/],
 ])('a failure explains %s, and no other workload', (_, body, expected) => {
   const text = formatDiagnostics(run(body))
@@ -131,6 +181,28 @@ test.each([
     eventually('fast', (c) => c.object(kind as 'configmaps', 'app')?.data?.[key] === 'fast', { within })
   })
   expect(formatDiagnostics(result)).toContain(`default/app: ${expected}`)
+})
+
+const context = {
+  count: 1,
+  mode: 'slow',
+  jobs: new Map([['a', 1]]),
+  tokens: ['abc'],
+  cached: { kind: 'Secret', data: { mode: 'abc' } },
+}
+
+test.each<[string, (data: typeof context) => unknown]>([
+  ['context.count = 1', ({ count }) => count],
+  ['context.mode = "slow"', ({ mode }) => mode],
+  ['context.jobs = (not plain data)', ({ jobs }) => jobs.get('a')],
+  ['context.tokens[0] = (not shown: may be secret)', ({ tokens }) => tokens[0]],
+  ['context.cached.data.mode = (not shown: may be secret)', ({ cached }) => cached.data.mode],
+])("a failure names the field of an actor's context that was read: %s", (expected, read) => {
+  const result = run(({ cluster, always }) => {
+    const actor = cluster.spawn(createMachine({ id: 'door', context, initial: 'shut', states: { shut: {} } }))
+    always('zero', () => actor.getSnapshot().matches('shut') && read(actor.getSnapshot().context) === 0)
+  })
+  expect(formatDiagnostics(result)).toContain(`: state = shut, ${expected}\n`)
 })
 
 test('harm that is reported after an outage is traced to its start', () => {

@@ -1,6 +1,6 @@
-/** Finds the fields that a failed condition reads from a plain API object. */
+/** Finds the fields that a failed condition reads from an API object or from an actor's context. */
 import { hasCredentials, SENSITIVE_NAME } from '#base/credentials'
-import type { ApiObject } from '#protocol/objects'
+import { isPlainObject } from '../external-systems/copy-data.ts'
 
 const MAX_FIELDS = 4
 /** A longer string is not shortened, because the output filter would miss a part of a Secret value. */
@@ -9,15 +9,14 @@ const MAX_STRING_LENGTH = 80
 const UNNAMED_VALUE_PATH = /\]\.value$|\.(args|command)\[\d+\]$/
 
 export class FieldTrace {
-  /** Stands in for the object, and records what is read from it. */
-  readonly proxy: ApiObject
-  private readonly isSecret: boolean
+  /** Stands in for the data, and records what is read from it. */
+  readonly proxy: object
   /** The text for each field that is neither a map nor a list, by path. */
   private readonly values = new Map<string, string>()
 
-  constructor(object: ApiObject) {
-    this.isSecret = object.kind === 'Secret'
-    this.proxy = this.wrap(object, '') as ApiObject
+  /** @param rootPath The name of the data itself, such as `context`. */
+  constructor(data: object, rootPath = '') {
+    this.proxy = this.wrap(data, rootPath, false)
   }
 
   /** Describes the fields that were read last, such as `data.mode = "fast"`. Empty if none was read. */
@@ -27,28 +26,34 @@ export class FieldTrace {
     return [...omitted, ...fields.slice(-MAX_FIELDS)].join(', ')
   }
 
-  private wrap(object: object, path: string): object {
+  private wrap(data: object, path: string, isInSecret: boolean): object {
+    // The methods of an instance of a class, such as a Map, do not work on a proxy.
+    if (!Array.isArray(data) && !isPlainObject(data)) {
+      this.values.set(path, '(not plain data)')
+      return data
+    }
+    const isSecret = isInSecret || Reflect.get(data, 'kind') === 'Secret'
     // The proxy of a frozen object could not return proxies for its fields.
-    const copy = Array.isArray(object) ? [...object] : { ...object }
+    const copy = Array.isArray(data) ? [...data] : { ...data }
     return new Proxy(copy, {
       get: (target, key) => {
         const value: unknown = Reflect.get(target, key)
         if (typeof key === 'symbol' || typeof value === 'function' || key === 'toJSON') return value
         const fieldPath = appendKey(path, key)
-        if (typeof value === 'object' && value !== null) return this.wrap(value, fieldPath)
-        this.values.set(fieldPath, this.formatValue(fieldPath, key, value))
+        const isSensitive = isSecret || SENSITIVE_NAME.test(key)
+        if (typeof value === 'object' && value !== null) return this.wrap(value, fieldPath, isSensitive)
+        this.values.set(fieldPath, formatValue(value, isSensitive || UNNAMED_VALUE_PATH.test(fieldPath)))
         return value
       },
     })
   }
+}
 
-  private formatValue(path: string, key: string, value: unknown): string {
-    if (typeof value !== 'string') return String(value)
-    if (value.length > MAX_STRING_LENGTH) return '(too long to show)'
-    const isSensitiveField = this.isSecret || SENSITIVE_NAME.test(key) || UNNAMED_VALUE_PATH.test(path)
-    if (isSensitiveField || hasCredentials(value)) return '(not shown: may be secret)'
-    return JSON.stringify(value)
-  }
+function formatValue(value: unknown, isSensitive: boolean): string {
+  if (typeof value !== 'string') return String(value)
+  if (value.length > MAX_STRING_LENGTH) return '(too long to show)'
+  if (isSensitive || hasCredentials(value)) return '(not shown: may be secret)'
+  return JSON.stringify(value)
 }
 
 function appendKey(path: string, key: string): string {

@@ -11,7 +11,7 @@ import { containerActor } from '#protocol/workload'
 import type { ActorSystem } from '#runtime/actor-system'
 import { withCheckedMatches } from '#runtime/inspect/checked-matches'
 import { formatStateValue } from '#runtime/inspect/state'
-import { reportOtherRead } from '#runtime/reads'
+import { reportOtherRead, toSnapshotResult } from '#runtime/reads'
 import { readContext } from './actor-context.ts'
 
 /** An XState actor inside a program, as it was after one of its steps. It does not update. */
@@ -53,7 +53,7 @@ export function findProgramActor(system: ActorSystem, pod: Pod, id: string): Pro
   }
   const { matches, hasTag } = withCheckedMatches(snapshot)
   const copy = structuredClone({ value, context: change.context })
-  return { ...copy, status, matches, hasTag }
+  return toSnapshotResult({ ...copy, status, matches, hasTag }, name)
 }
 
 /** A program starts before the pod's status names its container, so the containers are found on the node. */

@@ -2,8 +2,16 @@
 
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { ResourceInfo } from '#api/schema/schema'
+import { groupBy } from '#base/collections/group-by'
 import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
-import { type FieldRead, type ObjectRead, type ReadListener, reportObjectRead, withReadListener } from '#runtime/reads'
+import {
+  type CallRead,
+  type FieldRead,
+  type ObjectRead,
+  type ReadListener,
+  reportObjectRead,
+  withReadListener,
+} from '#runtime/reads'
 import { FieldTrace } from './field-trace.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import type { ObjectReader } from './object-reader.ts'
@@ -31,6 +39,7 @@ interface LoggedRead extends ObjectRead {
 }
 
 const MAX_TARGETS = 5
+const MAX_ITEM_LINES = 3
 
 /** Tells the running condition or script, if any, what a query has returned. `name` is undefined for a list. */
 export function reportQuery(
@@ -132,6 +141,10 @@ export class ReadLog implements ReadListener {
     this.otherReads.set(id, describe)
   }
 
+  onCall({ description }: CallRead): void {
+    this.onOtherRead(description, () => description)
+  }
+
   summarize(): ConditionReads {
     const named = [...this.reads.values()].filter(({ name }) => name !== undefined).map((read) => this.getId(read))
     return { objects: [...new Set(named)].reverse(), ...(this.write && { write: this.write }) }
@@ -144,32 +157,14 @@ export class ReadLog implements ReadListener {
   }
 
   /**
-   * Like `describeReads`, with the fields of plain objects. Only a proxy can see those, and a proxy could change the
-   * result, so the condition is called once more after it has failed.
+   * Like `describeReads`, with the fields of API objects and of contexts. Only a proxy can see those, and a proxy could
+   * change the result, so the condition is called once more after it has failed.
    */
   describeFailure(): string[] {
-    const traces = new Map<string, FieldTrace>()
-    const proxies = new Map<string | undefined, ApiObject>()
-    for (const [target, [read, ...viewReads]] of this.groupByTarget()) {
-      if (read?.field !== 'object' || read.value === undefined || viewReads.length > 0) continue
-      const trace = new FieldTrace(read.value as ApiObject)
-      traces.set(target, trace)
-      proxies.set((read.value as ApiObject).metadata.uid, trace.proxy)
-    }
-    if (traces.size === 0 || this.lastEvaluation === undefined) return this.describeReads()
-    const listener: ReadListener = {
-      onSystemRead() {},
-      onObjectRead() {},
-      // A view reads many fields of its object, which the condition has not asked for.
-      onFieldRead: ({ target }) => void traces.delete(formatTarget(this.reader, target)),
-      replaceObject: (object) => proxies.get((object as ApiObject).metadata.uid),
-    }
-    try {
-      withReadListener(listener, this.lastEvaluation)
-    } catch {
-      // The failure is already known, and the fields that were read before the exception still explain it.
-    }
-    return this.formatReads(traces)
+    const hasReadData =
+      this.otherReads.size > 0 || [...this.reads.values()].some(({ value }) => toObjects(value).length > 0)
+    if (this.lastEvaluation === undefined || !hasReadData) return this.describeReads()
+    return this.formatReads(traceFields(this.lastEvaluation))
   }
 
   /** Describes the last evaluation, one line for each object or list. A condition decides on what it reads last. */
@@ -186,11 +181,14 @@ export class ReadLog implements ReadListener {
     return byTarget
   }
 
-  private formatReads(traces: ReadonlyMap<string, FieldTrace>): string[] {
-    const lines = [...this.groupByTarget()].map(
-      ([target, reads]) => `${target}: ${traces.get(target)?.describe() || formatValues(reads)}`,
-    )
-    for (const describe of this.otherReads.values()) lines.push(describe())
+  /** @param fields See `traceFields`. */
+  private formatReads(fields: ReadonlyMap<string, string>): string[] {
+    const readsByTarget = this.groupByTarget()
+    const lines = [...readsByTarget].map(([target, reads]) => `${target}: ${formatValues(reads, fields.get(target))}`)
+    const items = [...fields].filter(([target]) => !readsByTarget.has(target) && !this.otherReads.has(target))
+    lines.push(...formatItems(items))
+    for (const [id, describe] of this.otherReads)
+      lines.push(fields.has(id) ? `${describe()}, ${fields.get(id)}` : describe())
     if (lines.length === 0) return this.addHeading(['no API object, so the cause is unknown'])
     const omitted = lines.length > MAX_TARGETS ? [`… ${lines.length - MAX_TARGETS} more`] : []
     return this.addHeading([...omitted, ...lines.slice(-MAX_TARGETS)])
@@ -229,17 +227,50 @@ function findDifference(before: ApiObject[], after: ApiObject[], identify: (obje
   return findExtra(after, before) ?? findExtra(before, after)
 }
 
-/** Never shows the contents of an object, which may be secret. */
-function formatValues(reads: readonly LoggedRead[]): string {
+/**
+ * Calls a failed condition, and describes the fields that it reads from each API object or context. The keys are the
+ * results of `formatTarget`, and the IDs of other reads.
+ */
+function traceFields(evaluate: () => unknown): Map<string, string> {
+  const traces = new Map<string, FieldTrace>()
+  const replaceData = (data: object, otherReadId?: string): object => {
+    const target = otherReadId ?? `${(data as ApiObject).kind} ${objectKey(data as ApiObject)}`
+    const trace = traces.get(target) ?? new FieldTrace(data, otherReadId === undefined ? '' : 'context')
+    traces.set(target, trace)
+    return trace.proxy
+  }
+  try {
+    const result = withReadListener({ onSystemRead() {}, onObjectRead() {}, onFieldRead() {}, replaceData }, evaluate)
+    // The condition has taken another branch, for example because it compares objects by identity.
+    if (result === true) return new Map()
+  } catch {
+    // The failure is already known, and the fields that were read before the exception still explain it.
+  }
+  const descriptions = [...traces].map(([target, trace]) => [target, trace.describe()] as const)
+  return new Map(descriptions.filter(([, description]) => description !== ''))
+}
+
+/** Gives one line to the items of lists whose fields are equal. `every` and `find` stop at the item that decides. */
+function formatItems(items: readonly (readonly [target: string, fields: string])[]): string[] {
+  const lines = groupBy(items, ([, fields]) => fields).map(([[target, fields], ...others]) => {
+    const subject = others.length === 0 ? target : `${target} and ${others.length} more`
+    return `${subject}: ${fields}`
+  })
+  if (lines.length <= MAX_ITEM_LINES) return lines
+  const shown = lines.slice(-MAX_ITEM_LINES)
+  return shown.with(0, `… ${shown[0]}`)
+}
+
+/** Of the contents of an object, which may be secret, only `fields` are shown. */
+function formatValues(reads: readonly LoggedRead[], fields: string | undefined): string {
   const formatValue = ({ field, value, shown, earlier }: LoggedRead): string => {
     const name = formatField({ field, value })
     return `${name} = ${String(shown)}${earlier === undefined ? '' : ` (was ${String(earlier.shown)})`}`
   }
-  const isImplied = ({ field, shown }: LoggedRead): boolean => field === 'object' && shown === true && reads.length > 1
-  return reads
-    .filter((read) => !isImplied(read))
-    .map(formatValue)
-    .join(', ')
+  const hasDetails = reads.length > 1 || fields !== undefined
+  const isImplied = ({ field, shown }: LoggedRead): boolean => field === 'object' && shown === true && hasDetails
+  const values = reads.filter((read) => !isImplied(read)).map(formatValue)
+  return [...values, ...(fields === undefined ? [] : [fields])].join(', ')
 }
 
 const LABEL_WIDTH = 13

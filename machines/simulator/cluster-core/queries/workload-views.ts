@@ -35,7 +35,7 @@ export interface ViewSource {
   readonly system: ActorSystem
   readonly options: ClusterOptions
   readonly reader: ObjectReader
-  object(resource: string, name: string, namespace?: string): ApiObject | undefined
+  readonly queries: { find(resource: string, name: string, namespace: string): ApiObject | undefined }
 }
 
 /** An object as it was when the view was made. A missing object has counts of 0 and flags that are false. */
@@ -158,7 +158,7 @@ function createWorkloadView<T extends ApiObject, M extends AnyStateMachine>(
   name: string,
   namespace: string,
 ): WorkloadView<T, M> {
-  const object = source.object(kind, name, namespace) as T | undefined
+  const object = source.queries.find(kind, name, namespace) as T | undefined
   const listControlled = (resource: string | undefined, owners: readonly ApiObject[]) =>
     resource === undefined
       ? owners
@@ -221,7 +221,7 @@ const createHandle = <M extends AnyStateMachine>(
 ) => new ActorHandle(system, system.machine(machineId) as M, (followed) => `${machineId}/${getPath(followed)}`)
 
 export function createPodView(source: ViewSource, name: string, namespace: string): PodView {
-  const getPod = () => source.object('pods', name, namespace) as Pod | undefined
+  const getPod = () => source.queries.find('pods', name, namespace) as Pod | undefined
   const findPodIn = (fork: ActorSystem) =>
     new ObjectReader(fork, source.options).find('pods', name, namespace) as Pod | undefined
   const object = getPod()
@@ -251,7 +251,7 @@ export function createPodView(source: ViewSource, name: string, namespace: strin
 }
 
 export function createNodeView(source: ViewSource, name: string): NodeView {
-  const object = source.object('nodes', name) as Node | undefined
+  const object = source.queries.find('nodes', name, 'default') as Node | undefined
   const view = hideActor({
     object,
     ready: isReady(object),

@@ -51,11 +51,12 @@ export const isClusterError = (error: unknown): boolean =>
   ].some((type) => error instanceof type)
 
 /** The message is part of the property, so that a model lists the reason of each path. */
-export const describeRealClusterError = ({ message }: Error): DiagnosticInput => ({
-  kind: 'coverage',
-  property: `real cluster: ${message}`,
-  message,
-})
+export function describeRealClusterError(error: Error): DiagnosticInput {
+  const { message } = error
+  const location = formatLocation(error)
+  const details = location === '' ? [] : [`The test ended${location}.`]
+  return { kind: 'coverage', property: `real cluster: ${message}`, message, details }
+}
 
 export function classifyError(error: unknown, cluster: Cluster): Pick<RunEndedError, 'outcome' | 'diagnostic'> {
   if (error instanceof StorageUnavailableError)

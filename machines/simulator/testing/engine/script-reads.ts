@@ -197,7 +197,7 @@ export function readAgain(cluster: Cluster, { resource, namespace, name, field }
   const { system, options, reader } = cluster
   if (name === undefined) return reader.list(resource, namespace)
   if (field === 'object') return reader.find(resource, name, namespace)
-  const source = { system, options, reader, object: reader.find.bind(reader) }
+  const source = { system, options, reader, queries: reader }
   return Reflect.get(createView(source, resource, name, namespace), field)
 }
 

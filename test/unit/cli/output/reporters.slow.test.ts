@@ -45,6 +45,26 @@ test('a failing scenario is one failure with its replay command', async () => {
   expectReports('test failed', ONE_FAILURE, /at most two pods.*orrery replay \S+\.json/s)
 })
 
+test('a test that throws a usage error is inconclusive, and the other tests of its file keep their results', async () => {
+  const file = write(
+    'three.ts',
+    `import { scenario } from 'kube-orrery'
+export const a = scenario('fails', { nodes: 1 }, ({ assert }) => assert.equal(1, 2))
+export const b = scenario('throws', { nodes: 1 }, ({ kubectl, eventually }) => {
+  kubectl('run web --image=nginx')
+  eventually('mode', (c) => c.pod('web').ready && c.exec('web', ['printenv', 'MODE']).stdout === 'a')
+})
+export const c = scenario('passes', { nodes: 1 }, ({ assert }) => assert.equal(1, 1))
+`,
+  )
+  const { code, out } = await runCliCommand(testCommand(), file, '--seeds=1', '--faults=none', ...FLAGS)
+  expect(code).toBe(1)
+  expect(out).toMatch(
+    /^FAIL +fails.*^NOT CHECKED +\S*three.ts:5: .*not simulated.*^INCONCLUSIVE +throws.*^PASS +passes/ms,
+  )
+  expectReports('test failed', 'tests="3" failures="1" errors="1"', /not simulated/)
+})
+
 test('run and replay report the failure, and never the token', async () => {
   const { token } = JSON.parse((await runCliCommand(runCommand(), scenario, '--json', ...FLAGS)).out)
   expectReports('run failed', ONE_FAILURE, /orrery replay \S+\.json/)

@@ -6,7 +6,7 @@ import { trafficActor } from '#node/workload/network/traffic'
 import type { RequestResult } from '#node/workload/network/types'
 import type { ApiResponse } from '#protocol/api'
 import { type ApiObject, isTerminating, type Pod } from '#protocol/objects'
-import { findScriptListener } from '#runtime/reads'
+import { reportCall } from '#runtime/reads'
 import { WaitTimeoutError } from '../../checked-waits.ts'
 import type { Cluster } from '../../cluster.ts'
 import type { AdminRequest } from '../../command-effects.ts'
@@ -89,7 +89,7 @@ export class RealClient {
     if (result === undefined)
       throw new WaitTimeoutError(`the request to ${url} did not end within ${limit.within}`, cluster)
     const description = describeRequest(url, { ...result, server: 'its server' })
-    findScriptListener(system)?.onCall({ startMs, description, failedIp: result.failure && result.ip, targets: [] })
+    reportCall(system, { startMs, description, failedIp: result.failure && result.ip, targets: [] })
     return refuseUnknownFields(this.session, result)
   }
 
