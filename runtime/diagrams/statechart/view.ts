@@ -428,14 +428,26 @@ function connect(
   const label = isSourceHidden && transition.guard === 'else' ? formatFallback(statechart, transition, detail) : text
   if (target === undefined) return { source, target: createReference('to', targetPath), label, transition }
   const isInward = source.kind === 'group' && isWithinState(targetPath, transition.source)
+  const isFallback = isInward && isOverridden(statechart, transition)
   const isReentry = target.kind === 'group' && isWithinState(transition.source, targetPath)
   return {
     source: isInward ? createPseudostate('any', source, 'any state') : source,
     target: isReentry ? createReference('to', targetPath, target.id) : target,
-    label,
+    label: isFallback ? formatTransitionLabel({ ...transition, guard: 'if unhandled' }, detail) : label,
     transition,
   }
 }
+
+/** Whether an inner state takes the event first, although the transition has no guard that would tell a reader so. */
+function isOverridden({ transitions }: Statechart, outer: StatechartTransition): boolean {
+  // Timers, completions and eventless transitions belong to one state each, even if their labels are equal.
+  const isOwnTrigger = /^(after |done\b|error: |$)/.test(getEvent(outer))
+  if (outer.guard !== undefined || isOwnTrigger) return false
+  const inner = transitions.filter(({ source }) => source !== outer.source && isWithinState(source, outer.source))
+  return inner.some((transition) => getEvent(transition) === getEvent(outer))
+}
+
+const getEvent = ({ replacedTrigger, trigger }: StatechartTransition): string => replacedTrigger ?? trigger
 
 /** `[else]` says nothing without the alternatives, which a collapsed state hides. A single one is spelled out. */
 function formatFallback(statechart: Statechart, fallback: StatechartTransition, detail: boolean): string {

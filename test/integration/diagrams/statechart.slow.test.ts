@@ -7,6 +7,7 @@ import { drawStatechart } from '#machines/diagrams'
 import { layoutChartForm } from '#runtime/diagrams/statechart/fit'
 import { layoutStatechart } from '#runtime/diagrams/statechart/layout'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
+import { createStatechartView } from '#runtime/diagrams/statechart/view'
 import { skipWithoutTools } from '#test/support/prerequisites'
 import { findGeometryDefects } from './geometry.ts'
 import { playerMachine } from './player.ts'
@@ -170,4 +171,17 @@ test('the events that an enclosing state handles are listed only in detail', asy
 test('active states that would highlight nothing are an error', async () => {
   await expect(drawStatechart(playerMachine, { overlay: { activeStates: 'onn' } })).rejects.toThrow('no state "onn"')
   await expect(drawStatechart(playerMachine, { activeStates: 'on' } as never)).rejects.toThrow('in the overlay')
+})
+
+test('a transition from any state says so if inner states handle its event themselves', () => {
+  const machine = createMachine({
+    id: 'job',
+    initial: 'waiting',
+    on: { response: '.failed', cancel: '.failed' },
+    after: { 1000: '.failed' },
+    states: { waiting: { on: { response: 'done' }, after: { 1000: 'done' } }, done: {}, failed: {} },
+  })
+  const { edges } = createStatechartView(describeStatechart(machine), {})
+  const labels = edges.filter(({ source }) => source.startsWith('any')).flatMap((edge) => edge.labels)
+  expect(labels.toSorted()).toEqual(['after 1 s', 'cancel', 'response [if unhandled]'])
 })
