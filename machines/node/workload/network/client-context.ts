@@ -196,18 +196,12 @@ export function readAccessReview({ code, object }: ApiResponse): number | undefi
   return status?.allowed === false ? 403 : 200
 }
 
-/** A Service or a NetworkPolicy that stopped an earlier SYN may let the latest one through, so its reply proves nothing. */
-function isObsolete({ packetId }: Context, { packet, outcome }: PacketReply): boolean {
-  if (packet.id === packetId || outcome.kind !== 'dropped') return false
-  return outcome.hop === 'service' || 'policies' in outcome
-}
-
 function describeFailure(context: Context): RequestFailure | undefined {
   const { reply, current, ip, records } = context
   const { request, source } = current
   if (context.apiStatus !== undefined) return undefined
   if (request.payload === undefined && (ip !== '' || records.length > 0)) return undefined
-  if (reply === undefined || isObsolete(context, reply))
+  if (reply === undefined)
     return { hop: 'client', error: 'timeout', reason: `no response from ${getAddressHost(source.firstHop)}` }
   const { outcome, packet } = reply
   if (outcome.kind === 'dns') {
@@ -225,7 +219,8 @@ function describeFailure(context: Context): RequestFailure | undefined {
   const { kind, hop, reason, faultId } = outcome
   const error = kind === 'pending' || kind === 'dropped' ? 'timeout' : kind
   const denial = { ...('policies' in outcome && { policies: outcome.policies }), ...(faultId && { faultId }) }
-  if (ip !== '') return { hop, error, reason, ...denial }
+  const isResent = packet.id !== context.packetId && kind === 'dropped'
+  if (ip !== '') return { hop, error, reason, ...denial, ...(isResent && { isResent }) }
   return {
     hop: 'dns',
     error,

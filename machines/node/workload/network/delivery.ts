@@ -14,8 +14,11 @@ export function classifyDelivery({
   ip,
 }: Partial<Pick<RequestResult, 'failure' | 'status' | 'ip'>>): RequestDelivery {
   if (failure === undefined) return 'possible'
-  const { hop, error, policies } = failure
-  if (hop === 'dns' || hop === 'service' || ip === '') return 'undelivered'
+  const { hop, error, policies, isResent } = failure
+  if (hop === 'dns' || ip === '') return 'undelivered'
+  // A Service or a NetworkPolicy that stopped an earlier SYN may let the latest one through.
+  if (isResent && hop !== 'route') return 'possible'
+  if (hop === 'service') return 'undelivered'
   if (error === 'refused' || error === 'unreachable') return 'undelivered'
   // A denial behind an Ingress names no policies. It does not count, because the proxy goes on to its next endpoint.
   if (policies !== undefined) return 'undelivered'

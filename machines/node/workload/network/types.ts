@@ -59,6 +59,8 @@ export interface RequestFailure {
   readonly faultId?: number
   /** Set if the name server failed, rather than found no record. */
   readonly isServerFailure?: true
+  /** Set if the hop dropped an earlier attempt, and the fate of the latest one is unknown. It may reach a server. */
+  readonly isResent?: true
 }
 /** A request of a container's script or probe that has failed, and that the container does not ignore. */
 export interface FailedConnection {

@@ -75,13 +75,11 @@ test('a dropped packet is retransmitted, and a late reply is ignored', () => {
   const droppedAgain = reply(actor, { kind: 'dropped', hop: 'service' })
   expect(getResult(droppedAgain.after('connect timeout')).failure).toMatchObject({ hop: 'service', error: 'timeout' })
 })
-test.each([
-  [{ hop: 'service' }, 'client'],
-  [{ hop: 'network-policy', policies: [] }, 'client'],
-  [{ hop: 'route' }, 'route'],
-])('after the drop %j, a timeout during the next SYN is at the hop %s', (drop, expected) => {
-  const actor = reply(connect(), { kind: 'dropped', ...drop }).after('retransmission timeout')
-  expect(getResult(actor.after('request timeout')).failure).toMatchObject({ hop: expected, error: 'timeout' })
+test('a timeout while the next SYN is in flight names the earlier drop, and says that the SYN was sent again', () => {
+  const dropped = reply(connect(), { kind: 'dropped', hop: 'service' })
+  const resent = dropped.after('retransmission timeout')
+  expect(getResult(resent.after('request timeout')).failure).toMatchObject({ hop: 'service', isResent: true })
+  expect(getResult(dropped.after('request timeout')).failure).not.toHaveProperty('isResent')
 })
 test('only the first SYN that the Service rules of the own node reject is sent again', () => {
   const rejection = { kind: 'refused', hop: 'service', reason: 'no endpoints' }
