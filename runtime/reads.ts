@@ -1,4 +1,7 @@
 /** Reports what a test's conditions and its script read. Nothing in the simulation depends on it. */
+import { distance } from 'fastest-levenshtein'
+import { findNearestName } from './nearest.ts'
+import { UsageError } from './options/usage-error.ts'
 
 /** A field that was read from a view, which is a snapshot of one object. */
 export interface FieldRead {
@@ -53,6 +56,8 @@ export interface CallRead {
   readonly startMs: number
   /** The call and its outcome, for a report. */
   readonly description: string
+  /** Replaces `description` for a condition, which has no assertion message to show the result. */
+  readonly describeResult?: () => string
   /** Whether the result shows `targets`, as opposed to an error or the output of a container. */
   readonly showsTargets?: boolean
   /** The IP address to which a request has failed. */
@@ -157,6 +162,21 @@ function createEmptyList(read: FieldRead): unknown[] {
   return Object.defineProperty([], 'every', { value: every })
 }
 
+const API_OBJECT_FIELDS = ['metadata', 'spec', 'status']
+const LETTERS_PER_TYPO = 4
+
+/**
+ * A missing field is undefined, which satisfies `!== 0`. Not every unknown name is refused, because assertion libraries
+ * probe for fields such as `then` and `nodeType`.
+ */
+function rejectMisspelledField(view: object, field: string, { resource, name }: ViewTarget): void {
+  const problem = `the view of ${resource}/${name} has no field "${field}"`
+  if (API_OBJECT_FIELDS.includes(field)) throw new UsageError(`${problem}. Use "object?.${field}".`)
+  const nearest = findNearestName(field, Object.keys(view))
+  const isTypo = nearest !== undefined && distance(field, nearest) <= field.length / LETTERS_PER_TYPO
+  if (isTypo) throw new UsageError(`${problem}. Did you mean "${nearest}"?`)
+}
+
 /** Returns a view that reports the reads of its fields. */
 export function reportFieldReads<View extends object>(
   system: { readonly internals: { readonly now: number } },
@@ -169,12 +189,14 @@ export function reportFieldReads<View extends object>(
     get(target, field) {
       let value: unknown = Reflect.get(target, field)
       const listener = findListener(system)
-      if (listener === undefined || typeof field !== 'string' || !Object.hasOwn(target, field)) return value
+      if (listener === undefined || typeof field !== 'string') return value
+      if (!(field in target)) rejectMisspelledField(target, field, viewTarget)
+      if (!Object.hasOwn(target, field)) return value
       const isFromEarlierView = evaluation === undefined ? madeAtMs !== system.internals.now : madeIn !== evaluation
       const read = { target: viewTarget, field, value, isFromEarlierView }
       if (typeof value !== 'function') listener.onFieldRead(read)
       if (evaluation === undefined) return value
-      if (field === 'object' || field === 'pods') value = toQueryResult(value)
+      if (!isFromEarlierView && (field === 'object' || field === 'pods')) value = toQueryResult(value)
       return !viewTarget.isKnown && Array.isArray(value) && value.length === 0 ? createEmptyList(read) : value
     },
   })

@@ -272,14 +272,15 @@ async function searchScenario(
 /** Turns the error that has ended a test into its outcome, or throws the error to end the command. */
 type ErrorJudge = (error: unknown, finished: readonly RecordedJobResult[]) => ScenarioOutcome
 
-/** An error ends the command only if it is internal, or if no other result would be lost. */
 function createErrorJudge(scenario: LoadedScenario, scenarios: readonly LoadedScenario[]): ErrorJudge {
   return (error, finished) => {
     const { exitCode, message } = describeError(error)
-    // An operator that cannot finish its first run would fail the other tests in the same way, and slowly.
-    const hasOtherResults =
-      scenario.operatorCommand === undefined ? scenarios.length > 1 : finished.length > 0 || scenario !== scenarios[0]
-    if (exitCode === EXIT_CODES.internal || !hasOtherResults) throw error
+    // An error of a test's own code begins with its file. Any other, such as a lost queue, would recur in each test.
+    const isOneTestOfSeveral = scenarios.length > 1 && message.startsWith(`${scenario.file}:`)
+    // Operator runs are slow, so the finished ones are still reported after an error such as a timeout.
+    const hasOperatorResults =
+      scenario.operatorCommand !== undefined && (finished.length > 0 || scenario !== scenarios[0])
+    if (exitCode === EXIT_CODES.internal || !(isOneTestOfSeveral || hasOperatorResults)) throw error
     return { scenario: scenario.name, complete: false, ...judgeIncompleteSearch(finished, message) }
   }
 }

@@ -33,6 +33,7 @@ import { type Address, type CallLostEvent, describeActor, MAX_DIAGNOSTIC_NOTES_P
 import { type CallRead, reportCall } from '#runtime/reads'
 import { rejectUnmodelled, type WaitTarget } from './checked-waits.ts'
 import { type AdminRequest, planRequestRepeat, type RepeatPlan } from './command-effects.ts'
+import { describeCommandRead } from './command-read.ts'
 import { awaitPrecondition, CommandRetrier } from './command-retry.ts'
 import { explainCommandTimeout } from './command-timeout.ts'
 import { Deadline, listFiredGeneratedFaults } from './default-limits.ts'
@@ -119,6 +120,10 @@ export class KubectlRunner {
     const run = (): KubectlResult => this.runWithRetries(command, limit, requests)
     const ownLimitMs = options.within === undefined ? undefined : resolveLimit(name, options).withinMs
     const startMs = this.cluster.clock.now
+    const reportResult = (result: KubectlResult, description: string, showsTargets = false): void => {
+      const describeResult = () => describeCommandRead(this.cluster.reader, getTitle(command), result)
+      this.reportRead({ startMs, description, describeResult, showsTargets }, requests)
+    }
     let result: KubectlResult
     try {
       if (verb.needsContainer) result = awaitPrecondition(this.cluster, run, ownLimitMs)
@@ -126,15 +131,11 @@ export class KubectlRunner {
       else result = run()
     } catch (error) {
       // The script may go on, and assert on the exit code.
-      if (error instanceof KubectlError) this.reportRead({ startMs, description: error.message }, requests)
+      if (error instanceof KubectlError) reportResult(error.result, error.message)
       throw error
     }
     const isQuery = verb.needsContainer || (verb.isReadOnly && !verb.isCheck)
-    if (isQuery)
-      this.reportRead(
-        { startMs, description: `the output of ${getTitle(command)}`, showsTargets: !verb.needsContainer },
-        requests,
-      )
+    if (isQuery) reportResult(result, `the output of ${getTitle(command)}`, !verb.needsContainer)
     const hasWaited = flags.watch !== false && flags.dryRun !== 'client'
     // A check prints a line for each object. Only a wait for deletion proves something without any.
     const isVacuous = verb.isCheck && result.stdout === '' && flags.for?.toLowerCase() !== 'delete'

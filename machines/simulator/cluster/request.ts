@@ -15,7 +15,7 @@ import {
   listFiredGeneratedFaults,
   mayHaveGeneratedFaults,
 } from './default-limits.ts'
-import { DEFAULT_TIMEOUT_MS, type RequestOptions, startRequest, type Traffic } from './traffic.ts'
+import { DEFAULT_TIMEOUT_MS, type RequestOptions, readTrafficContext, startRequest, type Traffic } from './traffic.ts'
 import type { TrafficCluster } from './traffic-source.ts'
 import type { ObservedControlPlane } from './waiting.ts'
 
@@ -37,7 +37,7 @@ export function sendRequest(
   const deadline = new Deadline(cluster, limit)
   if (hasOwnLimit || !mayHaveGeneratedFaults(cluster.system) || isObserving(cluster)) {
     const traffic = startRequest(cluster, url, options)
-    deadline.advance(() => traffic.lastResult !== undefined, { every: 'step' })
+    deadline.advance(() => readResult(cluster, traffic) !== undefined, { every: 'step' })
     return takeResult(cluster, traffic)
   }
   const timeout = new Deadline(cluster, DEFAULT_LIMIT, () => listDisturbingFaults(cluster))
@@ -54,14 +54,20 @@ function sendWithDefaultTimeout(cluster: RequestCluster, url: string, options: R
   // If its own node does not respond, the traffic starts over on another, where the timeout applies again.
   while (cluster.clock.now < deadline.atMs) {
     const timeout = new Deadline(cluster, DEFAULT_LIMIT, listFaults)
-    if (timeout.advance(() => traffic.lastResult !== undefined, { every: 'step' })) break
+    if (timeout.advance(() => readResult(cluster, traffic) !== undefined, { every: 'step' })) break
     for (const client of listClients(cluster, traffic)) cluster.system.send(client, { type: 'request.abort' })
   }
   return takeResult(cluster, traffic)
 }
 
+/** Reading `lastResult` would put the counters of this one request into a failure's report, in place of its status. */
+const readResult = ({ system }: RequestCluster, traffic: Traffic): RequestResult | undefined =>
+  readTrafficContext(system, traffic.address)?.last
+
 function takeResult(cluster: RequestCluster, traffic: Traffic): RequestResult | undefined {
-  const result = traffic.lastResult
+  const result = readResult(cluster, traffic)
+  // The caller gets the result, so the test needs no warning that it has ignored the counters.
+  getClusterObservers(cluster.system).counterReads.set(traffic.address, 'read')
   cluster.system.send(traffic.address, { type: 'traffic.delete' })
   return result
 }

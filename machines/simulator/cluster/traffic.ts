@@ -82,7 +82,10 @@ const TRAFFIC_OPTIONS = [...REQUEST_OPTIONS, 'perSecond', 'requests', 'keepAlive
 const OPERATION_FIELDS = ['event', 'path', 'method', 'headers', 'body']
 
 const IS_MEASUREMENT = Symbol('isMeasurement')
-/** The check sends no SYN twice. The second would have no time left, and would blame a pod for a Service's outage. */
+/**
+ * The check gives up before a SYN is sent again. Otherwise a request could pass a Service whose outage has just ended,
+ * time out on its way to a pod, and be blamed on that pod.
+ */
 const MEASUREMENT_CONNECT_TIMEOUT_MS = 1_000
 
 /** Marks the requests of the manifest check, which cost their server no CPU time. */

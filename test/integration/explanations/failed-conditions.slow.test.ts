@@ -101,8 +101,32 @@ test.each<[string, ScenarioBody, RegExp]>([
   ],
   [
     'only the last of many different items',
-    ({ always }) => void always('named', (c) => c.get('namespaces').some(({ metadata }) => metadata.name === 'x')),
-    /items.length = 5\n +… Namespace kube-public: .*\n +Namespace kube-system: .*\n +Namespace other: metadata.name = "other"\n/,
+    ({ always }) => void always('x', (c) => c.get('namespaces').some(({ metadata }) => metadata.uid === 'x')),
+    /items.length = 5\n +Namespace kube-public: .*\n +Namespace kube-system: .*\n +Namespace other: .*\n +… and 2 more with other values\n/,
+  ],
+  [
+    'the unusual item of a filter, without its name as a field',
+    ({ always, kubectl }) => {
+      for (const name of 'abcdefghi')
+        kubectl(`create configmap ${name} --from-literal=n=${Math.floor(name.charCodeAt(0) / 2)}`)
+      always(
+        'none',
+        (c) =>
+          c
+            .get('configmaps', 'default')
+            .filter(({ metadata, data }) => metadata.name.length === 1 && data?.['n'] === '48').length === 0,
+      )
+    },
+    /ConfigMap default\/h and 1 more: data.n = "52"\n +ConfigMap default\/a: data.n = "48"\n +… and 4 more/,
+  ],
+  [
+    'the present object, and not that of an earlier view',
+    ({ always, kubectl, cluster }) => {
+      const before = cluster.deployment('web')
+      kubectl.scale('deployment/web', 3)
+      always('same', (c) => before.object?.spec.replicas === c.deployment('web').object?.spec.replicas)
+    },
+    /Deployment default\/web: spec.replicas = 3\n/,
   ],
   [
     'an Event',
@@ -123,12 +147,12 @@ test.each<[string, ScenarioBody, RegExp]>([
       eventually('b', (c) => c.deployment('web').available && c.exec('deploy/web', 'echo a').stdout === 'b', {
         within,
       }),
-    /available = true\n +the output of kubectl exec .*deploy\/web/,
+    /available = true\n +kubectl exec .*deploy\/web.*: exitCode = 0, stdout = "a\\n"/,
   ],
   [
     'a request in the condition',
     ({ eventually }) => eventually('up', (c) => c.request('http://absent').status === 200, { within }),
-    /It read: +the traffic to absent:80: .*no record.*$/,
+    /It read: +the request to absent:80\/ failed: no record.*$/,
   ],
   ['an assertion', ({ assert }) => assert.equal(1, 2), /expected 1 to be 2$/],
 ])('a failure explains %s, and no other workload', (_, body, expected) => {
@@ -188,6 +212,7 @@ const context = {
   mode: 'slow',
   jobs: new Map([['a', 1]]),
   tokens: ['abc'],
+  headers: { Authorization: 'abc', other: 'Bearer abc' },
   cached: { kind: 'Secret', data: { mode: 'abc' } },
 }
 
@@ -196,6 +221,8 @@ test.each<[string, (data: typeof context) => unknown]>([
   ['context.mode = "slow"', ({ mode }) => mode],
   ['context.jobs = (not plain data)', ({ jobs }) => jobs.get('a')],
   ['context.tokens[0] = (not shown: may be secret)', ({ tokens }) => tokens[0]],
+  ['context.headers.Authorization = (not shown: may be secret)', ({ headers }) => headers.Authorization],
+  ['context.headers.other = (not shown: may be secret)', ({ headers }) => headers.other],
   ['context.cached.data.mode = (not shown: may be secret)', ({ cached }) => cached.data.mode],
 ])("a failure names the field of an actor's context that was read: %s", (expected, read) => {
   const result = run(({ cluster, always }) => {
@@ -203,6 +230,41 @@ test.each<[string, (data: typeof context) => unknown]>([
     always('zero', () => actor.getSnapshot().matches('shut') && read(actor.getSnapshot().context) === 0)
   })
   expect(formatDiagnostics(result)).toContain(`: state = shut, ${expected}\n`)
+})
+
+test.each([
+  ['echo $V; exit 1', 'exitCode = 1, stdout = (not shown: may be secret)'],
+  ['echo a # password', 'exitCode = 0, stdout = (not shown: may be secret)'],
+  ['exit 3 # password', 'exitCode = 3, stdout = ""'],
+])('a wait outside a test, which has no output filter, shows no secret of the command %s', (script, expected) => {
+  const cluster = base.fork()
+  cluster.kubectl('create secret generic app --from-literal=v=fromsecret')
+  cluster.kubectl('set env deployment/web --from=secret/app')
+  cluster.kubectl.rolloutStatus('deployment/web')
+  cluster.run('10s')
+  const wait = () => cluster.runUntil((c) => c.exec('deployment/web', script).stdout === 'b', { within: 0 })
+  expect(wait).toThrow(expected)
+  expect(wait).not.toThrow('fromsecret')
+})
+
+test.each([
+  ['availableReplica', 'the view of deployment/web has no field "availableReplica". Did you mean "availableReplicas"?'],
+  ['status', 'has no field "status". Use "object?.status".'],
+])('the field %s of a view is refused', (field, message) => {
+  const body: ScenarioBody = ({ always }) => void always('some', (c) => Reflect.get(c.deployment('web'), field) !== 0)
+  expect(() => run(body)).toThrow(message)
+})
+
+test('a failed request is no traffic whose counters were never read', () => {
+  const result = run(({ cluster, assert }) => assert.ok(cluster.request('http://absent').failure))
+  expect(formatDiagnostics(result)).toBe('')
+})
+
+test('a library may probe a view for fields that are no typos', () => {
+  const result = run(
+    ({ always }) => void always('plain', (c) => Reflect.get(c.deployment('web'), 'then') === undefined),
+  )
+  expect(result.failures).toEqual([])
 })
 
 test('harm that is reported after an outage is traced to its start', () => {

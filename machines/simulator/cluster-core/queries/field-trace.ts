@@ -7,12 +7,16 @@ const MAX_FIELDS = 4
 const MAX_STRING_LENGTH = 80
 /** Whether these hold a credential depends on a neighbouring field or argument. */
 const UNNAMED_VALUE_PATH = /\]\.value$|\.(args|command)\[\d+\]$/
+/** A report names the object anyway. */
+const NAME_PATHS = ['metadata.name', 'metadata.namespace']
 
 export class FieldTrace {
   /** Stands in for the data, and records what is read from it. */
   readonly proxy: object
-  /** The text for each field that is neither a map nor a list, by path. */
-  private readonly values = new Map<string, string>()
+  /** Each field that is neither a map nor a list, by path. */
+  private readonly values = new Map<string, { readonly value: unknown; readonly isSensitive: boolean }>()
+  /** Reading a field twice must give the same proxy, because a condition may compare the two. */
+  private readonly proxies = new Map<string, object>()
 
   /** @param rootPath The name of the data itself, such as `context`. */
   constructor(data: object, rootPath = '') {
@@ -21,35 +25,44 @@ export class FieldTrace {
 
   /** Describes the fields that were read last, such as `data.mode = "fast"`. Empty if none was read. */
   describe(): string {
-    const fields = [...this.values].map(([path, value]) => `${path} = ${value}`)
+    const fields = [...this.values].filter(([path]) => !NAME_PATHS.includes(path))
+    const shown = fields.slice(-MAX_FIELDS).map(([path, { value, isSensitive }]) => {
+      return `${path} = ${formatReadValue(value, isSensitive || UNNAMED_VALUE_PATH.test(path))}`
+    })
     const omitted = fields.length > MAX_FIELDS ? ['…'] : []
-    return [...omitted, ...fields.slice(-MAX_FIELDS)].join(', ')
+    return [...omitted, ...shown].join(', ')
   }
 
   private wrap(data: object, path: string, isInSecret: boolean): object {
     // The methods of an instance of a class, such as a Map, do not work on a proxy.
     if (!Array.isArray(data) && !isPlainObject(data)) {
-      this.values.set(path, '(not plain data)')
+      this.values.set(path, { value: data, isSensitive: isInSecret })
       return data
     }
+    const known = this.proxies.get(path)
+    if (known !== undefined) return known
     const isSecret = isInSecret || Reflect.get(data, 'kind') === 'Secret'
     // The proxy of a frozen object could not return proxies for its fields.
     const copy = Array.isArray(data) ? [...data] : { ...data }
-    return new Proxy(copy, {
+    const proxy = new Proxy(copy, {
       get: (target, key) => {
         const value: unknown = Reflect.get(target, key)
         if (typeof key === 'symbol' || typeof value === 'function' || key === 'toJSON') return value
         const fieldPath = appendKey(path, key)
         const isSensitive = isSecret || SENSITIVE_NAME.test(key)
         if (typeof value === 'object' && value !== null) return this.wrap(value, fieldPath, isSensitive)
-        this.values.set(fieldPath, formatValue(value, isSensitive || UNNAMED_VALUE_PATH.test(fieldPath)))
+        this.values.set(fieldPath, { value, isSensitive })
         return value
       },
     })
+    this.proxies.set(path, proxy)
+    return proxy
   }
 }
 
-function formatValue(value: unknown, isSensitive: boolean): string {
+/** Formats a value for a report, or says why it is not shown. */
+export function formatReadValue(value: unknown, isSensitive: boolean): string {
+  if (typeof value === 'object' && value !== null) return '(not plain data)'
   if (typeof value !== 'string') return String(value)
   if (value.length > MAX_STRING_LENGTH) return '(too long to show)'
   if (isSensitive || hasCredentials(value)) return '(not shown: may be secret)'

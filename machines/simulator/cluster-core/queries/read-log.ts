@@ -40,6 +40,8 @@ interface LoggedRead extends ObjectRead {
 
 const MAX_TARGETS = 5
 const MAX_ITEM_LINES = 3
+/** Each failing run of a search traces its condition, and a proxy is about 50 times slower than its object. */
+const MAX_TRACES = 500
 
 /** Tells the running condition or script, if any, what a query has returned. `name` is undefined for a list. */
 export function reportQuery(
@@ -141,8 +143,8 @@ export class ReadLog implements ReadListener {
     this.otherReads.set(id, describe)
   }
 
-  onCall({ description }: CallRead): void {
-    this.onOtherRead(description, () => description)
+  onCall({ description, describeResult = () => description }: CallRead): void {
+    this.onOtherRead(description, describeResult)
   }
 
   summarize(): ConditionReads {
@@ -185,13 +187,12 @@ export class ReadLog implements ReadListener {
   private formatReads(fields: ReadonlyMap<string, string>): string[] {
     const readsByTarget = this.groupByTarget()
     const lines = [...readsByTarget].map(([target, reads]) => `${target}: ${formatValues(reads, fields.get(target))}`)
-    const items = [...fields].filter(([target]) => !readsByTarget.has(target) && !this.otherReads.has(target))
-    lines.push(...formatItems(items))
     for (const [id, describe] of this.otherReads)
       lines.push(fields.has(id) ? `${describe()}, ${fields.get(id)}` : describe())
     if (lines.length === 0) return this.addHeading(['no API object, so the cause is unknown'])
     const omitted = lines.length > MAX_TARGETS ? [`… ${lines.length - MAX_TARGETS} more`] : []
-    return this.addHeading([...omitted, ...lines.slice(-MAX_TARGETS)])
+    const items = [...fields].filter(([target]) => !readsByTarget.has(target) && !this.otherReads.has(target))
+    return this.addHeading([...omitted, ...lines.slice(-MAX_TARGETS), ...formatItems(items)])
   }
 
   protected addHeading(lines: readonly string[]): string[] {
@@ -232,11 +233,14 @@ function findDifference(before: ApiObject[], after: ApiObject[], identify: (obje
  * results of `formatTarget`, and the IDs of other reads.
  */
 function traceFields(evaluate: () => unknown): Map<string, string> {
-  const traces = new Map<string, FieldTrace>()
+  const traces = new Map<object, { readonly target: string; readonly trace: FieldTrace }>()
   const replaceData = (data: object, otherReadId?: string): object => {
+    const known = traces.get(data)
+    if (known !== undefined) return known.trace.proxy
+    if (traces.size === MAX_TRACES) return data
     const target = otherReadId ?? `${(data as ApiObject).kind} ${objectKey(data as ApiObject)}`
-    const trace = traces.get(target) ?? new FieldTrace(data, otherReadId === undefined ? '' : 'context')
-    traces.set(target, trace)
+    const trace = new FieldTrace(data, otherReadId === undefined ? '' : 'context')
+    traces.set(data, { target, trace })
     return trace.proxy
   }
   try {
@@ -246,19 +250,25 @@ function traceFields(evaluate: () => unknown): Map<string, string> {
   } catch {
     // The failure is already known, and the fields that were read before the exception still explain it.
   }
-  const descriptions = [...traces].map(([target, trace]) => [target, trace.describe()] as const)
-  return new Map(descriptions.filter(([, description]) => description !== ''))
+  const described = [...traces.values()]
+    .map(({ target, trace }) => ({ target, fields: trace.describe() }))
+    .filter(({ fields }) => fields !== '')
+  // A program's actor has a new copy of its context in each snapshot.
+  const groups = groupBy(described, ({ target }) => target)
+  return new Map(groups.map((group) => [group[0].target, group.map(({ fields }) => fields).join(', ')]))
 }
 
-/** Gives one line to the items of lists whose fields are equal. `every` and `find` stop at the item that decides. */
+/** Gives one line to the items of lists whose fields are equal. */
 function formatItems(items: readonly (readonly [target: string, fields: string])[]): string[] {
-  const lines = groupBy(items, ([, fields]) => fields).map(([[target, fields], ...others]) => {
+  const groups = groupBy(items, ([, fields]) => fields)
+  // A filter is most likely decided by the unusual items, and `every` or `find` by the last one.
+  const shown = groups.toSorted((a, b) => b.length - a.length).slice(-MAX_ITEM_LINES)
+  const lines = shown.map(([[target, fields], ...others]) => {
     const subject = others.length === 0 ? target : `${target} and ${others.length} more`
     return `${subject}: ${fields}`
   })
-  if (lines.length <= MAX_ITEM_LINES) return lines
-  const shown = lines.slice(-MAX_ITEM_LINES)
-  return shown.with(0, `… ${shown[0]}`)
+  const omittedCount = items.length - shown.flat().length
+  return omittedCount === 0 ? lines : [...lines, `… and ${omittedCount} more with other values`]
 }
 
 /** Of the contents of an object, which may be secret, only `fields` are shown. */

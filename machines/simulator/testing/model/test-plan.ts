@@ -240,14 +240,15 @@ function findMissingActionOrCheck(
   steps: readonly PlannedStep[],
   taken: ReadonlySet<string>,
 ): string | undefined {
+  const unknown = Object.keys(test.events).find((type) => !taken.has(type) && findTransitions(test, type).length === 0)
+  const hint = unknown === undefined ? '' : `. There is one for "${unknown}", which the model never takes`
   for (const { event, state } of steps) {
     if (event.type !== 'xstate.init' && !isTimerEvent(event) && !Object.hasOwn(test.events, event.type))
-      return `events: add an action for "${event.type}"`
+      return `events: add an action for "${event.type}"${hint}`
     const keys = listActiveKeys(state)
     if (!keys.some((key) => hasConditionOrAssertion(test, key)))
       return `states: add a condition or an assertion for "${keys.at(-2) ?? '*'}"`
   }
-  const unknown = Object.keys(test.events).find((type) => !taken.has(type) && findTransitions(test, type).length === 0)
   return unknown && `events: the model never takes "${unknown}", so its action would never run`
 }
 

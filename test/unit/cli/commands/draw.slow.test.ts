@@ -137,3 +137,8 @@ test.each([
   expect(await draw(`${file} --timeline`)).toMatchObject({ ...warned, out: expect.stringContaining(`${outcome}: `) })
   expect(await runCliCommand(whyCommand(), 'node/node-1', file)).toMatchObject(warned)
 })
+
+test("the machine that has a kind's name points to the lifecycle of that kind", async () => {
+  expect((await draw('job --format mermaid')).err).toContain('For the states of a Job itself, draw job-lifecycle.')
+  expect((await draw('pod --format mermaid')).err).not.toContain('itself')
+})

@@ -63,6 +63,10 @@ export const c = scenario('passes', { nodes: 1 }, ({ assert }) => assert.equal(1
     /^FAIL +fails.*^NOT CHECKED +\S*three.ts:5: .*not simulated.*^INCONCLUSIVE +throws.*^PASS +passes/ms,
   )
   expectReports('test failed', 'tests="3" failures="1" errors="1"', /not simulated/)
+
+  const manifest = write('bad.yaml', '{ apiVersion: v1, kind: Pod, metadata: { name: a }, spec: { containers: [] } }')
+  const rejected = await runCliCommand(testCommand(), file, manifest, '--seeds=1')
+  expect(rejected).toMatchObject({ code: 2, out: '', err: expect.stringContaining('bad.yaml') })
 })
 
 test('run and replay report the failure, and never the token', async () => {

@@ -66,6 +66,7 @@ describe('model tests', () => {
 
   it.each([
     [{ events: {} }, 'add an action for "close"'],
+    [{ events: { clsoe: () => {} } }, 'add an action for "close". There is one for "clsoe"'],
     [createTest({ kick: moveTo('open') }), 'the model never takes "kick"'],
     [{ states: { open: () => true } }, 'add a condition or an assertion for "closed"'],
     [{ states: { opened: () => true } }, 'states: there is no state "opened"'],
