@@ -9,9 +9,11 @@ import { createEnvironment } from './kubectl-process.ts'
 
 /**
  * Reads the DeleteOptions, which hold the UID, and then waits for its input to close. That happens however the thread
- * ends, even by SIGKILL. A second line says that the namespace is already deleted.
+ * ends, even by SIGKILL. A second line says that the namespace is already deleted. The folder is removed again at the end, because a dying
+ * kubectl may still write its cache there.
  */
 const JANITOR = `read -r options; read -r deleted; rm -rf -- "$1"
+trap 'rm -rf -- "$1"' EXIT
 [ -n "$options" ] && [ -z "$deleted" ] || exit 0
 for attempt in 1 2 3; do
   printf %s "$options" | kubectl --context="$2" --request-timeout=20s delete --raw "$3" -f - && exit 0

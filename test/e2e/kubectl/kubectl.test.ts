@@ -69,7 +69,7 @@ describe('a custom resource', () => {
       'lighthouse.coast.example/dune created',
     )
     expect(await kubectl.getOutput('get lh')).toMatch(
-      /^NAME +COLOUR +PHASE +AGE\ndune +red +\d+s\nheron +white +\d+s$/m,
+      /^NAME +COLOUR +PHASE +AGE\ndune +red +\d\w+\nheron +white +\d\w+$/m,
     )
     expect(await kubectl.getOutput('get lh --field-selector spec.colour=red -o name')).toBe(
       'lighthouse.coast.example/dune\n',
@@ -205,19 +205,23 @@ describe('a container', () => {
   })
   test('provides an interactive shell through exec -it', async () => {
     skipOnWindows('the `script` program')
-    const keys = `(${['cd /tmp', 'echo $A in $(pwd)', 'sleep 1d', '\\003', 'exit 5'].map((line) => `printf '${line}\\r'; sleep 0.3`).join('; ')})`
-    const { code, out } = await kubectl.runInTerminal('kubectl exec -it box -- sh', keys)
+    const { code, out } = await kubectl.runInTerminal('kubectl exec -it box -- sh', [
+      ['/ # ', 'cd /tmp\r'],
+      ['/tmp # ', 'echo $A in $(pwd)\r'],
+      ['/tmp # ', 'sleep 1d\r'],
+      ['sleep 1d\r\n', '\u0003'],
+      ['/tmp # ', 'exit 5\r'],
+    ])
     expect(out).toContain('hello in /tmp\r\n/tmp # sleep 1d\r\n^C\r\n')
     expect(code).toBe(5)
   })
   test('attaches the terminal to its main process with run -it', async () => {
     skipOnWindows('the `script` program')
-    const line = (text: string) => `printf '${text}\\r'; sleep 0.5`
-    const keys = `sleep 3; ${['', 'echo made by $HOSTNAME', 'exit'].map(line).join('; ')}`
-    const { code, out } = await kubectl.runInTerminal(
-      'kubectl run -it --rm me --image=busybox --restart=Never -- sh',
-      keys,
-    )
+    const { code, out } = await kubectl.runInTerminal('kubectl run -it --rm me --image=busybox --restart=Never -- sh', [
+      ['try pressing enter', '\r'],
+      ['/ # ', 'echo made by $HOSTNAME\r'],
+      ['made by me\r\n/ # ', 'exit\r'],
+    ])
     expect(out).toContain('\r\nmade by me\r\n/ # exit\r\n')
     expect(out).toContain('pod "me" deleted')
     expect(code).toBe(0)
@@ -286,7 +290,7 @@ describe('a PodDisruptionBudget', () => {
     )
     await kubectl.getOutput('wait --for=condition=Available deployment/guarded --timeout=60s')
     expect(await kubectl.getOutput('get pdb')).toMatch(
-      /^NAME +MIN AVAILABLE +MAX UNAVAILABLE +ALLOWED DISRUPTIONS +AGE\nguarded +1 +N\/A +0 +\d+s\n$/,
+      /^NAME +MIN AVAILABLE +MAX UNAVAILABLE +ALLOWED DISRUPTIONS +AGE\nguarded +1 +N\/A +0 +\d\w+\n$/,
     )
     const described = await kubectl.getOutput('describe pdb guarded')
     expect(described).toMatch(/^Min available: +1\nSelector: +app=guarded\nStatus:\n/m)
@@ -294,15 +298,19 @@ describe('a PodDisruptionBudget', () => {
   })
   test('blocks a drain, which retries every five seconds until another replica is available', async () => {
     const node = await kubectl.getOutput(`get pods ${firstPodNodeQuery}`)
-    const draining = kubectl.run(`drain ${node} --ignore-daemonsets --force --pod-selector=app=guarded`)
-    await new Promise((done) => setTimeout(done, 1_500))
+    let printed = ''
+    const onStderr = (text: string): void => void (printed += text)
+    const draining = kubectl.run(`drain ${node} --ignore-daemonsets --force --pod-selector=app=guarded`, undefined, {
+      onStderr,
+    })
+    await expect.poll(() => printed, { timeout: 50_000 }).toContain('will retry')
     await kubectl.getOutput('scale deployment/guarded --replicas=2')
     const { code, out, err } = await draining
     expect(code).toBe(0)
     expect(err).toMatch(
       /^error when evicting pods\/"guarded-\S+" -n "default" \(will retry after 5s\): Cannot evict pod as it would violate the pod's disruption budget\.$/m,
     )
-    expect(out.match(/^evicting pod default\/guarded-/gm)).toHaveLength(2)
+    expect(out.match(/^evicting pod default\/guarded-/gm)).toHaveLength([...err.matchAll(/will retry/g)].length + 1)
     expect(out).toMatch(/^pod\/guarded-\S+ evicted\nnode\/\S+ drained\n$/m)
     await kubectl.getOutput(`uncordon ${node}`)
   })

@@ -22,6 +22,7 @@ export interface KubectlResult {
 export interface KubectlRunOptions {
   readonly cwd?: string
   readonly input?: string
+  readonly onStderr?: (text: string) => void
   readonly env?: Readonly<Record<string, string>>
 }
 
@@ -85,7 +86,7 @@ export class KubectlSession {
   run(
     command: string | readonly string[],
     timeoutMs = 60_000,
-    { cwd, input, env }: KubectlRunOptions = {},
+    { cwd, input, env, onStderr }: KubectlRunOptions = {},
   ): Promise<KubectlResult> {
     const args = typeof command === 'string' ? command.split(' ') : command
     const options = {
@@ -99,21 +100,33 @@ export class KubectlSession {
       const child = execFile('kubectl', args, options, (error, out, err) => {
         resolve({ code: error === null ? 0 : typeof error.code === 'number' ? error.code : -1, out, err })
       })
-      if (input !== undefined) child.stdin?.end(input)
+      if (onStderr !== undefined) child.stderr?.on('data', onStderr)
+      // kubectl may end without reading its input.
+      if (input !== undefined) child.stdin?.on('error', () => undefined).end(input)
     })
   }
 
   /**
    * Runs a command in a pseudo-terminal.
    *
-   * @param keys A shell command whose output is used as keyboard input.
+   * @param dialogue The keys of each entry are typed once its text has been printed.
    */
-  runInTerminal(command: string, keys: string): Promise<KubectlResult> {
-    const script = `(sleep 1; ${keys}; sleep 1) | script -qec "${command}" /dev/null`
+  runInTerminal(command: string, dialogue: readonly (readonly [text: string, keys: string])[]): Promise<KubectlResult> {
+    const options = { env: { ...this.env, TERM: 'xterm' }, timeout: 60_000 }
+    const remaining = [...dialogue]
+    let printed = ''
     return new Promise((resolve) => {
-      execFile('sh', ['-c', script], { env: { ...this.env, TERM: 'xterm' } }, (error, out, err) =>
+      const child = execFile('script', ['-qec', command, '/dev/null'], options, (error, out, err) =>
         resolve({ code: error === null ? 0 : Number(error.code), out, err }),
       )
+      child.stdout?.on('data', (chunk: string) => {
+        printed += chunk
+        const [next] = remaining
+        if (next === undefined || !printed.includes(next[0])) return
+        printed = ''
+        remaining.shift()
+        child.stdin?.write(next[1])
+      })
     })
   }
 

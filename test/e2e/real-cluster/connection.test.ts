@@ -425,9 +425,12 @@ describe('a broken connection', () => {
   })
 
   test('a command that watches does not end quietly', async () => {
-    const { start, next } = connect()
-    start('get serviceaccounts --watch', {}, true)
+    const { start, next, namespace } = connect()
+    start('get serviceaccounts --watch -o name', {}, true)
     next('line')
+    // The first line comes from a list. Only a later object shows that the watch has begun.
+    plane.admin(`create serviceaccount later -n ${namespace}`)
+    while (!JSON.stringify(next('line')).includes('later'));
     await plane.setNetwork('down', 1_000)
     await plane.setNetwork('up')
     expectError(() => next('exit'), /the watch of kubectl get has ended|has no result|cannot be reached/)

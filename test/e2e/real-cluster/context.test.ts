@@ -116,7 +116,8 @@ test('the guide quotes the present output', async () => {
       .replaceAll('rollout.ts', 'real.test.ts')
       .replaceAll(/v1\.[^\s)]+|orrery-\w+|\d+m\d+|\d+/g, 'N')
       .split('\n')
-      .filter((line) => /\w/.test(line))
+      // A busy machine can delay the server's answers.
+      .filter((line) => /\w/.test(line) && !line.includes('so times may be off'))
   const page = listGuides('.').find((path) => path.endsWith('real-cluster.md')) as string
   expect(new Set(listLines(err + out))).toEqual(new Set(listQuotedOutputs(page).flatMap(listLines)))
 })

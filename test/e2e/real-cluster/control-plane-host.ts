@@ -10,9 +10,14 @@ const [release = '', socketPath = ''] = process.argv.slice(2)
 process.stdin.resume().on('close', () => process.exit())
 // Without a cache and with constant compaction, a watch of PodTemplates soon cannot resume.
 const flags = ['--authorization-mode=RBAC', '--watch-cache-sizes=podtemplates#0', '--etcd-compaction-interval=1s']
-const server = await startRealApiServer(release, { flags, isIsolationOptional: true })
+// On a busy disk, waiting for fsync would delay the server's answers enough to count as an outage.
+const etcdFlags = ['--unsafe-no-fsync']
+const server = await startRealApiServer(release, { flags, etcdFlags, isIsolationOptional: true })
 server.startComponent('kube-controller-manager', [
   '--leader-elect=true',
+  // A busy machine must not cost the only instance its Lease.
+  '--leader-elect-lease-duration=120s',
+  '--leader-elect-renew-deadline=100s',
   '--controllers=serviceaccount,namespace,garbagecollector,resourcequota,clusterrole-aggregation',
 ])
 const port = Number(new URL(server.config.getCurrentCluster()?.server ?? '').port)
