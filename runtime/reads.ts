@@ -1,6 +1,5 @@
 /** Reports what a test's conditions and its script read. Nothing in the simulation depends on it. */
 import { distance } from 'fastest-levenshtein'
-import { findNearestName } from './nearest.ts'
 import { UsageError } from './options/usage-error.ts'
 
 /** A field that was read from a view, which is a snapshot of one object. */
@@ -172,9 +171,10 @@ const LETTERS_PER_TYPO = 4
 function rejectMisspelledField(view: object, field: string, { resource, name }: ViewTarget): void {
   const problem = `the view of ${resource}/${name} has no field "${field}"`
   if (API_OBJECT_FIELDS.includes(field)) throw new UsageError(`${problem}. Use "object?.${field}".`)
-  const nearest = findNearestName(field, Object.keys(view))
-  const isTypo = nearest !== undefined && distance(field, nearest) <= field.length / LETTERS_PER_TYPO
-  if (isTypo) throw new UsageError(`${problem}. Did you mean "${nearest}"?`)
+  const fields = Object.keys(view)
+  const isNear = (known: string) => known.startsWith(field) || distance(field, known) <= field.length / LETTERS_PER_TYPO
+  // The nearest name is not suggested, because it may mean the opposite, as for `unavailableReplicas`.
+  if (fields.some(isNear)) throw new UsageError(`${problem}. Its fields are: ${fields.join(', ')}.`)
 }
 
 /** Returns a view that reports the reads of its fields. */

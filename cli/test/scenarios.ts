@@ -275,8 +275,9 @@ type ErrorJudge = (error: unknown, finished: readonly RecordedJobResult[]) => Sc
 function createErrorJudge(scenario: LoadedScenario, scenarios: readonly LoadedScenario[]): ErrorJudge {
   return (error, finished) => {
     const { exitCode, message } = describeError(error)
-    // An error of a test's own code begins with its file. Any other, such as a lost queue, would recur in each test.
-    const isOneTestOfSeveral = scenarios.length > 1 && message.startsWith(`${scenario.file}:`)
+    // The error of one test begins with its file or its name. Any other, such as a lost queue, would recur in each test.
+    const isOfThisTest = [scenario.file, scenario.name].some((place) => message.startsWith(`${place}:`))
+    const isOneTestOfSeveral = isOfThisTest && scenarios.length > 1
     // Operator runs are slow, so the finished ones are still reported after an error such as a timeout.
     const hasOperatorResults =
       scenario.operatorCommand !== undefined && (finished.length > 0 || scenario !== scenarios[0])

@@ -2,20 +2,33 @@
 import { SENSITIVE_NAME } from '#base/credentials'
 import { formatReadValue } from '#cluster-core/queries/field-trace'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
-import { SecretRedactor } from '#inspection/redact'
+import type { Pod } from '#protocol/objects'
 import type { KubectlResult } from './kubectl-result.ts'
 
+/** The fields of a container that hold credentials without saying so. */
+const CONTAINER_SETTING = /\.(env|args|command)\b/
+const SECRET_REFERENCE = /"(secretRef|secretKeyRef|secret)":/
+
 /** @param title The command line, without its secrets. */
-export function describeCommandRead(reader: ObjectReader, title: string, { exitCode, stdout }: KubectlResult): string {
-  // A real cluster's Secrets are not read for the sake of a report, so nothing is known to be harmless there.
-  const areSecretsKnown = reader.mirror === undefined && reader.isReadable
-  const namesSecret = title.split(/\W+/).some((word) => SENSITIVE_NAME.test(word))
-  const isSensitive = stdout !== '' && (!areSecretsKnown || namesSecret || hasSecretValue(reader, stdout))
-  return `${title}: exitCode = ${exitCode}, stdout = ${formatReadValue(stdout, isSensitive)}`
+export function describeCommandRead(reader: ObjectReader, title: string, result: KubectlResult): string {
+  const { exitCode, stdout, reason } = result
+  const failure = reason === undefined ? '' : ` (${reason})`
+  const output = formatReadValue(stdout, stdout !== '' && mayPrintSecret(reader, title))
+  return `${title}: exitCode = ${exitCode}${failure}, stdout = ${output}`
 }
 
-function hasSecretValue(reader: ObjectReader, text: string): boolean {
-  const redactor = new SecretRedactor()
-  for (const secret of reader.list('secrets')) redactor.learnSecret(secret)
-  return redactor.redactText(text) !== text
+/** A command can print any part or encoding of a secret, so its output itself proves nothing. */
+function mayPrintSecret(reader: ObjectReader, title: string): boolean {
+  // A real cluster is not asked for more objects for the sake of a report.
+  if (reader.mirror !== undefined || !reader.isReadable) return true
+  const words = title.split(/\W+/)
+  if (CONTAINER_SETTING.test(title) || words.some((word) => SENSITIVE_NAME.test(word))) return true
+  const readsContainer = words.includes('exec') || words.includes('logs')
+  return readsContainer && (reader.list('pods') as Pod[]).some(hasSecret)
+}
+
+function hasSecret({ metadata, spec }: Pod): boolean {
+  if (metadata.namespace === 'kube-system') return false
+  const variables = [...spec.containers, ...(spec.initContainers ?? [])].flatMap(({ env }) => env ?? [])
+  return SECRET_REFERENCE.test(JSON.stringify(spec)) || variables.some(({ name }) => SENSITIVE_NAME.test(name))
 }

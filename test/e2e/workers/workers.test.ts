@@ -39,6 +39,9 @@ const FILES = {
     export default { name: 'shrinks', options: { nodes: 0 }, body({ assert }) {
     if (++runs > 1) for (;;);
     assert(false, 'it broke') } }`,
+  'two.mjs': `const createTest = (name, body) => ({ name, options: { nodes: 0 }, body })
+    export const a = createTest('loops', () => { for (;;); })
+    export const b = createTest('throws', () => missing)`,
   'endless.mjs': `export default { name: 'endless', options: { nodes: 0 }, body({ cluster, always, run }) {
     always('true', (c) => c.now > 0)
     run('1s')
@@ -103,6 +106,12 @@ test('two threads give the result of the main thread', async () => {
     ...(await checkInProcess(MANIFESTS)),
     code: 1,
   })
+})
+
+test('a test that times out does not keep the next one from being reported', async () => {
+  const { code, out } = await orrery('test two.mjs --seeds=1 --faults=none --workers=1 --job-timeout=1s').result
+  expect(out).toMatch(/timed out after 1s.*^INCONCLUSIVE +loops.*^INCONCLUSIVE +throws/ms)
+  expect(code).toBe(2)
 })
 
 test('Ctrl-C prints partial results, even during an endless run', async () => {

@@ -129,6 +129,11 @@ test.each<[string, ScenarioBody, RegExp]>([
     /Deployment default\/web: spec.replicas = 3\n/,
   ],
   [
+    'a name, if nothing else was read',
+    ({ always }) => void always('x', (c) => c.get('deployments', 'default').some((d) => d.metadata.name === 'x')),
+    /Deployment default\/web: metadata.name = "web"/,
+  ],
+  [
     'an Event',
     ({ always }) => void always('hot', (c) => c.events('deployment/web').some(({ reason }) => reason === 'Hot')),
     /Event default\/web\S*: reason = "ScalingReplicaSet"/,
@@ -232,24 +237,35 @@ test.each<[string, (data: typeof context) => unknown]>([
   expect(formatDiagnostics(result)).toContain(`: state = shut, ${expected}\n`)
 })
 
+const HIDDEN = 'stdout = (not shown: may be secret)'
+
 test.each([
-  ['echo $V; exit 1', 'exitCode = 1, stdout = (not shown: may be secret)'],
-  ['echo a # password', 'exitCode = 0, stdout = (not shown: may be secret)'],
-  ['exit 3 # password', 'exitCode = 3, stdout = ""'],
-])('a wait outside a test, which has no output filter, shows no secret of the command %s', (script, expected) => {
+  ['--from=secret/app', `exec deploy/web -- sh -c 'echo $V | cut -c 5-; exit 1'`, `1 (NonZeroExitCode), ${HIDDEN}`],
+  ['--from=secret/app', 'exec deploy/web -- true', '0, stdout = ""'],
+  ['--from=secret/app', 'get deploy/web -o jsonpath={.spec.replicas}', '0, stdout = "2"'],
+  ['PASSWORD=mine1234', 'exec deploy/web -- echo a', `0, ${HIDDEN}`],
+  ['V=mine1234', 'get deploy/web -o jsonpath={..containers[0].env[*].value}', `0, ${HIDDEN}`],
+  ['V=plain', 'exec deploy/web -- printenv V', '0, stdout = "plain\\n"'],
+  ['V=plain', 'get secret/app -o jsonpath={.data.v}', `0, ${HIDDEN}`],
+  ['V=plain', 'get configmap/absent', '1 (NotFound), stdout = ""'],
+])('with the variables %s, a wait without an output filter describes %s', (variables, line, expected) => {
   const cluster = base.fork()
-  cluster.kubectl('create secret generic app --from-literal=v=fromsecret')
-  cluster.kubectl('set env deployment/web --from=secret/app')
+  cluster.kubectl('create secret generic app --from-literal=v=mine1234')
+  cluster.kubectl(`set env deployment/web ${variables}`)
   cluster.kubectl.rolloutStatus('deployment/web')
   cluster.run('10s')
-  const wait = () => cluster.runUntil((c) => c.exec('deployment/web', script).stdout === 'b', { within: 0 })
-  expect(wait).toThrow(expected)
-  expect(wait).not.toThrow('fromsecret')
+  const wait = () => cluster.runUntil((c) => c.kubectl.attempt(line).stdout === 'b', { within: 0 })
+  expect(wait).toThrow(`exitCode = ${expected}`)
+  expect(wait).not.toThrow('1234')
 })
 
 test.each([
-  ['availableReplica', 'the view of deployment/web has no field "availableReplica". Did you mean "availableReplicas"?'],
-  ['status', 'has no field "status". Use "object?.status".'],
+  [
+    'availableReplica',
+    /the view of deployment\/web has no field "availableReplica". Its fields are: .*availableReplicas/,
+  ],
+  ['ready', /has no field "ready"/],
+  ['status', /has no field "status". Use "object\?.status"/],
 ])('the field %s of a view is refused', (field, message) => {
   const body: ScenarioBody = ({ always }) => void always('some', (c) => Reflect.get(c.deployment('web'), field) !== 0)
   expect(() => run(body)).toThrow(message)

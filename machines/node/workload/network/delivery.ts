@@ -16,7 +16,8 @@ export function classifyDelivery({
   if (failure === undefined) return 'possible'
   const { hop, error, policies, isResent } = failure
   if (hop === 'dns' || ip === '') return 'undelivered'
-  // A Service or a NetworkPolicy that stopped an earlier SYN may let the latest one through.
+  // A Service or a NetworkPolicy that stopped an earlier SYN may let the latest one through. A drop on the route never
+  // proves that a request was not delivered, so it needs no exception.
   if (isResent && hop !== 'route') return 'possible'
   if (hop === 'service') return 'undelivered'
   if (error === 'refused' || error === 'unreachable') return 'undelivered'

@@ -7,7 +7,7 @@ const MAX_FIELDS = 4
 const MAX_STRING_LENGTH = 80
 /** Whether these hold a credential depends on a neighbouring field or argument. */
 const UNNAMED_VALUE_PATH = /\]\.value$|\.(args|command)\[\d+\]$/
-/** A report names the object anyway. */
+/** A report names the object anyway, so these are shown only if nothing else was read. */
 const NAME_PATHS = ['metadata.name', 'metadata.namespace']
 
 export class FieldTrace {
@@ -25,7 +25,9 @@ export class FieldTrace {
 
   /** Describes the fields that were read last, such as `data.mode = "fast"`. Empty if none was read. */
   describe(): string {
-    const fields = [...this.values].filter(([path]) => !NAME_PATHS.includes(path))
+    const all = [...this.values]
+    const withoutNames = all.filter(([path]) => !NAME_PATHS.includes(path))
+    const fields = withoutNames.length > 0 ? withoutNames : all
     const shown = fields.slice(-MAX_FIELDS).map(([path, { value, isSensitive }]) => {
       return `${path} = ${formatReadValue(value, isSensitive || UNNAMED_VALUE_PATH.test(path))}`
     })

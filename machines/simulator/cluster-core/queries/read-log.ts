@@ -259,7 +259,10 @@ function traceFields(evaluate: () => unknown): Map<string, string> {
 }
 
 /** Gives one line to the items of lists whose fields are equal. */
-function formatItems(items: readonly (readonly [target: string, fields: string])[]): string[] {
+function formatItems(all: readonly (readonly [target: string, fields: string])[]): string[] {
+  // An item of which only the name was read has been filtered out, unless that is true of all.
+  const selected = all.filter(([, fields]) => !fields.startsWith('metadata.name'))
+  const items = selected.length > 0 ? selected : all
   const groups = groupBy(items, ([, fields]) => fields)
   // A filter is most likely decided by the unusual items, and `every` or `find` by the last one.
   const shown = groups.toSorted((a, b) => b.length - a.length).slice(-MAX_ITEM_LINES)
