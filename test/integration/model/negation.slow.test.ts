@@ -33,7 +33,10 @@ async function loadGuideModel() {
 /** Returns a cluster whose queries misspell each name. */
 const misspell = (cluster: Cluster): Cluster =>
   Object.assign(Object.create(cluster), {
-    object: (resource: string, name: string, namespace?: string) => cluster.object(resource, `${name}x`, namespace),
+    queries: Object.assign(Object.create(cluster.queries), {
+      find: (resource: string, name: string, namespace: string) =>
+        cluster.queries.find(resource, `${name}x`, namespace),
+    }),
   })
 
 test.each([

@@ -53,14 +53,14 @@ const negate =
     return result === undefined ? undefined : !result
   }
 
-/** The views, such as `deployment`, read through `object`. */
+/** Both `object` and the views, such as `deployment`, read through `queries.find`. */
 function misspellQueries(cluster: Cluster, selects: Selector): void {
   const spell = (kind: string, name: string): string => (selects(`${kind} ${name}`, kind) ? `${name}x` : name)
-  const object = cluster.object.bind(cluster)
+  const find = cluster.queries.find.bind(cluster.queries)
   const get = cluster.get.bind(cluster)
   const state = cluster.state.bind(cluster)
+  cluster.queries.find = (resource, name, namespace) => find(resource, spell(resource, name), namespace)
   Object.assign(cluster, {
-    object: (resource: string, name: string, namespace?: string) => object(resource, spell(resource, name), namespace),
     get: (resource: string, namespace?: string) => get(resource, namespace && spell('namespace', namespace)),
     state: (address: string) => state(spell('actor', address)),
   })
