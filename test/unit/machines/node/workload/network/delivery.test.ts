@@ -19,3 +19,8 @@ test.each([
   const failure = { ...drop, error: 'timeout', reason: '', isResent: true } as const
   expect(classifyDelivery({ ip: '10.96.0.2', failure })).toBe(expected)
 })
+
+test('a request without a failure may have been delivered, and one without an address was not', () => {
+  expect(classifyDelivery({})).toBe('possible')
+  expect(classifyDelivery({ ip: '', failure: { hop: 'client', error: 'timeout', reason: '' } })).toBe('undelivered')
+})

@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest'
+import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import { ReadLog } from '#cluster-core/queries/read-log'
+import { reportFieldReads, reportOtherRead, toQueryResult } from '#runtime/reads'
+
+const system = { internals: { now: 0 } }
+
+/** Returns the lines about the items of a list, after a condition that has called `read` for each item. */
+function describeItems<T extends object>(items: readonly T[], read: (item: T) => unknown): string[] {
+  const log = new ReadLog({ nowMs: 0, readRevision: 0 } as ObjectReader)
+  log.record(() => {
+    reportOtherRead(system, 'list', () => 'a list')
+    for (const item of toQueryResult(items)) read(item)
+    return false
+  })
+  const [, ...lines] = log.describeFailure()
+  return lines.map((line) => line.trim())
+}
+const createItems = (...values: number[]) => values.map((n, i) => ({ kind: 'Item', metadata: { name: `i${i}` }, n }))
+
+test('the three rarest values are shown, and the other items are counted', () => {
+  expect(describeItems(createItems(1, 2, 2, 2, 3, 3, 4, 4, 4, 4), ({ n }) => n)).toEqual([
+    'Item i1 and 2 more: n = 2',
+    'Item i4 and 1 more: n = 3',
+    'Item i0: n = 1',
+    '… and 4 more with other values',
+  ])
+})
+
+test('an item of which only the name was read is shown only if that is true of all', () => {
+  const items = createItems(1, 2)
+  expect(describeItems(items, (item) => item.metadata.name === 'i1' && item.n)).toEqual(['Item i1: n = 2'])
+  expect(describeItems(items, ({ metadata }) => metadata.name)).toHaveLength(2)
+})
+
+test('only the first 500 objects are traced', () => {
+  expect(describeItems(createItems(...Array(501).fill(1)), ({ n }) => n)).toEqual(['Item i0 and 499 more: n = 1'])
+})
+
+test('a field that is read twice is the same object', () => {
+  const lines = describeItems(createItems(1), (item) => new Set([item.metadata, item.metadata]).size === 1 && item.n)
+  expect(lines).toEqual(['Item i0: n = 1'])
+})
+
+function readView(field: string): unknown {
+  const target = { resource: 'pod', namespace: 'default', name: 'web', isKnown: true }
+  const log = new ReadLog({ nowMs: 0, readRevision: 0 } as ObjectReader)
+  return log.record(() => Reflect.get(reportFieldReads(system, { phase: 1, restarts: 0 }, target), field))
+}
+
+test.each(['res', 'rastarts', 'rastards'])('the field %s of a view is a typo', (field) => {
+  expect(() => readView(field)).toThrow(`the view of pod/web has no field "${field}". Its fields are: phase, restarts.`)
+})
+test.each(['rastardz', 'starts', 'then', 'toString'])('the field %s of a view is no typo', (field) => {
+  expect(() => readView(field)).not.toThrow()
+})
+test('a field of the API object is refused with the way to it', () => {
+  expect(() => readView('spec')).toThrow('has no field "spec". Use "object?.spec".')
+})
