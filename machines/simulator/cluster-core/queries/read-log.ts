@@ -258,10 +258,13 @@ function traceFields(evaluate: () => unknown): Map<string, string> {
   return new Map(groups.map((group) => [group[0].target, group.map(({ fields }) => fields).join(', ')]))
 }
 
+/** A trace describes a name or a namespace only if nothing else was read. */
+const isOnlyName = (fields: string): boolean => fields.startsWith('metadata.name')
+
 /** Gives one line to the items of lists whose fields are equal. */
 function formatItems(all: readonly (readonly [target: string, fields: string])[]): string[] {
   // An item of which only the name was read has been filtered out, unless that is true of all.
-  const selected = all.filter(([, fields]) => !fields.startsWith('metadata.name'))
+  const selected = all.filter(([, fields]) => !isOnlyName(fields))
   const items = selected.length > 0 ? selected : all
   const groups = groupBy(items, ([, fields]) => fields)
   // A filter is most likely decided by the unusual items, and `every` or `find` by the last one.
@@ -280,10 +283,11 @@ function formatValues(reads: readonly LoggedRead[], fields: string | undefined):
     const name = formatField({ field, value })
     return `${name} = ${String(shown)}${earlier === undefined ? '' : ` (was ${String(earlier.shown)})`}`
   }
-  const hasDetails = reads.length > 1 || fields !== undefined
+  const shownFields = fields === undefined || isOnlyName(fields) ? [] : [fields]
+  const hasDetails = reads.length > 1 || shownFields.length > 0
   const isImplied = ({ field, shown }: LoggedRead): boolean => field === 'object' && shown === true && hasDetails
   const values = reads.filter((read) => !isImplied(read)).map(formatValue)
-  return [...values, ...(fields === undefined ? [] : [fields])].join(', ')
+  return [...values, ...shownFields].join(', ')
 }
 
 const LABEL_WIDTH = 13
