@@ -56,6 +56,7 @@ export default {
     'mvn',
     'openssl',
     'redis-server',
+    'script',
     'unshare',
   ],
 }
