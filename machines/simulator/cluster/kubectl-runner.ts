@@ -2,6 +2,7 @@
 
 import { formatDuration } from '#base/time/duration'
 import { isConflict, isNotFound } from '#client/errors'
+import { type CallRead, reportCall } from '#cluster-core/queries/reads'
 import { getControlPlaneEndpoint } from '#cluster-core/topology/topology'
 import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
 import { redactCommandLine } from '#inspection/redact-command-line'
@@ -30,7 +31,6 @@ import {
 import type { Pod } from '#protocol/objects'
 import type { ExternalOperation } from '#runtime/actor-system'
 import { type Address, type CallLostEvent, describeActor, MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
-import { type CallRead, reportCall } from '#runtime/reads'
 import { rejectUnmodelled, type WaitTarget } from './checked-waits.ts'
 import { type AdminRequest, planRequestRepeat, type RepeatPlan } from './command-effects.ts'
 import { describeCommandRead } from './command-read.ts'

@@ -3,6 +3,7 @@
 import type { AnyEventObject, EventObject } from 'xstate'
 import { formatHostWithPort, type ParsedUrl, parseUrl } from '#base/net/url'
 import { readContext } from '#cluster-core/queries/actor-context'
+import { reportCounterRead, type TrafficCounter } from '#cluster-core/queries/reads'
 import { describeFault } from '#faults/kinds'
 import { type CounterRead, getClusterObservers } from '#faults/observers'
 import { listScheduledFaults, nameChosenPods } from '#faults/schedule'
@@ -29,7 +30,7 @@ import { type ActorAddress, type Address, deriveRandom, describeActor } from '#r
 import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { isJsonData, isPlainData } from '#runtime/plain-data'
-import { findScriptListener, reportOtherRead, type TrafficCounter } from '#runtime/reads'
+import { reportOtherRead } from '#runtime/reads'
 import { SortedMap } from '#runtime/sorted-map'
 import { announceTrafficChange } from './load-changes.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
@@ -163,7 +164,7 @@ export class Traffic<Event extends EventObject = EventObject> {
     system.idle.noteTimeRead()
     const context = this.read('only latency', { isCumulative: true })
     // A request that hangs is in no percentile yet, so an assertion has come too early if that request then fails.
-    findScriptListener(system)?.onCounterRead(this.address, 'failed')
+    reportCounterRead(system, this.address, 'failed')
     const summary = latencySummaries.get(context.latency) ?? summarizeLatency(context.latency)
     latencySummaries.set(context.latency, summary)
     reportOtherRead(system, `${this.address} latency`, () => describeLatency(context, summary), context.input.startMs)
@@ -217,7 +218,7 @@ export class Traffic<Event extends EventObject = EventObject> {
 
   private readCounter<Name extends TrafficCounter>(name: Name): TrafficContext[Name] {
     const context = this.read('read', { isCumulative: name === 'succeeded' })
-    findScriptListener(this.#getSystem())?.onCounterRead(this.address, name)
+    reportCounterRead(this.#getSystem(), this.address, name)
     return context[name]
   }
 
@@ -274,7 +275,7 @@ function measureRecentTraffic(
     get failed() {
       // Only successful requests are skipped as idle time, so 0 stays 0.
       noteRead('read', { changesWithTime: failed > 0 })
-      findScriptListener(system)?.onCounterRead(address, 'failed')
+      reportCounterRead(system, address, 'failed')
       return failed
     },
     get latencyMs() {

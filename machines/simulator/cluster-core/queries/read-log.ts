@@ -4,17 +4,11 @@ import { formatObjectId } from '#api/assumptions/assumption'
 import type { ResourceInfo } from '#api/schema/schema'
 import { groupBy } from '#base/collections/group-by'
 import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
-import {
-  type CallRead,
-  type FieldRead,
-  type ObjectRead,
-  type ReadListener,
-  reportObjectRead,
-  withReadListener,
-} from '#runtime/reads'
+import { withReadListener } from '#runtime/reads'
 import { FieldTrace } from './field-trace.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import type { ObjectReader } from './object-reader.ts'
+import { type CallRead, type FieldRead, type ObjectRead, type QueryListener, reportObjectRead } from './reads.ts'
 
 /** What a failed condition has read. Objects are given as `Kind/namespace/name` or `Kind/name`. */
 export interface ConditionReads {
@@ -75,7 +69,7 @@ export function formatTarget(
   return `${reader.resolve(resource).kind} ${toNamespacedKey(namespace, name)}`
 }
 
-export class ReadLog implements ReadListener {
+export class ReadLog implements QueryListener {
   /** On a real cluster, the resources that any evaluation has read, including those behind a view's `pods`. */
   readonly mirroredResources = new Set<string>()
   /** Those of them that the last evaluation has read. */
@@ -244,7 +238,7 @@ function traceFields(evaluate: () => unknown): Map<string, string> {
     return trace.proxy
   }
   try {
-    const result = withReadListener({ onSystemRead() {}, onObjectRead() {}, onFieldRead() {}, replaceData }, evaluate)
+    const result = withReadListener({ replaceData }, evaluate)
     // The condition has taken another branch, for example because it compares objects by identity.
     if (result === true) return new Map()
   } catch {

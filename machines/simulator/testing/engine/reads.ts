@@ -3,7 +3,7 @@ import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { ReadLog } from '#cluster-core/queries/read-log'
-import type { FieldRead, ObjectRead, ViewTarget } from '#runtime/reads'
+import type { FieldRead, ObjectRead, ViewTarget } from '#cluster-core/queries/reads'
 import type { DiagnosticInput } from './verdict.ts'
 
 export interface NamedObject {

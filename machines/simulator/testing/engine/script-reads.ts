@@ -5,19 +5,19 @@ import type { Cluster } from '#cluster/cluster'
 import { describeUnmetCondition } from '#cluster/readiness'
 import { readTrafficContext } from '#cluster/traffic'
 import { type ConditionReads, formatTarget, ReadLog } from '#cluster-core/queries/read-log'
+import {
+  type CallRead,
+  type FieldRead,
+  type ObjectRead,
+  type QueryListener,
+  type TrafficCounter,
+} from '#cluster-core/queries/reads'
 import { createView } from '#cluster-core/queries/workload-views'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ApiObject, Service } from '#protocol/objects'
 import type { Address } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
-import {
-  addScriptListener,
-  type CallRead,
-  type FieldRead,
-  type ObjectRead,
-  type ScriptListener,
-  type TrafficCounter,
-} from '#runtime/reads'
+import { addScriptListener } from '#runtime/reads'
 import { observeActions } from './actions.ts'
 import type { RunContext } from './run-context.ts'
 import { listTrafficGenerators } from './traffic.ts'
@@ -45,7 +45,7 @@ export type ScriptRead = Content & {
 /** Each failing run of a search looks for the last write to a value, so that work is limited. */
 const MAX_SEARCHED_REVISIONS = 1_000
 
-export class ScriptReads implements ScriptListener {
+export class ScriptReads implements QueryListener {
   lastAction: StateBeforeAction | undefined
   /** Ends the logging. */
   readonly stop: () => void

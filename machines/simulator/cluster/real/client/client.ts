@@ -1,12 +1,12 @@
 /** `request` and `traffic` on a real cluster. They are sent from a pod that is created on first use. */
 
 import { parseIpv4 } from '#base/net/ipv4'
+import { reportCall } from '#cluster-core/queries/reads'
 import { getClusterObservers } from '#faults/observers'
 import { trafficActor } from '#node/workload/network/traffic'
 import type { RequestResult } from '#node/workload/network/types'
 import type { ApiResponse } from '#protocol/api'
 import { type ApiObject, isTerminating, type Pod } from '#protocol/objects'
-import { reportCall } from '#runtime/reads'
 import { WaitTimeoutError } from '../../checked-waits.ts'
 import type { Cluster } from '../../cluster.ts'
 import type { AdminRequest } from '../../command-effects.ts'

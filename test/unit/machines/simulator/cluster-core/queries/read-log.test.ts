@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { ReadLog } from '#cluster-core/queries/read-log'
-import { reportFieldReads, reportOtherRead, toQueryResult } from '#runtime/reads'
+import { reportFieldReads, toQueryResult } from '#cluster-core/queries/reads'
+import { reportOtherRead } from '#runtime/reads'
 
 const system = { internals: { now: 0 } }
 
