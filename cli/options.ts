@@ -11,8 +11,8 @@ import {
 import type { FeatureGates } from '#api/versions/features'
 import { DEFAULT_KUBERNETES_VERSION, KUBERNETES_VERSIONS } from '#api/versions/releases'
 import { cloudProviders } from '#cloud/provider/providers'
-import type { NodePool } from '#cluster-core/options/node-options'
-import { type ClusterOptions, clusterOptionsSchema } from '#cluster-core/options/schema'
+import type { ResolvedNodePool } from '#cluster-core/options/node-options'
+import { clusterOptionsSchema, type ResolvedClusterOptions } from '#cluster-core/options/schema'
 import { getNodesFromClusterDump } from '#cluster-core/topology/dump'
 import type { ApiObject } from '#protocol/objects'
 import { toMilliseconds } from '#runtime/options/duration'
@@ -46,7 +46,7 @@ export function parseDurationFlag(text: string): number {
   return ms
 }
 
-function parseNodePoolFlag(text: string, previous: readonly NodePool[] = []): readonly NodePool[] {
+function parseNodePoolFlag(text: string, previous: readonly ResolvedNodePool[] = []): readonly ResolvedNodePool[] {
   const [, name, size] = /^([^=]+)=(\d+)$/.exec(text) ?? []
   if (name === undefined)
     throw new InvalidArgumentError(
@@ -158,7 +158,7 @@ const addApiOnlyFlags = <Flags extends OptionValues>(command: Command<[], Flags>
     .option('--service-cidr <range>', 'with --api-only, the range of cluster IPs (default 10.96.0.0/16)')
     .optionsGroup(DEFAULT_HEADING)
 
-const OPTION_NAMES_BY_FLAG: Readonly<Record<string, keyof ClusterOptions>> = {
+const OPTION_NAMES_BY_FLAG: Readonly<Record<string, keyof ResolvedClusterOptions>> = {
   kubeVersion: 'kubernetesVersion',
   nodePool: 'nodePools',
   disableAdmissionPlugins: 'disabledAdmissionPlugins',
@@ -248,7 +248,10 @@ type ClusterFlags = ConfigFlag &
   ProgramFlag & { readonly [Name in keyof ClusterFlagValues]?: ClusterFlagValues[Name] | undefined }
 
 /** Merges `--node-pool` flags into the configured pools. For an existing pool, a flag changes only the size. */
-const mergeNodePools = (configured: readonly NodePool[], flagged: readonly NodePool[]): readonly NodePool[] => [
+const mergeNodePools = (
+  configured: readonly ResolvedNodePool[],
+  flagged: readonly ResolvedNodePool[],
+): readonly ResolvedNodePool[] => [
   ...configured.map((pool) => ({ ...pool, ...flagged.find(({ name }) => name === pool.name) })),
   ...flagged.filter((pool) => !configured.some(({ name }) => name === pool.name)),
 ]
@@ -258,14 +261,17 @@ const mergeNodePools = (configured: readonly NodePool[], flagged: readonly NodeP
  *
  * @throws {InvalidOptionsError} When a value is invalid; names the flag.
  */
-export function toClusterOptions(flags: ClusterFlags, base: Partial<ClusterOptions> = {}): Partial<ClusterOptions> {
-  const overrides: Partial<ClusterOptions> = {}
+export function toClusterOptions(
+  flags: ClusterFlags,
+  base: Partial<ResolvedClusterOptions> = {},
+): Partial<ResolvedClusterOptions> {
+  const overrides: Partial<ResolvedClusterOptions> = {}
   for (const flag of clusterFlagDefinitions.options) {
     const name = flag.attributeName()
     const value: unknown = name === 'program' ? flags.loadedPrograms : Reflect.get(flags, name)
     // A flag such as --no-csi has a default, which must not override the base.
     if (value === undefined || value === clusterFlagDefinitions.getOptionValue(name)) continue
-    const option = OPTION_NAMES_BY_FLAG[name] ?? (name as keyof ClusterOptions)
+    const option = OPTION_NAMES_BY_FLAG[name] ?? (name as keyof ResolvedClusterOptions)
     Reflect.set(overrides, option, parseOptions(clusterOptionsSchema.entries[option], value, flag.long))
   }
   const configuredPools = base.nodePools ?? flags.loadedConfig?.values.nodePools ?? []
@@ -276,7 +282,7 @@ export function toClusterOptions(flags: ClusterFlags, base: Partial<ClusterOptio
 }
 
 /** Returns the cluster options of the config file, overridden by the flags. */
-export const toConfiguredOptions = (flags: ClusterFlags): Partial<ClusterOptions> =>
+export const toConfiguredOptions = (flags: ClusterFlags): Partial<ResolvedClusterOptions> =>
   withConfig(toClusterOptions(flags), flags.loadedConfig)
 
 export const createLookAheadOption = () =>

@@ -74,8 +74,8 @@ export * from './simulator/cluster-core/external-systems/types.ts'
 export type { NodePool } from './simulator/cluster-core/options/node-options.ts'
 export {
   type ClusterOptions,
-  type ClusterOptionsInput,
   InvalidOptionsError,
+  type ResolvedClusterOptions,
 } from './simulator/cluster-core/options/options.ts'
 export type { ActorFilter } from './simulator/cluster-core/queries/actors.ts'
 export { UnmodelledFeatureError } from './simulator/cluster-core/queries/assumptions.ts'

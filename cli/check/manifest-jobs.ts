@@ -5,7 +5,7 @@ import { judgeFinding } from '#check/report'
 import type { CheckHandlers } from '#check/steps'
 import type { ExperimentJob, ExperimentResult } from '#check/types'
 import { type CheckSettings, listExperimentNames, type ResolvedCheckSettings } from '#cluster/options/check-settings'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { attachManifestSource } from '#manifests/source-position'
 import type { Diagnostic } from '#testing/engine/verdict'
 import { InvalidInputError, trackRunForCrashReport } from '../errors.ts'
@@ -16,7 +16,7 @@ import { decodeReplayToken, encodeReplayToken } from '../test/token.ts'
 
 export interface ManifestJobSetup {
   readonly input: ManifestInput
-  readonly overrides: Partial<ClusterOptions>
+  readonly overrides: Partial<ResolvedClusterOptions>
   readonly settings: ResolvedCheckSettings
   /** The experiments that `omitExperimentCode` has removed from `settings`. */
   readonly customExperiments?: readonly string[]

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { InvalidInputError, reportError } from '../errors.ts'
 import { applyManifestInput, warnAboutMissingObjects } from '../input/apply-manifests.ts'
 import { type ConfigFlag, withConfig } from '../input/config.ts'
@@ -65,7 +65,7 @@ const isTestOrRecording = (path: string): boolean => isModulePath(splitTestName(
 async function inspectTestOrRecording(
   title: string,
   paths: readonly string[],
-  options: Partial<ClusterOptions>,
+  options: Partial<ResolvedClusterOptions>,
   { port, ...flags }: InputFlags & ConfigFlag & { readonly port: number },
 ): Promise<InspectorServer> {
   if (isRecordingArgument(paths[0] ?? '')) {
@@ -84,7 +84,7 @@ async function inspectTestOrRecording(
 async function writePlayground(
   file: string,
   paths: readonly string[],
-  options: Partial<ClusterOptions>,
+  options: Partial<ResolvedClusterOptions>,
   flags: InputFlags & ConfigFlag,
 ): Promise<void> {
   if (paths.length === 0) {
@@ -104,7 +104,7 @@ async function writePlayground(
 async function inspectLiveCluster(
   title: string,
   paths: readonly string[],
-  options: Partial<ClusterOptions>,
+  options: Partial<ResolvedClusterOptions>,
   { port, ...flags }: InputFlags & ConfigFlag & { readonly port: number },
 ): Promise<InspectorServer> {
   const cluster = createCluster({ ...withConfig(options, flags.loadedConfig), strict: false })

@@ -6,7 +6,7 @@ import { type ApiProfile, findResourceByAlias } from '#api/schema/schema'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
 import { parseYamlInput } from '#base/encoding/syntax-errors'
-import { type ClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
+import { type ResolvedClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
 import { resolveSchedulerConfiguration } from '#cluster-core/options/scheduler-options'
 import { toSimulatorAssumption } from '#cluster-core/queries/assumptions'
 import { detectGatedFieldsInDump, detectOtherDumpRelease } from '#cluster-core/topology/dump'
@@ -101,7 +101,7 @@ function withPriority(pod: Pod, cluster: readonly ManifestObject[]): Pod {
 }
 
 /** Reads the profiles from the KubeSchedulerConfiguration in `file`, or from the cluster options if there is none. */
-function loadSchedulerProfiles(options: ClusterOptions, file: string | undefined): readonly SchedulerProfile[] {
+function loadSchedulerProfiles(options: ResolvedClusterOptions, file: string | undefined): readonly SchedulerProfile[] {
   if (file === undefined) return resolveSchedulerConfiguration(options).profiles
   const permitPlugins = options.permitPlugins.map(({ id }) => id)
   const { configuration, problems } = parseSchedulerConfiguration(

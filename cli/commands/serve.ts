@@ -5,7 +5,7 @@ import { inspect } from 'node:util'
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ClusterOptions, ResolvedClusterOptions } from '#cluster-core/options/options'
 import { getNodesFromClusterDump } from '#cluster-core/topology/dump'
 import { isAssertionError } from '#runtime/contract'
 import { parseSimulationPace, type SimulationPace } from '#runtime/drivers/pacing'
@@ -161,7 +161,7 @@ async function serve(flags: ServeFlags): Promise<void> {
   printLine(`Inspector: ${url}`)
 }
 
-function toServeClusterOptions(flags: ServeFlags, stored: Partial<ClusterOptions> = {}): Partial<ClusterOptions> {
+function toServeClusterOptions(flags: ServeFlags, stored: Partial<ResolvedClusterOptions> = {}): ClusterOptions {
   const options = toClusterOptions(flags, { ...stored, ...withConfig({}, flags.loadedConfig) })
   // System pods are not added to a cluster dump by default, because it has its own.
   const { systemPods = !options.apiOnly && getNodesFromClusterDump(options.objects ?? []).size === 0 } = options

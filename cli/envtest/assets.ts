@@ -3,7 +3,7 @@
 import { lstatSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { quotePosix } from '#base/encoding/shell-words'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../errors.ts'
 import { writeUnfilteredFile } from '../output/files.ts'
@@ -35,7 +35,7 @@ done
 echo "kubectl: not found in PATH; install it, or set TEST_ASSET_KUBECTL" >&2
 exit 127`
 
-type AssetOptions = Partial<Pick<ClusterOptions, 'nodes' | 'kubernetesVersion' | 'featureGates'>>
+type AssetOptions = Partial<Pick<ResolvedClusterOptions, 'nodes' | 'kubernetesVersion' | 'featureGates'>>
 
 function buildScripts({ nodes, kubernetesVersion, featureGates = {} }: AssetOptions): Readonly<Record<string, string>> {
   const versionFlags = [

@@ -13,8 +13,8 @@ import type { Cluster } from '#cluster/cluster'
 import { type ParsedConfig, parseConfig } from '#cluster/options/config'
 import {
   type ClusterOptions,
-  type ClusterOptionsInput,
   InvalidOptionsError,
+  type ResolvedClusterOptions,
   resolveClusterOptions,
 } from '#cluster-core/options/options'
 import { getErrorMessage } from '#runtime/error-message'
@@ -98,7 +98,7 @@ export function findLine(text: string, path: OptionPath): number {
 }
 
 /** Applies the options of the command line. Its `images`, from `--program`, come before the others, which still apply. */
-export function overrideOptions<Base extends ClusterOptionsInput, Overrides extends ClusterOptionsInput>(
+export function overrideOptions<Base extends ClusterOptions, Overrides extends ClusterOptions>(
   base: Base,
   overrides: Overrides,
 ): Base & Overrides {
@@ -107,10 +107,10 @@ export function overrideOptions<Base extends ClusterOptionsInput, Overrides exte
 }
 
 /** Adds the config file's cluster options as defaults. */
-export function withConfig<Options extends ClusterOptionsInput>(
+export function withConfig<Options extends ClusterOptions>(
   options: Options,
   config: Config | undefined,
-): Partial<ClusterOptions> & Options {
+): Partial<ResolvedClusterOptions> & Options {
   const { check, ...defaults } = config?.values ?? {}
   return overrideOptions(defaults, options)
 }
@@ -125,7 +125,7 @@ export const containsCode = (value: unknown): boolean =>
 export const toRecordedOptions = ({
   kubernetesVersion = DEFAULT_KUBERNETES_VERSION,
   ...options
-}: ClusterOptionsInput): ClusterOptionsInput => ({
+}: ClusterOptions): ClusterOptions => ({
   kubernetesVersion,
   ...Object.fromEntries(
     Object.entries(options).map(([name, value]) => [name, containsCode(value) ? CODE_PLACEHOLDER : value]),
@@ -139,7 +139,7 @@ export const needsConfigCode = (options: object): boolean => Object.values(optio
  *
  * @throws {InvalidInputError} When the config file lacks one of those options.
  */
-export function restoreConfigCode(options: ClusterOptionsInput, config: Config | undefined): ClusterOptionsInput {
+export function restoreConfigCode(options: ClusterOptions, config: Config | undefined): ClusterOptions {
   const restore = (name: string): unknown => {
     if (config !== undefined && name in config.values) return config.values[name as keyof ParsedConfig]
     throw new InvalidInputError(
@@ -157,7 +157,7 @@ export const recordCluster = ({ recording }: Cluster) => ({
 })
 
 /** Returns the API resources of a cluster with these options. The caller adds the config file's options. */
-export function getConfiguredProfile(input: ClusterOptionsInput = {}): ApiProfile {
+export function getConfiguredProfile(input: ClusterOptions = {}): ApiProfile {
   const options = resolveClusterOptions(input)
   return withCustomResources(getApiProfile(resolveFeatures(options)), options.resources)
 }

@@ -2,7 +2,7 @@
  * Node.js programs on the command line. A program runs with the user's rights, so its code comes only from `--program`
  * or from a test file that the user names. Recordings and jobs hold just its name and hash.
  */
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import type { ProgramReference } from '#protocol/program'
 import { findProgram, hasProgramNamed, toProgramReference } from '#protocol/program-registry'
 import { InvalidInputError } from '../errors.ts'
@@ -56,11 +56,11 @@ export async function loadProgramsOfJob(programs: readonly ProgramReference[]): 
 }
 
 /** The options may come from a recording, and so may be malformed. `createCluster` reports that. */
-export const listImagePrograms = ({ images }: ClusterOptionsInput = {}): ImageProgram[] =>
+export const listImagePrograms = ({ images }: ClusterOptions = {}): ImageProgram[] =>
   (Array.isArray(images) ? images : []).filter((entry) => typeof entry?.program?.hash === 'string')
 
 /** Replaces programs with references, which have no paths of this machine. */
-export function toProgramReferences(options: ClusterOptionsInput): ClusterOptionsInput {
+export function toProgramReferences(options: ClusterOptions): ClusterOptions {
   if (listImagePrograms(options).length === 0) return options
   const images = (options.images ?? []).map((entry) =>
     entry.program ? { ...entry, program: toProgramReference(entry.program) } : entry,
@@ -69,7 +69,7 @@ export function toProgramReferences(options: ClusterOptionsInput): ClusterOption
 }
 
 /** Gives each image the program that `--program` names for it now, in place of a recorded one. */
-export function replacePrograms(options: ClusterOptionsInput, programs: readonly ImageProgram[]): ClusterOptionsInput {
+export function replacePrograms(options: ClusterOptions, programs: readonly ImageProgram[]): ClusterOptions {
   const find = (entry: Partial<ImageProgram>) => entry.program && programs.find(({ image }) => image === entry.image)
   const images = options.images ?? []
   const added = programs.filter((each) => !images.some((entry) => find(entry) === each))

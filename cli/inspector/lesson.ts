@@ -1,7 +1,7 @@
 /** Turns a recorded run into a lesson: a replay with captions in the playground, the simulator's browser page. */
 
 import { MAX_TRACE_STEPS } from '#cluster/live-session'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import { ClusterTrace } from '#inspection/trace'
 import { getErrorMessage } from '#runtime/error-message'
@@ -39,7 +39,7 @@ export async function createLesson(title: string, { recording, scenarioFile, con
   return lesson
 }
 
-function findUnsupportedReason(options: ClusterOptions, stepCount: number): string | undefined {
+function findUnsupportedReason(options: ResolvedClusterOptions, stepCount: number): string | undefined {
   const [code] = Object.entries(options).find(([, value]) => containsCode(value)) ?? []
   if (code !== undefined) return `its option "${code}" contains code`
   if (listImagePrograms(options).length > 0) return 'it runs a Node.js program, which a browser cannot'

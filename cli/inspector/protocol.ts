@@ -2,7 +2,7 @@
 
 import type { CheckStatus, Finding, ManifestCheckReport, TimeSeries } from '#check/types'
 import type { FaultMenu, TerminalEntry } from '#cluster/live-session'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import type { TraceChunk, TracedModelStep } from '#inspection/trace'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
@@ -121,7 +121,7 @@ export interface TraceUpdate {
 /** A recorded run that the playground replays, with its `cluster.note` calls as captions. */
 export interface Lesson {
   readonly title: string
-  readonly recording: Recording<ClusterOptionsInput>
+  readonly recording: Recording<ClusterOptions>
 }
 
 export type WorkerMessage = TraceUpdate | { readonly error: string | undefined }

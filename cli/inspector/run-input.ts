@@ -3,7 +3,7 @@
 import { existsSync, statSync } from 'node:fs'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { listNoteCaptions } from '#inspection/notes'
 import type { ClusterTrace } from '#inspection/trace'
 import { formatVirtualTime } from '#runtime/options/duration'
@@ -87,7 +87,7 @@ const PATH_NEEDS_MODEL = '--path needs a file with a model, and does not apply t
 /** Loads manifests and test files, and chooses the test to show. @throws {InvalidInputError} When a flag cannot apply. */
 export async function loadRunInput(
   paths: readonly string[],
-  options: Partial<ClusterOptions>,
+  options: Partial<ResolvedClusterOptions>,
   flags: RunInputFlags,
 ): Promise<LoadedRunInput> {
   const parts = paths.map(splitTestName)
@@ -167,7 +167,7 @@ export async function traceRecordedInput(recorded: RecordedInput): Promise<Repor
  */
 export async function recordInput(
   paths: readonly string[],
-  options: Partial<ClusterOptions>,
+  options: Partial<ResolvedClusterOptions>,
   flags: RunInputFlags = {},
   { hasScript = false, warnsAboutFailure = false } = {},
 ): Promise<RecordedInput> {
@@ -191,7 +191,7 @@ export async function recordInput(
 /** Like `recordInput`, for files that have been loaded. */
 export async function recordLoadedInput(
   { input, test: scenario }: LoadedRunInput,
-  options: Partial<ClusterOptions>,
+  options: Partial<ResolvedClusterOptions>,
   { path, loadedConfig: config }: RunInputFlags,
   { hasScript = false, warnsAboutFailure = false },
 ): Promise<RecordedInput> {

@@ -1,7 +1,7 @@
 /** Shows the scenario or the model of a test file, and loads it again whenever one of its files changes. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { stripVTControlCharacters } from 'node:util'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../errors.ts'
 import { filterText } from '../output/filter.ts'
@@ -19,7 +19,7 @@ const POLL_INTERVAL_MS = 200
 interface TestInput {
   readonly title: string
   readonly paths: readonly string[]
-  readonly options: Partial<ClusterOptions>
+  readonly options: Partial<ResolvedClusterOptions>
   readonly flags: RunInputFlags
 }
 

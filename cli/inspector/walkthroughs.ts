@@ -1,7 +1,7 @@
 /** The playground's built-in lessons. */
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import type { Pod } from '#protocol/objects'
 import { etcdPeerActor } from '#protocol/raft'
 import type { Lesson } from './protocol.ts'
@@ -177,7 +177,7 @@ function runLoadBalancerLesson(cluster: Cluster): void {
   send(cluster)
 }
 
-function recordLesson(title: string, run: (cluster: Cluster) => void, options?: ClusterOptionsInput): Lesson {
+function recordLesson(title: string, run: (cluster: Cluster) => void, options?: ClusterOptions): Lesson {
   const cluster = createCluster({ nodes: 3, ...options })
   // The boot finishes before the lesson starts.
   cluster.run('1s')

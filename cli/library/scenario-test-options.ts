@@ -1,7 +1,7 @@
 /** The arguments of `scenarioTest`, which the test frameworks and the command line read alike. */
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { MAX_TIMEOUT_MS } from '#testing/model/test-model'
@@ -22,7 +22,7 @@ const optionsSchema = closedObject({ ...checkScenarioEntries, timeoutMs: v.optio
 /** The two ways to call `scenarioTest`. */
 export interface ScenarioTest {
   /** Declares a test case that runs `body` on a new cluster. */
-  (name: string, cluster: ClusterOptionsInput, body: ScenarioBody, options?: ScenarioTestOptions): void
+  (name: string, cluster: ClusterOptions, body: ScenarioBody, options?: ScenarioTestOptions): void
   /** Declares a test case for a scenario made with `scenario`, which the CLI can run too. */
   (scenario: Scenario, options?: ScenarioTestOptions): void
 }

@@ -1,6 +1,6 @@
 /** Runs a scenario once on a real cluster. */
 import { basename } from 'node:path'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { parseRunOptions } from '#testing/engine/run-options'
 import { judge, type Verdict } from '#testing/engine/verdict'
 import type { CheckScenarioOptions } from '#testing/search/seeds'
@@ -11,7 +11,7 @@ import type { RealClusterSession } from './session.ts'
 interface RealScenarioSettings {
   /** The options of the search that the simulator would run. */
   readonly options: CheckScenarioOptions
-  readonly overrides?: Partial<ClusterOptions>
+  readonly overrides?: Partial<ResolvedClusterOptions>
   /** Wraps the synchronous run. */
   readonly around?: <T>(run: () => T) => T
 }

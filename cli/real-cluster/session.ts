@@ -4,7 +4,7 @@ import type { Cluster } from '#cluster/cluster'
 import { RealClusterError, type RealConnection } from '#cluster/real/connection'
 import { createRealCluster } from '#cluster/real/real-cluster'
 import { setRedirectFinder } from '#cluster/real/redirect'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { describeRealClusterError } from '#testing/engine/errors'
 import type { Awaitable } from '#testing/engine/task'
 import { createDiagnostic, createRunResult, type RunResult } from '#testing/engine/verdict'
@@ -128,7 +128,7 @@ class RealRun {
     this.connect = connect
   }
 
-  createCluster(options: ClusterOptionsInput): Cluster {
+  createCluster(options: ClusterOptions): Cluster {
     if (this.error !== undefined) throw this.error
     if (this.connection !== undefined)
       this.refuse('the test creates a second cluster, but a real run has only one; run this test in the simulator')

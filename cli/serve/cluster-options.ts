@@ -8,7 +8,7 @@ const BOOT_DURATIONS_MS = { apiOnly: 500, default: 7_000, systemPods: 17_000 }
  * Adds the defaults of `orrery serve`. The clock is aligned with the wall clock so that object ages are correct.
  * Lockstep mode keeps the fixed epoch, to stay deterministic.
  */
-export function toLiveClusterOptions(options: Partial<ClusterOptions>, speed: SimulationPace): Partial<ClusterOptions> {
+export function toLiveClusterOptions(options: ClusterOptions, speed: SimulationPace): ClusterOptions {
   const bootMs = BOOT_DURATIONS_MS[options.apiOnly ? 'apiOnly' : options.systemPods ? 'systemPods' : 'default']
   const epochMs = Math.floor((Date.now() - bootMs) / 1_000) * 1_000
   return { strict: false, ...(speed === 'lockstep' ? {} : { epochMs }), ...options }

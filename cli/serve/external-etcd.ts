@@ -35,7 +35,7 @@ export interface ExternalEtcdCluster {
  */
 export async function startClusterOnExternalEtcd(
   urls: readonly string[],
-  options: Partial<ClusterOptions>,
+  options: ClusterOptions,
 ): Promise<ExternalEtcdCluster> {
   const stores = urls.map((url) => new EtcdHttpClient(url))
   try {

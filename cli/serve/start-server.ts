@@ -20,7 +20,7 @@ import type { Snapshots } from './snapshots.ts'
 export type ServerSpeed = 'real' | 'max' | 'paused' | 'lockstep' | `${number}x`
 
 /** The options of `createCluster`, and those of the server. */
-export interface StartServerOptions extends Partial<ClusterOptions> {
+export interface StartServerOptions extends ClusterOptions {
   /** The number of simulated etcd members: 1, 3 or 5. */
   readonly etcd?: number
   /** Default `'real'`. */

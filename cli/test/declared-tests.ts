@@ -1,6 +1,6 @@
 /** How the commands treat models, and the tests that a file declares for a test runner. */
 import type { CommandUnknownOpts } from '@commander-js/extra-typings'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { decideStatus } from '#runtime/verdict'
 import { createDiagnostic, type Verdict } from '#testing/engine/verdict'
 import { formatModelCoverage } from '#testing/graph/coverage'
@@ -126,7 +126,7 @@ export function withOmissions<V extends Verdict>(verdict: V, test: Partial<Loade
 export function rejectFlagsForModels(
   command: CommandUnknownOpts,
   tests: readonly LoadedScenario[],
-  overrides: Partial<ClusterOptions>,
+  overrides: Partial<ResolvedClusterOptions>,
 ): void {
   const test = tests.find(({ model, createSystemUnderTest }) => model ?? createSystemUnderTest)
   if (test === undefined) return
@@ -144,7 +144,7 @@ export function rejectFlagsForModels(
     rejectFlags(command, ['seeds', 'every', 'until'], `${reason} without random faults`)
 }
 
-export function rejectClusterOptionsForModel(overrides: Partial<ClusterOptions>): void {
+export function rejectClusterOptionsForModel(overrides: Partial<ResolvedClusterOptions>): void {
   if (Object.keys(overrides).length > 0)
     throw new InvalidInputError('a model creates its own cluster; set the cluster options in its setup')
 }

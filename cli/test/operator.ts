@@ -1,5 +1,5 @@
 /** `orrery test --operator`: a systematic search whose system under test includes the operator's process. */
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { parseOptions } from '#runtime/options/parse'
 import type { ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
 import { listLifecycleScenarios } from '../operator/manifests.ts'
@@ -10,7 +10,7 @@ import { checkScenarios, type ScenarioCheckFlags } from './scenarios.ts'
 export function checkOperator(
   command: string,
   { scenarios, ...manifests }: LoadedInputFiles,
-  overrides: Partial<ClusterOptions>,
+  overrides: Partial<ResolvedClusterOptions>,
   options: ExploreFaultsOptions,
   flags: ScenarioCheckFlags & Omit<OperatorOptions, 'command'>,
 ): Promise<void> {

@@ -8,7 +8,7 @@ import type { ExperimentJob } from '#check/types'
 import type { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry, createCluster } from '#cluster/create'
 import type { CheckSettings } from '#cluster/options/check-settings'
-import type { ClusterOptions, ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions, ResolvedClusterOptions } from '#cluster-core/options/options'
 import { findProgram } from '#protocol/program-registry'
 import { getErrorMessage } from '#runtime/error-message'
 import type { Recording } from '#runtime/record'
@@ -39,7 +39,7 @@ import { type RecordedModelPath, replayModelPath } from './recorded-model.ts'
 export interface ScenarioReference {
   /** The scenario's name and its file, relative to the working directory. */
   readonly scenario: { readonly file: string; readonly name: string; readonly isModelPath?: true }
-  readonly options: ClusterOptionsInput
+  readonly options: ClusterOptions
   /**
    * Set if the scenario spawns state machines. To obtain them, a replay runs the scenario once with these manifests.
    */
@@ -49,14 +49,14 @@ export interface ScenarioReference {
   /** The programs that the run used, so that a replay notices if one has changed. */
   readonly programs?: readonly ImageProgram[]
 }
-export type RecordedClusterSetup = ClusterOptionsInput | ScenarioReference
+export type RecordedClusterSetup = ClusterOptions | ScenarioReference
 
 /** Everything besides its file that determines the runs of a scenario. It is JSON data. */
 export interface ScenarioSetup {
   /** The options of the config file, without code. The scenario's own take precedence. */
-  readonly defaults: ClusterOptionsInput
+  readonly defaults: ClusterOptions
   /** The options of the command line, which take precedence over the scenario's. */
-  readonly overrides: ClusterOptionsInput
+  readonly overrides: ClusterOptions
   readonly initialManifests: ManifestInput | undefined
   readonly strategy:
     | { readonly kind: 'once'; readonly runAfterMs?: number | undefined; readonly options?: CommonRunOptions }
@@ -94,13 +94,13 @@ export type RecordedTest =
     }
   | {
       readonly kind: 'readiness'
-      readonly options: ClusterOptionsInput
+      readonly options: ClusterOptions
       readonly input: ManifestInput
       readonly flags: ReadinessWaitFlags
     }
   | {
       readonly kind: 'experiment'
-      readonly options: ClusterOptionsInput
+      readonly options: ClusterOptions
       readonly input: ManifestInput
       readonly settings: CheckSettings
       readonly job: ExperimentJob
@@ -145,9 +145,9 @@ export const isScenarioReference = (setting: RecordedClusterSetup): setting is S
 /** Returns the cluster setup to record: plain options, or a reference to the scenario if the cluster needs its code. */
 export function toRecordedClusterSetup(
   scenario: ScenarioReference['scenario'],
-  scenarioOptions: ClusterOptionsInput,
+  scenarioOptions: ClusterOptions,
   { defaults, overrides, initialManifests }: ScenarioSetup,
-  recording: Recording<ClusterOptions>,
+  recording: Recording<ResolvedClusterOptions>,
 ): RecordedClusterSetup {
   const usedDefaults = Object.entries(defaults).filter(([option]) => !(option in scenarioOptions))
   const options = {
@@ -161,7 +161,7 @@ export function toRecordedClusterSetup(
   return isPlainData(ownOptions) ? overrideOptions(ownOptions, options) : reference
 }
 
-function recordPrograms({ setting }: Recording<ClusterOptions>): Pick<ScenarioReference, 'programs'> {
+function recordPrograms({ setting }: Recording<ResolvedClusterOptions>): Pick<ScenarioReference, 'programs'> {
   const programs = listImagePrograms(setting)
   return programs.length === 0 ? {} : { programs }
 }
@@ -190,7 +190,7 @@ export function recordModelPath({ recording }: Cluster, test: RecordedModelPath,
 }
 
 /** Whether the cluster was given machines by `spawn`, which its options do not contain. */
-export function hasSpawnedMachines({ setting, operations }: Recording<ClusterOptions>): boolean {
+export function hasSpawnedMachines({ setting, operations }: Recording<ResolvedClusterOptions>): boolean {
   const registry = buildMachineRegistry(setting)
   return operations.some(({ operation }) => operation.op === 'spawn' && !registry.has(operation.machine))
 }

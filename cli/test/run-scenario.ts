@@ -1,7 +1,7 @@
 /** Runs and records a loaded scenario. It also rejects asynchronous code and `process.exit` in the scenario. */
 import { relative, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { MachineCrashedError } from '#runtime/actor-system'
 import { getErrorMessage } from '#runtime/error-message'
 import { RunEndedError } from '#testing/engine/errors'
@@ -26,12 +26,12 @@ import { type RunRecording, type ScenarioSetup, toRecordedClusterSetup, toRecord
 import { requireSynchronous } from './scenario-body.ts'
 
 /** Starts the cluster's clock at the current time if an operator runs, because operators write real timestamps. */
-const chooseEpoch = (strategy: ScenarioSetup['strategy']): Partial<ClusterOptions> =>
+const chooseEpoch = (strategy: ScenarioSetup['strategy']): Partial<ResolvedClusterOptions> =>
   strategy.kind === 'systematic' && strategy.operator ? { epochMs: Math.floor(Date.now() / 1_000) * 1_000 } : {}
 
 export const createScenarioSetup = (
   { initialManifests, createSystemUnderTest, config }: LoadedScenario,
-  overrides: Partial<ClusterOptions>,
+  overrides: Partial<ResolvedClusterOptions>,
   strategy: ScenarioSetup['strategy'],
 ): ScenarioSetup => ({
   // The config file's options do not apply to a model, which creates its own cluster.

@@ -1,7 +1,7 @@
 /** `orrery test` on scenarios: runs the jobs of a search on the workers, and reports its verdict. */
 
 import { groupBy } from '#base/collections/group-by'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { runTaskAsync } from '#testing/engine/task'
 import { createDiagnostic, type Diagnostic, judge, type Verdict } from '#testing/engine/verdict'
 import { formatModelCoverage } from '#testing/graph/coverage'
@@ -74,7 +74,7 @@ interface ScenarioOutcome extends Verdict {
 /** Checks each scenario, prints the results and sets the exit code. */
 export async function checkScenarios(
   scenarios: readonly LoadedScenario[],
-  overrides: Partial<ClusterOptions>,
+  overrides: Partial<ResolvedClusterOptions>,
   strategy: SearchSetup,
   flags: ScenarioCheckFlags,
 ): Promise<void> {
@@ -119,7 +119,7 @@ export async function checkScenarios(
 export async function confirmScenarios(
   context: string,
   scenarios: readonly LoadedScenario[],
-  overrides: Partial<ClusterOptions>,
+  overrides: Partial<ResolvedClusterOptions>,
   options: CheckScenarioOptions,
   flags: ScenarioCheckFlags,
 ): Promise<void> {

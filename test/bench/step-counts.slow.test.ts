@@ -117,7 +117,7 @@ test.each([
   ['nodes', 1],
 ] as const)('steps per pod stay level when a cluster of %s grows sixfold', async (option, nodes) => {
   const countPerPod = async (factor: number): Promise<number> => {
-    const options: Partial<ClusterOptions> = { [option]: nodes * factor }
+    const options: ClusterOptions = { [option]: nodes * factor }
     const cluster = createLargeCluster(options)
     const pods = 40 * factor
     return (await countComputedSteps(() => measureRollout(cluster, pods))) / pods

@@ -120,7 +120,7 @@ function measureCpu(work: () => unknown): number {
   return (user + system) / 1_000
 }
 
-export const createLargeCluster = (options: Partial<ClusterOptions>): Cluster =>
+export const createLargeCluster = (options: ClusterOptions): Cluster =>
   createCluster({ nodes: 0, capacity: CAPACITY, controllerRate: RATE, schedulerRate: RATE, ...options })
 
 /** Times one Deployment from its creation until it is available. */
@@ -198,13 +198,13 @@ function measureCreation(cluster: Cluster, objects: readonly ApiObject[], isDone
   return measure(() => cluster.runUntil(isDone, { within: '1h' }))
 }
 
-export function measureIdle(options: Partial<ClusterOptions>, duration: Duration): number {
+export function measureIdle(options: ClusterOptions, duration: Duration): number {
   const cluster = createCluster(options)
   return measure(() => cluster.run(duration))
 }
 
 /** Returns a cluster with ten available pods that have readiness and liveness probes. */
-export function createProbedCluster(options: Partial<ClusterOptions>): Cluster {
+export function createProbedCluster(options: ClusterOptions): Cluster {
   const cluster = createCluster(options)
   const probe = { httpGet: { path: '/', port: 80 } }
   cluster.apply(deployment('web', 10, {}, { readinessProbe: probe, livenessProbe: probe }))
@@ -224,7 +224,7 @@ export function runWithAlways(cluster: Cluster, duration: Duration): void {
   if (!verdict.ok) throw new Error(formatDiagnostics(verdict))
 }
 
-function measureIdleDay(options: Partial<ClusterOptions>, run = runUnchecked): number {
+function measureIdleDay(options: ClusterOptions, run = runUnchecked): number {
   const cluster = createProbedCluster(options)
   return measure(() => run(cluster, '24h'))
 }

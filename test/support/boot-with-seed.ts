@@ -1,10 +1,10 @@
 import type { Cluster } from '#cluster/cluster'
 import { createCluster, createNodesReadyCondition, waitForApiServer } from '#cluster/create'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { listFakeNodeNames, listWorkerHosts } from '#cluster-core/topology/topology'
 
 /** Like `createCluster`, but the seed also varies the boot, and with it the leaders and the phases of timers. */
-export function bootWithSeed(options: ClusterOptionsInput): Cluster {
+export function bootWithSeed(options: ClusterOptions): Cluster {
   const cluster = createCluster({ ...options, ready: false })
   const nodes = [...listWorkerHosts(cluster.options), ...listFakeNodeNames(cluster.options)]
   cluster.runUntil(createNodesReadyCondition(cluster, nodes))

@@ -2,7 +2,7 @@
 import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
 
 /** Runs the scenario. `onCreate` receives the cluster before virtual time advances. */
-export function runKwokScenario(options: Partial<ClusterOptions>, onCreate: (cluster: Cluster) => void): Cluster {
+export function runKwokScenario(options: ClusterOptions, onCreate: (cluster: Cluster) => void): Cluster {
   const cluster = createCluster({ nodes: 0, fakeNodes: 3, ready: false, ...options })
   onCreate(cluster)
   cluster.runUntil(({ revision }) => revision > 0 && cluster.node('kwok-node-2').ready, { within: '1m' })

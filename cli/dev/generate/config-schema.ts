@@ -3,12 +3,12 @@ import { readFileSync } from 'node:fs'
 import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema'
 import ts from 'typescript'
 import { configSchema } from '#cluster/options/config'
-import type { ClusterOptions } from '#cluster-core/options/schema'
+import type { ResolvedClusterOptions } from '#cluster-core/options/schema'
 
 export const CONFIG_SCHEMA_PATH = 'docs/reference/orrery.config.schema.json'
 
 /** A YAML or JSON file cannot hold code. */
-const CODE_OPTIONS: readonly (keyof ClusterOptions)[] = [
+const CODE_OPTIONS: readonly (keyof ResolvedClusterOptions)[] = [
   'machines',
   'controllers',
   'externalSystems',

@@ -3,7 +3,7 @@
 import { randomBytes, X509Certificate } from 'node:crypto'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster, waitForApiServer } from '#cluster/create'
-import { type ClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
+import { type ClusterOptions, type ResolvedClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { getNodesFromClusterDump } from '#cluster-core/topology/dump'
 import { listEtcdMembers, listWorkerHosts, usesExternalEtcd } from '#cluster-core/topology/topology'
@@ -38,10 +38,10 @@ const IMMUTABLE_OPTIONS = [
   'ingress',
   'metricsServer',
   'logging',
-] as const satisfies readonly (keyof ClusterOptions)[]
+] as const satisfies readonly (keyof ResolvedClusterOptions)[]
 
 interface StoredClusterSettings {
-  readonly options: Partial<ClusterOptions>
+  readonly options: Partial<ResolvedClusterOptions>
   readonly certificates: ClusterCertificates
   readonly tokenKey: string
 }
@@ -87,7 +87,7 @@ export class DataDirectory {
   }
 
   /** The options of the stored cluster, which a restart need not repeat. */
-  get options(): Partial<ClusterOptions> {
+  get options(): Partial<ResolvedClusterOptions> {
     // A directory that names no version was written when 1.32 was the only one.
     return this.identity === undefined ? {} : { kubernetesVersion: '1.32', featureGates: {}, ...this.identity.options }
   }
@@ -105,7 +105,7 @@ export class DataDirectory {
    *
    * @throws {InvalidInputError} When the options contradict those of the stored cluster.
    */
-  boot(options: Partial<ClusterOptions>): Cluster {
+  boot(options: ClusterOptions): Cluster {
     // This is checked first, because option validation would report the stored node count, which the user did not pass.
     if (options.apiOnly && this.options.apiOnly === false)
       throw new InvalidInputError(
@@ -131,7 +131,7 @@ export class DataDirectory {
     return cluster
   }
 
-  private validateOptions(options: ClusterOptions): void {
+  private validateOptions(options: ResolvedClusterOptions): void {
     if (usesExternalEtcd(options) || getNodesFromClusterDump(options.objects).size > 0)
       throw new InvalidInputError('--data-dir cannot be combined with an external etcd or a cluster dump')
     if (this.identity === undefined) return
@@ -223,7 +223,7 @@ export class DataDirectory {
 }
 
 /** Returns the options to store. A custom cloud provider contains functions, so only its name is kept. */
-function selectImmutableOptions(options: ClusterOptions): Partial<ClusterOptions> {
+function selectImmutableOptions(options: ResolvedClusterOptions): Partial<ResolvedClusterOptions> {
   const named = { ...options, cloud: typeof options.cloud === 'object' ? options.cloud.name : options.cloud }
   return Object.fromEntries(IMMUTABLE_OPTIONS.map((name) => [name, named[name]]))
 }

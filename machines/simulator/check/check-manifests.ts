@@ -13,7 +13,7 @@ import {
   resolveCheckSettings,
 } from '#cluster/options/check-settings'
 import { InvalidManifestError, readApplication } from '#cluster/read-manifests'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import type { Manifests } from '#cluster-core/queries/resource-types'
 import { getNodesFromClusterDump } from '#cluster-core/topology/dump'
 import type { Explanation } from '#inspection/changes/types'
@@ -58,7 +58,7 @@ export interface CheckManifestsOptions extends CheckSettings, Omit<ApplyOptions,
    * The cluster to deploy to. By default it has three nodes in three zones, Calico if the input has a NetworkPolicy,
    * and metrics-server if it has a HorizontalPodAutoscaler.
    */
-  readonly cluster?: ClusterOptionsInput
+  readonly cluster?: ClusterOptions
   /**
    * The manifests before the change. The `upgrade` experiment then runs, and only new findings fail the check. A base
    * that is invalid or does not install is reported in `report.base`. The objects, keys, node labels and hosts that
@@ -79,7 +79,7 @@ interface LoadedChange extends Pick<BaseInput, 'needs'> {
 export class ManifestCheck {
   readonly settings: ResolvedCheckSettings
   /** The options that the cluster was created with. Replaying a recorded run needs them. */
-  readonly clusterOptions: ClusterOptionsInput
+  readonly clusterOptions: ClusterOptions
   private readonly deployed: DeployedApplication
   private readonly assumptions: readonly SimulatorAssumption[]
   private readonly absentNodes: AbsentNodes
@@ -194,7 +194,7 @@ interface CheckInput {
   readonly upgraded: readonly LocatedManifest[] | undefined
   readonly base: BaseInput | undefined
   /** The user's options, with the defaults that the manifests call for. */
-  readonly clusterOptions: ClusterOptionsInput
+  readonly clusterOptions: ClusterOptions
 }
 
 /** The first stage: parses every version of the manifests, and chooses a cluster for them. */
@@ -209,7 +209,7 @@ function readInput(
   const { baseProblems, needs } = loaded
   const previous = baseProblems ? { manifests: [], problems: baseProblems } : readBase(base, parser, namespace)
   const kinds = new Set([...installed, ...(previous?.manifests ?? [])].map(({ object }) => object.kind))
-  const clusterOptions: ClusterOptionsInput = {
+  const clusterOptions: ClusterOptions = {
     ...(getNodesFromClusterDump(parser.options.objects).size === 0 && { zones: 3 }),
     metricsServer: kinds.has('HorizontalPodAutoscaler'),
     ...(kinds.has('NetworkPolicy') && { cni: 'calico' }),
@@ -223,7 +223,7 @@ function readInput(
 interface Environment {
   /** A booted cluster without the application. Only its forks run. */
   readonly empty: Cluster
-  readonly clusterOptions: ClusterOptionsInput
+  readonly clusterOptions: ClusterOptions
   readonly assumeMissing: boolean | undefined
   /** What the base needs and lacks. */
   readonly supplies?: ReturnType<typeof planPlaceholders>
@@ -240,7 +240,7 @@ function prepareEnvironment(input: CheckInput, assumeMissing: boolean | undefine
   return supplies.nodeOptions ? rebootWith(environment, supplies.nodeOptions) : environment
 }
 
-function rebootWith(environment: Environment, options: ClusterOptionsInput): Environment {
+function rebootWith(environment: Environment, options: ClusterOptions): Environment {
   const clusterOptions = { ...environment.clusterOptions, ...options }
   return { ...environment, clusterOptions, empty: bootForCheck(clusterOptions) }
 }
@@ -250,7 +250,7 @@ function deployVersions(
   { installed, upgraded = installed, base }: CheckInput,
   initial: Environment,
   settings: ResolvedCheckSettings,
-): { deployed: DeployedApplication; clusterOptions: ClusterOptionsInput } {
+): { deployed: DeployedApplication; clusterOptions: ClusterOptions } {
   const baseAttempt =
     base &&
     deployWithExternalHosts(base.manifests, (hosts, shouldStopWaiting) => {

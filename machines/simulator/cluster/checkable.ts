@@ -1,17 +1,17 @@
 /** Rejects the cluster options that are valid, but with which manifests cannot be checked. */
 
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { UsageError } from '#runtime/options/usage-error'
 import { WaitTimeoutError } from './checked-waits.ts'
 import type { Cluster } from './cluster.ts'
 import { createCluster } from './create.ts'
 
-export function requireSimulatedEtcd({ etcd }: ClusterOptionsInput): void {
+export function requireSimulatedEtcd({ etcd }: ClusterOptions): void {
   if (Array.isArray(etcd))
     throw new UsageError('a check cannot use an external etcd, because it forks the cluster; set etcd to 1, 3 or 5')
 }
 
-export function requireCheckableOptions(options: ClusterOptionsInput = {}): void {
+export function requireCheckableOptions(options: ClusterOptions = {}): void {
   const { apiOnly, fakeNodes, nodePools, nodes = nodePools?.length ? 0 : undefined, ready } = options
   if (apiOnly || fakeNodes || (nodes === 0 && !nodePools?.some(({ size }) => size !== 0)))
     throw new UsageError('a manifest check needs nodes with kubelets, and no fake nodes')
@@ -20,7 +20,7 @@ export function requireCheckableOptions(options: ClusterOptionsInput = {}): void
 }
 
 /** Boots a cluster for a check. A failed boot is not reported as a failure of the manifests. */
-export function bootForCheck(options: ClusterOptionsInput): Cluster {
+export function bootForCheck(options: ClusterOptions): Cluster {
   try {
     return createCluster(options)
   } catch (error) {

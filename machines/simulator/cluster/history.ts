@@ -1,5 +1,5 @@
 /** A cluster's recording, and the copies of the cluster that are made from it. */
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import type { RecordedCluster } from '#inspection/recorder'
 import { traceRecording } from '#inspection/replay'
 import type { ClusterTrace } from '#inspection/trace'
@@ -35,7 +35,7 @@ export class RunHistory<Cluster extends HistoryOwner<Cluster>> {
     this.origin = this.cluster.system.fork()
   }
 
-  get recording(): Recording<ClusterOptions> {
+  get recording(): Recording<ResolvedClusterOptions> {
     const recording = createRecording(this.cluster.system, this.cluster.options)
     return { ...recording, operations: recording.operations.slice(this.origin?.recordedOperations.length) }
   }

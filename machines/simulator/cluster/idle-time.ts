@@ -1,7 +1,7 @@
 /** Decides whether a cluster's idle time may be skipped: all writes are heartbeats, and nothing depends on them. */
 
 import { deepEqual } from '#base/collections/equality'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { doesEtcdCountHeartbeats } from '#cluster-core/queries/etcd-status'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import type { MvccKeyChange, MvccStore } from '#control-plane/etcd/mvcc/store'
@@ -41,7 +41,7 @@ function withoutHeartbeat({ metadata, spec, status }: Node): unknown {
 }
 
 /** Whether something in the cluster would notice that heartbeats, or the timeouts of watches, are missing. */
-export const needsEveryTick = (system: ActorSystem, options: ClusterOptions): boolean =>
+export const needsEveryTick = (system: ActorSystem, options: ResolvedClusterOptions): boolean =>
   usesExternalEtcd(options) ||
   options.controllers.some(({ descriptor }) => descriptor.caches.some(({ resource }) => resource === LEASES)) ||
   isUserWatchingLeases(system) ||

@@ -2,7 +2,7 @@
 import { exceedsNestingDepth } from '#api/meta/request-limits'
 import type { ApiProfile } from '#api/schema/schema'
 import { groupBy } from '#base/collections/group-by'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import type { Manifests } from '#cluster-core/queries/resource-types'
 import { flattenManifestLists } from '#cluster-core/topology/dump'
 import { describeDuplicates } from '#manifests/duplicates'
@@ -55,7 +55,10 @@ export function readManifestsToApply(
  */
 export function readApplication(
   input: Manifests,
-  { profile, options: { serviceCidr, objects } }: { readonly profile: ApiProfile; readonly options: ClusterOptions },
+  {
+    profile,
+    options: { serviceCidr, objects },
+  }: { readonly profile: ApiProfile; readonly options: ResolvedClusterOptions },
   options: ApplyOptions,
 ): readonly LocatedManifest[] {
   const manifests = readManifestsToApply(input, profile, options)

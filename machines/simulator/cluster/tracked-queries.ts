@@ -2,7 +2,7 @@
 
 import type { Observable } from 'rxjs'
 import type { ResourceInfo } from '#api/schema/schema'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { ReadLog, reportQuery } from '#cluster-core/queries/read-log'
 import { listWatchEvents, type WatchEvent } from '#cluster-core/queries/watch'
@@ -21,7 +21,7 @@ import { LEASES } from './idle-time.ts'
 /** The part of `Cluster` that the queries need. */
 interface QuerySource {
   readonly system: ActorSystem
-  readonly options: ClusterOptions
+  readonly options: ResolvedClusterOptions
   readonly reader: ObjectReader
   readonly clock: ClusterClock
 }

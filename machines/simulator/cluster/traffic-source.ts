@@ -6,7 +6,7 @@ import { INGRESSES, type Ingress } from '#addons/ingress/routing'
 import { findResourceByName } from '#api/schema/schema'
 import { parseIpv4 } from '#base/net/ipv4'
 import type { ParsedUrl } from '#base/net/url'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
@@ -32,7 +32,7 @@ import { UsageError } from '#runtime/options/usage-error'
 /** The part of a `Cluster` that traffic needs. */
 export interface TrafficCluster {
   readonly system: ActorSystem
-  readonly options: ClusterOptions
+  readonly options: ResolvedClusterOptions
   readonly reader: ObjectReader
   get(resource: string, namespace?: string): readonly ApiObject[]
 }

@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { hasStaleCaches } from '#cluster-core/queries/stale-caches'
 import { isReady } from '#cluster-core/queries/views'
@@ -100,7 +100,7 @@ export interface ObservedControlPlane {
   readonly reader: ObjectReader
   readonly clock: ClusterClock
   readonly system: ActorSystem
-  readonly options: ClusterOptions
+  readonly options: ResolvedClusterOptions
 }
 
 /** A shorter explicit window asks to be decided before a silent node or controller manager can be noticed. */

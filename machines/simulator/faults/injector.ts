@@ -1,7 +1,7 @@
 /** The fault injection API, `cluster.faults`. Every fault is recorded, so runs with faults can be replayed. */
 
 import { parseQuantityValue } from '#api/meta/quantity'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { type AwaitPrecondition, PreconditionError } from '#cluster-core/precondition'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { LOAD_BALANCER_ADDRESS } from '#cluster-core/topology/topology'
@@ -65,7 +65,7 @@ export class FaultInjector {
   /** @internal */
   constructor(
     system: ActorSystem,
-    options: ClusterOptions,
+    options: ResolvedClusterOptions,
     getNameListener: () => FaultNameListener | undefined,
     awaitPrecondition: AwaitPrecondition,
   ) {

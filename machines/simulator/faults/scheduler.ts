@@ -1,7 +1,7 @@
 /** Starts and ends faults on time, and passes requests and responses to the faults that intercept them. */
 
 import type { EventObject } from 'xstate'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { getHostIp } from '#cluster-core/topology/addresses'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import type { CallFault } from '#node/workload/node-process/types'
@@ -45,7 +45,7 @@ const SERVER_MACHINES: Readonly<Record<string, string>> = {
   'cri.request': 'containerd',
 }
 
-export function createFaultScheduler(options: ClusterOptions): FaultScheduler<ActorSystem> {
+export function createFaultScheduler(options: ResolvedClusterOptions): FaultScheduler<ActorSystem> {
   return {
     handle(system, event) {
       if (event.type === 'announce') return

@@ -32,7 +32,7 @@ interface StartedCluster {
   readonly stop?: () => void
 }
 /** With `ORRERY_ETCD=real`, the cluster is stored in a real etcd. */
-async function startCluster(options: Partial<ClusterOptions>): Promise<StartedCluster> {
+async function startCluster(options: ClusterOptions): Promise<StartedCluster> {
   if (process.env['ORRERY_ETCD'] !== 'real') return { cluster: createCluster(options) }
   const { url, stop } = await startEtcd()
   return { ...(await startClusterOnExternalEtcd([url], options)), stop }
@@ -53,7 +53,7 @@ export class KubectlSession {
     this.env = { PATH: process.env['PATH'], HOME: folder, KUBECONFIG: join(folder, 'kubeconfig'), TZ: 'UTC' }
   }
 
-  static async start(speed: string, options: Partial<ClusterOptions> = {}, quietMs?: number): Promise<KubectlSession> {
+  static async start(speed: string, options: ClusterOptions = {}, quietMs?: number): Promise<KubectlSession> {
     const folder = mkdtempSync(join(tmpdir(), 'orrery-'))
     const { cluster, store, stop } = await startCluster({
       epochMs: Math.floor(Date.now() / 1_000) * 1_000 - 7_000,

@@ -1,7 +1,7 @@
 /** Checks that the same inputs produce a byte-identical log, however the simulation is run. */
 import { beforeAll, expect, test } from 'vitest'
 import { decodeReplayToken, encodeReplayToken } from '#cli/test/token'
-import { type Cluster, type ClusterOptionsInput, createCluster } from '#machines/index'
+import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
 import { formatTraceRecord } from '#runtime/inspect/log'
 import { replayRecording } from '#runtime/record'
 import { IS_SOAK } from '#test/support/soak'
@@ -46,7 +46,7 @@ test('running a fork does not affect the log of the original', () => {
   let cluster: Cluster | undefined
   const capturingLibrary = {
     ...simulatorLibrary,
-    createCluster: (options: ClusterOptionsInput = {}) => {
+    createCluster: (options: ClusterOptions = {}) => {
       cluster = createCluster(options)
       return cluster
     },

@@ -11,10 +11,7 @@ const SHOP = { namespace: 'shop' }
 const image = (version: string) => ({ api: `registry.example.com/shop/api:${version}` })
 
 /** Runs the scenario. `onCreate` receives the cluster before virtual time advances. */
-export function runFullClusterScenario(
-  options: Partial<ClusterOptions>,
-  onCreate: (cluster: Cluster) => void,
-): Cluster {
+export function runFullClusterScenario(options: ClusterOptions, onCreate: (cluster: Cluster) => void): Cluster {
   const cluster = createCluster({
     nodes: 3,
     controlPlanes: 3,

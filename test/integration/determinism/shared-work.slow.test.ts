@@ -2,7 +2,7 @@
 
 import { expect, test, vi } from 'vitest'
 import { bootedClusters } from '#cluster/create'
-import { type Cluster, type ClusterOptionsInput, createCluster, defineController, scenario } from '#machines/index'
+import { type Cluster, type ClusterOptions, createCluster, defineController, scenario } from '#machines/index'
 import { formatTraceRecord } from '#runtime/inspect/log'
 import { replayRecording } from '#runtime/record'
 import { sampleEvenly } from '#test/support/sample-evenly'
@@ -35,7 +35,7 @@ function hashLog({ system }: Cluster): () => string {
 }
 
 /** A trace sink must see the boot, so this cluster never shares one. */
-const bootAlone = (options: ClusterOptionsInput): Cluster => createCluster(options, () => undefined)
+const bootAlone = (options: ClusterOptions): Cluster => createCluster(options, () => undefined)
 
 test('a second cluster does not boot again, and runs as one that has', async () => {
   const options = { nodes: 2, seed: 71 }

@@ -10,14 +10,14 @@ export interface SimulatorLibrary {
   readonly formatTraceRecord: (record: TraceRecord) => string
 }
 export interface ShopScenarioOptions {
-  readonly options?: Partial<ClusterOptions>
+  readonly options?: ClusterOptions
   /** The number of steps into which each wait is divided. Default 1. */
   readonly timeSlices?: number
   /** Receives each log line. */
   readonly line: (line: string) => void
 }
 
-export const SHOP_CLUSTER_OPTIONS: Partial<ClusterOptions> = { nodes: 2, controlPlanes: 1, seed: 7, ready: false }
+export const SHOP_CLUSTER_OPTIONS: ClusterOptions = { nodes: 2, controlPlanes: 1, seed: 7, ready: false }
 const DEPLOYMENTS = ['cart', 'api', 'web']
 
 /** Deploys the shop manifests, crashes a kubelet, scales one Deployment and rolls out another. */

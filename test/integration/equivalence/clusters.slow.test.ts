@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { decodeReplayToken, encodeReplayToken } from '#cli/test/token'
 import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { formatTraceRecord } from '#runtime/inspect/log'
 
 const WEB = `
@@ -34,7 +34,7 @@ function countTransitions(machines: readonly AnyStateMachine[]): () => number {
 }
 
 /** Runs a rollout with a node failure. Returns the log's hash, line count and last line, and the share of XState. */
-function runAndHashLog(engine: ClusterOptions['engine']) {
+function runAndHashLog(engine: ResolvedClusterOptions['engine']) {
   const cluster = createCluster({ nodes: 2, controlPlanes: 3, ready: false, seed: 7, engine }).fork()
   const { delivered } = cluster.system.counts
   const getCalls = countTransitions([...cluster.system.internals.logics.values()].map(({ machine }) => machine))

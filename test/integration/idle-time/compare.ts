@@ -1,6 +1,6 @@
 /** Compares a run that skips idle time with plain runs. See docs/decisions/0029-idle-time-is-skipped.md. */
 import assert from 'node:assert/strict'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
 import { generateCase, type IdleCase } from './generate.ts'
 import { type Outcome, runCase } from './run.ts'
@@ -16,7 +16,7 @@ export interface Comparison {
 }
 
 /** @param options Apply to every run. */
-export function compareWithPlainRuns(testCase: IdleCase, seed: number, options: ClusterOptionsInput = {}): Comparison {
+export function compareWithPlainRuns(testCase: IdleCase, seed: number, options: ClusterOptions = {}): Comparison {
   const skipping = runCase(testCase, { ...options, seed })
   const plain: Outcome[] = []
   let differences: readonly string[]

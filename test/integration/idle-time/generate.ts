@@ -1,6 +1,6 @@
 /** Generates clusters, workloads and scripts in which faults and changes alternate with long idle stretches. */
 import fc from 'fast-check'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import type { Fault } from '#faults/kinds'
 
 const { constant, constantFrom: pick, record } = fc
@@ -83,7 +83,7 @@ const generatedCase = record({
 })
 
 export interface IdleCase {
-  readonly options: ClusterOptionsInput
+  readonly options: ClusterOptions
   readonly workloads: readonly Workload[]
   readonly steps: readonly { readonly waitMs: number; readonly action: { fault: Fault } | { workload: Workload } }[]
   readonly finalWaitMs: number
@@ -113,7 +113,7 @@ function createPodTemplate(app: string, node: string, behaviour: object, contain
   }
 }
 
-function createDeploymentObjects(web: ValueOf<typeof deployment>, options: ClusterOptionsInput): object[] {
+function createDeploymentObjects(web: ValueOf<typeof deployment>, options: ClusterOptions): object[] {
   const { node, behaviour, readinessProbe, livenessProbe, tolerationSeconds } = web
   const toleration = { key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute' }
   const tolerations = tolerationSeconds === undefined ? [] : [{ ...toleration, tolerationSeconds }]
@@ -137,7 +137,7 @@ function createDeploymentObjects(web: ValueOf<typeof deployment>, options: Clust
 }
 
 /** @param name The name of a Job or CronJob. Each Deployment is a new version of `web`. */
-export function createObjects(name: string, workload: Workload, options: ClusterOptionsInput): object[] {
+export function createObjects(name: string, workload: Workload, options: ClusterOptions): object[] {
   if (workload.type === 'Deployment') return createDeploymentObjects(workload, options)
   const { type: kind, node, runMs, ...fields } = workload
   const exits = { afterMs: runMs, code: 0 }

@@ -1,6 +1,6 @@
 /** Runs a generated case, and records what a user could see of it. */
 import type { Cluster } from '#cluster/cluster'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { isReady } from '#cluster-core/queries/views'
 import type { Fault } from '#faults/kinds'
 import { generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
@@ -17,7 +17,7 @@ export interface Outcome {
   readonly skippedShare: number
 }
 
-export function runCase(testCase: IdleCase, overrides: ClusterOptionsInput): Outcome {
+export function runCase(testCase: IdleCase, overrides: ClusterOptions): Outcome {
   const { workloads, steps, finalWaitMs, hasRandomFaults } = testCase
   const options = { ...testCase.options, ...overrides }
   const results = new Map<string, string>()

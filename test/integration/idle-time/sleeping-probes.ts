@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import type { Cluster } from '#cluster/cluster'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { isReady } from '#cluster-core/queries/views'
 import type { Fault } from '#faults/kinds'
 import { generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
@@ -116,16 +116,16 @@ function toFault(
 }
 
 /** The jitter of a message depends on how many were sent before it, so only runs without jitter can agree exactly. */
-const OPTIONS: ClusterOptionsInput = { nodes: 2, latencies: { loopback: { jitterMs: 0 }, lan: { jitterMs: 0 } } }
+const OPTIONS: ClusterOptions = { nodes: 2, latencies: { loopback: { jitterMs: 0 }, lan: { jitterMs: 0 } } }
 
-const WITH_EVERY_PROBE: ClusterOptionsInput = {
+const WITH_EVERY_PROBE: ClusterOptions = {
   machines: [
     probeWorkerMachine.provide({ guards: { 'success will repeat': createActionHelpers().when(() => false) } }),
   ],
 }
 
 /** Runs the scenario of a seed. The timeline has each change of readiness, restart, eviction and failed probe. */
-function runGeneratedScenario(seed: number, options: ClusterOptionsInput = {}) {
+function runGeneratedScenario(seed: number, options: ClusterOptions = {}) {
   const [{ templates, actions }] = fc.sample(generatedCase, { seed, numRuns: 1 }) as [ValueOf<typeof generatedCase>]
   const timeline: string[] = []
   let probes = 0

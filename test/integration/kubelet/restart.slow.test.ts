@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { buildPod, listEvents } from './helpers.ts'
 
 const exec = { command: ['test', '!', '-e', '/tmp/broken'] }
@@ -17,7 +17,7 @@ const sidecar = {
   ...probes,
 }
 
-function start(options: ClusterOptionsInput = {}): Cluster {
+function start(options: ClusterOptions = {}): Cluster {
   const cluster = createCluster({ nodes: 1, ...options })
   cluster.apply(buildPod('web', probes, { initContainers: [sidecar] }))
   cluster.waitForReady()
@@ -37,7 +37,7 @@ function listReadiness(cluster: Cluster): boolean[] {
   return values.filter((value, i) => value !== values[i - 1])
 }
 
-test.each<[ClusterOptionsInput, boolean]>([
+test.each<[ClusterOptions, boolean]>([
   [{ kubernetesVersion: '1.34' }, false],
   [{ kubernetesVersion: '1.35' }, true],
   [{ featureGates: { ChangeContainerStatusOnKubeletRestart: true } }, false],

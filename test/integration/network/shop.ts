@@ -7,7 +7,7 @@ export const IN_SHOP = { namespace: 'shop' }
 const deployed = new Map<string, Cluster>()
 
 /** Returns a fork of a cluster on which the shop is ready. */
-export function deployShop(options: Partial<ClusterOptions> = {}): Cluster {
+export function deployShop(options: ClusterOptions = {}): Cluster {
   const key = JSON.stringify(options)
   const cluster = deployed.get(key) ?? createCluster(options)
   if (!deployed.has(key)) {

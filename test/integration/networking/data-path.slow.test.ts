@@ -11,7 +11,7 @@ const busybox = (script: string, tag = '1.36') =>
 const APP = '{name: app, image: example.com/app}'
 const getPodIp = (cluster: Cluster, name: string) => cluster.pod(name).object?.status?.podIP
 
-function deployWeb(options: Partial<ClusterOptions>, ...manifests: string[]): Cluster {
+function deployWeb(options: ClusterOptions, ...manifests: string[]): Cluster {
   const cluster = createCluster({ nodes: 2, ...options })
   for (const text of [readFileSync('docs/examples/networking/web.yaml', 'utf8'), ...manifests]) cluster.apply(text)
   cluster.waitForReady()
@@ -240,7 +240,7 @@ test.each([false, true])('an egress policy must allow DNS (systemPods: %s)', (sy
   expect(cluster.exec('client', 'wget web').exitCode).toBe(0)
 })
 
-test.each<Partial<ClusterOptions>>([{}, { cloud: 'aws' }])(
+test.each<ClusterOptions>([{}, { cloud: 'aws' }])(
   'an Ingress serves through a rollout of its controller with %j',
   (options) => {
     const cluster = deployWeb(

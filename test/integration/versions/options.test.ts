@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
-import { type ClusterOptionsInput, resolveClusterOptions } from '#cluster-core/options/options'
+import { type ClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
 
-const createApi = (options: ClusterOptionsInput) => createCluster({ apiOnly: true, ...options })
+const createApi = (options: ClusterOptions) => createCluster({ apiOnly: true, ...options })
 const buildPod = (spec: object = {}, container: object = {}) =>
   JSON.stringify({
     apiVersion: 'v1',

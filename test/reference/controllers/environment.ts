@@ -13,7 +13,7 @@ const UNRELATED_POD_NOTE = /a failed pod of another namespace was counted at the
 export const inferKwokNodes = ({ title = '', notes = [] }: ControllerTrace): readonly number[] =>
   [title, ...notes].some((text) => /no other nodes/.test(text)) ? [] : [1, 2, 3, 4]
 
-export function inferClusterOptions(trace: ControllerTrace): Partial<ClusterOptions> {
+export function inferClusterOptions(trace: ControllerTrace): ClusterOptions {
   const { notes = [], steps, kubernetesVersion = RECORDED_RELEASE.kubernetesVersion, featureGates = {} } = trace
   const threshold = notes.map((note) => GC_THRESHOLD_FLAG.exec(note)?.[1]).find((value) => value !== undefined)
   return {

@@ -1,7 +1,7 @@
 /** The tests whose verdicts are compared between the simulator and a real cluster. */
 import { type Cluster, createCluster, type Scenario, scenario } from 'kube-orrery'
 import type { AnyStateMachine } from 'xstate'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import type { ModelTest } from '#testing/model/test-options'
 import { CONFIGURATION_CASES } from './cases/configuration.ts'
 import { DEPLOYMENT_CASES } from './cases/deployments.ts'
@@ -33,7 +33,7 @@ export const VERDICT_CASES: readonly VerdictCase[] = [
 
 export function createTest(
   testCase: VerdictCase,
-  options: ClusterOptionsInput,
+  options: ClusterOptions,
 ): Scenario | ModelTest<AnyStateMachine, Cluster> {
   if ('body' in testCase) return scenario(testCase.name, options, testCase.body)
   return {

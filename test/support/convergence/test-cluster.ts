@@ -12,7 +12,7 @@ import {
 } from '#client/leader-election/leader-elected-process'
 import { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry } from '#cluster/create'
-import { type ClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
+import { type ResolvedClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
 import { listClusterControllers } from '#cluster-core/topology/controllers'
 import { createProcessInputFactories } from '#cluster-core/topology/processes'
 import {
@@ -80,7 +80,9 @@ export function bootTestCluster(convergenceTest: ConvergenceTest, seed?: number)
   return cluster
 }
 
-function buildControlPlaneUnits(options: ClusterOptions): readonly (readonly [string, readonly HostUnitInput[]])[] {
+function buildControlPlaneUnits(
+  options: ResolvedClusterOptions,
+): readonly (readonly [string, readonly HostUnitInput[]])[] {
   const processes = createProcessInputFactories(options)
   const members = [etcdMemberActor.at('cp-1')]
   const etcd = createHostServiceUnit(

@@ -3,7 +3,7 @@
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import type { ControllerRegistration } from '#client/controller/registration'
 import type { Cluster } from '#cluster/cluster'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 
@@ -12,11 +12,11 @@ export interface ConvergenceTest {
   /** Other controllers that the controller under test depends on. */
   readonly dependencies?: readonly ControllerRegistration[]
   /** Runs a cloud API with this many instances, named `node-1` and so on. They have no kubelets. */
-  readonly cloud?: { readonly provider: ClusterOptions['cloud']; readonly instances: number }
+  readonly cloud?: { readonly provider: ResolvedClusterOptions['cloud']; readonly instances: number }
   /** The release of the API server. Default: that of `createCluster`. */
-  readonly kubernetesVersion?: ClusterOptions['kubernetesVersion']
+  readonly kubernetesVersion?: ResolvedClusterOptions['kubernetesVersion']
   /** The external systems that the controllers call. */
-  readonly externalSystems?: ClusterOptions['externalSystems']
+  readonly externalSystems?: ResolvedClusterOptions['externalSystems']
   /** Custom resources that the API server must serve. */
   readonly resources?: readonly CustomResourceOptions[]
   /**

@@ -5,7 +5,7 @@ import type { Labels } from '#api/selectors/requirement'
 import { matchesNodeSelectorTerms } from '#api/selectors/selector'
 import { deepEqual } from '#base/collections/equality'
 import { labelsSchema } from '#cluster-core/options/node-options'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { findPodSpec, listEntries } from '#manifests/placeholders'
 import type { ApiObject, core, PersistentVolume } from '#protocol/objects'
 
@@ -36,10 +36,10 @@ export function findMissingLabels(object: ApiObject, nodes: readonly ApiObject[]
  * each other, or replace a label that the nodes have already.
  */
 export function addLabelledNodes(
-  { nodes: size }: ClusterOptions,
+  { nodes: size }: ResolvedClusterOptions,
   nodes: readonly ApiObject[],
   sets: readonly Labels[],
-): Pick<ClusterOptions, 'nodes' | 'labels'> {
+): Pick<ResolvedClusterOptions, 'nodes' | 'labels'> {
   const onlyAdds = (set: Labels) => Object.keys(set).every((key) => !nodes[0]?.metadata.labels?.[key])
   const canShare = (a: Labels, b: Labels) =>
     onlyAdds({ ...a, ...b }) ? deepEqual({ ...a, ...b }, { ...b, ...a }) : deepEqual(a, b)

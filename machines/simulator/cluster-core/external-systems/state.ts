@@ -2,7 +2,7 @@
 import { toExternalSystemAddress } from '#protocol/external-system'
 import type { ActorSystem } from '#runtime/actor-system'
 import { UsageError } from '#runtime/options/usage-error'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { copyData } from './copy-data.ts'
 import { STATE_DISK_KEY } from './machine.ts'
 import type { ExternalSystem } from './types.ts'
@@ -21,14 +21,18 @@ export function requireExternalSystem(names: readonly string[], external: Extern
 }
 
 /** Returns a copy of the present state. */
-export function readExternalState(system: ActorSystem, { externalSystems }: ClusterOptions, name: string): unknown {
+export function readExternalState(
+  system: ActorSystem,
+  { externalSystems }: ResolvedClusterOptions,
+  name: string,
+): unknown {
   const stored = findDisk(system, name)?.written.get(STATE_DISK_KEY)
   const initialState = externalSystems.find((each) => each.name === name)?.initialState
   return copyData(stored === undefined ? initialState : stored, 'state')
 }
 
 /** Returns the number of calls that have changed a state. */
-export function countExternalChanges(system: ActorSystem, { externalSystems }: ClusterOptions): number {
+export function countExternalChanges(system: ActorSystem, { externalSystems }: ResolvedClusterOptions): number {
   let count = 0
   for (const { name } of externalSystems) count += findDisk(system, name)?.writeCount ?? 0
   return count

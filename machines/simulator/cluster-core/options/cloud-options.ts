@@ -1,9 +1,9 @@
 /** Derives the cloud provider and the zones from the cluster options. */
 import { cloudProviders } from '#cloud/provider/providers'
 import type { CloudProvider } from '#protocol/cloud'
-import type { ClusterOptions } from './schema.ts'
+import type { ResolvedClusterOptions } from './schema.ts'
 
-type CloudOptions = Pick<ClusterOptions, 'cloud' | 'zones'>
+type CloudOptions = Pick<ResolvedClusterOptions, 'cloud' | 'zones'>
 
 /** The pool of the workers that the `nodes` option creates. */
 export const DEFAULT_NODE_POOL = 'default'

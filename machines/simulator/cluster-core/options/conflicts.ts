@@ -8,7 +8,7 @@ import { getNodesFromClusterDump } from '../topology/dump.ts'
 import { parseStaticPod } from '../topology/static-pods.ts'
 import { DEFAULT_NODE_POOL, listAvailableZones, listZones } from './cloud-options.ts'
 import { findNodeCountProblem } from './node-options.ts'
-import type { ClusterOptions } from './schema.ts'
+import type { ResolvedClusterOptions } from './schema.ts'
 import { findGateProblem } from './version-options.ts'
 
 type Conflicts = Iterable<readonly [path: OptionPath, problem: string]>
@@ -28,7 +28,7 @@ const FULL_CLUSTER_OPTIONS = [
 
 const isSet = (value: unknown): boolean => [value].flat().some(Boolean)
 
-export function* findConflicts(options: ClusterOptions): Conflicts {
+export function* findConflicts(options: ResolvedClusterOptions): Conflicts {
   const { apiOnly, serviceCidr, ipvsScheduler, proxyMode } = options
   yield* findInvalidGates(options)
   yield* findDumpConflicts(options)
@@ -46,7 +46,7 @@ export function* findConflicts(options: ClusterOptions): Conflicts {
     yield [['ipvsScheduler'], `has no effect in ${proxyMode} mode; set proxyMode to "ipvs"`]
 }
 
-function* findExcessNodes(options: ClusterOptions): Conflicts {
+function* findExcessNodes(options: ResolvedClusterOptions): Conflicts {
   const { nodePools, nodes, objects } = options
   const dumped = getNodesFromClusterDump(objects).size
   const workers = dumped || nodePools.reduce((sum, { size }) => sum + size, nodes)
@@ -54,14 +54,14 @@ function* findExcessNodes(options: ClusterOptions): Conflicts {
   if (problem !== undefined) yield [['maxObjects'], problem]
 }
 
-function* findInvalidGates({ kubernetesVersion, featureGates }: ClusterOptions): Conflicts {
+function* findInvalidGates({ kubernetesVersion, featureGates }: ResolvedClusterOptions): Conflicts {
   for (const [gate, value] of Object.entries(featureGates)) {
     const problem = findGateProblem(kubernetesVersion, gate, value)
     if (problem !== undefined) yield [['featureGates', gate], problem]
   }
 }
 
-function* findDumpConflicts(options: ClusterOptions): Conflicts {
+function* findDumpConflicts(options: ResolvedClusterOptions): Conflicts {
   const nodes = [...getNodesFromClusterDump(options.objects).keys()]
   if (nodes.length === 0) return
   for (const name of nodes)
@@ -72,7 +72,7 @@ function* findDumpConflicts(options: ClusterOptions): Conflicts {
     if (isSet(options[name])) yield [[name], 'cannot be used with a cluster dump, whose Nodes have their own labels']
 }
 
-function* findCloudConflicts(options: ClusterOptions): Conflicts {
+function* findCloudConflicts(options: ResolvedClusterOptions): Conflicts {
   const { cloud, zones, fakeNodes } = options
   const min = cloud === undefined ? 0 : 1
   const max = listAvailableZones(options).length
@@ -81,7 +81,7 @@ function* findCloudConflicts(options: ClusterOptions): Conflicts {
     yield [['fakeNodes'], 'cannot be used with a cloud, because they have no instances']
 }
 
-function* findNodePoolConflicts(options: ClusterOptions): Conflicts {
+function* findNodePoolConflicts(options: ResolvedClusterOptions): Conflicts {
   const names = new Set([DEFAULT_NODE_POOL])
   const zones = listZones(options)
   for (const [i, pool] of options.nodePools.entries()) {
@@ -102,7 +102,7 @@ function* findNodePoolConflicts(options: ClusterOptions): Conflicts {
   }
 }
 
-function* findEtcdConflicts({ etcd, controlPlanes, objects }: ClusterOptions): Conflicts {
+function* findEtcdConflicts({ etcd, controlPlanes, objects }: ResolvedClusterOptions): Conflicts {
   if (typeof etcd === 'number') {
     if (etcd > controlPlanes)
       yield [['etcd'], `${etcd} members need as many control planes; there are ${controlPlanes}`]
@@ -112,7 +112,7 @@ function* findEtcdConflicts({ etcd, controlPlanes, objects }: ClusterOptions): C
     yield [['objects'], 'cannot be used with an external etcd; apply the objects once the cluster is ready']
 }
 
-function* findInvalidStaticPods(options: ClusterOptions): Conflicts {
+function* findInvalidStaticPods(options: ResolvedClusterOptions): Conflicts {
   for (const [node, manifests] of Object.entries(options.staticPods))
     for (const [i, manifest] of manifests.entries())
       try {

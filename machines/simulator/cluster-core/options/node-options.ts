@@ -118,4 +118,7 @@ export const nodePoolSchema = closedObject({
 })
 
 /** A group of identical worker nodes. */
-export interface NodePool extends Readonly<v.InferOutput<typeof nodePoolSchema>> {}
+export interface NodePool extends Readonly<v.InferInput<typeof nodePoolSchema>> {}
+
+/** A node pool as `cluster.options` has it, whose quantities are all strings. */
+export interface ResolvedNodePool extends Readonly<v.InferOutput<typeof nodePoolSchema>> {}

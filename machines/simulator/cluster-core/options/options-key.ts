@@ -1,12 +1,12 @@
 /** Identifies a set of cluster options, so that clusters with the same options can share one boot. */
 import { isPlainData } from '#runtime/plain-data'
-import type { ClusterOptions } from './options.ts'
+import type { ResolvedClusterOptions } from './options.ts'
 
 const identities = new WeakMap<object, number>()
 let identityCount = 0
 
 /** Two sets of options have the same key if their data is equal and their functions and machines are the same ones. */
-export const toOptionsKey = (options: ClusterOptions): string => encode(options)
+export const toOptionsKey = (options: ResolvedClusterOptions): string => encode(options)
 
 function encode(value: unknown): string {
   if (isPlainData(value)) {

@@ -7,26 +7,26 @@ import { parseOptions } from '#runtime/options/parse'
 import { findLatestCreationTime, flattenManifestLists, getNodesFromClusterDump } from '../topology/dump.ts'
 import { findConflicts } from './conflicts.ts'
 import { resolveSchedulerConfiguration } from './scheduler-options.ts'
-import { type ClusterOptions, type ClusterOptionsInput, clusterOptionsSchema } from './schema.ts'
+import { type ClusterOptions, clusterOptionsSchema, type ResolvedClusterOptions } from './schema.ts'
 
-export { type ClusterOptions, type ClusterOptionsInput, InvalidOptionsError }
+export { type ClusterOptions, InvalidOptionsError, type ResolvedClusterOptions }
 
 const NO_LATENCY = { baseMs: 0, jitterMs: 0 }
-const API_ONLY_DEFAULTS: Partial<ClusterOptions> = {
+const API_ONLY_DEFAULTS: Partial<ResolvedClusterOptions> = {
   nodes: 0,
   disabledAdmissionPlugins: ['ServiceAccount'],
   latencies: { loopback: NO_LATENCY, lan: NO_LATENCY, processingFactor: 0 },
   diskMs: 0,
   bootMs: 0,
 }
-const NO_RESOURCES: ClusterOptions['resources'] = []
+const NO_RESOURCES: ResolvedClusterOptions['resources'] = []
 
 /**
  * Fills in the defaults and validates the options.
  *
  * @throws {InvalidOptionsError} When an option is unknown or invalid.
  */
-export function resolveClusterOptions(given: ClusterOptionsInput): ClusterOptions {
+export function resolveClusterOptions(given: ClusterOptions): ResolvedClusterOptions {
   const parsed = parseOptions(clusterOptionsSchema, given)
   const defaults = Object.entries(deriveDefaults(parsed)).filter(([name]) => Reflect.get(given, name) === undefined)
   const copied = { ...parsed, ...Object.fromEntries(defaults), ...copyData(parsed) }
@@ -38,7 +38,7 @@ export function resolveClusterOptions(given: ClusterOptionsInput): ClusterOption
 }
 
 /** The defaults that depend on other options. They replace those of the schema. */
-const deriveDefaults = (options: ClusterOptions): Partial<ClusterOptions> => ({
+const deriveDefaults = (options: ResolvedClusterOptions): Partial<ResolvedClusterOptions> => ({
   etcd: [5, 3].find((members) => members <= options.controlPlanes) ?? 1,
   logging: options.systemPods,
   ...(options.cloud !== undefined && { zones: 1 }),
@@ -47,7 +47,7 @@ const deriveDefaults = (options: ClusterOptions): Partial<ClusterOptions> => ({
 })
 
 /** Values derived from these are cached by object identity, so a cluster must not share them with the caller. */
-function copyData(options: ClusterOptions) {
+function copyData(options: ResolvedClusterOptions) {
   const { objects, images, staticPods, schedulerConfiguration, resources: declared, controllers } = options
   const all = [...controllers.flatMap((controller) => controller.resources ?? []), ...declared]
   const resources = [...new Map(all.map((each) => [`${each.plural}.${each.version}.${each.group}`, each])).values()]
@@ -71,7 +71,7 @@ function withoutSystemObjects(objects: readonly ApiObject[]): readonly ApiObject
 }
 
 /** Takes the node count from a dump, and starts the clock no earlier than the creation of its newest object. */
-function deriveOptionsFromDump({ objects, epochMs }: ClusterOptions): Partial<ClusterOptions> {
+function deriveOptionsFromDump({ objects, epochMs }: ResolvedClusterOptions): Partial<ResolvedClusterOptions> {
   const nodes = getNodesFromClusterDump(objects).size
   return nodes === 0 ? {} : { nodes, epochMs: Math.max(epochMs, findLatestCreationTime(objects) ?? 0) }
 }

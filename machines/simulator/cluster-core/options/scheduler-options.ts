@@ -9,7 +9,7 @@ import { formatConfigProblem } from '#control-plane/kube-scheduler/configuration
 import { EXTENSION_POINTS_BY_PLUGIN } from '#control-plane/kube-scheduler/framework/profile'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidOptionsError } from '#runtime/options/invalid-options-error'
-import type { ClusterOptions } from './schema.ts'
+import type { ResolvedClusterOptions } from './schema.ts'
 
 /**
  * Returns the scheduler's configuration with defaults applied.
@@ -21,7 +21,7 @@ export function resolveSchedulerConfiguration({
   schedulerRate: rate,
   permitPlugins,
   schedulerPlugins,
-}: ClusterOptions): SchedulerConfiguration {
+}: ResolvedClusterOptions): SchedulerConfiguration {
   const taken = new Set([...Object.keys(EXTENSION_POINTS_BY_PLUGIN), ...permitPlugins.map(({ id }) => id)])
   for (const [i, { name }] of schedulerPlugins.entries()) {
     if (taken.has(name))

@@ -39,7 +39,14 @@ import { DEFAULT_SEED } from '#runtime/random'
 import type { ExternalSystem } from '../external-systems/types.ts'
 import type { Manifest } from '../queries/resource-types.ts'
 import { apiObjectSchema, customResourceSchema } from './api-options.ts'
-import { capacitySchema, labelsSchema, type NodePool, nodePoolSchema, quantityOf } from './node-options.ts'
+import {
+  capacitySchema,
+  labelsSchema,
+  type NodePool,
+  nodePoolSchema,
+  quantityOf,
+  type ResolvedNodePool,
+} from './node-options.ts'
 import { featureGatesSchema, kubernetesVersionSchema } from './version-options.ts'
 
 const LAST_RFC_3339_TIME_MS = 253_402_300_799_000
@@ -181,7 +188,7 @@ export const clusterOptionsSchema = closedObject({
    */
   zones: v.optional(wholeNumber(0), 0),
   /** Further workers, numbered after those of `nodes`. Default: none. */
-  nodePools: v.optional(listOf<v.InferInput<typeof nodePoolSchema>, NodePool>(nodePoolSchema), []),
+  nodePools: v.optional(listOf<NodePool, ResolvedNodePool>(nodePoolSchema), []),
   /** The number of kwok nodes, named `kwok-node-0` and so on. Their pods become Running without containers. Default 0. */
   fakeNodes: v.optional(wholeNumber(0, 100_000), 0),
   /** The number of hosts with an API server, scheduler and controller manager, named `cp-1` and so on. Default 1. */
@@ -343,8 +350,8 @@ export const clusterOptionsSchema = closedObject({
   permitPlugins: v.optional(listOf(machineSchema), []),
 })
 
-/** The configuration of a simulated cluster, with the defaults filled in. `createCluster` accepts any subset. */
-export interface ClusterOptions extends Readonly<v.InferOutput<typeof clusterOptionsSchema>> {}
+/** The options of `createCluster` and of a scenario. Each is optional, as are the fields of `capacity` and `latencies`. */
+export interface ClusterOptions extends Readonly<v.InferInput<typeof clusterOptionsSchema>> {}
 
-/** Any subset of `ClusterOptions`, including a subset of the fields of `capacity` and `latencies`. */
-export type ClusterOptionsInput = Readonly<v.InferInput<typeof clusterOptionsSchema>>
+/** The options of a cluster with the defaults filled in, as `cluster.options` has them. */
+export interface ResolvedClusterOptions extends Readonly<v.InferOutput<typeof clusterOptionsSchema>> {}

@@ -15,7 +15,7 @@ import type { ActorSystem } from '#runtime/actor-system'
 import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
 import { getCloudProvider } from '../options/cloud-options.ts'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { detectGatedFieldsInDump, detectOtherDumpRelease, getNodesFromClusterDump } from '../topology/dump.ts'
 import { parseStaticPod } from '../topology/static-pods.ts'
 
@@ -43,20 +43,22 @@ export const listSimulatorAssumptions = ({ notes }: Pick<ActorSystem, 'notes'>):
     .filter(({ feature, object }) => feature !== 'request-cpu' || notes.get(CPU_AUTOSCALER_TOPIC)?.has(object))
 
 /** Lists the assumptions that follow from the cluster's options: the release, feature gates, a dump and static pods. */
-export const listOptionAssumptions = memoizeByIdentity((options: ClusterOptions): readonly SimulatorAssumption[] => {
-  const { objects, staticPods } = options
-  const features = resolveFeatures(options)
-  const uses = [
-    ...detectNewerRelease(options),
-    ...detectStoredGates(options),
-    ...detectOtherDumpRelease(objects, features.release),
-    ...(getNodesFromClusterDump(objects).size > 0 ? detectGatedFieldsInDump(objects, getApiProfile(features)) : []),
-    ...Object.entries(staticPods).flatMap(([node, manifests]) =>
-      manifests.flatMap((manifest) => parseStaticPod(manifest, node, features).gatedFields),
-    ),
-  ]
-  return uses.map(toSimulatorAssumption)
-})
+export const listOptionAssumptions = memoizeByIdentity(
+  (options: ResolvedClusterOptions): readonly SimulatorAssumption[] => {
+    const { objects, staticPods } = options
+    const features = resolveFeatures(options)
+    const uses = [
+      ...detectNewerRelease(options),
+      ...detectStoredGates(options),
+      ...detectOtherDumpRelease(objects, features.release),
+      ...(getNodesFromClusterDump(objects).size > 0 ? detectGatedFieldsInDump(objects, getApiProfile(features)) : []),
+      ...Object.entries(staticPods).flatMap(([node, manifests]) =>
+        manifests.flatMap((manifest) => parseStaticPod(manifest, node, features).gatedFields),
+      ),
+    ]
+    return uses.map(toSimulatorAssumption)
+  },
+)
 
 export const toSimulatorAssumption = (use: SimulationGapOccurrence): SimulatorAssumption => ({
   ...use,
@@ -64,20 +66,23 @@ export const toSimulatorAssumption = (use: SimulationGapOccurrence): SimulatorAs
 })
 
 /** Reports a release that is newer than the default one. */
-const detectNewerRelease = ({ kubernetesVersion }: ClusterOptions): readonly SimulationGapOccurrence[] =>
+const detectNewerRelease = ({ kubernetesVersion }: ResolvedClusterOptions): readonly SimulationGapOccurrence[] =>
   isAtLeast(DEFAULT_KUBERNETES_VERSION, kubernetesVersion)
     ? []
     : [{ feature: 'newer-release', object: 'Cluster', field: 'kubernetesVersion', detail: kubernetesVersion }]
 
 /** Finds the gates that the options change although the simulation does not follow them. */
-const detectStoredGates = ({ kubernetesVersion, featureGates }: ClusterOptions): readonly SimulationGapOccurrence[] =>
+const detectStoredGates = ({
+  kubernetesVersion,
+  featureGates,
+}: ResolvedClusterOptions): readonly SimulationGapOccurrence[] =>
   Object.entries(featureGates).flatMap(([gate, value]) => {
     const spec = findGateSpec(gate) ?? {}
     if (spec.modelled || value === isEnabledByDefault(kubernetesVersion, spec)) return []
     return [{ feature: 'stored-feature', object: 'Cluster', field: `featureGates.${gate}` }]
   })
 
-const hasControllerForCrd = (controllers: ClusterOptions['controllers'], crdId: string): boolean =>
+const hasControllerForCrd = (controllers: ResolvedClusterOptions['controllers'], crdId: string): boolean =>
   controllers.some(
     ({ descriptor }) => 'resource' in descriptor && crdId === `CustomResourceDefinition/${String(descriptor.resource)}`,
   )
@@ -85,7 +90,7 @@ const hasControllerForCrd = (controllers: ClusterOptions['controllers'], crdId: 
 /** The API server records these features without knowing that an option installs the component for them. */
 export const isModelledWithOptions = (
   { feature, object }: SimulationGapOccurrence,
-  { ingress, cloud, cni, metricsServer, controllers, systemPods }: ClusterOptions,
+  { ingress, cloud, cni, metricsServer, controllers, systemPods }: ResolvedClusterOptions,
 ): boolean =>
   (feature === 'operator' && hasControllerForCrd(controllers, object)) ||
   (feature === 'resource-metrics' && metricsServer) ||

@@ -3,7 +3,7 @@
 import { parseQuantityValue } from '#api/meta/quantity'
 import { type EtcdMemberContext, isRaftLeader } from '#control-plane/etcd/context'
 import type { ActorSystem } from '#runtime/actor-system'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { listEtcdMembers } from '../topology/topology.ts'
 import { readContext, readFinalContext } from './actor-context.ts'
 import type { ObjectReader } from './object-reader.ts'
@@ -35,7 +35,7 @@ export const STALE_CACHES_MESSAGE =
 /** Far more than the heartbeats of the largest cluster write between two compactions. */
 const AMPLE_SPACE_BYTES = 2 ** 30
 
-export function readEtcdStatus(system: ActorSystem, options: ClusterOptions): EtcdMemberStatus[] {
+export function readEtcdStatus(system: ActorSystem, options: ResolvedClusterOptions): EtcdMemberStatus[] {
   return listEtcdMembers(options).map((member) => {
     const running = readContext(system, member)
     const context = running ?? readFinalContext(system, member)
@@ -56,7 +56,11 @@ function getRole(context: EtcdMemberContext | undefined): EtcdMemberStatus['role
 }
 
 /** Describes what keeps etcd from accepting writes, or watches from delivering them. */
-export function describeEtcdProblems(system: ActorSystem, options: ClusterOptions, reader: ObjectReader): string[] {
+export function describeEtcdProblems(
+  system: ActorSystem,
+  options: ResolvedClusterOptions,
+  reader: ObjectReader,
+): string[] {
   const isFull = readEtcdStatus(system, options).some(
     ({ role, alarms }) => role !== 'down' && alarms.includes('NOSPACE'),
   )
@@ -68,7 +72,7 @@ export function describeEtcdProblems(system: ActorSystem, options: ClusterOption
  * Whether the number of heartbeats matters. They fill a database that is near its quota. After a snapshot, they decide
  * how far a restore sets the revision back, and when it catches up.
  */
-export function doesEtcdCountHeartbeats(system: ActorSystem, options: ClusterOptions): boolean {
+export function doesEtcdCountHeartbeats(system: ActorSystem, options: ResolvedClusterOptions): boolean {
   const ampleBelowBytes = parseQuantityValue(options.etcdQuota) - AMPLE_SPACE_BYTES
   if (readEtcdStatus(system, options).some(({ sizeBytes }) => sizeBytes > ampleBelowBytes)) return true
   for (const address of system.internals.disks.keys()) if (address.startsWith(ETCD_SNAPSHOT_PREFIX)) return true

@@ -23,7 +23,7 @@ import type { ActorSystem } from '#runtime/actor-system'
 import type { ActorAddress } from '#runtime/contract'
 import { formatStateValue } from '#runtime/inspect/state'
 import type { TraceRecord } from '#runtime/trace'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { resolveSchedulerConfiguration } from '../options/scheduler-options.ts'
 import { listControlPlaneHosts } from '../topology/topology.ts'
 import { readContext } from './actor-context.ts'
@@ -41,7 +41,7 @@ export interface PodSchedulingAttempt {
 
 /** The part of `Cluster` that an explanation reads. */
 interface ClusterView {
-  readonly options: ClusterOptions
+  readonly options: ResolvedClusterOptions
   readonly system: ActorSystem
   get(resource: string): readonly ApiObject[]
   pod(name: string, namespace: string): { readonly object: Pod | undefined }

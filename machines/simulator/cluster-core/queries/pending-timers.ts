@@ -4,14 +4,14 @@ import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
 import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { listClusterControllers } from '../topology/controllers.ts'
 import type { ObjectReader } from './object-reader.ts'
 
 interface TimerSource {
   readonly system: ActorSystem
   readonly reader: ObjectReader
-  readonly options: ClusterOptions
+  readonly options: ResolvedClusterOptions
 }
 
 export interface TimerDescription {

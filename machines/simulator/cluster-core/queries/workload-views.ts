@@ -20,7 +20,7 @@ import type {
 } from '#protocol/objects'
 import { ActorHandle } from '#runtime/actor-handle'
 import type { ActorSystem } from '#runtime/actor-system'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { followObjectActor } from './actors.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import { ObjectReader } from './object-reader.ts'
@@ -33,7 +33,7 @@ import { countReplicas, getContainerStatuses, getController } from './workloads.
 
 export interface ViewSource {
   readonly system: ActorSystem
-  readonly options: ClusterOptions
+  readonly options: ResolvedClusterOptions
   readonly reader: ObjectReader
   readonly queries: { find(resource: string, name: string, namespace: string): ApiObject | undefined }
 }

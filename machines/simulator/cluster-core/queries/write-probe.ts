@@ -2,7 +2,7 @@
 import type { ApiRequest } from '#protocol/api'
 import { ADMIN_USER } from '#protocol/kubectl'
 import type { ActorSystem } from '#runtime/actor-system'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { getControlPlaneEndpoint, usesExternalEtcd } from '../topology/topology.ts'
 import { ObjectReader } from './object-reader.ts'
 
@@ -22,7 +22,7 @@ const PROBE_REQUEST: ApiRequest = {
 }
 
 /** Creates an object in a fork, so the cluster does not change. False for an external etcd, which cannot be forked. */
-export function acceptsWrites(system: ActorSystem, options: ClusterOptions): boolean {
+export function acceptsWrites(system: ActorSystem, options: ResolvedClusterOptions): boolean {
   if (usesExternalEtcd(options)) return false
   const fork = system.fork()
   const reader = new ObjectReader(fork, options)

@@ -24,7 +24,7 @@ import { LOG_STORE_ADDRESS, type LogStoreInput } from '#protocol/logging'
 import type { Pod } from '#protocol/objects'
 import type { RouterInput } from '#protocol/packet'
 import { getAddressHost, type SpawnAddress } from '#runtime/contract'
-import { type ClusterOptions, InvalidOptionsError } from '../options/options.ts'
+import { InvalidOptionsError, type ResolvedClusterOptions } from '../options/options.ts'
 import { listDumpedStaticPods, parseStaticPod, toStaticPod } from './static-pods.ts'
 
 interface Host {
@@ -63,7 +63,7 @@ const addStaticPods = (units: Units, pods: readonly Pod[]): Units =>
     : changeInput<KubeletInput>(units, 'kubelet', ({ staticPods = [] }) => ({ staticPods: [...staticPods, ...pods] }))
 
 /** @throws {InvalidOptionsError} When `staticPods` or `labels` names an unknown node. */
-export function withAddons(hosts: readonly Host[], options: ClusterOptions, processes: Processes): Host[] {
+export function withAddons(hosts: readonly Host[], options: ResolvedClusterOptions, processes: Processes): Host[] {
   const nodes = new Set(hosts.filter(({ input }) => hasRole(input.units, 'kubelet')).map(({ name }) => name))
   for (const option of ['staticPods', 'labels'] as const) {
     const unknown = Object.keys(options[option]).find((name) => !nodes.has(name))
@@ -90,7 +90,7 @@ const withoutStandaloneDns = (units: Units): Units =>
     ({ staticRoutes }) => ({ staticRoutes: staticRoutes.filter(({ via }) => !corednsActor.matches(via)) }),
   )
 
-function withNodeAddons(base: Units, node: string, options: ClusterOptions, processes: Processes): Units {
+function withNodeAddons(base: Units, node: string, options: ResolvedClusterOptions, processes: Processes): Units {
   const features = resolveFeatures(options)
   const agent: LogAgentInput = { node, runtime: getRuntimeAddress(node, options.runtime) }
   const units = options.logging ? [...base, createUnit(logAgentActor.at(node), 'log-agent', agent)] : base
@@ -100,7 +100,7 @@ function withNodeAddons(base: Units, node: string, options: ClusterOptions, proc
   ])
 }
 
-function withSystemPods(base: Units, node: string, options: ClusterOptions, processes: Processes): Units {
+function withSystemPods(base: Units, node: string, options: ResolvedClusterOptions, processes: Processes): Units {
   const { runtime } = options
   const features = resolveFeatures(options)
   const components = listSystemComponents(features.release)

@@ -8,7 +8,7 @@ import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
 import { buildControllerManagerInput } from '#control-plane/kube-controller-manager/process'
 import type { ApiServerAddress } from '#protocol/api'
 import type { CloudProvider } from '#protocol/cloud'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { getCloudInstance } from './node-placement.ts'
 
 const PROCESS = { name: 'cloud-controller-manager', user: toControllerUser('cloud-controller-manager') }
@@ -16,7 +16,7 @@ const PROCESS = { name: 'cloud-controller-manager', user: toControllerUser('clou
 export const buildCloudControllerManagerInput = (
   host: string,
   controllers: readonly ControllerRegistration[],
-  { controllerRate }: ClusterOptions,
+  { controllerRate }: ResolvedClusterOptions,
 ): LeaderElectedProcessInput =>
   buildControllerManagerInput(
     host,
@@ -29,7 +29,7 @@ export const buildCloudApiInput = (
   { name, spot, throttlingError = 'rate limit exceeded' }: CloudProvider,
   hosts: readonly string[],
   apiserver: ApiServerAddress,
-  options: ClusterOptions,
+  options: ResolvedClusterOptions,
 ): CloudApiInput => ({
   provider: name,
   spot,

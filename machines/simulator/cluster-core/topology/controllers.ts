@@ -29,7 +29,7 @@ import {
   createResourceQuotaRegistration,
   resourceQuotaRegistration,
 } from '#control-plane/kube-controller-manager/controllers/resourcequota/index'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 
 const withCalicoResources = memoizeByIdentity((resources: readonly CustomResourceOptions[]) => [
   ...resources,
@@ -40,7 +40,7 @@ const withCalicoResources = memoizeByIdentity((resources: readonly CustomResourc
 export const listStoredCustomResources = ({
   resources,
   cni,
-}: Pick<ClusterOptions, 'resources' | 'cni'>): readonly CustomResourceOptions[] =>
+}: Pick<ResolvedClusterOptions, 'resources' | 'cni'>): readonly CustomResourceOptions[] =>
   cni === 'calico' ? withCalicoResources(resources) : resources
 
 export const listClusterControllers = ({
@@ -51,7 +51,7 @@ export const listClusterControllers = ({
   kubernetesVersion,
   localVolumes,
   resources,
-}: ClusterOptions): readonly ControllerRegistration[] => [
+}: ResolvedClusterOptions): readonly ControllerRegistration[] => [
   ...getBuiltInControllers(kubernetesVersion)(listStoredCustomResources({ resources, cni })).filter(
     (controller) =>
       controller !== resourceClaimRegistration ||

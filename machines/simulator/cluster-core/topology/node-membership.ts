@@ -9,8 +9,8 @@ import type { ActorSystem } from '#runtime/actor-system'
 import { describeActor } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
 import { listZones } from '../options/cloud-options.ts'
-import { findNodeCountProblem, type NodePool } from '../options/node-options.ts'
-import type { ClusterOptions } from '../options/options.ts'
+import { findNodeCountProblem, type ResolvedNodePool } from '../options/node-options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { PreconditionError } from '../precondition.ts'
 import { readContext } from '../queries/actor-context.ts'
 import { getNodesFromClusterDump } from './dump.ts'
@@ -21,7 +21,7 @@ import { createNodeSource } from './traffic-nodes.ts'
 
 export interface ClusterHosts {
   readonly system: ActorSystem
-  readonly options: ClusterOptions
+  readonly options: ResolvedClusterOptions
 }
 interface WorkerHost extends NodePlacement {
   readonly name: string
@@ -78,7 +78,7 @@ export function sendCloudCommand({ system, options }: ClusterHosts, command: Clo
   if (options.cloud !== undefined) system.send(CLOUD_CONTROL_ADDRESS, command)
 }
 
-function chooseZone(cluster: ClusterHosts, pool: NodePool): string | undefined {
+function chooseZone(cluster: ClusterHosts, pool: ResolvedNodePool): string | undefined {
   const workers = listWorkers(cluster)
   const getCost = (zone: string): number => {
     const inZone = workers.filter((worker) => worker.zone === zone)

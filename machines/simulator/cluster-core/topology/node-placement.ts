@@ -2,24 +2,27 @@
 import { type CloudInstance, UNINITIALIZED_TAINT } from '#protocol/cloud'
 import type { KubeletInput } from '#protocol/kubelet'
 import { DEFAULT_NODE_POOL, getCloudProvider, listZones } from '../options/cloud-options.ts'
-import type { NodePool } from '../options/node-options.ts'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedNodePool } from '../options/node-options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { getHostIp } from './addresses.ts'
 
 export interface NodePlacement {
-  readonly pool: NodePool
+  readonly pool: ResolvedNodePool
   readonly zone: string | undefined
 }
 
-const CONTROL_PLANE_POOL: NodePool = { name: 'control-plane', size: 0 }
+const CONTROL_PLANE_POOL: ResolvedNodePool = { name: 'control-plane', size: 0 }
 
-export const listNodePools = ({ nodes, nodePools }: ClusterOptions): readonly [NodePool, ...NodePool[]] => [
+export const listNodePools = ({
+  nodes,
+  nodePools,
+}: ResolvedClusterOptions): readonly [ResolvedNodePool, ...ResolvedNodePool[]] => [
   { name: DEFAULT_NODE_POOL, size: nodes },
   ...nodePools,
 ]
 
 /** Returns the pool and zone of a host. Pools take consecutive node numbers, and use their zones in turn. */
-export function getNodePlacement(options: ClusterOptions, host: string): NodePlacement {
+export function getNodePlacement(options: ResolvedClusterOptions, host: string): NodePlacement {
   const pools = listNodePools(options)
   if (host.startsWith('cp-'))
     return {
@@ -36,14 +39,14 @@ export function getNodePlacement(options: ClusterOptions, host: string): NodePla
 }
 
 /** Returns the instance that a worker runs on, in a cluster with a cloud. */
-export function getCloudInstance(options: ClusterOptions, host: string): CloudInstance {
+export function getCloudInstance(options: ResolvedClusterOptions, host: string): CloudInstance {
   const { pool, zone = '' } = getNodePlacement(options, host)
   const instanceType = pool.instanceType ?? getCloudProvider(options)?.defaultInstanceType ?? ''
   return { name: host, zone, pool: pool.name, instanceType, privateIP: getHostIp(host), state: 'running' }
 }
 
 /** Adds the labels, taints and capacity of a worker's pool and zone to the input of its kubelet. */
-export function withNodePlacement(input: KubeletInput, options: ClusterOptions): KubeletInput {
+export function withNodePlacement(input: KubeletInput, options: ResolvedClusterOptions): KubeletInput {
   const { pool, zone } = getNodePlacement(options, input.node)
   const provider = getCloudProvider(options)
   const spot = pool.spot ? provider?.spot : undefined

@@ -20,7 +20,7 @@ import { ADMIN_USER } from '#protocol/kubectl'
 import type { KubeletInput } from '#protocol/kubelet'
 import { METRICS_SERVER_ADDRESS } from '#protocol/metrics'
 import type { EtcdPeerAddress } from '#protocol/raft'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { resolveSchedulerConfiguration } from '../options/scheduler-options.ts'
 import { getHostIp } from './addresses.ts'
 import { listClusterControllers, listStoredCustomResources } from './controllers.ts'
@@ -30,7 +30,7 @@ import { getCloudStorageObjects, getCsiControllerFlags } from './storage.ts'
 import { FAKE_NODE_PREFIX, getControlPlaneEndpoint, type ProcessInputFactories } from './topology.ts'
 
 /** @param powerOnMs The virtual time at which the cluster's own nodes are first powered on. */
-export const createProcessInputFactories = (options: ClusterOptions, powerOnMs = 0): ProcessInputFactories => ({
+export const createProcessInputFactories = (options: ResolvedClusterOptions, powerOnMs = 0): ProcessInputFactories => ({
   etcd: (host, members) => ({
     name: host,
     members,
@@ -120,7 +120,7 @@ export const createProcessInputFactories = (options: ClusterOptions, powerOnMs =
   }),
 })
 
-const createApiserverInput = (host: string, members: readonly EtcdPeerAddress[], options: ClusterOptions) => ({
+const createApiserverInput = (host: string, members: readonly EtcdPeerAddress[], options: ResolvedClusterOptions) => ({
   etcd: members,
   customResources: options.metricsServer
     ? withMetricsResources(listStoredCustomResources(options))
@@ -138,7 +138,7 @@ const createApiserverInput = (host: string, members: readonly EtcdPeerAddress[],
   extensions: spawnCrdControllers(kubeApiserverActor.at(host)),
 })
 
-const createCniInput = (node: string, options: ClusterOptions) => ({
+const createCniInput = (node: string, options: ResolvedClusterOptions) => ({
   node,
   apiserver: getControlPlaneEndpoint(options),
   runtime: getRuntimeAddress(node, options.runtime),
@@ -150,7 +150,7 @@ const withMetricsResources = memoizeByIdentity((resources: readonly CustomResour
   ...createMetricsApiResources(METRICS_SERVER_ADDRESS),
 ])
 
-function createKubeletInput(host: string, options: ClusterOptions, powerOnMs: number): KubeletInput {
+function createKubeletInput(host: string, options: ResolvedClusterOptions, powerOnMs: number): KubeletInput {
   const { capacity, allocatable } = (getNodesFromClusterDump(options.objects).get(host)?.node.status ?? {}) as Partial<
     Record<string, Resources>
   >

@@ -39,7 +39,7 @@ import { CLUSTER_DNS_IP, ROUTER_ADDRESS, type RouterInput } from '#protocol/pack
 import type { EtcdPeerAddress } from '#protocol/raft'
 import { type ActorAddress, type Address, defineActor, getAddressHost, type SpawnAddress } from '#runtime/contract'
 import { getCloudProvider } from '../options/cloud-options.ts'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { withAddons } from './addon-topology.ts'
 import { buildCloudApiInput, buildCloudControllerManagerInput } from './cloud-topology.ts'
 import { getNodesFromClusterDump } from './dump.ts'
@@ -68,13 +68,14 @@ const CONTAINERD_RESTART_POLICY: UnitRestartPolicy = { firstMs: 5_000, baseMs: 5
 
 const generateNames = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${prefix}-${i + 1}`)
-export const listControlPlaneHosts = ({ controlPlanes }: ClusterOptions): string[] => generateNames('cp', controlPlanes)
+export const listControlPlaneHosts = ({ controlPlanes }: ResolvedClusterOptions): string[] =>
+  generateNames('cp', controlPlanes)
 /** Returns the node names of the cluster dump, if there is one; otherwise `node-1`, `node-2` and so on. */
 export function listWorkerHosts({
   nodes,
   nodePools,
   objects,
-}: Pick<ClusterOptions, 'nodes' | 'nodePools' | 'objects'>): readonly string[] {
+}: Pick<ResolvedClusterOptions, 'nodes' | 'nodePools' | 'objects'>): readonly string[] {
   const dumpedNodes = getNodesFromClusterDump(objects)
   return dumpedNodes.size > 0
     ? [...dumpedNodes.keys()]
@@ -84,14 +85,14 @@ export function listWorkerHosts({
       )
 }
 /** The names that `kwokctl scale node kwok-node --serial-length 1` gives. */
-export const listFakeNodeNames = ({ fakeNodes }: ClusterOptions): string[] =>
+export const listFakeNodeNames = ({ fakeNodes }: ResolvedClusterOptions): string[] =>
   Array.from({ length: fakeNodes }, (_, i) => `${FAKE_NODE_PREFIX}-${i}`)
 /** Returns the etcd member addresses. Members of an external etcd are on placeholder hosts: `etcd-1` and so on. */
-export const listEtcdMembers = ({ etcd }: ClusterOptions): ActorAddress<EtcdMemberProtocol>[] =>
+export const listEtcdMembers = ({ etcd }: ResolvedClusterOptions): ActorAddress<EtcdMemberProtocol>[] =>
   (typeof etcd === 'number' ? generateNames('cp', etcd) : generateNames('etcd', etcd.length)).map((host) =>
     etcdMemberActor.at(host),
   )
-export const usesExternalEtcd = ({ etcd }: ClusterOptions): boolean => typeof etcd !== 'number'
+export const usesExternalEtcd = ({ etcd }: ResolvedClusterOptions): boolean => typeof etcd !== 'number'
 
 /** Builds the machine input of each kind of process. Implemented in `processes.ts`. */
 export interface ProcessInputFactories {
@@ -113,7 +114,7 @@ export interface ProcessInputFactories {
 }
 
 /** Returns all hosts of a cluster in boot order. */
-export function planClusterHosts(options: ClusterOptions, processes: ProcessInputFactories): HostBootPlan[] {
+export function planClusterHosts(options: ResolvedClusterOptions, processes: ProcessInputFactories): HostBootPlan[] {
   const { bootMs } = options
   const plan = (name: string, units: readonly HostUnitInput[]): HostBootPlan => ({ name, input: { bootMs, units } })
   const servers = listApiServers(options)
@@ -146,18 +147,18 @@ const keepApiUnits = ({ name, input }: HostBootPlan): HostBootPlan => ({
   input: { ...input, units: input.units.filter(({ machine }) => API_MACHINES.has(machine)) },
 })
 
-export const listApiServers = (options: ClusterOptions): ActorAddress<KubeApiserverProtocol>[] =>
+export const listApiServers = (options: ResolvedClusterOptions): ActorAddress<KubeApiserverProtocol>[] =>
   listControlPlaneHosts(options).map((host) => kubeApiserverActor.at(host))
 
 /** Returns the address at which nodes and users reach the API: the only API server, or else the load balancer. */
-export function getControlPlaneEndpoint(options: ClusterOptions): ApiServerAddress {
+export function getControlPlaneEndpoint(options: ResolvedClusterOptions): ApiServerAddress {
   const [only, ...others] = listApiServers(options)
   return only === undefined || others.length > 0 ? LOAD_BALANCER_ADDRESS : only
 }
 
 function createControlPlaneUnits(
   host: string,
-  options: ClusterOptions,
+  options: ResolvedClusterOptions,
   processes: ProcessInputFactories,
 ): HostUnitInput[] {
   const members = listEtcdMembers(options)
@@ -211,13 +212,13 @@ function createControlPlaneUnits(
 }
 
 /** A cluster restored from a dump uses the dump's StorageClasses. */
-const needsDefaultStorageClass = (options: ClusterOptions): boolean =>
+const needsDefaultStorageClass = (options: ResolvedClusterOptions): boolean =>
   (options.localVolumes || getCloudStorageObjects(options) !== undefined) &&
   getNodesFromClusterDump(options.objects).size === 0
 
 const createWorkerUnits = (
   host: string,
-  options: ClusterOptions,
+  options: ResolvedClusterOptions,
   processes: ProcessInputFactories,
 ): HostUnitInput[] => [
   createHostServiceUnit(
@@ -251,7 +252,7 @@ function createNetworkUnits(processes: ProcessInputFactories): HostUnitInput[] {
   ]
 }
 
-export function planCloudHost(options: ClusterOptions): HostBootPlan[] {
+export function planCloudHost(options: ResolvedClusterOptions): HostBootPlan[] {
   const provider = getCloudProvider(options)
   if (provider === undefined) return []
   const instances = [...listControlPlaneHosts(options), ...listWorkerHosts(options)]
@@ -260,14 +261,14 @@ export function planCloudHost(options: ClusterOptions): HostBootPlan[] {
   return [{ name: CLOUD_HOST, input: { bootMs: options.bootMs, units } }]
 }
 
-export function planExternalHost({ externalSystems, bootMs }: ClusterOptions): HostBootPlan[] {
+export function planExternalHost({ externalSystems, bootMs }: ResolvedClusterOptions): HostBootPlan[] {
   const units = externalSystems.map(({ name, machine }) =>
     createHostServiceUnit(toExternalSystemAddress(name), machine.id, {}, CONTAINERD_RESTART_POLICY),
   )
   return units.length === 0 ? [] : [{ name: EXTERNAL_SYSTEMS_HOST, input: { bootMs, units } }]
 }
 
-function createCloudControllerManagerUnits(host: string, options: ClusterOptions): HostUnitInput[] {
+function createCloudControllerManagerUnits(host: string, options: ResolvedClusterOptions): HostUnitInput[] {
   const provider = getCloudProvider(options)
   if (provider === undefined) return []
   const input = buildCloudControllerManagerInput(host, listSupportedCloudControllers(provider), options)
@@ -278,7 +279,7 @@ function createCloudControllerManagerUnits(host: string, options: ClusterOptions
 
 const ingressInstallerActor = defineActor<AddonInstallerProtocol>('ingress-installer')
 
-function createIngressInstallerUnit(options: ClusterOptions): HostUnitInput {
+function createIngressInstallerUnit(options: ResolvedClusterOptions): HostUnitInput {
   const requests = buildIngressInstallRequests(options.cloud === undefined ? 'NodePort' : 'LoadBalancer')
   const input = { apiserver: getControlPlaneEndpoint(options), requests }
   return createHostServiceUnit(

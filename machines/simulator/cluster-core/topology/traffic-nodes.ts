@@ -4,7 +4,7 @@ import type { TrafficNodeRole } from '#node/workload/network/traffic'
 import type { RequestSource } from '#node/workload/network/types'
 import { nodeNetworkActor } from '#protocol/cni'
 import { ROUTER_ADDRESS } from '#protocol/packet'
-import type { ClusterOptions } from '../options/options.ts'
+import type { ResolvedClusterOptions } from '../options/options.ts'
 import { getHostIp } from './addresses.ts'
 
 /** The last address of the pod network. */
@@ -12,7 +12,11 @@ const DEFAULT_CLIENT_IP = '10.244.255.254'
 /** Its address is reserved for documentation (RFC 5737). */
 export const OUTSIDE_SOURCE: RequestSource = { ip: '198.51.100.1', firstHop: ROUTER_ADDRESS }
 
-export function createNodeSource({ objects }: ClusterOptions, host: string, role: TrafficNodeRole): RequestSource {
+export function createNodeSource(
+  { objects }: ResolvedClusterOptions,
+  host: string,
+  role: TrafficNodeRole,
+): RequestSource {
   if (role === 'client') return { ip: DEFAULT_CLIENT_IP, firstHop: nodeNetworkActor.at(host) }
   return { ...OUTSIDE_SOURCE, nodeIp: getHostIp(host, objects) }
 }

@@ -1,6 +1,6 @@
 import * as v from 'valibot'
 import { closedObject, stringSchema } from '#base/schema'
-import { type ClusterOptions, type ClusterOptionsInput, resolveClusterOptions } from '#cluster-core/options/options'
+import { type ClusterOptions, type ResolvedClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
 import { clusterOptionsSchema } from '#cluster-core/options/schema'
 import { parseOptions } from '#runtime/options/parse'
 import { type CheckSettings, checkSettingsSchema, getCheckSettingsSchema } from './check-settings.ts'
@@ -17,10 +17,10 @@ const fileSchema = closedObject({
 export const configSchema = closedObject({ ...clusterOptionsSchema.entries, ...fileSchema.entries })
 
 /** The contents of `orrery.config.ts` or `orrery.config.yaml`. A scenario's options and CLI flags take precedence. */
-export type OrreryConfig = ClusterOptionsInput & Readonly<v.InferInput<typeof fileSchema>>
+export type OrreryConfig = ClusterOptions & Readonly<v.InferInput<typeof fileSchema>>
 
 /** The options that a config file sets. */
-export type ParsedConfig = Partial<ClusterOptions> & { readonly check?: CheckSettings }
+export type ParsedConfig = Partial<ResolvedClusterOptions> & { readonly check?: CheckSettings }
 
 /**
  * Validates a config. Omitted options stay omitted, because their defaults depend on the command and its flags.

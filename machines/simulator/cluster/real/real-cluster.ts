@@ -3,7 +3,7 @@
  * kubectl. See docs/decisions/0050-a-real-cluster-is-a-cluster-without-actors.md.
  */
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
-import { type ClusterOptionsInput, resolveClusterOptions } from '#cluster-core/options/options'
+import { type ClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
 import { WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
 import type { RequestResult } from '#node/workload/network/types'
 import { ActorSystem } from '#runtime/actor-system'
@@ -158,7 +158,7 @@ class RealCluster extends Cluster {
  */
 export function createRealCluster(
   connection: RealConnection,
-  options: ClusterOptionsInput,
+  options: ClusterOptions,
   settings: RealClusterSettings = {},
 ): Cluster {
   resolveClusterOptions(options)

@@ -1,10 +1,10 @@
 /** Lets an entry point for Node.js redirect a test to a real cluster. Only it can tell which test a call belongs to. */
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { Emitter } from '#runtime/actor-system/observers'
 
 interface Redirect {
   /** Returns the `Cluster` that takes the place of a simulated one. Naming its type here would be an import cycle. */
-  createCluster(options: ClusterOptionsInput): object
+  createCluster(options: ClusterOptions): object
   /** Called whenever a `Cluster` is used. It throws unless that is the real one. */
   checkUse(cluster: object): void
 }

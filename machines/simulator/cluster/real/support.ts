@@ -1,12 +1,12 @@
 /** What each cluster option does on a real cluster. */
-import type { ClusterOptions, ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions, ResolvedClusterOptions } from '#cluster-core/options/options'
 import { RealClusterError } from './connection.ts'
 
 export const createRefusal = (feature: string, advice = 'run this test in the simulator'): RealClusterError =>
   new RealClusterError(`${feature} is not available on a real cluster; ${advice}`)
 
 /** An option that describes the cluster is ignored. One that adds code or objects to it is refused. */
-const OPTION_SUPPORT: Readonly<Record<keyof ClusterOptions, 'ignored' | 'refused'>> = {
+const OPTION_SUPPORT: Readonly<Record<keyof ResolvedClusterOptions, 'ignored' | 'refused'>> = {
   kubernetesVersion: 'ignored',
   featureGates: 'ignored',
   nodes: 'ignored',
@@ -71,8 +71,10 @@ const isEmpty = (value: unknown): boolean =>
  *
  * @throws {RealClusterError} When the test would mean something else without one of them.
  */
-export function listIgnoredOptions(options: ClusterOptionsInput): string[] {
-  const given = (Object.keys(OPTION_SUPPORT) as (keyof ClusterOptions)[]).filter((name) => !isEmpty(options[name]))
+export function listIgnoredOptions(options: ClusterOptions): string[] {
+  const given = (Object.keys(OPTION_SUPPORT) as (keyof ResolvedClusterOptions)[]).filter(
+    (name) => !isEmpty(options[name]),
+  )
   const refused = given.find((name) => OPTION_SUPPORT[name] === 'refused' && options[name] !== false)
   if (refused !== undefined) throw createRefusal(`the option ${refused}`)
   if (Array.isArray(options.etcd)) throw createRefusal('an external etcd')

@@ -2,7 +2,7 @@
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { ControllerContext, ControllerDefinition } from '#client/controller/definition'
 import { isConflict } from '#client/errors'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import type { WriteRequestContext } from '#control-plane/kube-apiserver/request/context'
 import { isTxnSuccessful } from '#control-plane/kube-apiserver/storage/etcd-requests'
 import type { WebhookCall, WebhookResult } from '#control-plane/kube-apiserver/webhooks/types'
@@ -152,7 +152,7 @@ interface UserFunctionCheck {
 /** Monitors the controllers and webhook functions of a cluster and of its forks. */
 export class UserCodeMonitor {
   private readonly controllers: readonly ControllerDefinition[]
-  private readonly registrations: ClusterOptions['controllers']
+  private readonly registrations: ResolvedClusterOptions['controllers']
   private readonly syncMonitors: UnfinishedSyncMonitor[] = []
   private readonly webhooks: readonly string[]
   /** Whether each external system has been called, by name. */
@@ -162,7 +162,7 @@ export class UserCodeMonitor {
   /** The names of the controllers, by the id of the machine that reconciles an object. */
   private readonly reconcilers: ReadonlyMap<string, string>
 
-  constructor({ controllers, webhooks, externalSystems }: ClusterOptions) {
+  constructor({ controllers, webhooks, externalSystems }: ResolvedClusterOptions) {
     this.externalSystems = new Map(externalSystems.map(({ name }) => [name, false]))
     this.registrations = controllers
     this.controllers = controllers

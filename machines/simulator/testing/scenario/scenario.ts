@@ -8,7 +8,7 @@ import { createCluster } from '#cluster/create'
 import type { KubectlResult } from '#cluster/kubectl-result'
 import { DEFAULT_WITHIN } from '#cluster/waiting'
 import { assertSynchronousResult } from '#cluster-core/condition'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { type Fault, getTrigger } from '#faults/kinds'
 import type { FaultProfile } from '#faults/random'
 import { isAssertionError } from '#runtime/assertion'
@@ -30,7 +30,7 @@ export type ScenarioBody = (context: ScenarioContext) => void | KubectlResult | 
 /** A named cluster test, created by `scenario`. */
 export interface Scenario {
   readonly name: string
-  readonly options: ClusterOptionsInput
+  readonly options: ClusterOptions
   readonly body: ScenarioBody
   /** Defaults for random faults, which flags and test options override. `untilMs` corresponds to the option `until`. */
   readonly faultProfile?: Partial<FaultProfile>
@@ -57,7 +57,7 @@ export interface Scenario {
  */
 export const scenario = (
   name: string,
-  options: ClusterOptionsInput,
+  options: ClusterOptions,
   body: ScenarioBody,
   defaults: Pick<Scenario, 'faultProfile' | 'lookAhead'> = {},
 ): Scenario => ({ ...defaults, name, options, body })

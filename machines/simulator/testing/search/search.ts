@@ -1,6 +1,6 @@
 /** The search driver runs one test many times and shrinks its failures. A strategy chooses the seeds and faults. */
 import { groupBy } from '#base/collections/group-by'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Recording } from '#runtime/record'
 import { explainFailure, explainVerdict, hasPrograms } from '../engine/explain.ts'
@@ -105,7 +105,7 @@ export interface Counterexample extends Diagnostic, Pick<SearchJob, 'variant'> {
   /** With an external operator, how often the run was repeated, and how many of the repeats failed. */
   readonly recurrence?: { readonly failed: number; readonly repeats: number }
   /** The operations of the shrunk run. */
-  readonly recording: Recording<ClusterOptions>
+  readonly recording: Recording<ResolvedClusterOptions>
 }
 
 export interface SearchVerdict<C extends Coverage = Coverage> extends Verdict<C> {

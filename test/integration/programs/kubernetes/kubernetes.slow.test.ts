@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/library/node'
-import { type Cluster, type ClusterOptionsInput, createCluster, scenario } from '#machines/index'
+import { type Cluster, type ClusterOptions, createCluster, scenario } from '#machines/index'
 import { exploreFaults } from '#machines/testing'
 import { IS_SOAK } from '#test/support/soak'
 
@@ -34,7 +34,7 @@ const createPod = (name: string, env: object[] = []) => ({
   },
 })
 
-async function start(program: string, options: ClusterOptionsInput = {}): Promise<Cluster> {
+async function start(program: string, options: ClusterOptions = {}): Promise<Cluster> {
   const cluster = createCluster({ nodes: 1, localVolumes: true, images: await loadImages(program), ...options })
   cluster.apply(MANIFESTS)
   cluster.apply([createPod('app')])

@@ -1,6 +1,6 @@
 /** A sample run for a user's own program. */
 import type { Cluster } from '#cluster/cluster'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import type { Program, ProgramEffect, ProgramInstance } from '#protocol/program'
 import { registerProgram } from '#protocol/program-registry'
 import { buildPod } from '../manifests.ts'
@@ -34,7 +34,7 @@ const program = defineScriptedProgram('watcher.js', 'sample-watcher', () => (inp
   return [{ type: 'http.request', socket, method: 'GET', path: `/api/v1/pods?watch=${socket === 2}`, headers }]
 })
 
-export const PROGRAM_OPTIONS: ClusterOptionsInput = { nodes: 1, images: [{ image: 'watcher', program }] }
+export const PROGRAM_OPTIONS: ClusterOptions = { nodes: 1, images: [{ image: 'watcher', program }] }
 
 export function runProgramScenario(cluster: Cluster): void {
   cluster.apply(`

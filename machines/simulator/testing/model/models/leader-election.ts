@@ -34,9 +34,7 @@ function findLeader(cluster: Cluster): string | undefined {
 const isLeader = (host: string) => (cluster: Cluster) => findLeader(cluster) === host
 
 /** Returns a test for `testModel`: schedulers stop, pause and return, and only a failed leader is replaced. */
-export const createLeaderElectionModel = (
-  options: Partial<ClusterOptions> = {},
-): ModelTest<typeof machine, Cluster> => ({
+export const createLeaderElectionModel = (options: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
   setup: () => {
     const cluster = createCluster({ nodes: 1, ...options, controlPlanes: 2 })

@@ -36,7 +36,7 @@ const describePods = (cluster: Cluster): string =>
 const hasPods = (expected: string) => (cluster: Cluster) => describePods(cluster) === expected
 
 /** Returns a test for `testModel`: a node is partitioned or powered off, and returns before or after the eviction. */
-export const createNodeFailureModel = (options: Partial<ClusterOptions> = {}): ModelTest<typeof machine, Cluster> => ({
+export const createNodeFailureModel = (options: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
   setup: () => {
     const cluster = createCluster({ ...options, nodes: 2 })

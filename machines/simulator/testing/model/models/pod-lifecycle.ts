@@ -36,7 +36,7 @@ const getPod = (cluster: Cluster) => cluster.pod('web').object
 const getContainer = (cluster: Cluster) => getPod(cluster)?.status?.containerStatuses?.[0]
 
 /** Returns a test for `testModel`: a pod is scheduled, fails its probe, crashes, recovers and is deleted. */
-export const createPodLifecycleModel = (options: Partial<ClusterOptions> = {}): ModelTest<typeof machine, Cluster> => ({
+export const createPodLifecycleModel = (options: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
   setup: () => {
     const cluster = createCluster({ ...options, nodes: 1 })

@@ -52,7 +52,7 @@ const hasReplicaSets =
     describeReplicaSets(cluster).join() === expected.join()
 
 /** Returns a test for `testModel`: a Deployment is updated, paused, given a missing image, rolled back and deleted. */
-export const createRolloutModel = (options: Partial<ClusterOptions> = {}): ModelTest<typeof machine, Cluster> => ({
+export const createRolloutModel = (options: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
   setup: () => createCluster({ nodes: 1, ...options }),
   events: {

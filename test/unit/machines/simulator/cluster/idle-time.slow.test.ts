@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { isReady } from '#cluster-core/queries/views'
 import type { Fault } from '#faults/kinds'
 import { TraceRecorder } from '#inspection/recorder'
@@ -18,7 +18,7 @@ const createPod = (container: object): string =>
     spec: { containers: [{ name: 'app', image: 'busybox', command: ['sleep', 'infinity'], ...container }] },
   })
 
-function startIdleCluster(options: ClusterOptionsInput = {}): Cluster {
+function startIdleCluster(options: ClusterOptions = {}): Cluster {
   const cluster = createCluster({ nodes: 2, ...options })
   cluster.run('30s')
   return cluster

@@ -3,7 +3,7 @@ import { type ClusterOptions, resolveClusterOptions } from '#cluster-core/option
 import { createProcessInputFactories } from '#cluster-core/topology/processes'
 import { listApiServers, listEtcdMembers, planClusterHosts } from '#cluster-core/topology/topology'
 
-const listUnitsByHost = (options: Partial<ClusterOptions>): Record<string, string[]> => {
+const listUnitsByHost = (options: ClusterOptions): Record<string, string[]> => {
   const resolved = resolveClusterOptions(options)
   const hosts = planClusterHosts(resolved, createProcessInputFactories(resolved))
   return Object.fromEntries(hosts.map(({ name, input }) => [name, input.units.map(({ address }) => address)]))

@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
 import { matchers } from '#cli/library/vitest/matchers'
 import type { Cluster } from '#cluster/cluster'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { checkScenario, runModel } from '#machines/testing'
 import { executeScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { deployed, runBody, webDeployment } from './fixtures.ts'
@@ -114,7 +114,7 @@ describe('a correct scenario passes without a warning beside', () => {
       ),
     )
 
-  test.each<[string, ScenarioBody, ClusterOptionsInput?]>([
+  test.each<[string, ScenarioBody, ClusterOptions?]>([
     ['a node that stays off', losingTheSpareNode, { nodes: 2 }],
     ['an idle autoscaler', applying(AUTOSCALER), { nodes: 1, metricsServer: true }],
     ['an autoscaler without metrics', applying(AUTOSCALER)],

@@ -3,7 +3,7 @@ import { assign, createMachine } from 'xstate'
 import { showLookAheadProgress } from '#cli/output/look-ahead-progress'
 import { defineController } from '#cluster/controller-runtime/define-controller'
 import type { Traffic } from '#cluster/traffic'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { setLookAheadListener } from '#testing/engine/progress'
 import { formatLookAhead, judge } from '#testing/engine/verdict'
@@ -32,7 +32,7 @@ const cronJob = (schedule: string) =>
 const SERVICE =
   '{apiVersion: v1, kind: Service, metadata: {name: db}, spec: {selector: {app: db}, ports: [{port: 80}]}}'
 
-const runOn = (cluster: ClusterOptionsInput, body: ScenarioBody, options?: RunScenarioOptions) =>
+const runOn = (cluster: ClusterOptions, body: ScenarioBody, options?: RunScenarioOptions) =>
   executeScenario(scenario('test', cluster, body), options)
 
 describe('a node that loses power at the end of the script', () => {

@@ -144,7 +144,7 @@ test('a scripted trigger must fire, but a crash of a process that is down only w
   expect(runCrash()).toMatchObject({ status: 'passed', warnings: [{ kind: 'name' }] })
 })
 
-const runWithOptions = (options: Partial<ClusterOptions>, manifest: string) =>
+const runWithOptions = (options: ClusterOptions, manifest: string) =>
   executeScenario(
     scenario('test', { nodes: 0, ...options }, (s) => {
       s.apply(manifest)

@@ -5,7 +5,7 @@ import { expect } from 'vitest'
 import { checkManifests } from '#check/check-manifests'
 import { runCommand } from '#cli/commands/run'
 import type { Cluster } from '#cluster/cluster'
-import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { ClusterOptions } from '#cluster-core/options/options'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import type { Verdict } from '#testing/engine/verdict'
 import { executeScenario, type RunScenarioOptions, type ScenarioBody, scenario } from '#testing/scenario/scenario'
@@ -43,7 +43,7 @@ export function summarize({ status, warnings, failures }: Pick<Verdict, 'status'
 }
 
 /** Runs `body` while `web` must stay available. With cluster options, it boots a cluster instead of forking one. */
-export function runBesideWeb(body: ScenarioBody, cluster?: ClusterOptionsInput, options?: RunScenarioOptions): string {
+export function runBesideWeb(body: ScenarioBody, cluster?: ClusterOptions, options?: RunScenarioOptions): string {
   const script: ScenarioBody = (context) => {
     if (cluster !== undefined) context.apply(webDeployment('resources: {requests: {cpu: 100m}}'))
     context.runUntil(isWebUp)

@@ -31,7 +31,7 @@ const KINDS = [
   'VolumeAttachment',
 ]
 
-test.each<Partial<ClusterOptions>>([{ localVolumes: true }, { cloud: 'aws', zones: 2 }])(
+test.each<ClusterOptions>([{ localVolumes: true }, { cloud: 'aws', zones: 2 }])(
   'final states that differ only in placement and allocations are equal with %j',
   (options) => {
     const deploy = scenario('', { nodes: 2, ...options }, ({ apply, runUntil, run }) => {
