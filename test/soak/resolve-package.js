@@ -2,12 +2,12 @@
  * A module hook (`node --import`) that resolves the package's name to its source. The example scenarios import it by
  * name, and must get the same simulator as the soak instead of the build.
  */
-import { createRequire, register } from 'node:module'
-import { isMainThread } from 'node:worker_threads'
+import { createRequire } from 'node:module'
+import { registerHooks } from '../support/register-hooks.js'
 
 const { paths } = createRequire(import.meta.url)('../../tsconfig.json').compilerOptions
 
-if (isMainThread) register(import.meta.url)
+registerHooks(import.meta.url, { resolve })
 
 export function resolve(specifier, context, nextResolve) {
   const file = paths[specifier]?.[0]
