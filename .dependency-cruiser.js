@@ -44,8 +44,6 @@ const MACHINE_PACKAGES = [
   '@noble/curves',
   '@noble/hashes',
   '@scure/base',
-  'acorn',
-  'acorn-walk',
   'asn1js',
   'fast-equals',
   'fastest-levenshtein',

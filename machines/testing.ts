@@ -16,7 +16,6 @@ export type {
 } from '#cluster/options/check-settings'
 export type { FaultProfile } from '#faults/random'
 export type { StateFunction } from '#inspection/lifecycle/states'
-export type { RetriedCondition } from '#testing/engine/goal'
 export type { AlwaysHandle, ClusterPredicate } from '#testing/engine/properties'
 export {
   type Coverage,

@@ -6,14 +6,16 @@ import { WaitTimeoutError } from '#cluster/checked-waits'
 import { Cluster } from '#cluster/cluster'
 import { RealClusterError } from '#cluster/real/connection'
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
+import { isBlockFailure } from '#cluster-core/condition'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import type { ApiObject } from '#protocol/objects'
 import { ActorHandle } from '#runtime/actor-handle'
+import { isAssertionError } from '#runtime/assertion'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { explainFailure } from '#testing/engine/explain'
-import type { RetriedCondition } from '#testing/engine/goal'
 import { canLookAhead } from '#testing/engine/look-ahead'
+import type { ClusterPredicate } from '#testing/engine/properties'
 import { runTest, type TestRun } from '#testing/engine/run'
 import { type RunOptions, runOptionsSchema } from '#testing/engine/run-options'
 import {
@@ -41,13 +43,13 @@ export interface ClusterMatchers {
   /** Every workload of the cluster becomes ready and stays ready, as for `Cluster.waitForReady`. */
   toBecomeReady(options?: WaitOptions): void
   /** The condition becomes true and stays true, as for a scenario's `eventually`. */
-  toEventuallySatisfy(condition: RetriedCondition, options?: WaitOptions): void
+  toEventuallySatisfy(condition: ClusterPredicate, options?: WaitOptions): void
   /**
    * The condition holds from now on, as for a scenario's `always()`. It is checked for one stability window, and then
    * in a copy of the cluster that runs ahead to later timers, so it must query the cluster that it receives. With
    * `stableFor`, the copy runs only if `lookAhead` is given too.
    */
-  toAlwaysSatisfy(condition: RetriedCondition, options?: Pick<RunOptions, 'stableFor' | 'lookAhead'>): void
+  toAlwaysSatisfy(condition: ClusterPredicate, options?: Pick<RunOptions, 'stableFor' | 'lookAhead'>): void
   /** The cluster has an Event with this reason, optionally about one object such as `pod/web-0`. */
   toHaveEvent(reason: string, object?: string): void
   /** The object or view has this status condition. `status` defaults to `'True'`. */
@@ -127,7 +129,9 @@ function runClusterMatcher(
   if (failure !== undefined && !CONDITION_FAILURE_KINDS.includes(failure.kind)) throw error
   const lastException =
     failure?.kind === 'eventually' || failure?.kind === 'always' ? (error as Error).cause : undefined
-  if (state.isNot && lastException !== undefined) throw lastException
+  // A typing mistake in the condition must not satisfy `.not`.
+  const isFailedAssertion = isBlockFailure(lastException) && isAssertionError(lastException)
+  if (state.isNot && lastException !== undefined && !isFailedAssertion) throw lastException
   const remarks = formatWarningsAndUnchecked({ inconclusive, warnings: [] })
   if (inconclusive.length > 0 && (failure === undefined || state.isNot)) {
     if (received.real === undefined) throw new UsageError(remarks.join('\n'))

@@ -1,7 +1,9 @@
 /** Run-time checks of user-supplied functions, which may come from plain JavaScript. */
 import { withCheckedStateNames } from '#runtime/actor-handle'
-import { isAssertionError } from '#runtime/contract'
+import { formatException, isAssertionError } from '#runtime/assertion'
 import { UsageError } from '#runtime/options/usage-error'
+
+export const PASSES_ADVICE = 'If it is a block of assertions, wrap it in passes(…).'
 
 const PROGRAMMING_ERRORS = [TypeError, ReferenceError, RangeError, UsageError]
 
@@ -39,5 +41,36 @@ export function evaluateClusterPredicate<T>(
   const result = withCheckedStateNames(() => condition(argument))
   if (typeof result === 'boolean' || result === undefined) return result
   assertSynchronousResult(result, `${label}: the condition`)
-  throw new UsageError(`${label}: the condition must return a boolean, got ${result === null ? 'null' : typeof result}`)
+  const type = result === null ? 'null' : typeof result
+  // The matchers of Chai, and some of vitest's, return an object.
+  const advice = type === 'object' ? `. ${PASSES_ADVICE}` : ''
+  throw new UsageError(`${label}: the condition must return a boolean, got ${type}${advice}`)
 }
+
+/** The outcome of one call of a condition. */
+export interface Attempt {
+  /** Undefined means that an object that the condition reads does not exist. */
+  readonly value: boolean | undefined
+  /** The exception that has made the value false. The key is absent if the condition has returned. */
+  readonly error?: unknown
+}
+
+/** Explains why the last attempt of a wait was not true, unless the condition has simply returned false. */
+export function describeLastAttempt(attempt: Attempt): string[] {
+  if ('error' in attempt) return [`The last attempt threw: ${formatException(attempt.error)}`]
+  if (attempt.value !== undefined) return []
+  return [`The condition returned undefined, and only true holds. ${PASSES_ADVICE}`]
+}
+
+/** The exceptions are marked instead of wrapped, so that a test runner still prints their diff and their stack. */
+const blockFailures = new WeakSet<object>()
+
+/** Notes that a block in `passes` has thrown `error`, and returns the exception to throw on. */
+export function markBlockFailure(error: unknown): object {
+  const failure = typeof error === 'object' && error !== null ? error : new Error(String(error))
+  blockFailures.add(failure)
+  return failure
+}
+
+/** Whether an exception comes from a block in `passes`, and so means only that the condition is false. */
+export const isBlockFailure = (error: unknown): boolean => blockFailures.has(error as object)

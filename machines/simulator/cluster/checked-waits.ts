@@ -1,7 +1,7 @@
 /** The waits of a `Cluster` that throw at their limit, and so count as checks. */
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
-import { evaluateClusterPredicate } from '#cluster-core/condition'
+import { type Attempt, describeLastAttempt, evaluateClusterPredicate, isBlockFailure } from '#cluster-core/condition'
 import { PreconditionError } from '#cluster-core/precondition'
 import { isUnmodelledBehaviour, UnmodelledFeatureError } from '#cluster-core/queries/assumptions'
 import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
@@ -70,7 +70,11 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
   if (stableForMs) throw new UsageError('runUntil has no stability window; use eventually or waitForReady')
   cluster.clock.checkedWaits++
   const name = String(condition).slice(0, 200)
-  const evaluate = (): boolean | undefined => evaluateClusterPredicate<C>(condition, cluster, 'runUntil')
+  let lastAttempt: Attempt = { value: false }
+  const evaluate = (): boolean | undefined => {
+    lastAttempt = attemptCondition(cluster, condition)
+    return lastAttempt.value
+  }
   const ownLog = new ReadLog(cluster.reader)
   const [tracked, log] = cluster.queries.listener?.onWait(cluster, name, evaluate) ?? [
     () => ownLog.record(evaluate),
@@ -81,7 +85,19 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
   rejectUnmodelled(cluster)
   if (met) return
   cluster.reader.mirror?.requireEveryWrite('runUntil', startMs, log.mirroredResources)
-  throw new WaitTimeoutError(`not within ${within}: ${name}`, cluster, describeUnmetCondition(cluster, log))
+  const unmet = describeUnmetCondition(cluster, log)
+  const details = [...describeLastAttempt(lastAttempt), ...unmet.details]
+  throw new WaitTimeoutError(`not within ${within}: ${name}`, cluster, { ...unmet, details })
+}
+
+function attemptCondition<C extends WaitTarget>(cluster: C, condition: (cluster: C) => unknown): Attempt {
+  try {
+    return { value: evaluateClusterPredicate(condition, cluster, 'runUntil') }
+  } catch (error) {
+    // An actor or an observer can throw while the block waits for a response.
+    if (!isBlockFailure(error) || error === cluster.clock.lastError) throw error
+    return { value: false, error }
+  }
 }
 
 export function waitForReady(cluster: WaitTarget, options: WaitOptions | undefined, defaults: WaitOptions): void {

@@ -55,6 +55,8 @@ export class ClusterClock {
   checkedWaits = 0
   /** Whether actors, observers or the peer are running, as opposed to the code that waits for them. */
   isStepping = false
+  /** The last exception of an actor or an observer. */
+  lastError: unknown
   private readonly system: ActorSystem
   private readonly source: ClockSource
   /** The revision up to which writes have been checked for being heartbeats. */
@@ -142,6 +144,7 @@ export class ClusterClock {
   }
 
   readonly reportError = (error: unknown): void => {
+    this.lastError = error
     for (const listener of this.activeErrorListeners) listener(error)
   }
 

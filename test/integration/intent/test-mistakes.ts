@@ -1,4 +1,5 @@
 import { expect } from 'vitest'
+import { passes } from '#testing/engine/passes'
 import { type Body, type IntentCase, once } from './case.ts'
 import { budget, configMap, deployment, gracefulStop, job, onNode, service } from './manifests.ts'
 
@@ -134,13 +135,19 @@ export const cases: IntentCase[] = [
       apply(deployment('web', 1))
       waitForReady()
       kubectl.scale('deployment/web', 3)
-      eventually('three replicas are available', (c) => {
-        expect(c.deployment('web').availableReplicas).toBe(3)
-      })
+      eventually(
+        'three replicas are available',
+        passes((c) => {
+          expect(c.deployment('web').availableReplicas).toBe(3)
+        }),
+      )
       kubectl.scale('deployment/web', 1)
-      eventually('one replica is left', (c) => {
-        expect(c.get('pods')).toHaveLength(1)
-      })
+      eventually(
+        'one replica is left',
+        passes((c) => {
+          expect(c.get('pods')).toHaveLength(1)
+        }),
+      )
     },
   ),
   once('A condition in braces forgets to return its result.', 'not-passed', { nodes: 1 }, ({ apply, always, run }) => {
@@ -161,9 +168,12 @@ export const cases: IntentCase[] = [
   ),
   once('An expectation inside a wait lacks its matcher.', 'warned', { nodes: 1 }, ({ apply, eventually }) => {
     apply(deployment('web', 1, { pod: { nodeSelector: { disk: 'ssd' } } }))
-    eventually('a replica is available', (c) => {
-      expect(c.deployment('web').availableReplicas === 1)
-    })
+    eventually(
+      'a replica is available',
+      passes((c) => {
+        expect(c.deployment('web').availableReplicas === 1)
+      }),
+    )
   }),
   once(
     'A rollout that recreates all pods drops requests after the script ends.',

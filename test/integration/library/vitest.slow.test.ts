@@ -9,6 +9,7 @@ import { assertScenario } from '#cli/library/vitest/scenario-test'
 import { type LoadedScenario, loadScenarios } from '#cli/test/load'
 import { createCluster, type ScenarioBody } from '#machines/index'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/unit/cli/helpers'
+import { passes } from '#testing/engine/passes'
 import { runScenario } from '#testing/scenario/scenario'
 
 const directory = createTempDirectory()
@@ -42,6 +43,12 @@ test('a matcher that is inconclusive, or whose condition throws, fails with and 
   expect(() => expect(cluster).not.toHaveEvent('BackOff', 'pod/wbe')).toThrow(/never existed/)
   expect(() => expect(cluster).not.toAlwaysSatisfy(() => undefined, { stableFor: 0 })).toThrow(/never true/)
   expect(() => expect(cluster).not.toEventuallySatisfy(() => expect.fail('inner'), quickly)).toThrow('inner')
+  const malformed = passes(() => JSON.parse('{'))
+  expect(() => expect(cluster).not.toEventuallySatisfy(malformed, quickly)).toThrow(SyntaxError)
+  expect(cluster).not.toEventuallySatisfy(
+    passes((c) => expect(c.get('nodes')).toEqual([])),
+    quickly,
+  )
 })
 
 test("a matcher needs an actor's address to match, but not a fault that may fire later", () => {

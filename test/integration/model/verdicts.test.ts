@@ -1,9 +1,11 @@
 /** The rules of a verdict, for models on a simulated cluster. */
+
 import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { type ModelTest, runModel } from '#machines/testing'
+import { passes } from '#testing/engine/passes'
 import { buildObject, buildPod } from '#testing/graph/manifests'
 
 const booted = createCluster({ nodes: 1, seed: 7 })
@@ -46,7 +48,7 @@ describe('conditions', () => {
   })
 
   test('are retried when they throw, and show the last exception', async () => {
-    const condition = (c: Cluster) => expect(c.pod('web').ready).toBe(true)
+    const condition = passes((c) => expect(c.pod('web').ready).toBe(true))
     expect((await runWithReady(condition)).status).toBe('passed')
     const { failures } = await runWithReady({ condition, within: '1ms' })
     expect(failures[0]?.details).toContainEqual(expect.stringContaining('threw: expected false to be true'))

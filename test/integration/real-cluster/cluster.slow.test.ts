@@ -7,6 +7,7 @@ import { listIgnoredOptions } from '#cluster/real/support'
 import { addStorageWriteListener } from '#control-plane/kube-apiserver/storage/write-listeners'
 import type { ApiObject } from '#protocol/objects'
 import { ScriptedConnection } from '#test/support/scripted-connection'
+import { passes } from '#testing/engine/passes'
 import type { ScenarioContext } from '#testing/scenario/context'
 import { type RunScenarioOptions, runScenario, scenario } from '#testing/scenario/scenario'
 
@@ -179,7 +180,7 @@ describe('always', () => {
   test('fails on a transient state that an assertion finds in a whole view', () => {
     server.write(deployment(2))
     writeAt(500, deployment(1), deployment(2))
-    const hasTwo = (c: Cluster) => expect(c.deployment('web')).toMatchObject({ availableReplicas: 2 })
+    const hasTwo = passes((c) => expect(c.deployment('web')).toMatchObject({ availableReplicas: 2 }))
     expect(play((s) => s.always('two', hasTwo))).toMatch(/^failed/)
   })
 

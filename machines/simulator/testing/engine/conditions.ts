@@ -4,8 +4,8 @@ import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import { getClusterObservers } from '#faults/observers'
 import { UsageError } from '#runtime/options/usage-error'
 import { type Action, type ActionKind, mayHaveEffect, observeActions, UNCHECKED_ACTION } from './actions.ts'
-import { ConditionInterpreter, type ConditionSource } from './condition-interpreter.ts'
-import { Goal, type GoalDefinition, type RetriedCondition } from './goal.ts'
+import { ConditionInterpreter } from './condition-interpreter.ts'
+import { Goal, type GoalDefinition } from './goal.ts'
 import { awaitDecision, OpenGoals } from './open-goals.ts'
 import {
   type AlwaysHandle,
@@ -22,12 +22,6 @@ import { awaitStabilityWindow, awaitTimedFaults } from './settle-period.ts'
 export type GoalRequest = Omit<GoalDefinition, 'wait'> & { readonly options?: WaitOptions | undefined }
 
 export class Conditions {
-  /**
-   * The number of assertions that `always` conditions have made.
-   *
-   * @internal
-   */
-  invariantAssertionCount = 0
   private readonly run: RunContext
   private readonly earlierWaits: number
   private readonly conditions: Condition[] = []
@@ -75,33 +69,21 @@ export class Conditions {
     return this.goals.undecided
   }
 
-  /** @param source The user's function, if `predicate` only wraps it. */
-  always(name: string, predicate: RetriedCondition, source: ConditionSource = predicate): AlwaysHandle {
+  always(name: string, predicate: ClusterPredicate): AlwaysHandle {
     const { cluster, names, generatedFaults } = this.run
     this.requireValidCondition('always', name, predicate)
     if (!this.conditions.some(({ kind }) => kind === 'always')) this.countAction({ isOrigin: true })
     cluster.clock.catchUp()
-    const interpreter = new ConditionInterpreter(this.run, 'always', name, source)
-    let failedAssertion: unknown
-    const condition = new Condition(cluster, 'always', name, () => {
-      const { assertionCount } = this.run
-      try {
-        const { value, error } = interpreter.attempt(() => predicate(cluster))
-        failedAssertion = error
-        return value
-      } finally {
-        this.invariantAssertionCount += this.run.assertionCount - assertionCount
-      }
-    })
+    const condition = this.createCondition('always', name, predicate)
     const period = generatedFaults.addTestedPeriod(cluster.now, Infinity)
     const verify = (): void => {
       if (this.isAbandoned) return
       condition.requireEveryWrite(cluster)
       condition.evaluate(cluster, names, (result) => {
-        // The confirmation calls the predicate again, which overwrites `failedAssertion`.
-        const assertion = failedAssertion
+        // The confirmation calls the predicate again, which overwrites the last attempt.
+        const { error } = condition.lastAttempt
         condition.confirmViolation(cluster, result)
-        requireInvariant(condition, result, cluster.now, assertion)
+        requireInvariant(condition, result, cluster.now, error)
       })
     }
     this.conditions.push(condition)
@@ -143,7 +125,7 @@ export class Conditions {
 
   sometimes(name: string, predicate: ClusterPredicate): void {
     this.requireValidCondition('sometimes', name, predicate)
-    const condition = new Condition(this.run.cluster, 'sometimes', name, predicate)
+    const condition = this.createCondition('sometimes', name, predicate)
     this.conditions.push(condition)
     this.settledAtMs = undefined
     this.run.monitor(() => {
@@ -158,7 +140,7 @@ export class Conditions {
    * Advances time until the condition is true. The condition must then stay true for its stability window, which
    * overlaps later waits and is completed before the script's next action, or else in the settle period.
    */
-  eventually(name: string, predicate: RetriedCondition, options?: WaitOptions): void {
+  eventually(name: string, predicate: ClusterPredicate, options?: WaitOptions): void {
     const { goals } = this
     const { cluster } = this.run
     const goal = this.createGoal({ name, predicate, options })
@@ -289,6 +271,11 @@ export class Conditions {
       throw new UsageError(`${kind} takes a name and a function: ${kind}('web is ready', (c) => c.pod('web').ready)`)
     if (this.isFinished)
       throw new UsageError(`${kind}: ${name}: registered after the scenario ended. Remove timers and callbacks.`)
+  }
+
+  private createCondition(kind: 'always' | 'sometimes', name: string, predicate: ClusterPredicate): Condition {
+    const interpreter = new ConditionInterpreter(this.run, kind, name)
+    return new Condition(this.run.cluster, kind, name, (cluster) => interpreter.attempt(() => predicate(cluster)))
   }
 
   private createGoal({ options, ...definition }: GoalRequest): Goal {

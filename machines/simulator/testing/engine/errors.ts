@@ -10,7 +10,7 @@ import { StorageUnavailableError } from '#cluster-core/queries/object-reader'
 import { SchedulerPluginError } from '#control-plane/kube-scheduler/plugins/custom'
 import { builtInMachines } from '#machines/catalogue'
 import { MachineCrashedError } from '#runtime/actor-system'
-import { isAssertionError } from '#runtime/contract'
+import { formatException, isAssertionError } from '#runtime/assertion'
 import { UsageError } from '#runtime/options/usage-error'
 import { UnsupportedActorError } from '#runtime/xstate/validate'
 import { describeStoppedActors } from './targets.ts'
@@ -36,6 +36,10 @@ const AUTHORING_ERRORS = [UsageError, UnsupportedActorError, InvalidManifestErro
  * other class may be the application's fault, as a SyntaxError from parsing its output is.
  */
 export const isAuthoringError = (error: unknown): boolean => AUTHORING_ERRORS.some((type) => error instanceof type)
+
+/** Whether an exception of a condition may mean that it is false. The others end the test wherever they are thrown. */
+export const isRetryable = (error: unknown): boolean =>
+  !(error instanceof RunEndedError || error instanceof StorageUnavailableError || isAuthoringError(error))
 
 /** Whether an exception reports a problem in the cluster or a failed assertion, as opposed to a programming error. */
 export const isClusterError = (error: unknown): boolean =>
@@ -98,27 +102,7 @@ function describeError(error: unknown, cluster: Cluster): DiagnosticInput {
 
 /** Describes an exception from the test's own code. The file and line distinguish one assertion from another. */
 export function describeAssertion(error: unknown): DiagnosticInput {
-  const message = splitCharacterDiff((error instanceof Error && error.message) || String(error))
-  return { kind: 'assertion', property: `assertion${formatLocation(error)}`, message }
-}
-
-// oxlint-disable-next-line no-control-regex
-const COLOURED_CHARACTER = /\u001b\[(?<colour>3[129])m(?<character>.)\u001b\[39m/gs
-const CHARACTER_DIFF = new RegExp(`(?:${COLOURED_CHARACTER.source}){3,}`, 'gs')
-const [EXPECTED_COLOUR, ACTUAL_COLOUR] = ['31', '32']
-
-/**
- * Splits node:assert's coloured diff into the actual and the expected string, which it has interleaved. Reports
- * drop colours, and the output filter would not recognize a Secret that is mixed with other characters.
- */
-function splitCharacterDiff(message: string): string {
-  return message.replaceAll(CHARACTER_DIFF, (diff) => {
-    const readWithout = (omitted: string): string =>
-      diff.replaceAll(COLOURED_CHARACTER, (_, colour: string, character: string) =>
-        colour === omitted ? '' : character,
-      )
-    return `${readWithout(EXPECTED_COLOUR)}\n${readWithout(ACTUAL_COLOUR)}`
-  })
+  return { kind: 'assertion', property: `assertion${formatLocation(error)}`, message: formatException(error) }
 }
 
 /** The file and line of the innermost stack frame outside libraries. Transpilers do not keep columns. */

@@ -2,35 +2,22 @@
 import type { Cluster } from '#cluster/cluster'
 import { describeUnmetCondition } from '#cluster/readiness'
 import { isFullWindow, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
+import { type Attempt, describeLastAttempt } from '#cluster-core/condition'
 import { describeEtcdProblems } from '#cluster-core/queries/etcd-status'
 import { type FaultState, listScheduledFaults, type ScheduledFault } from '#faults/schedule'
 import { isEvaluatingCondition, withoutReportingReads } from '#runtime/reads'
-import {
-  type Attempt,
-  ConditionInterpreter,
-  type ConditionSource,
-  describeLastAttempt,
-  type InterpreterContext,
-} from './condition-interpreter.ts'
+import { ConditionInterpreter, type InterpreterContext } from './condition-interpreter.ts'
 import { RunEndedError } from './errors.ts'
 import type { NameTracker } from './names.ts'
-import { Condition, StabilityWindow } from './properties.ts'
+import { type ClusterPredicate, Condition, StabilityWindow } from './properties.ts'
 import type { DiagnosticInput } from './verdict.ts'
-
-/**
- * The condition of an `eventually` or an `always`. It holds if it returns `true`, or if it returns nothing after calling
- * `expect` or the scenario's `assert`. If it throws, an `eventually` retries it, and an `always` fails.
- */
-export type RetriedCondition = (cluster: Cluster) => boolean | undefined | void
 
 /** Returns details for the report of a failed `eventually`, and optionally the object that the report should name. */
 export type ExplainFailure = () => Pick<DiagnosticInput, 'object' | 'details' | 'harms'>
 
 export interface GoalDefinition {
   readonly name: string
-  readonly predicate: RetriedCondition
-  /** The user's function, if `predicate` only wraps it. @internal */
-  readonly source?: ConditionSource
+  readonly predicate: ClusterPredicate
   /** Is called after each call of `predicate`. @internal */
   readonly onAttempt?: (isTrue: boolean) => void
   /** While this returns true, the condition counts as true, and is not called. @internal */
@@ -48,6 +35,7 @@ export interface GoalDefinition {
 /** The parts of `TestRun` that a `Goal` uses. */
 export interface GoalContext extends InterpreterContext {
   readonly cluster: Cluster
+  warn(warning: DiagnosticInput): void
 }
 
 /**
@@ -83,14 +71,13 @@ export class Goal {
   private nextConfirmationMs = -Infinity
   private nextPollMs = -Infinity
   private isFirstAttempt = true
-  private lastAttempt: Attempt = { value: false }
 
   constructor(run: GoalContext, names: NameTracker, definition: GoalDefinition) {
     this.run = run
     this.names = names
     this.definition = definition
-    const { name, predicate, source = predicate } = definition
-    this.interpreter = new ConditionInterpreter(run, 'eventually', name, source)
+    const { name } = definition
+    this.interpreter = new ConditionInterpreter(run, 'eventually', name)
     this.condition = new Condition(run.cluster, 'eventually', name, (cluster) => this.attempt(cluster))
   }
 
@@ -240,17 +227,17 @@ export class Goal {
     return false
   }
 
-  private attempt(cluster: Cluster): boolean | undefined {
+  private attempt(cluster: Cluster): Attempt {
     const { predicate, isWaived, onAttempt } = this.definition
     const { now } = cluster.clock
     try {
-      if (isWaived?.()) return true
-      this.lastAttempt = this.interpreter.attempt(() => predicate(cluster))
-      const { value } = this.lastAttempt
+      if (isWaived?.()) return { value: true }
+      const attempt = this.interpreter.attempt(() => predicate(cluster))
+      const { value } = attempt
       if (onAttempt !== undefined) withoutReportingReads(() => onAttempt(value === true))
       if (this.isFirstAttempt && value === true && cluster.clock.now === now) this.warnOfCumulativeReads()
       this.isFirstAttempt = false
-      return value
+      return attempt
     } finally {
       this.advancesTime ||= cluster.clock.now > now
     }
@@ -275,7 +262,8 @@ export class Goal {
 
   /** Creates the error for an expired timeout. If the last evaluation threw, its exception becomes the `cause`. */
   private createTimeoutError(): RunEndedError {
-    const { condition, lastAttempt } = this
+    const { condition } = this
+    const { lastAttempt } = condition
     const inconclusiveReason =
       condition.findStaleReads() ?? (condition.isVacuous ? condition.findVacuousTruth() : undefined)
     if (inconclusiveReason !== undefined) return new RunEndedError('inconclusive', inconclusiveReason)

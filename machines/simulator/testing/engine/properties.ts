@@ -3,7 +3,7 @@
 import type { Cluster } from '#cluster/cluster'
 import { computeDefaultWindowMs } from '#cluster/readiness'
 import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#cluster/waiting'
-import { evaluateClusterPredicate } from '#cluster-core/condition'
+import { type Attempt, describeLastAttempt, evaluateClusterPredicate } from '#cluster-core/condition'
 import type { ObjectMirror } from '#cluster-core/queries/object-mirror'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
@@ -11,19 +11,27 @@ import { withoutReportingReads } from '#runtime/reads'
 import { describeAssertion, RunEndedError } from './errors.ts'
 import type { NameTracker } from './names.ts'
 import { Reads } from './reads.ts'
+import type { DiagnosticInput } from './verdict.ts'
 
-/** A synchronous predicate. It holds only if it returns `true`; `undefined` means that the object does not exist. */
+/**
+ * A synchronous condition. It holds only if it returns `true`; `undefined` means that the object does not exist. Wrap a
+ * block of assertions in `passes`.
+ */
 export type ClusterPredicate = (cluster: Cluster) => boolean | undefined
 
 export class Condition extends Reads {
   wasTrue = false
+  lastAttempt: Attempt = { value: false }
   private readonly predicate: ClusterPredicate
   private readonly sinceMs: number
   private evaluatedRevision = Infinity
 
-  constructor(cluster: Cluster, kind: Condition['kind'], name: string, predicate: ClusterPredicate) {
+  constructor(cluster: Cluster, kind: Condition['kind'], name: string, attempt: (cluster: Cluster) => Attempt) {
     super(cluster, kind, name)
-    this.predicate = predicate
+    this.predicate = (target) => {
+      this.lastAttempt = attempt(target)
+      return this.lastAttempt.value
+    }
     this.sinceMs = cluster.clock.now
   }
 
@@ -97,7 +105,8 @@ export class Condition extends Reads {
   }
 }
 
-export const NEVER_TRUE_REMARK = 'never true, so nothing was checked; look for a missing return'
+export const NEVER_TRUE_REMARK =
+  'never true, so nothing was checked; return a boolean, or wrap a block of assertions in passes(…)'
 
 /**
  * @param failedAssertion The exception that made the result false, if any. It becomes the error's `cause`.
@@ -170,6 +179,11 @@ export interface AlwaysHandle {
   end(): void
 }
 
+function describeNeverTrue(condition: Condition): DiagnosticInput {
+  if (condition.kind === 'always') return condition.describe(NEVER_TRUE_REMARK)
+  return { ...condition.describe('never true'), details: describeLastAttempt(condition.lastAttempt) }
+}
+
 /** Requires each `always` and `sometimes` to have been true at least once. `problem` is set for those never true. */
 export function listTruthRequirements(conditions: readonly Condition[]) {
   const counts = new Map<string, number>()
@@ -177,13 +191,12 @@ export function listTruthRequirements(conditions: readonly Condition[]) {
     .filter(({ kind }) => kind !== 'eventually')
     .map((condition) => {
       const { kind, name, wasTrue } = condition
-      const remark = kind === 'always' ? NEVER_TRUE_REMARK : 'never true'
       const vacuous = condition.findVacuousTruth()
       const outcome = kind === 'always' || vacuous ? 'inconclusive' : 'failed'
       // Conditions that share a name are numbered, so that each has its own ID and one cannot satisfy another.
       const label = `${kind}: ${name}`
       counts.set(label, (counts.get(label) ?? 0) + 1)
-      const problem = wasTrue ? undefined : (vacuous ?? condition.describe(remark))
+      const problem = wasTrue ? undefined : (vacuous ?? describeNeverTrue(condition))
       return { id: `${label} #${counts.get(label)}`, problem, outcome } as const
     })
 }

@@ -10,6 +10,7 @@ export interface RunContext extends GoalContext {
   readonly diagnostics: Diagnostics
   readonly names: NameTracker
   readonly generatedFaults: GeneratedFaults
+  readonly assertionCount: number
   readonly isLookingAhead: boolean
   end(error: unknown): void
   guard<A extends unknown[]>(verify: (...args: A) => void): (...args: A) => void

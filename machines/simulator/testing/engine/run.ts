@@ -93,12 +93,9 @@ export class TestRun {
     return this.lookAheadStartMs !== undefined
   }
 
-  /**
-   * The number of calls so far of the context's `assert` and of vitest's `expect`, whether or not they held. Finished
-   * evaluations of an `always` are left out, because they also happen while another condition waits for a response.
-   */
+  /** The number of calls so far of the context's `assert` and of vitest's `expect`, whether or not they held. */
   get assertionCount(): number {
-    return this.assertions.count - this.conditions.invariantAssertionCount
+    return this.assertions.count
   }
 
   /**

@@ -1,13 +1,14 @@
 /** The scenario check `linearizable`. See docs/guides/histories.md. */
 import type { AnyStateMachine, EventObject, SnapshotFrom } from 'xstate'
 import { Traffic } from '#cluster/traffic'
+import { PASSES_ADVICE } from '#cluster-core/condition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { HistoryEntry } from '#node/workload/network/history'
 import { findLinearizabilityViolations } from '#runtime/explore/linearizable'
 import { UsageError } from '#runtime/options/usage-error'
 import { isPlainData } from '#runtime/plain-data'
 import { isMachine } from '#runtime/xstate/actor-kind'
-import { ConditionInterpreter, type ConditionSource } from '../engine/condition-interpreter.ts'
+import { ConditionInterpreter } from '../engine/condition-interpreter.ts'
 import { RunEndedError } from '../engine/errors.ts'
 import type { TestRun } from '../engine/run.ts'
 import type { DiagnosticInput } from '../engine/verdict.ts'
@@ -33,7 +34,8 @@ export interface OperationResponse {
 
 /**
  * By event type, whether a response is right if its event takes the model from `before` to `after`. A function returns
- * a boolean or makes assertions. It is called for many orders that did not happen, so it must have no side effects.
+ * a boolean, or is a block of assertions in `passes`. It is called for many orders that did not happen, so it must have
+ * no side effects.
  */
 export type ResponseChecks<Machine extends AnyStateMachine, Event extends EventObject> = {
   readonly [Type in Event['type']]?: (
@@ -41,7 +43,7 @@ export type ResponseChecks<Machine extends AnyStateMachine, Event extends EventO
     after: SnapshotFrom<Machine>,
     before: SnapshotFrom<Machine>,
     event: Event & { readonly type: Type },
-  ) => boolean | void
+  ) => boolean
 }
 
 /** Creates the `linearizable` function of a run. */
@@ -116,12 +118,12 @@ function createEntryCheck(run: TestRun, property: string, type: string, check: u
   if (typeof check !== 'function')
     throw new UsageError(`linearizable: ${type} must be a function such as (response, after, before) => boolean`)
   const responses = new Map<HistoryEntry, OperationResponse>()
-  const interpreter = new ConditionInterpreter(run, 'linearizable', type, check as ConditionSource)
+  const interpreter = new ConditionInterpreter(run, 'linearizable', type)
   return (entry, after, before) => {
     if (!responses.has(entry)) responses.set(entry, toResponse(property, entry))
     const { value } = interpreter.attempt(() => check(responses.get(entry), after, before, entry.event))
     if (value !== undefined) return value
-    throw new UsageError(`linearizable: the function ${type} must return a boolean, or use the scenario's assert`)
+    throw new UsageError(`linearizable: the function ${type} must return a boolean. ${PASSES_ADVICE}`)
   }
 }
 

@@ -1,9 +1,9 @@
 /** The run of a model's path on a system that has no `Cluster`. */
 import { Cluster } from '#cluster/cluster'
 import { MIN_WINDOW_MS, resolveWait } from '#cluster/waiting'
+import { type Attempt, describeLastAttempt } from '#cluster-core/condition'
 import { UsageError } from '#runtime/options/usage-error'
-import { AssertionCounter } from '../engine/assertions.ts'
-import { type Attempt, ConditionInterpreter, describeLastAttempt } from '../engine/condition-interpreter.ts'
+import { ConditionInterpreter } from '../engine/condition-interpreter.ts'
 import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
 import { describeTimeout } from '../engine/goal.ts'
 import { describeFailedAssertion, NEVER_TRUE_REMARK } from '../engine/properties.ts'
@@ -48,7 +48,6 @@ export class ExternalRun implements PathRun {
   private readonly checks = new Set<string>()
   private readonly warnings: Diagnostic[] = []
   private readonly invariants: Invariant[] = []
-  private readonly assertions = new AssertionCounter()
   private conditions = 0
   private ending: { readonly error: unknown } | undefined
 
@@ -66,10 +65,6 @@ export class ExternalRun implements PathRun {
     return this.ending !== undefined
   }
 
-  get assertionCount(): number {
-    return this.assertions.count
-  }
-
   warn(warning: DiagnosticInput): void {
     this.warnings.push(createDiagnostic(warning))
   }
@@ -82,7 +77,7 @@ export class ExternalRun implements PathRun {
     // This is refused now, and not only once the other paths have run.
     if (this.test.overlap) throw new UsageError(OVERLAP_NEEDS_CLUSTER)
     for (const [name, condition] of Object.entries(this.test.always)) {
-      const interpreter = new ConditionInterpreter(this, 'always', name, condition)
+      const interpreter = new ConditionInterpreter(this, 'always', name)
       const attempt = () => interpreter.attemptAsync(() => condition(this.system))
       this.invariants.push({ name, attempt, wasTrue: false })
       this.conditions++
@@ -156,8 +151,8 @@ export class ExternalRun implements PathRun {
     return { result, error, systemKind: this.clock ? 'real-time' : 'untimed' }
   }
 
-  private attempt({ key, source, evaluate }: StateCondition): Promise<Attempt> {
-    return new ConditionInterpreter(this, 'eventually', key, source).attemptAsync(evaluate)
+  private attempt({ key, evaluate }: StateCondition): Promise<Attempt> {
+    return new ConditionInterpreter(this, 'eventually', key).attemptAsync(evaluate)
   }
 
   private async requireNow(conditions: readonly StateCondition[]): Promise<void> {

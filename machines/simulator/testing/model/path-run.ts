@@ -5,7 +5,6 @@ import { Cluster } from '#cluster/cluster'
 import type { WaitOptions } from '#cluster/waiting'
 import type { Fault } from '#faults/kinds'
 import { withCheckedMatches } from '#runtime/inspect/checked-matches'
-import type { ConditionSource } from '../engine/condition-interpreter.ts'
 import type { RunNames } from '../engine/names.ts'
 import type { Awaitable, Task } from '../engine/task.ts'
 import type { RunResult } from '../engine/verdict.ts'
@@ -59,7 +58,6 @@ export interface StateCondition {
   /** The key in the test's `states`. */
   readonly key: string
   readonly evaluate: () => unknown
-  readonly source: ConditionSource
   readonly wait: WaitOptions
 }
 
@@ -80,7 +78,6 @@ export function listConditions(test: ParsedModelTest, system: unknown, snapshot:
   return selectActive(test.states, state).map(([key, { condition, within, stableFor }]) => ({
     key,
     evaluate: () => condition(system, state),
-    source: condition,
     wait: { within: within ?? test.within, stableFor: stableFor ?? test.stableFor },
   }))
 }

@@ -5,7 +5,7 @@ import type { Cluster } from '#cluster/cluster'
 import { DEFAULT_WITHIN_MS } from '#cluster/waiting'
 import { acceptsWrites } from '#cluster-core/queries/write-probe'
 import type { GoalRequest } from '../engine/conditions.ts'
-import type { RetriedCondition } from '../engine/goal.ts'
+import type { ClusterPredicate } from '../engine/properties.ts'
 import { TestRun } from '../engine/run.ts'
 import { parseRunOptions } from '../engine/run-options.ts'
 import type { Task } from '../engine/task.ts'
@@ -87,7 +87,7 @@ export class SimulatedRun implements PathRun {
     const { testRun, system } = this
     this.options.search?.beforeScript?.(testRun)
     for (const [name, condition] of Object.entries(this.test.always))
-      testRun.conditions.always(name, (() => condition(system)) as RetriedCondition, condition)
+      testRun.conditions.always(name, (() => condition(system)) as ClusterPredicate)
   }
 
   verify(): void {
@@ -215,10 +215,9 @@ export class SimulatedRun implements PathRun {
   }
 
   private listRequests(snapshot: AnyMachineSnapshot): GoalRequest[] {
-    return listConditions(this.test, this.system, snapshot).map(({ key, evaluate, source, wait }) => ({
+    return listConditions(this.test, this.system, snapshot).map(({ key, evaluate, wait }) => ({
       name: key,
-      predicate: evaluate as RetriedCondition,
-      source,
+      predicate: evaluate as ClusterPredicate,
       options: wait,
       explain: () => ({}),
     }))

@@ -24,13 +24,13 @@ import type { GivenPath } from './given-paths.ts'
 import type { PayloadArbitrary } from './payloads.ts'
 
 /**
- * A condition that holds if it returns `true`, or returns nothing after calling vitest's `expect`. One that takes time,
+ * A condition that holds only if it returns `true`. Wrap a block of assertions in `passes`. A condition that takes time,
  * as `kubectl('get …')` does, is polled. On a simulated cluster it cannot be async.
  */
 export type ModelCondition<M extends AnyStateMachine, S> = (
   system: S,
   snapshot: SnapshotFrom<M>,
-) => boolean | undefined | void | PromiseLike<boolean | undefined | void>
+) => boolean | undefined | PromiseLike<boolean | undefined>
 
 /** The members of the union `E` that can have the type `T`. */
 type EventOfType<E, T> = E extends EventObject ? (T extends E['type'] ? E : never) : never
@@ -106,9 +106,7 @@ export interface ModelTest<M extends AnyStateMachine, S>
    * simulated cluster, the conditions are evaluated only before and after each action, and whenever `states` are
    * evaluated.
    */
-  readonly always?: Readonly<
-    Record<string, (system: S) => boolean | undefined | void | PromiseLike<boolean | undefined | void>>
-  >
+  readonly always?: Readonly<Record<string, (system: S) => boolean | undefined | PromiseLike<boolean | undefined>>>
   /**
    * How much earlier or later than the delay of an `after` a simulated cluster may change: milliseconds or a Go
    * duration. Default: 10 s or a tenth of the delay, whichever is more. See docs/reference/models.md#timers.

@@ -3,8 +3,9 @@ import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { runModel } from '#machines/testing'
+import { passes } from '#testing/engine/passes'
 import { runTest, type TestRun } from '#testing/engine/run'
-import { judge, type Verdict } from '#testing/engine/verdict'
+import { formatDiagnostics, judge, type Verdict } from '#testing/engine/verdict'
 
 const booted = createCluster({ nodes: 1 })
 booted.kubectl('create configmap settings --from-literal=colour=red')
@@ -18,30 +19,35 @@ type Reader = Pick<Cluster, 'object'>
 const readData = (c: Reader) => c.object('configmaps', 'settings')?.data ?? {}
 const states = { on: (c: Reader) => 'colour' in readData(c) }
 
-describe.each<[string, (on: (c: Reader) => boolean | undefined | void) => Promise<Verdict>]>([
+describe.each<[string, (on: (c: Reader) => boolean | undefined) => Promise<Verdict>]>([
   ['eventually', async (on) => runScript((run) => run.conditions.eventually('on', on))],
   ['always', async (on) => runScript((run) => run.conditions.always('on', on))],
+  ['sometimes', async (on) => runScript((run) => run.conditions.sometimes('on', on))],
   ['a state', (on) => runModel({ ...simulated, states: { on } })],
   ["a model's always", (on) => runModel({ ...simulated, states, always: { on } })],
   ['a state of another system', (on) => runModel({ ...external, states: { on } })],
   ['an always of another system', (on) => runModel({ ...external, states, always: { on } })],
 ])('%s', (_, check) => {
-  const startsWithR = (key: string) => (c: Reader) => {
-    expect(readData(c)).toBeDefined()
-    return readData(c)[key]?.startsWith('r')
-  }
-
-  test('holds if its assertions pass', async () => {
-    const verdict = await check((c) => {
-      expect(readData(c)).toEqual({ colour: 'red' })
-    })
-    expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
+  test('holds if its block passes, and otherwise shows the exception', async () => {
+    const hasColour = (colour: string) => passes((c: Reader) => expect(readData(c)['colour']).toBe(colour))
+    expect(await check(hasColour('red'))).toMatchObject({ status: 'passed', warnings: [] })
+    const verdict = await check(hasColour('blue'))
+    expect(verdict.status).toBe('failed')
+    expect(formatDiagnostics(verdict)).toContain("threw: expected 'red' to be 'blue'")
   })
 
-  test('gets a warning only if an assertion hides a missing value', async () => {
-    expect(await check(startsWithR('colour'))).toMatchObject({ status: 'passed', warnings: [] })
-    const warnings = [{ message: expect.stringContaining('on (the condition returned undefined') }]
-    expect(await check(startsWithR('mode'))).toMatchObject({ status: 'passed', warnings })
+  test('is not true when it is undefined, whatever it has asserted', async () => {
+    const verdict = await check((c) => {
+      expect(readData(c)).toBeDefined()
+      return readData(c)['mode']?.startsWith('r')
+    })
+    expect(verdict.ok).toBe(false)
+    expect(formatDiagnostics(verdict)).toContain('in passes(…)')
+  })
+
+  test('must not return a Chai assertion, or have an async block', async () => {
+    await expect(check(() => expect([1]).to.have.length(1) as never)).rejects.toThrow(/got object.*in passes/)
+    await expect(check(passes(async () => expect.fail()))).rejects.toThrow('passes: the function cannot be async')
   })
 
   test('fails on malformed data, but gives no verdict on a ReferenceError', async () => {

@@ -240,16 +240,6 @@ describe('the condition', () => {
     expect(() => runCondition((s) => ++attempts && condition(s))).toThrow(message)
     expect(attempts).toBe(1)
   })
-
-  test.each<[string, (s: ScenarioContext) => unknown, string]>([
-    ['calls expect', (s) => expect(getSeconds(s.cluster)).toBeGreaterThan(2), 'passed'],
-    ['returns a Chai assertion', () => expect([1]).to.have.length(1), 'passed'],
-    ['calls assert', (s) => s.assert(getSeconds(s.cluster) > 2), 'passed'],
-    ['calls assert and returns false', (s) => s.assert(true) ?? false, 'failed'],
-    ['makes no assertion', () => undefined, 'failed'],
-  ])('that %s', (_, condition, status) => {
-    expect(runCondition(condition).status).toBe(status)
-  })
 })
 
 describe('at the end of the run', () => {

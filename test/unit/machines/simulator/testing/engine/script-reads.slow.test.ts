@@ -3,6 +3,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { RunHistory } from '#cluster/history'
+import { passes } from '#testing/engine/passes'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runModel } from '#testing/model/run-model'
 import type { ModelTest } from '#testing/model/test-options'
@@ -247,26 +248,13 @@ describe('the warning of an early assertion', () => {
 
 describe('always', () => {
   test('holds while its assertions pass, and is explained when one fails', () => {
-    const watch: Body = (t) => t.always('up', (c) => expect(c.deployment('web').availableReplicas).toBe(1))
+    const watch: Body = (t) =>
+      t.always(
+        'up',
+        passes((c) => expect(c.deployment('web').availableReplicas).toBe(1)),
+      )
     expect(report(watch)).toBe('')
     expect(report((t) => [watch(t), scale(t, 0)])).toMatch(/always: up \(violated.*to be 1.*\(was 1\).*kubectl scale/s)
-  })
-
-  test('does not lend its assertions to an eventually that waits for a response', () => {
-    const body: Body = (t) => {
-      t.always('up', (c) => t.assert(c.node('node-1').ready))
-      t.eventually('served', (c) => c.request('http://nope').server?.includes('web'), { within: '5s', stableFor: 0 })
-    }
-    expect(report(body)).toMatch(/^FAIL +eventually: served/)
-  })
-
-  test('may run out of items to assert on, but must assert once', () => {
-    const watch = (t: ScenarioContext, resource: string) =>
-      t.always('named', (c) => {
-        for (const each of c.get(resource, 'default')) t.assert(each.metadata.name)
-      })
-    expect(report((t) => [watch(t, 'pods'), scale(t, 0)])).toBe('')
-    expect(report((t) => watch(t, 'jobs'))).toMatch(/^INCONCLUSIVE .*never true/)
   })
 
   test.each<[string, string, Body, RegExp]>([
@@ -324,13 +312,15 @@ describe('a model', () => {
     const fork = vi.spyOn(RunHistory.prototype, 'forkUnobserved')
     onTestFinished(() => fork.mockRestore())
     const isAvailable = (c: Cluster): void => expect(c.deployment('web').available).toBe(true)
-    expect(await reportModel({ assertions: { '*': isAvailable }, states: { two: isAvailable } })).toBe('')
+    expect(await reportModel({ assertions: { '*': isAvailable }, states: { two: passes(isAvailable) } })).toBe('')
     expect(fork).not.toHaveBeenCalled()
   })
 
   test('accepts expect in always', async () => {
-    const states = { '*': (c: Cluster) => expect(c.deployment('web').available).toBe(true) }
-    expect(await reportModel({ states, always: { single: hasOneReplica } })).toMatch(/always: single.*\(was 1\)/s)
+    const states = { '*': passes((c) => expect(c.deployment('web').available).toBe(true)) }
+    expect(await reportModel({ states, always: { single: passes(hasOneReplica) } })).toMatch(
+      /always: single.*\(was 1\)/s,
+    )
   })
 
   test.each([
@@ -342,8 +332,13 @@ describe('a model', () => {
       setup: () => ({ size: 1 }),
       events: { grow: (system) => system.size++ },
       allowUnseen: ['grow'],
-      states: { '*': async ({ size }) => expect(size).toBeGreaterThan(0) },
-      always: { small: async ({ size }) => expect(size).toBeLessThanOrEqual(limit) },
+      states: { '*': async ({ size }) => size > 0 },
+      always: {
+        async small({ size }) {
+          expect(await Promise.resolve(size)).toBeLessThanOrEqual(limit)
+          return true
+        },
+      },
     })
     expect(formatDiagnostics(verdict)).toMatch(expected)
   })

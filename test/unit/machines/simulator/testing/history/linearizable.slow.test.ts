@@ -7,6 +7,7 @@ import type { Traffic, TrafficOptions } from '#cluster/traffic'
 import { drawTimeline } from '#inspection/draw'
 import { explainRun, findOpeningStep } from '#inspection/summary'
 import { ClusterTrace } from '#inspection/trace'
+import { passes } from '#testing/engine/passes'
 import type { Diagnostic } from '#testing/engine/verdict'
 import type { ScenarioContext } from '#testing/scenario/context'
 import { runScenario, scenario } from '#testing/scenario/scenario'
@@ -50,10 +51,10 @@ test('operations overlap, keep their mean rate, and continue alike in a fork', (
 test('it counts as a check of the whole script, and its functions are typed', () => {
   const verdict = play(({ linearizable, assert, kubectl }, requests) => {
     linearizable(requests, counter, {
-      add(_, after, before, event) {
+      add: passes((_, after, before, event) => {
         expectTypeOf(after.context.n).toEqualTypeOf<number>()
         assert.equal(after.context.n, before.context.n + event.amount)
-      },
+      }),
     })
     kubectl('scale deployment web --replicas=2')
   })
@@ -71,7 +72,7 @@ test('the traffic stops with the script, even under an always', () => {
 
 test('a failure reaches the timeline of its recording', () => {
   const { failures, cluster } = play(({ linearizable, assert }, requests) =>
-    linearizable(requests, counter, { read: (_, after) => assert(after.context.n < 6) }),
+    linearizable(requests, counter, { read: passes((_, after) => assert(after.context.n < 6)) }),
   )
   expect(failures).toMatchObject([{ property: 'linearizable: requests to web' }])
   const trace = new ClusterTrace()
@@ -134,7 +135,9 @@ test('mistakes in the check are errors', () => {
   expect(() => play((c, r) => c.linearizable(r, counter, { raed: () => true }))).toThrow('no operation has the event')
   // @ts-expect-error The machine does not accept every event.
   expect(() => play((c) => c.linearizable(c.traffic('http://web'), counter, {}))).toThrow('the option operations')
-  expect(() => play((c, r) => c.linearizable(r, counter, { read() {} }))).toThrow('must return a boolean')
+  expect(() => play((c, r) => c.linearizable(r, counter, { read: () => undefined as never }))).toThrow(
+    'must return a boolean',
+  )
 })
 
 test.each([
