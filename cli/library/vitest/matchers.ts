@@ -7,8 +7,8 @@ import { Cluster } from '#cluster/cluster'
 import { RealClusterError } from '#cluster/real/connection'
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import { isBlockFailure } from '#cluster-core/condition'
+import { toObjectWithCondition } from '#cluster-core/queries/checked-view'
 import { getObjectCondition } from '#cluster-core/queries/views'
-import type { ApiObject } from '#protocol/objects'
 import { ActorHandle } from '#runtime/actor-handle'
 import { isAssertionError } from '#runtime/assertion'
 import { parseOptions } from '#runtime/options/parse'
@@ -196,7 +196,7 @@ export const matchers: MatcherImplementations = {
     })
   },
   toHaveCondition(received, type, status = 'True') {
-    const object = ((received as { object?: unknown } | undefined)?.object ?? received) as ApiObject | undefined
+    const object = toObjectWithCondition(received, type)
     if (object?.metadata === undefined) throw new Error(`cannot check the condition ${type}: the object does not exist`)
     const actual = getObjectCondition(object, type)
     const expectation = `expected ${object.kind} ${object.metadata.name} ${this.isNot ? 'not ' : ''}to have ${type}=${status}`

@@ -259,28 +259,9 @@ test.each([
   expect(wait).not.toThrow('1234')
 })
 
-test.each([
-  [
-    'availableReplica',
-    /the view of deployment\/web has no field "availableReplica". Its fields are: .*availableReplicas/,
-  ],
-  ['ready', /has no field "ready"/],
-  ['status', /has no field "status". Use "object\?.status"/],
-])('the field %s of a view is refused', (field, message) => {
-  const body: ScenarioBody = ({ always }) => void always('some', (c) => Reflect.get(c.deployment('web'), field) !== 0)
-  expect(() => run(body)).toThrow(message)
-})
-
 test('a failed request is no traffic whose counters were never read', () => {
   const result = run(({ cluster, assert }) => assert.ok(cluster.request('http://absent').failure))
   expect(formatDiagnostics(result)).toBe('')
-})
-
-test('a library may probe a view for fields that are no typos', () => {
-  const result = run(
-    ({ always }) => void always('plain', (c) => Reflect.get(c.deployment('web'), 'then') === undefined),
-  )
-  expect(result.failures).toEqual([])
 })
 
 test('harm that is reported after an outage is traced to its start', () => {

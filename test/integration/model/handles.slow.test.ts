@@ -34,18 +34,3 @@ test.each([
   })
   expect(status).toBe(expected)
 })
-
-test.each([
-  ['an event', { on: { go: 'b' } }, { go() {} }],
-  ['a timer', { after: { 1000: 'b' } }, {}],
-])('a state after %s that reads only an old view is inconclusive', async (_, a, events) => {
-  const view = booted.node('node-1')
-  const { inconclusive } = await runModel({
-    machine: createMachine({ initial: 'a', states: { a, b: {} } }),
-    setup: () => booted.fork(),
-    events,
-    states: { a: (c) => c.node('node-1').ready, b: () => view.ready },
-    stableFor: 0,
-  })
-  expect(inconclusive).toMatchObject([{ property: 'b', object: 'Node/node-1' }])
-})

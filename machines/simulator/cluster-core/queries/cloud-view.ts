@@ -4,7 +4,9 @@ import { CLOUD_CONTROL_ADDRESS, getLoadBalancerAddress } from '#cloud/provider/m
 import type { LoadBalancerTarget } from '#cloud/provider/targets'
 import type { CloudInstance, CloudRoute } from '#protocol/cloud'
 import type { ActorSystem } from '#runtime/actor-system'
+import { reportOtherRead } from '#runtime/reads'
 import { readContext } from './actor-context.ts'
+import { createCheckedView, type ViewSource } from './checked-view.ts'
 
 export interface CloudLoadBalancerView {
   /** The Service's `namespace/name`. A leaked load balancer outlives its Service. */
@@ -14,12 +16,26 @@ export interface CloudLoadBalancerView {
   /** The result of the health checks, by node name. */
   readonly nodes: Readonly<Record<string, LoadBalancerTarget['health']>>
 }
-/** What the cloud's console would show. It can differ from what Kubernetes reports. */
+/**
+ * What the cloud's console would show. It can differ from what Kubernetes reports. As with the view of an object,
+ * reading a field that has changed since the view was made throws a `UsageError`.
+ */
 export interface CloudView {
   readonly instances: readonly CloudInstance[]
   readonly loadBalancers: readonly CloudLoadBalancerView[]
   readonly routes: readonly CloudRoute[]
 }
+
+export const createCloudView = (source: ViewSource): CloudView =>
+  createCheckedView(source, {
+    formatQuery: () => 'cluster.cloud',
+    read: ({ system }) => readCloud(system),
+    report(system, _view, field, list) {
+      const { length } = list as readonly unknown[]
+      reportOtherRead(system, `cloud ${field}`, () => `the cloud: ${field}.length = ${length}`)
+      return list
+    },
+  })
 
 export function readCloud(system: ActorSystem): CloudView {
   const resources = readContext(system, CLOUD_CONTROL_ADDRESS)?.resources

@@ -8,7 +8,7 @@ import { withReadListener } from '#runtime/reads'
 import { FieldTrace } from './field-trace.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import type { ObjectReader } from './object-reader.ts'
-import { type CallRead, type FieldRead, type ObjectRead, type QueryListener, reportObjectRead } from './reads.ts'
+import { type CallRead, type FieldRead, type ObjectRead, type ObjectReadListener, reportObjectRead } from './reads.ts'
 
 /** What a failed condition has read. Objects are given as `Kind/namespace/name` or `Kind/name`. */
 export interface ConditionReads {
@@ -69,7 +69,7 @@ export function formatTarget(
   return `${reader.resolve(resource).kind} ${toNamespacedKey(namespace, name)}`
 }
 
-export class ReadLog implements QueryListener {
+export class ReadLog implements ObjectReadListener {
   /** On a real cluster, the resources that any evaluation has read, including those behind a view's `pods`. */
   readonly mirroredResources = new Set<string>()
   /** Those of them that the last evaluation has read. */
@@ -117,10 +117,9 @@ export class ReadLog implements QueryListener {
 
   onSystemRead(_system: object): void {}
 
-  onFieldRead({ target, field, value, isFromEarlierView }: FieldRead): void {
+  onFieldRead({ target, field, value }: FieldRead): void {
     const { resource, namespace, name } = target
-    const isOfObject = field !== 'actor' && field !== 'object'
-    if (isOfObject && !isFromEarlierView) this.onObjectRead({ resource, namespace, name, field, value })
+    if (field !== 'object') this.onObjectRead({ resource, namespace, name, field, value })
   }
 
   onObjectRead(read: ObjectRead): void {

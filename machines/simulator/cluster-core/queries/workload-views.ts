@@ -20,34 +20,33 @@ import type {
 } from '#protocol/objects'
 import { ActorHandle } from '#runtime/actor-handle'
 import type { ActorSystem } from '#runtime/actor-system'
-import type { ResolvedClusterOptions } from '../options/options.ts'
 import { followObjectActor } from './actors.ts'
+import { createCheckedView, type ViewSource } from './checked-view.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import { ObjectReader } from './object-reader.ts'
 import { findRemovedObject } from './objects.ts'
 import { findProgramActor, type ProgramActorSnapshot } from './programs.ts'
-import { reportFieldReads } from './reads.ts'
+import { reportFieldRead, type ViewTarget } from './reads.ts'
 import { hasTrueCondition, isDeploymentAvailable, isDeploymentRolledOut, isReady } from './views.ts'
 import { findExpiredJob } from './workload-coverage.ts'
 import { countReplicas, getContainerStatuses, getController } from './workloads.ts'
 
-export interface ViewSource {
-  readonly system: ActorSystem
-  readonly options: ResolvedClusterOptions
-  readonly reader: ObjectReader
-  readonly queries: { find(resource: string, name: string, namespace: string): ApiObject | undefined }
-}
-
-/** An object as it was when the view was made. A missing object has counts of 0 and flags that are false. */
+/**
+ * A summary of an object. A missing object has counts of 0 and flags that are false.
+ *
+ * A view does not update. Reading a field whose value has changed since the view was made throws a `UsageError`: query
+ * again, or copy the value early. So does reading a field that the view lacks.
+ */
 export interface ObjectView<T, M extends AnyStateMachine> {
+  /** The object as it was when the view was made. Unlike the other fields, it can be read after it has changed. */
   readonly object: T | undefined
   /** The actor responsible for the object: its reconciler in the current leader, its pod worker or its kubelet. */
   readonly actor: ActorHandle<M>
 }
 export interface WorkloadView<T, M extends AnyStateMachine> extends ObjectView<T, M> {
   /**
-   * The workload's pods at the time this field is read, including terminating ones. Those of a deleted workload are
-   * listed until they are gone, unless the deletion has orphaned them.
+   * The workload's pods, including terminating ones. Those of a deleted workload are listed until they are gone, unless
+   * the deletion has orphaned them. The field has changed once a pod has been added, removed or written.
    */
   readonly pods: readonly Pod[]
 }
@@ -107,17 +106,38 @@ export interface NodeView extends ObjectView<Node, typeof kubeletMachine> {
 /** Keeps the whole machine out of assertion diffs and JSON. */
 const hideActor = <T extends object>(view: T): T => Object.defineProperty(view, 'actor', { enumerable: false })
 
-/** Lets a test know which fields its conditions read. */
-function trackView<T extends { readonly object: unknown }>(
-  { system, reader }: ViewSource,
-  view: T,
-  resource: string,
-  name: string,
-  namespace?: string,
-  isKnown = view.object !== undefined,
-): T {
-  if (reader.mirror !== undefined) inheritLazyFields(view, reader.mirror)
-  return reportFieldReads(system, view, { resource, namespace, name, isKnown })
+/** The methods of `Cluster` whose names differ from the resource with which their views report reads. */
+const QUERY_METHODS: Readonly<Record<string, string>> = {
+  statefulset: 'statefulSet',
+  daemonset: 'daemonSet',
+  replicaset: 'replicaSet',
+  cronjob: 'cronJob',
+  pods: 'pod',
+  nodes: 'node',
+}
+
+/** @param isKnown Whether the fields come from an object, rather than from the defaults for a missing one. */
+function createObjectView<View extends { readonly object: unknown }>(
+  source: ViewSource,
+  { resource, namespace, name }: Omit<ViewTarget, 'isKnown'>,
+  read: (source: ViewSource) => View,
+  isKnown = (view: View): boolean => view.object !== undefined,
+): View {
+  return createCheckedView(source, {
+    formatQuery() {
+      const scope = namespace === undefined || namespace === 'default' ? '' : `, '${namespace}'`
+      return `cluster.${QUERY_METHODS[resource] ?? resource}('${name}'${scope})`
+    },
+    read(tested) {
+      const view = read(tested)
+      if (tested.reader.mirror !== undefined) inheritLazyFields(view, tested.reader.mirror)
+      return view
+    },
+    report(system, view, field, value) {
+      const target = { resource, namespace, name, isKnown: isKnown(view) }
+      return reportFieldRead(system, { target, field, value })
+    },
+  })
 }
 
 /** A failed assertion reads every own field of a view to print it, which must not count as a use on a real cluster. */
@@ -152,34 +172,41 @@ function listSurvivingPods(reader: ObjectReader, resource: string, name: string,
 }
 
 /** `pods` and `actor` are computed on demand, because conditions make a view after every API write. */
-function createWorkloadView<T extends ApiObject, M extends AnyStateMachine>(
+function readWorkload<T extends ApiObject, M extends AnyStateMachine>(
   source: ViewSource,
   kind: string,
   name: string,
   namespace: string,
 ): WorkloadView<T, M> {
   const object = source.queries.find(kind, name, namespace) as T | undefined
+  const getReader = source.reader.capture()
   const listControlled = (resource: string | undefined, owners: readonly ApiObject[]) =>
     resource === undefined
       ? owners
-      : source.reader.list(resource, namespace).filter((child) => owners.some((owner) => isControlledBy(child, owner)))
+      : getReader()
+          .list(resource, namespace)
+          .filter((child) => owners.some((owner) => isControlledBy(child, owner)))
   return hideActor({
     object,
     get actor() {
       return followObjectActor<M>(source.system, kind, `${namespace}/${name}`)
     },
     get pods() {
-      if (object === undefined) return listSurvivingPods(source.reader, kind, name, namespace)
+      if (object === undefined) return listSurvivingPods(getReader(), kind, name, namespace)
       return listControlled('pods', listControlled(INTERMEDIATE_OWNERS[kind], [object])) as Pod[]
     },
   })
 }
 
-export function createReplicatedView<
-  T extends Deployment | StatefulSet | DaemonSet | ReplicaSet,
-  M extends AnyStateMachine,
->(source: ViewSource, kind: string, name: string, namespace: string): ReplicatedView<T, M> {
-  const view = createWorkloadView<T, M>(source, kind, name, namespace)
+type ReplicatedWorkload = Deployment | StatefulSet | DaemonSet | ReplicaSet
+
+function readReplicatedWorkload<T extends ReplicatedWorkload, M extends AnyStateMachine>(
+  source: ViewSource,
+  kind: string,
+  name: string,
+  namespace: string,
+): ReplicatedView<T, M> {
+  const view = readWorkload<T, M>(source, kind, name, namespace)
   const { object } = view
   const status = (object?.status ?? {}) as Partial<NonNullable<Deployment['status'] & DaemonSet['status']>>
   const { desired = 0, reported = 0, rolledOut = false } = object === undefined ? {} : countReplicas(object)
@@ -196,22 +223,22 @@ export function createReplicatedView<
     rolledOut: deployment ? isDeploymentRolledOut(deployment) : available && rolledOut,
     image: object?.spec.template?.spec?.containers[0]?.image,
   }
-  return trackView(source, Object.assign(view, summary), kind, name, namespace)
+  return Object.assign(view, summary)
 }
 
-export function createJobView(source: ViewSource, name: string, namespace: string): JobView {
-  const view = createWorkloadView<Job, typeof jobMachine>(source, 'job', name, namespace)
+function readJob(source: ViewSource, name: string, namespace: string): JobView {
+  const view = readWorkload<Job, typeof jobMachine>(source, 'job', name, namespace)
   const job = view.object ?? findExpiredJob(source, `${namespace}/${name}`)
   const { active = 0, succeeded = 0, failed = 0 } = job?.status ?? {}
   const complete = hasTrueCondition(job, 'Complete')
   const summary = { active, succeeded, failed, complete, finished: complete || hasTrueCondition(job, 'Failed') }
-  return trackView(source, Object.assign(view, summary), 'job', name, namespace, job !== undefined)
+  return Object.assign(view, summary)
 }
 
-export function createCronJobView(source: ViewSource, name: string, namespace: string): CronJobView {
-  const view = createWorkloadView<CronJob, typeof cronJobMachine>(source, 'cronjob', name, namespace)
+function readCronJob(source: ViewSource, name: string, namespace: string): CronJobView {
+  const view = readWorkload<CronJob, typeof cronJobMachine>(source, 'cronjob', name, namespace)
   const active = view.object?.status?.active?.length ?? 0
-  return trackView(source, Object.assign(view, { active }), 'cronjob', name, namespace)
+  return Object.assign(view, { active })
 }
 
 const createHandle = <M extends AnyStateMachine>(
@@ -220,7 +247,7 @@ const createHandle = <M extends AnyStateMachine>(
   getPath: (system: ActorSystem) => string,
 ) => new ActorHandle(system, system.machine(machineId) as M, (followed) => `${machineId}/${getPath(followed)}`)
 
-export function createPodView(source: ViewSource, name: string, namespace: string): PodView {
+function readPod(source: ViewSource, name: string, namespace: string): PodView {
   const getPod = () => source.queries.find('pods', name, namespace) as Pod | undefined
   const findPodIn = (fork: ActorSystem) =>
     new ObjectReader(fork, source.options).find('pods', name, namespace) as Pod | undefined
@@ -242,17 +269,16 @@ export function createPodView(source: ViewSource, name: string, namespace: strin
   })
   const machine = (id: string) => {
     source.reader.mirror?.refuse('pod().machine')
-    return object && findProgramActor(source.system, object, id)
+    const pod = getPod()
+    return pod && findProgramActor(source.system, pod, id)
   }
   // Like `actor`, the method stays out of assertion diffs.
-  const withMachine = Object.defineProperty(view, 'machine', { value: machine }) as typeof view &
-    Pick<PodView, 'machine'>
-  return trackView(source, withMachine, 'pods', name, namespace)
+  return Object.defineProperty(Object.assign(view, { machine }), 'machine', { enumerable: false })
 }
 
-export function createNodeView(source: ViewSource, name: string): NodeView {
+function readNode(source: ViewSource, name: string): NodeView {
   const object = source.queries.find('nodes', name, 'default') as Node | undefined
-  const view = hideActor({
+  return hideActor({
     object,
     ready: isReady(object),
     unschedulable: object?.spec?.unschedulable === true,
@@ -260,8 +286,33 @@ export function createNodeView(source: ViewSource, name: string): NodeView {
       return createHandle<typeof kubeletMachine>(source, 'kubelet', () => name)
     },
   })
-  return trackView(source, view, 'nodes', name)
 }
+
+export function createReplicatedView<T extends ReplicatedWorkload, M extends AnyStateMachine>(
+  source: ViewSource,
+  resource: string,
+  name: string,
+  namespace: string,
+): ReplicatedView<T, M> {
+  const read = (tested: ViewSource) => readReplicatedWorkload<T, M>(tested, resource, name, namespace)
+  return createObjectView(source, { resource, namespace, name }, read)
+}
+
+export function createJobView(source: ViewSource, name: string, namespace: string): JobView {
+  const read = (tested: ViewSource) => readJob(tested, name, namespace)
+  // An expired Job has no object, and only a finished Job expires.
+  const isKnown = ({ object, finished }: JobView): boolean => object !== undefined || finished
+  return createObjectView(source, { resource: 'job', namespace, name }, read, isKnown)
+}
+
+export const createCronJobView = (source: ViewSource, name: string, namespace: string): CronJobView =>
+  createObjectView(source, { resource: 'cronjob', namespace, name }, (tested) => readCronJob(tested, name, namespace))
+
+export const createPodView = (source: ViewSource, name: string, namespace: string): PodView =>
+  createObjectView(source, { resource: 'pods', namespace, name }, (tested) => readPod(tested, name, namespace))
+
+export const createNodeView = (source: ViewSource, name: string): NodeView =>
+  createObjectView(source, { resource: 'nodes', namespace: undefined, name }, (tested) => readNode(tested, name))
 
 /** Creates a view by the `resource` with which it reports its reads. */
 export function createView(source: ViewSource, resource: string, name: string, namespace = 'default'): object {

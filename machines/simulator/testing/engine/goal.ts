@@ -265,7 +265,7 @@ export class Goal {
     const { condition } = this
     const { lastAttempt } = condition
     const inconclusiveReason =
-      condition.findStaleReads() ?? (condition.isVacuous ? condition.findVacuousTruth() : undefined)
+      condition.findOtherCluster() ?? (condition.isVacuous ? condition.findVacuousTruth() : undefined)
     if (inconclusiveReason !== undefined) return new RunEndedError('inconclusive', inconclusiveReason)
     const { wait, explain } = this.definition
     const explained = explain?.() ?? {}

@@ -1,4 +1,4 @@
-/** Records what a condition reads, to detect results that rest on stale snapshots or deleted objects. */
+/** Records what a condition reads, to detect results that do not rest on the present state of the cluster under test. */
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
@@ -25,9 +25,6 @@ const isUpdatedByControllerManager = ({ group, kind }: ResourceInfo): boolean =>
 /** Whether a field is a number or a pod list. */
 const isCount = ({ field, value }: FieldRead): boolean => typeof value === 'number' || field === 'pods'
 
-const getFieldKey = ({ target: { resource, namespace, name }, field }: FieldRead): string =>
-  [resource, namespace, name, field].join('/')
-
 /** The objects and fields that one condition has read. */
 export class Reads extends ReadLog {
   readonly kind: 'always' | 'eventually' | 'sometimes' | 'wait'
@@ -39,7 +36,7 @@ export class Reads extends ReadLog {
   /** The object that the condition queried last. In `a && b`, the last query decides the result. */
   object: string | null = null
   /** The fields that the last evaluation read from views such as `cluster.deployment('web')`, in order. */
-  fields: FieldRead[] = []
+  private fields: FieldRead[] = []
   /** Whether the last evaluation was true only because deleted objects report 0 replicas and so on. */
   isVacuous = false
   /** The first deleted object that made the condition vacuously true. */
@@ -50,9 +47,6 @@ export class Reads extends ReadLog {
   private readonly testedSystem: object
   private readsTestedCluster = false
   private readsOtherCluster = false
-  private earlierView: ViewTarget | undefined
-  /** The boolean fields read so far, by `getFieldKey`. A read of current data replaces a read of an older snapshot. */
-  private readonly flags = new Map<string, FieldRead>()
   /** When the newest of the cumulative values that were read began. Any other such read counts as Infinity. */
   private cumulativeSinceMs: number | undefined
   private hasReadItems = false
@@ -113,10 +107,6 @@ export class Reads extends ReadLog {
   override onFieldRead(read: FieldRead): void {
     super.onFieldRead(read)
     this.fields.push(read)
-    if (read.isFromEarlierView) this.earlierView ??= read.target
-    if (typeof read.value !== 'boolean') return
-    const key = getFieldKey(read)
-    if (!read.isFromEarlierView || !this.flags.has(key)) this.flags.set(key, read)
   }
 
   /**
@@ -125,20 +115,15 @@ export class Reads extends ReadLog {
    */
   findInconclusiveReason(): DiagnosticInput | undefined {
     const acceptsVacuousTruth = this.kind === 'always' || this.kind === 'wait'
-    return this.findStaleReads() ?? (acceptsVacuousTruth ? this.findVacuousTruth() : undefined)
+    return this.findOtherCluster() ?? (acceptsVacuousTruth ? this.findVacuousTruth() : undefined)
   }
 
-  /** Returns a diagnostic if the condition relies on an older snapshot or another cluster instead of current data. */
-  findStaleReads(): DiagnosticInput | undefined {
-    if (this.readsTestedCluster) return this.findStaleBooleanRead()
-    if (this.readsOtherCluster)
-      return this.describe(
-        'the condition queries a different cluster from the one under test. Use the cluster passed to it',
-      )
-    if (this.earlierView === undefined) return undefined
-    const object = formatId(this.resolve(this.earlierView))
-    const remark = `the condition reads only a view of ${object} that was made outside it. A view is a snapshot that never updates, so query the object inside the condition`
-    return { ...this.describe(remark), object }
+  /** Returns a diagnostic if the condition has read only another cluster. */
+  findOtherCluster(): DiagnosticInput | undefined {
+    if (this.readsTestedCluster || !this.readsOtherCluster) return undefined
+    return this.describe(
+      'the condition queries a different cluster from the one under test. Use the cluster passed to it',
+    )
   }
 
   /** Returns a diagnostic if the condition was ever true only because an object had been deleted. */
@@ -185,21 +170,12 @@ export class Reads extends ReadLog {
     return { kind, property: name, object, message: `${kind === 'wait' ? 'runUntil' : kind}: ${name} (${remark})` }
   }
 
-  /** Reports a boolean that was read only from an older snapshot. Older counts and names are valid in comparisons. */
-  private findStaleBooleanRead(): DiagnosticInput | undefined {
-    const read = [...this.flags.values()].find(({ isFromEarlierView }) => isFromEarlierView)
-    if (read === undefined) return undefined
-    const object = formatId(this.resolve(read.target))
-    const remark = `the condition reads "${read.field}" from a view of ${object} that was made outside it. A view is a snapshot that never updates, so query the object inside the condition, or copy the earlier value to a variable`
-    return { ...this.describe(remark), object }
-  }
-
   /**
    * Lists the missing objects whose counts, such as `replicas`, the condition read as 0 without checking that they
    * exist. The list is empty if the condition also read a count of an existing object.
    */
   private listMissingObjects(): NamedObject[] {
-    const fields = this.fields.filter(({ isFromEarlierView }) => !isFromEarlierView)
+    const { fields } = this
     const counted = fields.filter(isCount)
     if (counted.some(({ target }) => target.isKnown)) return []
     // A test may wait for the last pod of a deleted workload to go, but an invariant about no pods checks nothing.

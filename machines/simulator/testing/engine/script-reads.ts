@@ -4,12 +4,12 @@ import { findResourceByName } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { describeUnmetCondition } from '#cluster/readiness'
 import { readTrafficContext } from '#cluster/traffic'
-import { type ConditionReads, formatTarget, ReadLog } from '#cluster-core/queries/read-log'
+import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
 import {
   type CallRead,
   type FieldRead,
   type ObjectRead,
-  type QueryListener,
+  type ObjectReadListener,
   type TrafficCounter,
 } from '#cluster-core/queries/reads'
 import { createView } from '#cluster-core/queries/workload-views'
@@ -45,7 +45,7 @@ export type ScriptRead = Content & {
 /** Each failing run of a search looks for the last write to a value, so that work is limited. */
 const MAX_SEARCHED_REVISIONS = 1_000
 
-export class ScriptReads implements QueryListener {
+export class ScriptReads implements ObjectReadListener {
   lastAction: StateBeforeAction | undefined
   /** Ends the logging. */
   readonly stop: () => void
@@ -75,16 +75,8 @@ export class ScriptReads implements QueryListener {
     this.addObject('value', { ...read, value: Array.isArray(read.value) ? [...read.value] : read.value })
   }
 
-  onFieldRead({ target, field, value, isFromEarlierView }: FieldRead): void {
-    if (field === 'actor') return
-    const { reader } = this.run.cluster
-    const read = { resource: target.resource, namespace: target.namespace, name: target.name, field, value }
-    if (isFromEarlierView) this.addSource({ ...read, resource: reader.resolve(read.resource).name })
-    // Unlike the other fields, `pods` is computed when it is read.
-    if (isFromEarlierView && field !== 'pods') {
-      const text = `a view of ${formatTarget(reader, read)} that was made earlier, and does not update`
-      this.onOtherRead(text, () => text)
-    } else if (field !== 'object') this.onObjectRead(read)
+  onFieldRead({ target: { resource, namespace, name }, field, value }: FieldRead): void {
+    this.onObjectRead({ resource, namespace, name, field, value })
   }
 
   onOtherRead(id: string, describe: () => string): void {

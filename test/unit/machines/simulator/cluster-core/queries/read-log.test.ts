@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { ReadLog } from '#cluster-core/queries/read-log'
-import { reportFieldReads, toQueryResult } from '#cluster-core/queries/reads'
+import { toQueryResult } from '#cluster-core/queries/reads'
 import { reportOtherRead } from '#runtime/reads'
 
-const system = { internals: { now: 0 } }
+const system = {}
 
 /** Returns the lines about the items of a list, after a condition that has called `read` for each item. */
 function describeItems<T extends object>(items: readonly T[], read: (item: T) => unknown): string[] {
@@ -41,20 +41,4 @@ test('only the first 500 objects are traced', () => {
 test('a field that is read twice is the same object', () => {
   const lines = describeItems(createItems(1), (item) => new Set([item.metadata, item.metadata]).size === 1 && item.n)
   expect(lines).toEqual(['Item i0: n = 1'])
-})
-
-function readView(field: string): unknown {
-  const target = { resource: 'pod', namespace: 'default', name: 'web', isKnown: true }
-  const log = new ReadLog({ nowMs: 0, readRevision: 0 } as ObjectReader)
-  return log.record(() => Reflect.get(reportFieldReads(system, { phase: 1, restarts: 0 }, target), field))
-}
-
-test.each(['res', 'rastarts', 'rastards'])('the field %s of a view is a typo', (field) => {
-  expect(() => readView(field)).toThrow(`the view of pod/web has no field "${field}". Its fields are: phase, restarts.`)
-})
-test.each(['rastardz', 'starts', 'then', 'toString'])('the field %s of a view is no typo', (field) => {
-  expect(() => readView(field)).not.toThrow()
-})
-test('a field of the API object is refused with the way to it', () => {
-  expect(() => readView('spec')).toThrow('has no field "spec". Use "object?.spec".')
 })

@@ -41,29 +41,6 @@ function addCondition(s: ScenarioContext, kind: (typeof KINDS)[number], conditio
 }
 
 describe('a condition that reads nothing present', () => {
-  test.each(KINDS)('%s is inconclusive if it reads only a view made outside it', (kind) => {
-    const verdict = runBody((s) => {
-      const web = s.deployment('web')
-      addCondition(s, kind, () => web.available)
-    })
-    expect(verdict).toMatchObject(inconclusive('a view of Deployment/default/web that was made outside it'))
-  })
-
-  test.each(['eventually', 'sometimes'] as const)('%s does not fail because of such a view', (kind) => {
-    const verdict = runBody((s) => {
-      const node = s.node('node-1')
-      s[kind]('x', () => !node.ready)
-    })
-    expect(verdict).toMatchObject(inconclusive('a view of Node/node-1'))
-  })
-
-  test('a matcher rejects a view that was made before it', () => {
-    const cluster = base.fork()
-    const web = cluster.deployment('web')
-    const match = () => matchers.toAlwaysSatisfy.call({} as never, cluster, () => web.available, { stableFor: '1s' })
-    expect(match).toThrow('made outside it')
-  })
-
   test.each([
     ['toAlwaysSatisfy', false],
     ['toEventuallySatisfy', false],
@@ -78,14 +55,6 @@ describe('a condition that reads nothing present', () => {
     for (const condition of [() => !isNot, () => !isNot, (c: Cluster) => c.exists('deploy', 'web')])
       match.call(state, cluster, condition, options)
     expect(warn.mock.calls).toEqual([[expect.stringContaining('never changed')]])
-  })
-
-  test.each(KINDS)('%s is inconclusive if it reads a flag of such a view beside a present value', (kind) => {
-    const verdict = runBody((s) => {
-      const web = s.deployment('web')
-      addCondition(s, kind, (c) => c.deployment('green').available && web.available)
-    })
-    expect(verdict).toMatchObject(inconclusive('the condition reads "available" from a view of Deployment/default/web'))
   })
 
   test('reading only another cluster is inconclusive', () => {
@@ -121,19 +90,8 @@ describe('a condition that reads nothing present', () => {
     ['a fault', (s) => bind(s.faults.inject({ kind: 'crash', process: 'kubelet/node-1' }), (fault) => fault.status)],
     ['an actor', (s) => bind(s.actor('kubelet/node-1'), (actor) => actor.getSnapshot())],
     ['an external system', (s) => bind(s.external(dns), (external) => external.state)],
-    ['the pods of an earlier view', (s) => bind(s.deployment('web'), (web) => web.pods)],
-    [
-      'an earlier view and a new one',
-      (s) => bind(s.deployment('web'), (web) => web.image === s.deployment('web').image),
-    ],
-    [
-      'a flag of an earlier view and of a new one',
-      (s) => bind(s.deployment('web'), (web) => web.available === s.deployment('web').available),
-    ],
-    [
-      'an earlier count of another object',
-      (s) => bind(s.deployment('web'), (web) => web.replicas === s.deployment('green').replicas),
-    ],
+    ['a field of an earlier view', (s) => bind(s.deployment('web'), (web) => web.available)],
+    ['the cloud', () => (c) => c.cloud.routes],
   ])('reading %s is a check', (_, prepare) => {
     const verdict = runBody((s) => {
       const read = prepare(s)
@@ -160,15 +118,6 @@ describe('the counts of a removed object', () => {
     expect(runAfterRemoval((s) => addCondition(s, kind, hasAllReplicas))).toMatchObject(
       inconclusive('Deployment/default/web had been removed'),
     )
-  })
-
-  test('are not excused by the counts of an earlier view', () => {
-    const verdict = runBody((s) => {
-      const before = s.deployment('web')
-      s.always('x', (c) => c.deployment('web').replicas <= before.replicas)
-      s.kubectl.delete('deployment/web')
-    })
-    expect(verdict).toMatchObject(inconclusive('Deployment/default/web had been removed'))
   })
 
   test('include its pods in an always, and are noticed after a compaction', () => {
@@ -262,16 +211,4 @@ describe('a handle that was made on an ancestor', () => {
     })
     expect(failures.map(({ events }) => events)).toEqual([[{ type: 'stop' }]])
   })
-})
-
-test("a model's state is inconclusive if it reads only a view from the setup", async () => {
-  const web = base.deployment('web')
-  const { inconclusive: reasons } = await runModel({
-    machine: createMachine({ initial: 'up', states: { up: {} } }),
-    setup: () => base.fork(),
-    events: {},
-    states: { up: () => web.available },
-    stableFor: '1s',
-  })
-  expect(reasons).toMatchObject([{ property: 'up', object: 'Deployment/default/web' }])
 })

@@ -82,13 +82,13 @@ describe('a failed assertion', () => {
       /exists = false.*kubectl delete/s,
     ],
     [
-      'an old view',
+      'an earlier view',
       (t) => {
         const web = t.deployment('web')
-        scale(t, 2)
+        t.run('1s')
         expect(web.desiredReplicas).toBe(2)
       },
-      /made earlier, and does not update/,
+      /Deployment default\/web: desiredReplicas = 1/,
     ],
     [
       'the output of kubectl',
