@@ -57,16 +57,16 @@ export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: 
       ({ object, reason }) => [object, reason] as const,
     )
     for (const [id, reason] of [...unchecked, ...unrendered])
-      run.diagnostics.report('warning', {
-        kind: 'coverage',
+      run.warn({
+        id: 'untested-object',
         property,
         object: id,
         message: `${id} was not checked: ${reason}`,
       })
     for (const missing of describeMissingObjects(cluster, input.manifests))
-      run.diagnostics.report('warning', { kind: 'name', property: missing, message: missing })
+      run.warn({ id: 'missing-object', kind: 'name', property: missing, message: missing })
   }
-  const finished = runTest(cluster, script, { invariants: false, isBuiltIn: true })
+  const finished = runTest(cluster, script, { invariants: false, isBuiltIn: true, warnings: flags.warnings })
   // A failed `--until` condition ends the run by throwing, so the workloads have not been listed yet.
   if (finished.error instanceof RunEndedError) readiness = evaluateCurrentReadiness(cluster, flags)
   const { workloads, unchecked } = readiness
@@ -85,10 +85,10 @@ export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: 
 export function recordReadinessRun(
   { cluster, verdict, summary }: ReadinessRun,
   { manifests, assumeMissing = false }: ManifestInput,
-  { until, namespace, for: withinMs, stableFor, lookAhead }: ReadinessWaitFlags,
+  { until, namespace, for: withinMs, stableFor, lookAhead, warnings }: ReadinessWaitFlags,
 ): RunRecording {
   const recording = recordCluster(cluster)
-  const flags = { until, namespace, for: withinMs, stableFor, lookAhead }
+  const flags = { until, namespace, for: withinMs, stableFor, lookAhead, warnings }
   const [failure] = verdict.failures
   return {
     ...recording,

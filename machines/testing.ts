@@ -14,6 +14,7 @@ export type {
   ManifestProperty,
   Suppression,
 } from '#cluster/options/check-settings'
+export type { WarningId, WarningLevel, WarningLevels } from '#cluster/options/warnings'
 export type { FaultProfile } from '#faults/random'
 export type { StateFunction } from '#inspection/lifecycle/states'
 export type { AlwaysHandle, ClusterPredicate } from '#testing/engine/properties'
@@ -27,6 +28,7 @@ export {
   type UnreachedTimer,
   type Verdict,
   type VerdictStatus,
+  type Warning,
 } from '#testing/engine/verdict'
 export type { ModelCoverage, ModelCoverageCount } from '#testing/graph/coverage'
 export {

@@ -12,7 +12,7 @@ export type VerdictStatus = 'passed' | 'failed' | 'inconclusive'
  * - `wait`, `command`: a `runUntil` or `waitForReady` that timed out, or a failed kubectl command.
  * - `invariant`: a guarantee of a component or a property of manifests, or a crash of the user's machine.
  * - `name`: a name that matched nothing.
- * - `coverage`: a part of the test that did not run.
+ * - `coverage`: something that the test has not checked, or has checked less than it seems to.
  * - `internal`: a bug in the simulator.
  */
 export type DiagnosticKind =
@@ -62,7 +62,7 @@ export interface VerdictFields<C extends Coverage, D extends DiagnosticFields = 
   readonly failures: readonly D[]
   /** What could not be checked, and why. A failure outranks these. */
   readonly inconclusive: readonly D[]
-  /** Remarks that do not affect the status. */
+  /** Advice, which does not affect the status. */
   readonly warnings: readonly D[]
   readonly coverage: C
   /** What the simulator assumed or did not model, over all runs. */

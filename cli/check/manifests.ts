@@ -3,7 +3,7 @@
 import { parseImageName } from '#api/meta/image-name'
 import { deepEqual } from '#base/collections/equality'
 import { coordinateCheck } from '#check/coordinate'
-import { buildManifestReport } from '#check/report'
+import { buildManifestReport, toUntestedWarning } from '#check/report'
 import type { ManifestCheckReport } from '#check/types'
 import { type CheckSettings, type ResolvedCheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
 import { matchesImageBehaviour } from '#node/workload/behaviour'
@@ -156,8 +156,15 @@ function addUntestedChanges(
     ...untestedFiles.map((file) => createGap(file, 'no rendered object shows its effect', advice)),
     ...broken.filter(({ hasAlternative }) => !hasAlternative).map(describe),
   ]
-  const warnings = [...report.warnings, ...broken.filter(({ hasAlternative }) => hasAlternative).map(describe)]
-  if (settings.allowUntested || gaps.length === 0) return { ...report, warnings: [...warnings, ...gaps] }
+  const warnings = [
+    ...report.warnings,
+    ...broken
+      .filter(({ hasAlternative }) => hasAlternative)
+      .map(describe)
+      .map(toUntestedWarning),
+  ]
+  if (settings.allowUntested || gaps.length === 0)
+    return { ...report, warnings: [...warnings, ...gaps.map(toUntestedWarning)] }
   const status = report.status === 'failed' ? 'failed' : 'inconclusive'
   return { ...report, status, ok: false, warnings, inconclusive: [...report.inconclusive, ...gaps] }
 }

@@ -6,7 +6,7 @@ import { formatRfc3339 } from '#base/time/time'
 import { StateTracker } from '#inspection/lifecycle/history'
 import { findKindMismatch } from '#inspection/lifecycle/machines'
 import type { StateFunction } from '#inspection/lifecycle/states'
-import { createDiagnostic, createRunResult, type Diagnostic, judge } from '#testing/engine/verdict'
+import { createDiagnostic, createRunResult, createWarning, type Diagnostic, judge } from '#testing/engine/verdict'
 import { ConformanceChecker } from '#testing/lifecycle/conformance'
 import { InvalidInputError } from '../errors.ts'
 import { formatLogName, readWatchLog } from '../input/watch-log.ts'
@@ -92,7 +92,7 @@ async function checkWatchLog(machine: AnyStateMachine, file: string, state: Stat
     const message = `${formatLogName(file)} ${reason}, so nothing was checked`
     inconclusive.push(createDiagnostic({ kind: 'coverage', property, message }))
   }
-  const warnings = warning === undefined ? [] : [createDiagnostic(warning)]
+  const warnings = warning === undefined ? [] : [createWarning(warning)]
   const verdict = judge([createRunResult({ failures, inconclusive, warnings, conditions: 1 })])
   return { ...verdict, coverage: { ...verdict.coverage, events, transitions: checker.checked } }
 }

@@ -135,9 +135,10 @@ function runManifests(name: string, input: LoadedInputFiles, flags: RunFlags): R
   const cluster = createCluster(toConfiguredOptions(flags))
   trackRunForCrashReport(() => recordCluster(cluster))
   const observer = observeRun(cluster, flags)
-  const run = runReadinessTest(cluster, input, flags)
+  const waitFlags = { ...flags, warnings: flags.loadedConfig?.values.warnings }
+  const run = runReadinessTest(cluster, input, waitFlags)
   observer.stop()
-  const report = reportRun({ ...run, recording: recordReadinessRun(run, input, flags) }, flags)
+  const report = reportRun({ ...run, recording: recordReadinessRun(run, input, waitFlags) }, flags)
   writeTestReports('run', flags, [toReportedTest(name, report, run.summary, flags)])
   return report
 }

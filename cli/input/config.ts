@@ -111,7 +111,7 @@ export function withConfig<Options extends ClusterOptions>(
   options: Options,
   config: Config | undefined,
 ): Partial<ResolvedClusterOptions> & Options {
-  const { check, ...defaults } = config?.values ?? {}
+  const { check, warnings, ...defaults } = config?.values ?? {}
   return overrideOptions(defaults, options)
 }
 

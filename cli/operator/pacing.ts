@@ -1,5 +1,5 @@
 /** How long to wait for an operator's own timers, and when to restart it instead. All times are real, in milliseconds. */
-import type { DiagnosticInput } from '#testing/engine/verdict'
+import type { DiagnosticInput, WarningInput } from '#testing/engine/verdict'
 import { DEFAULT_REQUEUE_TIME_MS, type OperatorSettings } from './options.ts'
 
 export interface Pacing {
@@ -75,8 +75,8 @@ const MAX_LISTED_OBJECT_CHANGES = 3
 const formatChangesAfterRestart = (changes: readonly string[]): string[] =>
   [...new Set(changes)].slice(0, MAX_LISTED_OBJECT_CHANGES).map((change) => `After a restart: ${change}`)
 
-export const createForcedRestartWarning = (changes: readonly string[]): DiagnosticInput => ({
-  kind: 'coverage',
+export const createForcedRestartWarning = (changes: readonly string[]): WarningInput => ({
+  id: 'operator-restarted',
   property: 'the operator requeues by itself',
   message:
     'the operator fell silent with work left, so it was restarted in place of waiting for its timers. That also hides a missing requeue or watch.',

@@ -140,8 +140,8 @@ export class OperatorProcess {
       )
     }
     const message = `the operator ${ending} after a fault, and was restarted`
-    this.owner.run.diagnostics.report('warning', {
-      kind: 'coverage',
+    this.owner.run.warn({
+      id: 'operator-exited',
       property,
       message,
       details: this.log.formatTail(),

@@ -276,11 +276,13 @@ export class OperatorSession implements RealTimePeer {
     const message = `${problem} to ${this.launch.user.name}. Add the permission to its roles.`
     const isEvent = resourcePath.split('/').slice(-2).includes('events')
     const harms = [{ property, object: null, message }]
-    this.run.diagnostics.require(
+    this.run.diagnostics.require(property, {
+      kind: 'name',
       property,
-      { kind: 'name', property, message, harms },
-      isEvent ? 'warning' : 'inconclusive',
-    )
+      message,
+      harms,
+      ...(isEvent && { id: 'operator-events-denied' }),
+    })
   }
 
   private reportUnsupported({ path }: HttpRequest): void {

@@ -83,11 +83,7 @@ export class Settler {
     const { idleness, wakeUpRestarts } = this.operator
     if (this.wakeups.size >= MAX_AWAITED_REQUEUES) {
       const message = `the operator's timers kept triggering work, so the test stopped waiting for them after ${MAX_AWAITED_REQUEUES} changes`
-      this.run.diagnostics.require(
-        message,
-        { kind: 'coverage', property: 'the operator comes to rest', message },
-        'warning',
-      )
+      this.run.diagnostics.require(message, { id: 'operator-busy', property: 'the operator comes to rest', message })
       return false
     }
     const afterRestartMs = Math.max(WAIT_AFTER_RESTART_MS, idleness.longestSleepMs * TIMER_WAIT_FACTOR)

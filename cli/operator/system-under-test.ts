@@ -229,7 +229,7 @@ class OperatorRunner implements ExternalOperator {
   private reportRestarts(run: TestRun, { restarts }: Pacing, changes: readonly string[]): void {
     if (changes.length === 0 || run.hasEnded) return
     const hasSlowTimers = restarts === 'always' || this.retriesSlowly
-    if (hasSlowTimers) run.diagnostics.report('warning', createForcedRestartWarning(changes))
+    if (hasSlowTimers) run.warn(createForcedRestartWarning(changes))
     else run.diagnostics.report('inconclusive', createUnseenRetryDiagnostic(changes))
   }
 }

@@ -6,7 +6,14 @@ import { isBuiltInExperiment } from '#cluster/options/check-settings'
 import { describeFault, type Fault } from '#faults/kinds'
 import { formatExplanation } from '#inspection/explanations/format'
 import { formatRoundedDuration, formatVirtualTime } from '#runtime/options/duration'
-import { type Coverage, type Diagnostic, formatLookAhead, type Harm, type Verdict } from '#testing/engine/verdict'
+import {
+  type Coverage,
+  type Diagnostic,
+  formatLookAhead,
+  formatMessage,
+  type Harm,
+  type Verdict,
+} from '#testing/engine/verdict'
 import { formatPointCoverage } from '#testing/search/point-plan'
 import type { Counterexample } from '#testing/search/search'
 import { EXIT_CODES, INTERNAL_ERROR_ADVICE } from '../errors.ts'
@@ -147,7 +154,7 @@ export function formatWarningsAndUnchecked({
   inconclusive,
 }: Pick<Verdict, 'warnings' | 'inconclusive'>): string[] {
   const format = (label: string) => (diagnostic: Diagnostic) => [
-    `${colorize('yellow', label)}  ${diagnostic.message}`,
+    `${colorize('yellow', label)}  ${formatMessage(diagnostic)}`,
     ...diagnostic.details.map(indent),
     ...formatAcceptedEntries(diagnostic.harms ?? []),
   ]

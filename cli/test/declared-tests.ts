@@ -1,8 +1,9 @@
 /** How the commands treat models, and the tests that a file declares for a test runner. */
+
 import type { CommandUnknownOpts } from '@commander-js/extra-typings'
+import { mergeWarningLevels, type WarningId, type WarningLevels } from '#cluster/options/warnings'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
-import { decideStatus } from '#runtime/verdict'
-import { createDiagnostic, type Verdict } from '#testing/engine/verdict'
+import { addWarnings, createDiagnostic, createWarning, type Verdict, type Warning } from '#testing/engine/verdict'
 import { formatModelCoverage } from '#testing/graph/coverage'
 import type { ModelTestCoverage } from '#testing/model/run-model'
 import { InvalidInputError } from '../errors.ts'
@@ -95,32 +96,44 @@ export function selectShownTest(
 /** Adds the hooks, tests and options that the CLI skipped to a verdict. A test whose hooks were skipped cannot pass. */
 export function withOmissions<V extends Verdict>(verdict: V, test: Partial<LoadedScenario>): V {
   const { file, model, config, hasHooks, otherTests = [], operatorOptions = [], ignoredOptions = [] } = test
-  const describe = (property: string, message: string, details: readonly string[] = []) =>
-    createDiagnostic({ kind: 'coverage', property, message, details })
+  const describe = (id: WarningId, property: string, message: string, details: readonly string[]) =>
+    createWarning({ id, property, message, details })
   const inconclusive = [...verdict.inconclusive]
-  const warnings = [...verdict.warnings]
+  const warnings: Warning[] = []
   if (hasHooks) {
     const advice = 'Use its test runner, or move their code into the scenario or model.'
-    inconclusive.push(describe('hooks', `the hooks of ${file} did not run. ${advice}`))
+    const message = `the hooks of ${file} did not run. ${advice}`
+    inconclusive.push(createDiagnostic({ kind: 'coverage', property: 'hooks', message }))
   }
-  // The `check` section has no effect on any test.
-  const configured = Object.keys(config?.values ?? {}).filter((name) => name !== 'check')
+  // The `check` section has no effect on any test, and `warnings` applies to all.
+  const configured = Object.keys(config?.values ?? {}).filter((name) => name !== 'check' && name !== 'warnings')
   if (model !== undefined && configured.length > 0) {
     const message = `these options of ${config?.file} were not applied, because a model's setup creates what it tests`
-    warnings.push(describe('config file', message, configured))
+    warnings.push(describe('ignored-options', 'config file', message, configured))
   }
   if (otherTests.length > 0)
-    warnings.push(describe('other tests', `${pluralize(otherTests.length, 'test')} of ${file} did not run`, otherTests))
+    warnings.push(
+      describe(
+        'skipped-tests',
+        'other tests',
+        `${pluralize(otherTests.length, 'test')} of ${file} did not run`,
+        otherTests,
+      ),
+    )
   if (operatorOptions.length > 0) {
     const message = 'these options of operatorTest were not read; only the command line applies'
-    warnings.push(describe('operatorTest', message, operatorOptions))
+    warnings.push(describe('ignored-options', 'operatorTest', message, operatorOptions))
   }
   if (ignoredOptions.length > 0) {
     const message = 'these options of scenarioTest were not applied; orrery test applies them'
-    warnings.push(describe('scenarioTest', message, ignoredOptions))
+    warnings.push(describe('ignored-options', 'scenarioTest', message, ignoredOptions))
   }
-  return { ...verdict, ...decideStatus(verdict.failures, inconclusive), inconclusive, warnings }
+  return addWarnings({ ...verdict, inconclusive }, warnings, getWarningLevels(test))
 }
+
+/** Returns the option `warnings` of a test, for the warnings that no run finds. */
+export const getWarningLevels = (test: Partial<LoadedScenario>): WarningLevels | undefined =>
+  mergeWarningLevels(test.config?.values.warnings, test.warnings, test.model?.warnings, test.testOptions?.warnings)
 
 /** @throws {InvalidInputError} When one of the tests is a model, and a flag or a manifest cannot apply to it. */
 export function rejectFlagsForModels(

@@ -107,10 +107,10 @@ function findPath({ paths }: ModelPlan, { index, key }: PathJob): PlannedPath | 
 /** Returns a verdict as JSON data. The events of a failure are left out, because their payloads may not be cloneable. */
 export function toModelVerdictData({ verdict, failedRuns, runner }: JudgedPaths) {
   const { overlay: _, ...coverage } = verdict.coverage
-  const failures = verdict.failures.map(({ recording, overlay, events, ...failure }, i) => ({
-    ...failure,
-    path: formatPath((failedRuns[i] as PathOutcome).path),
-  }))
+  const failures = verdict.failures.map(({ recording, overlay, events, ...failure }, i) => {
+    const outcome = failedRuns[i]
+    return { ...failure, ...(outcome && { path: formatPath(outcome.path) }) }
+  })
   return { ...verdict, coverage: { ...coverage, bounded: runner.plan.isBounded }, failures }
 }
 
@@ -129,9 +129,10 @@ export function createModelJobs(overrides: ModelOverrides, { model, name, file }
     const { failed, failedRuns } = judged
     const verdict = toModelVerdictData(judged)
     const failures = verdict.failures.map((failure, i) => {
-      const outcome = failedRuns[i] as PathOutcome
-      const explained = outcome.cluster ? explainFailure(outcome.cluster, failure) : failure
-      const token = outcome.cluster && createToken(outcome, describeModelRun(runner, outcome, explained))
+      // A warning that fails the test has no run.
+      const outcome = failedRuns[i]
+      const explained = outcome?.cluster ? explainFailure(outcome.cluster, failure) : failure
+      const token = outcome?.cluster && createToken(outcome, describeModelRun(runner, outcome, explained))
       return { ...explained, ...(token !== undefined && { token }) }
     })
     const result = { ...verdict, failures, token: failures[0]?.token }

@@ -1,5 +1,7 @@
 /** Applies the flags of `orrery test` to the options of a model test. */
+
 import type { AnyStateMachine } from 'xstate'
+import { mergeWarningLevels } from '#cluster/options/warnings'
 import { type ModelTest, SYSTEMATIC_OPTIONS } from '#testing/model/test-options'
 
 type Model = ModelTest<AnyStateMachine, unknown>
@@ -8,8 +10,10 @@ const RANDOM_FAULT_OPTIONS = ['seeds', 'every', 'until'] as const
 const SEARCH_OPTIONS = ['faults', 'systematic', 'budget', ...RANDOM_FAULT_OPTIONS, ...SYSTEMATIC_OPTIONS] as const
 const OVERRIDABLE_OPTIONS = [...SEARCH_OPTIONS, 'seed', 'within', 'stableFor', 'lookAhead'] as const
 
-/** The options that the command line has set, as JSON data. */
-export type ModelOverrides = { readonly [Name in (typeof OVERRIDABLE_OPTIONS)[number]]?: Model[Name] | undefined }
+/** The options that the command line has set, and the `warnings` of the config file, as JSON data. */
+export type ModelOverrides = {
+  readonly [Name in (typeof OVERRIDABLE_OPTIONS)[number] | 'warnings']?: Model[Name] | undefined
+}
 
 function getSearchKind(options: ModelOverrides): 'none' | 'systematic' | 'random' | undefined {
   if (options.faults === 'none') return 'none'
@@ -22,7 +26,7 @@ function getSearchKind(options: ModelOverrides): 'none' | 'systematic' | 'random
  * the model's own search options are discarded.
  */
 export function applyModelOverrides(model: Model, overrides: ModelOverrides = {}): Model {
-  const options = { ...model }
+  const options = { ...model, warnings: mergeWarningLevels(overrides.warnings, model.warnings) }
   let kind = getSearchKind(overrides)
   // Both searches have a budget, so it selects the default one only for a model that has none.
   if (overrides.budget !== undefined) kind ??= getSearchKind(model) ?? 'random'

@@ -1,9 +1,10 @@
 /** Converts each path of a model into a scenario, so that the CLI can run it with injected faults. */
+
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { UsageError } from '#runtime/options/usage-error'
 import { runTaskSync, toTaskFunction } from '#testing/engine/task'
-import { createDiagnostic, type Diagnostic, type Requirement } from '#testing/engine/verdict'
+import { createRequirement, type Warning } from '#testing/engine/verdict'
 import type { ModelCoverage } from '#testing/graph/coverage'
 import { formatPath } from '#testing/model/path'
 import { forkAfterSetup } from '#testing/model/path-faults'
@@ -70,16 +71,11 @@ function rejectPromise(result: unknown): void {
  *
  * @param ofModel The warnings about the coverage of the whole model.
  */
-function addWarnings<O extends PathOutcome>(outcome: O, ofModel: readonly Diagnostic[]): O {
+function addWarnings<O extends PathOutcome>(outcome: O, ofModel: readonly Warning[]): O {
   const { names } = outcome
   const result = addPathToDiagnostics(outcome)
-  const requirements = (names?.checks ?? []).map(
-    ({ id, problem }): Requirement => ({
-      id,
-      ...(problem && {
-        unmet: { outcome: 'warning', diagnostic: createDiagnostic({ ...problem, seed: result.seed }) },
-      }),
-    }),
+  const requirements = (names?.checks ?? []).map(({ id, problem }) =>
+    createRequirement(id, problem && { id: 'unmatched-name', ...problem }, { seed: result.seed }),
   )
   return {
     ...outcome,

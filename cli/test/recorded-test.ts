@@ -5,7 +5,7 @@ import { createCluster } from '#cluster/create'
 import { findProgram, getCodeHash } from '#protocol/program-registry'
 import { formatVirtualTime } from '#runtime/options/duration'
 import type { Recording } from '#runtime/record'
-import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
+import { createDiagnostic, createWarning, judge, type Verdict } from '#testing/engine/verdict'
 import { runSearch } from '#testing/search/search'
 import { repeatExperiment } from '../check/manifest-jobs.ts'
 import { InvalidInputError } from '../errors.ts'
@@ -72,7 +72,8 @@ export async function repeatRecordedTest(
   if (changes.length === 0) return repeated
   const message = `${changes.join('; ')}. The verdict is that of the new run.`
   const atMs = divergence?.atMs ?? 0
-  const warning = createDiagnostic({ kind: 'coverage', property: 'replay', seed: original.seed, atMs, message })
+  const warning = createWarning({ id: 'replay-diverged', property: 'replay', seed: original.seed, atMs, message })
+  // The option `warnings` does not apply, because the replay of a test that has been fixed always differs.
   return { ...repeated, verdict: { ...verdict, warnings: [warning, ...verdict.warnings] } }
 }
 

@@ -8,6 +8,7 @@ import type { ExperimentJob } from '#check/types'
 import type { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry, createCluster } from '#cluster/create'
 import type { CheckSettings } from '#cluster/options/check-settings'
+import type { WarningLevels } from '#cluster/options/warnings'
 import type { ClusterOptions, ResolvedClusterOptions } from '#cluster-core/options/options'
 import { findProgram } from '#protocol/program-registry'
 import { getErrorMessage } from '#runtime/error-message'
@@ -57,6 +58,8 @@ export interface ScenarioSetup {
   readonly defaults: ClusterOptions
   /** The options of the command line, which take precedence over the scenario's. */
   readonly overrides: ClusterOptions
+  /** The option `warnings` of the config file. The scenario's own entries take precedence. */
+  readonly warnings?: WarningLevels | undefined
   readonly initialManifests: ManifestInput | undefined
   readonly strategy:
     | { readonly kind: 'once'; readonly runAfterMs?: number | undefined; readonly options?: CommonRunOptions }
@@ -75,6 +78,8 @@ export interface ReadinessWaitFlags {
   readonly for?: number | undefined
   readonly stableFor?: number | undefined
   readonly lookAhead?: number | undefined
+  /** From the config file. */
+  readonly warnings?: WarningLevels | undefined
 }
 
 /** The test that made a recording, as JSON data. `orrery replay` runs it again; `file` is only a hint. */

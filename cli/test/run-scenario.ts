@@ -1,6 +1,8 @@
 /** Runs and records a loaded scenario. It also rejects asynchronous code and `process.exit` in the scenario. */
+
 import { relative, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { mergeWarningLevels } from '#cluster/options/warnings'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { MachineCrashedError } from '#runtime/actor-system'
 import { getErrorMessage } from '#runtime/error-message'
@@ -37,6 +39,7 @@ export const createScenarioSetup = (
   // The config file's options do not apply to a model, which creates its own cluster.
   defaults: createSystemUnderTest ? {} : { ...chooseEpoch(strategy), ...toRecordedOptions(withConfig({}, config)) },
   overrides,
+  warnings: config?.values.warnings,
   initialManifests,
   strategy,
 })
@@ -58,6 +61,7 @@ export class ScenarioRunner {
     this.scenario = {
       ...loaded,
       options: overrideOptions({ ...restoreConfigCode(defaults, loaded.config), ...loaded.options }, overrides),
+      warnings: mergeWarningLevels(setup.warnings, loaded.warnings),
       body: requireSynchronous(body),
       setup: (cluster) => initialManifests && applyManifestInput(cluster, initialManifests),
       guard: (run, script) => {
@@ -155,7 +159,8 @@ export class ScenarioRunner {
   addFailure(recording: RunRecording, diagnostic: Diagnostic | undefined): RunRecording {
     if (diagnostic === undefined) return recording
     const { test } = recording
-    const needsSearch = diagnostic.kind === 'sometimes' && test?.kind === 'scenario'
+    const isOfWholeSearch = diagnostic.kind === 'sometimes' || diagnostic.id !== undefined
+    const needsSearch = isOfWholeSearch && test?.kind === 'scenario' && this.setup.strategy.kind !== 'once'
     return {
       ...recording,
       ...(needsSearch && { test: { ...test, needsSearch } }),

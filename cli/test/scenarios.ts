@@ -3,7 +3,7 @@
 import { groupBy } from '#base/collections/group-by'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { runTaskAsync } from '#testing/engine/task'
-import { createDiagnostic, type Diagnostic, judge, type Verdict } from '#testing/engine/verdict'
+import { addWarnings, createDiagnostic, type Diagnostic, judge, type Verdict } from '#testing/engine/verdict'
 import { formatModelCoverage } from '#testing/graph/coverage'
 import { listRunResults } from '#testing/model/path-results'
 import type { ModelTestCoverage } from '#testing/model/run-model'
@@ -40,7 +40,13 @@ import {
 import { createRealModelRunner } from '../real-cluster/run-model.ts'
 import { runRealScenario } from '../real-cluster/run-scenario.ts'
 import { RealClusterSession } from '../real-cluster/session.ts'
-import { formatModelTestCoverage, type SearchSetup, withOmissions, withTestOptions } from './declared-tests.ts'
+import {
+  formatModelTestCoverage,
+  getWarningLevels,
+  type SearchSetup,
+  withOmissions,
+  withTestOptions,
+} from './declared-tests.ts'
 import { announceFailure } from './first-failure.ts'
 import { isLoadedModel, type LoadedModel, type LoadedScenario } from './load.ts'
 import { driveModelJobs, toModelVerdictData } from './model-jobs.ts'
@@ -96,7 +102,7 @@ export async function checkScenarios(
         : await searchScenario({ runner, timer, judgeError }, scenario, setup, flags)
       const isLastSystematic = searchesLeft === 1 && strategy.kind === 'systematic'
       const unmatched = isLastSystematic ? warnOfUnusedAcceptedFindings([...outcomes, found], strategy.options) : []
-      const verdict = withOmissions({ ...found, warnings: [...found.warnings, ...unmatched] }, scenario)
+      const verdict = withOmissions(addWarnings(found, unmatched, getWarningLevels(scenario)), scenario)
       const outcome = applyStrictMode(verdict, flags)
       // An operator's default scenarios share their first steps, so a repeated finding is printed in full once.
       const related = scenario.file === '' ? outcomes : []
@@ -132,7 +138,7 @@ export async function confirmScenarios(
     const search = withTestOptions({ kind: 'seeds', options }, scenario)
     const settings = { options: search.options as CheckScenarioOptions, overrides }
     const confirmation = isLoadedModel(scenario)
-      ? confirmModel(session, scenario, options)
+      ? confirmModel(session, scenario, { ...options, warnings: flags.loadedConfig?.values.warnings })
       : runRealScenario(session, scenario, settings).then((run) => run.verdict)
     const verdict = await confirmation.catch((error: unknown) => createErrorJudge(scenario, scenarios)(error, []))
     const outcome = withOmissions({ scenario: scenario.name, complete: true, ...verdict }, scenario)
@@ -208,7 +214,8 @@ async function judgeModel(
   { kind, options }: SearchSetup,
   { report, loadedConfig }: ScenarioCheckFlags,
 ): Promise<ScenarioOutcome> {
-  const overrides = { ...options, ...(kind === 'systematic' && { systematic: true }) }
+  const warnings = loadedConfig?.values.warnings
+  const overrides = { ...options, warnings, ...(kind === 'systematic' && { systematic: true }) }
   let hasAnnounced = false
   const batch = runner.open('model', overrides, model, (failure) => {
     if (!hasAnnounced) announceFailure(model.name, failure, loadedConfig)

@@ -9,10 +9,12 @@ import { renderFindingsReference } from './findings.ts'
 import { KUBECTL_PAGE, renderKubectlReference } from './kubectl-reference.ts'
 import { renderMachineExports } from './machine-exports.ts'
 import { renderShellToolsReference, SHELL_TOOLS_PAGE } from './shell-tools.ts'
+import { renderWarningsReference, WARNINGS_PAGE } from './warnings.ts'
 
 writeFileSync('machines/machines.ts', await renderMachineExports())
 writeFileSync('docs/reference/cli.md', await renderCliReference())
 writeFileSync(FINDINGS_PAGE, renderFindingsReference())
+writeFileSync(WARNINGS_PAGE, renderWarningsReference())
 writeFileSync(KUBECTL_PAGE, renderKubectlReference())
 writeFileSync(SHELL_TOOLS_PAGE, renderShellToolsReference())
 writeFileSync(CONFIG_SCHEMA_PATH, renderConfigSchema())

@@ -16,16 +16,10 @@ import { UsageError } from '#runtime/options/usage-error'
 import { explainFailure } from '#testing/engine/explain'
 import { canLookAhead } from '#testing/engine/look-ahead'
 import type { ClusterPredicate } from '#testing/engine/properties'
-import { runTest, type TestRun } from '#testing/engine/run'
+import { findEnclosingRun, runTest, type TestRun } from '#testing/engine/run'
 import { type RunOptions, runOptionsSchema } from '#testing/engine/run-options'
-import {
-  createDiagnostic,
-  type Diagnostic,
-  getDiagnosticKey,
-  judge,
-  type RunResult,
-  warnOfStepBudget,
-} from '#testing/engine/verdict'
+import type { Verdict } from '#testing/engine/verdict'
+import { createDiagnostic, type Diagnostic, judge } from '#testing/engine/verdict'
 import { containsCode } from '../../input/config.ts'
 import { traceCluster, writeTraceReport } from '../../inspector/report.ts'
 import { formatAssumptionSummary } from '../../output/assumptions.ts'
@@ -89,19 +83,12 @@ function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: D
   return [...lines, `  Inspect: ${report}`].join('\n')
 }
 
-/** A scenario runs its matchers once for each seed, so each warning is printed only once in a test. */
-const printedWarnings = new Set<string>()
-
-/** Prints the warnings of a matcher, even after a failure, because `.not` turns that failure into a pass. */
-function printWarnings({ currentTestName }: MatcherState, cluster: Cluster, result: RunResult): void {
-  const missed = result.requirements.flatMap(({ unmet }) => (unmet?.outcome === 'warning' ? [unmet.diagnostic] : []))
-  // Inside a scenario or model, coverage warnings are left to that test, which does not see the matcher's look-ahead.
-  const reported = result.warnings.filter(({ kind }) => kind !== 'coverage' || !isInTestRun(cluster))
-  for (const warning of [...reported, ...warnOfStepBudget([result]), ...missed]) {
-    const key = `${currentTestName} ${getDiagnosticKey(warning)}`
-    if (printedWarnings.has(key)) continue
-    printedWarnings.add(key)
-    console.warn(filterText(formatWarningsAndUnchecked({ inconclusive: [], warnings: [warning] }).join('\n')))
+/** Passes on the warnings of a matcher, even after a failure, because `.not` turns that failure into a pass. */
+function reportWarnings(cluster: Cluster, { warnings }: Verdict): void {
+  const run = findEnclosingRun(cluster)
+  for (const warning of warnings) {
+    if (run !== undefined) run.warn(warning)
+    else console.warn(filterText(formatWarningsAndUnchecked({ inconclusive: [], warnings: [warning] }).join('\n')))
   }
 }
 
@@ -138,7 +125,7 @@ function runClusterMatcher(
     // The order of the watches can leave a correct test undecided, and a UsageError would give it no verdict at all.
     throw new RealClusterError(inconclusive.map(({ message }) => message).join('\n'))
   }
-  printWarnings(state, received, result)
+  reportWarnings(received, verdict)
   const pass = failure === undefined
   const hasLookedAhead = 'lookAhead' in options
   if (hasLookedAhead && !isInTestRun(received)) printUnreachedTime(state.currentTestName ?? expectation, verdict)

@@ -47,11 +47,10 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
     // Each case that passes on a real cluster says so, which must not read like the verdict of the whole model.
     const title = verdict.realCluster && task ? task.name : name
     await assertVerdict({ name: title, file }, { ...verdict, assumptions, warnings }, (failure) => {
-      const outcome = failed as PathOutcome
-      const { cluster, error } = outcome
-      if (cluster === undefined) return { error }
-      const recorded = describeModelRun(runner, outcome, failure)
-      return { error, cluster, recording: recordFailedPath(machine, { ...outcome, cluster }, recorded, task) }
+      if (failed?.cluster === undefined) return { error: failed?.error }
+      const { cluster, error } = failed
+      const recorded = describeModelRun(runner, failed, failure)
+      return { error, cluster, recording: recordFailedPath(machine, { ...failed, cluster }, recorded, task) }
     })
   }
 }

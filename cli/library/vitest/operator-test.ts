@@ -1,10 +1,12 @@
 import * as v from 'valibot'
 import { test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
+import { mergeWarningLevels } from '#cluster/options/warnings'
 import type { Duration } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
 import { runTaskSync } from '#testing/engine/task'
-import type { Diagnostic, Verdict } from '#testing/engine/verdict'
+import type { Verdict, Warning } from '#testing/engine/verdict'
+import { addWarnings } from '#testing/engine/verdict'
 import type { ModelTest } from '#testing/model/test-options'
 import type { Scenario } from '#testing/scenario/scenario'
 import { runLocalSearch, type SearchPacer } from '#testing/search/search'
@@ -69,7 +71,7 @@ export function operatorTest<M extends AnyStateMachine, S>(input: OperatorTestOp
   const cases = scripted.length > 0 ? scripted : listLifecycleScenarios(initialManifests)
   const timer = new SearchTimer(timeMs)
   const verdicts: Verdict[] = []
-  const listWarnings = (verdict: Verdict): readonly Diagnostic[] => {
+  const listWarnings = (verdict: Verdict): readonly Warning[] => {
     verdicts.push(verdict)
     return verdicts.length === cases.length ? warnOfUnusedAcceptedFindings(verdicts, options) : []
   }
@@ -92,17 +94,17 @@ export async function assertOperator(
   scenario: LoadedScenario,
   strategy: ScenarioSetup['strategy'],
   pacer?: SearchPacer,
-  listWarnings: (verdict: Verdict) => readonly Diagnostic[] = () => [],
+  listWarnings: (verdict: Verdict) => readonly Warning[] = () => [],
 ): Promise<void> {
   const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, {}, strategy))
   const { verdict } = withoutFailureReports(() =>
     runner.withStrategy((search) => runTaskSync(runLocalSearch(search, undefined, pacer))),
   )
   for (const line of formatAcceptedFindings(verdict.coverage)) printErrorLine(line)
-  const warnings = [...verdict.warnings, ...listWarnings(verdict)]
-  await assertVerdict(scenario, { ...verdict, warnings }, ({ run, ...failure }) => ({
-    cluster: run.cluster,
-    recording: runner.recordSearchRun(run, failure),
-    error: undefined,
-  }))
+  const levels = mergeWarningLevels(scenario.warnings, strategy.options?.warnings)
+  await assertVerdict(scenario, addWarnings(verdict, listWarnings(verdict), levels), ({ run, ...failure }) => {
+    // An unused entry of the accepted findings belongs to no run.
+    if (run === undefined) return { error: undefined }
+    return { cluster: run.cluster, recording: runner.recordSearchRun(run, failure), error: undefined }
+  })
 }

@@ -66,8 +66,8 @@ export async function assertVerdict<F extends Diagnostic>(
     'cluster' in run
       ? [...formatFailure(name, explainFailure(run.cluster, failure)), ...reasons, ...(await saveResults(name, run))]
       : [`FAIL  ${name}`, ...[failure.message, ...failure.details].map((line) => `  ${line}`), ...reasons]
-  // A systematic search can find several independent bugs, so all of them are shown.
-  const others = verdict.failures.slice(1).filter(({ harms }) => harms !== undefined)
+  // A systematic search can find several independent bugs, and several warnings can fail a test.
+  const others = verdict.failures.slice(1).filter(({ harms, id }) => (harms ?? id) !== undefined)
   const message = [...lines, ...others.flatMap((other) => formatFailure(name, other))].join('\n')
   throw failure.kind === 'assertion' && error instanceof Error ? withMessage(error, message) : new Error(message)
 }

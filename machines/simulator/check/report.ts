@@ -9,6 +9,7 @@ import {
   type ResolvedCheckSettings,
   type Suppression,
 } from '#cluster/options/check-settings'
+import type { Warning } from '#testing/engine/verdict'
 import { createDiagnostic, type Diagnostic, judge, type Verdict } from '#testing/engine/verdict'
 import {
   type BaseResults,
@@ -100,6 +101,8 @@ function toFailure({ run, violation }: Occurrence): Diagnostic {
 /** Creates a diagnostic for something that the check did not test. */
 const createCoverageGap = (property: string, message: string, object: string | null = null): Diagnostic =>
   createDiagnostic({ kind: 'coverage', property, message, object })
+
+export const toUntestedWarning = (gap: Diagnostic): Warning => ({ ...gap, id: 'untested-object' })
 
 const toUntestedDiagnostic = ({ experiment, object, reason }: UntestedObject): Diagnostic =>
   createCoverageGap(experiment, `${experiment} did not test ${object}: ${reason}`, object)
@@ -242,8 +245,13 @@ function judgeCheck(
       ? []
       : describeUnusedSuppression(suppression, i),
   )
-  const warnings = needsRequests ? unused : [...requestGaps, ...unused]
-  const remarks = settings.allowUntested ? { warnings: [...gaps, ...warnings] } : { inconclusive: gaps, warnings }
+  const warnings = [
+    ...(needsRequests ? [] : requestGaps.map(toUntestedWarning)),
+    ...unused.map((entry): Warning => ({ ...entry, id: 'unused-entry' })),
+  ]
+  const remarks = settings.allowUntested
+    ? { warnings: [...gaps.map(toUntestedWarning), ...warnings] }
+    : { inconclusive: gaps, warnings }
   // If the deployment itself has failed, that explains everything that was not tested.
   const wasDeployed = !deployment?.result.failures.length
   const verdict = judge(

@@ -156,7 +156,7 @@ test("an actor that a model's step spawns is paused", async () => {
     setup: () => booted.fork(),
     events: { spawn: (c: Cluster) => void c.spawn(createMachine({ id: 'idle' })), wait: () => undefined },
     paths: [[{ type: 'spawn' }, { type: 'wait' }]],
-    allowUnseen: ['spawn', 'wait'],
+    warnings: { 'unseen-step:spawn': 'off', 'unseen-step:wait': 'off' },
     states: { a: () => true, b: () => true, c: () => true },
     faults: ['pause'],
     seeds: 1,

@@ -36,7 +36,12 @@ const createModel = (events = {}): ModelTest<typeof machine, Cluster> => ({
   states: { '*': { condition: (c: Cluster) => c.now > 0, stableFor: '2s' } },
   always: { good: isGood },
   paths: [[{ type: 'skip' }], [{ type: 'create' }, { type: 'left' }], CREATE_RIGHT],
-  allowUnseen: ['create', 'skip', 'left', 'right'],
+  warnings: {
+    'unseen-step:create': 'off',
+    'unseen-step:skip': 'off',
+    'unseen-step:left': 'off',
+    'unseen-step:right': 'off',
+  },
   stableFor: '2s',
 })
 

@@ -35,7 +35,7 @@ const model = {
   events: { create: publish('v1'), upgrade: publish('v2'), wait: () => undefined },
   states: { absent: hasOnly(), idle: hasOnly(), v1: hasOnly('v1'), v2: hasOnly('v2') },
   paths: [[{ type: 'wait' }], [{ type: 'create' }, { type: 'upgrade' }]],
-  allowUnseen: ['wait'],
+  warnings: { 'unseen-step:wait': 'off' },
   within: '2m',
   stableFor: '2s',
 } as const

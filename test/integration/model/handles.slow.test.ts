@@ -28,7 +28,7 @@ test.each([
     events: { start, left: stop, right: stop },
     states: { idle: (c) => c.node('node-1').ready, started: isServed, end: isServed },
     paths: ['left', 'right'].map((type) => [{ type: 'start' }, { type }]),
-    allowUnseen: ['left', 'right'],
+    warnings: { 'unseen-step:left': 'off', 'unseen-step:right': 'off' },
     lookAhead: 0,
     stableFor: 0,
   })

@@ -68,7 +68,7 @@ test.each([
     const typo: Condition = (cluster, snapshot) => condition(misspell(cluster as Cluster), snapshot)
     const { names } = await runWith(typo, { within: 0, stableFor: 0 })
     const uses = mergeNames(names ? [names] : [])
-    if (uses.some(({ problem, outcome }) => problem?.object && outcome === 'inconclusive')) misspelled.add(key)
+    if (uses.some(({ problem }) => problem?.object && problem.id === undefined)) misspelled.add(key)
   }
   expect(misspelled.size).toBe(conditionsWithNames)
 })

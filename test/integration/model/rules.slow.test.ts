@@ -102,7 +102,7 @@ test('a failure on a tour shrinks to the events that it needs, and the rest of t
     setup: () => [],
     events: Object.fromEntries([...names, 'back'].map((name) => [name, (log: string[]) => log.push(name)])),
     states: { '*': (log) => !(log.includes('c') && log.includes('g')) },
-    allowUnseen: [...names, 'back'],
+    warnings: { 'unseen-step': 'off' },
   })
   expect(listFailedEvents(verdict)).toEqual(['c back g'])
   expect(verdict.warnings).toMatchObject([{ property: 'steps not run', details: ['back in "g"', 'back in "h"'] }])
@@ -178,12 +178,12 @@ describe('a step whose target holds throughout', () => {
   test('warns', async () => {
     const warnings = listWarnings(await runModel(model))
     expect(warnings).toMatchObject([
-      { message: expect.stringMatching(/passes even if `label` does nothing.*allowUnseen/) },
+      { message: expect.stringMatching(/passes even if `label` does nothing.*turn this warning off/) },
     ])
   })
 
   test.each<[string, Partial<Model>]>([
-    ['it is allowed', { allowUnseen: ['label'] }],
+    ['it is allowed', { warnings: { 'unseen-step:label': 'off' } }],
     ['its assertion sees it', { assertions: { b: requireNote } }],
     ['a later step sees it', { assertions: { c: requireNote } }],
   ])('does not warn if %s', async (_, options) => {
@@ -191,7 +191,9 @@ describe('a step whose target holds throughout', () => {
   })
 
   test('cannot be allowed under a wrong name', async () => {
-    await expect(runModel({ ...model, allowUnseen: ['lable'] })).rejects.toThrow('there is no event "lable"')
+    await expect(runModel({ ...model, warnings: { 'unseen-step:lable': 'off' } })).rejects.toThrow(
+      'there is no event "lable"',
+    )
   })
 })
 

@@ -106,7 +106,7 @@ describe('paths that branch', () => {
     events: { prepare: () => undefined, left: () => undefined, right: () => undefined, ...events },
     states: { '*': () => true, right },
     paths: ['left', 'right'].map((type) => [{ type: 'prepare' }, { type }]),
-    allowUnseen: ['prepare', 'left', 'right'],
+    warnings: { 'unseen-step:prepare': 'off', 'unseen-step:left': 'off', 'unseen-step:right': 'off' },
     lookAhead: 0,
     within: '3s',
     stableFor: '1s',

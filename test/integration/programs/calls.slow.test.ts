@@ -311,7 +311,7 @@ describe('the default search', () => {
       setup: () => deployed.fork(),
       events: { order: (c: Cluster) => void call(c, LEDGER, '/new-key') },
       paths: [[{ type: 'order' }]],
-      allowUnseen: ['order'],
+      warnings: { 'unseen-step:order': 'off' },
       states: { new: () => true, ordered: () => true },
       assertions: { ordered: (c: Cluster) => expect(countCharges(c)).toBeLessThan(2) },
       faults: 'default',

@@ -216,7 +216,7 @@ describe('a verdict', () => {
         setup: () => createCluster({ nodes: 1, images: [{ image: 'api', program }] }),
         events: { first, second: () => {} },
         paths: [[{ type: 'first' }], [{ type: 'second' }]],
-        allowUnseen: ['first', 'second'],
+        warnings: { 'unseen-step:first': 'off', 'unseen-step:second': 'off' },
         lookAhead: 0,
         states: { '*': (target) => target.node('node-1').ready },
         stableFor: 0,

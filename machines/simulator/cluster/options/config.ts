@@ -4,12 +4,15 @@ import { type ClusterOptions, type ResolvedClusterOptions, resolveClusterOptions
 import { clusterOptionsSchema } from '#cluster-core/options/schema'
 import { parseOptions } from '#runtime/options/parse'
 import { type CheckSettings, checkSettingsSchema, getCheckSettingsSchema } from './check-settings.ts'
+import { type WarningLevels, warningLevelsSchema } from './warnings.ts'
 
 const checkSectionSchema: v.GenericSchema<CheckSettings> = checkSettingsSchema
 
 const fileSchema = closedObject({
   /** Thresholds and suppressions for `orrery check` on manifests. */
   check: v.exactOptional(checkSectionSchema),
+  /** Makes the warnings of `orrery run` and `orrery test` fail, or turns them off, by their IDs or `*`. */
+  warnings: v.exactOptional(warningLevelsSchema),
   /** In a JSON file, the path of the JSON Schema, for editors. */
   $schema: v.exactOptional(stringSchema),
 })
@@ -20,7 +23,10 @@ export const configSchema = closedObject({ ...clusterOptionsSchema.entries, ...f
 export type OrreryConfig = ClusterOptions & Readonly<v.InferInput<typeof fileSchema>>
 
 /** The options that a config file sets. */
-export type ParsedConfig = Partial<ResolvedClusterOptions> & { readonly check?: CheckSettings }
+export type ParsedConfig = Partial<ResolvedClusterOptions> & {
+  readonly check?: CheckSettings
+  readonly warnings?: WarningLevels
+}
 
 /**
  * Validates a config. Omitted options stay omitted, because their defaults depend on the command and its flags.
@@ -32,13 +38,13 @@ export function parseConfig(input: unknown): ParsedConfig {
     ...configSchema.entries,
     check: v.exactOptional(getCheckSettingsSchema(Object(input).check)),
   })
-  const { check, $schema, ...options } = parseOptions(schema, input)
+  const { check, warnings, $schema, ...options } = parseOptions(schema, input)
   const config = input as OrreryConfig
   // An explicit undefined counts as omitted, except for a rate limit, which it removes.
   const isGiven = (name: string, value: unknown) => Reflect.get(config, name) !== undefined || value === 'unlimited'
   const given = Object.fromEntries(Object.entries(options).filter(([name, value]) => isGiven(name, value)))
   resolveClusterOptions(given)
-  return { ...given, ...(config.check && { check: config.check }) }
+  return { ...given, ...(config.check && { check: config.check }), ...(warnings && { warnings }) }
 }
 
 /**

@@ -76,6 +76,3 @@ function isGeneratedFault(command: FaultCommand, system: ActorSystem): boolean {
   if (command.type === 'inject') return command.owner === 'generated'
   return command.type === 'end' && listScheduledFaults(system)[command.id - 1]?.owner === 'generated'
 }
-
-/** The `property` field of the warning that no check follows the last action of the test script. */
-export const UNCHECKED_ACTION = 'last action'

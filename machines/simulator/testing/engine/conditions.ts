@@ -3,7 +3,7 @@
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import { getClusterObservers } from '#faults/observers'
 import { UsageError } from '#runtime/options/usage-error'
-import { type Action, type ActionKind, mayHaveEffect, observeActions, UNCHECKED_ACTION } from './actions.ts'
+import { type Action, type ActionKind, mayHaveEffect, observeActions } from './actions.ts'
 import { ConditionInterpreter } from './condition-interpreter.ts'
 import { Goal, type GoalDefinition } from './goal.ts'
 import { awaitDecision, OpenGoals } from './open-goals.ts'
@@ -148,7 +148,7 @@ export class Conditions {
     goals.add([goal])
     // A condition that advances time would disturb the script's other waits, so its window is completed here.
     awaitDecision(cluster, () => !goals.has(goal) || (goal.isReached && !goal.advancesTime))
-    const regression = new RegressionMonitor(cluster, goal)
+    const regression = new RegressionMonitor(this.run, goal)
     const update = this.run.guard(() => regression.update(!goals.has(goal), this.run.isLookingAhead))
     this.regressionMonitors.set(regression, cluster.addObserver(update))
   }
@@ -206,7 +206,8 @@ export class Conditions {
       const freshness = awaitStabilityWindow(cluster, resolveWait('', {}, options).stableForMs, isNeeded)
       for (const condition of this.invariants) {
         const problem = condition.findStaleness(freshness)
-        if (problem !== undefined) this.run.diagnostics.report('warning', condition.describe(problem))
+        if (problem !== undefined)
+          this.run.warn({ ...condition.describe(problem), id: `stale-status:${condition.name}` })
       }
     }
     this.goals.complete()
@@ -221,7 +222,7 @@ export class Conditions {
     if (!isAfterLastCheck || !mayHaveEffect(action, this.run.cluster)) return
     const message =
       'the script acts after its last check, and no always is active. Add an eventually, a wait or an assertion at its end.'
-    this.run.diagnostics.report('warning', { kind: 'coverage', property: UNCHECKED_ACTION, atMs: action.atMs, message })
+    this.run.warn({ id: 'unchecked-action', property: 'last action', atMs: action.atMs, message })
   }
 
   /**
@@ -240,9 +241,10 @@ export class Conditions {
    * @internal
    */
   reportRegressions(): void {
-    const monitors = [...this.regressionMonitors.keys()]
-    for (const warning of monitors.flatMap((monitor) => monitor.findRegression() ?? []))
-      this.run.diagnostics.report('warning', warning)
+    for (const monitor of this.regressionMonitors.keys()) {
+      const warning = monitor.findRegression()
+      if (warning !== undefined) this.run.warn(warning)
+    }
   }
 
   /**
@@ -257,11 +259,11 @@ export class Conditions {
     for (const reads of [...this.conditions, ...names.waits]) {
       const inconclusiveReason = reads.findInconclusiveReason()
       if (inconclusiveReason !== undefined) diagnostics.report('inconclusive', inconclusiveReason)
-      else diagnostics.require(`reads of ${reads.kind}: ${reads.name}`, reads.findConstantResult(), 'warning')
+      else diagnostics.require(`reads of ${reads.kind}: ${reads.name}`, reads.findConstantResult())
     }
     for (const condition of this.conditions.filter(({ kind, readsLists }) => kind === 'always' && readsLists)) {
       const problem = condition.findWrongNamespace((resource) => names.listNamespacesWith(resource))
-      diagnostics.require(`lists of always: ${condition.name}`, problem, 'warning')
+      diagnostics.require(`lists of always: ${condition.name}`, problem)
     }
     if (this.countWaits() > 0) diagnostics.countCheck('waits')
   }

@@ -7,14 +7,18 @@ import type { LateFailures } from './late-failures.ts'
 import { suggestStandIn } from './targets.ts'
 import {
   createDiagnostic,
+  createRequirement,
+  createWarning,
   type Diagnostic,
   type DiagnosticInput,
   type LookAheadResult,
   type Requirement,
   type RunResult,
+  type Warning,
+  type WarningInput,
 } from './verdict.ts'
 
-type Outcome = 'failed' | 'inconclusive' | 'warning'
+type Outcome = 'failed' | 'inconclusive'
 
 const MAX_LISTED_CRASHES = 3
 
@@ -24,7 +28,8 @@ export class Diagnostics {
   private readonly cluster: Cluster
   private readonly checks = new Set<string>()
   private readonly requirements: Requirement[] = []
-  private readonly lists: Record<Outcome, Diagnostic[]> = { failed: [], inconclusive: [], warning: [] }
+  private readonly lists: Record<Outcome, Diagnostic[]> = { failed: [], inconclusive: [] }
+  private readonly warnings: Warning[] = []
 
   constructor(cluster: Cluster) {
     this.cluster = cluster
@@ -46,7 +51,12 @@ export class Diagnostics {
 
   /** Adds a diagnostic without ending the run. */
   report(outcome: Outcome, diagnostic: DiagnosticInput): void {
-    this.lists[outcome].push(this.addTimeAndSeed(outcome === 'failed' ? this.addCrashes(diagnostic) : diagnostic))
+    const complete = outcome === 'failed' ? this.addCrashes(diagnostic) : diagnostic
+    this.lists[outcome].push(createDiagnostic({ ...this.origin, ...complete }))
+  }
+
+  warn(warning: WarningInput): void {
+    this.warnings.push(createWarning({ ...this.origin, ...warning }))
   }
 
   /** Adds the latest crashes of programs that a failure does not mention yet. They may or may not be its cause. */
@@ -65,7 +75,7 @@ export class Diagnostics {
    */
   reportLateFailures({ warnings, lookAhead }: LateFailures): void {
     this.lookAhead = lookAhead
-    for (const warning of warnings) this.report('warning', warning)
+    for (const warning of warnings) this.warn(warning)
   }
 
   /** Records a check that is neither a condition nor a wait, such as `assertions`. */
@@ -76,11 +86,11 @@ export class Diagnostics {
   /**
    * Records a requirement that at least one run of the test must meet.
    *
-   * @param problem The diagnostic to report if no run meets it, or undefined if this run has met it.
+   * @param problem The diagnostic to report if no run meets it, or undefined if this run has met it. One with
+   * an ID is a warning.
    */
-  require(id: string, problem?: DiagnosticInput, outcome: Outcome = 'inconclusive'): void {
-    if (problem === undefined) this.requirements.push({ id })
-    else this.requirements.push({ id, unmet: { outcome, diagnostic: this.addTimeAndSeed(problem) } })
+  require(id: string, problem?: DiagnosticInput | WarningInput, outcome: Outcome = 'inconclusive'): void {
+    this.requirements.push(createRequirement(id, problem, this.origin, outcome))
   }
 
   /** @internal */
@@ -88,14 +98,14 @@ export class Diagnostics {
     return {
       failures: this.lists.failed,
       inconclusive: this.lists.inconclusive,
-      warnings: this.lists.warning,
+      warnings: this.warnings,
       requirements: this.requirements,
       checks: [...this.checks],
       ...(this.lookAhead && { lookAhead: this.lookAhead }),
     }
   }
 
-  private addTimeAndSeed(diagnostic: DiagnosticInput): Diagnostic {
-    return createDiagnostic({ atMs: this.cluster.now, seed: this.cluster.system.seed, ...diagnostic })
+  private get origin(): Pick<Diagnostic, 'atMs' | 'seed'> {
+    return { atMs: this.cluster.now, seed: this.cluster.system.seed }
   }
 }

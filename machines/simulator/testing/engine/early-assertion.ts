@@ -31,7 +31,8 @@ export function warnOfEarlyAssertion(
   action: StateBeforeAction | undefined,
   reads: readonly ScriptRead[],
 ): void {
-  const { cluster, options, diagnostics } = run
+  if (!run.isWarningOn('early-assertion')) return
+  const { cluster, options } = run
   const { stableForMs } = resolveWait('', {}, options)
   const candidates = reads.filter(({ lastAction }) => lastAction === action)
   if (action === undefined || candidates.length === 0 || !canLookAhead(cluster)) return
@@ -48,7 +49,7 @@ export function warnOfEarlyAssertion(
       `the last assertion may have come too early: ${changed.label} was still ${changed.value}, as before the last ` +
       `command or fault, and became ${changed.read()} after another ${formatVirtualTime(fork.now - atMs)}. ` +
       'Use eventually to wait for a result, or always to require that a value lasts.'
-    diagnostics.report('warning', { kind: 'coverage', property: 'early assertion', atMs, message })
+    run.warn({ id: 'early-assertion', property: 'early assertion', atMs, message })
   })
 }
 

@@ -1,4 +1,5 @@
 /** Decides whether one `eventually` condition passes. A condition that is being waited for is called a goal. */
+
 import type { Cluster } from '#cluster/cluster'
 import { describeUnmetCondition } from '#cluster/readiness'
 import { isFullWindow, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
@@ -10,7 +11,7 @@ import { ConditionInterpreter, type InterpreterContext } from './condition-inter
 import { RunEndedError } from './errors.ts'
 import type { NameTracker } from './names.ts'
 import { type ClusterPredicate, Condition, StabilityWindow } from './properties.ts'
-import type { DiagnosticInput } from './verdict.ts'
+import type { DiagnosticInput, WarningInput } from './verdict.ts'
 
 /** Returns details for the report of a failed `eventually`, and optionally the object that the report should name. */
 export type ExplainFailure = () => Pick<DiagnosticInput, 'object' | 'details' | 'harms'>
@@ -35,7 +36,7 @@ export interface GoalDefinition {
 /** The parts of `TestRun` that a `Goal` uses. */
 export interface GoalContext extends InterpreterContext {
   readonly cluster: Cluster
-  warn(warning: DiagnosticInput): void
+  warn(warning: WarningInput): void
 }
 
 /**

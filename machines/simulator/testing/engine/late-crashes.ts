@@ -15,7 +15,7 @@ import { canLookAhead, lookAhead } from './look-ahead.ts'
 import type { RunContext } from './run-context.ts'
 import { withoutConsoleOutput } from './silence.ts'
 import { prepareTrafficForLookAhead } from './traffic.ts'
-import { type DiagnosticInput, listUnsupportedCalls } from './verdict.ts'
+import { listUnsupportedCalls, type WarningInput } from './verdict.ts'
 
 /** A look-ahead that can only warn gets fewer steps than one that can fail a test. */
 const MAX_STEPS_IN_FORK = 20_000
@@ -31,7 +31,7 @@ interface WatchedPod {
 /** Watches, from its creation on, the containers that are running and have not crashed yet. */
 class LateCrashMonitor {
   /** Describes the first crash. Later ones may only be its effects. */
-  warning: DiagnosticInput | undefined
+  warning: WarningInput | undefined
   /** The key is the pod's UID. */
   readonly pods = new Map<string | undefined, WatchedPod>()
   private readonly cluster: Cluster
@@ -64,7 +64,7 @@ class LateCrashMonitor {
     for (const pod of reader.list('pods') as Pod[]) this.warning ??= this.findCrash(pod)
   }
 
-  private findCrash(pod: Pod): DiagnosticInput | undefined {
+  private findCrash(pod: Pod): WarningInput | undefined {
     const { reader, now } = this.cluster
     const { uid, deletionTimestamp } = pod.metadata
     const watched = this.pods.get(uid)
@@ -81,8 +81,9 @@ class LateCrashMonitor {
     const details = kill ? [`Its last Killing Event: ${kill.message}`] : []
     const message =
       `${watched.workloadId}: ${crash.description} at ${formatVirtualTime(now)}, after the script had ended. ` +
-      'To fail on that, add an always on its restarts. If it is expected, set "lookAhead" to a shorter time, or to 0.'
-    return { kind: 'coverage', property: 'late crash', object: watched.workloadId, atMs: now, message, details }
+      'To fail on that, add an always on its restarts.'
+    const object = watched.workloadId
+    return { id: `late-crash:${object}`, property: 'late crash', object, atMs: now, message, details }
   }
 
   /** Returns the virtual time from which neither a fault nor the script's last command explains a crash. */
@@ -117,6 +118,7 @@ function listCrashedContainers({ system }: Cluster, pod: Pod): string[] {
  * @param options.continuesInFork Set if that look-ahead leaves timers pending by design, as the hold of a model's state does.
  */
 export function watchForLateCrash(run: RunContext, { continuesInFork = false }): void {
+  if (!run.isWarningOn('late-crash')) return
   const monitor = new LateCrashMonitor(run.cluster)
   run.monitor(() => monitor.update())
   run.onFinish(() => {
@@ -129,7 +131,7 @@ export function watchForLateCrash(run: RunContext, { continuesInFork = false }):
 /** Looks ahead in a fork, if the finished run has passed without a look-ahead of its own. */
 export function lookForLateCrash(run: RunContext): void {
   if (run.hasEnded || run.isLookingAhead || run.options.lookAhead !== undefined || !canLookAhead(run.cluster)) return
-  lookAheadInFork(run)
+  if (run.isWarningOn('late-crash')) lookAheadInFork(run)
 }
 
 /** Only the timers of the watched pods are followed, so no time passes if none of them has one. */

@@ -7,7 +7,7 @@ import { getContainerStatuses, getController, type Workload } from '#cluster-cor
 import type { Event, Pod } from '#protocol/objects'
 import { type Duration, formatVirtualTime } from '#runtime/options/duration'
 import { lookAhead } from './look-ahead.ts'
-import type { DiagnosticInput, LookAheadResult } from './verdict.ts'
+import type { DiagnosticInput, LookAheadResult, WarningInput } from './verdict.ts'
 
 const SLEEP_ADVICE = 'If its command stands in for a server, use "sleep infinity".'
 
@@ -31,7 +31,7 @@ export interface LateFailure extends Pick<WorkloadFailure, 'reason' | 'descripti
 export interface LateFailures {
   readonly failures: readonly LateFailure[]
   /** One for each workload that has a container that exited with 0, and so is restarted. */
-  readonly warnings: readonly DiagnosticInput[]
+  readonly warnings: readonly WarningInput[]
   readonly lookAhead: LookAheadResult
 }
 
@@ -49,7 +49,7 @@ export function findLateFailures(cluster: Cluster, options: LateFailureOptions):
   const { limit, selects = () => true, stopsAtFailure = false } = options
   const seen = new Set(listAllWorkloadFailures(cluster).map(({ id }) => id))
   const failures = new Map<string, LateFailure>()
-  const warnings = new Map<string, DiagnosticInput>()
+  const warnings = new Map<string, WarningInput>()
   const readyPodUids = new Set(
     cluster
       .get('pods')
@@ -82,9 +82,9 @@ export function findLateFailures(cluster: Cluster, options: LateFailureOptions):
 const isRunningUnready = (pod: Pod): boolean =>
   pod.status?.phase === 'Running' && pod.metadata.deletionTimestamp === undefined && !isReady(pod)
 
-function describeCleanExit({ now }: Cluster, { id }: Workload, description: string): DiagnosticInput {
+function describeCleanExit({ now }: Cluster, { id }: Workload, description: string): WarningInput {
   const message = `${id}: ${description} at ${formatVirtualTime(now)}, and is restarted. ${SLEEP_ADVICE}`
-  return { kind: 'coverage', property: 'late exit', object: id, atMs: now, message }
+  return { id: 'late-exit', property: 'late exit', object: id, atMs: now, message }
 }
 
 /** Returns the notes for a failure in a look-ahead that began at the virtual time `startMs`. */

@@ -59,12 +59,19 @@ export const canLookAhead = ({ clock, options }: Cluster): boolean =>
  */
 export function lookAhead(cluster: Cluster, options: LookAheadOptions = {}): LookAheadResult {
   const limitMs = toMilliseconds(options.limit ?? DEFAULT_LIMIT)
+  const startMs = cluster.now
+  const timersAtStart = cluster.system.idle.listPendingTimers()
   const isOutOfSteps = limitMs > 0 && canLookAhead(cluster) && advanceThroughTimers(cluster, limitMs, options)
   const timers = cluster.system.idle.listPendingTimers().filter(({ timer }) => !isRequestTimeout(cluster, timer))
   const pending = timers
     .slice(0, MAX_REPORTED_TIMERS)
     .map(({ timer, dueMs }) => ({ ...describeTimer(cluster, timer), atMs: Math.round(dueMs) }))
-  return { endMs: Math.round(cluster.now), pending, isOutOfSteps }
+  // A retry sets new timers for ever, so a limit on those is no sign of anything that the test has missed.
+  const knownDueTimes = new Set(timersAtStart.map(({ dueMs }) => dueMs))
+  const hasLeftKnownTimer = timers.some(({ dueMs }) => knownDueTimes.has(dueMs) && dueMs <= startMs + limitMs)
+  const elapsedMs = cluster.now - startMs + (options.spent?.virtualMs ?? 0)
+  const isCutShort = isOutOfSteps && (elapsedMs < FIRST_PERIOD.durationMs || hasLeftKnownTimer)
+  return { endMs: Math.round(cluster.now), pending, isOutOfSteps, isCutShort }
 }
 
 /** Advances time through the requeues that are due within ten minutes of the virtual time `fromMs`. */

@@ -27,7 +27,7 @@ export const startMonitors = (run: RunContext): Monitor[] =>
   ].flatMap((start) => start(run) ?? [])
 
 function requireAll({ diagnostics }: RunContext, checks: readonly CoverageCheck[]): void {
-  for (const { id, problem, outcome } of checks) diagnostics.require(id, problem, outcome)
+  for (const { id, problem } of checks) diagnostics.require(id, problem)
 }
 
 function monitorUserCode(run: RunContext): Monitor {
@@ -39,9 +39,8 @@ function monitorUserCode(run: RunContext): Monitor {
   })
   return {
     finish() {
-      if (options.scope !== 'matcher')
-        for (const { id, problem } of monitor.checkFunctions()) diagnostics.require(id, problem, 'warning')
-      for (const warning of monitor.listUnfinishedSyncs()) diagnostics.report('warning', warning)
+      if (options.scope !== 'matcher') requireAll(run, monitor.checkFunctions())
+      for (const warning of monitor.listUnfinishedSyncs()) diagnostics.warn(warning)
     },
   }
 }
@@ -70,7 +69,7 @@ function monitorApiWarnings({ cluster, options, diagnostics }: RunContext): Moni
       const { warnings } = cluster.kubectl.runner
       for (const [warning, verb] of warnings) {
         const message = `kubectl ${verb} printed a warning: ${warning}`
-        diagnostics.report('warning', { kind: 'command', property: warning, message })
+        diagnostics.warn({ id: `kubectl:${verb}`, kind: 'command', property: warning, message })
       }
       warnings.clear()
     },
@@ -84,7 +83,7 @@ function monitorEntryCounts({ cluster, options, diagnostics }: RunContext): Moni
     finish() {
       for (const machineId of cluster.system.observers.getExtension(EntryCountReads).unread.keys()) {
         const message = `timesEntered of the machine "${machineId}" was read only when its count began, so it could only be 0. Call it once before the actions that it should count.`
-        diagnostics.report('warning', { kind: 'coverage', property: `timesEntered of ${machineId}`, message })
+        diagnostics.warn({ id: 'constant-condition', property: `timesEntered of ${machineId}`, message })
       }
     },
   }
@@ -115,7 +114,7 @@ function monitorInvariants(run: RunContext): undefined {
   const monitor = new InvariantMonitor(system, profile, listEtcdMembers(options))
   run.onFinish(system.observers.trace.subscribe(monitor.sink))
   run.monitor(() => {
-    for (const bug of monitor.upstreamBugs.splice(0)) run.diagnostics.report('warning', { kind: 'invariant', ...bug })
+    for (const bug of monitor.upstreamBugs.splice(0)) run.warn({ id: 'upstream-bug', kind: 'invariant', ...bug })
     const { violation } = monitor
     if (violation === undefined) return
     const message = formatInvariantViolation(violation)

@@ -5,6 +5,7 @@ import { parseImageName } from '#api/meta/image-name'
 import type { ResourceInfo } from '#api/schema/schema'
 import { findNearestName } from '#base/collections/nearest'
 import type { Cluster } from '#cluster/cluster'
+import type { WarningId } from '#cluster/options/warnings'
 import type { QueryListener } from '#cluster/tracked-queries'
 import { findRemovedObject } from '#cluster-core/queries/objects'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
@@ -19,16 +20,16 @@ import { type ApiObject, type Pod, toNamespacedKey } from '#protocol/objects'
 import type { Address } from '#runtime/contract'
 import { USED_STUB_TOPIC } from '#runtime/xstate/stub'
 import { formatId, type NamedObject, Reads } from './reads.ts'
-import type { DiagnosticInput } from './verdict.ts'
+import type { DiagnosticInput, WarningInput } from './verdict.ts'
 
 /**
  * The result of checking that a part of a test had an effect: for example, that the name of an object, fault target or
- * webhook matched something, or that traffic was sent. `problem` is set if the check failed.
+ * webhook matched something, or that traffic was sent. `problem` is set if the check failed. It makes the test
+ * inconclusive, unless it has the ID of a warning.
  */
 export interface CoverageCheck {
   readonly id: string
-  readonly problem: DiagnosticInput | undefined
-  readonly outcome: 'inconclusive' | 'warning'
+  readonly problem: DiagnosticInput | WarningInput | undefined
 }
 
 /** The names that a finished run has used, and the objects and actors that existed during the run. */
@@ -222,7 +223,7 @@ export class NameTracker implements QueryListener<Cluster> {
         // An unfired fault that needs no request or pod is only a warning: its target may have been down already.
         const awaitsRequests = (getTrigger(fault) ?? interceptor ?? findRejection) !== undefined
         const check = createNameCheck(`fault ${description}`, injected > 0 ? undefined : problem)
-        return { ...check, outcome: awaitsRequests || 'pods' in fault ? 'inconclusive' : 'warning' }
+        return awaitsRequests || 'pods' in fault ? check : toWarningCheck(check, 'unfired-fault')
       })
     return [...names, ...effects]
   }
@@ -282,8 +283,10 @@ export class NameTracker implements QueryListener<Cluster> {
         matchesImageBehaviour(profile, parseImageName(image).full, command),
       )
       const mismatch = match ? undefined : `${pattern} matched no container. ${suggestName(profile.image, images)}`
-      if (profile.program === undefined)
-        return { ...createNameCheck(`profile ${pattern}`, mismatch && `the profile ${mismatch}`), outcome: 'warning' }
+      if (profile.program === undefined) {
+        const check = createNameCheck(`profile ${pattern}`, mismatch && `the profile ${mismatch}`)
+        return toWarningCheck(check, `unused-profile:${profile.image}`)
+      }
       const { name, hash } = profile.program
       const hasStarted = this.clusters.some(({ system }) => system.notes.get(PROGRAM_START_TOPIC)?.has(hash))
       const reason = match
@@ -359,7 +362,12 @@ const formatActorId = (address: Address): string => `actor ${address}`
 const createNameCheck = (id: string, message?: string, object: string | null = null): CoverageCheck => ({
   id,
   problem: message === undefined ? undefined : { kind: 'name', property: id, object, message },
-  outcome: 'inconclusive',
+})
+
+/** Returns a check whose problem is only a warning. */
+export const toWarningCheck = (check: CoverageCheck, id: WarningId): CoverageCheck => ({
+  id: check.id,
+  problem: check.problem && { ...check.problem, id },
 })
 
 function suggestName(name: string, candidates: readonly string[]): string {

@@ -4,7 +4,7 @@ import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { ReadLog } from '#cluster-core/queries/read-log'
 import type { FieldRead, ObjectRead, ViewTarget } from '#cluster-core/queries/reads'
-import type { DiagnosticInput } from './verdict.ts'
+import type { DiagnosticInput, WarningInput } from './verdict.ts'
 
 export interface NamedObject {
   readonly resource: ResourceInfo
@@ -135,24 +135,24 @@ export class Reads extends ReadLog {
   }
 
   /** Returns a warning if the condition may be a constant, such as a field of an object that was fetched earlier. */
-  findConstantResult(): DiagnosticInput | undefined {
+  findConstantResult(): WarningInput | undefined {
     if (this.readsTestedCluster || this.results.size !== 1) return undefined
     const remark =
       'the condition read nothing from the cluster, and its result never changed. Objects, lists and snapshots do not update, so fetch them inside the condition'
-    return { ...this.describe(remark), kind: 'coverage' }
+    return { ...this.describe(remark), kind: 'coverage', id: `constant-condition:${this.name}` }
   }
 
   /** Returns a warning if the condition has read only totals of traffic that is older than the action at `actionMs`. */
-  findCumulativeReads(actionMs: number): DiagnosticInput | undefined {
+  findCumulativeReads(actionMs: number): WarningInput | undefined {
     const { cumulativeSinceMs = Infinity } = this
     if (this.readsObjects || cumulativeSinceMs >= actionMs) return undefined
     const remark =
       "the condition was true at once, and read only the traffic's succeeded or latencyMs, which include the requests from before the last command or fault. Read the recent ones, as in requests.last('30s').succeeded"
-    return { ...this.describe(remark), kind: 'coverage' }
+    return { ...this.describe(remark), kind: 'coverage', id: `cumulative-traffic:${this.name}` }
   }
 
   /** Returns a warning if every list was always empty, and objects of its kind have existed only in other namespaces. */
-  findWrongNamespace(listNamespacesWith: (resource: ResourceInfo) => readonly string[]): DiagnosticInput | undefined {
+  findWrongNamespace(listNamespacesWith: (resource: ResourceInfo) => readonly string[]): WarningInput | undefined {
     if (this.hasReadItems) return undefined
     for (const { resource, namespace } of this.emptyLists.values()) {
       const namespaces = listNamespacesWith(resource)
@@ -160,7 +160,7 @@ export class Reads extends ReadLog {
       const other = namespaces.find((each) => !each.startsWith('kube-'))
       if (other === undefined || namespaces.includes(namespace)) continue
       const remark = `its list was always empty: the namespace ${namespace} has never had a ${resource.kind}, but ${other} has. Check the namespace`
-      return { ...this.describe(remark), kind: 'coverage' }
+      return { ...this.describe(remark), kind: 'coverage', id: `wrong-namespace:${this.name}` }
     }
     return undefined
   }

@@ -6,11 +6,13 @@ import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import type { ApiObject } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/options/duration'
 import type { Goal } from './goal.ts'
-import type { DiagnosticInput } from './verdict.ts'
+import type { RunContext } from './run-context.ts'
+import type { WarningInput } from './verdict.ts'
 
 export class RegressionMonitor {
   readonly goal: Goal
   private readonly cluster: Cluster
+  private readonly isWarningOn: boolean
   private revision: number
   /** Describes the writes after which the condition turned false. Undefined while the condition holds. */
   private cause: string | undefined
@@ -19,10 +21,11 @@ export class RegressionMonitor {
    */
   private lateCause: string | undefined
 
-  constructor(cluster: Cluster, goal: Goal) {
-    this.cluster = cluster
+  constructor(run: RunContext, goal: Goal) {
+    this.cluster = run.cluster
     this.goal = goal
-    this.revision = cluster.revision
+    this.revision = run.cluster.revision
+    this.isWarningOn = run.isWarningOn(`regression:${goal.condition.name}`)
   }
 
   /**
@@ -33,7 +36,7 @@ export class RegressionMonitor {
   update(isWindowComplete: boolean, isLookingAhead: boolean): void {
     const { cluster, goal, revision } = this
     this.revision = cluster.revision
-    if (!isWindowComplete || goal.advancesTime || !goal.condition.readsObjects) return
+    if (!isWindowComplete || !this.isWatching || !goal.condition.readsObjects) return
     const writes = cluster.reader.listChangesAfter(revision)
     if (writes.length === 0) return
     if (goal.holds()) this.cause = undefined
@@ -42,14 +45,21 @@ export class RegressionMonitor {
   }
 
   /** Returns a warning if the condition is false now, or was false during the look-ahead. */
-  findRegression(): DiagnosticInput | undefined {
+  findRegression(): WarningInput | undefined {
+    if (!this.isWatching) return undefined
     const { goal, cause = 'and no write to an object explains why' } = this
-    if (!goal.holds())
-      return goal.condition.describe(`the condition passed, but is false at the end of the run, ${cause}`)
+    const describe = (remark: string): WarningInput => ({
+      ...goal.condition.describe(`the condition passed, but ${remark}`),
+      id: `regression:${goal.condition.name}`,
+    })
+    if (!goal.holds()) return describe(`is false at the end of the run, ${cause}`)
     if (this.lateCause === undefined) return undefined
-    return goal.condition.describe(
-      `the condition passed, but was false for a while in the look-ahead, ${this.lateCause}`,
-    )
+    return describe(`was false for a while in the look-ahead, ${this.lateCause}`)
+  }
+
+  /** A condition that takes time would change the run, which advice must not do. */
+  private get isWatching(): boolean {
+    return this.isWarningOn && !this.goal.advancesTime
   }
 }
 

@@ -1,3 +1,4 @@
+import type { WarningId } from '#cluster/options/warnings'
 import type { Diagnostics } from './diagnostics.ts'
 import type { GeneratedFaults } from './generated-faults.ts'
 import type { GoalContext } from './goal.ts'
@@ -12,6 +13,7 @@ export interface RunContext extends GoalContext {
   readonly generatedFaults: GeneratedFaults
   readonly assertionCount: number
   readonly isLookingAhead: boolean
+  isWarningOn(id: WarningId): boolean
   end(error: unknown): void
   guard<A extends unknown[]>(verify: (...args: A) => void): (...args: A) => void
   monitor(verify: () => void): () => void

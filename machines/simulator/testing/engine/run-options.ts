@@ -1,6 +1,8 @@
 /** The options of one run. Searches, models, the CLI and recordings pass them on as a whole. */
+
 import * as v from 'valibot'
 import { booleanSchema } from '#base/schema'
+import { type WarningLevels, warningLevelsSchema } from '#cluster/options/warnings'
 import { type WaitOptions, waitEntries } from '#cluster/waiting'
 import type { Duration } from '#runtime/options/duration'
 import { durationSchema, parseOptions } from '#runtime/options/parse'
@@ -20,6 +22,11 @@ export interface CommonRunOptions extends WaitOptions {
   readonly etcdLinearizable?: boolean | undefined
   /** Requires ready workloads and nodes, finished deletions and current endpoints at the end. Default false. */
   readonly settles?: boolean | undefined
+  /**
+   * Makes warnings fail the test, or turns them off, by their IDs: `{ '*': 'fail', 'late-crash': 'off' }`. Default: all are
+   * printed. An unknown ID is an error. See docs/reference/warnings.md.
+   */
+  readonly warnings?: WarningLevels | undefined
 }
 
 /** The options of one run. */
@@ -45,6 +52,7 @@ export const runOptionsSchema = v.object({
   lookAhead: v.optional(durationSchema),
   settles: v.optional(booleanSchema),
   etcdLinearizable: v.optional(booleanSchema),
+  warnings: v.optional(warningLevelsSchema),
 })
 
 /**

@@ -4,6 +4,7 @@
  */
 
 import type { Cluster } from '#cluster/cluster'
+import { isWarningOn, type WarningId } from '#cluster/options/warnings'
 import { mergeSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import type { Fault } from '#faults/kinds'
 import { toMilliseconds } from '#runtime/options/duration'
@@ -22,7 +23,7 @@ import { ScriptReads } from './script-reads.ts'
 import { awaitSettled, countStartedFaults } from './settle-period.ts'
 import { countHits } from './targets.ts'
 import { finishRealTraffic, prepareTrafficForLookAhead } from './traffic.ts'
-import { createRunResult, type DiagnosticInput, type RunResult } from './verdict.ts'
+import { createRunResult, type RunResult, type WarningInput } from './verdict.ts'
 
 /** A run that has ended. Only `result` is JSON data. */
 export interface FinishedRun {
@@ -43,6 +44,13 @@ export function runTest(cluster: Cluster, script: (run: TestRun) => void, option
   const run = new TestRun(cluster, options)
   run.execute(() => script(run))
   return run.finish()
+}
+
+const runsByTracker = new WeakMap<object, TestRun>()
+
+/** Returns the run that is testing a cluster, or the cluster that it was forked from. */
+export function findEnclosingRun({ queries: { listener } }: Cluster): TestRun | undefined {
+  return listener && runsByTracker.get(listener)
 }
 
 /** One run of a test. Prefer `runTest`, unless the test script is asynchronous or is executed step by step. */
@@ -72,6 +80,7 @@ export class TestRun {
     this.options = options
     this.diagnostics = new Diagnostics(cluster)
     this.names = new NameTracker(cluster)
+    runsByTracker.set(this.names, this)
     this.generatedFaults = new GeneratedFaults(cluster)
     this.cleanups.push(cluster.system.lineage.adoptHandles(), () => this.generatedFaults.detach())
     // A RunEndedError is ignored here, because it may belong to a nested run, such as the run of a matcher.
@@ -120,8 +129,17 @@ export class TestRun {
   }
 
   /** @internal */
-  warn(warning: DiagnosticInput): void {
-    this.diagnostics.report('warning', warning)
+  warn(warning: WarningInput): void {
+    this.diagnostics.warn(warning)
+  }
+
+  /**
+   * Whether the option `warnings` leaves a warning on. If not, the extra work of finding it is skipped.
+   *
+   * @internal
+   */
+  isWarningOn(id: WarningId): boolean {
+    return isWarningOn(this.options.warnings, id)
   }
 
   /** Ends the run because of an exception. Later calls are ignored. */
@@ -252,6 +270,7 @@ export class TestRun {
     const result = createRunResult({
       ...diagnostics.toResult(),
       seed: cluster.system.seed,
+      ...(options.warnings && { warningLevels: options.warnings }),
       conditions: conditions.count,
       faults: generatedFaults.listFired(),
       ...(hits !== undefined && { hits }),

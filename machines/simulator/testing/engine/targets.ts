@@ -7,16 +7,12 @@ import type { RandomFaultKind } from '#faults/random'
 import { listScheduledFaults } from '#faults/schedule'
 import { listUserCode, type UserCode } from '#faults/user-code'
 import { listSpawnedActors } from '#runtime/xstate/spawned'
-import { createDiagnostic, type Diagnostic, type RunResult } from './verdict.ts'
+import { createRequirement, createWarning, type RunResult, type Warning } from './verdict.ts'
 
-const PROPERTY = 'spawned actors'
 const MAX_LISTED = 5
 
 const formatNames = (names: readonly string[]): string =>
   names.slice(0, MAX_LISTED).join(', ') + (names.length > MAX_LISTED ? ', …' : '')
-
-const createWarning = (message: string): Diagnostic =>
-  createDiagnostic({ kind: 'coverage', property: PROPERTY, message })
 
 export function describeStoppedActors({ system }: Cluster): string[] {
   const stopped = listSpawnedActors(system, 'stopped')
@@ -27,11 +23,12 @@ export function describeStoppedActors({ system }: Cluster): string[] {
 }
 
 /** Warns if there are spawned actors, which `faults`, such as "systematic faults", never target. */
-export function warnOfSparedActors({ system }: Cluster, faults: string): Diagnostic[] {
+export function warnOfSparedActors({ system }: Cluster, faults: string): Warning[] {
   const actors = listSpawnedActors(system)
   if (actors.length === 0) return []
   const advice = 'Use random pause faults, or call cluster.faults.crash(actor.id) and spawn the actor again.'
-  return [createWarning(`${faults} do not target spawned actors (${formatNames(actors)}). ${advice}`)]
+  const message = `${faults} do not target spawned actors (${formatNames(actors)}). ${advice}`
+  return [createWarning({ id: 'spared-code', property: 'spawned actors', message })]
 }
 
 const listFiredFaults = ({ system }: Cluster) =>
@@ -59,8 +56,10 @@ export function requireHit(cluster: Cluster, result: RunResult, kinds: readonly 
   if (names.length === 0 || result.faults.length === 0) return result
   const property = 'hits'
   const message = `no generated fault hit your code (${formatNames(names)}). Check that it runs while the body lets time pass, or use more seeds.`
-  const unmet = { outcome: 'warning', diagnostic: createDiagnostic({ kind: 'coverage', property, message }) } as const
-  const requirement = { id: property, ...(result.hits === 0 && { unmet }) }
+  const requirement = createRequirement(
+    property,
+    result.hits === 0 ? { id: 'spared-code', property, message } : undefined,
+  )
   return { ...result, requirements: [...result.requirements, requirement] }
 }
 

@@ -56,18 +56,15 @@ function checkSenderHadPods({ input, senderLostAtMs, unsent }: TrafficContext): 
   if (workload === undefined || (senderLostAtMs === undefined && gapMs <= MAX_TRAFFIC_PAUSE_MS)) return undefined
   const object = formatObjectId(workload.kind, workload)
   const property = `traffic to ${request.host}`
-  const describe = (outcome: CoverageCheck['outcome'], reason: string): CoverageCheck => ({
-    id: `${property} from ${object}: ${outcome}`,
-    outcome,
-    problem: { kind: 'coverage', property, object, message: `${property}: no request was sent ${reason}` },
-  })
-  if (senderLostAtMs === undefined)
-    return describe('warning', `for ${formatVirtualTime(gapMs)} in all, because ${object} had no running pod.`)
+  const describe = (reason: string) =>
+    ({ kind: 'coverage', property, object, message: `${property}: no request was sent ${reason}` }) as const
+  if (senderLostAtMs === undefined) {
+    const gap = describe(`for ${formatVirtualTime(gapMs)} in all, because ${object} had no running pod.`)
+    return { id: `${property} from ${object}: gap`, problem: { ...gap, id: `traffic-gap:${request.host}` } }
+  }
   const advice = 'Stop the traffic before its sender ends, or send it from a workload that keeps running.'
-  return describe(
-    'inconclusive',
-    `after ${formatVirtualTime(senderLostAtMs)}, because ${object} has had no running pod since. ${advice}`,
-  )
+  const reason = `after ${formatVirtualTime(senderLostAtMs)}, because ${object} has had no running pod since. ${advice}`
+  return { id: `${property} from ${object}: end`, problem: describe(reason) }
 }
 
 function describeUnreadResults({ sent, failed }: TrafficContext, read: CounterRead | undefined): string | undefined {
@@ -87,9 +84,10 @@ function checkCountersWereRead(
   read: CounterRead | undefined,
 ): CoverageCheck | undefined {
   if (read === undefined && traffic.failed === 0) return undefined
-  const property = `results of the traffic to ${traffic.input.request.host}`
+  const { host } = traffic.input.request
+  const property = `results of the traffic to ${host}`
+  const id = `${property} from ${address}`
   const reason = describeUnreadResults(traffic, read)
-  const problem =
-    reason === undefined ? undefined : ({ kind: 'coverage', property, message: `the ${property} ${reason}` } as const)
-  return { id: `${property} from ${address}`, problem, outcome: 'warning' }
+  if (reason === undefined) return { id, problem: undefined }
+  return { id, problem: { id: `unread-traffic:${host}`, property, message: `the ${property} ${reason}` } }
 }

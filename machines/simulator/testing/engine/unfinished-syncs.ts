@@ -4,7 +4,7 @@ import type { ControllerRegistration } from '#client/controller/registration'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
 import type { TraceRecord } from '#runtime/trace'
-import type { DiagnosticInput } from './verdict.ts'
+import type { WarningInput } from './verdict.ts'
 
 /** A younger sync may just have been interrupted by the end of the run. */
 const MIN_SYNC_AGE_MS = 10_000
@@ -40,7 +40,7 @@ export class UnfinishedSyncMonitor {
     }
   }
 
-  listWarnings(): DiagnosticInput[] {
+  listWarnings(): WarningInput[] {
     return [...this.syncs]
       .filter(([address, sync]) => this.isOverdue(sync) && !this.isBlocked(address))
       .map(([, sync]) => toWarning(sync))
@@ -62,7 +62,8 @@ export class UnfinishedSyncMonitor {
   }
 }
 
-const toWarning = ({ controllerName, key, startMs }: Sync): DiagnosticInput => ({
+const toWarning = ({ controllerName, key, startMs }: Sync): WarningInput => ({
+  id: `unfinished-sync:${controllerName}`,
   kind: 'invariant',
   property: `the ${controllerName} controller finishes its syncs`,
   atMs: startMs,

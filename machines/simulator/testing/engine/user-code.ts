@@ -1,7 +1,9 @@
 /** Monitors the user's controllers, webhook functions and external systems, without changing the run. */
+
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { ControllerContext, ControllerDefinition } from '#client/controller/definition'
 import { isConflict } from '#client/errors'
+import type { WarningId } from '#cluster/options/warnings'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import type { WriteRequestContext } from '#control-plane/kube-apiserver/request/context'
 import { isTxnSuccessful } from '#control-plane/kube-apiserver/storage/etcd-requests'
@@ -14,8 +16,9 @@ import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
 import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/trace'
 import { RunEndedError } from './errors.ts'
+import type { CoverageCheck } from './names.ts'
 import { UnfinishedSyncMonitor } from './unfinished-syncs.ts'
-import type { DiagnosticInput } from './verdict.ts'
+import type { WarningInput } from './verdict.ts'
 
 const MAX_SELF_TRIGGERED_RECONCILES = 100
 
@@ -143,12 +146,6 @@ const createHotLoopError = ({ name }: ControllerDefinition, object: string): Run
     ],
   })
 
-/** The result of checking a user-supplied function. `problem` is set if it was never called, or always threw. */
-interface UserFunctionCheck {
-  readonly id: string
-  readonly problem: DiagnosticInput | undefined
-}
-
 /** Monitors the controllers and webhook functions of a cluster and of its forks. */
 export class UserCodeMonitor {
   private readonly controllers: readonly ControllerDefinition[]
@@ -186,36 +183,40 @@ export class UserCodeMonitor {
     }
   }
 
-  listUnfinishedSyncs(): readonly DiagnosticInput[] {
+  listUnfinishedSyncs(): readonly WarningInput[] {
     return this.syncMonitors.flatMap((monitor) => monitor.listWarnings())
   }
 
-  checkFunctions(): readonly UserFunctionCheck[] {
-    const toCheck = (id: string, remark: string | undefined): UserFunctionCheck => ({
-      id,
-      problem: remark === undefined ? undefined : { kind: 'coverage', property: id, message: `${id}: ${remark}` },
+  /** Checks that each function was called, and did not always throw. */
+  checkFunctions(): readonly CoverageCheck[] {
+    const toCheck = (id: WarningId, property: string, remark: string | undefined): CoverageCheck => ({
+      id: property,
+      problem: remark === undefined ? undefined : { id, property, message: `${property}: ${remark}` },
     })
     return [
       ...this.controllers.map(({ name, resource }) => {
         const wasCalled = this.errors.has(formatReconcile(name))
         return toCheck(
+          `unused-code:${name}`,
           `the ${name} controller reconciled nothing`,
           wasCalled ? undefined : `create or change ${resource}, and install the CRD of each kind that it watches`,
         )
       }),
       ...this.webhooks.map((name) =>
         toCheck(
+          `unused-code:${name}`,
           `the webhook ${name} was never called`,
           this.errors.has(formatWebhookCall(name)) ? undefined : 'check the rules of its webhook configuration',
         ),
       ),
       ...[...this.externalSystems].map(([name, wasCalled]) =>
         toCheck(
+          `unused-code:${name}`,
           `the external system ${name} was never called`,
           wasCalled ? undefined : 'call the system from a reconcile function',
         ),
       ),
-      ...[...this.errors].map(([description, error]) => toCheck(`every ${description} threw`, error)),
+      ...[...this.errors].map(([description, error]) => toCheck('failing-code', `every ${description} threw`, error)),
     ]
   }
 

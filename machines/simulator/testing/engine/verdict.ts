@@ -1,5 +1,7 @@
 /** The JSON-serializable results of runs, and `judge`, which combines them into the verdict of a test. */
+
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
+import { getWarningLevel, type WarningId, type WarningLevels } from '#cluster/options/warnings'
 import { mergeSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { describeFault, type Fault } from '#faults/kinds'
@@ -59,6 +61,8 @@ export interface LookAheadResult {
   /** The timers that were left, earliest first. */
   readonly pending: readonly UnreachedTimer[]
   readonly isOutOfSteps: boolean
+  /** Whether the steps ran out within ten minutes, or before a timer that was already pending at the beginning. */
+  readonly isCutShort: boolean
 }
 
 /** One problem that a fault has caused. The fields other than `message` identify the problem across runs. */
@@ -69,6 +73,8 @@ export interface Harm extends Pick<DiagnosticFields, 'property' | 'object' | 'me
 
 /** A failure, a reason for an inconclusive verdict, or a warning. */
 export interface Diagnostic extends DiagnosticFields {
+  /** Set for a warning, also if the option `warnings` has made it a failure. */
+  readonly id?: WarningId
   /** For a failed condition, the objects that it read and the write that changed them. */
   readonly reads?: ConditionReads
   /** For a failure of `linearizable`, the few operations that show it, in the order of sending. */
@@ -81,12 +87,19 @@ export interface Diagnostic extends DiagnosticFields {
   readonly programActivity?: readonly string[]
 }
 
+/** Advice about a test. The IDs are defined in cluster/options/warnings.ts, and listed in docs/reference/warnings.md. */
+export interface Warning extends Diagnostic {
+  readonly id: WarningId
+}
+
 /** Something that must happen in at least one run of a test, such as a `sometimes` condition becoming true. */
 export interface Requirement {
   /** Identifies the requirement across runs. */
   readonly id: string
   /** What to report if no run meets the requirement. Absent if this run has met it. */
-  readonly unmet?: { readonly outcome: 'failed' | 'inconclusive' | 'warning'; readonly diagnostic: Diagnostic }
+  readonly unmet?:
+    | { readonly outcome: 'failed' | 'inconclusive'; readonly diagnostic: Diagnostic }
+    | { readonly outcome: 'warning'; readonly diagnostic: Warning }
 }
 
 /** The real cluster on which a test was asked to run. See docs/guides/real-cluster.md. */
@@ -107,7 +120,10 @@ export interface RunResult {
   readonly failures: readonly Diagnostic[]
   /** The reasons why this run cannot be judged, whatever the other runs show. */
   readonly inconclusive: readonly Diagnostic[]
-  readonly warnings: readonly Diagnostic[]
+  /** They include those that are turned off, if finding them took no extra work. */
+  readonly warnings: readonly Warning[]
+  /** The run's option `warnings`, which `judge` applies. */
+  readonly warningLevels?: WarningLevels | undefined
   readonly requirements: readonly Requirement[]
   /** The number of `always`, `eventually` and `sometimes` conditions. */
   readonly conditions: number
@@ -128,6 +144,7 @@ export interface RunResult {
 
 /** The outcome of a scenario, model, fault search, manifest check or replay. See docs/reference/verdicts.md. */
 export interface Verdict<C extends Coverage = Coverage> extends VerdictFields<C, Diagnostic, SimulatorAssumption> {
+  readonly warnings: readonly Warning[]
   /** Absent in a simulation. */
   readonly realCluster?: RealClusterSummary
 }
@@ -141,6 +158,33 @@ export const createDiagnostic = (input: DiagnosticInput): Diagnostic => ({
   details: [],
   ...input,
 })
+
+/** `property` defaults to the ID. A test shows one warning for each property and object. */
+export type WarningInput = Pick<Warning, 'id' | 'message'> & Partial<Warning>
+
+export const createWarning = (input: WarningInput): Warning => ({
+  ...createDiagnostic({ kind: 'coverage', property: input.id, ...input }),
+  id: input.id,
+})
+
+/**
+ * @param problem What to report if no run meets the requirement, or undefined if this run has met it. It is a warning if
+ * it has an ID, and otherwise has the given `outcome`.
+ * @param origin The seed and the time of the run.
+ */
+export function createRequirement(
+  id: string,
+  problem: DiagnosticInput | WarningInput | undefined,
+  origin: Partial<Pick<Diagnostic, 'seed' | 'atMs'>> = {},
+  outcome: 'failed' | 'inconclusive' = 'inconclusive',
+): Requirement {
+  if (problem === undefined) return { id }
+  if (isWarningInput(problem))
+    return { id, unmet: { outcome: 'warning', diagnostic: createWarning({ ...origin, ...problem }) } }
+  return { id, unmet: { outcome, diagnostic: createDiagnostic({ ...origin, ...problem }) } }
+}
+
+const isWarningInput = (input: DiagnosticInput | WarningInput): input is WarningInput => input.id !== undefined
 
 /** Completes the result of a run. The defaults are those of a run that had no simulated cluster. */
 export const createRunResult = (fields: Partial<RunResult>): RunResult =>
@@ -164,8 +208,8 @@ function addProgramWarnings(result: RunResult): RunResult {
   const warnings = result.assumptions
     .filter(({ feature }) => feature === 'program-warning' || feature === 'stand-in-limit')
     .map(({ detail }) =>
-      createDiagnostic({
-        kind: 'coverage',
+      createWarning({
+        id: 'program',
         property: `program-warning ${detail}`,
         seed: result.seed,
         message: `a program warns: ${detail}`,
@@ -231,31 +275,63 @@ export function judge(
   results: readonly RunResult[],
   { isSample = false, ...test }: TestDiagnostics & { readonly isSample?: boolean } = {},
 ): Verdict {
-  const collect = (list: keyof TestDiagnostics): Diagnostic[] => [
-    ...results.flatMap((result) => result[list]),
-    ...(test[list] ?? []),
-  ]
-  const lists = { failed: collect('failures'), inconclusive: collect('inconclusive'), warning: collect('warnings') }
-  const endedEarly = lists.failed.length + lists.inconclusive.length > 0
+  const failures = [...results.flatMap((result) => result.failures), ...(test.failures ?? [])]
+  const inconclusive = [...results.flatMap((result) => result.inconclusive), ...(test.inconclusive ?? [])]
+  const warnings = [...results.flatMap((result) => result.warnings), ...(test.warnings ?? [])]
+  const endedEarly = failures.length + inconclusive.length > 0
+  let unreached = 0
   for (const { outcome, diagnostic } of listUnmetRequirements(results)) {
     // A run that ended early cannot meet all requirements. Misspelled names are still reported, as a possible cause.
     if (endedEarly && diagnostic.kind !== 'name') continue
-    lists[isSample && outcome === 'failed' ? 'warning' : outcome].push(diagnostic)
+    if (outcome === 'warning') warnings.push(diagnostic)
+    else if (outcome === 'inconclusive') inconclusive.push(diagnostic)
+    else if (!isSample) failures.push(diagnostic)
+    else {
+      warnings.push({ ...diagnostic, id: `unreached-sometimes:${diagnostic.property}` })
+      unreached++
+    }
   }
-  lists.warning.push(...warnOfStepBudget(results))
-  const coverage = measureCoverage(results, lists.failed.length > 0)
-  const unreached = lists.warning.filter(({ kind }) => kind === 'sometimes').length
+  warnings.push(...warnOfShortLookAhead(results))
+  const coverage = measureCoverage(results, failures.length > 0)
   if (!endedEarly && coverage.conditions + coverage.checks.length === unreached)
-    lists.inconclusive.push(NOTHING_CHECKED_DIAGNOSTIC)
-  return {
-    ...decideStatus(lists.failed, lists.inconclusive),
-    failures: lists.failed,
-    inconclusive: removeDuplicates(lists.inconclusive),
-    warnings: removeDuplicates(lists.warning),
+    inconclusive.push(NOTHING_CHECKED_DIAGNOSTIC)
+  const verdict = {
+    ...decideStatus(failures, inconclusive),
+    failures,
+    inconclusive: removeDuplicates(inconclusive),
+    warnings: [],
     coverage,
     assumptions: mergeSimulatorAssumptions(results.flatMap(({ assumptions }) => assumptions)),
     ...summarizeRealCluster(results),
   }
+  return addWarnings<Verdict>(verdict, removeDuplicates(warnings), results[0]?.warningLevels)
+}
+
+/**
+ * Adds warnings to a verdict at their levels. One of the level `'fail'` stays a warning beside a real failure, which may
+ * have caused it.
+ *
+ * @param toFailure Adds the fields that the failures of this kind of verdict have.
+ */
+export function addWarnings<V extends Verdict>(
+  verdict: V,
+  added: readonly Warning[],
+  levels: WarningLevels | undefined,
+  toFailure: (failure: Warning) => Diagnostic = (failure) => failure,
+): V {
+  const hasRealFailure = verdict.failures.some(({ id }) => id === undefined)
+  const failures = [...verdict.failures]
+  const warnings = [...verdict.warnings]
+  for (const warning of added) {
+    const level = getWarningLevel(levels, warning.id)
+    if (level === 'off') continue
+    if (level === 'warn' || hasRealFailure) warnings.push(warning)
+    else {
+      const reason = `The option "warnings" makes ${warning.id} fail the test.`
+      failures.push(toFailure({ ...warning, details: [...warning.details, reason] }))
+    }
+  }
+  return { ...verdict, ...decideStatus(failures, verdict.inconclusive), failures, warnings }
 }
 
 function summarizeRealCluster(results: readonly RunResult[]): Pick<Verdict, 'realCluster'> {
@@ -303,9 +379,9 @@ export function formatLookAhead({ heldUntilMs, pending }: Pick<Coverage, 'heldUn
   return [`held until ${formatVirtualTime(heldUntilMs)}; ${rest}`]
 }
 
-/** Returns one warning for all runs whose look-ahead used up its steps, if there are any. */
-export function warnOfStepBudget(results: readonly RunResult[]): Diagnostic[] {
-  const exhausted = results.filter(({ lookAhead }) => lookAhead?.isOutOfSteps)
+/** Returns one warning for all runs whose look-ahead was cut short, if there are any. */
+function warnOfShortLookAhead(results: readonly RunResult[]): Warning[] {
+  const exhausted = results.filter(({ lookAhead }) => lookAhead?.isCutShort)
   const shortest = findShortestLookAhead(exhausted)
   if (shortest === undefined) return []
   const { endMs, pending } = shortest
@@ -315,7 +391,7 @@ export function warnOfStepBudget(results: readonly RunResult[]): Diagnostic[] {
     `the look-ahead used up its steps in ${runs} (${reached}). ` +
     'Set lookAhead (--look-ahead) to the time that matters, which is then followed in full.'
   const seed = exhausted.find(({ lookAhead }) => lookAhead === shortest)?.seed ?? 0
-  return [createDiagnostic({ kind: 'coverage', property: 'look-ahead', message, atMs: endMs, seed })]
+  return [createWarning({ id: 'short-look-ahead', property: 'look-ahead', message, atMs: endMs, seed })]
 }
 
 function listUnmetRequirements(results: readonly RunResult[]): NonNullable<Requirement['unmet']>[] {
@@ -325,11 +401,15 @@ function listUnmetRequirements(results: readonly RunResult[]): NonNullable<Requi
   return [...byId.values()].filter((unmet) => unmet !== undefined)
 }
 
-function removeDuplicates(diagnostics: readonly Diagnostic[]): Diagnostic[] {
-  const byKey = new Map<string, Diagnostic>()
+function removeDuplicates<D extends Diagnostic>(diagnostics: readonly D[]): D[] {
+  const byKey = new Map<string, D>()
   for (const each of diagnostics) if (!byKey.has(getDiagnosticKey(each))) byKey.set(getDiagnosticKey(each), each)
   return [...byKey.values()]
 }
+
+/** Returns the message of a diagnostic. That of a warning ends with the ID by which the option `warnings` selects it. */
+export const formatMessage = ({ message, id }: Pick<Diagnostic, 'message' | 'id'>): string =>
+  id === undefined ? message : `${message} [${id}]`
 
 /** Describes why a verdict is not a pass, for an assertion's message. Warnings are included. */
 export const formatDiagnostics = ({ failures, inconclusive, warnings }: Verdict): string =>
@@ -339,10 +419,10 @@ export const formatDiagnostics = ({ failures, inconclusive, warnings }: Verdict)
 
 /** Formats a diagnostic with its details, its explanation and any faults that are needed to reproduce it. */
 function formatDiagnostic(label: string, diagnostic: Diagnostic & { readonly faults?: readonly Fault[] }): string {
-  const { message, details, explanation, programActivity = [], faults = [] } = diagnostic
+  const { details, explanation, programActivity = [], faults = [] } = diagnostic
   const why = explanation === undefined ? [] : formatExplanation(explanation).split('\n')
   return [
-    `${label}  ${message}`,
+    `${label}  ${formatMessage(diagnostic)}`,
     ...details,
     ...faults.map((fault) => `Fault: ${describeFault(fault)}`),
     ...why,

@@ -1,10 +1,11 @@
 /** Checks changes of state against an XState machine. See docs/guides/lifecycles.md. */
+
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'
 import type { StateChange } from '#inspection/lifecycle/history'
 import { ABSENT, NO_STATUS, type StateNames } from '#inspection/lifecycle/states'
 import { listStateNodes } from '#runtime/coverage'
 import { UsageError } from '#runtime/options/usage-error'
-import type { DiagnosticInput } from '../engine/verdict.ts'
+import type { DiagnosticInput, WarningInput } from '../engine/verdict.ts'
 
 /** A change that the machine does not allow. */
 export interface Violation {
@@ -41,12 +42,12 @@ export class ConformanceChecker {
   }
 
   /** A warning if the machine has guards, because they cannot be evaluated without events. */
-  get warning(): DiagnosticInput | undefined {
+  get warning(): WarningInput | undefined {
     const { machine, property } = this
     const transitions = listStateNodes(machine).flatMap((node) => [...listOwnTransitions(node).values()].flat())
     if (transitions.every(({ guard }) => guard === undefined)) return undefined
     return {
-      kind: 'coverage',
+      id: 'unchecked-guards',
       property,
       message: `the guards of ${machine.id} were not evaluated, so every guarded transition was treated as allowed`,
     }

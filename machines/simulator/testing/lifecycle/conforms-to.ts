@@ -28,7 +28,7 @@ export function createConformsTo(run: TestRun) {
     const id = `${property} #${++calls}`
     const scope = namespace === undefined ? '' : ` in namespace ${namespace}`
     const message = `${property}: no ${resourceInfo.kind}${scope} appeared or changed its state, so nothing was checked`
-    if (warning !== undefined) run.diagnostics.report('warning', warning)
+    if (warning !== undefined) run.warn(warning)
     run.onFinish(() => {
       watch.stop()
       run.diagnostics.require(id, checker.checked > 0 ? undefined : { kind: 'coverage', property, message })

@@ -11,9 +11,12 @@ import type { Task } from '../engine/task.ts'
 import {
   createDiagnostic,
   createRunResult,
+  createWarning,
   type Diagnostic,
   type DiagnosticInput,
   type Requirement,
+  type Warning,
+  type WarningInput,
 } from '../engine/verdict.ts'
 import { getLastStep, isTimerEvent, type PlannedPath } from './path.ts'
 import { listConditions, type PathOutcome, type PathRun, type StateCondition } from './path-run.ts'
@@ -46,7 +49,7 @@ export class ExternalRun implements PathRun {
   private readonly onPoll: (() => void) | undefined
   private readonly startMs: number
   private readonly checks = new Set<string>()
-  private readonly warnings: Diagnostic[] = []
+  private readonly warnings: Warning[] = []
   private readonly invariants: Invariant[] = []
   private conditions = 0
   private ending: { readonly error: unknown } | undefined
@@ -65,8 +68,8 @@ export class ExternalRun implements PathRun {
     return this.ending !== undefined
   }
 
-  warn(warning: DiagnosticInput): void {
-    this.warnings.push(createDiagnostic(warning))
+  warn(warning: WarningInput): void {
+    this.warnings.push(createWarning(warning))
   }
 
   end(error: unknown): void {
@@ -147,7 +150,15 @@ export class ExternalRun implements PathRun {
       const diagnostic = createDiagnostic(createInvariantDiagnostic(name, NEVER_TRUE_REMARK))
       return { id: `always: ${name}`, ...(!wasTrue && { unmet: { outcome: 'inconclusive', diagnostic } }) }
     })
-    const result = createRunResult({ failures, warnings, requirements, conditions, checks: [...this.checks] })
+    const warningLevels = this.test.warnings
+    const result = createRunResult({
+      failures,
+      warnings,
+      warningLevels,
+      requirements,
+      conditions,
+      checks: [...this.checks],
+    })
     return { result, error, systemKind: this.clock ? 'real-time' : 'untimed' }
   }
 
@@ -213,14 +224,14 @@ const createInvariantDiagnostic = (name: string, remark: string): DiagnosticInpu
   message: `always: ${name} (${remark})`,
 })
 
-const createIgnoredClusterWarning = (field: string): DiagnosticInput => ({
-  kind: 'coverage',
+const createIgnoredClusterWarning = (field: string): WarningInput => ({
+  id: 'ignored-cluster',
   property: 'cluster',
   message: `the cluster in the system's field "${field}" was neither waited for nor checked. Name the field "cluster".`,
 })
 
-const NO_CLOCK_WARNING: DiagnosticInput = {
-  kind: 'coverage',
+const NO_CLOCK_WARNING: WarningInput = {
+  id: 'ignored-options',
   property: 'waiting',
   message: '"within" and "stableFor" had no effect, because the system under test has no "cluster" or "clock" field.',
 }

@@ -90,7 +90,7 @@ export class StepWatch {
         `To forbid that, add the condition to "always". If it is expected, declare the transition on "${name}", with reenter: true.`
       const details = [`Path: ${formatPath(path)}`, ...first.reads]
       this.run.warn({
-        kind: 'coverage',
+        id: `state-lapse:${name}`,
         property: `lapse of ${name} during ${event.type}`,
         atMs: first.atMs,
         message,
@@ -128,7 +128,7 @@ export function holdLastState(run: TestRun, path: PlannedPath, conditions: reado
         `${formatRoundedDuration(first.atMs - startMs)} after the path had ended. ` +
         'If the state is meant to end by itself, give it an "after" transition, or give its condition a stableFor.'
       const details = [`Path: ${formatPath(path)}`, ...first.reads]
-      run.warn({ kind: 'coverage', property: `hold of ${name}`, atMs: first.atMs, message, details })
+      run.warn({ id: `short-lived-state:${name}`, property: `hold of ${name}`, atMs: first.atMs, message, details })
     }
   })
 }

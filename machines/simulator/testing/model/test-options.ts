@@ -64,7 +64,7 @@ export const SYSTEMATIC_OPTIONS = [
  */
 export interface ModelTest<M extends AnyStateMachine, S>
   extends WaitOptions,
-    Pick<CheckScenarioOptions, 'every' | 'lookAhead'>,
+    Pick<CheckScenarioOptions, 'every' | 'lookAhead' | 'warnings'>,
     Pick<ExploreFaultsOptions, (typeof SYSTEMATIC_OPTIONS)[number]> {
   readonly machine: M
   /**
@@ -115,11 +115,6 @@ export interface ModelTest<M extends AnyStateMachine, S>
   /** The states (with their children) and events that may stay untested. Any others make the test inconclusive. */
   readonly allowUnreached?: readonly string[]
   /**
-   * The event types whose effect no check needs to see, because they claim that nothing changes. Any other event causes a
-   * warning if a path passes without its action. Default: none.
-   */
-  readonly allowUnseen?: readonly string[]
-  /**
    * Adds two paths for each pair of consecutive events, in which the second does not wait for the first to settle. It
    * follows at once, and after half the time that the first needs. Only the second's state and the `always` conditions are
    * judged. It needs a simulated cluster. Default false.
@@ -135,8 +130,8 @@ export interface ModelTest<M extends AnyStateMachine, S>
   readonly paths?: (typeof PATH_KINDS)[number] | readonly (ModelPath | readonly SampleEvent<M>[])[]
   /**
    * Whether to add paths with the events that a guard refuses or a state does not handle. The action of such an event
-   * runs, and the system must stay in its state. By default no paths are added, and a warning names the events that
-   * guards refuse. `false` turns that warning off.
+   * runs, and the system must stay in its state. Default false; the warning `refused-events` then names the
+   * events that guards refuse.
    */
   readonly sendIgnoredEvents?: boolean
   /** The traversal options of `@xstate/graph`, and size limits. If `paths` is a list, only `input` and `events` apply. */
@@ -210,7 +205,6 @@ const modelTestSchema = closedObject({
   always: v.optional(mapOf(callbackSchema), {}),
   timerTolerance: waitEntries.within,
   allowUnreached: v.optional(listOf(stringSchema), []),
-  allowUnseen: v.optional(listOf(stringSchema), []),
   overlap: v.optional(booleanSchema),
   paths: v.optional(
     v.lazy((input) => (Array.isArray(input) ? givenPathsSchema : oneOf(PATH_KINDS))),

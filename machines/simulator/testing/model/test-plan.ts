@@ -1,8 +1,10 @@
 /** Validates a model test and generates its paths. */
+
 import type { AnyStateMachine } from 'xstate'
+import { isWarningOn, parseWarningId, type WarningId } from '#cluster/options/warnings'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/coverage'
 import { UsageError } from '#runtime/options/usage-error'
-import { createDiagnostic, type Diagnostic } from '../engine/verdict.ts'
+import { createDiagnostic, createWarning, type Diagnostic, type Warning } from '../engine/verdict.ts'
 import type { ModelCoverage } from '../graph/coverage.ts'
 import { formatValue } from '../graph/identity.ts'
 import { createMachineModel, type MachineModelOptions, resolveSettings, startMachine } from '../graph/machine-model.ts'
@@ -29,7 +31,7 @@ export interface ModelPlan extends PathSource {
   readonly coverage: ModelCoverage
   /** The untested states and events that make the verdict inconclusive. */
   readonly gaps: readonly Diagnostic[]
-  readonly warnings: readonly Diagnostic[]
+  readonly warnings: readonly Warning[]
 }
 
 type ThrowIfProblem = (problem: string | undefined) => void
@@ -60,17 +62,17 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
   return { ...plan, paths: [...plan.paths, ...overlaps] }
 }
 
-/** Adds the paths of `sendIgnoredEvents`, or a warning if that option is unset and guards refuse events. */
+/** Adds the paths of `sendIgnoredEvents`, or a warning if that option is off and guards refuse events. */
 function planIgnoredEvents(plan: ModelPlan, reject: ThrowIfProblem): ModelPlan {
   const { test } = plan
   const isRecorded = plan.paths.some((path) => path.some(({ event }) => '$delivery' in event))
   if (isRecorded && test.sendIgnoredEvents) reject('sendIgnoredEvents does not apply to recorded payloads')
-  if (isRecorded || test.sendIgnoredEvents === false) return plan
+  if (isRecorded || !(test.sendIgnoredEvents || isWarningOn(test.warnings, 'refused-events'))) return plan
   const ignored = new IgnoredEvents(test, resolveSettings(test.machine, toModelOptions(test)), plan)
   if (test.sendIgnoredEvents) return { ...plan, ...ignored.addToPaths() }
-  const warnings = createWarning(
-    'refused events',
-    'events that a guard refuses were not sent, so the system may accept them. Set sendIgnoredEvents: true to send them and the events that a state does not handle, or false to hide this warning.',
+  const warnings = warnOfItems(
+    'refused-events',
+    'events that a guard refuses were not sent, so the system may accept them. Set sendIgnoredEvents: true to send them and the events that a state does not handle.',
     ignored.listUnsentRefusals(),
   )
   return { ...plan, warnings: [...plan.warnings, ...warnings] }
@@ -181,18 +183,18 @@ function classifyUntested(
   return {
     gaps: untested.filter((each) => !isLeftOut(each)).map(({ gap }) => gap),
     warnings: [
-      ...createWarning(
-        'paths',
+      ...warnOfItems(
+        'untested-states',
         'the chosen paths leave these states and events untested. Add a path, or use allowUnreached.',
         leftOut,
       ),
-      ...createWarning('transitions', `no path takes these transitions.${advice}`, transitions),
+      ...warnOfItems('untaken-transitions', `no path takes these transitions.${advice}`, transitions),
     ],
   }
 }
 
-const createWarning = (property: string, message: string, details: readonly string[]): Diagnostic[] =>
-  details.length === 0 ? [] : [createDiagnostic({ kind: 'coverage', property, message, details })]
+const warnOfItems = (id: WarningId, message: string, details: readonly string[]): Warning[] =>
+  details.length === 0 ? [] : [createWarning({ id, message, details })]
 
 /** Lists the transitions that no path takes. Shortest and simple paths are exempt, as they omit some by design. */
 function listUntakenTransitions(
@@ -227,11 +229,13 @@ function findUnknownState({
   return undefined
 }
 
-function findUnknownUnseenEvent({ machine, events, allowUnseen }: ParsedModelTest): string | undefined {
+function findUnknownUnseenEvent({ machine, events, warnings = {} }: ParsedModelTest): string | undefined {
   const timers = listStateNodes(machine).flatMap(({ after }) => after.map(({ eventType }) => eventType))
   const types = new Set([...Object.keys(events), ...timers])
-  const unknown = allowUnseen.find((type) => !types.has(type))
-  return unknown && `allowUnseen: there is no event "${unknown}"; choose from ${[...types].join(', ')}`
+  for (const { name, subject } of Object.keys(warnings).map(parseWarningId))
+    if (name === 'unseen-step' && subject !== undefined && !types.has(subject))
+      return `warnings: ${name}: there is no event "${subject}"; choose from ${[...types].join(', ')}`
+  return undefined
 }
 
 /** Checks that every event but a timer has an action, and that every visited state has a condition or an assertion. */

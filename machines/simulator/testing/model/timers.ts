@@ -419,7 +419,7 @@ export class DisturbedStep extends TimedStep {
   }
 
   protected reportOverrun({ diagnostic }: RunEndedError): void {
-    this.run.diagnostics.report('warning', diagnostic)
+    this.run.warn({ ...diagnostic, id: 'missed-state' })
   }
 
   protected adaptGoal(key: string, timers: readonly Timer[]): Partial<GoalRequest> {

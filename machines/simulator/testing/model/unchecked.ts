@@ -1,8 +1,10 @@
 /** Finds the steps of a model that were planned, but that nothing has checked. */
+
 import { groupBy } from '#base/collections/group-by'
+import { isWarningOn, type WarningLevels } from '#cluster/options/warnings'
 import { formatStateValue } from '#runtime/inspect/state'
 import type { TestRun } from '../engine/run.ts'
-import { createDiagnostic, type Diagnostic } from '../engine/verdict.ts'
+import { createWarning, type Warning } from '../engine/verdict.ts'
 import {
   formatModelEvent,
   formatPath,
@@ -28,23 +30,23 @@ export interface UnseenStep {
  * Selects one unseen step for each event type and target state. A later step may notice what an action has done, so it
  * is the one with the most steps after it.
  *
- * @param allowed The event types that need not be seen.
+ * @param levels The steps whose warning is off are left out.
  */
 export function selectUnseenSteps(
   passed: readonly Pick<PathOutcome, 'path' | 'steps'>[],
-  allowed: readonly string[],
+  levels: WarningLevels | undefined,
 ): UnseenStep[] {
   const getStep = ({ path, index }: UnseenStep) => path[index] as PlannedStep
   const countLaterSteps = ({ path, index }: UnseenStep): number => path.length - index
   const unseen = passed
     .filter(({ path }) => path.every(({ overlap }) => overlap === undefined))
     .flatMap(({ path, steps }) => steps.flatMap(({ unseen: cause }, index) => (cause ? [{ path, index, cause }] : [])))
-    .filter((each) => !allowed.includes(getStep(each).event.type))
+    .filter((each) => isWarningOn(levels, `unseen-step:${getStep(each).event.type}`))
     .sort((a, b) => countLaterSteps(b) - countLaterSteps(a))
   return groupBy(unseen, (each) => `${getStep(each).event.type} ${getStateKey(getStep(each))}`).map(([first]) => first)
 }
 
-export function describeUnseenStep({ path, index, cause }: UnseenStep): Diagnostic {
+export function describeUnseenStep({ path, index, cause }: UnseenStep): Warning {
   const [from, step] = path.slice(index - 1) as [PlannedStep, PlannedStep]
   const { type } = step.event
   const source = formatSnapshot(from.state)
@@ -52,16 +54,16 @@ export function describeUnseenStep({ path, index, cause }: UnseenStep): Diagnost
     action: `the model passes even if \`${type}\` does nothing in ${source}. Give ${formatSnapshot(step.state)} a condition that is false before the action.`,
     timer: `after: the delay of ${source} was not confirmed: no condition changed when it was due. Give the state a condition that turns false when it ends.`,
   }
-  return createDiagnostic({
-    kind: 'coverage',
+  return createWarning({
+    id: `unseen-step:${type}`,
     property: `unseen ${type} to ${formatStepState(step)}`,
-    message: `${problem[cause]} If nothing is meant to change, set allowUnseen: ['${type}'].`,
+    message: `${problem[cause]} If nothing is meant to change, turn this warning off.`,
     details: [`Step ${index} of the path: ${formatPath(path)}`],
   })
 }
 
 /** Returns a warning that lists the planned steps which no run has got to, if there are any. */
-export function warnOfStepsNotRun(planned: readonly PlannedPath[], taken: readonly PlannedPath[]): Diagnostic[] {
+export function warnOfStepsNotRun(planned: readonly PlannedPath[], taken: readonly PlannedPath[]): Warning[] {
   if (planned.every((path, i) => path.length === taken[i]?.length)) return []
   const tried = new Set(taken.flatMap(listEdges).map(({ id }) => id))
   const untried = planned.flatMap(listEdges).filter(({ id }) => !tried.has(id))
@@ -70,7 +72,7 @@ export function warnOfStepsNotRun(planned: readonly PlannedPath[], taken: readon
   const details = missed.slice(0, MAX_LISTED_STEPS)
   if (missed.length > details.length) details.push(`and ${missed.length - details.length} more`)
   const message = 'these steps were not checked, because their paths ended at an earlier step that did not pass.'
-  return [createDiagnostic({ kind: 'coverage', property: 'steps not run', message, details })]
+  return [createWarning({ id: 'steps-not-run', property: 'steps not run', message, details })]
 }
 
 /** A label has neither payload nor context, because a secret in them is redacted only once an action has stored it. */
@@ -92,6 +94,6 @@ export function warnOfMissedStates(run: TestRun, path: PlannedPath, steps: reado
     if (steps[i]?.status !== 'missed') continue
     const state = formatStepState(step)
     const message = `the state "${state}" was not checked in every run with faults: a timer fired while the run waited for a fault to end, so its conditions and assertions were skipped.`
-    run.warn({ kind: 'coverage', property: `state ${state} under faults`, message })
+    run.warn({ id: 'missed-state', property: `state ${state} under faults`, message })
   }
 }

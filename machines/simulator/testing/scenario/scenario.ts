@@ -6,6 +6,7 @@
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { KubectlResult } from '#cluster/kubectl-result'
+import { mergeWarningLevels } from '#cluster/options/warnings'
 import { DEFAULT_WITHIN } from '#cluster/waiting'
 import { assertSynchronousResult } from '#cluster-core/condition'
 import type { ClusterOptions } from '#cluster-core/options/options'
@@ -36,6 +37,8 @@ export interface Scenario {
   readonly faultProfile?: Partial<FaultProfile>
   /** The default of the option `lookAhead`. Command-line flags and test options override it. */
   readonly lookAhead?: RunOptions['lookAhead']
+  /** Defaults for the option `warnings`. Test options override them ID by ID, as these override the config file. */
+  readonly warnings?: RunOptions['warnings']
   /** Runs before the body and any random fault. The CLI uses it to apply the manifests given on the command line. */
   readonly setup?: (cluster: Cluster) => void
   /** Wraps each run. The CLI and the test runners use it to intercept Node.js calls such as `process.exit`. */
@@ -46,7 +49,7 @@ export interface Scenario {
  * Defines a scenario. Pass it to `runScenario` or `scenarioTest`, or export it from a file for the CLI.
  *
  * @param options The options of the cluster that is created for each run.
- * @param defaults Settings for random faults and the look-ahead, which command-line flags and test options override.
+ * @param defaults Settings for random faults, the look-ahead and warnings, which command-line flags and test options override.
  * @example
  * export default scenario('web survives a node loss', { nodes: 3 }, ({ apply, waitForReady, faults, eventually }) => {
  *   apply(manifests)
@@ -59,7 +62,7 @@ export const scenario = (
   name: string,
   options: ClusterOptions,
   body: ScenarioBody,
-  defaults: Pick<Scenario, 'faultProfile' | 'lookAhead'> = {},
+  defaults: Pick<Scenario, 'faultProfile' | 'lookAhead' | 'warnings'> = {},
 ): Scenario => ({ ...defaults, name, options, body })
 
 export interface RunScenarioOptions extends Omit<RunOptions, 'isBuiltIn'> {
@@ -114,6 +117,7 @@ export function runScenario(scenario: Scenario, options: RunScenarioOptions = {}
 /** Like `runScenario`, but skips the replay that explains a failure. A search explains only reported failures. */
 export function executeScenario(scenario: Scenario, options: RunScenarioOptions = {}): ScenarioResult {
   const { seed, lookAhead = scenario.lookAhead } = options
+  const warnings = mergeWarningLevels(scenario.warnings, options.warnings)
   const { guard = (_, script) => script() } = scenario
   const { cluster, bootFailure } =
     options.cluster === undefined
@@ -121,7 +125,7 @@ export function executeScenario(scenario: Scenario, options: RunScenarioOptions 
       : { cluster: options.cluster }
   const script = (run: TestRun): void =>
     bootFailure === undefined ? playScenario(scenario, run, options) : repeatBootFailure(run, bootFailure)
-  const finished = runTest(cluster, (run) => guard(run, () => script(run)), { ...options, lookAhead })
+  const finished = runTest(cluster, (run) => guard(run, () => script(run)), { ...options, lookAhead, warnings })
   return { ...judge([finished.result], { isSample: true }), ...finished }
 }
 

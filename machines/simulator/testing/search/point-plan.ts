@@ -1,8 +1,9 @@
 /** Chooses which fault points the default search tries, and reports how many it has tried. A point is one fault at one site. */
+
 import { groupBy } from '#base/collections/group-by'
 import type { Cluster } from '#cluster/cluster'
 import type { Fault } from '#faults/kinds'
-import { createDiagnostic, type Diagnostic, type PointCoverage, type RunResult } from '../engine/verdict.ts'
+import { createWarning, type PointCoverage, type RunResult, type Warning } from '../engine/verdict.ts'
 import { type FaultSite, listSites } from './systematic/fault-points.ts'
 import { WriteObserver } from './systematic/writes.ts'
 
@@ -65,9 +66,9 @@ export const formatPointCoverage = ({ tried, total }: PointCoverage): string =>
   `${tried} of ${total} fault ${total === 1 ? 'point' : 'points'}`
 
 /** Says how to try the points for which the budget did not suffice, if there are any. */
-export function warnOfUntriedPoints(points: PointCoverage): Diagnostic[] {
+export function warnOfUntriedPoints(points: PointCoverage): Warning[] {
   const { tried, unfired, total } = points
   if (tried + unfired >= total) return []
   const message = `the search tried ${formatPointCoverage(points)}. To try the rest, use --budget ${total}, or the option budget: ${total}.`
-  return [createDiagnostic({ kind: 'coverage', property: 'fault points', message })]
+  return [createWarning({ id: 'untried-faults', property: 'fault points', message })]
 }

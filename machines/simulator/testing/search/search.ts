@@ -298,10 +298,11 @@ export function* concludeSearch<C extends Coverage, F, R extends FinishedRun, K>
   )
   const failures = confirmed.filter((failure) => failure !== undefined)
   if (failures.length === 0) {
-    // A failure of the whole search, such as a `sometimes` that never held, is shown on a run without faults.
+    // A failure of the whole search, such as a warning or a `sometimes` that never held, is shown on a run without faults.
     for (const failure of verdict.failures) {
-      const run = results[0]?.run ?? keep(yield* rerun({ seed: failure.seed, faults: [] }, 'recording a run'))
-      failures.push(toCounterexample(failure, [], run))
+      const { seed } = (results.find(({ result }) => result.seed === failure.seed) ?? results[0])?.result ?? failure
+      const run = results[0]?.run ?? keep(yield* rerun({ seed, faults: [] }, 'recording a run'))
+      failures.push(toCounterexample({ ...failure, seed }, [], run))
     }
   }
   return { ...verdict, failures, coverage: { ...verdict.coverage, ...coverage } as C }

@@ -192,10 +192,10 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
       const warnings = results.some(hasFailed) ? [] : warnOfUntriedPoints(points)
       // A budget in real time can end before the first point, which a count of at least 1 cannot.
       const hasTriedNoPoint = listsSites && pointRuns.length === 0 && warnings.length > 0
-      if (hasTriedNoPoint) return { coverage, warnings: [], inconclusive: warnings }
+      if (hasTriedNoPoint) return { coverage, warnings: [], inconclusive: warnings.map(({ id, ...gap }) => gap) }
       if (gap === undefined) return { coverage, warnings }
       if (areFaultsRequested) return { coverage, warnings, inconclusive: [gap] }
-      return { coverage, warnings: [...warnings, gap] }
+      return { coverage, warnings: [...warnings, { ...gap, id: 'no-fault-tested' }] }
     },
   }
 }

@@ -40,6 +40,6 @@ export function buildModel(modelCase: ModelCase, { skipIdle = true, runs = [] as
     states: merge('states'),
     assertions: merge('assertions'),
     always: merge('always'),
-    sendIgnoredEvents: false,
+    warnings: { 'refused-events': 'off' } as const,
   }
 }

@@ -12,7 +12,7 @@ import { quoteForShell } from '#cli/output/shell'
 import { EXPERIMENT_NAMES } from '#cluster/options/check-settings'
 import { toSimulatorAssumption } from '#cluster-core/queries/assumptions'
 import type { ApiObject } from '#protocol/objects'
-import { createDiagnostic, judge } from '#testing/engine/verdict'
+import { createWarning, judge } from '#testing/engine/verdict'
 
 afterEach(resetFilter)
 
@@ -101,7 +101,7 @@ describe('the terminal', () => {
       { experiment: 'drain', object: 'Deployment/shop/web', reason: 'one node' },
     ] as const
     const warnings = [
-      createDiagnostic({ kind: 'coverage', property: 'requests', object: 'Service/shop/dns', message: '' }),
+      createWarning({ id: 'untested-object', property: 'requests', object: 'Service/shop/dns', message: '' }),
     ]
     const report = createReport([], { untested, warnings })
     expect(formatFullReport(report)).toEqual(['Not tested', '  drain of Deployment/shop/web: one node', ''])
@@ -185,7 +185,7 @@ describe('with a base', () => {
         })),
         fixed: names.map((name) => createFinding(name)),
         warnings: names.map((message) =>
-          createDiagnostic({ kind: 'coverage', property: 'deploy', message, details: names }),
+          createWarning({ id: 'untested-object', property: 'deploy', message, details: names }),
         ),
         untested: [{ experiment: 'drain', object: 'Deployment/shop/web', reason: 'one node' }],
         measurements: names.map((object) => ({ object, experiment: 'rollout', message: 'a note' })),
@@ -302,7 +302,7 @@ test('Markdown lists the outages and notes that are no findings', () => {
 })
 
 test('a warning that is not a finding is counted', () => {
-  const warnings = [createDiagnostic({ kind: 'coverage', property: 'late exit', message: 'it exits' })]
+  const warnings = [createWarning({ id: 'late-exit', property: 'late exit', message: 'it exits' })]
   expect(formatCounts(createReport([createFinding('web')], { warnings }))).toContain('0 errors, 2 warnings')
 })
 

@@ -8,7 +8,7 @@ import { testCommand } from '#cli/commands/test'
 import { registerManifestWithFilter } from '#cli/output/filter'
 import { writeTestReports } from '#cli/output/reporters'
 import type { ApiObject } from '#protocol/objects'
-import { createDiagnostic, createRunResult, judge, type RunResult } from '#testing/engine/verdict'
+import { createDiagnostic, createRunResult, createWarning, judge, type RunResult } from '#testing/engine/verdict'
 import { createTempDirectory, runCliCommand } from '../helpers.ts'
 
 const directory = createTempDirectory()
@@ -111,7 +111,7 @@ test('the worst test decides, warnings are kept, and Secrets are not', () => {
     verdict: judge([createRunResult({ conditions: 1, ...fields })]),
   })
   writeTestReports('test', files, [
-    toTest({ warnings: remarks(`weak ${value}`) }),
+    toTest({ warnings: [createWarning({ id: 'kubectl', message: `weak ${value}` })] }),
     toTest({ inconclusive: remarks('interrupted') }),
   ])
   expectReports('test is inconclusive', 'tests="2" failures="0" errors="1"', /^(?=.*Pairs: 0 of 9)(?=.*weak)/s)

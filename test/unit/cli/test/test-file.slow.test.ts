@@ -22,7 +22,7 @@ const VITEST = `import { operatorTest, scenarioTest, testModel } from 'kube-orre
 import { beforeAll, describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 const machine = createMachine({ id: 'door', initial: 'shut', states: { shut: { on: { open: 'ajar' } }, ajar: {}, lost: {} } })
-const door = { machine, setup: async () => ({}), events: { open() {} }, states: { '*': () => true }, allowUnseen: ['open'] }
+const door = { machine, setup: async () => ({}), events: { open() {} }, states: { '*': () => true }, warnings: { 'unseen-step:open': 'off' } }
 `
 
 test('vitest collects the suites, and runs neither hooks nor tests', async () => {

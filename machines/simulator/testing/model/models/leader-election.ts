@@ -58,7 +58,7 @@ export const createLeaderElectionModel = (options: ClusterOptions = {}): ModelTe
     leaderless: isLeader('nobody'),
   },
   // A scheduler that joins or returns must not change who leads.
-  allowUnseen: ['startSecond', 'startFirst', 'resumeFirst'],
+  warnings: { 'unseen-step:startSecond': 'off', 'unseen-step:startFirst': 'off', 'unseen-step:resumeFirst': 'off' },
   within: '40s',
   // Long enough for the 15 s Lease to expire and for the standby to try to acquire it.
   stableFor: '25s',

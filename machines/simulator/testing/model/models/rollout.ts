@@ -71,6 +71,6 @@ export const createRolloutModel = (options: ClusterOptions = {}): ModelTest<type
     stuck: hasReplicaSets(`${ORIGINAL_IMAGE} 2/2`, `${MISSING_IMAGE} 0/1`),
     updated: hasReplicaSets(`${UPDATED_IMAGE} 2/2`),
   },
-  allowUnseen: ['updateWhilePaused'],
+  warnings: { 'unseen-step:updateWhilePaused': 'off' },
   within: '1m',
 })

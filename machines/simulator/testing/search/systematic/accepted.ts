@@ -1,15 +1,17 @@
 /** The allowlist of known findings, which do not fail a systematic search. */
+
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import { matchesWildcard } from '#base/wildcard'
 import type { Fault } from '#faults/kinds'
 import { listOf, oneOf, stringOf } from '#runtime/options/schema'
 import {
-  createDiagnostic,
+  createWarning,
   type Diagnostic,
   type Harm,
   type RunResult,
   type TestDiagnostics,
+  type Warning,
 } from '../../engine/verdict.ts'
 import { getSystematicKind } from './fault-points.ts'
 import { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind } from './writes.ts'
@@ -88,7 +90,7 @@ interface FinishedSearch {
 export function warnOfUnusedAcceptedFindings(
   searches: readonly FinishedSearch[],
   options: { readonly faults?: unknown; readonly controllers?: unknown; readonly compareFinalState?: unknown },
-): Diagnostic[] {
+): Warning[] {
   const lists = searches.map(({ coverage }) => coverage.accepted)
   // An interrupted search has not counted its matches.
   if (lists.includes(undefined)) return []
@@ -101,6 +103,6 @@ export function warnOfUnusedAcceptedFindings(
     if (lists.some((list) => list?.[i]?.runs !== 0)) return []
     const property = `accepted[${i}]`
     const message = `${property} matches no finding: ${describeAcceptedFinding(entry)}. ${advice}`
-    return createDiagnostic({ kind: 'name', property, message })
+    return createWarning({ id: 'unused-entry', kind: 'name', property, message })
   })
 }

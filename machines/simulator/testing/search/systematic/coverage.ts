@@ -1,7 +1,14 @@
 /** What a systematic search has covered, and what it could not test. */
 import { findNearestName } from '#base/collections/nearest'
 import type { Fault } from '#faults/kinds'
-import { type Coverage, createDiagnostic, type Diagnostic, type Verdict } from '../../engine/verdict.ts'
+import {
+  type Coverage,
+  createDiagnostic,
+  createWarning,
+  type Diagnostic,
+  type Verdict,
+  type Warning,
+} from '../../engine/verdict.ts'
 import {
   type EarlierFaults,
   formatRunCount,
@@ -228,11 +235,12 @@ function reportUntriedFaults(
   })
   const details = [`Not tried: ${untriedKinds.join(', ')}`]
   const singles = describeUntried(1, listPlanned(1).length, 'single faults').map((gap) => ({ ...gap, details }))
-  if (results.some(hasFailed)) return { inconclusive: [], warnings: singles }
+  const toWarning = (gap: Diagnostic): Warning => ({ ...gap, id: 'untried-faults' })
+  if (results.some(hasFailed)) return { inconclusive: [], warnings: singles.map(toWarning) }
   if (singles.length > 0 && request.budget === undefined) return { inconclusive: singles, warnings: [] }
   const faults = singles.length > 0 ? singles : describeUntried(2, listPlanned(2).length, 'pairs of faults')
   const seeds = describeUntried(0, request.seeds ?? 1, 'seeds').map((gap) => ({ ...gap, property: 'untried seeds' }))
-  return { inconclusive: [], warnings: [...faults, ...seeds] }
+  return { inconclusive: [], warnings: [...faults, ...seeds].map(toWarning) }
 }
 
 const UNREPEATABLE_SCRIPT_NOTE =
@@ -260,15 +268,18 @@ export const BUDGET_SPENT = createCoverageDiagnostic(
   'no fault was injected, because the budget ran out first. Set a higher one (--budget).',
 )
 
-const UNCOMPARED_FIELDS_WARNING = createCoverageDiagnostic(
-  'varying fields',
-  'these fields vary even without faults, so a wrong value in them would go unnoticed:',
-)
+const UNCOMPARED_FIELDS_WARNING = createWarning({
+  id: 'uncompared-state',
+  property: 'varying fields',
+  message: 'these fields vary even without faults, so a wrong value in them would go unnoticed:',
+})
 
-const NO_FINAL_STATE_WARNING = createCoverageDiagnostic(
-  'final state',
-  'final states were not compared, because objects keep changing without faults. List the changing fields in ignoredFields (--ignore-fields).',
-)
+const NO_FINAL_STATE_WARNING = createWarning({
+  id: 'uncompared-state',
+  property: 'final state',
+  message:
+    'final states were not compared, because objects keep changing without faults. List the changing fields in ignoredFields (--ignore-fields).',
+})
 
 function createIdleControllerDiagnostic(
   name: string,

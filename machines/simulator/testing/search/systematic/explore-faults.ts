@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { groupBy } from '#base/collections/group-by'
 import { closedObject } from '#base/schema'
+import { mergeWarningLevels } from '#cluster/options/warnings'
 import { nameSchema, wholeNumberSchema } from '#faults/definition'
 import { OPERATOR_CONTROLLER } from '#faults/senders'
 import { listProgramNames } from '#faults/user-code'
@@ -11,9 +12,10 @@ import type { Duration } from '#runtime/options/duration'
 import { parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
 import { listOf } from '#runtime/options/schema'
 import { UsageError } from '#runtime/options/usage-error'
-import { UNCHECKED_ACTION } from '../../engine/actions.ts'
 import { warnOfSparedActors } from '../../engine/targets.ts'
+import { addWarnings } from '../../engine/verdict.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
+import { executeScenario } from '../../scenario/scenario.ts'
 import {
   getHarmKey,
   hasFailed,
@@ -107,7 +109,11 @@ const optionsSchema = closedObject(exploreFaultsEntries)
  */
 export function exploreFaults(test: Scenario, options: ExploreFaultsOptions = {}): SearchVerdict<FaultCoverage> {
   const verdict = runSearch(createSystematicStrategy(test, options))
-  return { ...verdict, warnings: [...verdict.warnings, ...warnOfUnusedAcceptedFindings([verdict], options)] }
+  const levels = mergeWarningLevels(test.warnings, options.warnings)
+  return addWarnings(verdict, warnOfUnusedAcceptedFindings([verdict], options), levels, (failure) => {
+    const { recording } = executeScenario(test, { seed: verdict.coverage.seeds[0] }).cluster
+    return { ...failure, faults: [], originalFaultCount: 0, runs: 1, recording }
+  })
 }
 
 export function createSystematicStrategy(
@@ -175,7 +181,7 @@ export function createWriteFaultStrategy<R extends SystemRun>(
       if (faults.length === 0 || !hasPassed(referenceRun)) {
         // Drop the warning that the script's last action is unchecked: comparing final states checks it. A run that
         // skips the comparison reports the warning itself.
-        const warnings = referenceRun.result.warnings.filter(({ property }) => property !== UNCHECKED_ACTION)
+        const warnings = referenceRun.result.warnings.filter(({ id }) => id !== 'unchecked-action')
         warnings.push(...warnOfSparedActors(referenceRun.cluster, 'systematic faults'))
         const found = { ...referenceRun.found, earlierFaults: hints?.earlierFaults }
         return { ...referenceRun, result: { ...referenceRun.result, warnings }, found }

@@ -92,8 +92,8 @@ export function awaitStableState(systemUnderTest: SystemUnderTest, run: TestRun,
 export function reportUncomparedState(run: TestRun, reason: string, details: readonly string[] = []): void {
   const faults = listGeneratedFaults(run.cluster).map(({ fault }) => `Fault: ${describeFault(fault)}`)
   const message = `the final state of a run was not judged, because ${reason}`
-  run.diagnostics.report('warning', {
-    kind: 'coverage',
+  run.warn({
+    id: 'uncompared-state',
     property: UNJUDGED_RUN,
     message,
     details: [...faults, ...details],

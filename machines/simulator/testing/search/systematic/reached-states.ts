@@ -1,8 +1,10 @@
 /** Reports how far a run has driven the operator, and judges the final state of the run without faults. */
+
 import { findResourceByName } from '#api/schema/schema'
 import { isRecord } from '#base/collections/records'
 import { listWorkloads } from '#cluster/readiness'
 import type { ApiObject } from '#protocol/objects'
+import type { Verdict, Warning } from '../../engine/verdict.ts'
 import { createDiagnostic, type Diagnostic } from '../../engine/verdict.ts'
 import { getId, readStoredObjects } from '../normalized-state.ts'
 import { WriteHistory } from './write-history.ts'
@@ -74,7 +76,7 @@ export const warnOfUnreadyCustomResources = (states: readonly ReachedState[]): r
     )
 
 /** Lists the signs that the operator does not work even without faults, so that a comparison would prove little. */
-export function judgeReferenceRun(observer: WriteObserver): Record<'inconclusive' | 'warnings', readonly Diagnostic[]> {
+export function judgeReferenceRun(observer: WriteObserver): Pick<Verdict, 'inconclusive' | 'warnings'> {
   const history = new WriteHistory(observer)
   const states = listReachedStates(observer)
   const failed = states
@@ -94,5 +96,7 @@ export function judgeReferenceRun(observer: WriteObserver): Record<'inconclusive
       const message = `${id} is not ready at the end of the run without faults: ${problem}`
       return createDoubt('owned workloads are ready without faults', history.maskGeneratedName(id), message)
     })
-  return { inconclusive: [...failed, ...rejected], warnings: [...warnOfUnreadyCustomResources(states), ...unready] }
+  const doubts = [...warnOfUnreadyCustomResources(states), ...unready]
+  const warnings = doubts.map((doubt): Warning => ({ ...doubt, id: 'unready-without-faults' }))
+  return { inconclusive: [...failed, ...rejected], warnings }
 }

@@ -204,7 +204,7 @@ describe('a handle that was made on an ancestor', () => {
       events: { idle: (c) => c.run('1s'), stop: (c) => c.kubectl.scale('deployment/web', 0) },
       states: { '*': (c) => c.deployment('web').rolledOut },
       paths: [[{ type: 'stop' }], [{ type: 'idle' }]],
-      allowUnseen: ['idle'],
+      warnings: { 'unseen-step:idle': 'off' },
       lookAhead: 0,
       stableFor: '5s',
       assertions: { '*': () => expect(traffic.failed).toBe(0) },

@@ -287,7 +287,7 @@ describe('a model', () => {
         setup: () => healthy.fork(),
         events: { grow: (c: Cluster) => scale(c, 2) },
         paths: [[{ type: 'grow' }]],
-        allowUnseen: ['grow'],
+        warnings: { 'unseen-step:grow': 'off' },
         lookAhead: 0,
         ...options,
       }),
@@ -331,7 +331,7 @@ describe('a model', () => {
       machine,
       setup: () => ({ size: 1 }),
       events: { grow: (system) => system.size++ },
-      allowUnseen: ['grow'],
+      warnings: { 'unseen-step:grow': 'off' },
       states: { '*': async ({ size }) => size > 0 },
       always: {
         async small({ size }) {

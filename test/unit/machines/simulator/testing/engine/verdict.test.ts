@@ -1,7 +1,11 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import type { WarningLevels } from '#cluster/options/warnings'
+import type { Diagnostic } from '#testing/engine/verdict'
 import {
   createDiagnostic,
+  createRequirement,
   createRunResult,
+  createWarning,
   type DiagnosticKind,
   formatDiagnostics,
   judge,
@@ -10,9 +14,12 @@ import {
 
 const diagnostic = (property: string, kind: DiagnosticKind = 'always', seed = 0) =>
   createDiagnostic({ kind, property, message: property, seed })
+const warning = (property: string, seed = 0) =>
+  createWarning({ id: `regression:${property}`, property, message: property, seed })
 const run = (fields: Partial<RunResult> = {}) => createRunResult({ conditions: 1, ...fields })
-const unmet = (outcome: 'failed' | 'inconclusive' | 'warning', kind?: DiagnosticKind) =>
+const unmet = (outcome: 'failed' | 'inconclusive', kind?: DiagnosticKind) =>
   run({ requirements: [{ id: 'a', unmet: { outcome, diagnostic: diagnostic('a', kind) } }] })
+const unmetWarning = run({ requirements: [createRequirement('a', warning('a'))] })
 const met = run({ requirements: [{ id: 'a' }] })
 const failed = run({ failures: [diagnostic('f')] })
 const undecided = run({ inconclusive: [diagnostic('i')] })
@@ -21,14 +28,14 @@ test.each<[string, RunResult[], string]>([
   ['no run', [], 'inconclusive'],
   ['a run without checks', [createRunResult({})], 'inconclusive'],
   ['a run with another sort of check', [createRunResult({ checks: ['waits'] })], 'passed'],
-  ['a warning', [run({ warnings: [diagnostic('w')] })], 'passed'],
+  ['a warning', [run({ warnings: [warning('w')] })], 'passed'],
   ['one undecided run', [run(), undecided], 'inconclusive'],
   ['an undecided and a failed run', [undecided, failed], 'failed'],
   ['a requirement that no run meets', [unmet('inconclusive'), run()], 'inconclusive'],
   ['a requirement that a later run meets', [unmet('inconclusive'), met], 'passed'],
   ['a requirement that an earlier run meets', [met, unmet('failed')], 'passed'],
   ['an unmet requirement that fails', [unmet('failed')], 'failed'],
-  ['an unmet requirement that warns', [unmet('warning')], 'passed'],
+  ['an unmet requirement that warns', [unmetWarning], 'passed'],
 ])('%s', (_, results, status) => {
   expect(judge(results)).toMatchObject({ status, ok: status === 'passed' })
 })
@@ -36,7 +43,7 @@ test.each<[string, RunResult[], string]>([
 test('a sample only warns about a requirement that would fail the whole test', () => {
   expect(judge([unmet('failed')], { isSample: true })).toMatchObject({
     status: 'passed',
-    warnings: [{ property: 'a' }],
+    warnings: [{ id: 'unreached-sometimes:a' }],
   })
   expect(judge([unmet('inconclusive')], { isSample: true }).status).toBe('inconclusive')
 })
@@ -51,8 +58,8 @@ test('of what a run that ended early has missed, only names are reported', () =>
 test('coverage adds up, and a repeated remark is listed once, with its first seed', () => {
   const faults = [{ kind: 'power', host: 'node-1' }] as const
   const verdict = judge([
-    run({ conditions: 3, checks: ['waits'], faults, warnings: [diagnostic('w', 'always', 1)] }),
-    run({ checks: ['waits', 'assertions'], faults, warnings: [diagnostic('w', 'always', 2), diagnostic('v')] }),
+    run({ conditions: 3, checks: ['waits'], faults, warnings: [warning('w', 1)] }),
+    run({ checks: ['waits', 'assertions'], faults, warnings: [warning('w', 2), warning('v')] }),
   ])
   expect(verdict.coverage).toEqual({
     runs: 2,
@@ -67,6 +74,39 @@ test('coverage adds up, and a repeated remark is listed once, with its first see
 
 test('the diagnostics of the test as a whole count, and can be printed', () => {
   const failures = [{ ...diagnostic('f'), details: ['why'] }]
-  const verdict = judge([run()], { failures, inconclusive: [diagnostic('i')], warnings: [diagnostic('w')] })
-  expect(formatDiagnostics(verdict)).toBe('FAIL  f\n  why\nINCONCLUSIVE  i\nWARN  w')
+  const verdict = judge([run()], { failures, inconclusive: [diagnostic('i')], warnings: [warning('w')] })
+  expect(formatDiagnostics(verdict)).toBe('FAIL  f\n  why\nINCONCLUSIVE  i\nWARN  w [regression:w]')
+})
+
+describe('the option warnings', () => {
+  const judgeWith = (warningLevels: WarningLevels, ...others: RunResult[]) =>
+    judge([run({ warningLevels, warnings: [warning('v'), warning('w')] }), ...others])
+  const listIds = (diagnostics: readonly Diagnostic[]) => diagnostics.map(({ id }) => id)
+
+  test.each<[WarningLevels, string[], string[]]>([
+    [{}, [], ['regression:v', 'regression:w']],
+    [{ '*': 'off' }, [], []],
+    [{ '*': 'fail', 'regression:v': 'off' }, ['regression:w'], []],
+    [{ '*': 'off', regression: 'fail', 'regression:w': 'warn' }, ['regression:v'], ['regression:w']],
+    [{ 'late-crash': 'fail' }, [], ['regression:v', 'regression:w']],
+  ])('%j', (levels, failures, warnings) => {
+    const verdict = judgeWith(levels)
+    expect([listIds(verdict.failures), listIds(verdict.warnings)]).toEqual([failures, warnings])
+    expect(verdict.status).toBe(failures.length > 0 ? 'failed' : 'passed')
+  })
+
+  test('a failing warning says why it fails', () => {
+    const [failure] = judgeWith({ '*': 'fail' }).failures
+    expect(failure?.details).toEqual(['The option "warnings" makes regression:v fail the test.'])
+  })
+
+  test('a warning stays one beside a real failure', () => {
+    const verdict = judgeWith({ '*': 'fail' }, failed)
+    expect(verdict).toMatchObject({ failures: [{ property: 'f' }], warnings: [{ property: 'v' }, { property: 'w' }] })
+  })
+
+  test('turning a warning off does not make a test pass that checks nothing', () => {
+    const result = { ...unmet('failed'), warningLevels: { '*': 'off' } } as const
+    expect(judge([result], { isSample: true })).toMatchObject({ status: 'inconclusive', warnings: [] })
+  })
 })

@@ -24,7 +24,10 @@ it('warns that refused events were not sent, unless the test has declined them',
   const { warnings, coverage } = await runCart(Infinity)
   expect(warnings).toMatchObject([{ property: 'refused events', details: ['add in the context {"count":2}'] }])
   expect(formatModelCoverage(coverage)).toBe('1/1 transitions')
-  expect(await runCart(Infinity, { sendIgnoredEvents: false })).toMatchObject({ status: 'passed', warnings: [] })
+  expect(await runCart(Infinity, { warnings: { 'refused-events': 'off' } })).toMatchObject({
+    status: 'passed',
+    warnings: [],
+  })
 })
 
 it.each<object>([

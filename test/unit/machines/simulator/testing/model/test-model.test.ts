@@ -208,7 +208,7 @@ describe('a model does not pass with less checked', () => {
       setup: () => ({}),
       events: { go: () => undefined },
       states: { '*': () => true },
-      allowUnseen: ['go'],
+      warnings: { 'unseen-step:go': 'off' } as const,
     }
     expect(await runModel(test)).toMatchObject({
       status: 'passed',

@@ -1,0 +1,347 @@
+/** The table of all warnings that a test can get, and the option `warnings`. `npm run docs` makes a page of the table. */
+import * as v from 'valibot'
+import { mapOf, oneOf } from '#base/schema'
+import { findSimilarName } from '#runtime/nearest'
+
+export interface WarningDefinition {
+  /** The section of the reference. */
+  readonly group: 'Conditions' | 'Setup' | 'Models' | 'Fault searches' | 'Operators' | 'Command line'
+  /** What has happened, as one or two sentences of Markdown. */
+  readonly meaning: string
+  /** What to do about it. */
+  readonly cure: string
+  /** What may follow the ID after a colon, such as "the name of the condition". Absent if nothing may. */
+  readonly subject?: string
+}
+
+const CONDITION = 'the name of the condition'
+const STATE = 'the name of the state'
+
+export const WARNINGS = {
+  'constant-condition': {
+    group: 'Conditions',
+    meaning: 'A condition read nothing from the cluster, and its result never changed.',
+    cure: 'Fetch objects, lists and snapshots inside the condition, because they do not update.',
+    subject: CONDITION,
+  },
+  'wrong-namespace': {
+    group: 'Conditions',
+    meaning: 'The lists of an `always` were always empty, and objects of their kind exist only in other namespaces.',
+    cure: 'Give the query the right namespace.',
+    subject: CONDITION,
+  },
+  'cumulative-traffic': {
+    group: 'Conditions',
+    meaning: 'An `eventually` was true at once, because it counted requests from before the last command or fault.',
+    cure: "Read `requests.last('30s')`.",
+    subject: CONDITION,
+  },
+  regression: {
+    group: 'Conditions',
+    meaning: 'An `eventually` passed, and then turned false, although no command or fault followed.',
+    cure: 'Look at the write that the warning names. To fail on it, add an `always`.',
+    subject: CONDITION,
+  },
+  'stale-status': {
+    group: 'Conditions',
+    meaning: 'An `always` read a status that no component was updating, as while the control plane is down.',
+    cure: 'End the fault before the test ends, or check requests instead of a status.',
+    subject: CONDITION,
+  },
+  'unreached-sometimes': {
+    group: 'Conditions',
+    meaning: 'A `sometimes` was never true in a single run. A search fails instead.',
+    cure: 'Run the whole search, with `orrery test` or `scenarioTest`.',
+    subject: CONDITION,
+  },
+  'early-assertion': {
+    group: 'Conditions',
+    meaning: 'The last assertion read a value from before the last command or fault, which changed soon afterwards.',
+    cure: 'Use `eventually` to wait for a result, or `always` to require that a value lasts.',
+  },
+  'unchecked-action': {
+    group: 'Conditions',
+    meaning: 'The script acts after its last check, and no `always` is active.',
+    cure: 'End the script with an `eventually`, a wait or an assertion.',
+  },
+  'late-crash': {
+    group: 'Conditions',
+    meaning: 'A container that had been running crashed for the first time after the script had ended.',
+    cure: 'Fix the crash. To fail on it, add an `always` on the restarts.',
+    subject: 'the workload, such as `Deployment/default/web`',
+  },
+  'short-look-ahead': {
+    group: 'Conditions',
+    meaning:
+      'A busy cluster ended the look-ahead within ten minutes, or before a timer that was already pending when it began.',
+    cure: "Set `lookAhead` to the time that matters, such as `'24h'`. It is then followed in full.",
+  },
+  'unread-traffic': {
+    group: 'Conditions',
+    meaning: 'The test sent traffic, but did not read its results at a time when they could show a failure.',
+    cure: 'Check `failed` in an `always`, or after time has passed.',
+    subject: 'the host of the URL',
+  },
+  'traffic-gap': {
+    group: 'Conditions',
+    meaning: 'Traffic paused for over a minute, because the workload that sends it had no running pod.',
+    cure: 'Send it from a workload that keeps running.',
+    subject: 'the host of the URL',
+  },
+  'unchecked-guards': {
+    group: 'Conditions',
+    meaning: 'The machine of `conformsTo` or `orrery conform` has guards, which a history of objects cannot decide.',
+    cure: 'Check what the guards promise with an `always`.',
+  },
+
+  'unused-profile': {
+    group: 'Setup',
+    meaning: 'An entry of `images` matched no container, so the containers ran with the default behaviour.',
+    cure: 'Correct the image or the command of the entry.',
+    subject: 'the image of the entry',
+  },
+  'unused-code': {
+    group: 'Setup',
+    meaning: 'A controller, a webhook function or an external system of yours was never called.',
+    cure: "Create an object that it handles, and check the rules of a webhook's configuration.",
+    subject: 'its name',
+  },
+  'failing-code': {
+    group: 'Setup',
+    meaning: 'Every call of a controller or a webhook function of yours threw.',
+    cure: 'Fix the error that the warning shows.',
+  },
+  'unfinished-sync': {
+    group: 'Setup',
+    meaning: "A controller's machine never finished a sync, which still occupies one of its workers.",
+    cure: 'Call `finishSync` on every path from `sync.requested`.',
+    subject: 'the name of the controller',
+  },
+  'unfired-fault': {
+    group: 'Setup',
+    meaning: 'A fault of the script never fired, for example because its target was already down.',
+    cure: 'Check the target and the start of the fault.',
+  },
+  kubectl: {
+    group: 'Setup',
+    meaning: 'A kubectl command printed a warning, as for a deprecated API, or its selector matched no object.',
+    cure: 'Correct the command or the manifest.',
+    subject: 'the verb, such as `apply`',
+  },
+  program: {
+    group: 'Setup',
+    meaning: 'A Node.js program emitted a warning, or used a stand-in where that differs from the real server.',
+    cure: 'Read the message, and correct the program if it applies.',
+  },
+  'upstream-bug': {
+    group: 'Setup',
+    meaning: 'The run met a known bug of Kubernetes, which the simulator reproduces.',
+    cure: 'Expect the same on a real cluster of that release.',
+  },
+
+  'unseen-step': {
+    group: 'Models',
+    meaning:
+      'A path passes even if the action of one of its steps does nothing, or no condition shows that a timer fired.',
+    cure: 'Give the target state a condition that is false before the step.',
+    subject: 'the type of the event',
+  },
+  'state-lapse': {
+    group: 'Models',
+    meaning: 'The condition of a state was false during a step that does not leave that state.',
+    cure: 'To fail on that, add the condition to `always`.',
+    subject: STATE,
+  },
+  'short-lived-state': {
+    group: 'Models',
+    meaning: 'The condition of the last state of a path turned false by itself within ten minutes.',
+    cure: 'Find out what ended the state. If it is meant to end by itself, give it an `after` transition.',
+    subject: STATE,
+  },
+  'refused-events': {
+    group: 'Models',
+    meaning: 'No path sends an event that a guard refuses, so a system that accepts it passes.',
+    cure: 'Set `sendIgnoredEvents: true`. If the guards only keep the model finite, turn the warning off.',
+  },
+  'untested-states': {
+    group: 'Models',
+    meaning: 'The paths that you chose leave states or events out.',
+    cure: 'Add a path, or list them in `allowUnreached`.',
+  },
+  'untaken-transitions': {
+    group: 'Models',
+    meaning: 'No path takes a transition between two states that the paths reach.',
+    cure: 'Add a payload that satisfies its guard, or list its event in `allowUnreached`.',
+  },
+  'steps-not-run': {
+    group: 'Models',
+    meaning: 'Some steps were not checked, because their paths had ended at an earlier step that did not pass.',
+    cure: 'Fix the earlier step.',
+  },
+  'missed-state': {
+    group: 'Models',
+    meaning:
+      'A timer ended a state while the run was waiting for a generated fault to end, so the state was not checked.',
+    cure: 'Use shorter faults, or a longer timer.',
+  },
+  'ignored-cluster': {
+    group: 'Models',
+    meaning: 'The system under test has a cluster in a field that is not named `cluster`, so no time passes in it.',
+    cure: 'Name the field `cluster`.',
+  },
+  'ignored-options': {
+    group: 'Models',
+    meaning: 'Some options had no effect, such as `within` for a system without a clock.',
+    cure: 'The warning lists the options, and says why.',
+  },
+
+  'untried-faults': {
+    group: 'Fault searches',
+    meaning: 'The budget ended the search before it had tried all faults or seeds.',
+    cure: 'Set a higher `budget`.',
+  },
+  'no-fault-tested': {
+    group: 'Fault searches',
+    meaning: 'None of the default random faults fired while a condition could notice it.',
+    cure: "Let time pass in the script, as with `run('2m')`.",
+  },
+  'spared-code': {
+    group: 'Fault searches',
+    meaning: 'No generated fault hit your controllers, programs or spawned actors.',
+    cure: 'Check that they run while the script lets time pass, or choose faults that can hit them.',
+  },
+  'uncompared-state': {
+    group: 'Fault searches',
+    meaning: 'A systematic search could not compare a final state, or some of its fields, with the run without faults.',
+    cure: 'List the fields that keep changing in `ignoredFields`, and check those that matter with a condition.',
+  },
+  'unready-without-faults': {
+    group: 'Fault searches',
+    meaning: 'A resource or a workload of your controller is not ready even in the run without faults.',
+    cure: 'Supply what it waits for, because the search cannot reach any work that follows.',
+  },
+  'unused-entry': {
+    group: 'Fault searches',
+    meaning: 'An accepted finding, or a suppression of the manifest check, matches nothing.',
+    cure: 'Remove the entry if the problem is fixed.',
+  },
+
+  'operator-restarted': {
+    group: 'Operators',
+    meaning: 'The operator fell silent with work left, and was restarted in place of waiting for its timers.',
+    cure: 'Make its timers shorter than `--requeue-time`.',
+  },
+  'operator-exited': {
+    group: 'Operators',
+    meaning: 'The operator exited after a fault, and was restarted.',
+    cure: 'Read the end of its log, which the warning shows.',
+  },
+  'operator-busy': {
+    group: 'Operators',
+    meaning: "The operator's timers kept causing changes, so the test stopped waiting for them.",
+    cure: 'Write only when the desired state differs from the present one.',
+  },
+  'operator-events-denied': {
+    group: 'Operators',
+    meaning: 'RBAC forbids the operator to record Events.',
+    cure: 'Add the permission to its roles.',
+  },
+  'unmatched-name': {
+    group: 'Operators',
+    meaning: 'A name that a model queries matched no object on one path. With an operator, each path is judged alone.',
+    cure: 'Correct the name, unless another path creates the object.',
+  },
+
+  'skipped-tests': {
+    group: 'Command line',
+    meaning: 'The file has tests that the command cannot run, or that `skip` and `only` exclude.',
+    cure: 'Run the file with its test runner.',
+  },
+  'untested-object': {
+    group: 'Command line',
+    meaning: '`orrery run` or `orrery check` could not test an object, such as a CronJob that has not fired.',
+    cure: 'The warning gives the reason.',
+  },
+  'missing-object': {
+    group: 'Command line',
+    meaning: 'The manifests of `orrery run` refer to an object that does not exist.',
+    cure: 'Add the object to the manifests, or correct the name.',
+  },
+  'late-exit': {
+    group: 'Command line',
+    meaning: 'In the look-ahead of `orrery run` or `orrery check`, a container exited with 0, and was restarted.',
+    cure: 'Give the container a command that does not end.',
+  },
+  'replay-diverged': {
+    group: 'Command line',
+    meaning: 'A replay differs from its recording, because the test or a program has changed.',
+    cure: 'Nothing, if you are checking a fix. The verdict is that of the new run.',
+  },
+} as const satisfies Readonly<Record<string, WarningDefinition>>
+
+type WarningName = keyof typeof WARNINGS
+
+/** A kind of warning, such as `unseen-step`, or one with its subject, such as `unseen-step:restart`. */
+export type WarningId = WarningName | `${WarningName}:${string}`
+
+/** `'warn'` prints a warning, `'fail'` makes it fail the test, and `'off'` drops it. */
+export type WarningLevel = 'warn' | 'fail' | 'off'
+
+/**
+ * The level of each warning, by its ID. An ID with a subject takes precedence over the plain ID, and that over `*`. The
+ * default is `'warn'`. See docs/reference/warnings.md.
+ *
+ * @example
+ * { '*': 'fail', 'unseen-step:restart': 'off' }
+ */
+export type WarningLevels = { readonly [Id in WarningId | '*']?: WarningLevel }
+
+/** Splits an ID at its first colon. A subject may have further ones, as an image does. */
+export function parseWarningId(id: string): { readonly name: string; readonly subject: string | undefined } {
+  const colon = id.indexOf(':')
+  if (colon < 0) return { name: id, subject: undefined }
+  return { name: id.slice(0, colon), subject: id.slice(colon + 1) }
+}
+
+/** Combines the option from several places. For the same ID, a later one takes precedence. */
+export function mergeWarningLevels(...sources: readonly (WarningLevels | undefined)[]): WarningLevels | undefined {
+  const given = sources.filter((levels) => levels !== undefined)
+  // A single value is passed on as it is, so that validation can still reject one that is not an object.
+  return given.length > 1 ? Object.assign({}, ...given) : given[0]
+}
+
+export function getWarningLevel(levels: WarningLevels | undefined, id: WarningId): WarningLevel {
+  const name = parseWarningId(id).name as WarningName
+  return levels?.[id] ?? levels?.[name] ?? levels?.['*'] ?? 'warn'
+}
+
+/** Whether the work of finding a warning is needed: it is on, at least for some subject. */
+export function isWarningOn(levels: WarningLevels | undefined, id: WarningId): boolean {
+  if (getWarningLevel(levels, id) !== 'off') return true
+  return Object.entries(levels ?? {}).some(([key, level]) => key.startsWith(`${id}:`) && level !== 'off')
+}
+
+function findIdProblem(id: string): string | undefined {
+  if (id === '*') return undefined
+  const { name, subject } = parseWarningId(id)
+  if (!Object.hasOwn(WARNINGS, name)) {
+    const similar = findSimilarName(name, Object.keys(WARNINGS))
+    const suggestion = similar === undefined ? '' : ` Did you mean "${similar}"?`
+    return `there is no warning "${name}".${suggestion} The IDs are listed in docs/reference/warnings.md.`
+  }
+  if (subject === undefined) return undefined
+  const definition: WarningDefinition = WARNINGS[name as WarningName]
+  if (definition.subject === undefined) return `the warning "${name}" has no subject. Remove ":${subject}".`
+  if (subject === '' || subject === '*') return `to mean every subject, write only "${name}".`
+  return undefined
+}
+
+const idSchema = v.pipe(
+  v.string(),
+  v.check(
+    (id) => findIdProblem(id) === undefined,
+    ({ input }) => findIdProblem(input) as string,
+  ),
+)
+
+export const warningLevelsSchema: v.GenericSchema<WarningLevels> = mapOf(oneOf(['warn', 'fail', 'off']), idSchema)
