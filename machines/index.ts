@@ -16,6 +16,7 @@ export {
 } from '#cluster/options/custom-experiment'
 export type { ActorHandle } from '#runtime/actor-handle'
 export type { NoteTarget } from '#runtime/actor-system'
+export type { EntryCounter } from '#runtime/entry-counter'
 export type { Duration } from '#runtime/options/duration'
 export { UsageError } from '#runtime/options/usage-error'
 export type { TraceRecord } from '#runtime/trace'

@@ -15,7 +15,6 @@ import type {
   Subscription,
 } from 'xstate'
 import { isMachineSnapshot, toObserver } from 'xstate'
-import { EntryCountReads, readEntryCount, startCountingEntries } from './actor-system/entry-counts.ts'
 import type { ActorIncarnation } from './actor-system/state.ts'
 import type { ActorSystem } from './actor-system.ts'
 import {
@@ -30,11 +29,13 @@ import {
   readEndedActor,
 } from './actor-watch.ts'
 import { type Address, getAddressHost } from './contract.ts'
+import { EntryCounter } from './entry-counter.ts'
 import { freezePayload } from './explore/freeze.ts'
 import { resolveStateNodes, withCheckedMatches } from './inspect/checked-matches.ts'
+import { adviseOnTransientState, refuseNewCounter } from './inspect/current-check.ts'
 import { formatStateValue } from './inspect/state.ts'
 import { UsageError } from './options/usage-error.ts'
-import { reportOtherRead, toSnapshotResult } from './reads.ts'
+import { getEvaluation, reportActorRead, reportOtherRead, toSnapshotResult } from './reads.ts'
 import { getStatechart } from './xstate/actor-kind.ts'
 import { mapActorReferences, toActorReferences } from './xstate/actor-reference.ts'
 import { findPendingActor, listPendingActors, type PendingActor } from './xstate/pending.ts'
@@ -47,30 +48,6 @@ export type HandleSnapshot<M extends AnyActorLogic> = AnyStateMachine extends M 
 
 /** The events that a machine emits. If the machine declares none, any event. */
 type HandleEmitted<M extends AnyActorLogic> = string extends EmittedFrom<M>['type'] ? AnyEventObject : EmittedFrom<M>
-
-/** A condition of a test follows one run. A property of `exploreStateSpace` sees states that many runs share. */
-type CheckKind = 'condition' | 'property'
-
-let currentCheck: CheckKind | undefined
-
-/** Calls `read`, in which `matches` on the snapshot of any handle throws for an unknown or always transient state. */
-export function withCheckedStateNames<T>(read: () => T, kind: CheckKind = 'condition'): T {
-  const previous = currentCheck
-  currentCheck = kind
-  try {
-    return read()
-  } finally {
-    currentCheck = previous
-  }
-}
-
-const SEARCH_ADVICE =
-  'exploreStateSpace merges the paths to a state, so it cannot use handle.timesEntered(state). Record the entry in the context with assign.'
-
-function adviseOnTransientState(path: string): string {
-  if (currentCheck === 'property') return SEARCH_ADVICE
-  return `Count its entries with handle.timesEntered('${path}').`
-}
 
 /**
  * A handle to the actor at an address. It is an XState `ActorRef`, so `waitFor`, `toPromise`, `useSelector` and `from`
@@ -125,6 +102,9 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
    * Its `status` is `'done'` after a final state, and `'error'` after an exception. Otherwise, while no actor is running,
    * `status` is `'stopped'`, no state matches, and `context` is the last one.
    *
+   * `matches` and `hasTag` throw a `UsageError` for a state or a tag that the machine lacks. A condition that calls this
+   * method is evaluated after each step of the actor.
+   *
    * `children` has the handles of the live children in the actor's process, by id. A built-in actor's id is its address.
    */
   getSnapshot(): HandleSnapshot<M> {
@@ -133,41 +113,26 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     const reading = this.#read(system) ?? NOT_STARTED
     const label = `actor ${address}`
     reportOtherRead(system, label, () => `${label}: ${describeReading(reading)}`)
-    const snapshot = toSnapshotResult(this.#show(system, reading), label)
-    if (currentCheck === undefined || !isMachineSnapshot(snapshot)) return snapshot
-    return withCheckedMatches(snapshot, adviseOnTransientState)
+    reportActorRead(system.internals, () => system.snapshot(address))
+    return toSnapshotResult(this.#show(system, reading), label)
   }
 
   /**
-   * Returns how often the actor has entered a state, even a transient one that no snapshot shows. Counting begins with
-   * the first call for any state or actor of this machine, which returns 0. It goes on across restarts and changes of
-   * leader, and in forks.
+   * Starts counting the entries of a state, even of a transient one that no snapshot shows. The count goes on across
+   * restarts and changes of leader.
    *
    * @param state A dotted path or a state value, as for `matches`.
-   * @throws {UsageError} Unless `state` names exactly one state of the machine, and in `exploreStateSpace`.
+   * @throws {UsageError} Unless `state` names exactly one state of the machine, and inside a condition.
    * @example
-   * always('scheduling never fails', () => scheduler.timesEntered('loop.scheduling.failed') === 0)
+   * const failures = scheduler.countEntries('loop.scheduling.failed')
+   * always('scheduling never fails', () => failures.count === 0)
    */
-  timesEntered(state: StateValue): number {
-    if (currentCheck === 'property') throw new UsageError(SEARCH_ADVICE)
-    const [node, ...others] = resolveStateNodes(this.machine, state, 'timesEntered')
+  countEntries(state: StateValue): EntryCounter {
+    refuseNewCounter()
+    const [node, ...others] = resolveStateNodes(this.machine, state, 'countEntries')
     if (node?.parent === undefined || others.length > 0)
-      throw new UsageError(`timesEntered takes one state, such as 'parent.child', but got ${JSON.stringify(state)}`)
-    const system = this.#system
-    const { internals, idle } = system
-    system.observers.getExtension(EntryCountReads).record(internals, this.machine)
-    startCountingEntries(internals, this.machine)
-    let total = 0
-    const replicas = internals.options.listReplicas?.(this.id, this.machine.id) ?? [this.id]
-    for (const address of replicas) {
-      const { count, lastAtMs } = readEntryCount(internals, address, node)
-      total += count
-      // If heartbeats alone enter the state, a skip of idle time would hide entries from a condition.
-      if (lastAtMs > idle.lastActivityMs) idle.noteTimeRead()
-    }
-    const label = `actor ${this.id}: timesEntered('${formatStateValue(state)}')`
-    reportOtherRead(system, label, () => `${label} = ${total}`)
-    return total
+      throw new UsageError(`countEntries takes one state, such as 'parent.child', but got ${JSON.stringify(state)}`)
+    return new EntryCounter(this.#system, this.#locate, node)
   }
 
   /**
@@ -283,6 +248,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
 
   /** The active promise, callback and observable actors of this actor and its descendants, with or without a stub. */
   get pending(): readonly PendingActor[] {
+    reportActorRead(this.#system.internals)
     return listPendingActors(this.#system, this.id)
   }
 
@@ -329,11 +295,13 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   #read(system: ActorSystem): ActorReading | undefined {
     const address = this.#locate(system)
     const running = findActor(system, address)
+    const seenByCondition = getEvaluation()?.listener.actorReads?.sightings
     if (running !== undefined) {
       this.#lastSeen.set(system, running)
+      seenByCondition?.set(address, running)
       return readActor(system, running)
     }
-    const seen = this.#lastSeen.get(system) ?? this.#firstSeen
+    const seen = this.#lastSeen.get(system) ?? this.#firstSeen ?? seenByCondition?.get(address)
     const final = system.finalSnapshot(address) ?? (seen && getFinalSnapshot(system, seen))
     return final && readEndedActor(final)
   }
@@ -356,7 +324,8 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     const key = [status, snapshot.context, state, spawned.length, ...spawned]
     const last = this.#lastShown.get(system)
     if (last?.key.every((part, i) => part === key[i])) return last.snapshot
-    const shown = this.#toMachineSnapshot(system, reading, spawned) as HandleSnapshot<M>
+    let shown = this.#toMachineSnapshot(system, reading, spawned) as HandleSnapshot<M>
+    if (isMachineSnapshot(shown)) shown = withCheckedMatches(shown, adviseOnTransientState)
     this.#lastShown.set(system, { key, snapshot: shown })
     return shown
   }

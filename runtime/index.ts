@@ -50,6 +50,7 @@ export {
   syncDisk,
   writeDisk,
 } from './contract.ts'
+export type { EntryCounter } from './entry-counter.ts'
 export type { ExplorationTiming } from './explore/choices.ts'
 export { exploreStateSpace } from './explore/search.ts'
 export type {

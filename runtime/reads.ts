@@ -1,9 +1,13 @@
 /** Reports what a test's conditions and its script read. Nothing in the simulation depends on it. */
+import type { ActorReads } from './actor-reads.ts'
+import type { ActorSystemState } from './actor-system/state.ts'
 
 /** Higher layers extend this with the kinds of reads that they report. */
 export interface ReadListener {
   /** The present state of an actor system was read. */
   onSystemRead?(system: object): void
+  /** Collects what a condition reads from actors. */
+  readonly actorReads?: ActorReads
   /**
    * Returns what a condition receives in place of an API object or of an actor's context.
    *
@@ -72,6 +76,11 @@ export const isEvaluatingCondition = (): boolean => evaluation !== undefined
 export function reportRead<System extends object>(system: System): System {
   evaluation?.listener.onSystemRead?.(system)
   return system
+}
+
+/** Makes the running condition, if any, run again when an actor starts or ends, or the result of `read` changes. */
+export function reportActorRead(system: ActorSystemState, read?: () => unknown): void {
+  evaluation?.listener.actorReads?.add(system, read)
 }
 
 /** Returns the snapshot of the actor that was reported as `id`. While a failure is explained, its context is a replacement. */

@@ -1,4 +1,4 @@
-/** Counts how often actors enter their states, for `ActorHandle.timesEntered`. No machine can read the counts. */
+/** Counts how often actors enter their states, for `ActorHandle.countEntries`. No machine can read the counts. */
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode } from 'xstate'
 import type { CompiledSnapshot } from '../compile/compile.ts'
 import { type ActiveStates, computeInitialMicrostep, computeMicrostep } from '../compile/microstep.ts'
@@ -13,28 +13,32 @@ import type { StepInput } from './step-cache.ts'
 
 const NEVER_ENTERED: EntryCount = { count: 0, lastAtMs: -Infinity }
 
-const toKey = (address: Address, node: AnyStateNode): string => `${address} ${formatStatePath(node)}`
+/** The counts of one machine, by actor and state. */
+export type EntryCounts = SortedMap<EntryCount>
 
-/** Tracks the counts that have been read only when they began, at which time they are always 0. */
-export class EntryCountReads {
-  /** By machine id: the virtual time at which its count began. */
-  readonly unread = new Map<string, number>()
-
-  /** Call it before `startCountingEntries`. */
-  record({ entryCounts, now }: ActorSystemState, { id }: AnyStateMachine): void {
-    if (!entryCounts?.has(id)) this.unread.set(id, now)
-    else if (this.unread.get(id) !== now) this.unread.delete(id)
-  }
+function toKey({ options }: ActorSystemState, address: Address, node: AnyStateNode): string {
+  const [role, _host, ...path] = address.split('/')
+  const actor = options.movesBetweenHosts?.(address, node.machine.id) ? [role, '*', ...path].join('/') : address
+  return `${actor} ${formatStatePath(node)}`
 }
 
-/** All actors of the machine are counted, because a condition finds a new one only after its first steps. */
-export function startCountingEntries(state: ActorSystemState, { id }: AnyStateMachine): void {
-  const byMachine = state.entryCounts ?? SortedMap.of<SortedMap<EntryCount>>()
-  if (!byMachine.has(id)) state.entryCounts = byMachine.set(id, SortedMap.of())
+/** Returns the counts so far. All actors of the machine are counted, because a handle may not know its address yet. */
+export function startCountingEntries(state: ActorSystemState, { id }: AnyStateMachine): EntryCounts {
+  const byMachine = state.entryCounts ?? SortedMap.of<EntryCounts>()
+  const counts = byMachine.get(id) ?? SortedMap.of<EntryCount>()
+  state.entryCounts = byMachine.set(id, counts)
+  return counts
 }
 
-export const readEntryCount = (state: ActorSystemState, address: Address, node: AnyStateNode): EntryCount =>
-  state.entryCounts?.get(node.machine.id)?.get(toKey(address, node)) ?? NEVER_ENTERED
+/** @param counts Default: the present ones. */
+export function readEntryCount(
+  state: ActorSystemState,
+  address: Address,
+  node: AnyStateNode,
+  counts = state.entryCounts?.get(node.machine.id),
+): EntryCount {
+  return counts?.get(toKey(state, address, node)) ?? NEVER_ENTERED
+}
 
 /** Adds the entries of one step, if its machine is being counted. */
 export function countEntries(
@@ -46,7 +50,7 @@ export function countEntries(
   let counts = state.entryCounts?.get(machine.id)
   if (counts === undefined) return
   for (const node of listEnteredStates(machine, before, after, microsteps)) {
-    const key = toKey(delivery.self, node)
+    const key = toKey(state, delivery.self, node)
     const { count }: EntryCount = counts.get(key) ?? NEVER_ENTERED
     counts = counts.set(key, { count: count + 1, lastAtMs: state.now })
   }

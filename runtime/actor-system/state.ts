@@ -159,8 +159,8 @@ export interface ActorSystemOptions {
   readonly environment?: unknown
   /** The addresses that every XState actor finds with `system.get`, by name. Default: none. */
   readonly systemIds?: ReadonlyMap<string, Address>
-  /** Lists the addresses at which an actor's work can go on after a change of leader. Default: only its own. */
-  readonly listReplicas?: (address: Address, machineId: string) => readonly Address[]
+  /** Whether an actor's work can go on at the same address on another host, as after a change of leader. Default: no. */
+  readonly movesBetweenHosts?: (address: Address, machineId: string) => boolean
 }
 
 export interface ActorSystemState {

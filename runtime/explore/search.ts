@@ -1,8 +1,8 @@
 /** Breadth-first search of the states of a simulation, which yields shortest counterexamples. */
 import * as v from 'valibot'
-import { withCheckedStateNames } from '../actor-handle.ts'
 import type { ActorSystem } from '../actor-system.ts'
 import { getErrorMessage } from '../error-message.ts'
+import { withCheck } from '../inspect/current-check.ts'
 import { parseOptions } from '../options/parse.ts'
 import { closedObject, expecting, functionSchema, listOf, mapOf, wholeNumber } from '../options/schema.ts'
 import { UsageError } from '../options/usage-error.ts'
@@ -320,7 +320,7 @@ const formatPath = (path: Path | undefined): string[] =>
 /** Only `true` satisfies a property. A mistake in the property itself is thrown. */
 function findFailureReason(evaluate: () => unknown): string | undefined {
   try {
-    const value = withCheckedStateNames(evaluate, 'property')
+    const value = withCheck(evaluate, 'property')
     return value === true ? undefined : `returned ${String(value)}`
   } catch (error) {
     if (error instanceof UsageError) throw error

@@ -1,4 +1,4 @@
-/** Makes a misspelled or transient state an error. XState's `matches` is false for it, which satisfies many conditions. */
+/** Makes an unknown or transient state or tag an error. XState's `matches` is false for it, which satisfies many conditions. */
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, StateValue } from 'xstate'
 import { formatStatePath, listStateNodes } from '../coverage.ts'
 import { findNearestName } from '../nearest.ts'
@@ -7,38 +7,49 @@ import { isAlwaysTransient } from '../transient.ts'
 import { formatStateValue } from './state.ts'
 
 const adviseOnSuccessor = (): string =>
-  'Check the state that follows it, or the context. Only an actor with a handle has handle.timesEntered(state).'
+  'Check the state that follows it, or the context. Only an actor with a handle has handle.countEntries(state).'
 
 /**
  * Returns a copy of the snapshot whose `matches` throws a `UsageError` for a state that the machine lacks or that is
- * always transient. Its `hasTag` throws for a tag that only such transient states have.
+ * always transient. Its `hasTag` throws for a tag that no state has, or only such transient states.
  *
- * @param advise Says how to check the transient state at a dotted path instead.
+ * @param advise Says how to check the transient state at a dotted path instead. If it returns undefined, the state
+ *   is not refused.
  */
 export function withCheckedMatches<S extends Pick<AnyMachineSnapshot, 'machine' | 'matches' | 'hasTag'>>(
   snapshot: S,
-  advise: (path: string) => string = adviseOnSuccessor,
+  advise: (path: string) => string | undefined = adviseOnSuccessor,
 ): S {
   const { machine } = snapshot
-  const createTransientError = (call: string, node: AnyStateNode): UsageError => {
+  const refuseTransient = (call: string, node: AnyStateNode): void => {
     const path = formatStatePath(node)
+    const advice = advise(path)
+    if (advice === undefined) return
     const problem = `the state "${path}" of the machine "${machine.id}" is transient, so no snapshot shows it`
-    return new UsageError(`${call}: ${problem}. ${advise(path)}`)
+    throw new UsageError(`${call}: ${problem}. ${advice}`)
   }
   const matches = (value: StateValue): boolean => {
     if (snapshot.matches(value)) return true
     const transient = resolveStateNodes(machine, value, 'matches').find(isAlwaysTransient)
-    if (transient !== undefined) throw createTransientError('matches', transient)
+    if (transient !== undefined) refuseTransient('matches', transient)
     return false
   }
   const hasTag = (tag: string): boolean => {
     if (snapshot.hasTag(tag)) return true
     const tagged = listStateNodes(machine).filter(({ tags }) => tags.includes(tag))
     const [first] = tagged
-    if (first !== undefined && tagged.every(isAlwaysTransient)) throw createTransientError(`hasTag("${tag}")`, first)
+    if (first === undefined) throw createUnknownTagError(machine, tag)
+    if (tagged.every(isAlwaysTransient)) refuseTransient(`hasTag("${tag}")`, first)
     return false
   }
   return { ...snapshot, matches, hasTag }
+}
+
+function createUnknownTagError(machine: AnyStateMachine, tag: string): UsageError {
+  const known = new Set(listStateNodes(machine).flatMap(({ tags }) => tags))
+  const quoted = [...known].map((each) => `"${each}"`)
+  const advice = known.size === 0 ? 'It has no tags at all.' : `Its tags are ${quoted.join(', ')}.`
+  return new UsageError(`hasTag: the machine "${machine.id}" has no tag "${tag}". ${advice}`)
 }
 
 /**

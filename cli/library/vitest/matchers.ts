@@ -11,6 +11,7 @@ import { toObjectWithCondition } from '#cluster-core/queries/checked-view'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import { ActorHandle } from '#runtime/actor-handle'
 import { isAssertionError } from '#runtime/assertion'
+import { resolveStateNodes } from '#runtime/inspect/checked-matches'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { explainFailure } from '#testing/engine/explain'
@@ -195,16 +196,11 @@ export const matchers: MatcherImplementations = {
   toBeInState(received, state) {
     if (!(received instanceof ActorHandle))
       throw new UsageError("toBeInState needs a handle: expect(cluster.actor('kubelet/node-1'))")
-    const value =
-      typeof state === 'string'
-        ? (state.split('.') as StateValue[]).reduceRight((child, parent) => ({ [String(parent)]: child }))
-        : state
-    // XState throws for an unknown state, which would otherwise make `.not` pass.
-    received.machine.resolveState({ value, context: {} })
+    resolveStateNodes(received.machine, state, 'toBeInState')
     const snapshot = received.getSnapshot()
     const actual = snapshot.status === 'stopped' ? 'not running' : `in ${JSON.stringify(snapshot.value)}`
     return {
-      pass: snapshot.matches(value),
+      pass: snapshot.matches(state),
       message: () =>
         `expected ${received.id} ${this.isNot ? 'not ' : ''}to be in ${JSON.stringify(state)}; it is ${actual}`,
     }

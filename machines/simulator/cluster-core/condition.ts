@@ -1,6 +1,6 @@
 /** Run-time checks of user-supplied functions, which may come from plain JavaScript. */
-import { withCheckedStateNames } from '#runtime/actor-handle'
 import { formatException, isAssertionError } from '#runtime/assertion'
+import { withCheck } from '#runtime/inspect/current-check'
 import { UsageError } from '#runtime/options/usage-error'
 
 export const PASSES_ADVICE = 'If it is a block of assertions, wrap it in passes(…).'
@@ -38,7 +38,7 @@ export function evaluateClusterPredicate<T>(
 ): boolean | undefined {
   if (typeof condition !== 'function')
     throw new UsageError(`${label}: the condition must be a function, such as (c) => c.pod('web').ready`)
-  const result = withCheckedStateNames(() => condition(argument))
+  const result = withCheck(() => condition(argument))
   if (typeof result === 'boolean' || result === undefined) return result
   assertSynchronousResult(result, `${label}: the condition`)
   const type = result === null ? 'null' : typeof result

@@ -81,7 +81,9 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
     ownLog,
   ]
   const startMs = cluster.clock.now
-  const met = new Deadline(cluster, { ...wait, isForCondition: true }).advance(() => tracked() === true)
+  const met = new Deadline(cluster, { ...wait, isForCondition: true }).advance(() => tracked() === true, {
+    isDue: () => log.actorReads.hasChanged,
+  })
   rejectUnmodelled(cluster)
   if (met) return
   cluster.reader.mirror?.requireEveryWrite('runUntil', startMs, log.mirroredResources)

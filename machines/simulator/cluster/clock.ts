@@ -1,6 +1,7 @@
 /** Advances a cluster's virtual time. Every wait, in the cluster and in the test engine, is a call of `advance`. */
 
 import type { ActorSystem } from '#runtime/actor-system'
+import { Emitter } from '#runtime/actor-system/observers'
 import { assertOutsideMachine } from '#runtime/actor-system/reentry'
 import { isEvaluatingCondition, pauseScriptReads } from '#runtime/reads'
 
@@ -19,6 +20,8 @@ export interface AdvanceOptions {
    * milliseconds, for a condition that is expensive.
    */
   readonly every?: 'step' | 'observation' | number
+  /** Selects the steps between observations after which the condition is evaluated too. Default: none. */
+  readonly isDue?: () => boolean
   /**
    * Returns the next virtual time at which the condition can change although nothing happens, apart from scheduled
    * observations. Idle time is skipped up to then. By default, a condition that reads the time prevents skipping.
@@ -64,6 +67,7 @@ export class ClusterClock {
   private tickSubscribers = 0
   private noSkipBeforeMs = 0
   private observers: readonly (() => void)[] = []
+  private readonly betweenObservations = new Emitter<[]>()
   private readonly errorListeners = new Set<(error: unknown) => void>()
   /** The error listeners of the cluster that was forked. They are called while the fork has none of its own. */
   private inheritedErrorListeners: ReadonlySet<(error: unknown) => void> = new Set()
@@ -125,10 +129,17 @@ export class ClusterClock {
     return revision
   }
 
-  /** See `Cluster.addObserver`. */
-  addObserver(observer: () => void): () => void {
+  /**
+   * See `Cluster.addObserver`.
+   *
+   * @param onOtherStep Is called after each step that the observers do not see. That is no observation, so it moves
+   *   neither the next one nor the end of another wait.
+   */
+  addObserver(observer: () => void, onOtherStep?: () => void): () => void {
     this.observers = [...this.observers, observer]
+    const unsubscribe = onOtherStep && this.betweenObservations.subscribe(onOtherStep)
     return () => {
+      unsubscribe?.()
       this.observers = this.observers.filter((other) => other !== observer)
     }
   }
@@ -252,7 +263,8 @@ export class ClusterClock {
     const isDone = wakeAtMs === undefined ? () => system.idle.evaluateCondition(condition) : condition
     const skipLimitMs = (): number => Math.min(deadlineMs, wakeAtMs?.() ?? Infinity)
     if (isDone()) return true
-    if (typeof every !== 'number') return this.stepUntil(isDone, deadlineMs, skipLimitMs, every === 'step')
+    if (every === 'step') return this.stepUntil(isDone, deadlineMs, skipLimitMs, () => true)
+    if (every === 'observation') return this.stepUntil(isDone, deadlineMs, skipLimitMs, options.isDue)
     while (system.now < deadlineMs) {
       // Only a condition that says when it can change is known not to act on the cluster, as a retried command does.
       const endMs = Math.min(system.now + every, deadlineMs)
@@ -262,13 +274,20 @@ export class ClusterClock {
     return false
   }
 
-  private stepUntil(isDone: () => boolean, deadlineMs: number, skipLimitMs: () => number, isEachStep = false): boolean {
+  private stepUntil(
+    isDone: () => boolean,
+    deadlineMs: number,
+    skipLimitMs: () => number,
+    isDue?: () => boolean,
+  ): boolean {
     const { system } = this
     const { internals } = system
+    // The script may have started or ended an actor, whose next step would hide that state.
+    this.reportErrors(() => this.betweenObservations.emit())
     while (this.hasStepUntil(deadlineMs)) {
       const { steps } = internals
       const wasObserved = this.reportErrors(this.step)
-      if ((wasObserved || isEachStep) && isDone()) return true
+      if ((wasObserved || isDue?.()) && isDone()) return true
       if (internals.steps !== steps) this.reportErrors(() => this.skipIdleTime(skipLimitMs()))
     }
     if (deadlineMs < Infinity) system.sleep(deadlineMs)
@@ -311,7 +330,9 @@ export class ClusterClock {
       this.hasUnobservedOperation ||
       system.now - this.lastObservedAt >= OBSERVATION_INTERVAL_MS ||
       this.source.readRevision() !== this.lastObservedRevision
-    return isDue && this.notifyObservers()
+    if (isDue) return this.notifyObservers()
+    this.betweenObservations.emit()
+    return false
   }
 
   private notifyObservers(): true {

@@ -15,6 +15,7 @@ import type { Address } from '#runtime/contract'
 import { formatStateValue } from '#runtime/inspect/state'
 import { SynchronousObservable, withSynchronousErrors } from '#runtime/observable'
 import { UsageError } from '#runtime/options/usage-error'
+import { reportActorRead } from '#runtime/reads'
 import type { ClusterClock } from './clock.ts'
 import { LEASES } from './idle-time.ts'
 
@@ -88,7 +89,9 @@ export class TrackedQueries<Cluster extends QuerySource> {
   }
 
   readState(address: Address): string | undefined {
-    const value = this.cluster.system.snapshot(address)?.value
+    const { system } = this.cluster
+    const value = system.snapshot(address)?.value
+    reportActorRead(system.internals, () => system.snapshot(address))
     this.listener?.onActorQuery(address, value !== undefined)
     return value === undefined ? undefined : formatStateValue(value)
   }

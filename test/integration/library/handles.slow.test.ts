@@ -58,7 +58,12 @@ test.each([
   const system = new ActorSystem(new Map([['sample', logic]]))
   system.spawn('sample/a', 'sample', undefined)
   const handle = findActorHandle(system, 'sample/a') as ActorHandle
-  expect(handle.timesEntered('working')).toBe(0)
+  const counters = new Map(
+    ['deciding', 'working', 'working.first', 'working.second', 'working.done'].map((path) => [
+      path,
+      handle.countEntries(path),
+    ]),
+  )
   handle.stop()
   const actual: unknown[] = []
   emitInspectionEvents(system, collectInto(actual))
@@ -70,39 +75,45 @@ test.each([
   system.run(100)
   expect(actual).toEqual(expected)
   expect(entries.size).toBe(5)
-  for (const [path, count] of entries) expect(handle.timesEntered(path), path).toBe(count)
+  for (const [path, count] of entries) expect(counters.get(path)?.count, path).toBe(count)
 })
 
 test('a condition cannot match a state that no snapshot shows', () => {
   const cluster = createCluster({ nodes: 1 })
   const actor = cluster.actor(cluster.spawn(createSample()).id)
   for (const state of ['deciding', 'ending', 'working.done', { working: 'done' }])
-    expect(() => cluster.runUntil(() => !actor.getSnapshot().matches(state))).toThrow("handle.timesEntered('")
-  expect(() => cluster.runUntil(() => !actor.getSnapshot().hasTag('brief'))).toThrow("timesEntered('deciding')")
+    expect(() => cluster.runUntil(() => !actor.getSnapshot().matches(state))).toThrow("handle.countEntries('")
+  expect(() => cluster.runUntil(() => !actor.getSnapshot().hasTag('brief'))).toThrow("countEntries('deciding')")
   for (const step of ['failed', 'filtering', 'scoring', 'permitting', 'startingBindingCycle']) {
     const state = `loop.scheduling.${step}`
     expect(() => cluster.runUntil((c) => !getScheduler(c).getSnapshot().matches(state))).toThrow(
-      `timesEntered('${state}')`,
+      `countEntries('${state}')`,
     )
   }
   cluster.runUntil((c) => !getScheduler(c).getSnapshot().matches('loop.scheduling.scoring.callingExtenders'))
   cluster.runUntil(() => !actor.getSnapshot().hasTag('busy') && !actor.getSnapshot().matches('ended'))
   expect(actor.getSnapshot().matches('deciding')).toBe(false)
-  expect(() => actor.timesEntered('secnd')).toThrow('has no state "secnd"')
-  expect(() => actor.timesEntered({})).toThrow('takes one state')
+  expect(() => actor.countEntries('secnd')).toThrow('has no state "secnd"')
+  expect(() => actor.countEntries({})).toThrow('takes one state')
+  expect(() => cluster.runUntil(() => actor.countEntries('deciding').count === 0)).toThrow('would always be 0')
 })
 
-test('a fork inherits the counts, and goes on separately', () => {
+test('each counter starts at 0, and a fork counts separately', () => {
   const simulation = createSimulation()
   const actor = simulation.spawn(createSample())
-  actor.timesEntered('deciding')
-  actor.send({ type: 'decide' })
-  simulation.run(10)
+  const decide = (each: typeof simulation): void => {
+    each.actor(actor.id).send({ type: 'decide' })
+    each.run(10)
+  }
+  const first = actor.countEntries('deciding')
+  decide(simulation)
+  const second = actor.countEntries('deciding')
+  decide(simulation)
   const fork = simulation.fork()
-  fork.actor(actor.id).send({ type: 'decide' })
-  fork.run(10)
-  expect([actor, fork.actor(actor.id)].map((each) => each.timesEntered('deciding'))).toEqual([1, 2])
-  const always = { counted: () => actor.timesEntered('deciding') === 1 }
+  const third = fork.actor(actor.id).countEntries('deciding')
+  decide(fork)
+  expect([first.count, second.count, third.count]).toEqual([2, 1, 1])
+  const always = { counted: () => first.count === 2 }
   expect(() => exploreStateSpace(simulation, { always })).toThrow('Record the entry in the context')
 })
 
@@ -110,8 +121,9 @@ test.each([
   ['uncordon', 'passed'],
   ['cordon', 'failed'],
 ])('always sees the entries during the look-ahead: after %s, it has %s', (verb, status) => {
-  const result = check(({ kubectl, always }) => {
-    always('never failed', (c) => getScheduler(c).timesEntered(FAILED) === 0)
+  const result = check(({ cluster, kubectl, always }) => {
+    const failures = getScheduler(cluster).countEntries(FAILED)
+    always('never failed', () => failures.count === 0)
     kubectl(`${verb} node-1`)
     kubectl('create cronjob late --image=busybox --schedule="0 3 1 1 *" -- true')
   })
@@ -123,7 +135,8 @@ test('no heartbeat that a condition counts is skipped', () => {
   const lease = cluster.actor('node-lease/node-1')
   cluster.run('3s')
   const { value } = lease.getSnapshot()
-  cluster.runUntil(() => lease.timesEntered(value) >= 25, { within: '5m' })
+  const entries = lease.countEntries(value)
+  cluster.runUntil(() => entries.count === 25, { within: '5m' })
   expect(cluster.system.idle.skippedMs).toBe(0)
 })
 
@@ -156,31 +169,18 @@ test('microsteps, counts and children do not change a run', () => {
     const hash = createHash('sha256')
     cluster.trace$.subscribe((record) => hash.update(formatTraceRecord(record)))
     for (const actor of isObserved ? cluster.actors() : []) {
-      for (const state of Object.keys(actor.machine.states).slice(0, 1)) actor.timesEntered(state)
+      for (const state of Object.keys(actor.machine.states).slice(0, 1)) actor.countEntries(state)
       actor.subscribe(({ children }) => children)
     }
-    const scheduler = getScheduler(cluster)
+    const failures = isObserved ? getScheduler(cluster).countEntries(FAILED) : { count: 0 }
     cluster.kubectl('create job once --image=busybox -- sleep 600')
-    cluster.runUntil((c) => (!isObserved || scheduler.timesEntered(FAILED) === 0) && c.job('once').succeeded === 1, {
+    cluster.runUntil((c) => failures.count === 0 && c.job('once').succeeded === 1, {
       within: '1h',
     })
     expect(cluster.system.idle.skippedMs).toBeGreaterThan(0)
     return hash.digest('hex')
   }
   expect(hashRun(true)).toBe(hashRun(false))
-})
-
-test.each([
-  [false, 1],
-  [true, 0],
-])('a count that began before the action (%s) gives %i warnings', (beginsEarly, count) => {
-  const { warnings } = check(({ cluster, kubectl, run, assert }) => {
-    if (beginsEarly) getScheduler(cluster).timesEntered(FAILED)
-    kubectl('run web --image=nginx')
-    run('10s')
-    assert.equal(getScheduler(cluster).timesEntered(FAILED), 0)
-  })
-  expect(warnings.filter(({ message }) => message.includes('could only be 0'))).toHaveLength(count)
 })
 
 test.each(['crash', 'pause'] as const)('a %s of an actor inside a process names that process', (verb) => {
@@ -192,9 +192,8 @@ test.each(['crash', 'pause'] as const)('a %s of an actor inside a process names 
 test("the scheduler's count goes on under a new leader, but each etcd member has its own", () => {
   const cluster = createCluster({ nodes: 1, controlPlanes: 3 })
   const scheduler = getScheduler(cluster)
-  const countStarts = () => ['cp-1', 'cp-2'].map((host) => cluster.actor(`etcd/${host}`).timesEntered('starting'))
-  scheduler.timesEntered(FAILED)
-  countStarts()
+  const starts = ['cp-1', 'cp-2'].map((host) => cluster.actor(`etcd/${host}`).countEntries('starting'))
+  const failures = scheduler.countEntries(FAILED)
   expect(() => cluster.faults.stop('scheduler')).toThrow('did you mean "kube-scheduler/cp-')
   cluster.faults.stop(`kube-${scheduler.id}`)
   cluster.faults.crash('etcd/cp-1')
@@ -202,6 +201,6 @@ test("the scheduler's count goes on under a new leader, but each etcd member has
   cluster.kubectl('cordon node-1')
   cluster.kubectl('run web --image=nginx')
   cluster.run('5s')
-  expect(scheduler.timesEntered(FAILED)).toBe(1)
-  expect(countStarts()).toEqual([1, 0])
+  expect(failures.count).toBe(1)
+  expect(starts.map(({ count }) => count)).toEqual([1, 0])
 })

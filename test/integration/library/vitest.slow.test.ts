@@ -32,7 +32,9 @@ scenarioTest('matchers pass and can be negated', { nodes: 1 }, ({ cluster, apply
   expect(cluster.node('node-1').object).not.toHaveCondition('DiskPressure')
   expect(cluster.deployment('web').actor).toBeInState('idle')
   expect(cluster.deployment('web').actor).not.toBeInState('rolling.waitingForPods')
-  expect(() => expect(cluster.deployment('web').actor).not.toBeInState('roling')).toThrow(/roling/)
+  expect(() => expect(cluster.deployment('web').actor).not.toBeInState('roling')).toThrow(
+    'toBeInState: the machine "deployment" has no state "roling". Did you mean "rolling"?',
+  )
 })
 
 test('a matcher that is inconclusive, or whose condition throws, fails with and without not', () => {

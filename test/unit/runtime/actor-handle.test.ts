@@ -97,7 +97,7 @@ test('a handle has the types of an ActorRef', () => {
   expectTypeOf(from(actor)).toEqualTypeOf<Observable<SnapshotFrom<typeof counter>>>()
   actor.on('added', (event) => expectTypeOf(event.by).toEqualTypeOf<number>())
   // @ts-expect-error The machine has no such state.
-  void waitFor(actor, (snapshot) => !snapshot.matches('countin'))
+  void (() => waitFor(actor, (snapshot) => !snapshot.matches('countin')))
   const kubelet = base.node('node-1').actor
   expectTypeOf<SnapshotFrom<typeof kubelet>>().toEqualTypeOf<SnapshotFrom<typeof kubeletMachine>>()
   expectTypeOf(base.actor(KUBELET)).toExtend<AnyActorRef>()

@@ -4,6 +4,7 @@ import type { AnyActorLogic, AnyStateMachine } from 'xstate'
 import { ActorHandle, findActorHandle } from '#runtime/actor-handle'
 import type { ActorSystem } from '#runtime/actor-system'
 import { UsageError } from '#runtime/options/usage-error'
+import { reportActorRead } from '#runtime/reads'
 import { spawnProcess } from '#runtime/xstate/spawn'
 import { parseSpawnOptions, type SpawnOptions } from '#runtime/xstate/spawn-options'
 import { PreconditionError } from '../precondition.ts'
@@ -28,10 +29,12 @@ export function listActors<M extends AnyStateMachine>(
     const isMachine = machine === undefined || logic?.id === machine || logic?.machine === machine
     return isMachine && (host === undefined || ownHost === host)
   }
+  reportActorRead(system.internals)
   return system.addresses.filter(matches).map((address) => getActor<M>(system, address))
 }
 
 export function getActor<M extends AnyStateMachine>(system: ActorSystem, address: string): ActorHandle<M> {
+  reportActorRead(system.internals)
   const handle = findActorHandle(system, address)
   if (handle === undefined)
     throw new PreconditionError(`no actor is running at "${address}"; cluster.actors() lists them`)

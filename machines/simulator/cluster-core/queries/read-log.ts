@@ -4,6 +4,7 @@ import { formatObjectId } from '#api/assumptions/assumption'
 import type { ResourceInfo } from '#api/schema/schema'
 import { groupBy } from '#base/collections/group-by'
 import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
+import { ActorReads } from '#runtime/actor-reads'
 import { withReadListener } from '#runtime/reads'
 import { FieldTrace } from './field-trace.ts'
 import type { ObjectMirror } from './object-mirror.ts'
@@ -74,6 +75,7 @@ export class ReadLog implements ObjectReadListener {
   readonly mirroredResources = new Set<string>()
   /** Those of them that the last evaluation has read. */
   lastMirroredResources: readonly string[] = []
+  readonly actorReads = new ActorReads()
   private readonly reader: ObjectReader
   private reads = new Map<string, LoggedRead>()
   private previousReads = this.reads
@@ -93,6 +95,7 @@ export class ReadLog implements ObjectReadListener {
     this.previousReads = this.reads
     this.reads = new Map()
     this.otherReads.clear()
+    this.actorReads.beginEvaluation()
     const { mirror, nowMs: startMs } = this.reader
     const result = withReadListener(this, mirror ? () => this.recordResources(mirror, evaluate) : evaluate)
     const isRepeatable = mirror === undefined && this.reader.nowMs === startMs

@@ -6,7 +6,7 @@ import { UsageError } from '#runtime/options/usage-error'
 import { type Action, type ActionKind, mayHaveEffect, observeActions } from './actions.ts'
 import { ConditionInterpreter } from './condition-interpreter.ts'
 import { Goal, type GoalDefinition } from './goal.ts'
-import { awaitDecision, OpenGoals } from './open-goals.ts'
+import { OpenGoals } from './open-goals.ts'
 import {
   type AlwaysHandle,
   type ClusterPredicate,
@@ -89,7 +89,7 @@ export class Conditions {
     this.conditions.push(condition)
     this.invariants.add(condition)
     this.settledAtMs = undefined
-    const stop = this.run.monitor(verify)
+    const stop = this.run.monitor(verify, () => condition.actorReads.hasChanged)
     const end = (): void => {
       if (this.isFinished || !this.invariants.delete(condition)) return
       cluster.clock.catchUp()
@@ -128,12 +128,13 @@ export class Conditions {
     const condition = this.createCondition('sometimes', name, predicate)
     this.conditions.push(condition)
     this.settledAtMs = undefined
-    this.run.monitor(() => {
+    const evaluate = (): void => {
       if (condition.wasTrue || this.isAbandoned) return
       this.lastAction = undefined
       condition.evaluate(this.run.cluster, this.run.names, () => undefined)
       if (!condition.wasTrue) condition.requireEveryWrite(this.run.cluster)
-    })
+    }
+    this.run.monitor(evaluate, () => !condition.wasTrue && condition.actorReads.hasChanged)
   }
 
   /**
@@ -147,7 +148,7 @@ export class Conditions {
     this.run.generatedFaults.addTestedPeriod(this.firstActionMs ?? 0, cluster.now)
     goals.add([goal])
     // A condition that advances time would disturb the script's other waits, so its window is completed here.
-    awaitDecision(cluster, () => !goals.has(goal) || (goal.isReached && !goal.advancesTime))
+    goals.advanceUntil(() => !goals.has(goal) || (goal.isReached && !goal.advancesTime))
     const regression = new RegressionMonitor(this.run, goal)
     const update = this.run.guard(() => regression.update(!goals.has(goal), this.run.isLookingAhead))
     this.regressionMonitors.set(regression, cluster.addObserver(update))

@@ -95,6 +95,11 @@ export class Goal {
     return this.window?.sinceMs
   }
 
+  /** Whether an actor that the condition has read has taken a step since. A condition that takes time is only polled. */
+  get hasActorChanged(): boolean {
+    return !this.advancesTime && this.condition.actorReads.hasChanged
+  }
+
   /** Starts the stability window of a condition that is true again. */
   restartWindow(): void {
     this.window = new StabilityWindow(this.run.cluster, this.definition.wait.stableForMs)

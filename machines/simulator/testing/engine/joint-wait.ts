@@ -22,14 +22,19 @@ export class JointWait {
     this.onInconclusive = onInconclusive
   }
 
+  get hasActorChanged(): boolean {
+    return this.open.some((goal) => goal.hasActorChanged)
+  }
+
   /**
    * Evaluates the conditions, and returns whether the wait is over.
    *
+   * @param isDue Selects the conditions to evaluate. Default: all.
    * @throws {RunEndedError} When a goal has failed.
    */
-  update(freshness: StatusFreshness): boolean {
+  update(freshness: StatusFreshness, isDue: (goal: Goal) => boolean = () => true): boolean {
     const evaluate = (goal: Goal): boolean => this.decide(goal, () => goal.update(freshness))
-    const evaluated = this.open.filter(evaluate)
+    const evaluated = this.open.filter(isDue).filter(evaluate)
     const isInterrupted = this.sinceMs === undefined || this.open.some((goal) => goal.trueSinceMs !== this.sinceMs)
     if (isInterrupted) {
       evaluated.push(...this.reopen().filter(evaluate))

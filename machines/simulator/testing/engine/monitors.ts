@@ -1,7 +1,6 @@
 /** The checks that every run makes besides its conditions. To add a rule for all tests, add a monitor to the list. */
 import { createRefusal } from '#cluster/real/support'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
-import { EntryCountReads } from '#runtime/actor-system/entry-counts'
 import { judgeEtcdHistory, recordEtcdHistories } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
 import { RunEndedError } from './errors.ts'
@@ -16,15 +15,9 @@ export interface Monitor {
 }
 
 export const startMonitors = (run: RunContext): Monitor[] =>
-  [
-    monitorUserCode,
-    monitorNames,
-    monitorTraffic,
-    monitorApiWarnings,
-    monitorEntryCounts,
-    monitorEtcdHistory,
-    monitorInvariants,
-  ].flatMap((start) => start(run) ?? [])
+  [monitorUserCode, monitorNames, monitorTraffic, monitorApiWarnings, monitorEtcdHistory, monitorInvariants].flatMap(
+    (start) => start(run) ?? [],
+  )
 
 function requireAll({ diagnostics }: RunContext, checks: readonly CoverageCheck[]): void {
   for (const { id, problem } of checks) diagnostics.require(id, problem)
@@ -72,19 +65,6 @@ function monitorApiWarnings({ cluster, options, diagnostics }: RunContext): Moni
         diagnostics.warn({ id: `kubectl:${verb}`, kind: 'command', property: warning, message })
       }
       warnings.clear()
-    },
-  }
-}
-
-function monitorEntryCounts({ cluster, options, diagnostics }: RunContext): Monitor | undefined {
-  // After a matcher the test may still read the count, and so may another path of a model.
-  if (options.scope === 'matcher' || options.scope === 'path') return undefined
-  return {
-    finish() {
-      for (const machineId of cluster.system.observers.getExtension(EntryCountReads).unread.keys()) {
-        const message = `timesEntered of the machine "${machineId}" was read only when its count began, so it could only be 0. Call it once before the actions that it should count.`
-        diagnostics.warn({ id: 'constant-condition', property: `timesEntered of ${machineId}`, message })
-      }
     },
   }
 }

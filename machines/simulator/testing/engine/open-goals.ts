@@ -26,19 +26,31 @@ export class OpenGoals {
   }
 
   has(goal: Goal): boolean {
-    return [...this.waits].some(({ goals }) => goals.has(goal))
+    for (const { goals } of this.waits) if (goals.has(goal)) return true
+    return false
   }
 
   /** Starts a wait for each list of goals that must hold together. No random fault starts until all conditions are decided. */
   add(...lists: readonly (readonly Goal[])[]): void {
     const { cluster } = this
     this.faults.setWaiting(true)
-    this.watch ??= { freshness: new StatusFreshness(cluster), stop: cluster.addObserver(() => this.update()) }
+    this.watch ??= {
+      freshness: new StatusFreshness(cluster),
+      stop: cluster.clock.addObserver(
+        () => this.updateAll(),
+        () => this.updateAfterActorStep(),
+      ),
+    }
     const onInconclusive = (error: RunEndedError): void => {
       this.undecided ??= error
     }
     for (const goals of lists) this.waits.add(new JointWait(goals, onInconclusive))
-    this.update()
+    this.updateAll()
+  }
+
+  /** Like `awaitDecision`, for a question about the goals, which the step of an actor can decide between observations. */
+  advanceUntil(isDecided: () => boolean): void {
+    awaitDecision(this.cluster, isDecided, 'step')
   }
 
   /**
@@ -47,7 +59,7 @@ export class OpenGoals {
    * @throws {RunEndedError} When a goal fails or could not be decided.
    */
   complete(): void {
-    if (this.waits.size > 0) awaitDecision(this.cluster, () => this.waits.size === 0)
+    if (this.waits.size > 0) this.advanceUntil(() => this.waits.size === 0)
     if (this.undecided !== undefined) throw this.undecided
   }
 
@@ -60,13 +72,29 @@ export class OpenGoals {
     this.isUpdating = false
   }
 
-  private update(): void {
+  private updateAll(): void {
+    this.update((freshness) => {
+      freshness.update(this.cluster.now)
+      for (const wait of this.waits) if (this.isDecided(wait, freshness)) this.waits.delete(wait)
+    })
+  }
+
+  /** Leaves the other conditions alone, so that they become true at the same times as without this one. */
+  private updateAfterActorStep(): void {
+    for (const wait of this.waits) {
+      if (!wait.hasActorChanged) continue
+      this.update((freshness) => {
+        if (this.isDecided(wait, freshness, (goal) => goal.hasActorChanged)) this.waits.delete(wait)
+      })
+    }
+  }
+
+  private update(evaluate: (freshness: StatusFreshness) => void): void {
     const { watch, waits } = this
     if (watch === undefined || this.isUpdating) return
     this.isUpdating = true
     try {
-      watch.freshness.update(this.cluster.now)
-      for (const wait of waits) if (this.isDecided(wait, watch.freshness)) waits.delete(wait)
+      evaluate(watch.freshness)
     } catch (error) {
       this.onError(error)
       throw error
@@ -79,9 +107,9 @@ export class OpenGoals {
     this.faults.setWaiting(false)
   }
 
-  private isDecided(wait: JointWait, freshness: StatusFreshness): boolean {
+  private isDecided(wait: JointWait, freshness: StatusFreshness, isDue?: (goal: Goal) => boolean): boolean {
     try {
-      return wait.update(freshness)
+      return wait.update(freshness, isDue)
     } catch (error) {
       if (!(error instanceof RunEndedError) || !this.cluster.clock.awaitLateWork()) throw error
       for (const { goals } of this.waits) for (const goal of goals) goal.restart()
@@ -95,8 +123,12 @@ export class OpenGoals {
  *
  * @throws {RunEndedError} When the simulation runs out of events first.
  */
-export function awaitDecision({ clock }: Cluster, isDecided: () => boolean): void {
-  if (clock.advance(isDecided, { wakeAtMs: () => Infinity })) return
+export function awaitDecision(
+  { clock }: Cluster,
+  isDecided: () => boolean,
+  every: 'step' | 'observation' = 'observation',
+): void {
+  if (clock.advance(isDecided, { every, wakeAtMs: () => Infinity })) return
   const message = 'the simulation ran out of events before the conditions were decided, because nothing runs any more'
   throw new RunEndedError('inconclusive', { kind: 'coverage', property: 'settle period', message })
 }

@@ -16,7 +16,7 @@ export interface RunContext extends GoalContext {
   isWarningOn(id: WarningId): boolean
   end(error: unknown): void
   guard<A extends unknown[]>(verify: (...args: A) => void): (...args: A) => void
-  monitor(verify: () => void): () => void
+  monitor(verify: () => void, isDue?: () => boolean): () => void
   verify(): void
   onFinish(cleanup: () => void): void
 }

@@ -199,11 +199,15 @@ export class TestRun {
   /**
    * Calls `verify` now and whenever the cluster's observers run. If `verify` throws, the run ends.
    *
+   * @param isDue Selects the other steps after which `verify` is called, such as those of an actor that it reads.
    * @returns A function that stops these calls.
    */
-  monitor(verify: () => void): () => void {
+  monitor(verify: () => void, isDue?: () => boolean): () => void {
     const guarded = this.guard(verify)
-    const stopObserving = this.cluster.addObserver(guarded)
+    const verifyIfDue = (): void => {
+      if (isDue?.()) guarded()
+    }
+    const stopObserving = this.cluster.clock.addObserver(guarded, isDue && verifyIfDue)
     this.verifiers.add(guarded)
     this.cleanups.push(stopObserving)
     guarded()

@@ -87,6 +87,10 @@ class ConditionWatch {
     return this.goal.advancesTime
   }
 
+  get hasActorChanged(): boolean {
+    return this.goal.hasActorChanged
+  }
+
   setDeadline(atMs: number): void {
     this.deadlineMs = atMs
     if (atMs > this.run.cluster.now) this.run.cluster.clock.scheduleObservation(atMs)
@@ -293,10 +297,13 @@ export abstract class TimedStep {
 
   private watch(watches: readonly ConditionWatch[]): void {
     for (const watch of watches) watch.unevaluatedSinceMs = this.run.cluster.now
-    const stop = this.run.monitor(() => {
-      for (const watch of watches) watch.sample()
-    })
-    this.cleanups.push(stop)
+    for (const watch of watches) {
+      const stop = this.run.monitor(
+        () => watch.sample(),
+        () => watch.hasActorChanged,
+      )
+      this.cleanups.push(stop)
+    }
   }
 
   /** Whether the timer's state has ended at a time at which the timer may have been the reason. */

@@ -406,7 +406,7 @@ describe('matches in a property', () => {
   ])('is an error for the unknown state %j', (state, nearest) => {
     const { node, explore } = exploreWithout(state)
     expect(explore).toThrow(new RegExp(`the machine "node" has no state ".*". Did you mean "${nearest}"`))
-    expect(node.getSnapshot().matches(state)).toBe(false)
+    expect(() => node.getSnapshot().matches(state)).toThrow(`Did you mean "${nearest}"`)
   })
 
   test.each([

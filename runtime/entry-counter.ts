@@ -1,0 +1,51 @@
+/** The result of `ActorHandle.countEntries`. */
+import type { AnyStateNode } from 'xstate'
+import { type EntryCounts, readEntryCount, startCountingEntries } from './actor-system/entry-counts.ts'
+import type { ActorSystem } from './actor-system.ts'
+import type { Address } from './contract.ts'
+import { formatStatePath } from './coverage.ts'
+import { refuseCountInSearch } from './inspect/current-check.ts'
+import { reportActorRead, reportOtherRead } from './reads.ts'
+
+/** Counts how often an actor enters a state. It follows a later fork while that is under test. */
+export class EntryCounter {
+  readonly #getSystem: () => ActorSystem
+  readonly #locate: (system: ActorSystem) => Address
+  readonly #node: AnyStateNode
+  /** The counts from before this counter, which other counters have caused. */
+  readonly #earlier: EntryCounts
+
+  /** @internal */
+  constructor(system: ActorSystem, locate: (system: ActorSystem) => Address, node: AnyStateNode) {
+    this.#getSystem = system.lineage.createResolver()
+    this.#locate = locate
+    this.#node = node
+    this.#earlier = startCountingEntries(system.internals, node.machine)
+  }
+
+  /**
+   * The number of entries since the call of `countEntries`. One step can add several.
+   *
+   * @throws {UsageError} In a property of `exploreStateSpace`.
+   */
+  get count(): number {
+    refuseCountInSearch()
+    const system = this.#getSystem()
+    const { internals, idle } = system
+    const address = this.#locate(system)
+    const node = this.#node
+    const readTotal = () => readEntryCount(internals, address, node)
+    const total = readTotal()
+    const count = total.count - readEntryCount(internals, address, node, this.#earlier).count
+    // If heartbeats alone enter the state, a skip of idle time would hide entries from a condition.
+    if (total.lastAtMs > idle.lastActivityMs) idle.noteTimeRead()
+    const label = `actor ${address}: entries of ${formatStatePath(node)}`
+    reportOtherRead(system, label, () => `${label} = ${count}`)
+    reportActorRead(internals, readTotal)
+    return count
+  }
+
+  toJSON(): { readonly count: number } {
+    return { count: this.count }
+  }
+}

@@ -1,0 +1,149 @@
+import { describe, expect, test } from 'vitest'
+import { type AnyMachineSnapshot, createMachine } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
+import type { ActorHandle } from '#runtime/actor-handle'
+import { formatTraceRecord } from '#runtime/inspect/log'
+import { UsageError } from '#runtime/options/usage-error'
+import type { ScenarioBody } from '#testing/scenario/scenario'
+import { deployed, runBody } from './fixtures.ts'
+
+const SHORT = { stableFor: 0, lookAhead: 0 } as const
+const CREATE_API = 'create deployment api --image=nginx --replicas=3'
+const getScheduler = (cluster: Cluster) => cluster.actors({ machine: 'scheduler' })[0] as ActorHandle
+const isBackingOff = (cluster: Cluster): boolean => cluster.deployment('api').actor.getSnapshot().matches('backingOff')
+
+describe('a state that lasts only between two writes', () => {
+  test.each<[string, (cluster: Cluster) => boolean]>([
+    ['the handle of a view', isBackingOff],
+    ['a list', (c) => c.actors({ machine: 'deployment' }).some((each) => each.getSnapshot().matches('backingOff'))],
+    ['an address', (c) => c.state('deployment-controller/cp-1/default/api') === 'backingOff'],
+  ])('violates an always that reads %s, although the actor starts later', (_, isInState) => {
+    const { failures } = runBody((s) => {
+      s.always('never backs off', (c) => !isInState(c))
+      s.kubectl(CREATE_API)
+      s.run('2s')
+    }, SHORT)
+    expect(failures).toMatchObject([{ property: 'never backs off' }])
+  })
+
+  test.each<[string, ScenarioBody]>([
+    ['sometimes', (s) => void [s.sometimes('backs off', isBackingOff), s.run('2s')]],
+    ['runUntil', (s) => void [s.runUntil(isBackingOff, { within: '2s' }), s.assert(isBackingOff(s.cluster))]],
+    ['eventually', (s) => void [s.eventually('x', isBackingOff, { within: '2s' }), s.assert(isBackingOff(s.cluster))]],
+  ])('satisfies %s', (_, wait) => {
+    const verdict = runBody((s) => {
+      s.kubectl(CREATE_API)
+      wait(s)
+    }, SHORT)
+    expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
+  })
+
+  test('restarts a stability window', () => {
+    const { failures } = runBody((s) => {
+      s.kubectl(CREATE_API)
+      s.eventually('never backs off', (c) => !isBackingOff(c), { within: 0, stableFor: '2s' })
+    }, SHORT)
+    expect(failures[0]?.message).toContain('did not stay true')
+  })
+})
+
+test('a condition sees every state that a subscriber of a built-in actor sees', () => {
+  const [bySubscriber, byCondition] = [new Set<string>(), new Set<string>()]
+  const describeState = ({ id }: ActorHandle, { value }: AnyMachineSnapshot) => `${id} ${JSON.stringify(value)}`
+  runBody((s) => {
+    const machines = ['scheduler', 'deployment', 'replicaset', 'kube-proxy', 'pod-worker', 'container', 'etcd']
+    for (const actor of machines.flatMap((machine) => s.cluster.actors({ machine }))) {
+      actor.subscribe((snapshot) => bySubscriber.add(describeState(actor, snapshot)))
+      s.always(actor.id, () => byCondition.add(describeState(actor, actor.getSnapshot())).size > 0)
+    }
+    s.kubectl('expose deployment web --port=80')
+    s.kubectl.setImage('deployment/web', { web: 'nginx:1.27' })
+    s.run('5s')
+  }, SHORT)
+  expect(bySubscriber).toContain('kube-proxy/node-1 "syncing"')
+  expect([...bySubscriber].filter((state) => !byCondition.has(state))).toEqual([])
+})
+
+test('a condition sees the final state of an actor through a new handle', () => {
+  const { failures } = runBody((s) => {
+    s.always('is not deleted', (c) => !c.deployment('web').actor.getSnapshot().matches('deleted'))
+    s.kubectl('delete deployment web')
+    s.run('2s')
+  }, SHORT)
+  expect(failures).toMatchObject([{ property: 'is not deleted' }])
+})
+
+test('a condition sees the initial state of an actor that the script spawns', () => {
+  const machine = createMachine({ initial: 'new', states: { new: { after: { 0: 'old' } }, old: {} } })
+  const { failures } = runBody((s) => {
+    s.always('none is new', (c) => !c.actors({ machine }).some((each) => each.getSnapshot().matches('new')))
+    s.cluster.spawn(machine)
+    s.run('1s')
+  }, SHORT)
+  expect(failures).toMatchObject([{ property: 'none is new' }])
+})
+
+test('reading an actor changes neither the run nor the evaluations of other conditions', () => {
+  const play = (readsActors: boolean) => {
+    const log: unknown[] = []
+    let evaluations = 0
+    let skippedMs = 0
+    const read = (c: Cluster): boolean => {
+      evaluations++
+      return (
+        !readsActors || c.actors({ machine: 'network-client' }).every((each) => each.getSnapshot().status === 'active')
+      )
+    }
+    runBody((s) => {
+      s.cluster.trace$.subscribe((record) => log.push(formatTraceRecord(record)))
+      s.always('reads', (c) => read(c) || true)
+      s.always('counts', () => log.push('evaluated') > 0)
+      s.kubectl('expose deployment web --port=80')
+      const requests = s.traffic('http://web', { perSecond: 70, requests: 30 })
+      s.eventually('reads too', (c) => read(c) || true, { stableFor: '2s' })
+      s.eventually('some have finished', () => requests.succeeded + requests.failed > 10)
+      log.push(s.cluster.now)
+      s.runUntil(() => requests.sent > 20)
+      log.push(s.cluster.now)
+      s.run('3m')
+      skippedMs = s.cluster.system.idle.skippedMs
+    }, SHORT)
+    return { log, evaluations, skippedMs }
+  }
+  const [watched, unwatched] = [play(true), play(false)]
+  expect(watched.log).toEqual(unwatched.log)
+  expect(watched.skippedMs).toBeGreaterThan(0)
+  expect(watched.evaluations).toBeGreaterThan(unwatched.evaluations)
+})
+
+test('an unknown state or tag is a usage error outside conditions too', () => {
+  const snapshot = getScheduler(deployed).getSnapshot()
+  expect(() => snapshot.matches('lop')).toThrow(UsageError)
+  expect(() => snapshot.hasTag('idle')).toThrow('hasTag: the machine "scheduler" has no tag "idle".')
+  expect(getScheduler(deployed).getSnapshot()).toBe(snapshot)
+})
+
+describe('countEntries', () => {
+  test('follows the fork under test, and shows in a failure', () => {
+    const base = deployed.fork()
+    const filtered = getScheduler(base).countEntries('loop.scheduling.filtering')
+    const body: ScenarioBody = (s) => {
+      s.always('at most one pod', () => filtered.count < 2)
+      s.kubectl(CREATE_API)
+      s.run('2s')
+    }
+    const { failures } = runBody(body, { ...SHORT, cluster: base.fork() })
+    expect(failures[0]?.details.join()).toContain('actor scheduler/cp-1: entries of loop.scheduling.filtering = 2')
+    expect(filtered.count).toBe(0)
+  })
+
+  test('counts the worker of a pod that comes and goes between two reads', () => {
+    const cluster = deployed.fork()
+    const { actor } = cluster.pod('once')
+    const entries = actor.countEntries(actor.machine.config.initial as never)
+    cluster.kubectl('run once --image=nginx')
+    cluster.run('5s')
+    cluster.kubectl('delete pod once')
+    expect(entries.count).toBeGreaterThan(0)
+  })
+})
