@@ -130,7 +130,7 @@ test('a cluster in another field than "cluster" is reported', async () => {
 test('the CLI warns about what the chosen paths of a model leave untested', () => {
   const scenarios = listPathScenarios({ ...createModel(), paths: [[]] })
   const results = scenarios.map((each) => runTaskSync(each.createSystemUnderTest(() => undefined).run({})).result)
-  expect(judge(results).warnings).toContainEqual(expect.objectContaining({ property: 'paths' }))
+  expect(judge(results).warnings).toContainEqual(expect.objectContaining({ id: 'untested-states' }))
 })
 
 test.each([

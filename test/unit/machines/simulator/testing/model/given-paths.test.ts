@@ -70,7 +70,7 @@ describe.each([
       states: { shut: { on: { lock: 'locked' } }, locked: { on: { push: { guard: () => false, target: 'shut' } } } },
     })
     const verdict = await run(gate, { paths: createTestModel(gate).getShortestPaths() })
-    expect(verdict).toMatchObject({ status: 'passed', runs: ['lock push'], warnings: [{ property: 'transitions' }] })
+    expect(verdict).toMatchObject({ status: 'passed', runs: ['lock push'], warnings: [{ id: 'untaken-transitions' }] })
   })
 })
 
@@ -80,7 +80,7 @@ describe('written paths', () => {
     expect(await run(order, { paths })).toMatchObject({
       status: 'passed',
       coverage: { paths: 1, states: { unreached: ['cancelled', 'shipped'] } },
-      warnings: [{ details: ['state cancelled', 'state shipped', 'event edit'] }, { property: 'transitions' }],
+      warnings: [{ details: ['state cancelled', 'state shipped', 'event edit'] }, { id: 'untaken-transitions' }],
     })
     expect((await run(order, { paths, allowUnreached: ['cancelled', 'shipped', 'edit'] })).warnings).toEqual([])
   })

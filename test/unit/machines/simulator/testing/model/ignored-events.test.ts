@@ -22,7 +22,7 @@ const runCart = (limit: number, options: object = {}) =>
 
 it('warns that refused events were not sent, unless the test has declined them', async () => {
   const { warnings, coverage } = await runCart(Infinity)
-  expect(warnings).toMatchObject([{ property: 'refused events', details: ['add in the context {"count":2}'] }])
+  expect(warnings).toMatchObject([{ id: 'refused-events', details: ['add in the context {"count":2}'] }])
   expect(formatModelCoverage(coverage)).toBe('1/1 transitions')
   expect(await runCart(Infinity, { warnings: { 'refused-events': 'off' } })).toMatchObject({
     status: 'passed',

@@ -51,7 +51,7 @@ describe('walks', () => {
   it('cover an infinite model', async () => {
     expect(await runModel(createTest())).toMatchObject({
       status: 'passed',
-      warnings: [{ property: 'refused events' }],
+      warnings: [{ id: 'refused-events' }],
       coverage: { paths: 30, runs: 30, transitions: { reached: 4 } },
     })
   })
@@ -84,7 +84,7 @@ describe('walks', () => {
       inconclusive: [{ property: 'event withdraw' }, { property: 'event thaw' }],
       warnings: [
         { details: [expect.stringContaining('withdraw'), expect.stringContaining('thaw')] },
-        { property: 'refused events' },
+        { id: 'refused-events' },
       ],
     })
   })

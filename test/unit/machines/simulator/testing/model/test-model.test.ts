@@ -212,7 +212,7 @@ describe('a model does not pass with less checked', () => {
     }
     expect(await runModel(test)).toMatchObject({
       status: 'passed',
-      warnings: [{ property: 'transitions' }, { property: 'refused events' }],
+      warnings: [{ id: 'untaken-transitions' }, { id: 'refused-events' }],
     })
     expect((await runModel({ ...test, allowUnreached: ['go'] })).warnings).toEqual([])
   })
