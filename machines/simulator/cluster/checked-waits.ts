@@ -8,6 +8,7 @@ import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { Deadline } from './default-limits.ts'
+import { PollTimer } from './poll-timer.ts'
 import { awaitReadiness, describeUnmetCondition, type ObservedCluster } from './readiness.ts'
 import type { TrackedQueries } from './tracked-queries.ts'
 import { resolveWait, type WaitOptions } from './waiting.ts'
@@ -81,14 +82,24 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
     ownLog,
   ]
   const startMs = cluster.clock.now
-  const met = new Deadline(cluster, { ...wait, isForCondition: true }).advance(() => tracked() === true, {
+  const calledAtMs = startMs + cluster.clock.lagMs
+  const timer = new PollTimer(cluster.clock)
+  const isMet = (deadlineMs: number): boolean => {
+    if (timer.isLate(deadlineMs)) return false
+    timer.start()
+    const result = tracked()
+    timer.stop()
+    return result === true && !timer.isLate(deadlineMs)
+  }
+  const met = new Deadline(cluster, { ...wait, isForCondition: true }).advance(isMet, {
     isDue: () => log.actorReads.hasChanged,
   })
   rejectUnmodelled(cluster)
   if (met) return
   cluster.reader.mirror?.requireEveryWrite('runUntil', startMs, log.mirroredResources)
   const unmet = describeUnmetCondition(cluster, log)
-  const details = [...describeLastAttempt(lastAttempt), ...unmet.details]
+  const lateness = lastAttempt.value === true ? [timer.describeLateResult(calledAtMs)] : []
+  const details = [...lateness, ...describeLastAttempt(lastAttempt), ...unmet.details]
   throw new WaitTimeoutError(`not within ${within}: ${name}`, cluster, { ...unmet, details })
 }
 

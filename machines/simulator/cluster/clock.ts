@@ -93,6 +93,11 @@ export class ClusterClock {
     return this.system.internals.now
   }
 
+  /** How far a real cluster is ahead of `now`, in milliseconds. */
+  get lagMs(): number {
+    return Math.max(0, (this.peer?.presentMs ?? 0) - this.now)
+  }
+
   /** The time from which a wait counts. On a real cluster, `now` falls behind it while the script computes. */
   private get presentMs(): number {
     return Math.max(this.system.now, this.peer?.presentMs ?? 0)
@@ -233,9 +238,10 @@ export class ClusterClock {
   /**
    * Advances virtual time until `isDone` returns true, which is evaluated first and last too.
    *
+   * @param isDone Gets the virtual time of the limit.
    * @returns False if the limit was reached or no event is left.
    */
-  advance(isDone: () => boolean, options: AdvanceOptions = {}): boolean {
+  advance(isDone: (deadlineMs: number) => boolean, options: AdvanceOptions = {}): boolean {
     assertOutsideMachine()
     const resumeReads = pauseScriptReads()
     try {
@@ -256,11 +262,12 @@ export class ClusterClock {
     return this.reportErrors(() => this.peer?.awaitLateWork() ?? false)
   }
 
-  private advanceOnce(condition: () => boolean, options: AdvanceOptions): boolean {
+  private advanceOnce(condition: (deadlineMs: number) => boolean, options: AdvanceOptions): boolean {
     const { withinMs = Infinity, every = 'observation', wakeAtMs } = options
     const { system } = this
     const deadlineMs = this.presentMs + withinMs
-    const isDone = wakeAtMs === undefined ? () => system.idle.evaluateCondition(condition) : condition
+    const evaluate = (): boolean => condition(deadlineMs)
+    const isDone = wakeAtMs === undefined ? () => system.idle.evaluateCondition(evaluate) : evaluate
     const skipLimitMs = (): number => Math.min(deadlineMs, wakeAtMs?.() ?? Infinity)
     if (isDone()) return true
     if (every === 'step') return this.stepUntil(isDone, deadlineMs, skipLimitMs, () => true)

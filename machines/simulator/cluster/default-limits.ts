@@ -64,7 +64,7 @@ export class Deadline {
   }
 
   /** Advances time until `isDone` returns true. Returns false if the deadline comes first. */
-  advance(isDone: () => boolean, options?: Pick<AdvanceOptions, 'every' | 'isDue'>): boolean {
+  advance(isDone: (deadlineMs: number) => boolean, options?: Pick<AdvanceOptions, 'every' | 'isDue'>): boolean {
     const { clock } = this.cluster
     let { withinMs } = this
     while (!clock.advance(isDone, { ...options, withinMs })) {

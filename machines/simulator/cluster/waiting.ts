@@ -15,7 +15,10 @@ import type { ClusterClock } from './clock.ts'
 
 /** Durations are in virtual time: milliseconds, or text such as `'90s'` or `'30d'`. */
 export interface WaitOptions {
-  /** The limit for becoming true. The stability window may end later. Default `'10m'`. */
+  /**
+   * The limit for becoming true. It includes the time that a condition takes, with one more second for the last poll.
+   * The stability window may end later. Default `'10m'`.
+   */
   readonly within?: Duration | undefined
   /**
    * The stability window: how long the condition must stay true. 0 disables it. By default it is one minute, extended up

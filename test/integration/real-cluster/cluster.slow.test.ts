@@ -184,6 +184,22 @@ describe('always', () => {
     expect(play((s) => s.always('two', hasTwo))).toMatch(/^failed/)
   })
 
+  test.each([
+    [4_000, /^passed/],
+    [7_000, /not within 5s.*returned true only after 7s/s],
+  ])('counts the %i ms that a condition spends outside the cluster towards a limit', (durationMs, expected) => {
+    const createCondition = () => {
+      let remainingMs = durationMs
+      return (c: Cluster): boolean => {
+        server.spend(remainingMs)
+        remainingMs = 0
+        return isOn(c)
+      }
+    }
+    expect(play((s) => s.eventually('on', createCondition(), { within: '5s' }))).toMatch(expected)
+    expect(play((s) => s.runUntil(createCondition(), { within: '5s' }))).toMatch(expected)
+  })
+
   test('cannot end while the connection is interrupted', () => {
     setStatusAt(1_000, 'silent')
     setStatusAt(11_000, 'connected')

@@ -1,6 +1,7 @@
 /** Decides whether one `eventually` condition passes. A condition that is being waited for is called a goal. */
 
 import type { Cluster } from '#cluster/cluster'
+import { POLL_ALLOWANCE_MS, PollTimer } from '#cluster/poll-timer'
 import { describeUnmetCondition } from '#cluster/readiness'
 import { isFullWindow, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
 import { type Attempt, describeLastAttempt } from '#cluster-core/condition'
@@ -60,6 +61,7 @@ export class Goal {
   isReached = false
   /** Whether evaluating the condition advances virtual time, for example because it calls `logs` or `request`. */
   advancesTime = false
+  readonly timer: PollTimer
   private readonly run: GoalContext
   private readonly names: NameTracker
   private readonly definition: GoalDefinition
@@ -72,11 +74,15 @@ export class Goal {
   private nextConfirmationMs = -Infinity
   private nextPollMs = -Infinity
   private isFirstAttempt = true
+  private isEvaluating = false
+  /** Whether the condition has been true in time for a stability window to begin. */
+  private hasBeenInTime = false
 
   constructor(run: GoalContext, names: NameTracker, definition: GoalDefinition) {
     this.run = run
     this.names = names
     this.definition = definition
+    this.timer = new PollTimer(run.cluster.clock)
     const { name } = definition
     this.interpreter = new ConditionInterpreter(run, 'eventually', name)
     this.condition = new Condition(run.cluster, 'eventually', name, (cluster) => this.attempt(cluster))
@@ -97,7 +103,7 @@ export class Goal {
 
   /** Whether an actor that the condition has read has taken a step since. A condition that takes time is only polled. */
   get hasActorChanged(): boolean {
-    return !this.advancesTime && this.condition.actorReads.hasChanged
+    return !this.advancesTime && !this.isEvaluating && this.condition.actorReads.hasChanged
   }
 
   /** Starts the stability window of a condition that is true again. */
@@ -108,10 +114,12 @@ export class Goal {
   /**
    * Evaluates the condition, unless a generated fault is active, or the condition is polled and not due.
    *
+   * @param isNested Whether another goal's condition is in the middle of a call that takes time.
    * @returns Whether the condition was evaluated.
    * @throws {RunEndedError} When the timeout has expired.
    */
-  update(freshness: StatusFreshness): boolean {
+  update(freshness: StatusFreshness, isNested: boolean): boolean {
+    if (this.isEvaluating) return false
     const { cluster } = this.run
     const faults = listScheduledFaults(cluster.system)
     this.restartOnNewFault(faults)
@@ -128,13 +136,19 @@ export class Goal {
     }
     const deadlineMs = this.startMs + withinMs
     if (cluster.now < this.nextPollMs) return false
-    this.updateStabilityWindow(freshness, cluster.now <= deadlineMs)
+    // A condition that may take time would hold up the other one, so it cuts in only for its last poll.
+    const isLastPoll = this.window === undefined && cluster.now >= deadlineMs
+    if (isNested && !this.isInstant && !isLastPoll) return false
+    this.updateStabilityWindow(freshness, deadlineMs)
+    // A fault can start during a call that takes time.
+    if (this.advancesTime) this.restartOnNewFault(listScheduledFaults(cluster.system))
+    if (this.startMs === undefined) return false
     if (this.advancesTime) this.schedulePoll(this.startMs, this.window === undefined ? deadlineMs : stableUntilMs)
     if (this.window === undefined) {
       if (cluster.now < deadlineMs) return true
       const subject = `"${this.definition.name}" cannot be judged`
       cluster.reader.mirror?.requireEveryWrite(subject, this.startMs, this.condition.mirroredResources)
-      throw this.isStale(freshness) ? this.createStaleError(freshness) : this.createTimeoutError()
+      throw this.isStale(freshness) ? this.createStaleError(freshness) : this.createTimeoutError(this.startMs)
     }
     this.isReached = true
     return true
@@ -149,6 +163,8 @@ export class Goal {
     const { cluster } = this.run
     const { wait, stableUntilMs = Infinity } = this.definition
     if (this.window === undefined || this.startMs === undefined) return false
+    // Another condition has taken time since this one was polled.
+    if (this.advancesTime && cluster.now > this.timer.endMs + POLL_ALLOWANCE_MS) return false
     if (wait.stableForMs === 0 || cluster.now >= stableUntilMs) return true
     if (listScheduledFaults(cluster.system).some(isScheduledByScript) || !this.window.hasEnded(freshness)) return false
     return this.isStatusConfirmed(freshness, this.startMs)
@@ -172,13 +188,18 @@ export class Goal {
    */
   sample(pauseMs = POLL_PAUSE.maxMs): boolean | undefined {
     const { clock } = this.run.cluster
-    if (isEvaluatingCondition() || clock.now < this.nextPollMs) return undefined
+    if (clock.now < this.nextPollMs || (isEvaluatingCondition() && !this.isInstant)) return undefined
     const holds = this.holds()
     if (this.advancesTime) {
       this.nextPollMs = Math.ceil(clock.now + pauseMs)
       clock.scheduleObservation(this.nextPollMs)
     }
     return holds
+  }
+
+  /** Whether the condition has been called and has never taken time, so that it can be called during another. */
+  private get isInstant(): boolean {
+    return !this.isFirstAttempt && !this.advancesTime && !this.isEvaluating
   }
 
   /** Restarts the wait when a new fault starts, because earlier results say nothing about the effect of that fault. */
@@ -197,12 +218,14 @@ export class Goal {
   /** Without a pause, a condition that sends a request would send thousands during its stability window. */
   private schedulePoll(startMs: number, latestMs: number): void {
     const { clock } = this.run.cluster
-    const pauseMs = Math.min(POLL_PAUSE.maxMs, (clock.now - startMs) * POLL_PAUSE.share)
+    // A call right after a slow one shows how long the condition takes when it need not wait.
+    const pauseMs = this.timer.isSlow ? 0 : Math.min(POLL_PAUSE.maxMs, (clock.now - startMs) * POLL_PAUSE.share)
     this.nextPollMs = Math.min(Math.ceil(clock.now + pauseMs), latestMs)
-    if (this.nextPollMs > clock.now) clock.scheduleObservation(this.nextPollMs)
+    if (this.nextPollMs > clock.now || this.timer.isSlow)
+      clock.scheduleObservation(Math.max(this.nextPollMs, clock.now))
   }
 
-  private updateStabilityWindow(freshness: StatusFreshness, isInTime: boolean): void {
+  private updateStabilityWindow(freshness: StatusFreshness, deadlineMs: number): void {
     const { cluster } = this.run
     const { stableForMs } = this.definition.wait
     // Evaluating this condition causes new revisions, so evaluating it for each revision would never finish.
@@ -210,8 +233,11 @@ export class Goal {
     let hasBeenTrue = false
     this.condition.evaluate(cluster, this.names, (result) => {
       const holds = result === true && !this.isStale(freshness)
+      const isInTime = !this.timer.isLate(deadlineMs) && (this.advancesTime || cluster.now <= deadlineMs)
+      const hasLapsed = !holds || this.timer.hasWaited
+      if (hasLapsed && stableForMs !== 0) this.window = undefined
       if (holds && isInTime) this.window ??= new StabilityWindow(cluster, stableForMs)
-      if (!holds && stableForMs !== 0) this.window = undefined
+      this.hasBeenInTime ||= holds && isInTime
       hasBeenTrue ||= holds
     })
     // Without a window, one revision since the previous evaluation is enough.
@@ -236,6 +262,8 @@ export class Goal {
   private attempt(cluster: Cluster): Attempt {
     const { predicate, isWaived, onAttempt } = this.definition
     const { now } = cluster.clock
+    this.isEvaluating = true
+    this.timer.start()
     try {
       if (isWaived?.()) return { value: true }
       const attempt = this.interpreter.attempt(() => predicate(cluster))
@@ -245,6 +273,8 @@ export class Goal {
       this.isFirstAttempt = false
       return attempt
     } finally {
+      this.timer.stop()
+      this.isEvaluating = false
       this.advancesTime ||= cluster.clock.now > now
     }
   }
@@ -267,7 +297,7 @@ export class Goal {
   }
 
   /** Creates the error for an expired timeout. If the last evaluation threw, its exception becomes the `cause`. */
-  private createTimeoutError(): RunEndedError {
+  private createTimeoutError(startMs: number): RunEndedError {
     const { condition } = this
     const { lastAttempt } = condition
     const inconclusiveReason =
@@ -277,12 +307,14 @@ export class Goal {
     const explained = explain?.() ?? {}
     const unmet = 'object' in explained ? undefined : describeUnmetCondition(this.run.cluster, condition)
     // A condition with its own explanation comes from a model, a search or a flag, where runUntil cannot be called.
-    const hint = condition.wasTrue && explain === undefined ? TRANSIENT_STATE_HINT : ''
+    const hint = this.hasBeenInTime && explain === undefined ? TRANSIENT_STATE_HINT : ''
+    const isLate = lastAttempt.value === true && (this.advancesTime || this.timer.isSlow || !this.hasBeenInTime)
+    const reasons = isLate ? [this.timer.describeLateResult(startMs)] : describeLastAttempt(lastAttempt)
     const error = new RunEndedError('failed', {
-      ...condition.describe(describeTimeout(wait.within, condition.wasTrue) + hint),
+      ...condition.describe(describeTimeout(wait.within, this.hasBeenInTime) + hint),
       ...explained,
       ...unmet,
-      details: [...describeLastAttempt(lastAttempt), ...(explained.details ?? []), ...(unmet?.details ?? [])],
+      details: [...reasons, ...(explained.details ?? []), ...(unmet?.details ?? [])],
     })
     if ('error' in lastAttempt) error.cause = lastAttempt.error
     return this.definition.replaceFailure?.(error) ?? error

@@ -13,6 +13,7 @@ export class JointWait {
   private open: readonly Goal[]
   /** When the windows began. Undefined while some condition is false. */
   private sinceMs: number | undefined
+  private isUpdating = false
   private readonly onInconclusive: (error: RunEndedError) => void
 
   /** @param onInconclusive Called for a goal that cannot be decided. The wait goes on, because another may still fail. */
@@ -29,12 +30,25 @@ export class JointWait {
   /**
    * Evaluates the conditions, and returns whether the wait is over.
    *
+   * @param isNested Whether a condition of this or another wait is in the middle of a call that takes time.
    * @param isDue Selects the conditions to evaluate. Default: all.
    * @throws {RunEndedError} When a goal has failed.
    */
-  update(freshness: StatusFreshness, isDue: (goal: Goal) => boolean = () => true): boolean {
-    const evaluate = (goal: Goal): boolean => this.decide(goal, () => goal.update(freshness))
-    const evaluated = this.open.filter(isDue).filter(evaluate)
+  update(freshness: StatusFreshness, isNested: boolean, isDue: (goal: Goal) => boolean = () => true): boolean {
+    const evaluate = (goal: Goal): boolean =>
+      this.goals.has(goal) && this.decide(goal, () => goal.update(freshness, isNested))
+    const wasUpdating = this.isUpdating
+    this.isUpdating = true
+    try {
+      const evaluated = this.open.filter(isDue).filter(evaluate)
+      // While one of the conditions has yet to return, the others are only watched.
+      return !wasUpdating && this.updateWindows(freshness, evaluated, evaluate)
+    } finally {
+      this.isUpdating = wasUpdating
+    }
+  }
+
+  private updateWindows(freshness: StatusFreshness, evaluated: Goal[], evaluate: (goal: Goal) => boolean): boolean {
     const isInterrupted = this.sinceMs === undefined || this.open.some((goal) => goal.trueSinceMs !== this.sinceMs)
     if (isInterrupted) {
       evaluated.push(...this.reopen().filter(evaluate))

@@ -73,9 +73,9 @@ export class OpenGoals {
   }
 
   private updateAll(): void {
-    this.update((freshness) => {
+    this.update((freshness, isNested) => {
       freshness.update(this.cluster.now)
-      for (const wait of this.waits) if (this.isDecided(wait, freshness)) this.waits.delete(wait)
+      for (const wait of this.waits) if (this.isDecided(wait, freshness, isNested)) this.waits.delete(wait)
     })
   }
 
@@ -83,23 +83,25 @@ export class OpenGoals {
   private updateAfterActorStep(): void {
     for (const wait of this.waits) {
       if (!wait.hasActorChanged) continue
-      this.update((freshness) => {
-        if (this.isDecided(wait, freshness, (goal) => goal.hasActorChanged)) this.waits.delete(wait)
+      this.update((freshness, isNested) => {
+        if (this.isDecided(wait, freshness, isNested, (goal) => goal.hasActorChanged)) this.waits.delete(wait)
       })
     }
   }
 
-  private update(evaluate: (freshness: StatusFreshness) => void): void {
+  private update(evaluate: (freshness: StatusFreshness, isNested: boolean) => void): void {
     const { watch, waits } = this
-    if (watch === undefined || this.isUpdating) return
+    if (watch === undefined) return
+    // While one condition takes time, the observers go on, because the others have limits and windows of their own.
+    const isNested = this.isUpdating
     this.isUpdating = true
     try {
-      evaluate(watch.freshness)
+      evaluate(watch.freshness, isNested)
     } catch (error) {
       this.onError(error)
       throw error
     } finally {
-      this.isUpdating = false
+      this.isUpdating = isNested
     }
     if (waits.size > 0) return
     watch.stop()
@@ -107,9 +109,14 @@ export class OpenGoals {
     this.faults.setWaiting(false)
   }
 
-  private isDecided(wait: JointWait, freshness: StatusFreshness, isDue?: (goal: Goal) => boolean): boolean {
+  private isDecided(
+    wait: JointWait,
+    freshness: StatusFreshness,
+    isNested: boolean,
+    isDue?: (goal: Goal) => boolean,
+  ): boolean {
     try {
-      return wait.update(freshness, isDue)
+      return wait.update(freshness, isNested, isDue)
     } catch (error) {
       if (!(error instanceof RunEndedError) || !this.cluster.clock.awaitLateWork()) throw error
       for (const { goals } of this.waits) for (const goal of goals) goal.restart()

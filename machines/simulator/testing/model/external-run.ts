@@ -1,6 +1,7 @@
 /** The run of a model's path on a system that has no `Cluster`. */
 import { Cluster } from '#cluster/cluster'
-import { MIN_WINDOW_MS, resolveWait } from '#cluster/waiting'
+import { POLL_ALLOWANCE_MS, PollTimer } from '#cluster/poll-timer'
+import { MIN_WINDOW_MS, type ResolvedWait, resolveWait } from '#cluster/waiting'
 import { type Attempt, describeLastAttempt } from '#cluster-core/condition'
 import { UsageError } from '#runtime/options/usage-error'
 import { ConditionInterpreter } from '../engine/condition-interpreter.ts'
@@ -171,42 +172,98 @@ export class ExternalRun implements PathRun {
     for (const condition of conditions) {
       const { key } = condition
       const attempt = await this.attempt(condition)
-      if (attempt.value !== true) throw createStateError(key, `states: the condition for "${key}" is not true`, attempt)
+      if (attempt.value !== true)
+        throw createStateError(key, `states: the condition for "${key}" is not true`, describeLastAttempt(attempt))
     }
   }
 
   /** Polls until the conditions have been true together, and each has then stayed true for its stability window. */
   private async poll(conditions: readonly StateCondition[], clock: ModelClock): Promise<void> {
     const startMs = clock.now()
-    const waits = conditions.map((condition) => ({
-      condition,
-      ...resolveWait(condition.key, condition.wait),
-      wasTrue: false,
-    }))
+    const waits = conditions.map((condition) => new PolledWait(condition, clock, startMs))
     let open = waits
     let togetherSinceMs: number | undefined
     for (;;) {
       await this.verify()
-      let areAllTrue = true
-      for (const wait of open) {
-        const { key } = wait.condition
-        const attempt = await this.attempt(wait.condition)
-        if (attempt.value === true) wait.wasTrue = true
-        else if (clock.now() < startMs + wait.withinMs) areAllTrue = false
-        else throw createStateError(key, `eventually: ${key} (${describeTimeout(wait.within, wait.wasTrue)})`, attempt)
-      }
-      if (areAllTrue) {
-        togetherSinceMs ??= clock.now()
-        const heldMs = clock.now() - togetherSinceMs
-        open = open.filter(({ stableForMs = MIN_WINDOW_MS }) => heldMs < stableForMs)
-      } else {
+      for (const wait of open) await wait.poll(() => this.attempt(wait.condition))
+      if (open.some(({ hasLapsed }) => hasLapsed)) {
         togetherSinceMs = undefined
         open = waits
       }
+      if (waits.every(({ isTrue }) => isTrue)) {
+        const sinceMs = togetherSinceMs ?? clock.now()
+        togetherSinceMs = sinceMs
+        open = open.filter((wait) => !wait.hasHeldSince(sinceMs))
+      }
       if (open.length === 0) return
       this.onPoll?.()
-      await clock.sleep(POLL_INTERVAL_MS)
+      await clock.sleep(Math.min(...open.map((wait) => wait.computePauseMs())))
     }
+  }
+}
+
+/** The wait for one condition of a state, in real time. */
+class PolledWait {
+  readonly condition: StateCondition
+  /** Whether the last poll was true. */
+  isTrue = false
+  /** Whether the last poll shows that the condition has been false since the one before. */
+  hasLapsed = false
+  private wasTrue = false
+  private readonly clock: ModelClock
+  private readonly startMs: number
+  private readonly deadlineMs: number
+  private readonly wait: ResolvedWait
+  private readonly timer: PollTimer
+
+  constructor(condition: StateCondition, clock: ModelClock, startMs: number) {
+    this.condition = condition
+    this.clock = clock
+    this.startMs = startMs
+    this.wait = resolveWait(condition.key, condition.wait)
+    this.deadlineMs = startMs + this.wait.withinMs
+    this.timer = new PollTimer({
+      get now() {
+        return clock.now()
+      },
+      lagMs: 0,
+    })
+  }
+
+  /** @throws {RunEndedError} When the condition is false at its limit, or has become true after it. */
+  async poll(call: () => Promise<Attempt>): Promise<void> {
+    const { timer, deadlineMs } = this
+    timer.start()
+    const attempt = await call()
+    timer.stop()
+    const isTrue = attempt.value === true
+    if (!isTrue && timer.endMs >= deadlineMs) throw this.createTimeoutError(describeLastAttempt(attempt))
+    const hasBecomeTrue = isTrue && (!this.isTrue || timer.hasWaited)
+    if (hasBecomeTrue && timer.isLate(deadlineMs))
+      throw this.createTimeoutError([timer.describeLateResult(this.startMs)])
+    this.hasLapsed = !isTrue || timer.hasWaited
+    this.isTrue = isTrue
+    this.wasTrue ||= isTrue
+  }
+
+  /** Whether the last poll completes a stability window that began at the time `sinceMs`. */
+  hasHeldSince(sinceMs: number): boolean {
+    const { stableForMs = MIN_WINDOW_MS } = this.wait
+    const nowMs = this.clock.now()
+    // Another condition may have taken time since this one was polled.
+    return nowMs >= sinceMs + stableForMs && nowMs <= this.timer.endMs + POLL_ALLOWANCE_MS
+  }
+
+  /** Returns the time until the next poll. The last one starts at the limit. */
+  computePauseMs(): number {
+    // A call right after a slow one shows how long the condition takes when it need not wait.
+    if (this.isTrue) return this.timer.isSlow ? 0 : POLL_INTERVAL_MS
+    return Math.max(0, Math.min(POLL_INTERVAL_MS, this.deadlineMs - this.clock.now()))
+  }
+
+  private createTimeoutError(details: readonly string[]): RunEndedError {
+    const { key } = this.condition
+    return createStateError(key, `eventually: ${key} (${describeTimeout(this.wait.within, this.wasTrue)})`, details)
   }
 }
 
@@ -215,8 +272,8 @@ function findRealClock(system: unknown): ModelClock | undefined {
   return typeof clock?.now === 'function' && typeof clock.sleep === 'function' ? (clock as ModelClock) : undefined
 }
 
-const createStateError = (key: string, message: string, attempt: Attempt): RunEndedError =>
-  new RunEndedError('failed', { kind: 'eventually', property: key, message, details: describeLastAttempt(attempt) })
+const createStateError = (key: string, message: string, details: readonly string[]): RunEndedError =>
+  new RunEndedError('failed', { kind: 'eventually', property: key, message, details })
 
 const createInvariantDiagnostic = (name: string, remark: string): DiagnosticInput => ({
   kind: 'always',

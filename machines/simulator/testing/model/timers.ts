@@ -1,5 +1,6 @@
 /** Tests what the `after` transitions of a model claim against the virtual clock. See docs/reference/models.md#timers. */
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
+import { POLL_ALLOWANCE_MS } from '#cluster/poll-timer'
 import { describeUnmetCondition } from '#cluster/readiness'
 import { resolveWait } from '#cluster/waiting'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
@@ -111,19 +112,23 @@ class ConditionWatch {
 
   private record(isTrue: boolean): boolean {
     const { now } = this.run.cluster
-    const { condition } = this.goal
+    const { condition, timer } = this.goal
     const wasTrue = this.isTrue
     this.isTrue = isTrue
-    // A condition that takes time and is true at its first evaluation has not been seen to change.
-    if (this.isTrue && !wasTrue) this.reachedAtMs = this.unevaluatedSinceMs ?? now
+    // A condition that is true at its first evaluation has not been seen to change, unless that evaluation has blocked.
+    const { unevaluatedSinceMs = now } = this
+    const isPrompt = now <= unevaluatedSinceMs + POLL_ALLOWANCE_MS
+    if (this.isTrue && !wasTrue) this.reachedAtMs = isPrompt ? unevaluatedSinceMs : now
     this.unevaluatedSinceMs = undefined
     if (!this.isTrue && now >= this.deadlineMs && this.overdue === undefined) {
       const { details, ...cause } = describeUnmetCondition(this.run.cluster, condition)
       this.overdue = { ...cause, details: [`At ${formatVirtualTime(now)}, when it was due:`, ...details] }
     }
+    // A call that fails at its own timeout does not show that the state lasted until then.
+    const atMs = timer.isSlow ? timer.startMs : now
     // As for an `always`, the write that ended the state explains it, so the objects that were read are left out.
     if (wasTrue && !this.isTrue)
-      this.end ??= { atMs: now, details: condition.describeReads(), reads: { ...condition.summarize(), objects: [] } }
+      this.end ??= { atMs, details: condition.describeReads(), reads: { ...condition.summarize(), objects: [] } }
     return this.isTrue
   }
 }

@@ -1,0 +1,124 @@
+import { describe, expect, test } from 'vitest'
+import { createMachine } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import type { WaitOptions } from '#cluster/waiting'
+import { runModel } from '#machines/testing'
+import { runTest, type TestRun } from '#testing/engine/run'
+import { formatDiagnostics, judge, type Verdict } from '#testing/engine/verdict'
+
+const booted = createCluster({ apiOnly: true })
+const machine = createMachine({ initial: 'on', states: { on: {} } })
+const runScript = (script: (run: TestRun) => void) => judge([runTest(booted.fork(), script).result])
+const summarize = (verdict: Verdict): string => `${verdict.status} ${formatDiagnostics(verdict)}`
+
+/** The time of a system, in milliseconds since the wait began. */
+interface Time {
+  now(): number
+  block(durationMs: number): void
+}
+type TimedCondition = (time: Time) => boolean
+type State = WaitOptions & { readonly condition: TimedCondition }
+
+const toTime = (c: Cluster): Time => ({ now: () => c.now - booted.now, block: (durationMs) => c.run(durationMs) })
+
+/** Like `kubectl wait`, it always returns true, but only once the present one of `lapses` is over. */
+const waitOut =
+  (...lapses: readonly (readonly [fromMs: number, toMs: number])[]): TimedCondition =>
+  ({ now, block }) => {
+    const [, toMs = 0] = lapses.find(([from, to]) => now() >= from && now() < to) ?? []
+    block(Math.max(100, toMs - now()))
+    return true
+  }
+
+const toStates = <S>(states: Record<string, State>, getTime: (system: S) => Time) =>
+  Object.fromEntries(
+    Object.entries(states).map(([key, state]) => [
+      key,
+      { ...state, condition: (system: S) => state.condition(getTime(system)) },
+    ]),
+  )
+
+const runSimulated = (states: Record<string, State>) =>
+  runModel({ machine, events: {}, setup: () => booted.fork(), states: toStates(states, toTime), lookAhead: 0 })
+
+function runExternal(states: Record<string, State>): Promise<Verdict> {
+  let nowMs = 0
+  const time: Time = { now: () => nowMs, block: (durationMs) => void (nowMs += durationMs) }
+  const clock = { now: time.now, sleep: async (durationMs: number) => time.block(durationMs) }
+  return runModel({ machine, events: {}, setup: () => ({ clock }), states: toStates(states, () => time) })
+}
+
+const runEventually = async ({ condition, ...wait }: State) =>
+  runScript((run) => run.conditions.eventually('on', (c) => condition(toTime(c)), wait))
+
+type Wait = [string, (state: State) => Promise<Verdict>]
+const WAITS_WITH_WINDOW: Wait[] = [
+  ['eventually', runEventually],
+  ['a state', (on) => runSimulated({ on })],
+  ['a state of another system', (on) => runExternal({ on })],
+]
+const RUN_UNTIL: Wait = [
+  'runUntil',
+  async ({ condition, within }) => runScript((run) => run.cluster.runUntil((c) => condition(toTime(c)), { within })),
+]
+
+describe.each([...WAITS_WITH_WINDOW, RUN_UNTIL])('the limit of %s', (_, check) => {
+  const wait = { within: '5s', stableFor: 0 } as const
+
+  test.each([
+    [6_000, /^passed/],
+    [6_001, /^failed.*not within 5s(?!: the condition became).*returned true only after 6s, from a call that took 6s/s],
+  ])('includes a call that returns after %i ms', async (endMs, expected) => {
+    expect(summarize(await check({ ...wait, condition: waitOut([0, endMs]) }))).toMatch(expected)
+  })
+
+  test('is not met by a quick call after a slow one that was false', async () => {
+    const condition: TimedCondition = (time) => time.now() > 0 || !waitOut([0, 8_000])(time)
+    expect((await check({ ...wait, condition })).status).toBe('failed')
+  })
+})
+
+describe.each(WAITS_WITH_WINDOW)('the window of %s', (_, check) => {
+  const wait = { within: '8s', stableFor: '4s' } as const
+
+  test.each<[string, TimedCondition, RegExp]>([
+    ['restarts after a call that had to wait', waitOut([2_000, 7_000]), /^passed/],
+    ['cannot restart after the limit', waitOut([2_000, 10_000]), /^failed.*did not stay true.*restarts the stability/s],
+    ['is not filled by calls that all had to wait', waitOut([0, 4_000], [4_250, 7_000], [7_250, 10_000]), /^failed/],
+    ['holds if every call is slow', (time) => waitOut([0, time.now() + 3_000])(time), /^passed/],
+  ])('%s', async (_name, condition, expected) => {
+    expect(summarize(await check({ ...wait, condition }))).toMatch(expected)
+  })
+})
+
+describe('while one condition blocks', () => {
+  const slow = { condition: waitOut([0, 8_000]), stableFor: 0 }
+
+  test.each([
+    [2_000, 'passed'],
+    [5_000, 'failed'],
+  ])('another state that is true after %i ms keeps its own limit', async (fromMs, status) => {
+    const quick: State = { condition: ({ now }) => now() >= fromMs, within: '3s', stableFor: 0 }
+    expect((await runSimulated({ on: slow, '*': quick })).status).toBe(status)
+    expect((await runSimulated({ on: quick, '*': slow })).status).toBe(status)
+  })
+
+  test('a state that was true before it must still be true afterwards', async () => {
+    const on: State = { condition: (time) => waitOut()(time) && time.now() < 2_000, within: '3s', stableFor: 0 }
+    expect((await runSimulated({ on, '*': slow })).status).toBe('failed')
+    expect((await runExternal({ on, '*': slow })).status).toBe('failed')
+  })
+
+  test.each([
+    [2_000, 'failed'],
+    [5_000, 'passed'],
+  ])('an earlier eventually that lapses after %i ms is judged by its own window', (lapseMs, status) => {
+    const verdict = runScript(({ conditions }) => {
+      const isOutsideLapse = ({ now }: Time): boolean => now() < lapseMs || now() > lapseMs + 1_000
+      conditions.eventually('quick', (c) => isOutsideLapse(toTime(c)), { within: '1s', stableFor: '4s' })
+      conditions.eventually('slow', (c) => slow.condition(toTime(c)), { stableFor: 0 })
+    })
+    expect(verdict.status).toBe(status)
+  })
+})
