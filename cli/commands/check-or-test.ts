@@ -22,7 +22,7 @@ const REJECTED_FLAGS = { check: createTestFlags().options, test: createCheckFlag
 
 const VERBOSE_HELP = {
   check: 'print every finding, measurement and assumption in full',
-  test: 'also print the routine assumptions of a test that passes',
+  test: 'print all assumptions, also those of a test that passes',
 }
 
 const TEST_INPUT_ADVICE =

@@ -1,5 +1,5 @@
 /** Reports what the simulator had to assume about features that it does not model, and enforces `--strict`. */
-import { getSimulatorAssumptionKey, isRoutineAssumption, type SimulatorAssumption } from '#api/assumptions/assumption'
+import { getSimulatorAssumptionKey, type SimulatorAssumption } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import {
   formatSimulationGapOccurrence,
@@ -49,24 +49,26 @@ export function printSimulatorAssumptions(assumptions: readonly SimulatorAssumpt
 }
 
 /**
- * Formats the assumptions of a test. If it has passed, one line stands for the routine ones of its whole file.
+ * Stands for the assumptions about software outside Kubernetes, which nearly every test makes.
  *
  * @param advice How to list them, such as `add --verbose`.
  */
-type TestAssumptionFormatter = (
-  verdict: Pick<Verdict, 'ok' | 'assumptions'>,
-  file: string,
-  advice: string,
-) => readonly string[]
+export const formatAssumedLine = (advice: string): string =>
+  `The behaviour of your images and other software is assumed. To list these assumptions, ${advice}`
 
-export function createTestAssumptionFormatter(): TestAssumptionFormatter {
-  const notifiedFiles = new Set<string>()
-  return ({ ok, assumptions }, file, advice) => {
-    if (!ok) return formatAssumptionSummary(assumptions)
-    const lines = formatAssumptionSummary(assumptions.filter((assumption) => !isRoutineAssumption(assumption)))
-    if (notifiedFiles.has(file) || !assumptions.some(isRoutineAssumption)) return lines
-    notifiedFiles.add(file)
-    return [...lines, `Your images are assumed to work as declared. To list these assumptions, ${advice}`]
+/** Chooses the assumptions to print for each test of a file, given that the files come one after another. */
+export class TestAssumptionFormatter {
+  private file = ''
+  private readonly shown = new Set<string>()
+
+  /** Lists all assumptions of a test that has not passed, and otherwise the unmodelled behaviour that is new to its file. */
+  format({ ok, assumptions }: Pick<Verdict, 'ok' | 'assumptions'>, file: string): readonly string[] {
+    if (file !== this.file) this.shown.clear()
+    this.file = file
+    const isNew = (assumption: SimulatorAssumption): boolean => !this.shown.has(getSimulatorAssumptionKey(assumption))
+    const listed = ok ? assumptions.filter(isUnmodelledBehaviour).filter(isNew) : assumptions
+    for (const assumption of listed) this.shown.add(getSimulatorAssumptionKey(assumption))
+    return formatAssumptionSummary(listed)
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { groupBy } from '#base/collections/group-by'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
+import { isUnmodelledBehaviour } from '#cluster-core/queries/assumptions'
 import { runTaskAsync } from '#testing/engine/task'
 import { addWarnings, createDiagnostic, type Diagnostic, judge, type Verdict } from '#testing/engine/verdict'
 import { formatModelCoverage } from '#testing/graph/coverage'
@@ -20,9 +21,10 @@ import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.
 import { STOP_SIGNALS } from '../on-exit.ts'
 import {
   applyStrictMode,
-  createTestAssumptionFormatter,
+  formatAssumedLine,
   formatAssumptionSummary,
   type StrictModeFlag,
+  TestAssumptionFormatter,
 } from '../output/assumptions.ts'
 import { type ReportedTest, type ReporterFlags, writeTestReports } from '../output/reporters.ts'
 import { pluralize, printErrorLine, printJson, printLine } from '../output/terminal.ts'
@@ -86,7 +88,8 @@ export async function checkScenarios(
 ): Promise<void> {
   const outcomes: ScenarioOutcome[] = []
   const exitCodes: number[] = []
-  const formatAssumptions = createTestAssumptionFormatter()
+  const assumptionFormatter = new TestAssumptionFormatter()
+  const filesWithAssumedLine = new Set<string>()
   const timer = new SearchTimer(parseBudget(flags.budget).timeMs)
   const startsThreadsOnDemand = scenarios.every(({ model }) => model !== undefined)
   await withJobRunner({ ...flags, startsThreadsOnDemand }, async (runner) => {
@@ -109,8 +112,13 @@ export async function checkScenarios(
       if (flags.json !== true) {
         const assumptions = flags.verbose
           ? formatAssumptionSummary(outcome.assumptions, Infinity)
-          : formatAssumptions(outcome, scenario.file, 'add --verbose')
+          : assumptionFormatter.format(outcome, scenario.file)
         for (const line of assumptions) printLine(line)
+        const hasUnlisted = outcome.ok && !flags.verbose && !outcome.assumptions.every(isUnmodelledBehaviour)
+        if (hasUnlisted && !filesWithAssumedLine.has(scenario.file)) {
+          filesWithAssumedLine.add(scenario.file)
+          printLine(formatAssumedLine('add --verbose'))
+        }
         for (const line of formatOutcome(outcome, toExitCode(outcome, runner), related, flags)) printLine(line)
         if (hasSparedContainers(outcome, withTestOptions(strategy, scenario))) printLine(SPARED_CONTAINERS_NOTE)
       }

@@ -3,7 +3,8 @@
  *
  * @module kube-orrery/vitest
  */
-import { expect, test } from 'vitest'
+
+import { expect } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import type { TestModelOptions } from '#testing/model/test-model'
 import { enableKubectlFiles } from '../../input/kubectl-files.ts'
@@ -12,6 +13,7 @@ import { enableSimulationNotice } from '../../real-cluster/simulation-notice.ts'
 import { withFilteredMessages } from './filter.ts'
 import { type ClusterMatchers, matchers } from './matchers.ts'
 import { testModelWithReports } from './model-test.ts'
+import { createSummarizedTest } from './summarized-test.ts'
 
 export type { OperatorOptions } from '../../operator/options.ts'
 export type { ScenarioTestOptions } from '../scenario-test-options.ts'
@@ -30,7 +32,7 @@ export type { ClusterMatchers }
  * testModel(createRolloutModel())
  */
 export const testModel = <M extends AnyStateMachine, S>(options: TestModelOptions<M, S>): void =>
-  testModelWithReports({ test, ...options })
+  testModelWithReports({ test: createSummarizedTest(), ...options })
 
 expect.extend(withFilteredMessages(matchers))
 showLookAheadProgress()

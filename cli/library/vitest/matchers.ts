@@ -20,7 +20,7 @@ import type { ClusterPredicate } from '#testing/engine/properties'
 import { findEnclosingRun, runTest, type TestRun } from '#testing/engine/run'
 import { type RunOptions, runOptionsSchema } from '#testing/engine/run-options'
 import type { Verdict } from '#testing/engine/verdict'
-import { createDiagnostic, type Diagnostic, judge } from '#testing/engine/verdict'
+import { createDiagnostic, type Diagnostic, formatLookAhead, judge } from '#testing/engine/verdict'
 import { containsCode } from '../../input/config.ts'
 import { traceCluster, writeTraceReport } from '../../inspector/report.ts'
 import { formatAssumptionSummary } from '../../output/assumptions.ts'
@@ -28,7 +28,6 @@ import { filterText } from '../../output/filter.ts'
 import { getResultPath } from '../../output/results.ts'
 import { formatFailure, formatReplayCommands, formatWarningsAndUnchecked } from '../../output/verdict.ts'
 import { hasSpawnedMachines, toRecordedFailure } from '../../test/recording-setup.ts'
-import { printUnreachedTime } from './report.ts'
 
 /**
  * The matchers that `kube-orrery/vitest` adds to `expect`. The first three advance virtual time. An inconclusive
@@ -129,7 +128,11 @@ function runClusterMatcher(
   reportWarnings(received, verdict)
   const pass = failure === undefined
   const hasLookedAhead = 'lookAhead' in options
-  if (hasLookedAhead && !isInTestRun(received)) printUnreachedTime(state.currentTestName ?? expectation, verdict)
+  const hasLeftTimers = hasLookedAhead && verdict.coverage.pending.length > 0
+  if (hasLeftTimers && !isInTestRun(received))
+    console.info(
+      filterText(`PASS  ${state.currentTestName ?? expectation} (${formatLookAhead(verdict.coverage).join()})`),
+    )
   const message = `expected the cluster ${pass ? 'not ' : ''}to ${expectation}`
   const details = [...remarks, ...(failure?.details ?? [])]
   const diagnostic = createDiagnostic({

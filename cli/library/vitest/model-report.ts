@@ -17,10 +17,9 @@ import { countEarlierWithSameName } from './tasks.ts'
 /** @param task The case, if the framework is vitest. @throws {Error} With the report, unless the verdict is a pass. */
 export type AssertModelVerdict = (judged: JudgedPaths, task: RunnerTask | undefined) => Promise<void>
 
-/** Creates the assertion for a model's test cases. They share steps, so each assumption, warning and report is produced once. */
+/** Creates the assertion for a model's test cases. They share steps, so each warning and report is produced once. */
 export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdict {
   const name = machine.id
-  const shownAssumptions = new Set<string>()
   const shownWarnings = new Set<string>()
   /** The case that has printed each failure. Several paths can fail at one step, or shrink to one path. */
   const reportingCases = new Map<string, RunnerTask | undefined>()
@@ -39,14 +38,11 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
       }
       reportingCases.set(key, task)
     }
-    // A case that does not pass repeats them, because the earlier cases have left out the routine ones.
-    const assumptions = verdict.assumptions.filter((each) => !verdict.ok || !shownAssumptions.has(JSON.stringify(each)))
-    for (const each of assumptions) shownAssumptions.add(JSON.stringify(each))
     // Node.js's test runner has no task, and runs each test file as the main module of a process.
     const file = task?.file?.filepath ?? process.argv[1] ?? ''
     // Each case that passes on a real cluster says so, which must not read like the verdict of the whole model.
     const title = verdict.realCluster && task ? task.name : name
-    await assertVerdict({ name: title, file }, { ...verdict, assumptions, warnings }, (failure) => {
+    await assertVerdict({ name: title, file }, { ...verdict, warnings }, (failure) => {
       if (failed?.cluster === undefined) return { error: failed?.error }
       const { cluster, error } = failed
       const recorded = describeModelRun(runner, failed, failure)

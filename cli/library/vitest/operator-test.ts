@@ -1,5 +1,4 @@
 import * as v from 'valibot'
-import { test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { mergeWarningLevels } from '#cluster/options/warnings'
 import type { Duration } from '#runtime/options/duration'
@@ -27,6 +26,7 @@ import { parseBudget, SearchTimer } from '../../test/search-timer.ts'
 import { withoutFailureReports } from './matchers.ts'
 import { assertVerdict } from './report.ts'
 import { withFilteredErrors } from './scenario-test.ts'
+import { createSummarizedTest } from './summarized-test.ts'
 import { countEarlierWithSameName, toUniqueName } from './tasks.ts'
 
 /** The options of `operatorTest`. Without a scenario or a model, the custom resources are created, deleted and recreated. */
@@ -75,6 +75,7 @@ export function operatorTest<M extends AnyStateMachine, S>(input: OperatorTestOp
     verdicts.push(verdict)
     return verdicts.length === cases.length ? warnOfUnusedAcceptedFindings(verdicts, options) : []
   }
+  const test = createSummarizedTest()
   for (const [i, each] of cases.entries())
     test(each.name, { timeout: timeoutMs }, ({ task }) => {
       const name = each === scenario ? toUniqueName(each.name, countEarlierWithSameName(task)) : each.name

@@ -1,13 +1,14 @@
 /** Turns a verdict into the outcome of a test case. The caller filters the error. It does not import vitest. */
+
 import { relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { explainFailure } from '#testing/engine/explain'
 import type { FinishedRun } from '#testing/engine/run'
-import { type Diagnostic, formatLookAhead, type Verdict } from '#testing/engine/verdict'
+import { type Diagnostic, type Verdict } from '#testing/engine/verdict'
 import { formatCommandLine } from '../../check/rerun.ts'
 import type { ScriptStep } from '../../inspector/protocol.ts'
 import { traceCluster, writeTraceReport } from '../../inspector/report.ts'
-import { createTestAssumptionFormatter } from '../../output/assumptions.ts'
+import { TestAssumptionFormatter } from '../../output/assumptions.ts'
 import { filterText } from '../../output/filter.ts'
 import { UnsafeLinkError } from '../../output/links.ts'
 import { getResultPath } from '../../output/results.ts'
@@ -20,6 +21,7 @@ import {
 } from '../../output/verdict.ts'
 import type { LoadedScenario } from '../../test/load.ts'
 import type { RunRecording } from '../../test/recording-setup.ts'
+import { fileSummary } from '../file-summary.ts'
 
 type RecordedRun = Pick<FinishedRun, 'cluster' | 'error'> & {
   readonly recording: RunRecording
@@ -28,7 +30,7 @@ type RecordedRun = Pick<FinishedRun, 'cluster' | 'error'> & {
 
 type TestIdentity = Pick<LoadedScenario, 'name' | 'file' | 'operatorCommand'>
 
-const formatAssumptions = createTestAssumptionFormatter()
+const assumptionFormatter = new TestAssumptionFormatter()
 
 function adviseOnListing({ file, operatorCommand }: TestIdentity): string {
   // The command of an operator may hold credentials, so it is not repeated.
@@ -49,14 +51,14 @@ export async function assertVerdict<F extends Diagnostic>(
 ): Promise<void> {
   const { name, file } = test
   const notes = [
-    ...formatAssumptions(verdict, file, adviseOnListing(test)),
+    ...assumptionFormatter.format(verdict, file),
     ...formatWarningsAndUnchecked({ ...verdict, inconclusive: [] }),
   ]
   if (notes.length > 0) console.warn(filterText(notes.join('\n')))
   const realCluster = formatRealCluster(verdict)
   // A reporter may hide the console output of a test that has passed.
   if (verdict.ok && realCluster.length > 0) return printErrorLineSync([`PASS  ${name}`, ...realCluster].join('\n'))
-  if (verdict.ok) return printUnreachedTime(name, verdict)
+  if (verdict.ok) return fileSummary.add({ ...verdict, name, file, advice: adviseOnListing(test) })
   const reasons = [...formatWarningsAndUnchecked({ ...verdict, warnings: [] }), ...realCluster]
   const [failure] = verdict.failures
   if (failure === undefined) throw new Error([`INCONCLUSIVE  ${name}`, ...reasons].join('\n'))
@@ -70,11 +72,6 @@ export async function assertVerdict<F extends Diagnostic>(
   const others = verdict.failures.slice(1).filter(({ harms, id }) => (harms ?? id) !== undefined)
   const message = [...lines, ...others.flatMap((other) => formatFailure(name, other))].join('\n')
   throw failure.kind === 'assertion' && error instanceof Error ? withMessage(error, message) : new Error(message)
-}
-
-/** Says how far a test that has passed looked ahead, unless no timer was left. */
-export function printUnreachedTime(name: string, { coverage }: Pick<Verdict, 'coverage'>): void {
-  if (coverage.pending.length > 0) console.info(filterText(`PASS  ${name} (${formatLookAhead(coverage).join()})`))
 }
 
 /** Writes the recording and the report, and returns the lines that name them. */

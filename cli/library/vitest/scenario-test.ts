@@ -1,9 +1,10 @@
-import { onTestFailed, test } from 'vitest'
+import { onTestFailed } from 'vitest'
 import type { LoadedScenario } from '../../test/load.ts'
 import { runScenarioTest } from '../scenario-test.ts'
 import { createScenarioTest, type ScenarioTest, type ScenarioTestOptions } from '../scenario-test-options.ts'
 import { filterTestErrors } from './filter.ts'
 import { withoutFailureReports } from './matchers.ts'
+import { createSummarizedTest } from './summarized-test.ts'
 import { countEarlierWithSameName, toUniqueName } from './tasks.ts'
 
 /**
@@ -19,7 +20,7 @@ import { countEarlierWithSameName, toUniqueName } from './tasks.ts'
  * }, { faults: ['crash'] })
  */
 export const scenarioTest: ScenarioTest = createScenarioTest((scenario, options, timeout) =>
-  test(scenario.name, { timeout }, ({ task }) => {
+  createSummarizedTest()(scenario.name, { timeout }, ({ task }) => {
     const name = toUniqueName(scenario.name, countEarlierWithSameName(task))
     return assertScenario({ ...scenario, name, file: task.file.filepath }, options)
   }),

@@ -1,13 +1,16 @@
-/** Routine assumptions take one line for a file whose tests pass. */
+/** A file whose tests pass prints each unmodelled assumption once, and one line for the rest. */
+
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
 import { testCommand } from '#cli/commands/test'
+import { fileSummary } from '#cli/library/file-summary'
 import { testModel } from '#cli/library/vitest/index'
 import { assertScenario } from '#cli/library/vitest/scenario-test'
 import { createCluster } from '#cluster/create'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
+import type { UnreachedTimer } from '#testing/engine/verdict'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 
 const POD = `
@@ -18,7 +21,7 @@ spec:
   securityContext: { runAsNonRoot: true }
   containers: [{ name: app, image: example.com/app, readinessProbe: { httpGet: { port: 80, path: /ready } } }]`
 const POLICY = '{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: a}, spec: {podSelector: {}}}'
-const NOTICE = 'Your images are assumed to work as declared. To list these assumptions,'
+const NOTICE = 'The behaviour of your images and other software is assumed. To list these assumptions,'
 const IN_FULL = /Assumptions \(2\).*example.com\/app.*runAsNonRoot/s
 const directory = createTempDirectory()
 
@@ -55,13 +58,31 @@ test('scenarios that pass print one line for each file', async () => {
   expect(warnings).toEqual(['a.ts', 'b.ts'].map((file) => `${NOTICE} run: orrery test ${file} --verbose`))
 })
 
-test('an assumption that is not routine is listed', async () => {
+test('unmodelled behaviour is listed once for each file', async () => {
   const warnings = captureWarnings()
-  await runScenario('c.ts', ({ apply, waitForReady }) => {
-    apply(POLICY)
-    waitForReady({ stableFor: 0 })
-  })
-  expect(warnings.join()).toMatch(/Assumptions \(1\).*NetworkPolicy/s)
+  for (const file of ['c.ts', 'c.ts', 'd.ts'])
+    await runScenario(file, ({ apply, waitForReady }) => {
+      apply(POLICY)
+      waitForReady({ stableFor: 0 })
+    })
+  expect(warnings.filter((text) => /Assumptions \(1\).*NetworkPolicy/s.test(text))).toHaveLength(2)
+})
+
+test('the line waits for the end of the file, and says how far the shortest look-ahead got', async () => {
+  const warnings = captureWarnings()
+  const passAt = (name: string, heldUntilMs: number, pending: UnreachedTimer[]) => {
+    const coverage = { runs: 1, conditions: 1, checks: [], faults: 0, heldUntilMs, pending }
+    fileSummary.add({ name, file: 'e.ts', advice: '', coverage, assumptions: [] })
+  }
+  const timer = { object: null, description: 'it rings', atMs: 9_000 }
+  fileSummary.defer()
+  await runScenario('e.ts')
+  passAt('complete', 1_000, [])
+  passAt('short', 2_000, [timer])
+  passAt('long', 3_000, [timer])
+  expect(warnings).toEqual([])
+  fileSummary.finish()
+  expect(warnings).toEqual([expect.stringContaining(`"short" held until 2.000s; next: it rings at 9.000s. ${NOTICE}`)])
 })
 
 test.each<[string, ScenarioBody]>([

@@ -14,11 +14,6 @@ export interface SimulatorAssumption extends Assumption<SimulationGapId> {}
 export const getSimulatorAssumptionKey = ({ feature, object, field, detail = '' }: SimulationGapOccurrence): string =>
   `${feature} ${object} ${field} ${detail}`
 
-const ROUTINE_FEATURES: readonly SimulationGapId[] = ['unknown-image', 'image-user', 'dockerfile']
-
-/** Whether an assumption says only that the user's image works as declared, which nearly every test assumes. */
-export const isRoutineAssumption = ({ feature }: SimulationGapOccurrence): boolean => ROUTINE_FEATURES.includes(feature)
-
 /** The effect that records an assumption. Repeating it changes nothing. */
 export const recordSimulatorAssumption = (use: SimulationGapOccurrence): RecordDiagnosticNoteEffect => ({
   do: 'note',

@@ -4,7 +4,7 @@ import { showLookAheadProgress } from '#cli/output/look-ahead-progress'
 import { defineController } from '#cluster/controller-runtime/define-controller'
 import type { Traffic } from '#cluster/traffic'
 import type { ClusterOptions } from '#cluster-core/options/options'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { sampleRows } from '#test/support/soak'
 import { setLookAheadListener } from '#testing/engine/progress'
 import { formatLookAhead, judge } from '#testing/engine/verdict'
 import {
@@ -202,9 +202,25 @@ describe('the budget of steps', () => {
   const countSteps = ({ cluster }: ScenarioResult): number => cluster.system.counts.steps
   const stepsBefore = countSteps(runBody(forEver, { lookAhead: 0 }))
 
-  test('ends a default look-ahead, with one warning for all runs', () => {
+  const besideCronJob =
+    (schedule: string): ScenarioBody =>
+    (context) => {
+      context.apply(cronJob(schedule))
+      forEver(context)
+    }
+
+  test('ends a default look-ahead, without a warning if only new timers are left', () => {
     const run = runBody(forEver)
     expect(countSteps(run) - stepsBefore).toBe(30_000)
+    expect(run).toMatchObject({ warnings: [], coverage: { pending: [{}] } })
+  })
+
+  test('causes no warning for a timer that the look-ahead would not have reached anyway', () => {
+    expect(runBody(besideCronJob('0 0 * * 0')).warnings).toEqual([])
+  })
+
+  test('causes one warning for all runs that stop before a timer which was pending at the start', () => {
+    const run = runBody(besideCronJob('0 23 * * *'))
     const { warnings } = judge([run.result, runBody(forEver, { lookAhead: 0 }).result, { ...run.result, seed: 2 }])
     expect(warnings).toMatchObject([
       { message: expect.stringMatching(/steps in 2 of 3 runs \(held until .*lookAhead/) },
@@ -216,13 +232,15 @@ describe('the budget of steps', () => {
     const { coverage, warnings } = runBody(forEver, { faults })
     const startMs = runBody(forEver, { faults, lookAhead: 0 }).cluster.now
     expect(Math.round(((coverage.heldUntilMs ?? 0) - startMs) / MINUTE)).toBe(10)
-    expect(warnings).toMatchObject([{ property: 'look-ahead' }])
+    expect(warnings).toEqual([])
   })
 
-  test.runIf(IS_SOAK)('is 100,000 steps in the first ten minutes', () => {
+  test('is 100,000 steps in the first ten minutes, and causes a warning then', () => {
     const busy = uploading(Infinity, 2)
     const options = { stableFor: 0 }
-    expect(countSteps(runBody(busy, options)) - countSteps(runBody(busy, { ...options, lookAhead: 0 }))).toBe(100_000)
+    const run = runBody(busy, options)
+    expect(countSteps(run) - countSteps(runBody(busy, { ...options, lookAhead: 0 }))).toBe(100_000)
+    expect(run.warnings).toMatchObject([{ id: 'short-look-ahead' }])
   })
 
   test('does not apply to a lookAhead that is set, which reports its progress', () => {

@@ -41,7 +41,7 @@ test.each<[string, RunResult[], string]>([
 })
 
 test('a sample only warns about a requirement that would fail the whole test', () => {
-  expect(judge([unmet('failed')], { isSample: true })).toMatchObject({
+  expect(judge([{ ...unmet('failed', 'sometimes'), conditions: 2 }], { isSample: true })).toMatchObject({
     status: 'passed',
     warnings: [{ id: 'unreached-sometimes:a' }],
   })
