@@ -1,5 +1,6 @@
 /** Runs a real single-member etcd, for tests that compare the model with it. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -26,8 +27,29 @@ export interface RealEtcd {
   stop(): void
 }
 
-/** Starts etcd on free ports with a temporary data directory. Rejects if it is not ready within 30 s. */
+const START_ATTEMPTS = 3
+
+class EtcdExitError extends Error {
+  override name = 'EtcdExitError'
+}
+
+/**
+ * Starts etcd on free ports with a temporary data directory.
+ *
+ * @throws {Error} With etcd's errors, if it keeps exiting or is not ready within 30 s.
+ */
 export async function startEtcd(extraFlags: readonly string[] = []): Promise<RealEtcd> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await startOnFreePorts(extraFlags)
+    } catch (error) {
+      // Another process can take a free port before etcd binds it.
+      if (!(error instanceof EtcdExitError) || attempt === START_ATTEMPTS) throw error
+    }
+  }
+}
+
+async function startOnFreePorts(extraFlags: readonly string[]): Promise<RealEtcd> {
   // Prefer tmpfs, because these tests do not depend on durability.
   const dataDir = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'orrery-etcd-'))
   const [clientUrl, peerUrl] = [`http://127.0.0.1:${await findFreePort()}`, `http://127.0.0.1:${await findFreePort()}`]
@@ -44,7 +66,7 @@ export async function startEtcd(extraFlags: readonly string[] = []): Promise<Rea
     ],
     ...extraFlags,
   ]
-  const spawnEtcd = (): ChildProcess => spawn('etcd', flags, { stdio: 'ignore' })
+  const spawnEtcd = (): ChildProcess => spawn('etcd', flags, { stdio: ['ignore', 'ignore', 'pipe'] })
   let child = spawnEtcd()
   const store = new EtcdHttpClient(clientUrl)
   const stop = (): void => {
@@ -66,10 +88,10 @@ export async function startEtcd(extraFlags: readonly string[] = []): Promise<Rea
       }),
     restart: async () => {
       child = spawnEtcd()
-      await waitUntilReady(store)
+      await waitUntilReady(store, child)
     },
   }
-  return waitUntilReady(store).then(
+  return waitUntilReady(store, child).then(
     () => real,
     (error) => {
       stop()
@@ -78,12 +100,19 @@ export async function startEtcd(extraFlags: readonly string[] = []): Promise<Rea
   )
 }
 
-async function waitUntilReady(store: EtcdHttpClient): Promise<void> {
+async function waitUntilReady(store: EtcdHttpClient, child: ChildProcess): Promise<void> {
+  let stderr = ''
+  child.stderr?.on('data', (text) => (stderr += text))
+  // Whatever has taken the port may never answer, so the exit must also end a request.
+  const exited = once(child, 'close').then(([code, signal]) => {
+    throw new EtcdExitError(`etcd ended with ${code ?? signal} before it was ready:\n${stderr}`)
+  })
   for (let tries = 0; tries < 300; tries++) {
-    if ((await store.request({ type: 'etcd.Range', key: 'a' })).type === 'etcd.response') return
+    const response = await Promise.race([exited, store.request({ type: 'etcd.Range', key: 'a' })])
+    if (response.type === 'etcd.response') return
     await new Promise((resolve) => setTimeout(resolve, 100))
   }
-  throw new Error('etcd did not become ready within 30 s')
+  throw new Error(`etcd did not become ready within 30 s:\n${stderr}`)
 }
 
 export function findFreePort(): Promise<number> {

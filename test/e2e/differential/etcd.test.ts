@@ -163,6 +163,12 @@ test('a real etcd can join an actor system, which records its responses as opera
   )
 }, 60_000)
 
+test('an etcd that cannot bind its port reports why', async (context) => {
+  skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)
+  const { url } = realEtcd as RealEtcd
+  await expect(startEtcd(['--listen-client-urls', url])).rejects.toThrow('address already in use')
+})
+
 test('a request to an unreachable etcd fails with Unavailable', async () => {
   const response = await new EtcdHttpClient('http://127.0.0.1:1').request({ type: 'etcd.Range', key: 'a' })
   expect(response).toMatchObject({ type: 'etcd.failed', code: 14 })

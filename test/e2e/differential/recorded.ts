@@ -3,9 +3,10 @@
  * comparison as for the simulation. Known version differences are listed here.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { poll } from '#cli/real-cluster/worker/waiting'
 import type { EtcdHttpClient } from '#cli/serve/etcd-http-client'
 import type { EtcdGatewayJson } from '#control-plane/etcd/gateway/wire'
-import type { EtcdRequest } from '#protocol/etcd'
+import type { EtcdRequest, EtcdResponse, EtcdWatchRequest, EtcdWatchResponse } from '#protocol/etcd'
 import { etcdResponseToJson, parseEtcdGatewayRequest } from '#test/support/etcd/gateway'
 import { getInstalledEtcdVersion } from '#test/support/real-etcd'
 import { RealEtcdClient } from './etcd.ts'
@@ -39,31 +40,75 @@ export async function replayAgainstRealEtcd(
   { name, steps }: RecordedEtcdSequence,
   store: EtcdHttpClient,
 ): Promise<readonly string[]> {
+  // This puts revision 1 before the compaction that follows, as `waitForWatchSync` requires.
+  await store.request({ type: 'etcd.Put', key: 'marker', value: '' })
   const client = await RealEtcdClient.createEmpty(store)
   const differences: string[] = []
-  const watches: {
-    readonly step: RecordedEtcdStep
-    readonly getResult: () => EtcdGatewayJson
-    readonly end: () => void
-  }[] = []
+  const watches: RecordedWatch[] = []
   for (const step of steps) {
     const request = parseEtcdGatewayRequest(step.path, step.req)
     if (request?.type === 'etcd.Watch') {
-      watches.push({ step, ...client.watch(request) })
-      await new Promise((resolve) => setTimeout(resolve, 160))
+      const watch = { step, request, ...client.watch(request) }
+      watches.push(watch)
+      await waitUntil('the creation of a watch', () => watch.responses.length > 0)
+      if (request.startRevision) await waitForWatchSync(store)
       continue
     }
     const response = withSortedKeys(etcdResponseToJson(step.path, await client.request(request as EtcdRequest)))
     if (!isDeepStrictEqual(response, step.res)) differences.push(...formatDifference(name, step, response))
   }
-  if (watches.length > 0) await new Promise((resolve) => setTimeout(resolve, 160))
-  for (const { step, getResult, end } of watches) {
-    const response = getResult()
-    end()
-    if (!isDeepStrictEqual(response, withoutCleanupEvents(step.res)))
-      differences.push(...formatDifference(name, step, response))
+  const { revision: lastRevision } = (await client.request({ type: 'etcd.Range', key: 'marker' })) as EtcdResponse
+  for (const watch of watches) {
+    await waitForMarker(client, watch, lastRevision)
+    const response = selectEvents(watch.getResult(), (revision) => revision <= lastRevision)
+    watch.end()
+    // The deletions at revision 1 come from emptying the store before the sequence.
+    const expected = selectEvents(watch.step.res, (revision) => revision > 1)
+    if (!isDeepStrictEqual(response, expected)) differences.push(...formatDifference(name, watch.step, response))
   }
   return differences
+}
+
+interface RecordedWatch extends ReturnType<RealEtcdClient['watch']> {
+  readonly step: RecordedEtcdStep
+  readonly request: EtcdWatchRequest
+}
+
+const WAIT_LIMIT_MS = 30_000
+
+async function waitUntil(what: string, condition: () => boolean): Promise<void> {
+  if (!(await poll(condition, WAIT_LIMIT_MS))) throw new Error(`etcd has not reported ${what}`)
+}
+
+const isCanceled = (responses: readonly EtcdWatchResponse[]): boolean =>
+  responses.some(({ canceled }) => canceled !== undefined)
+
+/**
+ * Waits until the watches that start in the past have caught up, because a compaction would cancel them before that.
+ * etcd serves them all in one periodic pass (`syncWatchers`), which also cancels a watch of a compacted revision.
+ */
+async function waitForWatchSync(store: EtcdHttpClient): Promise<void> {
+  const responses: EtcdWatchResponse[] = []
+  const request = { type: 'etcd.Watch', key: 'marker', startRevision: 1 } as const
+  const end = store.watch(
+    request,
+    (response) => responses.push(response),
+    () => undefined,
+  )
+  await waitUntil('that revision 1 is compacted', () => isCanceled(responses)).finally(end)
+}
+
+/** A watch delivers in order, so it has delivered everything up to `lastRevision` once it reports a later write. */
+async function waitForMarker(client: RealEtcdClient, watch: RecordedWatch, lastRevision: number): Promise<void> {
+  const { key, startRevision = 0 } = watch.request
+  let revision: number
+  // The watch may filter out puts or deletions, and it may start in the future.
+  do {
+    revision = ((await client.request({ type: 'etcd.Put', key, value: '' })) as EtcdResponse).revision
+    await client.request({ type: 'etcd.DeleteRange', key })
+  } while (revision < startRevision)
+  const hasMarker = () => watch.responses.some(({ events }) => events.some(({ kv }) => kv.modRevision > lastRevision))
+  await waitUntil('the marker write', () => isCanceled(watch.responses) || hasMarker())
 }
 
 function formatDifference(name: string, step: RecordedEtcdStep, response: EtcdGatewayJson): readonly string[] {
@@ -73,12 +118,12 @@ function formatDifference(name: string, step: RecordedEtcdStep, response: EtcdGa
   ]
 }
 
-/** Drops the deletions at revision 1, which come from emptying the store before the sequence. */
-function withoutCleanupEvents({ events, ...rest }: EtcdGatewayJson): EtcdGatewayJson {
-  const sequenceEvents = (events as { readonly kv: { readonly mod_revision: number } }[]).filter(
-    ({ kv }) => kv.mod_revision > 1,
-  )
-  return { ...rest, events: sequenceEvents }
+function selectEvents(
+  { events, ...rest }: EtcdGatewayJson,
+  isSelected: (revision: number) => boolean,
+): EtcdGatewayJson {
+  const all = events as { readonly kv: { readonly mod_revision: number } }[]
+  return { ...rest, events: all.filter(({ kv }) => isSelected(kv.mod_revision)) }
 }
 
 function withSortedKeys(response: EtcdGatewayJson): EtcdGatewayJson {

@@ -93,13 +93,10 @@ export class KubectlCaseRunner {
     for (const name of fixtures) {
       const { apply, manifest, wait = [] } = this.fixtures[name] as KubectlFixtures[string]
       await this.kubectl.run([...apply, '-n', namespace], undefined, { input: manifest })
-      for (const command of wait)
-        await this.kubectl.run([...command.split(' '), '-n', namespace], FIXTURE_WAIT_TIMEOUT_MS)
+      for (const command of wait) await this.kubectl.getOutput([...command.split(' '), '-n', namespace])
     }
   }
 }
-/** The timeout is short because some fixtures wait for controllers that are not simulated. */
-const FIXTURE_WAIT_TIMEOUT_MS = 3_000
 
 /** Builds of kubectl 1.32 capitalize their own usage errors differently. No server is involved in those. */
 const normalizeUsageError = (text: string): string => text.replace(/^Error: /, 'error: ')
