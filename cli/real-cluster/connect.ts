@@ -19,7 +19,8 @@ import { findOutage, findUnknownFlag, isServerOutage, parseResult } from './comm
 import { prepareCommand } from './prepare-command.ts'
 import {
   type CommandExit,
-  OUTAGE_MS,
+  type ConnectionLimits,
+  DEFAULT_LIMITS,
   type PreparedCommand,
   readClock,
   type SessionOptions,
@@ -30,19 +31,23 @@ import { listAmbiguousHosts, restoreDefault } from './rename.ts'
 import { describeRequest, toApiResponse, toRestRequest } from './requests.ts'
 import { WorkerClient } from './worker-client.ts'
 
+export interface SandboxConnection extends RealConnection {
+  /** The path of a kubeconfig that has only the test's ServiceAccount and namespace. */
+  readonly kubeconfig: string
+}
+
 /**
  * Creates the test's namespace, and returns when its guards are in force.
  *
  * @param report Receives lines for the user: the context, before the first write; the namespaces of other runs;
  *   interruptions; and what the cleanup could not do.
- * @param timeoutMs How long the server may be silent or unreachable.
  * @throws {RealClusterError} When the cluster cannot be reached, is not marked for tests, or cannot confine a test.
  */
 export function connectToRealCluster(
   context: string,
   report: (line: string) => void,
-  timeoutMs = 30_000,
-): RealConnection {
+  limits: Partial<ConnectionLimits> = {},
+): SandboxConnection {
   // kubectl takes an empty name for the current context.
   if (context.trim() === '')
     throw new RealClusterError(
@@ -53,7 +58,8 @@ export function connectToRealCluster(
       'A test on a real cluster needs Unix sockets and a POSIX shell. On Windows, run it in WSL.',
     )
   const createName = (): string => `orrery-${randomBytes(5).toString('hex')}`
-  const options = { context, timeoutMs, namespace: createName(), folder: resolve(tmpdir(), createName()) }
+  const folder = resolve(tmpdir(), createName())
+  const options = { ...DEFAULT_LIMITS, ...limits, context, namespace: createName(), folder }
   const client = new WorkerClient(options)
   try {
     return new Connection(client, options, report)
@@ -63,7 +69,8 @@ export function connectToRealCluster(
   }
 }
 
-class Connection implements RealConnection {
+class Connection implements SandboxConnection {
+  readonly kubeconfig: string
   readonly server: RealServer
   readonly epochMs: number
   readonly resources: readonly DiscoveredResource[]
@@ -86,7 +93,7 @@ class Connection implements RealConnection {
     const { version, resources, notes } = client.call('inspect')
     report(`Using the context "${context}" (Kubernetes ${version}), in the new namespace ${namespace}.`)
     for (const note of notes) report(note)
-    client.call('createSandbox')
+    this.kubeconfig = client.call('createSandbox')
     this.server = { context, version }
     this.resources = resources
     this.epochMs = Math.floor(readClock())
@@ -153,7 +160,7 @@ class Connection implements RealConnection {
     if (wasInterrupted) this.markInterruption(untilMs)
     this.confirmedMs = askedAtMs
     const delayMs = this.elapsedMs - askedAtMs
-    if (wasInterrupted && delayMs >= OUTAGE_MS)
+    if (wasInterrupted && delayMs >= this.options.outageMs)
       this.report(
         `The connection to the context "${this.server.context}" was interrupted for ${Math.round(delayMs / 1_000)}s, so times may be off by that much.`,
       )

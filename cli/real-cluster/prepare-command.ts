@@ -9,7 +9,7 @@ import type { KubectlCommandLine, KubectlFile } from '#protocol/kubectl'
 import { excludeHidden } from './names.ts'
 import type { PreparedCommand } from './protocol.ts'
 import { createGuardError, requireOwnNamespace } from './refusals.ts'
-import { renameInCommand, renameInComparison, renameInText } from './rename.ts'
+import { renameInComparison, renameInText } from './rename.ts'
 import { renameInYaml } from './rename-yaml.ts'
 
 const YAML_FLAGS: readonly FlagName[] = ['filename', 'patch', 'patchFile', 'overrides']
@@ -46,7 +46,7 @@ export function prepareCommand(line: KubectlCommandLine, namespace: string, fold
       argv.push(`${formatFlagName(name)}=${formatValue(name as FlagName, String(value))}`)
   // As in the simulator, a workload without pods is an error at once, which a wait may retry.
   if (['exec', 'logs'].includes(parsed.name)) argv.push('--pod-running-timeout=1s')
-  if (parsed.command.length > 0) argv.push('--', ...renameInCommand(parsed.command, namespace))
+  if (parsed.command.length > 0) argv.push('--', ...parsed.command.map((word) => renameInText(word, namespace)))
   const renameStdin = flags.filename?.includes('-') ? renameInYaml : renameInText
   const isEndless = parsed.name === 'get' && Boolean(flags.watch || flags.watchOnly)
   return { verb: parsed.name, isEndless, argv, files, stdin: line.stdin && renameStdin(line.stdin, namespace) }

@@ -7,17 +7,28 @@ import type { ApiObject } from '#protocol/objects'
 /** Returns the Unix time in milliseconds, from a monotonic clock that all threads share and fake timers leave alone. */
 export const readClock = (): number => performance.timeOrigin + performance.now()
 
-/** A server that does not answer for this long has an outage. */
-export const OUTAGE_MS = 2_000
+export interface ConnectionLimits {
+  /** How long the server may be silent or unreachable. */
+  readonly timeoutMs: number
+  /** A server that does not answer for this long has an outage. */
+  readonly outageMs: number
+  /** How long the cleanup waits for finalizers to be removed, before it names them. */
+  readonly finalizerWaitMs: number
+}
 
-export interface SessionOptions {
+export const DEFAULT_LIMITS: ConnectionLimits = {
+  timeoutMs: 30_000,
+  outageMs: 2_000,
+  // The namespace controller begins after five seconds, and operators then need time for their finalizers.
+  finalizerWaitMs: 10_000,
+}
+
+export interface SessionOptions extends ConnectionLimits {
   readonly context: string
   /** The real name of the namespace to create. */
   readonly namespace: string
   /** The path of the private folder to create. */
   readonly folder: string
-  /** How long the server may be silent or unreachable. */
-  readonly timeoutMs: number
 }
 
 export interface PreparedCommand {
@@ -58,7 +69,8 @@ export interface RestResponse {
 export interface SessionCalls {
   /** Checks the cluster without writing to it. */
   inspect(): { version: string; resources: DiscoveredResource[]; notes: string[] }
-  createSandbox(): void
+  /** Returns the path of the kubeconfig that has the test's credentials. */
+  createSandbox(): string
   watch(resource: ResourceReference): ApiObject[]
   list(resource: ResourceReference): ApiObject[]
   /** Returns the names of the Services in the test's namespace and in the real `default`. */

@@ -12,20 +12,14 @@ const DATA_MAPS = ['stringData', 'annotations', 'parameters', 'volumeAttributes'
 
 /** The Service `kubernetes` exists only in the real `default`. */
 const HOST_SUFFIX = String.raw`default(?<!(?<![\w-])kubernetes\.default)`
-const SHORT_HOST = String.raw`[a-z][a-z\d.-]*\.default`
-const HOST_SETTING = String.raw`(?:(?:HOST|HOSTNAME|ADDR|ADDRESS|SERVER|ENDPOINT|URL)=|--host[= ])`
-/** The argument of `-o` is a file. */
-const NETWORK_COMMAND = String.raw`\b(?:curl|wget|nc|nslookup|dig|ping|telnet) (?:[^\n;|&<>]{0,200} )?(?<! -\w*[oO] )`
 const REFERENCE = new RegExp(
   [
     // web.default.svc and 10-0-0-1.default.pod.cluster.local
     String.raw`(?<=\.)${HOST_SUFFIX}(?=\.(?:svc|pod\.cluster)(?![\w-]))`,
     // A search domain.
     String.raw`(?<![\w.-])default(?=\.svc\.cluster\.local)`,
-    // A bare `web.default` may be a file or a property, so it needs a scheme, a port, or a place where a host belongs.
+    // A bare `web.default` may be a file or a property, so it is renamed only as the host of a URL.
     String.raw`${HOST_SUFFIX}(?<=://(?:[^\s/]*@)?[\w.-]+\.default)(?![\w.@-])`,
-    String.raw`${HOST_SUFFIX}(?<=(?:^|[\s=@,"'])${SHORT_HOST})(?=:(?:\d{2,5}\b|\$[({]?\w*PORT))`,
-    String.raw`${HOST_SUFFIX}(?<=(?:${HOST_SETTING}|${NETWORK_COMMAND})["']?${SHORT_HOST})(?![\w.@=-])`,
     String.raw`(?<=system:serviceaccounts?:)default(?![\w-])`,
   ].join('|'),
   'g',
@@ -33,14 +27,6 @@ const REFERENCE = new RegExp(
 
 /** Renames the host names and the user names of ServiceAccounts in any text. */
 export const renameInText = (text: string, namespace: string): string => text.replace(REFERENCE, namespace)
-
-/** Renames `text` as if `context` stood before it. */
-const renameAfter = (context: string, text: string, namespace: string): string =>
-  renameInText(context + text, namespace).slice(renameInText(context, namespace).length)
-
-/** Renames the words of a container's command. */
-export const renameInCommand = (words: readonly string[], namespace: string): string[] =>
-  words.map((word, i) => renameAfter(`${words.slice(0, i).join(' ')} `, word, namespace))
 
 const AMBIGUOUS_HOST = new RegExp(String.raw`(?<![\w/-])[a-z][a-z\d-]*(?=\.${HOST_SUFFIX}(?![\w.-]))`, 'g')
 
@@ -73,16 +59,10 @@ export function renameInValue(value: unknown, namespace: string, path: readonly 
     const isPatchValue = path.length === 0 && key === 'value' && 'op' in value
     if (isPatchValue) return renameInValue(child, namespace, splitPointer(String(value['path'])))
     if (key === 'values' && value['key'] === NAME_LABEL) return renameInValue(child, namespace, [NAME_LABEL])
-    const isVariable = path.at(-1) === 'env' && key === 'value' && typeof child === 'string'
-    if (isVariable) return renameAfter(`${value['name']}=`, child, namespace)
-    if (['command', 'args'].includes(key) && isWordList(child)) return renameInCommand(child, namespace)
     return renameInValue(child, namespace, [...path, key])
   }
   return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, renameChild(key, child)]))
 }
-
-const isWordList = (value: unknown): value is string[] =>
-  Array.isArray(value) && value.every((item) => typeof item === 'string')
 
 const splitPointer = (pointer: string): string[] =>
   pointer
@@ -95,13 +75,13 @@ function renameField(text: string, namespace: string, path: readonly string[]): 
   const parent = path.at(-2) ?? ''
   if (key === NAME_LABEL && text === 'default') return namespace
   if (LABEL_MAPS.includes(parent)) return text
-  const renameEntry = (entry: string): string => renameAfter(`${key}=`, entry, namespace)
+  const rename = (entry: string): string => renameInText(entry, namespace)
   // A patch has no kind, so any `data` may be that of a Secret.
-  if (parent === 'data') return renameEntry(mapBase64(text, renameEntry))
-  if (DATA_MAPS.includes(parent)) return renameEntry(text)
+  if (parent === 'data') return rename(mapBase64(text, rename))
+  if (DATA_MAPS.includes(parent)) return rename(text)
   const namesNamespace = /^namespaces?$|[a-z]Namespaces?$/.test(key)
   if (namesNamespace && text === 'default') return namespace
-  return renameInText(text, namespace)
+  return rename(text)
 }
 
 /** Changes encoded text. Binary data, and text that does not change, keep their exact encoding. */

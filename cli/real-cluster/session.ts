@@ -1,7 +1,8 @@
 /** Runs tests on a real cluster: decides which `createCluster()` is real, and closes its connection when the run ends. */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { devNull } from 'node:os'
 import type { Cluster } from '#cluster/cluster'
-import { RealClusterError, type RealConnection } from '#cluster/real/connection'
+import { RealClusterError } from '#cluster/real/connection'
 import { createRealCluster } from '#cluster/real/real-cluster'
 import { setRedirectFinder } from '#cluster/real/redirect'
 import type { ClusterOptions } from '#cluster-core/options/options'
@@ -9,7 +10,7 @@ import { describeRealClusterError } from '#testing/engine/errors'
 import type { Awaitable } from '#testing/engine/task'
 import { createDiagnostic, createRunResult, type RunResult } from '#testing/engine/verdict'
 import { printErrorLineSync } from '../output/terminal.ts'
-import { connectToRealCluster } from './connect.ts'
+import { connectToRealCluster, type SandboxConnection } from './connect.ts'
 import { showProgress } from './progress.ts'
 
 /** Longer than the 100 ms for which vitest holds back its messages. */
@@ -103,7 +104,7 @@ export class RealClusterSession {
   }
 
   /** A failed attempt is not repeated, because each may wait for a timeout. */
-  private connect(): RealConnection {
+  private connect(): SandboxConnection {
     try {
       return this.openConnection(this.context, (line) => this.report(line))
     } catch (error) {
@@ -113,19 +114,29 @@ export class RealClusterSession {
   }
 }
 
-/** One run, which has at most one cluster. */
+function setKubeconfig(path: string | undefined): void {
+  if (path === undefined) delete process.env['KUBECONFIG']
+  else process.env['KUBECONFIG'] = path
+}
+
+/**
+ * One run, which has at most one cluster. Until it is closed, `KUBECONFIG` names no cluster or the sandbox, so that a
+ * kubectl or a client which the test starts itself does not act on the user's current context.
+ */
 class RealRun {
   cluster: Cluster | undefined
   /** Why the run cannot be judged. It is kept here, because the test's code may catch it. */
   error: RealClusterError | undefined
   isClosed = false
   private readonly describePosition: () => string
-  private readonly connect: () => RealConnection
-  private connection: RealConnection | undefined
+  private readonly connect: () => SandboxConnection
+  private readonly userKubeconfig = process.env['KUBECONFIG']
+  private connection: SandboxConnection | undefined
 
-  constructor(describePosition: () => string, connect: () => RealConnection) {
+  constructor(describePosition: () => string, connect: () => SandboxConnection) {
     this.describePosition = describePosition
     this.connect = connect
+    setKubeconfig(devNull)
   }
 
   createCluster(options: ClusterOptions): Cluster {
@@ -133,10 +144,9 @@ class RealRun {
     if (this.connection !== undefined)
       this.refuse('the test creates a second cluster, but a real run has only one; run this test in the simulator')
     try {
-      const connection = this.connect()
-      this.connection = connection
+      const connection = this.openConnection()
       const clientImage = process.env['ORRERY_CLIENT_IMAGE'] || undefined
-      // The cluster uses itself before `checkUse` can know it.
+      // Create it outside the run, because `checkUse` would reject its first queries.
       this.cluster = currentRun.run(undefined, () => createRealCluster(connection, options, { clientImage }))
     } catch (error) {
       this.error = findRealClusterError(error)
@@ -176,7 +186,19 @@ class RealRun {
 
   close(): void {
     this.isClosed = true
+    setKubeconfig(this.userKubeconfig)
     this.connection?.close()
+  }
+
+  /** The connection's thread copies the environment when it starts, and so keeps the user's kubeconfig. */
+  private openConnection(): SandboxConnection {
+    setKubeconfig(this.userKubeconfig)
+    try {
+      this.connection = this.connect()
+      return this.connection
+    } finally {
+      setKubeconfig(this.connection?.kubeconfig ?? devNull)
+    }
   }
 }
 

@@ -28,6 +28,7 @@ const SUCCESS: KubectlResult = { exitCode: 0, stdout: '', stderr: '', warnings: 
 
 export class ScriptedConnection implements RealConnection {
   server = { context: 'scripted', version: 'v1.34.3' }
+  readonly kubeconfig = '/sandbox/kubeconfig'
   readonly epochMs = 1_800_000_000_000
   readonly resources: readonly DiscoveredResource[] = [
     ...getNewestApiProfile().resources.filter(({ verbs }) => verbs.includes('watch')),

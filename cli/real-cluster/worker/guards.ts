@@ -1,4 +1,5 @@
 /** The objects with which the server confines a test. */
+import type { PriorityClass } from 'kubernetes-types/scheduling/v1.js'
 import { ACCOUNT_NAME, HIDDEN_LABELS, POLICY_MESSAGE_PREFIX, RUN_LABEL } from '../names.ts'
 import { NAMESPACES_PATH } from '../paths.ts'
 import type { Discovery } from './preflight.ts'
@@ -8,6 +9,7 @@ const RBAC_PATH = `/apis/${RBAC}/v1`
 const ADMISSION_PATH = '/apis/admissionregistration.k8s.io/v1'
 const READ = ['get', 'list', 'watch']
 const WRITE = ['create', 'update', 'patch', 'delete', 'deletecollection']
+const PREEMPTION = "a priority above the cluster's default, which can preempt the pods of other namespaces"
 
 /** What a test may read outside its namespace. */
 const CLUSTER_RULES = Object.entries({
@@ -28,7 +30,12 @@ export const NAMESPACE_LABELS = {
 }
 
 /** Returns each object with the path at which it is created. The Namespace owns those that are not inside it. */
-export function listGuards(namespace: string, uid: string, discovery: Discovery): [path: string, object: object][] {
+export function listGuards(
+  namespace: string,
+  uid: string,
+  discovery: Discovery,
+  priorityClasses: readonly PriorityClass[],
+): [path: string, object: object][] {
   const inside = { name: ACCOUNT_NAME, labels: HIDDEN_LABELS }
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Namespace', name: namespace, uid }]
   const outside = { name: namespace, labels: HIDDEN_LABELS, ownerReferences }
@@ -37,9 +44,10 @@ export function listGuards(namespace: string, uid: string, discovery: Discovery)
     subjects: [{ kind: 'ServiceAccount', name: ACCOUNT_NAME, namespace }],
     roleRef: { apiGroup: RBAC, kind, name: metadata.name },
   })
+  const policy = createPolicy(namespace, priorityClasses)
   const policyBinding = { policyName: namespace, validationActions: ['Deny'] }
   return [
-    [`${ADMISSION_PATH}/validatingadmissionpolicies`, { metadata: outside, spec: createPolicy(namespace) }],
+    [`${ADMISSION_PATH}/validatingadmissionpolicies`, { metadata: outside, spec: policy }],
     [`${ADMISSION_PATH}/validatingadmissionpolicybindings`, { metadata: outside, spec: policyBinding }],
     [`${NAMESPACES_PATH}/${namespace}/serviceaccounts`, { metadata: inside }],
     [`${RBAC_PATH}/clusterroles`, { metadata: outside, rules: CLUSTER_RULES }],
@@ -63,8 +71,14 @@ function listNamespaceRules({ groups, coreResources }: Discovery): object[] {
   ]
 }
 
+/** Returns the priority of a pod that names no class. Of several default classes, the server takes the lowest. */
+function findDefaultPriority(priorityClasses: readonly PriorityClass[]): number {
+  const values = priorityClasses.filter(({ globalDefault }) => globalDefault).map(({ value }) => value)
+  return values.length > 0 ? Math.min(...values) : 0
+}
+
 /** A policy, unlike a ResourceQuota, is not among the test's objects. It also binds pods and controllers. */
-function createPolicy(namespace: string): object {
+function createPolicy(namespace: string, priorityClasses: readonly PriorityClass[]): object {
   const match = (group: string, resources: string[], operations: string[]) => ({
     apiGroups: [group],
     apiVersions: ['*'],
@@ -76,11 +90,16 @@ function createPolicy(namespace: string): object {
     message: POLICY_MESSAGE_PREFIX + what,
     reason: 'Forbidden',
   })
-  const refusePriority = (resources: string[], podSpec: string) =>
+  const defaultPriority = findDefaultPriority(priorityClasses)
+  const preemptingClasses = priorityClasses
+    .filter(({ value, preemptionPolicy }) => value > defaultPriority && preemptionPolicy !== 'Never')
+    .map(({ metadata }) => metadata?.name)
+  // A template has only the name of its class. Refusing it fails the command, instead of a controller later.
+  const refusePreemptingClass = (resources: string[], podSpec: string) =>
     refuse(
-      "a system priority, which can preempt the cluster's own pods",
+      PREEMPTION,
       resources,
-      `has(${podSpec}.priorityClassName) && ${podSpec}.priorityClassName.startsWith('system-')`,
+      `has(${podSpec}.priorityClassName) && ${podSpec}.priorityClassName in ${JSON.stringify(preemptingClasses)}`,
     )
   const workloads = ['deployments', 'replicasets', 'statefulsets', 'daemonsets']
   const isByTest = `request.userInfo.username.startsWith('system:serviceaccount:${namespace}:')`
@@ -107,9 +126,14 @@ function createPolicy(namespace: string): object {
         ['services'],
         'has(object.spec.externalIPs) && size(object.spec.externalIPs) > 0',
       ),
-      refusePriority(['pods'], 'object.spec'),
-      refusePriority([...workloads, 'jobs', 'replicationcontrollers'], 'object.spec.template.spec'),
-      refusePriority(['cronjobs'], 'object.spec.jobTemplate.spec.template.spec'),
+      // The server has resolved the class of a pod, even one that was created during the run.
+      refuse(
+        PREEMPTION,
+        ['pods'],
+        `has(object.spec.priority) && object.spec.priority > ${defaultPriority} && !(has(object.spec.preemptionPolicy) && object.spec.preemptionPolicy == 'Never')`,
+      ),
+      refusePreemptingClass([...workloads, 'jobs', 'replicationcontrollers'], 'object.spec.template.spec'),
+      refusePreemptingClass(['cronjobs'], 'object.spec.jobTemplate.spec.template.spec'),
       // A cluster may have added rights on Namespaces to the role `admin`, which the test can bind.
       refuse('a change to the Namespace', ['namespaces'], isByTest),
       refuse(

@@ -15,8 +15,6 @@ const BUILT_IN_FINALIZERS = [
   'kubernetes.io/pvc-protection',
   'batch.kubernetes.io/job-tracking',
 ]
-/** The namespace controller begins after five seconds, and operators then need time for their finalizers. */
-const FINALIZER_WAIT_MS = 10_000
 const NORMAL_DELETION_MS = 120_000
 
 export async function describeOtherRuns(api: ApiClient): Promise<string[]> {
@@ -54,7 +52,7 @@ export async function describeFinalizers(api: ApiClient, resources: readonly Dis
   await poll(async () => {
     held = await listAllHeld(held.map(({ resource }) => resource))
     return held.length === 0
-  }, FINALIZER_WAIT_MS)
+  }, api.options.finalizerWaitMs)
   const { context, namespace } = api.options
   return held.map(({ resource, name, finalizers }) => {
     const target = `${[resource.plural, resource.group].filter(Boolean).join('.')}/${name}`

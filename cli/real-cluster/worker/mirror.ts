@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ResourceReference } from '#cluster/real/connection'
 import { type ApiObject, isTerminating } from '#protocol/objects'
 import { NAMESPACES_PATH } from '../paths.ts'
-import { OUTAGE_MS, readClock } from '../protocol.ts'
+import { readClock } from '../protocol.ts'
 import type { ApiClient } from './api-client.ts'
 import type { EventQueue } from './event-queue.ts'
 import { ResourceWatch } from './resource-watch.ts'
@@ -53,7 +53,7 @@ export class Mirror {
     await this.api.retry(() => this.requireNamespace())
     if (readClock() - startMs > SLOW_ANSWER_MS) this.interrupt()
     await this.recovery
-    if (readClock() - startMs > OUTAGE_MS) this.outageEndMs = readClock()
+    if (readClock() - startMs > this.api.options.outageMs) this.outageEndMs = readClock()
     return wasRecovering || this.interruptionCount > countBefore
   }
 

@@ -1,5 +1,6 @@
 /** The asynchronous half of a connection. Its methods are the `SessionCalls`. */
 import { join } from 'node:path'
+import type { PriorityClass } from 'kubernetes-types/scheduling/v1.js'
 import type { ResourceReference, StartOptions } from '#cluster/real/connection'
 import type { ApiObject, Lease } from '#protocol/objects'
 import { getErrorMessage } from '#runtime/error-message'
@@ -24,6 +25,8 @@ import { type Discovery, discover, readClusterEntry, requireDisposable } from '.
 import { listObjects } from './resource-watch.ts'
 import { createKubeconfig, verifySandbox } from './sandbox.ts'
 import { createWorkspace, type Workspace, writePrivateFile } from './workspace.ts'
+
+const PRIORITY_CLASSES_PATH = '/apis/scheduling.k8s.io/v1/priorityclasses'
 
 type AsyncCalls = {
   [Method in keyof SessionCalls]: (
@@ -67,19 +70,22 @@ export class Session implements AsyncCalls {
     return { version: gitVersion, resources: this.discovery.resources, notes: await describeOtherRuns(user) }
   }
 
-  async createSandbox(): Promise<void> {
+  async createSandbox(): Promise<string> {
     const { user, test } = this
     const name = this.options.namespace
     const created = await user.create<ApiObject>(NAMESPACES_PATH, { metadata: { name, labels: NAMESPACE_LABELS } })
     const uid = created.metadata.uid as string
     this.deleteOptions = JSON.stringify({ apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid } })
     this.workspace?.deleteNamespaceOnExit(this.deleteOptions)
-    for (const [path, object] of listGuards(name, uid, this.discovery)) await user.create(path, object)
+    const priorities = await user.get<{ items: PriorityClass[] }>(PRIORITY_CLASSES_PATH)
+    for (const [path, object] of listGuards(name, uid, this.discovery, priorities.items))
+      await user.create(path, object)
     writePrivateFile(this.kubeconfig, await createKubeconfig(user, this.clusterEntry))
     await test.start([`--kubeconfig=${this.kubeconfig}`])
     await verifySandbox(test)
     this.initialLeases = await listLeaderLeases(user)
     void this.mirror.sendHeartbeats()
+    return this.kubeconfig
   }
 
   watch(resource: ResourceReference): Promise<ApiObject[]> {

@@ -47,6 +47,12 @@ function listObjects(cluster: Cluster): unknown[] {
   })
 }
 
+/** The served cluster follows the wall clock, so on a busy machine it would get far ahead of the other. */
+function alignClocks(clusters: readonly Cluster[]): void {
+  const latestMs = Math.max(...clusters.map(({ clock }) => clock.now))
+  for (const cluster of clusters) if (cluster.clock.now < latestMs) cluster.run(latestMs - cluster.clock.now)
+}
+
 function runSimulated(cluster: Cluster, line: string, stdin: string | undefined) {
   try {
     return cluster.kubectl.attempt(line, { stdin })
@@ -91,6 +97,7 @@ test.for([
       const [line = '', stdin] = entry.replace(/^~/, '').replaceAll('FOLDER', real.folder).split(' <<< ')
       // kubectl takes input that starts with a brace for JSON.
       const input = stdin === undefined ? '' : `---\n${stdin}`
+      alignClocks(clusters)
       const expected = await real.run(splitWords(line), 60_000, { input })
       const actual = runSimulated(simulated, line, input)
       const message = `${entry}\nreal: ${expected.err}\nsimulated: ${actual.stderr}`
@@ -104,6 +111,7 @@ test.for([
         (expected.code !== 0 && expected.out === '' && actual.stdout === '')
       )
         continue
+      alignClocks(clusters)
       for (const cluster of clusters) cluster.run('15s')
       // A difference would be reported again for every later line.
       expect(listObjects(simulated), entry).toEqual(listObjects(real.cluster))

@@ -1,14 +1,18 @@
 /** Uses a `RealConnection` directly, without the checks that a `Cluster` makes first. */
 import { connectToRealCluster } from '#cli/real-cluster/connect'
+import type { ConnectionLimits } from '#cli/real-cluster/protocol'
 import type { AdminRequest } from '#cluster/command-effects'
 import type { DiscoveredResource, TimedRealEvent } from '#cluster/real/connection'
 import { splitWords } from '#cluster/split-words'
 import type { KubectlCommandLine } from '#protocol/kubectl'
 
-export function createDriver(context: string, timeoutMs?: number) {
+/** A busy machine can delay any answer, so a silence counts as an outage only in the tests that ask for that. */
+const TEST_LIMITS = { outageMs: Infinity, finalizerWaitMs: 0 }
+
+export function createDriver(context: string, limits: Partial<ConnectionLimits> = {}) {
   const reports: string[] = []
   const events: TimedRealEvent[] = []
-  const connection = connectToRealCluster(context, (line) => reports.push(line), timeoutMs)
+  const connection = connectToRealCluster(context, (line) => reports.push(line), { ...TEST_LIMITS, ...limits })
   let lastId = 0
   const find = (name: string) => connection.resources.find(({ plural }) => plural === name) as DiscoveredResource
   const next = <Type extends TimedRealEvent['type']>(type: Type) => {

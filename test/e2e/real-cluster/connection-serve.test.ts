@@ -35,7 +35,7 @@ test('the connection works against orrery serve', { timeout: 240_000 }, async (c
   })
   expect(run(`exec deployment/web -- sh -c 'exit 3'`)).toMatchObject({ exitCode: 3, reason: 'NonZeroExitCode' })
   const patchPods = (spec: string) => () => run(`patch deployment web -p '{"spec":{"template":{"spec":${spec}}}}'`)
-  expect(patchPods('{"priorityClassName":"system-node-critical"}')).toThrow('system priority')
+  expect(patchPods('{"priorityClassName":"system-node-critical"}')).toThrow('can preempt')
   expect(patchPods('{"hostPID":true}')).toThrow('PodSecurity')
   expect(() => run('create role wide --verb=patch --resource=namespaces')).toThrow('grants rights')
   expect(() => run('delete namespace kube-node-lease')).toThrow('is refused')

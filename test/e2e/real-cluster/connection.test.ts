@@ -1,11 +1,13 @@
 /** Every guard and every error of the connection to a real cluster, against a real kube-apiserver. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { connectToRealCluster } from '#cli/real-cluster/connect'
+import type { ConnectionLimits } from '#cli/real-cluster/protocol'
+import { RealClusterSession } from '#cli/real-cluster/session'
 import { createCluster } from '#cluster/create'
 import type { KubectlResult } from '#cluster/kubectl-result'
 import { createRealCluster } from '#cluster/real/real-cluster'
@@ -13,6 +15,7 @@ import { findOnPath } from '#test/support/find-on-path'
 import { expectFileMode, skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { explainMissing } from '#test/support/real-kubernetes'
 import { createTempDirectory } from '#test/unit/cli/helpers'
+import { createRunResult } from '#testing/engine/verdict'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 import { createDriver, type Driver } from './connection-driver.ts'
 import { RELEASE, STRIP_TYPES, startControlPlane } from './control-plane.ts'
@@ -57,17 +60,17 @@ beforeEach((context) => {
   skipOnWindows('Unix sockets')
   skipUnlessInstalled(context, `kubectl, etcd or $ORRERY_KUBERNETES_DIR/${RELEASE}/bin/kube-apiserver`, isInstalled)
 })
-afterEach(async () => {
+afterEach(() => {
   vi.unstubAllEnvs()
-  await plane?.setNetwork('up')
+  plane?.setNetwork('up')
 })
 afterAll(async () => {
   shared?.connection.close()
   await plane?.stop()
 })
 
-function connect(context = 'test', timeoutMs?: number): Driver {
-  const driver = createDriver(context, timeoutMs)
+function connect(context = 'test', limits?: Partial<ConnectionLimits>): Driver {
+  const driver = createDriver(context, limits)
   onTestFinished(() => driver.connection.close())
   return driver
 }
@@ -78,10 +81,15 @@ const expectError = (action: () => unknown, message: RegExp): void =>
 const listActiveRuns = (): string =>
   plane.admin('get namespaces -l kube-orrery/run --field-selector=status.phase=Active -o jsonpath={..metadata.name}')
 
-function addAccountContext(name: string, clusterRole: string): void {
+async function addAccountContext(name: string, clusterRole: string): Promise<void> {
   plane.admin(`create serviceaccount ${name}`)
   plane.admin(`create clusterrolebinding ${name} --clusterrole=${clusterRole} --serviceaccount=default:${name}`)
   plane.addContext(name, { token: plane.admin(`create token ${name}`) })
+  // The authorizer learns of roles and bindings through a watch.
+  await vi.waitFor(
+    () => plane.admin(`auth can-i create namespaces --as=system:serviceaccount:default:${name}`),
+    EVENTUALLY,
+  )
 }
 
 describe('connecting', () => {
@@ -108,14 +116,14 @@ describe('connecting', () => {
     for (const context of ['expired', 'plugin']) expectError(() => connect(context), /have expired.*Log in/)
   })
 
-  test('an unreachable server', async () => {
-    await plane.setNetwork('down')
+  test('an unreachable server', () => {
+    plane.setNetwork('down')
     expectError(connect, /cannot be reached.*kubectl --context test cluster-info/)
   })
 
-  test('missing rights leave no namespace behind', () => {
-    plane.admin('create clusterrole namespaces --verb=get,list,create,delete --resource=namespaces')
-    addAccountContext('weak', 'namespaces')
+  test('missing rights leave no namespace behind', async () => {
+    plane.admin('create clusterrole namespaces --verb=get,list,create,delete --resource=namespaces,priorityclasses')
+    await addAccountContext('weak', 'namespaces')
     expectError(() => connect('weak'), /you lack a right.*validatingadmissionpolicies.*cluster-admin/)
     expect(listActiveRuns()).toBe(shared.namespace)
   })
@@ -168,9 +176,9 @@ describe('guards', () => {
     ['expose deployment web --name=public --port=80 --type=LoadBalancer', /LoadBalancer/],
     [`patch service web -p '{"spec":{"type":"LoadBalancer"}}'`, /LoadBalancer/],
     [`patch service web -p '{"spec":{"externalIPs":["192.0.2.1"]}}'`, /externalIPs/],
-    [`run urgent --image=nginx --overrides='{"spec":${critical}}'`, /system priority/],
-    [patchPods(critical), /system priority/],
-    [`patch cronjob tick -p '{"spec":{"jobTemplate":{"spec":{"template":{"spec":${critical}}}}}}'`, /system priority/],
+    [`run urgent --image=nginx --overrides='{"spec":${critical}}'`, /can preempt/],
+    [patchPods(critical), /can preempt/],
+    [`patch cronjob tick -p '{"spec":{"jobTemplate":{"spec":{"template":{"spec":${critical}}}}}}'`, /can preempt/],
     [`run host --image=nginx --overrides='{"spec":{"hostPID":true}}'`, /PodSecurity.*hostPID/],
     [`${patchPods('{"hostPID":true}')} --dry-run=server`, /PodSecurity.*hostPID/],
     ['delete serviceaccount,role,rolebinding kube-orrery', /the account that runs/],
@@ -201,15 +209,13 @@ describe('guards', () => {
     expect(plane.admin(`get services -n ${shared.namespace} -o name`)).toBe('service/web')
   })
 
-  test('the Namespace is protected even from an account that has every right in it', () => {
+  test('the Namespace is protected even from an account that has every right in it', async () => {
     const { namespace } = shared
     plane.admin(
       `create rolebinding root -n ${namespace} --clusterrole=cluster-admin --serviceaccount=${namespace}:root`,
     )
-    expectError(
-      () => shared.run('label ns/default a=b --as=system:serviceaccount:default:root'),
-      /change to the Namespace/,
-    )
+    const label = () => shared.run('label ns/default a=b --as=system:serviceaccount:default:root')
+    await vi.waitFor(() => expectError(label, /change to the Namespace/), EVENTUALLY)
   })
 
   test('a name that may be a host is refused once it is that of a Service, here or in the real default', () => {
@@ -218,9 +224,85 @@ describe('guards', () => {
     expectError(() => run('create configmap peer --from-literal=a=outside.default'), /"outside.default" is refused/)
     const body = { metadata: { name: 'peer' }, data: { a: 'web.default' } }
     expectError(() => send({ verb: 'create', resource: 'configmaps', body }), /"web.default.svc"/)
-    expect(run('create configmap peer --from-literal=a=later.default --from-literal=HOST=web.default').stderr).toBe('')
-    expect(plane.admin(`get configmap peer -n ${namespace} -o jsonpath={.data.HOST}`)).toBe(`web.${namespace}`)
+    expectError(() => run('create configmap peer --from-literal=HOST=web.default:80'), /"web.default" is refused/)
+    expect(run('create configmap peer --from-literal=a=later.default --from-literal=b=http://web.default').stderr).toBe(
+      '',
+    )
+    expect(plane.admin(`get configmap peer -n ${namespace} -o jsonpath={.data.b}`)).toBe(`http://web.${namespace}`)
     expectError(() => run('create service clusterip later --tcp=80'), /"later.default" is refused/)
+  })
+
+  describe('priorities', () => {
+    function createClass(name: string, flags: string): void {
+      plane.admin(`create priorityclass ${name} ${flags}`)
+      onTestFinished(() => void plane.admin(`delete priorityclass ${name}`))
+    }
+    const runPod = (name: string): string =>
+      `run a --image=nginx --dry-run=server --overrides='{"spec":{"priorityClassName":"${name}"}}' -o jsonpath={.spec.priority}`
+    const createDeployment = ({ send }: Driver, priorityClassName: string) => {
+      const labels = { app: 'a' }
+      const template = { metadata: { labels }, spec: { containers, priorityClassName } }
+      const body = { metadata: { name: priorityClassName }, spec: { selector: { matchLabels: labels }, template } }
+      return send({ verb: 'create', resource: 'deployments', body })
+    }
+
+    test('a class that can preempt is refused, even if it is newer than the run', async () => {
+      createClass('high', '--value=1')
+      createClass('patient', '--value=1000 --preemption-policy=Never')
+      createClass('low', '--value=-1')
+      const driver = connect()
+      expectError(() => driver.run(runPod('high')), /can preempt/)
+      expectError(() => createDeployment(driver, 'high'), /can preempt/)
+      expect(['patient', 'low', ''].map((name) => driver.run(runPod(name)).stdout)).toEqual(['1000', '-1', '0'])
+      expect(['patient', 'low'].map((name) => createDeployment(driver, name).code)).toEqual([201, 201])
+      createClass('newer', '--value=2')
+      await vi.waitFor(() => expectError(() => driver.run(runPod('newer')), /can preempt/), EVENTUALLY)
+    })
+
+    test("the cluster's default class is the limit", () => {
+      createClass('usual', '--value=100 --global-default')
+      createClass('higher', '--value=101')
+      const driver = connect()
+      expect(driver.run(runPod('')).stdout).toBe('100')
+      expect(createDeployment(driver, 'usual').code).toBe(201)
+      expectError(() => driver.run(runPod('higher')), /can preempt/)
+      expectError(() => createDeployment(driver, 'higher'), /can preempt/)
+    })
+  })
+
+  test('a kubectl that the test starts itself is confined too, and not on the current context', async () => {
+    plane.admin('create configmap precious')
+    const runOwnKubectl = (line: string) =>
+      spawnSync('kubectl', [`--cache-dir=${createTempDirectory()}`, ...line.split(' ')], { encoding: 'utf8' })
+    const { result } = await new RealClusterSession('test').run({
+      describePosition: () => 'own kubectl',
+      ignored: [],
+      execute() {
+        expect(runOwnKubectl('config current-context').stderr).toContain('current-context is not set')
+        const cluster = createCluster()
+        expect(runOwnKubectl('delete configmap precious').stderr).toContain('not found')
+        expect(runOwnKubectl('delete configmap precious -n default').stderr).toContain('Forbidden')
+        expect(runOwnKubectl('create configmap own').status).toBe(0)
+        expect(cluster.kubectl('get configmap own -o name')).toContain('configmap/own')
+        return { result: createRunResult({}) }
+      },
+    })
+    expect(result.inconclusive).toEqual([])
+    expect(runOwnKubectl('get configmap precious -o name').stdout).toBe('configmap/precious\n')
+  })
+
+  test('a test with fake nodes is inconclusive, and its namespace is deleted', async () => {
+    const before = listActiveRuns()
+    const { result } = await new RealClusterSession('test').run({
+      describePosition: () => 'fake nodes',
+      ignored: [],
+      execute() {
+        createCluster({ fakeNodes: 3 })
+        return { result: createRunResult({}) }
+      },
+    })
+    expect(result.inconclusive).toMatchObject([{ message: expect.stringContaining('the option fakeNodes') }])
+    expect(listActiveRuns()).toBe(before)
   })
 
   test('other namespaces are not affected', () => {
@@ -235,7 +317,7 @@ describe('guards', () => {
       .toMatchObject({ code: 403, message: expect.stringContaining('exceeded quota') })
     expect(run('create rolebinding app --role=app --serviceaccount=default:app').stderr).toBe('')
     expect(run(`create role app --verb='*' --resource=services`).stderr).toBe('')
-    expect(run('get service web --as=system:serviceaccount:default:app').exitCode).toBe(0)
+    await expect.poll(() => run('get service web --as=system:serviceaccount:default:app').exitCode, EVENTUALLY).toBe(0)
     expect(run('get secrets --as=system:serviceaccount:default:app').reason).toBe('Forbidden')
   })
 
@@ -366,19 +448,18 @@ describe('a broken connection', () => {
     const { connection, find, namespace, next } = connect()
     connection.watch(find('configmaps'))
     for (const state of ['down', 'silent'] as const) {
-      await plane.setNetwork(state)
+      plane.setNetwork(state)
       plane.admin(`create configmap ${state} -n ${namespace}`)
       const untilMs = connection.elapsedMs
-      const repaired = plane.setNetwork('up', 3_000)
+      plane.repairNetworkAfter(3_000)
       const types: string[] = []
       for (let event = connection.receive(untilMs); event; event = connection.receive(untilMs)) types.push(event.type)
       expect(types.at(-1)).toBe('interruption')
       expect(next('write').object.metadata.name).toBe(state)
-      await repaired
     }
 
     connection.watch(find('podtemplates'))
-    await plane.setNetwork('down')
+    plane.setNetwork('down')
     const object = {
       apiVersion: 'v1',
       kind: 'PodTemplate',
@@ -389,17 +470,17 @@ describe('a broken connection', () => {
     const readPast = () =>
       plane.admin(`get --raw '/api/v1/podtemplates?resourceVersionMatch=Exact&resourceVersion=${version}'`)
     await vi.waitFor(() => expect(readPast).toThrow('too old'), EVENTUALLY)
-    await plane.setNetwork('up')
+    plane.setNetwork('up')
     expect(next('relist').objects).toMatchObject([{ metadata: { name: 'missed' } }])
   })
 
   test.each(['down', 'silent'] as const)('a command has no result if the network stays %s', async (state) => {
     // On a busy machine, the setup itself can exceed the short limit.
     const { connection, run, reports, namespace } = await vi.waitFor(
-      () => connect('test', SHORT_TIMEOUT_MS),
+      () => connect('test', { timeoutMs: SHORT_TIMEOUT_MS }),
       EVENTUALLY,
     )
-    await plane.setNetwork(state)
+    plane.setNetwork(state)
     expectError(() => run('get pods'), /cannot be reached/)
     expectError(() => connection.receive(0), /cannot be reached/)
     if (state === 'silent') return
@@ -415,59 +496,80 @@ describe('a broken connection', () => {
       const exists = cluster.exists('configmaps', 'late')
       if (isInterrupted) return exists
       isInterrupted = true
-      void plane.setNetwork('silent')
+      plane.setNetwork('silent')
       plane.admin(`create configmap late -n ${namespace}`)
-      void plane.setNetwork('up', 3_000)
+      plane.repairNetworkAfter(3_000)
       return exists
     }
     const waiting = scenario('waiting', {}, (s) => s.eventually('it exists', hasMap, { within: '1s', stableFor: 0 }))
     expect(runScenario(waiting, { cluster }).status).toBe('inconclusive')
   })
 
-  test('a command that watches does not end quietly', async () => {
+  test('a command that watches does not end quietly', () => {
     const { start, next, namespace } = connect()
     start('get serviceaccounts --watch -o name', {}, true)
     next('line')
     // The first line comes from a list. Only a later object shows that the watch has begun.
     plane.admin(`create serviceaccount later -n ${namespace}`)
     while (!JSON.stringify(next('line')).includes('later'));
-    await plane.setNetwork('down', 1_000)
-    await plane.setNetwork('up')
+    plane.setNetwork('down')
+    plane.setNetwork('up')
     expectError(() => next('exit'), /the watch of kubectl get has ended|has no result|cannot be reached/)
   })
 
+  /**
+   * Makes kubectl run `script` for one verb, and then delays its exit until the test asks for the result. A command
+   * then spans a change of the network, however slow the machine is.
+   */
+  function holdKubectl(verb: string, script: string) {
+    const folder = createTempDirectory()
+    const wrapper = `#!/bin/sh
+      kubectl() { '${findOnPath('kubectl')}' "$@"; }
+      case "$*" in *' ${verb} '*) ;; *) exec '${findOnPath('kubectl')}' "$@" ;; esac
+      ${script}
+      code=$?
+      touch '${folder}/held'
+      until rm '${folder}/end' 2>/dev/null; do sleep 0.1; done
+      exit $code`
+    writeFileSync(join(folder, 'kubectl'), wrapper, { mode: 0o700 })
+    vi.stubEnv('PATH', `${folder}:${process.env['PATH']}`)
+    return {
+      isHeld: () => existsSync(join(folder, 'held')),
+      finish({ next }: Driver): KubectlResult {
+        writeFileSync(join(folder, 'end'), '')
+        return next('exit').result
+      },
+    }
+  }
+
   test('a wait that times out during an outage has no result', async () => {
-    const { start, next } = connect()
-    start('wait serviceaccount/default --for=delete --timeout=2s')
-    await plane.setNetwork('silent', 1_000)
-    const repaired = plane.setNetwork('up', 5_000)
-    expectError(() => next('exit'), /has no result/)
-    await repaired
+    const { isHeld, finish } = holdKubectl('wait', 'kubectl "$@"')
+    const driver = connect('test', { outageMs: 1_000 })
+    driver.start('wait serviceaccount/default --for=delete --timeout=2s')
+    await expect.poll(isHeld, EVENTUALLY).toBe(true)
+    plane.setNetwork('silent')
+    plane.repairNetworkAfter(4_000)
+    expectError(() => finish(driver), /has no result.*(?:timed out|deadline)/)
   })
 
-  test('an error in unknown words is a result only if the connection has held meanwhile', async () => {
-    const folder = createTempDirectory()
-    const script = `#!/bin/sh
-      case "$*" in *describe*) until rm '${folder}/end' 2>/dev/null; do sleep 0.1; done; echo 'new words' >&2; exit 1; esac
-      exec '${findOnPath('kubectl')}' "$@"`
-    writeFileSync(join(folder, 'kubectl'), script, { mode: 0o700 })
-    vi.stubEnv('PATH', `${folder}:${process.env['PATH']}`)
-    const { connection, find, start, next } = connect()
-    const finish = () => {
-      writeFileSync(join(folder, 'end'), '')
-      return next('exit').result
-    }
-    connection.watch(find('pods'))
+  test('an error in unknown words is a result only if the connection has held meanwhile', () => {
+    const { finish } = holdKubectl('describe', "echo 'new words' >&2; false")
+    const driver = connect()
+    const { connection, find, start, next, namespace } = driver
+    connection.watch(find('configmaps'))
     start('describe pods')
-    expect(finish().reason).toBe('CommandFailed')
+    expect(finish(driver).reason).toBe('CommandFailed')
     start('describe pods')
-    await plane.setNetwork('down')
-    await plane.setNetwork('up')
-    expectError(finish, /has no result.*new words/)
+    plane.setNetwork('down')
+    plane.admin(`create configmap missed -n ${namespace}`)
+    plane.setNetwork('up')
+    // This write can arrive only after the connection has noticed the broken watch.
+    expect(next('write').object.metadata.name).toBe('missed')
+    expectError(() => finish(driver), /has no result.*new words/)
   })
 
   test("the user's token or the test's expires during a run", async () => {
-    addAccountContext('temporary', 'cluster-admin')
+    await addAccountContext('temporary', 'cluster-admin')
     const first = connect('temporary')
     const second = connect()
     plane.admin('delete serviceaccount temporary')

@@ -5,12 +5,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { MessageChannel, Worker } from 'node:worker_threads'
+import { Worker } from 'node:worker_threads'
 import { splitWords } from '#cluster/split-words'
 import { canIsolate, toUnshareArguments } from '#test/support/real-kubernetes'
 
 export const RELEASE = '1.34.3'
 export const STRIP_TYPES = ['--import', new URL('../../support/strip-types.js', import.meta.url).href]
+
+type NetworkState = 'up' | 'down' | 'silent'
 
 /** The context `test` uses the network that can break. `admin` uses another one. */
 export async function startControlPlane() {
@@ -46,6 +48,12 @@ export async function startControlPlane() {
     writeFileSync(kubeconfig, JSON.stringify(config))
   }
   for (const name of ['test', 'admin']) addContext(name, { token: String(token).trim() }, name)
+  /** Returns a flag that the network's thread sets once it has made the change. */
+  const requestState = (state: NetworkState, afterMs: number): Int32Array => {
+    const isDone = new Int32Array(new SharedArrayBuffer(4))
+    networks[0].thread.postMessage({ state, afterMs, isDone }, [])
+    return isDone
+  }
   const flags = [`--kubeconfig=${kubeconfig}`, `--cache-dir=${folder}`]
   return {
     kubeconfig,
@@ -56,11 +64,12 @@ export async function startControlPlane() {
         encoding: 'utf8',
         stdio: 'pipe',
       }).trim(),
-    async setNetwork(state: 'up' | 'down' | 'silent', afterMs = 0): Promise<void> {
-      const { port1, port2 } = new MessageChannel()
-      networks[0].thread.postMessage({ state, afterMs, replyPort: port2 }, [port2])
-      await once(port1, 'message')
+    /** Blocks until the network has the state. */
+    setNetwork(state: NetworkState): void {
+      Atomics.wait(requestState(state, 0), 0, 0)
     },
+    /** Repairs the network while this thread is blocked in the connection. The next `setNetwork` cancels that. */
+    repairNetworkAfter: (afterMs: number): void => void requestState('up', afterMs),
     async stop(): Promise<void> {
       host.stdin.end()
       await Promise.all([exited, ...networks.map(({ thread }) => thread.terminate())])

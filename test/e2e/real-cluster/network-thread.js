@@ -4,6 +4,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 
 const sockets = new Set()
 let state = 'up'
+let pendingChange
 
 function applyState(socket) {
   if (state === 'down') socket.destroy()
@@ -28,9 +29,11 @@ const server = createServer({ noDelay: true }, (client) => {
 })
 server.listen(0, '127.0.0.1', () => parentPort.postMessage(server.address().port, []))
 parentPort.on('message', (change) => {
-  setTimeout(() => {
+  clearTimeout(pendingChange)
+  pendingChange = setTimeout(() => {
     state = change.state
     sockets.forEach(applyState)
-    change.replyPort.postMessage(state, [])
+    Atomics.store(change.isDone, 0, 1)
+    Atomics.notify(change.isDone, 0)
   }, change.afterMs)
 })

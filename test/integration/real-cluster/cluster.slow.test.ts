@@ -408,6 +408,11 @@ describe('refusals', () => {
     expect(() => listIgnoredOptions({ images: [{ image: 'app', program: {} as never }] })).toThrow('the program for')
   })
 
+  test('fake nodes are refused, unless there are none', () => {
+    expect(() => listIgnoredOptions({ fakeNodes: 1 })).toThrow('the option fakeNodes is not available')
+    expect(listIgnoredOptions({ fakeNodes: 0 })).toEqual([])
+  })
+
   test('options are listed or refused', () => {
     const { real } = createRealCluster(new ScriptedConnection(), { nodes: 5, seed: 2, images: [], controllers: [] })
     expect(real?.ignored).toEqual(['nodes', 'seed'])

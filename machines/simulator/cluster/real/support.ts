@@ -12,7 +12,6 @@ const OPTION_SUPPORT: Readonly<Record<keyof ResolvedClusterOptions, 'ignored' | 
   nodes: 'ignored',
   zones: 'ignored',
   nodePools: 'ignored',
-  fakeNodes: 'ignored',
   controlPlanes: 'ignored',
   etcd: 'ignored',
   etcdQuota: 'ignored',
@@ -53,6 +52,8 @@ const OPTION_SUPPORT: Readonly<Record<keyof ResolvedClusterOptions, 'ignored' | 
   ready: 'ignored',
   apiOnly: 'refused',
   cloud: 'refused',
+  // A test with fake nodes creates as many pods as they hold, and here those would be real.
+  fakeNodes: 'refused',
   staticPods: 'refused',
   objects: 'refused',
   machines: 'refused',
@@ -75,7 +76,8 @@ export function listIgnoredOptions(options: ClusterOptions): string[] {
   const given = (Object.keys(OPTION_SUPPORT) as (keyof ResolvedClusterOptions)[]).filter(
     (name) => !isEmpty(options[name]),
   )
-  const refused = given.find((name) => OPTION_SUPPORT[name] === 'refused' && options[name] !== false)
+  // `false` and 0 turn an option off.
+  const refused = given.find((name) => OPTION_SUPPORT[name] === 'refused' && Boolean(options[name]))
   if (refused !== undefined) throw createRefusal(`the option ${refused}`)
   if (Array.isArray(options.etcd)) throw createRefusal('an external etcd')
   for (const { image, program } of options.images ?? [])

@@ -31,7 +31,10 @@ test.each([
   ],
   ['annotate pod a b=c.default.svc', 'annotate pod a b=c.ns.svc'],
   ['patch pod a -p {"namespace":"default"}', 'patch pod a --patch={"namespace":"ns"}'],
-  ['run a --overrides={"namespace":"default"} -- nc db.default', 'run a --overrides={"namespace":"ns"} -- nc db.ns'],
+  [
+    'run a --overrides={"namespace":"default"} -- nc db.default.svc',
+    'run a --overrides={"namespace":"ns"} -- nc db.ns.svc',
+  ],
   [
     'auth can-i get pods -A --as=system:serviceaccount:default:app',
     'auth can-i get pods --all-namespaces=true --as=system:serviceaccount:ns:app',

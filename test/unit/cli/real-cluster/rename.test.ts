@@ -17,19 +17,11 @@ test.each([
   `$(NAME).${NS}.svc:80`,
   `http://web.${NS}/default`,
   `postgres://a:b@db.${NS}:5432/default`,
-  `--peer=web.${NS}:80`,
   `system:serviceaccount:${NS}:default`,
   `my-kubernetes.${NS}.svc`,
   'https://kubernetes.default.svc.cluster.local',
   'kubernetes.default:443',
   `http://web.${NS}:80`,
-  `{"peer":"web.${NS}:80"}`,
-  `web.${NS}:$(WEB_PORT)`,
-  `DB_HOST="db-0.db.${NS}"`,
-  `psql --host db.${NS}`,
-  `wget -qO- web.${NS}/ready; cat site.default`,
-  `curl -so site.default web.${NS}`,
-  `until nc -z db.${NS} 5432`,
   `search ${NS}.svc.cluster.local`,
   `10-0-0-1.${NS}.pod.cluster.local`,
   'nslookup kubernetes.default',
@@ -41,6 +33,19 @@ test.each([
   'config.default.svc_name',
   'namespace: default',
 ])('text: %s', (text) => expect(renameInText(restoreDefault(text, NS), NS)).toBe(text))
+
+test.each([
+  ['--peer=web.default:80', 'web'],
+  ['{"peer":"web.default:80"}', 'web'],
+  ['web.default:$(WEB_PORT)', 'web'],
+  ['DB_HOST="db-0.db.default"', 'db'],
+  ['psql --host db.default', 'db'],
+  ['wget -qO- web.default/ready', 'web'],
+  ['until nc -z db.default 5432', 'db'],
+])('%s is not renamed, but may be a host', (text, name) => {
+  expect(renameInText(text, NS)).toBe(text)
+  expect(listAmbiguousHosts(text)).toEqual([name])
+})
 
 test.each<{ value: unknown }>([
   { value: { metadata: { name: 'default', namespace: NS, labels: { namespace: 'default', host: 'a.default.svc' } } } },
@@ -61,19 +66,9 @@ test.each<{ value: unknown }>([
   {
     value: { kind: 'Secret', data: { host: btoa(`db.${NS}.svc`), binary: btoa('\xff db.default.svc'), invalid: '%' } },
   },
-  { value: { data: { url: btoa(`db.${NS}.svc`), HOST: `db.${NS}`, padded: `${btoa('db.default.svc')}\n` } } },
-  {
-    value: {
-      env: [
-        { name: 'DB_HOST', value: `db.${NS}`, other: 'db.default' },
-        { name: 'FILE', value: 'db.default' },
-        { value: 1 },
-      ],
-    },
-  },
-  { value: { tags: [{ name: 'DB_HOST', value: 'db.default' }], words: ['nc', 'db.default'] } },
-  { value: { command: ['run.default', 'nc', '-z', `db.${NS}`], args: ['curl', `a.${NS}`, `b.${NS}`, 'c'] } },
-  { value: { command: 'a', args: ['a', 1, null] } },
+  { value: { data: { url: btoa(`db.${NS}.svc`), HOST: 'db.default', padded: `${btoa('db.default.svc')}\n` } } },
+  { value: { env: [{ name: 'DB_HOST', value: 'db.default' }, { name: 'DB', value: `db.${NS}.svc` }, { value: 1 }] } },
+  { value: { command: ['nc', 'db.default'], args: [`http://a.${NS}`, 1, null] } },
   {
     value: {
       targetNamespace: NS,

@@ -2,16 +2,17 @@
 import type { IncomingMessage } from 'node:http'
 import { PassThrough } from 'node:stream'
 import { expect, test, vi } from 'vitest'
-import type { WorkerEvent } from '#cli/real-cluster/protocol'
+import { DEFAULT_LIMITS, type WorkerEvent } from '#cli/real-cluster/protocol'
 import { ApiClient } from '#cli/real-cluster/worker/api-client'
 import { EventQueue } from '#cli/real-cluster/worker/event-queue'
 import { ResourceWatch } from '#cli/real-cluster/worker/resource-watch'
 import { verifySandbox } from '#cli/real-cluster/worker/sandbox'
 
+const options = { ...DEFAULT_LIMITS, context: 'test', namespace: 'ns', folder: '', timeoutMs: 0 }
 const resource = { group: '', version: 'v1', kind: 'Pod', plural: 'pods', namespaced: true }
 
 test('a watch has caught up only when it has reported the writes and deletions that a list shows', async () => {
-  const api = new ApiClient('user', { context: 'test', namespace: 'ns', folder: '', timeoutMs: 0 })
+  const api = new ApiClient('user', options)
   const stream = Object.assign(new PassThrough(), { statusCode: 200 })
   const items: object[] = []
   vi.spyOn(api, 'open').mockResolvedValue(stream as unknown as IncomingMessage)
@@ -56,7 +57,7 @@ test.each([
   ['PodSecurity', '/services?', 'kube-orrery refuses it'],
   ['ValidatingAdmissionPolicy', '/pods?', 'violates PodSecurity'],
 ])('a server without %s is refused', async (plugin, deniedPath, message) => {
-  const api = new ApiClient('test', { context: 'test', namespace: 'ns', folder: '', timeoutMs: 0 })
+  const api = new ApiClient('test', options)
   vi.spyOn(api, 'send').mockImplementation(async ({ path }) => ({
     code: path.includes(deniedPath) ? 403 : 200,
     body: JSON.stringify({ message, status: { allowed: false } }),
