@@ -8,7 +8,9 @@ const resolvePath = (path: string): string => fileURLToPath(new URL(path, import
 
 // A test file's folder or name says to which project it belongs.
 const SOAK = '{test,docs/examples}/**/*.soak.test.ts'
-const SLOW = ['test/reference/**/*.test.ts', '{test,docs/examples}/**/*.slow.test.ts']
+/** `orrery init` copies this file under its name, so the name cannot say that it is slow. */
+const STARTER_MODEL = 'docs/examples/starter/upgrade.test.ts'
+const SLOW = ['test/reference/**/*.test.ts', '{test,docs/examples}/**/*.slow.test.ts', STARTER_MODEL]
 /** These start servers, browsers and the installed executable. */
 const END_TO_END = 'test/e2e/**/*.test.ts'
 /** These spy on a module's exports, which needs Vitest's module runner. They are slow. */

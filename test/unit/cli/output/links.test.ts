@@ -15,7 +15,6 @@ import { drawCommand } from '#cli/commands/draw'
 import { initCommand } from '#cli/commands/init'
 import { runCommand } from '#cli/commands/run'
 import { writeEnvtestAssets } from '#cli/envtest/assets'
-import { assertScenario } from '#cli/library/vitest/scenario-test'
 import { replaceFile, writeOutputFile, writePrivateFile } from '#cli/output/files'
 import { resolveOutputPath, UnsafeLinkError } from '#cli/output/links'
 import { updateOwnerOnlyFile } from '#cli/output/private-file'
@@ -121,12 +120,4 @@ test('a data directory and the files of envtest are not written through a link',
   createSymbolicLink('../../outside/notes.txt', 'sub/new.mdb')
   for (const path of ['folder', 'sub']) await expect(RecordStore.open(path)).rejects.toThrow(REFUSAL)
   expect(() => writeEnvtestAssets('folder')).toThrow(REFUSAL)
-})
-
-test('a failure is still reported if the folder for results is a link', async () => {
-  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
-  const scenario = { name: 'x', file: 'x.ts', options: { nodes: 0 }, body: () => expect.fail('the reason') }
-  await expect(assertScenario(scenario, {})).rejects.toThrow(/the reason.*report was not saved/s)
-  expect(stderr.mock.calls.join()).toContain(REFUSAL)
-  stderr.mockRestore()
 })

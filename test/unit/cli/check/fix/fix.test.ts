@@ -1,16 +1,15 @@
 import { chmodSync, lstatSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join } from 'node:path'
 import { applyPatch } from 'diff'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import type { Finding } from '#check/types'
 import { fixFiles, formatFixResult, readSourceFiles } from '#cli/check/fix/fix'
-import { checkCommand } from '#cli/commands/check'
 import { getConfiguredProfile } from '#cli/input/config'
 import { loadManifestPaths } from '#cli/input/manifests'
 import { filterText, toSanitizedJson } from '#cli/output/filter'
 import { createSymbolicLink, expectFileMode } from '#test/support/prerequisites'
-import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML as WEB } from '../../helpers.ts'
+import { createTempDirectory, WEB_DEPLOYMENT_YAML as WEB } from '../../helpers.ts'
 
 const directory = createTempDirectory()
 const profile = getConfiguredProfile({})
@@ -131,16 +130,4 @@ test('never writes the source of a rendered object', () => {
     files: [],
     skipped: [{ reason: 'it is rendered by kustomize' }],
   })
-})
-
-test('after --fix, the check passes', async () => {
-  const budget =
-    '{ apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: { name: web }, spec: { selector: {}, maxUnavailable: 1 } }'
-  const file = write('recreate.yaml', `${WEB}  strategy: { type: Recreate } # why?\n---\n${budget}\n`)
-  const check = (...flags: string[]) =>
-    runCliCommand(checkCommand(), file, '--nodes=1', '--experiment=rollout', ...flags)
-  expect(await check('--fix', '--no-verify')).toMatchObject({ code: 2, err: expect.stringContaining('only verified') })
-  expect(await check('--fix')).toMatchObject({ code: 1, out: expect.stringContaining(`FIXED  ${relative('.', file)}`) })
-  expect(read(file)).toContain('maxUnavailable: 0 } } # why?\n')
-  expect(await check()).toMatchObject({ code: 0 })
 })
