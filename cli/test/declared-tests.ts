@@ -148,7 +148,8 @@ export function rejectFlagsForModels(
   rejectFlags(command, ['settles', 'etcdLinearizable'], reason)
   const { operator, budget, faults, systematic, config } = command.opts()
   if (operator !== undefined) return
-  if (typeof config === 'string' && tests.every(({ model }) => model))
+  const usesConfig = tests.some((each) => !each.model || each.config?.values.warnings !== undefined)
+  if (typeof config === 'string' && !usesConfig)
     rejectFlags(command, ['config'], `${reason}, which creates its own cluster`)
   rejectManifestsForModel(test)
   rejectFlags(command, ['accepted'], `${reason} without --operator`)

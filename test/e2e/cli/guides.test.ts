@@ -143,7 +143,10 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
       return runCli(runCommand(), join(directory, 'k8s'), join(directory, 'rollout.ts'))
     },
   ],
-  'scenarios.md': [() => runScenarioCases(editExample('node-loss.test.ts', "within: '6m'", "within: '1m'"))],
+  'scenarios.md': [
+    () => runScenarioCases(editExample('node-loss.test.ts', "within: '6m'", "within: '1m'")),
+    () => runExample('pile-up.ts'),
+  ],
   'your-own-controller.md': [() => runExample('search-database.ts')],
   'networking.md': [() => runExample('outage.ts'), () => runExample('hops.ts'), () => runExample('policy.ts')],
   'etcd.md': [() => runExample('quota.ts'), () => runExample('restore.ts')],
@@ -151,8 +154,8 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
   'network.md': [() => runCli(rulesCommand(), 'node-1', 'docs/examples/shop', '--proxy-mode=ipvs')],
 }
 
-/** The first runs in real time, so its output varies. The other two have their own tests. */
-const SKIPPED_PAGES = ['external-operator.md', 'real-cluster.md', 'two-phase-commit.md']
+/** The first runs in real time, so its output varies. The others have their own tests. */
+const SKIPPED_PAGES = ['external-operator.md', 'real-cluster.md', 'two-phase-commit.md', 'verdicts.md']
 
 const QUOTATIONS = listGuides('.')
   .filter((page) => !SKIPPED_PAGES.includes(basename(page)))
