@@ -191,6 +191,8 @@ export function describeBlockers(cluster: ObservedCluster, objects: readonly Api
 /** Describes a wait that has timed out. */
 export function describeUnmetCondition(cluster: ObservedCluster, log: ReadLog) {
   if (!cluster.reader.isReadable) return { details: log.describeReads() }
+  // This comes first, because it finds out which object the condition has read last.
+  const reads = log.describeFailure()
   const [named, listed] = [log.listObjects('object'), log.listObjects('items')]
   const blockers = describeBlockers(cluster, named)
   const errors = named.length > 0 || listed.length === 0 ? describeReconcileErrors(cluster, named) : []
@@ -201,7 +203,7 @@ export function describeUnmetCondition(cluster: ObservedCluster, log: ReadLog) {
     .filter((line) => !blockers.includes(line) && !errors.includes(line))
     .map((line) => `  ${line}`)
   const details = [
-    ...log.describeFailure(),
+    ...reads,
     ...addLabel('Blocked by', blockers),
     ...errors,
     ...(others.length > 0 ? ['These problems of listed objects may be unrelated:', ...others] : []),

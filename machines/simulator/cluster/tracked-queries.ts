@@ -72,7 +72,7 @@ export class TrackedQueries<Cluster extends QuerySource> {
     const resourceInfo = this.cluster.reader.resolve(resource)
     this.listener?.onQuery(resourceInfo, namespace, name, 'exempt')
     const object = this.cluster.reader.find(resourceInfo, name, namespace)
-    reportQuery(this.cluster.system, resourceInfo, namespace, name, object)
+    reportQuery(this.cluster.system, resourceInfo, namespace, name, object, true)
     return object !== undefined
   }
 

@@ -117,7 +117,7 @@ test.each<[string, ScenarioBody, RegExp]>([
             .filter(({ metadata, data }) => metadata.name.length === 1 && data?.['n'] === '48').length === 0,
       )
     },
-    /ConfigMap default\/h and 1 more: data.n = "52"\n +ConfigMap default\/a: data.n = "48"\n +… and 4 more/,
+    /ConfigMap default\/h and 1 more: data.n = "52"\n +ConfigMap default\/a: data.n = "48"\n +ConfigMap default\/kube-root-ca.crt: .*\n +… and 4 more/,
   ],
   [
     'the present object, and not that of an earlier view',

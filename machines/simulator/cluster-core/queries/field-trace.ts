@@ -10,35 +10,56 @@ const UNNAMED_VALUE_PATH = /\]\.value$|\.(args|command)\[\d+\]$/
 /** A report names the object anyway, so these are shown only if nothing else was read. */
 const NAME_PATHS = ['metadata.name', 'metadata.namespace']
 
+export interface TracedFields {
+  /** Such as `data.mode = "fast"`. */
+  readonly text: string
+  /** Whether nothing was read but the name or the namespace. */
+  readonly isOnlyName: boolean
+}
+
 export class FieldTrace {
   /** Stands in for the data, and records what is read from it. */
   readonly proxy: object
-  /** Each field that is neither a map nor a list, by path. */
+  /** Each field that is neither a map nor a list, by path, in the order of their last reads. */
   private readonly values = new Map<string, { readonly value: unknown; readonly isSensitive: boolean }>()
   /** Reading a field twice must give the same proxy, because a condition may compare the two. */
   private readonly proxies = new Map<string, object>()
 
+  /** The map or list that was read last, unless a field has been read since. */
+  private lastCollection: string | undefined
+  private readonly onRead: () => void
+
   /** @param rootPath The name of the data itself, such as `context`. */
-  constructor(data: object, rootPath = '') {
+  constructor(data: object, rootPath: string, onRead: () => void) {
+    this.onRead = onRead
     this.proxy = this.wrap(data, rootPath, false)
   }
 
-  /** Describes the fields that were read last, such as `data.mode = "fast"`. Empty if none was read. */
-  describe(): string {
+  /** Describes the fields that were read last. Undefined if none was read. */
+  describe(): TracedFields | undefined {
     const all = [...this.values]
     const withoutNames = all.filter(([path]) => !NAME_PATHS.includes(path))
-    const fields = withoutNames.length > 0 ? withoutNames : all
-    const shown = fields.slice(-MAX_FIELDS).map(([path, { value, isSensitive }]) => {
+    const isOnlyName = withoutNames.length === 0 && this.lastCollection === undefined
+    const fields = (isOnlyName ? all : withoutNames).map(([path, { value, isSensitive }]) => {
       return `${path} = ${formatReadValue(value, isSensitive || UNNAMED_VALUE_PATH.test(path))}`
     })
+    // A condition can decide on the mere presence of a map or a list.
+    if (this.lastCollection !== undefined) fields.push(this.lastCollection)
+    if (fields.length === 0) return undefined
     const omitted = fields.length > MAX_FIELDS ? ['…'] : []
-    return [...omitted, ...shown].join(', ')
+    return { text: [...omitted, ...fields.slice(-MAX_FIELDS)].join(', '), isOnlyName }
+  }
+
+  private addValue(path: string, value: unknown, isSensitive: boolean): void {
+    this.values.delete(path)
+    this.values.set(path, { value, isSensitive })
+    this.lastCollection = undefined
   }
 
   private wrap(data: object, path: string, isInSecret: boolean): object {
     // The methods of an instance of a class, such as a Map, do not work on a proxy.
     if (!Array.isArray(data) && !isPlainObject(data)) {
-      this.values.set(path, { value: data, isSensitive: isInSecret })
+      this.addValue(path, data, isInSecret)
       return data
     }
     const known = this.proxies.get(path)
@@ -52,8 +73,12 @@ export class FieldTrace {
         if (typeof key === 'symbol' || typeof value === 'function' || key === 'toJSON') return value
         const fieldPath = appendKey(path, key)
         const isSensitive = isSecret || SENSITIVE_NAME.test(key)
-        if (typeof value === 'object' && value !== null) return this.wrap(value, fieldPath, isSensitive)
-        this.values.set(fieldPath, { value, isSensitive })
+        this.onRead()
+        if (typeof value === 'object' && value !== null) {
+          this.lastCollection = `${fieldPath} = ${Array.isArray(value) ? '[…]' : '{…}'}`
+          return this.wrap(value, fieldPath, isSensitive)
+        }
+        this.addValue(fieldPath, value, isSensitive)
         return value
       },
     })

@@ -6,7 +6,7 @@ import { groupBy } from '#base/collections/group-by'
 import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
 import { ActorReads } from '#runtime/actor-reads'
 import { withReadListener } from '#runtime/reads'
-import { FieldTrace } from './field-trace.ts'
+import { FieldTrace, type TracedFields } from './field-trace.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import type { ObjectReader } from './object-reader.ts'
 import { type CallRead, type FieldRead, type ObjectRead, type ObjectReadListener, reportObjectRead } from './reads.ts'
@@ -15,7 +15,10 @@ import { type CallRead, type FieldRead, type ObjectRead, type ObjectReadListener
 export interface ConditionReads {
   /** The objects that the condition requested by name in its last evaluation, most recent first. */
   readonly objects: readonly string[]
-  /** The write that made the condition false or, if it was never true, the last write to a value that it read. */
+  /**
+   * The write that made the condition false. Otherwise, the last write to a value that it read, preferably to the value
+   * that it read last.
+   */
   readonly write?: {
     readonly object: string
     /** The write's etcd revision is greater than `afterRevision`, and at most `revision`. */
@@ -31,7 +34,30 @@ interface LoggedRead extends ObjectRead {
   readonly shown: unknown
   /** What was shown before the last change. */
   readonly earlier: { readonly shown: unknown } | undefined
+  /** A later read has a greater position. */
+  readonly position: number
 }
+interface OtherRead {
+  readonly describe: () => string
+  readonly position: number
+}
+type Write = NonNullable<ConditionReads['write']>
+
+/** The reads of one object or list, or one other read. */
+interface TargetReads {
+  /** A result of `formatTarget`, or the ID of an other read. */
+  readonly target: string
+  /** Oldest first. Empty for an other read. */
+  readonly reads: readonly LoggedRead[]
+}
+
+/** What a failed condition has read from API objects and contexts, by the `target` of `TargetReads`. */
+interface Trace {
+  readonly fields: ReadonlyMap<string, TracedFields>
+  /** The target of the last read, which may be an item of a list. */
+  readonly lastTarget: string | undefined
+}
+const EMPTY_TRACE: Trace = { fields: new Map(), lastTarget: undefined }
 
 const MAX_TARGETS = 5
 const MAX_ITEM_LINES = 3
@@ -45,9 +71,11 @@ export function reportQuery(
   scope: string | undefined,
   name: string | undefined,
   value: unknown,
+  isExistenceTest = false,
 ) {
   const field = name === undefined ? 'items' : 'object'
-  reportObjectRead(system, { resource: info.name, namespace: info.namespaced ? scope : undefined, name, field, value })
+  const namespace = info.namespaced ? scope : undefined
+  reportObjectRead(system, { resource: info.name, namespace, name, field, value, isExistenceTest })
 }
 
 /** Returns the length of a list, whether an object exists, or else the value itself. */
@@ -79,12 +107,18 @@ export class ReadLog implements ObjectReadListener {
   private readonly reader: ObjectReader
   private reads = new Map<string, LoggedRead>()
   private previousReads = this.reads
-  private readonly otherReads = new Map<string, () => string>()
+  private readonly otherReads = new Map<string, OtherRead>()
+  private readCount = 0
+  /** Set by `describeFailure`, which sees reads that the evaluation itself does not report. */
+  private trace = EMPTY_TRACE
   /** The last evaluation, unless repeating it could advance time or send requests to a real cluster. */
   private lastEvaluation: (() => unknown) | undefined
   private revision = 0
   private isTrue = false
-  private write: ConditionReads['write']
+  /** The write that made the condition false, unless it has been true since. */
+  private falsifyingWrite: Write | undefined
+  /** The last write to each value since the condition was last true, by `getKey`. */
+  private readonly writes = new Map<string, Write>()
 
   constructor(reader: ObjectReader) {
     this.reader = reader
@@ -96,16 +130,16 @@ export class ReadLog implements ObjectReadListener {
     this.reads = new Map()
     this.otherReads.clear()
     this.actorReads.beginEvaluation()
+    this.trace = EMPTY_TRACE
     const { mirror, nowMs: startMs } = this.reader
     const result = withReadListener(this, mirror ? () => this.recordResources(mirror, evaluate) : evaluate)
     const isRepeatable = mirror === undefined && this.reader.nowMs === startMs
     this.lastEvaluation = isRepeatable ? evaluate : undefined
     const { readRevision: revision } = this.reader
-    if (result === true) this.write = undefined
-    else if (revision !== this.revision && !this.write?.madeFalse) {
-      const object = this.findChangedObject()
-      if (object !== undefined) this.write = { object, afterRevision: this.revision, revision, madeFalse: this.isTrue }
-    }
+    if (result === true) {
+      this.falsifyingWrite = undefined
+      this.writes.clear()
+    } else if (revision !== this.revision && this.falsifyingWrite === undefined) this.recordWrites(revision)
     this.isTrue = result === true
     this.revision = revision
     return result
@@ -126,17 +160,18 @@ export class ReadLog implements ObjectReadListener {
   }
 
   onObjectRead(read: ObjectRead): void {
-    const { resource, namespace, name, field, value } = read
-    const key = `${resource}/${namespace}/${name}/${field}`
+    const { value } = read
+    const key = getKey(read)
     const previous = this.previousReads.get(key)
     const shown = toShownValue(read)
     const earlier = previous === undefined || previous.shown === shown ? previous?.earlier : { shown: previous.shown }
     // The condition may change the list that it has received.
-    this.reads.set(key, { ...read, value: Array.isArray(value) ? [...value] : value, shown, earlier })
+    const copy = Array.isArray(value) ? [...value] : value
+    this.reads.set(key, { ...read, value: copy, shown, earlier, position: this.readCount++ })
   }
 
   onOtherRead(id: string, describe: () => string): void {
-    this.otherReads.set(id, describe)
+    this.otherReads.set(id, { describe, position: this.readCount++ })
   }
 
   onCall({ description, describeResult = () => description }: CallRead): void {
@@ -144,14 +179,20 @@ export class ReadLog implements ObjectReadListener {
   }
 
   summarize(): ConditionReads {
-    const named = [...this.reads.values()].filter(({ name }) => name !== undefined).map((read) => this.getId(read))
-    return { objects: [...new Set(named)].reverse(), ...(this.write && { write: this.write }) }
+    const named = this.listLatestFirst().filter(({ name }) => name !== undefined)
+    const write = this.falsifyingWrite ?? this.findLastWrite()
+    return { objects: [...new Set(named.map((read) => this.getId(read)))], ...(write && { write }) }
   }
 
-  /** The objects that the last evaluation received, by name or in lists. Those of a view's `pods` are left out. */
+  /**
+   * The objects that the last evaluation received, by name or in lists, from the last query to the first. Those of a
+   * view's `pods` are left out.
+   */
   listObjects(source: 'object' | 'items'): ApiObject[] {
-    const queries = [...this.reads.values()].filter(({ field }) => field === source)
-    return queries.flatMap(({ value }) => (value as ApiObject | ApiObject[] | undefined) ?? [])
+    const queries = this.listLatestFirst().filter(({ field }) => field === source)
+    const objects = queries.flatMap(({ value }) => toObjects(value))
+    const deciding = objects.filter((object) => formatObject(object) === this.trace.lastTarget)
+    return [...new Set([...deciding, ...objects])]
   }
 
   /**
@@ -161,51 +202,79 @@ export class ReadLog implements ObjectReadListener {
   describeFailure(): string[] {
     const hasReadData =
       this.otherReads.size > 0 || [...this.reads.values()].some(({ value }) => toObjects(value).length > 0)
-    if (this.lastEvaluation === undefined || !hasReadData) return this.describeReads()
-    return this.formatReads(traceFields(this.lastEvaluation))
+    if (this.lastEvaluation !== undefined && hasReadData) this.trace = traceFields(this.reader, this.lastEvaluation)
+    return this.describeReads()
   }
 
   /** Describes the last evaluation, one line for each object or list. A condition decides on what it reads last. */
   describeReads(): string[] {
-    return this.formatReads(new Map())
+    const { fields, lastTarget } = this.trace
+    const targets = this.listTargets()
+    if (targets.length === 0) return this.addHeading(['no API object, so the cause is unknown'])
+    const lines = targets.slice(-MAX_TARGETS).map((each) => this.formatLine(each))
+    if (targets.length > MAX_TARGETS) lines.unshift(`… ${targets.length - MAX_TARGETS} more`)
+    const listed = new Set(targets.map(({ target }) => target))
+    const items = [...fields].filter(([target]) => !listed.has(target))
+    const itemLines = formatItems(items, lastTarget)
+    if (lastTarget !== undefined && listed.has(lastTarget)) return this.addHeading(lines.toSpliced(-1, 0, ...itemLines))
+    return this.addHeading([...lines, ...itemLines])
   }
 
-  private groupByTarget(): Map<string, LoggedRead[]> {
-    const byTarget = new Map<string, LoggedRead[]>()
-    for (const read of this.reads.values()) {
-      const target = formatTarget(this.reader, read)
-      byTarget.set(target, [...(byTarget.get(target) ?? []), read])
-    }
-    return byTarget
+  /** Groups the reads of the last evaluation. The target that was read last is last. */
+  private listTargets(): TargetReads[] {
+    const reads = [...this.reads.values()].sort((a, b) => a.position - b.position)
+    const objects = groupBy(reads, (read) => formatTarget(this.reader, read)).map((group) => {
+      const last = group.at(-1) as LoggedRead
+      return { target: formatTarget(this.reader, last), reads: group, position: last.position }
+    })
+    const others = [...this.otherReads].map(([target, { position }]) => ({ target, reads: [], position }))
+    const getPosition = ({ target, position }: { target: string; position: number }): number =>
+      target === this.trace.lastTarget ? this.readCount : position
+    return [...objects, ...others].sort((a, b) => getPosition(a) - getPosition(b))
   }
 
-  /** @param fields See `traceFields`. */
-  private formatReads(fields: ReadonlyMap<string, string>): string[] {
-    const readsByTarget = this.groupByTarget()
-    const lines = [...readsByTarget].map(([target, reads]) => `${target}: ${formatValues(reads, fields.get(target))}`)
-    for (const [id, describe] of this.otherReads)
-      lines.push(fields.has(id) ? `${describe()}, ${fields.get(id)}` : describe())
-    if (lines.length === 0) return this.addHeading(['no API object, so the cause is unknown'])
-    const omitted = lines.length > MAX_TARGETS ? [`… ${lines.length - MAX_TARGETS} more`] : []
-    const items = [...fields].filter(([target]) => !readsByTarget.has(target) && !this.otherReads.has(target))
-    return this.addHeading([...omitted, ...lines.slice(-MAX_TARGETS), ...formatItems(items)])
+  private listLatestFirst(): LoggedRead[] {
+    return this.listTargets()
+      .flatMap(({ reads }) => reads)
+      .reverse()
+  }
+
+  private formatLine({ target, reads }: TargetReads): string {
+    const fields = this.trace.fields.get(target)
+    const other = this.otherReads.get(target)
+    if (other === undefined) return `${target}: ${formatValues(reads, fields)}`
+    return fields === undefined ? other.describe() : `${other.describe()}, ${fields.text}`
   }
 
   protected addHeading(lines: readonly string[]): string[] {
     return addLabel('It read', lines)
   }
 
-  /** Any new version of an object may have made a true condition false. Otherwise only a shown value counts. */
-  private findChangedObject(): string | undefined {
-    for (const [key, read] of this.reads) {
-      const previous = this.previousReads.get(key)
-      if (previous === undefined || (!this.isTrue && previous.shown === read.shown)) continue
-      const [before, after] = [toObjects(previous.value), toObjects(read.value)]
-      const changed = findDifference(before, after, objectKey) ?? findDifference(before, after, getVersion)
-      if (changed !== undefined) return formatObjectId(changed.kind ?? '', changed.metadata)
-      if (previous.shown !== read.shown) return this.getId(read)
+  private recordWrites(revision: number): void {
+    const latestFirst = [...this.reads].sort(([, a], [, b]) => b.position - a.position)
+    for (const [key, read] of latestFirst) {
+      const object = this.findChangedObject(this.previousReads.get(key), read)
+      if (object === undefined) continue
+      const write = { object, afterRevision: this.revision, revision, madeFalse: this.isTrue }
+      if (this.isTrue) this.falsifyingWrite ??= write
+      else this.writes.set(key, write)
     }
-    return undefined
+  }
+
+  /** Any new version of an object may have made a true condition false. Otherwise only a shown value counts. */
+  private findChangedObject(previous: LoggedRead | undefined, read: LoggedRead): string | undefined {
+    if (previous === undefined || (!this.isTrue && previous.shown === read.shown)) return undefined
+    const [before, after] = [toObjects(previous.value), toObjects(read.value)]
+    const changed = findDifference(before, after, objectKey) ?? findDifference(before, after, getVersion)
+    if (changed !== undefined) return formatObjectId(changed.kind ?? '', changed.metadata)
+    return previous.shown === read.shown ? undefined : this.getId(read)
+  }
+
+  private findLastWrite(): Write | undefined {
+    const deciding = this.listTargets().at(-1)?.reads ?? []
+    // The condition has gone on past the flags of other objects, but their counts may be part of a sum or a comparison.
+    const relevant = this.listLatestFirst().filter((read) => deciding.includes(read) || typeof read.shown !== 'boolean')
+    return relevant.map((read) => this.writes.get(getKey(read))).find((write) => write !== undefined)
   }
 
   private getId({ resource, namespace, name = '' }: ObjectRead): string {
@@ -213,6 +282,9 @@ export class ReadLog implements ObjectReadListener {
   }
 }
 
+const getKey = ({ resource, namespace, name, field }: ObjectRead): string => `${resource}/${namespace}/${name}/${field}`
+/** Gives the same text as `formatTarget`. */
+const formatObject = (object: ApiObject): string => `${object.kind} ${objectKey(object)}`
 const toObjects = (value: unknown): ApiObject[] => (typeof value === 'object' ? [value as ApiObject].flat() : [])
 const getVersion = ({ metadata }: ApiObject): string | undefined => metadata.resourceVersion
 
@@ -224,64 +296,77 @@ function findDifference(before: ApiObject[], after: ApiObject[], identify: (obje
   return findExtra(after, before) ?? findExtra(before, after)
 }
 
-/**
- * Calls a failed condition, and describes the fields that it reads from each API object or context. The keys are the
- * results of `formatTarget`, and the IDs of other reads.
- */
-function traceFields(evaluate: () => unknown): Map<string, string> {
+/** Calls a failed condition, and describes the fields that it reads from each API object or context. */
+function traceFields(reader: ObjectReader, evaluate: () => unknown): Trace {
   const traces = new Map<object, { readonly target: string; readonly trace: FieldTrace }>()
-  const replaceData = (data: object, otherReadId?: string): object => {
-    const known = traces.get(data)
-    if (known !== undefined) return known.trace.proxy
-    if (traces.size === MAX_TRACES) return data
-    const target = otherReadId ?? `${(data as ApiObject).kind} ${objectKey(data as ApiObject)}`
-    const trace = new FieldTrace(data, otherReadId === undefined ? '' : 'context')
-    traces.set(data, { target, trace })
-    return trace.proxy
+  let lastRead: string | Omit<ObjectRead, 'field' | 'value'> | undefined
+  const setLastRead = (read: typeof lastRead): void => {
+    lastRead = read
+  }
+  const listener: ObjectReadListener = {
+    onObjectRead: setLastRead,
+    onOtherRead: setLastRead,
+    onFieldRead: ({ target }) => setLastRead(target),
+    replaceData(data, otherReadId) {
+      const known = traces.get(data)
+      if (known !== undefined) return known.trace.proxy
+      if (traces.size === MAX_TRACES) return data
+      const target = otherReadId ?? formatObject(data as ApiObject)
+      const trace = new FieldTrace(data, otherReadId === undefined ? '' : 'context', () => setLastRead(target))
+      traces.set(data, { target, trace })
+      return trace.proxy
+    },
   }
   try {
-    const result = withReadListener({ replaceData }, evaluate)
     // The condition has taken another branch, for example because it compares objects by identity.
-    if (result === true) return new Map()
+    if (withReadListener(listener, evaluate) === true) return EMPTY_TRACE
   } catch {
     // The failure is already known, and the fields that were read before the exception still explain it.
   }
-  const described = [...traces.values()]
-    .map(({ target, trace }) => ({ target, fields: trace.describe() }))
-    .filter(({ fields }) => fields !== '')
-  // A program's actor has a new copy of its context in each snapshot.
-  const groups = groupBy(described, ({ target }) => target)
-  return new Map(groups.map((group) => [group[0].target, group.map(({ fields }) => fields).join(', ')]))
+  const fields = new Map<string, TracedFields>()
+  for (const { target, trace } of traces.values()) {
+    const described = trace.describe()
+    if (described === undefined) continue
+    // A program's actor has a new copy of its context in each snapshot.
+    const earlier = fields.get(target)
+    fields.set(target, earlier ? { text: `${earlier.text}, ${described.text}`, isOnlyName: false } : described)
+  }
+  return { fields, lastTarget: typeof lastRead === 'object' ? formatTarget(reader, lastRead) : lastRead }
 }
 
-/** A trace describes a name or a namespace only if nothing else was read. */
-const isOnlyName = (fields: string): boolean => fields.startsWith('metadata.name')
+type Item = readonly [target: string, fields: TracedFields]
 
-/** Gives one line to the items of lists whose fields are equal. */
-function formatItems(all: readonly (readonly [target: string, fields: string])[]): string[] {
+/** Gives one line to the items of lists whose fields are equal. The item that was read last always has a line. */
+function formatItems(all: readonly Item[], lastTarget: string | undefined): string[] {
   // An item of which only the name was read has been filtered out, unless that is true of all.
-  const selected = all.filter(([, fields]) => !isOnlyName(fields))
+  const selected = all.filter(([, fields]) => !fields.isOnlyName)
   const items = selected.length > 0 ? selected : all
-  const groups = groupBy(items, ([, fields]) => fields)
-  // A filter is most likely decided by the unusual items, and `every` or `find` by the last one.
+  const groups = groupBy(items, ([, fields]) => fields.text)
+  // A filter is most likely decided by the unusual items.
   const shown = groups.toSorted((a, b) => b.length - a.length).slice(-MAX_ITEM_LINES)
+  const last = all.find(([target]) => target === lastTarget)
+  if (last !== undefined && !shown.flat().includes(last))
+    shown.push(groups.find((group) => group.includes(last)) ?? [last])
   const lines = shown.map(([[target, fields], ...others]) => {
     const subject = others.length === 0 ? target : `${target} and ${others.length} more`
-    return `${subject}: ${fields}`
+    return `${subject}: ${fields.text}`
   })
-  const omittedCount = items.length - shown.flat().length
+  const omittedCount = new Set([...items, ...shown.flat()]).size - shown.flat().length
   return omittedCount === 0 ? lines : [...lines, `… and ${omittedCount} more with other values`]
 }
 
 /** Of the contents of an object, which may be secret, only `fields` are shown. */
-function formatValues(reads: readonly LoggedRead[], fields: string | undefined): string {
+function formatValues(reads: readonly LoggedRead[], fields: TracedFields | undefined): string {
   const formatValue = ({ field, value, shown, earlier }: LoggedRead): string => {
     const name = formatField({ field, value })
     return `${name} = ${String(shown)}${earlier === undefined ? '' : ` (was ${String(earlier.shown)})`}`
   }
-  const shownFields = fields === undefined || isOnlyName(fields) ? [] : [fields]
-  const hasDetails = reads.length > 1 || shownFields.length > 0
-  const isImplied = ({ field, shown }: LoggedRead): boolean => field === 'object' && shown === true && hasDetails
+  const shownFields = fields === undefined || fields.isOnlyName ? [] : [fields.text]
+  // Every query of an object finds out whether it exists, which is worth showing only if nothing was read from it then.
+  const isImplied = (read: LoggedRead): boolean => {
+    if (read.field !== 'object' || read.shown === false) return false
+    return read !== reads.at(-1) || (shownFields.length > 0 && !read.isExistenceTest)
+  }
   const values = reads.filter((read) => !isImplied(read)).map(formatValue)
   return [...values, ...shownFields].join(', ')
 }

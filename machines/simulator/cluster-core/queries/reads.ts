@@ -25,6 +25,8 @@ export interface ObjectRead {
   /** `object` for an object, and `items` for a list. */
   readonly field: string
   readonly value: unknown
+  /** Whether the query was `exists`, which gives the test nothing else of the object. */
+  readonly isExistenceTest?: boolean
 }
 
 /** A call that took virtual time and gave a result, such as a request or `kubectl get`. */

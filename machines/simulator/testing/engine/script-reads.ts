@@ -123,8 +123,10 @@ export class ScriptReads implements ObjectReadListener {
     this.stop()
     if (last === undefined) return undefined
     const log = new ScriptLog(cluster.reader)
-    for (const [index, entry] of entries.entries()) {
-      if (entry.type === 'text') log.onOtherRead(String(index), entry.describe)
+    // The sources of a call follow it, but what the script has seen of it must be shown last.
+    const lastSeen = entries.filter(({ type }) => type === 'text' || type === 'value').slice(-1)
+    for (const entry of [...entries, ...lastSeen]) {
+      if (entry.type === 'text') log.onOtherRead(String(entries.indexOf(entry)), entry.describe)
       if ('read' in entry) log.onObjectRead(entry.read)
     }
     const { details, reads } = describeUnmetCondition(cluster, log)

@@ -19,18 +19,23 @@ function describeItems<T extends object>(items: readonly T[], read: (item: T) =>
 }
 const createItems = (...values: number[]) => values.map((n, i) => ({ kind: 'Item', metadata: { name: `i${i}` }, n }))
 
-test('the three rarest values are shown, and the other items are counted', () => {
-  expect(describeItems(createItems(1, 2, 2, 2, 3, 3, 4, 4, 4, 4), ({ n }) => n)).toEqual([
+test('the three rarest values and the last one are shown, and the other items are counted', () => {
+  expect(describeItems(createItems(1, 2, 2, 2, 3, 3, 4, 4, 4, 4, 5, 5, 5, 5), ({ n }) => n)).toEqual([
     'Item i1 and 2 more: n = 2',
     'Item i4 and 1 more: n = 3',
     'Item i0: n = 1',
+    'Item i10 and 3 more: n = 5',
     '… and 4 more with other values',
   ])
 })
 
-test('an item of which only the name was read is shown only if that is true of all', () => {
+test('an item of which only the name was read is shown only if it was read last, or that is true of all', () => {
   const items = createItems(1, 2)
   expect(describeItems(items, (item) => item.metadata.name === 'i1' && item.n)).toEqual(['Item i1: n = 2'])
+  expect(describeItems(items, (item) => item.metadata.name === 'i0' && item.n)).toEqual([
+    'Item i0: n = 1',
+    'Item i1: metadata.name = "i1"',
+  ])
   expect(describeItems(items, ({ metadata }) => metadata.name)).toHaveLength(2)
 })
 
