@@ -1,7 +1,7 @@
 /** Builds the command that reproduces a finding without its recording, which holds Secrets and must stay private. */
 import type { CommandUnknownOpts } from '@commander-js/extra-typings'
 import { listScalars } from '#base/collections/scalars'
-import { SENSITIVE_NAME } from '#base/credentials'
+import { isCredentialName } from '#base/credentials'
 import type { Finding } from '#check/types'
 import { REDACTED } from '#inspection/redact'
 import type { ApiObject } from '#protocol/objects'
@@ -52,7 +52,7 @@ function createSetFlagRedactor(objects: readonly ApiObject[], chartTexts: readon
   const isPublic = (key: string, value: string): boolean => {
     if (/^(true|false|null|)$/.test(value)) return true
     const isInSecret = secretTexts.some((text) => (value.length < 4 ? text === value : text.includes(value)))
-    if (isInSecret || SENSITIVE_NAME.test(key) || URL_WITH_CREDENTIALS.test(value)) return false
+    if (isInSecret || isCredentialName(key) || URL_WITH_CREDENTIALS.test(value)) return false
     return /^\d{1,3}$/.test(value) || publicTexts.some((text) => text.includes(value))
   }
   return (assignments: string): string =>
@@ -82,7 +82,7 @@ export function createRerunFormatter(
 
 /** Hides the values that look like credentials, for use before the manifests and their Secrets are known. */
 export function redactCredentials([flag, value]: GivenFlag): GivenFlag {
-  const redact = (assignment: string, key: string) => (SENSITIVE_NAME.test(key) ? `${key}=${REDACTED}` : assignment)
+  const redact = (assignment: string, key: string) => (isCredentialName(key) ? `${key}=${REDACTED}` : assignment)
   const shown = flag === '--set' ? value?.replaceAll(HELM_SET_ASSIGNMENT, redact) : value
   return [flag, shown?.replaceAll(new RegExp(URL_WITH_CREDENTIALS, 'g'), `://${REDACTED}@`)]
 }

@@ -2,6 +2,7 @@
 
 import { distance } from 'fastest-levenshtein'
 import { isObjectLike, isRecord } from '#base/collections/records'
+import { isCredentialName } from '#base/credentials'
 import { isJson } from '#base/encoding/json'
 import { parseYamlInput } from '#base/encoding/syntax-errors'
 import type { KubectlCommand, KubectlCommandLine } from '#protocol/kubectl'
@@ -20,9 +21,9 @@ const DATA_SYNTAX = /[=:{]/
 const PAIR_KEY = /^[\w.-]+=(?!=$)/
 /** A path that is recognizably one, even if it does not exist. */
 const FILE_NAME = /^(?:\.{1,2}|~)\/|\.(?:txt|pem|ce?rt|key|pub|json|ya?ml|env|conf|properties)$/
-/** An environment variable whose name suggests a credential, or whose value is a URL with a password. */
-const CREDENTIAL_PAIR =
-  /^[^=]*(?:(?:passw|passphrase|secret_key)[^=]*|pass|pwd?|secret|token|key|credential|dsn|salt)s?[_\d]*=(?!(?:true|false|yes)$)|=.*:\/\/[^/]*:.*@/is
+const URL_WITH_PASSWORD = /:\/\/[^/]*:.*@/s
+/** The value of a switch, such as `USE_TOKEN=true`. */
+const SWITCH_VALUE = /^(?:true|false|yes)$/i
 
 /** A misspelt type counts too, because its error repeats the command line. So does a file, which may hold a Secret. */
 function mayConcernSecret({ name, operands, flags }: Invocation): boolean {
@@ -72,19 +73,27 @@ function listInlineFlags({ files = {} }: KubectlCommandLine, invocation: Invocat
   })
 }
 
+/** Whether a `KEY=VALUE` has the name of a credential, or a URL with a password. */
+function isCredential(pair: string): boolean {
+  if (!pair.includes('=')) return false
+  const value = removeKey(pair)
+  if (URL_WITH_PASSWORD.test(value)) return true
+  return isCredentialName(pair.slice(0, pair.indexOf('='))) && !SWITCH_VALUE.test(value)
+}
+
 /** Lists the variables of `set env` and `run` that look like credentials, as `KEY=VALUE`. */
 function listCredentialVariables({ name, operands, flags }: Invocation): string[] {
-  const isCredential = (pair: string) => CREDENTIAL_PAIR.test(pair)
   const first = name === 'set env' ? operands.findIndex(isCredential) : -1
   // A later word that is no pair may be the rest of a value whose quotes were forgotten.
   const given = first < 0 ? [] : operands.slice(first).filter((word) => isCredential(word) || !/=|-$/.test(word))
   return [...given, ...(flags.env ?? []).filter(isCredential)]
 }
 
-/** What precedes a password in the command of a container: an option, a variable, a URL's user or a header. */
+/** A name with the value that follows it, as in `PGPASSWORD=a`, `--password=a` and `--password a`. */
+const NAMED_VALUE = /(?<![\w.-])(?:(?<variable>[\w.-]+)=|--(?<option>[\w.-]+) (?!--))(?=(?<value>\S{0,6}))/g
+
+/** What else precedes a password in the command of a container: a URL's user, a header or a short option. */
 const PASSWORD_PREFIXES = [
-  /(?:password|passwd|passphrase|[-_](?:pass|pwd|auth)|token|secret|(?:api|access|secret)[-_]?key)=/gi,
-  /--(?:[a-z]+-)?(?:password|passwd|pass|token|api-key) /g,
   /:\/\/[^\s/:@]*:(?=[^\s/]*@)/g,
   /\bauthorization: ?(?:bearer|basic) /gi,
   /\b(?:mysql|mariadb)[^;|&\n]{0,256}? -p/g,
@@ -96,9 +105,13 @@ const PASSWORD_PREFIXES = [
 function listCommandPasswords({ command }: Invocation) {
   // A password may be a word of its own, or stand within the script of `sh -c`.
   const text = command.join(' ')
-  const starts = PASSWORD_PREFIXES.flatMap((prefix) =>
-    Array.from(text.matchAll(prefix), (match) => match.index + match[0].length),
-  ).sort((a, b) => a - b)
+  const named = [...text.matchAll(NAMED_VALUE)].filter(({ groups = {} }) => {
+    const name = groups['variable'] ?? groups['option'] ?? ''
+    // In a command, a bare `key` is mostly that of a map or a store, and all output would lose its value.
+    return isCredentialName(name) && !/^-*keys?$/.test(name) && !SWITCH_VALUE.test(groups['value'] ?? '')
+  })
+  const prefixes = [...named, ...PASSWORD_PREFIXES.flatMap((prefix) => [...text.matchAll(prefix)])]
+  const starts = prefixes.map((match) => match.index + match[0].length).sort((a, b) => a - b)
   const passwords: { argument: string; suffix: string; value: string }[] = []
   let offset = 0
   for (const argument of command) {

@@ -1,9 +1,41 @@
 /** Recognizes credentials that are in no Secret. */
 
-/** The name of a variable, flag or value that is likely to hold a secret. */
-export const SENSITIVE_NAME = /pass|pwd|secret|token|credential|key$|salt|dsn$|webhook|auth$|authorization$|cookie/i
+/**
+ * The words that make a name that of a credential. Names often run words together, as `PGPASSWORD` does, so each word
+ * says where it counts:
+ * - `anywhere`: in any part of the name. Only distinctive words can do this.
+ * - `word`: as any word of the name or the end of one, as in `DB_PASS_2` and `dbpass`, but not in `passive`.
+ * - `last`: likewise, but only for the last word, as in `apiKey`, but not in `KEY_PREFIX`.
+ */
+const CREDENTIAL_WORDS = {
+  anywhere: ['cookie', 'credential', 'passcode', 'passphrase', 'passw', 'pwd', 'secret', 'token', 'webhook'],
+  word: ['pass', 'salt'],
+  last: ['auth', 'authorization', 'dsn', 'key'],
+}
+/** Ordinary words that contain one of those. */
+const ORDINARY_WORDS = new Set(['basalt', 'bypass', 'compass', 'hotkey', 'monkey', 'secretary', 'tokenizer', 'turkey'])
+/** A name that ends with one of these only describes a credential, as `SECRET_NAME` and `TOKEN_TTL` do. */
+const DESCRIBING_WORDS = new Set(['domain', 'enabled', 'length', 'name', 'port', 'seconds', 'timeout', 'ttl', 'type'])
 
-/** Whether a text has a URL with a user or an HTTP token, or assigns to a sensitive name, as `user=a;password=b` does. */
+/**
+ * Whether a variable, flag or key is likely to hold a credential. Use it only for names that users choose: Kubernetes'
+ * own fields, such as the `key` of a toleration, hold none.
+ */
+export function isCredentialName(name: string): boolean {
+  const separated = name.replaceAll(/([a-z])([A-Z])/g, '$1 $2').toLowerCase()
+  const allWords = separated.match(/[a-z]+/g) ?? []
+  const lastWord = allWords.at(-1) ?? ''
+  if (DESCRIBING_WORDS.has(lastWord)) return false
+  const words = allWords.filter((word) => !ORDINARY_WORDS.has(word))
+  const joined = words.join('')
+  if (CREDENTIAL_WORDS.anywhere.some((word) => joined.includes(word))) return true
+  if (words.some((word) => endsWithAny(word, CREDENTIAL_WORDS.word))) return true
+  return words.includes(lastWord) && endsWithAny(lastWord, CREDENTIAL_WORDS.last)
+}
+
+const endsWithAny = (word: string, endings: readonly string[]): boolean =>
+  endings.some((ending) => word.endsWith(ending) || word.endsWith(`${ending}s`))
+
+/** Whether a text has a URL with a user or an HTTP token, or assigns to a credential's name, as `user=a;password=b` does. */
 export const hasCredentials = (text: string): boolean =>
-  /(:\/\/|:)[^/\s]*@|\bBearer \S/.test(text) ||
-  (text.match(/[\w-]+(?=["']?[=: ])/g) ?? []).some((name) => SENSITIVE_NAME.test(name))
+  /(:\/\/|:)[^/\s]*@|\bBearer \S/.test(text) || (text.match(/[\w-]+(?=["']?[=: ])/g) ?? []).some(isCredentialName)

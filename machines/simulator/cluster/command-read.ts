@@ -1,5 +1,5 @@
 /** Describes the result of a command that a condition has run. */
-import { SENSITIVE_NAME } from '#base/credentials'
+import { isCredentialName } from '#base/credentials'
 import { formatReadValue } from '#cluster-core/queries/field-trace'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import type { Pod } from '#protocol/objects'
@@ -22,7 +22,7 @@ function mayPrintSecret(reader: ObjectReader, title: string): boolean {
   // A real cluster is not asked for more objects for the sake of a report.
   if (reader.mirror !== undefined || !reader.isReadable) return true
   const words = title.split(/\W+/)
-  if (CONTAINER_SETTING.test(title) || words.some((word) => SENSITIVE_NAME.test(word))) return true
+  if (CONTAINER_SETTING.test(title) || words.some(isCredentialName)) return true
   const readsContainer = words.includes('exec') || words.includes('logs')
   return readsContainer && (reader.list('pods') as Pod[]).some(hasSecret)
 }
@@ -30,5 +30,5 @@ function mayPrintSecret(reader: ObjectReader, title: string): boolean {
 function hasSecret({ metadata, spec }: Pod): boolean {
   if (metadata.namespace === 'kube-system') return false
   const variables = [...spec.containers, ...(spec.initContainers ?? [])].flatMap(({ env }) => env ?? [])
-  return SECRET_REFERENCE.test(JSON.stringify(spec)) || variables.some(({ name }) => SENSITIVE_NAME.test(name))
+  return SECRET_REFERENCE.test(JSON.stringify(spec)) || variables.some(({ name }) => isCredentialName(name))
 }

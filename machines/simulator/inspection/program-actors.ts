@@ -1,6 +1,6 @@
 /** Records the XState actors inside Node.js programs like the actors of the simulation. */
 import { createMachine, type StateValue } from 'xstate'
-import { SENSITIVE_NAME } from '#base/credentials'
+import { isCredentialName } from '#base/credentials'
 import { isProcessRunning } from '#cluster-core/queries/programs'
 import type { ContainerContext } from '#node/workload/container-context'
 import { findMachineStep, type ProgramActorStepped } from '#node/workload/node-process/observation'
@@ -97,7 +97,7 @@ export class ProgramActorRecorder {
   /** A program's data has no known shape, so every string is searched for Secrets, and no field name is exempt. */
   private redact(data: unknown): unknown {
     const json = JSON.stringify(data ?? null, (key, value: unknown) => {
-      if (SENSITIVE_NAME.test(key)) return REDACTED
+      if (isCredentialName(key)) return REDACTED
       return typeof value === 'string' ? this.redactor.redactText(value) : value
     })
     return JSON.parse(json)

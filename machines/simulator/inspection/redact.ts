@@ -11,6 +11,10 @@ const OBJECT_REFERENCE = /^<[A-Z]\w* [\w./:-]+( @\d+)?>$/
 const JSON_WEB_TOKEN = /(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]*/g
 /** Shorter values occur in too much unrelated text to be searched for. */
 const MIN_SEARCHED_LENGTH = 4
+/** The simulator prints these values itself, as flags and statuses. Hiding one would only show that a Secret has it. */
+const LITERAL = /^(true|false|null|undefined)$/i
+/** Names that the simulator prints in any cluster. It fills the Secrets that it assumes with `placeholder`, and says so. */
+const BUILT_IN_NAMES = ['placeholder', 'default', 'Pending', 'Running', 'Succeeded', 'Failed', 'Unknown']
 /** Where Chai, vitest, node:assert or `util.inspect` has shortened a string. The last puts its quote first. */
 const ELLIPSIS = /…|['"`]\.{3}(?= \d+ more character)|\.{3}/g
 /** Beside an ellipsis, a part from the middle or the end of a value must have this length, or it is a coincidence. */
@@ -43,8 +47,7 @@ export class SecretRedactor {
   private readonly values = new Set<string>()
   /** The values, in base64, whose encodings are all known. */
   private readonly learned = new Set<string>()
-  /** The simulator fills the Secrets that it assumes with `placeholder`, and says so. */
-  private readonly publicNames = new Set(['placeholder'])
+  private readonly publicNames = new Set(BUILT_IN_NAMES)
 
   /** The values, and the public names that contain one. */
   get state(): { readonly secrets: readonly string[]; readonly names: readonly string[] } {
@@ -53,7 +56,7 @@ export class SecretRedactor {
   }
 
   addValue(value: string): void {
-    if (value.length >= MIN_SEARCHED_LENGTH) this.values.add(value)
+    if (value.length >= MIN_SEARCHED_LENGTH && !LITERAL.test(value)) this.values.add(value)
   }
 
   /** Exempts a name from {@link redactText}. Redacting a StatefulSet `postgres` would only reveal the value. */

@@ -2,7 +2,7 @@
 
 import { POD_SPEC_PATHS } from '#api/assumptions/origin'
 import { groupBy } from '#base/collections/group-by'
-import { hasCredentials, SENSITIVE_NAME } from '#base/credentials'
+import { hasCredentials, isCredentialName } from '#base/credentials'
 import { decodeBase64 } from '#base/encoding/base64'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { getPlaceholderReason } from '#manifests/placeholders'
@@ -95,7 +95,7 @@ export const hasPodTemplate = ({ kind, apiVersion }: ApiObject): boolean =>
   (kind === 'Pod' || POD_SPEC_PATHS.has(kind)) && ['v1', 'apps/v1', 'batch/v1'].includes(apiVersion)
 export const describeSetting = ({ kind, name }: Setting): string => `${kind} ${name}`.trim()
 
-const markSecret = (name: string, value: string): string => (SENSITIVE_NAME.test(name) ? SECRET_MARK + value : value)
+const markSecret = (name: string, value: string): string => (isCredentialName(name) ? SECRET_MARK + value : value)
 
 function createSetting(kind: Setting['kind'], name: string, text: string): Setting {
   const value = text.replaceAll(SECRET_MARK, '')

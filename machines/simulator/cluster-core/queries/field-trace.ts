@@ -1,5 +1,6 @@
 /** Finds the fields that a failed condition reads from an API object or from an actor's context. */
-import { hasCredentials, SENSITIVE_NAME } from '#base/credentials'
+import { isBuiltInGroup } from '#api/versions/other-releases'
+import { hasCredentials, isCredentialName } from '#base/credentials'
 import { isPlainObject } from '../external-systems/copy-data.ts'
 
 const MAX_FIELDS = 4
@@ -7,6 +8,9 @@ const MAX_FIELDS = 4
 const MAX_STRING_LENGTH = 80
 /** Whether these hold a credential depends on a neighbouring field or argument. */
 const UNNAMED_VALUE_PATH = /\]\.value$|\.(args|command)\[\d+\]$/
+/** The maps of built-in kinds whose keys users choose. All other fields of those kinds are Kubernetes' own. */
+const USER_MAP_PATH =
+  /(^|\.)(annotations|binaryData|data|driverData|extra|labels|options|parameters|volumeAttributes)\b/
 /** A report names the object anyway, so these are shown only if nothing else was read. */
 const NAME_PATHS = ['metadata.name', 'metadata.namespace']
 
@@ -28,10 +32,12 @@ export class FieldTrace {
   /** The map or list that was read last, unless a field has been read since. */
   private lastCollection: string | undefined
   private readonly onRead: () => void
+  private readonly isOfBuiltInKind: boolean
 
   /** @param rootPath The name of the data itself, such as `context`. */
   constructor(data: object, rootPath: string, onRead: () => void) {
     this.onRead = onRead
+    this.isOfBuiltInKind = rootPath === '' && isBuiltInObject(data)
     this.proxy = this.wrap(data, rootPath, false)
   }
 
@@ -72,19 +78,24 @@ export class FieldTrace {
         const value: unknown = Reflect.get(target, key)
         if (typeof key === 'symbol' || typeof value === 'function' || key === 'toJSON') return value
         const fieldPath = appendKey(path, key)
-        const isSensitive = isSecret || SENSITIVE_NAME.test(key)
+        const isChosenByUser = !this.isOfBuiltInKind || USER_MAP_PATH.test(path)
+        const isSensitive = isSecret || (isChosenByUser && isCredentialName(key))
         this.onRead()
         if (typeof value === 'object' && value !== null) {
           this.lastCollection = `${fieldPath} = ${Array.isArray(value) ? '[…]' : '{…}'}`
           return this.wrap(value, fieldPath, isSensitive)
         }
-        this.addValue(fieldPath, value, isSensitive)
+        this.addValue(fieldPath, value, isSensitive && isChosenByUser)
         return value
       },
     })
     this.proxies.set(path, proxy)
     return proxy
   }
+}
+
+function isBuiltInObject({ apiVersion }: { readonly apiVersion?: string }): boolean {
+  return apiVersion !== undefined && (apiVersion === 'v1' || isBuiltInGroup(apiVersion.replace(/\/.*/, '')))
 }
 
 /** Formats a value for a report, or says why it is not shown. */

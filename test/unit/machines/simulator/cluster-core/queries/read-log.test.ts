@@ -39,6 +39,26 @@ test('an item of which only the name was read is shown only if it was read last,
   expect(describeItems(items, ({ metadata }) => metadata.name)).toHaveLength(2)
 })
 
+const HIDDEN = '(not shown: may be secret)'
+
+test.each([
+  ['v1', 'Pod', 'spec.tolerations.key', '"a"'],
+  ['apps/v1', 'Deployment', 'spec.secret.defaultMode', '"a"'],
+  ['v1', 'Secret', 'type', '"a"'],
+  ['v1', 'Secret', 'data.mode', HIDDEN],
+  ['v1', 'Secret', 'metadata.annotations.copy', HIDDEN],
+  ['v1', 'ConfigMap', 'data.bypassCache', '"a"'],
+  ['v1', 'ConfigMap', 'data.apiKey', HIDDEN],
+  ['storage.k8s.io/v1', 'StorageClass', 'parameters.restuserkey', HIDDEN],
+  ['example.com/v1', 'Database', 'spec.credentials.user', HIDDEN],
+])('of a %s %s, the field %s is %s', (apiVersion, kind, path, expected) => {
+  const keys = path.split('.')
+  const fields = keys.reduceRight<unknown>((value, key) => ({ [key]: value }), 'a')
+  const item = { apiVersion, kind, metadata: { name: 'i' }, ...(fields as object) }
+  const [line] = describeItems([item], (read) => keys.reduce<object>((value, key) => Reflect.get(value, key), read))
+  expect(line).toContain(`: ${path} = ${expected}`)
+})
+
 test('only the first 500 objects are traced', () => {
   expect(describeItems(createItems(...Array(501).fill(1)), ({ n }) => n)).toEqual(['Item i0 and 499 more: n = 1'])
 })
