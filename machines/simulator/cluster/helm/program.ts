@@ -1,0 +1,42 @@
+/**
+ * The user's own Helm, which plans every release. The simulator imitates nothing about values or templates. See
+ * docs/decisions/0052-helm-plans-and-the-simulator-acts.md.
+ */
+import { UsageError } from '#runtime/options/usage-error'
+import type { Cluster } from '../cluster.ts'
+
+/** How a call of Helm has ended. */
+export interface HelmOutput {
+  readonly exitCode: number
+  readonly stdout: string
+  readonly stderr: string
+}
+
+export interface HelmProgram {
+  /** @throws {UsageError} When Helm is not installed, or is neither version 3 nor 4. */
+  getMajorVersion(): 3 | 4
+  /**
+   * Runs Helm against a read-only view of the cluster, while virtual time stands still. The call changes nothing, and
+   * works while the control plane is down. Its output is reused for an equal call, so that a template's random values are
+   * the same in every run of a test.
+   *
+   * @param args The arguments after `helm`, such as those of a dry run, `template` or `history`, with `--namespace`.
+   * @throws {UsageError} When an argument would make Helm use the network, another cluster or another store.
+   */
+  read(cluster: Cluster, args: readonly string[]): HelmOutput
+}
+
+let installed: HelmProgram | undefined
+
+/** The simulation has no I/O, so the entry points that run on Node.js call this. */
+export function setHelmProgram(program: HelmProgram): void {
+  installed = program
+}
+
+/** @throws {UsageError} In a browser. */
+export function getHelmProgram(): HelmProgram {
+  if (installed !== undefined) return installed
+  throw new UsageError(
+    'helm needs Node.js and the program helm, which plans each release. In a browser, apply the rendered manifests.',
+  )
+}
