@@ -24,7 +24,7 @@ export default {
     'test/reference/node/usage/record-*.ts',
     'test/reference/verdicts/selected.ts',
     'cli/jobs/{thread.ts,thread-from-source.js}!',
-    'cli/{operator/relay-thread.ts,real-cluster/worker/main.ts,worker-from-source.js}!',
+    'cli/{helm/thread.ts,operator/relay-thread.ts,real-cluster/worker/main.ts,worker-from-source.js}!',
     'test/e2e/real-cluster/{control-plane-host.ts,network-thread.js}',
     'test/mutation/*.config.{js,ts}',
     'test/bench/profile.ts',

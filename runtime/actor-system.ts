@@ -288,7 +288,7 @@ export class ActorSystem {
    */
   operate(operation: ExternalOperation): number {
     assertOutsideMachine()
-    if (operation.op === 'note') return this.recordNote(operation)
+    if (operation.op === 'note' || operation.op === 'attach') return this.recordAnnotation(operation)
     if (!this.isInFaultScheduler) this.observers.beforeOperation.emit(operation)
     const { count: after, steps, now: at } = this.state
     // Whatever an operation schedules takes a sequence number, so no two operations that have effects share an ID.
@@ -311,10 +311,11 @@ export class ActorSystem {
     this.observers.recording.emit(entry)
   }
 
-  /** A note must not change the run, so it calls no hook and does not count as activity. */
-  private recordNote(operation: ExternalOperation): number {
+  /** A note or attachment must not change the run, so it calls no hook and does not count as activity. */
+  private recordAnnotation(operation: ExternalOperation): number {
     const { count: after, steps, now: at } = this.state
     this.record({ after, steps, at, operation })
+    if (operation.op === 'attach') return 0
     this.observers.notify(this.observers.operations, operation, at, { id: -1 - this.state.seq, isScheduled: false })
     return 0
   }

@@ -38,6 +38,7 @@ async function buildCode() {
     'cli/main',
     'cli/peers',
     'cli/library/testing',
+    'cli/helm/thread',
     'cli/jobs/thread',
     'cli/operator/relay-thread',
     'cli/real-cluster/worker/main',

@@ -10,7 +10,7 @@ import type { ManifestText } from '#manifests/manifests'
 import { getYamlNodeOffset, getYamlString } from '#manifests/problems'
 import { InvalidInputError } from '../errors.ts'
 import { hasExternalSchemaReference } from './chart-schemas.ts'
-import { isFile, isInside, listFolder, reportSkipped } from './confine.ts'
+import { type FolderListing, isFile, isInside, listFolder, reportSkipped } from './confine.ts'
 import { readDecodedFile } from './encoding.ts'
 import { reportUnservedVersions } from './helm-capabilities.ts'
 import { noteInputFiles } from './input-files.ts'
@@ -61,7 +61,8 @@ export function renderChart(
   { setString = [], ...options }: HelmOptions & { readonly setString?: readonly string[] | undefined },
   { quiet = false } = {},
 ): readonly ManifestText[] {
-  const { files, unsafe } = listFolder(chart, root)
+  const listing = listFolder(chart, root)
+  const { files } = listing
   noteInputFiles(chart, join(chart, 'templates'), ...files, ...(options.values ?? []))
   const schema = options.allowRemote ? undefined : files.find(hasExternalSchemaReference)
   if (schema !== undefined && !quiet)
@@ -83,8 +84,17 @@ export function renderChart(
     renderedCharts?.set(key, output)
     return splitOutput(chart, output)
   }
+  return withSafeChart(chart, listing, run, { quiet })
+}
+
+/** Calls `run` with the chart's path, or with that of a copy without the unsafe links, because Helm follows every link. */
+export function withSafeChart<T>(
+  chart: string,
+  { files, unsafe }: FolderListing,
+  run: (location: string) => T,
+  { quiet = false } = {},
+): T {
   if (unsafe.length === 0) return run(chart)
-  // Helm follows every link, so it gets a copy without the unsafe ones.
   for (const { path, reason } of unsafe) if (!quiet && basename(path) !== '.git') reportSkipped(path, reason)
   return withTemporaryFolder((copy) => {
     // On Node.js 24, the option `dereference` does not copy the file behind a link.

@@ -77,7 +77,9 @@ export async function evaluateModule(
 async function createLoader(filename: string, { loaders, importFallback }: EvaluationOptions) {
   const { createProjectLoader } = await import('./project-imports.ts')
   const { enableKubectlFiles } = await import('./kubectl-files.ts')
+  const { enableHelm } = await import('../helm/program.ts')
   enableKubectlFiles()
+  enableHelm()
   const virtualModules = {
     xstate: await import('xstate'),
     'kube-orrery': await import('#machines/index'),

@@ -31,7 +31,7 @@ export function withTemporaryFolder<T>(use: (folder: string) => T): T {
 /**
  * Blocks network access in case the audit misses a URL: Git may use no transport, and the HTTP proxy does not exist.
  */
-const OFFLINE_ENVIRONMENT = {
+export const OFFLINE_ENVIRONMENT = {
   GIT_ALLOW_PROTOCOL: 'none',
   HTTP_PROXY: 'http://127.0.0.1:0',
   HTTPS_PROXY: 'http://127.0.0.1:0',
@@ -47,7 +47,7 @@ const KUSTOMIZE_ERROR_PREFIX =
 const PATH_START = /(?:[A-Za-z]:)?(?:[\\/][^\s'":\\/]+){2}/
 
 /** Makes the paths in a tool's message relative, because reports are read on other machines. */
-function toRelativePaths(message: string): string {
+export function toRelativePaths(message: string): string {
   // A space or a quote ends a path, unless it is in the working directory or a folder above it.
   const starts: string[] = []
   for (let folder = process.cwd(); /[\s'"]/.test(folder); folder = dirname(folder))

@@ -5,6 +5,7 @@ import { MessageChannel } from 'node:worker_threads'
 import { Piscina } from 'piscina'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError } from '../errors.ts'
+import { sharePlansWithThreads } from '../helm/plan-folder.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 import type { ThreadTask } from './thread.ts'
 import type { FoundFailure, Job, JobContext, JobExecutor, JobOutcome, ReportProgress } from './types.ts'
@@ -22,6 +23,7 @@ export class ThreadPool implements JobExecutor {
   /** @param minThreads How many threads start at once. The others start when a job waits, and then stay. */
   constructor(threads: number, minThreads = threads) {
     this.concurrency = threads
+    sharePlansWithThreads()
     this.pool = new Piscina({
       filename: join(PACKAGE_ROOT, THREAD_ENTRY_POINT),
       minThreads,

@@ -1,8 +1,10 @@
 /** `kube-orrery` in Node.js, where kubectl command lines can read files. */
+import { enableHelm } from '../helm/program.ts'
 import { enableKubectlFiles } from '../input/kubectl-files.ts'
 import { enableSimulationNotice } from '../real-cluster/simulation-notice.ts'
 
 enableKubectlFiles()
+enableHelm()
 enableSimulationNotice()
 
 export * from '#machines/index'

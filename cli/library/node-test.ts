@@ -5,6 +5,7 @@
  */
 import { test } from 'node:test'
 import { stripVTControlCharacters } from 'node:util'
+import { enableHelm } from '../helm/program.ts'
 import { enableKubectlFiles } from '../input/kubectl-files.ts'
 import { filterText } from '../output/filter.ts'
 import { showLookAheadProgress } from '../output/look-ahead-progress.ts'
@@ -16,6 +17,7 @@ export type { ScenarioTestOptions } from './scenario-test-options.ts'
 
 showLookAheadProgress()
 enableKubectlFiles()
+enableHelm()
 
 /** Numbers duplicate test names. One counter is enough, because Node.js runs each test file in its own process. */
 const makeTestNameUnique = createNameNumbering()

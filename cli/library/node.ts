@@ -11,6 +11,7 @@ import type { RecordedTrace } from '#inspection/trace'
 import { attachManifestSource } from '#manifests/source-position'
 import type { ApiObject } from '#protocol/objects'
 import { Simulation } from '#runtime/simulation/simulation'
+import { enableHelm } from '../helm/program.ts'
 import type { HelmOptions } from '../input/helm.ts'
 import { enableKubectlFiles } from '../input/kubectl-files.ts'
 import { loadManifestPaths } from '../input/manifests.ts'
@@ -29,6 +30,7 @@ export {
 } from '../serve/start-server.ts'
 
 enableKubectlFiles()
+enableHelm()
 enableSimulationNotice()
 
 /**

@@ -140,10 +140,12 @@ process.stdin.resume().on('close', () => {
 
 /** Removes a directory when this thread ends, however it ends. */
 export function removeOnExit(directory: string): void {
-  spawnChild(process.execPath, ['--eval', REMOVE_DIRECTORY_SCRIPT, directory], {
+  const remover = spawnChild(process.execPath, ['--eval', REMOVE_DIRECTORY_SCRIPT, directory], {
     env: {},
     windowsHide: true,
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
   })
+  // The remover waits for this thread, which therefore must not wait for it.
+  remover.unref()
 }

@@ -10,6 +10,7 @@ import { timeOrderedDriver } from '#runtime/drivers/time-ordered'
 import { getErrorMessage } from '#runtime/error-message'
 import { RECORDING_VERSION, type ReplayBreakpoint, replayRecording as replay } from '#runtime/record'
 import { InvalidInputError } from '../errors.ts'
+import { adoptRecordedPlans } from '../helm/plan-store.ts'
 import { readTextFile } from '../input/manifests.ts'
 import { registerUntrustedText } from '../output/filter.ts'
 import type { RunRecording } from './recording-setup.ts'
@@ -66,6 +67,7 @@ export function readRecording(text: string): RunRecording {
     if (recording === null || !isComplete(recording))
       throw new InvalidReplayTokenError('not a complete recording; use one from orrery run, test or check')
     registerUntrustedText([recording.setting, recording.operations, recording.failure?.name])
+    adoptRecordedPlans(recording.operations)
     return recording
   } catch (error) {
     if (error instanceof SyntaxError)

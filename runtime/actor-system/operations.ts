@@ -91,6 +91,8 @@ export type ExternalOperation =
   | { readonly op: 'skip'; readonly toMs: number }
   /** A caption for those who observe the run. It has no effect. */
   | { readonly op: 'note'; readonly text: string; readonly target: NoteTarget }
+  /** JSON data that the recording keeps for the code that drives the run. It has no effect, and is not observed. */
+  | { readonly op: 'attach'; readonly topic: string; readonly value: unknown }
 
 /** An external operation and the point in the run at which it was applied. */
 export interface RecordedExternalOperation {
@@ -150,6 +152,7 @@ export function applyExternalOperation(state: ActorSystemState, operation: Exter
       return { boot: powerOnHost(state, requireHost(state, operation.host)) }
     case 'fault':
     case 'note':
+    case 'attach':
       return {}
     case 'skip':
       skipTo(state, operation.toMs)
@@ -177,6 +180,7 @@ type FaultOperation = Exclude<
       | 'fault'
       | 'skip'
       | 'note'
+      | 'attach'
   }
 >
 

@@ -35,6 +35,9 @@ test('only the modules for filtered and private files write output files', () =>
   ).toEqual([
     // A temporary copy of the package.
     'cli/commands/init.ts',
+    // Helm's plans and its kubeconfig, in temporary folders of mode 0700.
+    'cli/helm/plan-store.ts',
+    'cli/helm/thread.ts',
     // Temporary input for Helm and kustomize, in folders of mode 0700.
     'cli/input/base.ts',
     'cli/input/gitops/charts.ts',
@@ -64,7 +67,10 @@ test('a module that changes the file system checks the links in its paths, unles
   )
   const checked = findUsers(/\b(resolveOutputPath|createOutputFolder)\(/)
   expect(writers.filter((file) => !checked.includes(file))).toEqual([
-    // These write only below a folder from `mkdtemp`.
+    // These write only below a temporary folder with a random name.
+    'cli/helm/plan-folder.ts',
+    'cli/helm/plan-store.ts',
+    'cli/helm/thread.ts',
     'cli/input/base.ts',
     'cli/input/helm-capabilities.ts',
     'cli/input/helm.ts',
@@ -72,7 +78,7 @@ test('a module that changes the file system checks the links in its paths, unles
     'cli/input/run-tool.ts',
     // It only observes reads.
     'cli/inspector/input-watcher.ts',
-    // These too write only below a folder from `mkdtemp`.
+    // These write only below a folder from `mkdtemp`.
     'cli/operator/process-group.ts',
     'cli/operator/relay-thread.ts',
     // The bundle of the package's own code, in a source checkout.

@@ -7,6 +7,7 @@
 import { expect } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import type { TestModelOptions } from '#testing/model/test-model'
+import { enableHelm } from '../../helm/program.ts'
 import { enableKubectlFiles } from '../../input/kubectl-files.ts'
 import { showLookAheadProgress } from '../../output/look-ahead-progress.ts'
 import { enableSimulationNotice } from '../../real-cluster/simulation-notice.ts'
@@ -37,6 +38,7 @@ export const testModel = <M extends AnyStateMachine, S>(options: TestModelOption
 expect.extend(withFilteredMessages(matchers))
 showLookAheadProgress()
 enableKubectlFiles()
+enableHelm()
 enableSimulationNotice()
 
 declare module 'vitest' {

@@ -2,8 +2,18 @@
  * The user's own Helm, which plans every release. The simulator imitates nothing about values or templates. See
  * docs/decisions/0052-helm-plans-and-the-simulator-acts.md.
  */
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
+import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import type { ActorSystem } from '#runtime/actor-system'
 import { UsageError } from '#runtime/options/usage-error'
-import type { Cluster } from '../cluster.ts'
+
+/** The part of `Cluster` that Helm's view needs. */
+export interface HelmCluster {
+  readonly system: ActorSystem
+  readonly options: ResolvedClusterOptions
+  readonly reader: ObjectReader
+  readonly real: object | undefined
+}
 
 /** How a call of Helm has ended. */
 export interface HelmOutput {
@@ -18,12 +28,12 @@ export interface HelmProgram {
   /**
    * Runs Helm against a read-only view of the cluster, while virtual time stands still. The call changes nothing, and
    * works while the control plane is down. Its output is reused for an equal call, so that a template's random values are
-   * the same in every run of a test.
+   * the same in every run of a test. A release in JSON lacks `info.first_deployed` and `info.last_deployed`.
    *
    * @param args The arguments after `helm`, such as those of a dry run, `template` or `history`, with `--namespace`.
    * @throws {UsageError} When an argument would make Helm use the network, another cluster or another store.
    */
-  read(cluster: Cluster, args: readonly string[]): HelmOutput
+  read(cluster: HelmCluster, args: readonly string[]): HelmOutput
 }
 
 let installed: HelmProgram | undefined

@@ -1,0 +1,197 @@
+/**
+ * Decides what may reach the real Helm. The arguments are written anew from the parsed ones, so Helm cannot read them
+ * differently. No flag that is listed here selects a server, credentials, a repository or a program to run.
+ */
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { getOwnProperty } from '#base/collections/own-property'
+import { UsageError } from '#runtime/options/usage-error'
+import { isFile, toRelativePath } from '../input/confine.ts'
+import { isChart } from '../input/helm.ts'
+
+export interface HelmCommand {
+  readonly verb: string
+  /** Each is `--name` or `--name=value`. */
+  readonly flags: readonly string[]
+  /** The operands before the chart. */
+  readonly operands: readonly string[]
+  /** The path of the chart, if the verb renders one. */
+  readonly chart: string | undefined
+  /** The files that `--values` and `--set-file` name. They need not exist. */
+  readonly files: readonly string[]
+}
+
+interface VerbSyntax {
+  readonly switches: readonly string[]
+  readonly valueFlags: readonly string[]
+  readonly shorthands: Readonly<Record<string, string>>
+}
+
+const RENDERING: VerbSyntax = {
+  switches: [
+    'dry-run',
+    'install',
+    'replace',
+    'create-namespace',
+    'no-hooks',
+    'take-ownership',
+    'force-conflicts',
+    'devel',
+    'reuse-values',
+    'reset-values',
+    'reset-then-reuse-values',
+    'include-crds',
+    'skip-crds',
+    'skip-tests',
+    'is-upgrade',
+    'validate',
+    'skip-schema-validation',
+    'disable-openapi-validation',
+    'render-subchart-notes',
+    'hide-notes',
+  ],
+  valueFlags: [
+    'namespace',
+    'output',
+    'values',
+    'set',
+    'set-string',
+    'set-json',
+    'set-literal',
+    'set-file',
+    'description',
+    'labels',
+    'version',
+    'kube-version',
+    'api-versions',
+    'show-only',
+  ],
+  shorthands: {
+    n: 'namespace',
+    o: 'output',
+    f: 'values',
+    i: 'install',
+    l: 'labels',
+    a: 'api-versions',
+    s: 'show-only',
+  },
+}
+const LISTING: VerbSyntax = {
+  switches: [
+    'all',
+    'all-namespaces',
+    'date',
+    'reverse',
+    'short',
+    'no-headers',
+    'deployed',
+    'failed',
+    'pending',
+    'superseded',
+    'uninstalled',
+    'uninstalling',
+  ],
+  valueFlags: ['namespace', 'output', 'filter', 'selector', 'max', 'offset', 'time-format'],
+  shorthands: {
+    n: 'namespace',
+    o: 'output',
+    a: 'all',
+    A: 'all-namespaces',
+    d: 'date',
+    r: 'reverse',
+    q: 'short',
+    f: 'filter',
+    l: 'selector',
+    m: 'max',
+  },
+}
+const READING: VerbSyntax = {
+  switches: ['all', 'show-desc', 'show-resources'],
+  valueFlags: ['namespace', 'output', 'revision', 'max', 'template'],
+  shorthands: { n: 'namespace', o: 'output', a: 'all' },
+}
+const VERBS: Readonly<Record<string, VerbSyntax>> = {
+  install: RENDERING,
+  upgrade: RENDERING,
+  template: RENDERING,
+  list: LISTING,
+  ls: LISTING,
+  status: READING,
+  history: READING,
+  hist: READING,
+  get: READING,
+}
+
+/** One letter is a drive on Windows. */
+const URL_SCHEME = /^\s*[a-z][a-z\d+.-]+:/i
+/** One `key=path` of `--set-file`. Helm's escapes and lists are left out of the path, which they would disguise. */
+const FILE_ASSIGNMENT = /(?:\\.|[^\\=,])+=([^\\,{]+)(?:,|$)/gsy
+
+/** @throws {UsageError} When an argument could make Helm use the network, another cluster or another store. */
+export function parseHelmCommand([verb = '', ...args]: readonly string[]): HelmCommand {
+  const syntax = getOwnProperty(VERBS, verb)
+  if (syntax === undefined) throw new UsageError(`helm ${verb} is refused: the real Helm only plans and reads here`)
+  if (args.some((arg) => arg.includes('\0')))
+    throw new UsageError(`helm ${verb}: an argument contains a null character`)
+  const { flags, operands } = parseArguments(verb, syntax, args)
+  if (syntax !== RENDERING) return { verb, flags, operands, chart: undefined, files: [] }
+  if (verb !== 'template' && !flags.includes('--dry-run=server'))
+    throw new UsageError(`helm ${verb} is refused without --dry-run=server: the real Helm only plans and reads here`)
+  const chart = requireLocalChart(operands.at(-1) ?? '')
+  return { verb, flags, operands: operands.slice(0, -1), chart, files: flags.flatMap(listLocalFiles) }
+}
+
+function parseArguments(verb: string, syntax: VerbSyntax, args: readonly string[]) {
+  const flags: string[] = []
+  const operands: string[] = []
+  const rest = [...args]
+  for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
+    if (arg === '--') continue
+    if (!arg.startsWith('-')) {
+      operands.push(arg)
+      continue
+    }
+    const [, spelling = arg, attached] = /^(--[^=]+|-.)(?:=|(?=.)|$)((?<==).*|.+)?$/s.exec(arg) ?? []
+    const name = getOwnProperty(syntax.shorthands, spelling.slice(1)) ?? spelling.slice(2)
+    const takesValue = syntax.valueFlags.includes(name)
+    if (!takesValue && !syntax.switches.includes(name))
+      throw new UsageError(
+        `helm ${verb} ${spelling} is refused: Helm may use only local files and the simulated cluster. Remove the flag.`,
+      )
+    const value = takesValue ? (attached ?? rest.shift()) : attached
+    if (takesValue && value === undefined) throw new UsageError(`helm ${verb} ${spelling} needs a value`)
+    flags.push(value === undefined ? `--${name}` : `--${name}=${value}`)
+  }
+  return { flags, operands }
+}
+
+/** A URL is not quoted, because it may hold credentials. */
+function requireLocalChart(chart: string): string {
+  const advice = 'Charts must be local: download one with "helm pull", and pass its path.'
+  if (URL_SCHEME.test(chart)) throw new UsageError(`helm: the chart is a URL. ${advice}`)
+  if (!existsSync(chart) || !isChart(chart))
+    throw new UsageError(`helm: "${chart}" is neither a folder with a Chart.yaml nor a .tgz file. ${advice}`)
+  // The path is part of a plan's key, which must be the same in another checkout.
+  return toRelativePath(resolve(chart))
+}
+
+/** Lists the files that a flag makes Helm read. */
+function listLocalFiles(flag: string): string[] {
+  const [, name, value = ''] = /^--(values|set-file)=(.*)$/s.exec(flag) ?? []
+  if (name === undefined) return []
+  const refuse = (problem: string) => new UsageError(`helm: --${name} ${problem}. Pass the path of a local file.`)
+  let paths = value.split(',')
+  if (name === 'set-file') {
+    const assignments = [...value.matchAll(FILE_ASSIGNMENT)]
+    if (assignments.map(([text]) => text).join('') !== value)
+      throw refuse('needs KEY=PATH, without "\\" or "{" in PATH')
+    paths = assignments.map(([, path = '']) => path)
+  }
+  for (const path of paths) {
+    if (URL_SCHEME.test(path)) throw refuse('names a URL')
+    // Helm reads `--values` as CSV.
+    if (/["\r\n]/.test(path)) throw refuse('has a quote or a line break')
+    if (path.trim() === '-' || (existsSync(path) && !isFile(path))) throw refuse(`names "${path}", which is not a file`)
+  }
+  return paths
+}

@@ -1,0 +1,108 @@
+/** Runs the user's Helm so that it can reach nothing but the view. See docs/SECURITY.md. */
+import { spawnSync } from 'node:child_process'
+import { devNull } from 'node:os'
+import { join } from 'node:path'
+import { performance } from 'node:perf_hooks'
+import type { HelmOutput } from '#cluster/helm/program'
+import type { HttpResponse } from '#control-plane/kube-apiserver/http'
+import { UsageError } from '#runtime/options/usage-error'
+import { BlockingWorker } from '../blocking-worker.ts'
+import { OFFLINE_ENVIRONMENT, toRelativePaths, withTemporaryFolder } from '../input/run-tool.ts'
+import { HELM_TIMEOUT_MS, type HelmThreadCommand, type HelmThreadEvent, type ViewRequest } from './protocol.ts'
+
+/** The thread kills Helm at the timeout, and reports that within this time. */
+const TIMEOUT_GRACE_MS = 10_000
+/** Other variables stay, because a version manager's `helm` may need them. Templates cannot read any. */
+const REMOVED_VARIABLE = /^(HELM_|KUBE|POD_NAMESPACE$)|_PROXY$/i
+
+interface HelmVersion {
+  readonly major: 3 | 4
+  /** Such as `v4.2.0+g3e5ed4b`. */
+  readonly text: string
+}
+
+const versionsByPath = new Map<string | undefined, HelmVersion>()
+let thread: BlockingWorker<HelmThreadCommand, HelmThreadEvent> | undefined
+
+/** @param folder An empty folder, which takes the place of the user's plugins, repositories and registries. */
+function createEnvironment(folder: string): NodeJS.ProcessEnv {
+  const inherited = Object.entries(process.env).filter(([name]) => !REMOVED_VARIABLE.test(name))
+  return {
+    ...Object.fromEntries(inherited),
+    ...OFFLINE_ENVIRONMENT,
+    HELM_CACHE_HOME: folder,
+    HELM_CONFIG_HOME: folder,
+    HELM_DATA_HOME: folder,
+    KUBECONFIG: join(folder, 'kubeconfig'),
+    // Nothing can be written there. Helm discards cached discovery anyway, and would sync each file that it caches.
+    KUBECACHEDIR: devNull,
+    NO_COLOR: '1',
+    TZ: 'UTC',
+  }
+}
+
+/** @throws {UsageError} When Helm is not installed, or is neither version 3 nor 4. */
+export function getHelmVersion(): HelmVersion {
+  const path = process.env['PATH']
+  const version = versionsByPath.get(path) ?? readHelmVersion()
+  versionsByPath.set(path, version)
+  return version
+}
+
+function readHelmVersion(): HelmVersion {
+  const { error, stdout } = withTemporaryFolder((folder) =>
+    spawnSync('helm', ['version', '--short'], {
+      env: createEnvironment(folder),
+      encoding: 'utf8',
+      timeout: HELM_TIMEOUT_MS,
+      killSignal: 'SIGKILL',
+    }),
+  )
+  const advice = 'Install Helm 3 or 4 (https://helm.sh), or apply the rendered manifests.'
+  if (error !== undefined) {
+    const isMissing = 'code' in error && error.code === 'ENOENT'
+    const problem = isMissing ? 'is not on the PATH' : `cannot be run (${error.message})`
+    throw new UsageError(`helm needs the program helm, which plans each release, but that ${problem}. ${advice}`)
+  }
+  const text = stdout.trim()
+  if (text.startsWith('v3.')) return { major: 3, text }
+  if (text.startsWith('v4.')) return { major: 4, text }
+  throw new UsageError(`the helm on the PATH reports the version ${JSON.stringify(text)}. ${advice}`)
+}
+
+/**
+ * Blocks until Helm has ended, and answers its requests meanwhile. The thread is reused, and ends with this one.
+ *
+ * @throws {UsageError} When Helm cannot be started, or is killed.
+ */
+export function runHelm(args: readonly string[], answer: (request: ViewRequest) => HttpResponse): HelmOutput {
+  thread ??= new BlockingWorker('cli/helm/thread')
+  const current = thread
+  return withTemporaryFolder((folder) => {
+    const env = createEnvironment(folder)
+    current.send({ type: 'run', args, env, kubeconfig: env['KUBECONFIG'] as string })
+    try {
+      const output = serveUntilExit(current, answer)
+      return { ...output, stderr: toRelativePaths(output.stderr) }
+    } catch (error) {
+      // The thread's later messages would be taken for those of the next call.
+      current.terminate()
+      thread = undefined
+      throw error
+    }
+  })
+}
+
+function serveUntilExit(
+  worker: NonNullable<typeof thread>,
+  answer: (request: ViewRequest) => HttpResponse,
+): HelmOutput {
+  const deadlineMs = performance.now() + HELM_TIMEOUT_MS + TIMEOUT_GRACE_MS
+  while (performance.now() < deadlineMs) {
+    const event = worker.receive(deadlineMs - performance.now())
+    if (event?.type === 'exited') return event.output
+    if (event?.type === 'error') throw new UsageError(`the program helm gave no result: ${event.message}`)
+    if (event?.type === 'request') worker.send({ type: 'respond', id: event.id, response: answer(event.request) })
+  }
+  throw new Error('the thread that runs Helm is silent')
+}

@@ -1,0 +1,104 @@
+/** Lets the user's Helm plan against a simulated cluster. See docs/decisions/0052-helm-plans-and-the-simulator-acts.md. */
+import { hash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { join, relative, resolve, sep } from 'node:path'
+import { type HelmCluster, type HelmOutput, setHelmProgram } from '#cluster/helm/program'
+import { createRefusal } from '#cluster/real/support'
+import { withoutReportingReads } from '#runtime/reads'
+import { hasExternalSchemaReference } from '../input/chart-schemas.ts'
+import { type FolderListing, isFile, listFolder, reportSkipped } from '../input/confine.ts'
+import { withSafeChart } from '../input/helm.ts'
+import { noteInputFiles } from '../input/input-files.ts'
+import { type Fingerprint, fingerprintResponse, matchesAnswer, toAnswer } from './answers.ts'
+import { type HelmCommand, parseHelmCommand } from './command.ts'
+import { findOrCreatePlan, listRecordedPlans, type Plan, toPlanOperation } from './plan-store.ts'
+import { getHelmVersion, runHelm } from './process.ts'
+import type { ViewRequest } from './protocol.ts'
+import { answerViewRequest } from './view.ts'
+
+/** Lets tests call `helm`. Every entry point for Node.js calls this. Nothing is started until the first command. */
+export function enableHelm(): void {
+  setHelmProgram({
+    getMajorVersion: () => getHelmVersion().major,
+    read: (cluster, args) => withoutReportingReads(() => read(cluster, args)),
+  })
+}
+
+function read(cluster: HelmCluster, args: readonly string[]): HelmOutput {
+  if (cluster.real !== undefined) throw createRefusal('helm')
+  const { system } = cluster
+  const command = parseHelmCommand(args)
+  const listing = listInputFiles(command)
+  const isRendering = command.chart !== undefined
+  // Only a recording can count the uses, and a run without one is never repeated.
+  if (!system.hasRecording) return execute(command, listing, (request) => answerViewRequest(cluster, request))
+
+  const digest = digestCommand(command, listing)
+  const use = listRecordedPlans(system.recordedOperations).filter((plan) => plan.command === digest).length
+  const key = { command: digest, use }
+  const fingerprints = new Map<string, Fingerprint>()
+  const getFingerprint = (request: ViewRequest): Fingerprint => {
+    const id = toRequestId(request)
+    const fingerprint =
+      fingerprints.get(id) ?? fingerprintResponse(request, answerViewRequest(cluster, request), isRendering)
+    fingerprints.set(id, fingerprint)
+    return fingerprint
+  }
+  const matches = ({ answers }: Plan) => answers.every((answer) => matchesAnswer(answer, getFingerprint(answer)))
+  const plan = findOrCreatePlan(key, matches, () => {
+    const requests = new Map<string, ViewRequest>()
+    const output = execute(command, listing, (request) => {
+      requests.set(toRequestId(request), request)
+      return answerViewRequest(cluster, request)
+    })
+    const answers = [...requests.values()].map((request) => toAnswer(request, getFingerprint(request), output))
+    return { ...key, answers, output }
+  })
+  // The other verbs have no random output, and a condition may call them any number of times.
+  if (isRendering) system.operate(toPlanOperation(plan))
+  return plan.output
+}
+
+const toRequestId = ({ path, accept }: ViewRequest): string => `${path} ${accept}`
+
+/** Notes all files of a command as inputs, and returns those of its chart. */
+function listInputFiles({ chart, files }: HelmCommand): FolderListing {
+  if (chart === undefined) return { files: [], unsafe: [] }
+  const listing = listFolder(chart, chart)
+  noteInputFiles(chart, join(chart, 'templates'), ...listing.files, ...files)
+  return listing
+}
+
+function digestCommand({ verb, flags, operands, chart = '', files }: HelmCommand, listing: FolderListing): string {
+  const digestFile = (file: string) => (isFile(file) ? hash('sha256', readFileSync(file)) : null)
+  // A recording may be replayed in another checkout, where only the paths differ.
+  const toPortablePath = (path: string, base = '.') => relative(base, path).replaceAll(sep, '/')
+  const portableFlags = flags.map((flag) => {
+    if (!/^--(values|set-file)=/.test(flag)) return flag
+    return files.reduce((text, file) => text.replace(file, () => toPortablePath(file)), flag)
+  })
+  const chartFiles = listing.files.map((file) => `${toPortablePath(file, chart)} ${digestFile(file)}`).sort()
+  const parts = [getHelmVersion().text, verb, portableFlags, operands, chartFiles, files.map(digestFile)]
+  return hash('sha256', JSON.stringify(parts))
+}
+
+function execute(command: HelmCommand, listing: FolderListing, answer: Parameters<typeof runHelm>[1]): HelmOutput {
+  const { verb, operands, chart } = command
+  // Helm looks for the subcommand of `get` only before `--`. No operand starts with a dash.
+  if (chart === undefined) return runHelm([verb, ...operands, ...command.flags], answer)
+  // Helm would load the OpenAPI documents only to learn that the server validates fields itself.
+  const flags = [...command.flags, '--disable-openapi-validation']
+  const schema = listing.files.find(hasExternalSchemaReference)
+  if (schema !== undefined) {
+    reportSkipped(schema, 'values are not validated, because a schema refers to another document')
+    flags.push('--skip-schema-validation')
+  }
+  const output = withSafeChart(chart, listing, (location) =>
+    runHelm([verb, ...flags, '--', ...operands, resolve(location)], answer),
+  )
+  return { ...output, stdout: removeDeploymentTimes(output.stdout) }
+}
+
+/** The times of a release in JSON come from the wall clock, or from the run that happened to make the plan. */
+const removeDeploymentTimes = (stdout: string): string =>
+  stdout.replace(/(?<=^\{"name":"[^"]*","info":\{)("(first|last)_deployed":"[^"]*",)+/, '')
