@@ -19,7 +19,7 @@ import {
   type RecordedExternalOperation,
 } from './actor-system/operations.ts'
 import type { EventQueueItem } from './actor-system/queue-item.ts'
-import { assertOutsideMachine } from './actor-system/reentry.ts'
+import { assertMayAct } from './actor-system/reentry.ts'
 import {
   type ActorIncarnation,
   type ActorSystemOptions,
@@ -287,7 +287,7 @@ export class ActorSystem {
    * @throws {Error} When the operation is invalid. It is then not recorded.
    */
   operate(operation: ExternalOperation): number {
-    assertOutsideMachine()
+    assertMayAct()
     if (operation.op === 'note') return this.recordNote(operation)
     if (!this.isInFaultScheduler) this.observers.beforeOperation.emit(operation)
     const { count: after, steps, now: at } = this.state
@@ -414,7 +414,7 @@ export class ActorSystem {
    * @param afterStep Called after each step, for example to skip idle time.
    */
   run(untilMs: number, afterStep?: () => void): void {
-    assertOutsideMachine()
+    assertMayAct()
     for (let due = this.due; due !== undefined && due <= untilMs; due = this.due) {
       this.step()
       afterStep?.()

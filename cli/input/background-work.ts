@@ -16,6 +16,11 @@ export async function runAsProcess(command: () => Promise<void>): Promise<void> 
   exit()
 }
 
+/** From now on, the user's code prints to stderr. Unlike silence, that also covers what it prints after an `await`. */
+export function keepStdoutForCommand(): void {
+  if (ownsProcess) reserveStdout()
+}
+
 /** From now on, the user's code prints to stderr, cannot end the process, and gets a warning for uncaught errors. */
 export function containBackgroundWork(describeError: (error: unknown) => string): void {
   if (!ownsProcess) return

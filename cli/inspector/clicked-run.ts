@@ -1,6 +1,6 @@
 /** A run of a model that waits after its last step, until the user clicks another event or ends the path. */
 import type { Cluster } from '#cluster/cluster'
-import { UsageError } from '#runtime/options/usage-error'
+import { RunAbandonedError } from '#testing/engine/errors'
 import { runTaskAsync } from '#testing/engine/task'
 import type { PlannedPath, PlannedStep } from '#testing/model/path'
 import type { PathOutcome } from '#testing/model/path-run'
@@ -9,15 +9,6 @@ import type { LoggedStep } from '#testing/model/step-log'
 import type { ParsedModelTest } from '#testing/model/test-options'
 import { describeModelStep } from '../test/model-run.ts'
 import type { StepTracer } from './step-tracer.ts'
-
-/** Like any `UsageError`, it ends a run without a look-ahead or a verdict, and `teardown` follows. */
-export class RunAbandonedError extends UsageError {
-  override name = 'RunAbandonedError'
-
-  constructor() {
-    super('the run was stopped')
-  }
-}
 
 export class ClickedRun implements PathController {
   readonly tracer: StepTracer

@@ -1,7 +1,7 @@
 /** Makes sure that each system of a model is torn down once, even if its run hangs or the process is stopped. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { RunAbandonedError } from '#testing/engine/errors'
 import type { ParsedModelTest } from '#testing/model/test-options'
-import { RunAbandonedError } from './clicked-run.ts'
 
 /** How long to wait for a `setup` or a `teardown` that is under way. */
 const GRACE_PERIOD_MS = 30_000
@@ -35,7 +35,7 @@ export class OpenSystems {
 
   /** Calls `teardown` at once for the systems that have not had it. */
   async tearDownAll(): Promise<void> {
-    await Promise.all([...this.systems].map((system) => this.track(this.tearDown(system))))
+    await Promise.all([...this.systems].map(async (system) => this.track(this.tearDown(system))))
   }
 
   /** Tears down all systems, and refuses further ones. */
@@ -63,11 +63,13 @@ export class OpenSystems {
     return system
   }
 
-  private async tearDown(system: unknown): Promise<void> {
-    if (this.systems.delete(system)) await this.original.teardown?.(system)
+  /** This is async only if the model's `teardown` is, because an async model does not run again without an action. */
+  private tearDown(system: unknown): unknown {
+    if (!this.systems.delete(system)) return undefined
+    return this.original.teardown?.(system)
   }
 
-  private track<T>(call: Promise<T>): Promise<T> {
+  private track<T>(call: T): T {
     this.lastCall = Promise.allSettled([this.lastCall, call]).then(() => undefined)
     return call
   }

@@ -7,13 +7,13 @@ import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { listNoteCaptions } from '#inspection/notes'
 import type { ClusterTrace } from '#inspection/trace'
 import { formatVirtualTime } from '#runtime/options/duration'
-import { withoutConsoleOutput } from '#testing/engine/silence'
 import { judge, type RunResult } from '#testing/engine/verdict'
 import { followNamedEvents } from '#testing/model/next-steps'
 import { formatPath, listEventKeys } from '#testing/model/path'
 import { judgePathResults, ModelRunner } from '#testing/model/run-model'
 import { planModelTest } from '#testing/model/test-plan'
 import { InvalidInputError } from '../errors.ts'
+import { keepStdoutForCommand } from '../input/background-work.ts'
 import { type Config, type ConfigFlag, getConfiguredProfile, withConfig } from '../input/config.ts'
 import { type InputFlags, type ManifestInput, readTextFile } from '../input/manifests.ts'
 import { requireRecordedPrograms } from '../input/programs.ts'
@@ -115,7 +115,8 @@ export function runModelPath({ file, name, model }: LoadedModel, events: readonl
     const runner = new ModelRunner(plan)
     const path = events && followNamedEvents(plan, events)
     // Standard output is for the picture or the answer.
-    const outcome = await withoutConsoleOutput(() => {
+    keepStdoutForCommand()
+    const outcome = await runner.silently(() => {
       if (path !== undefined) return withModelTimeout(plan.test, runner.showPath(path), path.length)
       return withModelTimeout(plan.test, runner.showDefaultPath(), plan.paths.flat().length)
     })

@@ -4,7 +4,6 @@ import { relative } from 'node:path'
 import type { Fault } from '#faults/kinds'
 import { explainFailure } from '#testing/engine/explain'
 import type { JobBatch } from '#testing/engine/jobs'
-import { withoutConsoleOutput } from '#testing/engine/silence'
 import type { Task } from '#testing/engine/task'
 import { formatPath, getPathKey, listEventKeys, type PlannedPath } from '#testing/model/path'
 import { planModelPoints } from '#testing/model/path-faults'
@@ -137,7 +136,7 @@ export function createModelJobs(overrides: ModelOverrides, { model, name, file }
     })
     const result = { ...verdict, failures, token: failures[0]?.token }
     if (!needsRun || result.token !== undefined) return result
-    const shown = failed ?? (await withoutConsoleOutput(() => runner.showDefaultPath()))
+    const shown = failed ?? (await runner.silently(() => runner.showDefaultPath()))
     const modelRun = describeModelRun(runner, shown)
     return shown.cluster ? { ...result, token: createToken(shown, modelRun) } : { ...result, modelRun }
   }

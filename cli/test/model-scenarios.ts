@@ -3,7 +3,7 @@
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { UsageError } from '#runtime/options/usage-error'
-import { runTaskSync, toTaskFunction } from '#testing/engine/task'
+import { inspectTask, isPromiseLike, runTaskSync, toTaskFunction } from '#testing/engine/task'
 import { createRequirement, type Warning } from '#testing/engine/verdict'
 import type { ModelCoverage } from '#testing/graph/coverage'
 import { formatPath } from '#testing/model/path'
@@ -37,7 +37,7 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
   if (gaps.length > 0) throw new UsageError(gaps.map(({ message }) => message).join('\n'))
   if (test.overlap)
     throw new UsageError('overlap needs virtual time, but an operator runs in real time. Remove the option.')
-  const cluster = runTaskSync(forkAfterSetup(test, 'operator'), rejectPromise)
+  const cluster = runTaskSync(inspectTask(forkAfterSetup(test, 'operator'), rejectPromise))
   return paths.map((path, i) => ({
     name: `${test.machine.id}: ${formatPath(path)}`,
     options: cluster.options,
@@ -50,7 +50,7 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
         return system
       }
       const run = (search: RunScenarioOptions) => {
-        const outcome = runTaskSync(runPath({ ...test, setup }, path, { search }), rejectPromise)
+        const outcome = runTaskSync(inspectTask(runPath({ ...test, setup }, path, { search }), rejectPromise))
         return { ...addWarnings(outcome, i === 0 ? warnings : []), cluster: outcome.cluster as Cluster }
       }
       return createClusterUnderTest(cluster, toTaskFunction(run), ignoredFields)
@@ -60,9 +60,8 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
 
 /** @throws {UsageError} When `result` is a promise. */
 function rejectPromise(result: unknown): void {
-  const promise = result as Partial<PromiseLike<unknown>> | undefined
-  if (typeof promise?.then !== 'function') return
-  promise.then(undefined, () => undefined)
+  if (!isPromiseLike(result)) return
+  result.then(undefined, () => undefined)
   throw new UsageError('with an operator, the setup, actions, assertions and teardown of a model must not be async')
 }
 

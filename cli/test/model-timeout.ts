@@ -1,4 +1,6 @@
-/** Applies a model's `timeoutMs` where no test runner does. */
+/** Applies a model's `timeoutMs` in real time, which the runner of its paths cannot read. */
+import { RunEndedError } from '#testing/engine/errors'
+import { isPromiseLike } from '#testing/engine/task'
 import { DEFAULT_STEP_TIMEOUT_MS } from '#testing/model/test-model'
 import type { ParsedModelTest } from '#testing/model/test-options'
 
@@ -22,7 +24,7 @@ export async function withModelTimeout<T>(
   fail = throwError,
 ): Promise<T> {
   const limitMs = timeoutMs * stepCount
-  if (limitMs === 0) return value
+  if (limitMs === 0 || !isPromiseLike(value)) return value
   let timer: NodeJS.Timeout | undefined
   let idleMs = 0
   const expired = new Promise<void>((resolve) => {
@@ -38,3 +40,9 @@ export async function withModelTimeout<T>(
     clearRealInterval(timer)
   }
 }
+
+/** Awaits a result of the model's code. A timeout ends only its own run, which is inconclusive, and so is not shrunk. */
+export const awaitWithinTimeout = (test: ParsedModelTest, result: unknown): Promise<unknown> =>
+  withModelTimeout(test, result, 1, (message) => {
+    throw new RunEndedError('inconclusive', { kind: 'coverage', property: 'timeoutMs', message })
+  })

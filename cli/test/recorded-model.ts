@@ -29,7 +29,7 @@ export interface RecordedModelPath {
 }
 
 /** @throws {InvalidInputError} When `file` lacks the model or the path, or the model's own code is faulty. */
-export function replayModelPath(recorded: RecordedModelPath, file: string) {
+export function replayModelPath(recorded: RecordedModelPath, file: string, { isSilent = false } = {}) {
   return runModelCode(file, async () => {
     const { plan, hasHooks } = await findModel(recorded, file)
     const path = followEvents(
@@ -43,7 +43,8 @@ export function replayModelPath(recorded: RecordedModelPath, file: string) {
         `the model "${recorded.name}" no longer accepts the recorded event ${refused}. Run the test again.`,
       )
     const runner = new ModelRunner(plan)
-    const { verdict, outcome } = await runner.replayPath(path, recorded.faults)
+    const replay = () => runner.replayPath(path, recorded.faults)
+    const { verdict, outcome } = await (isSilent ? runner.silently(replay) : replay())
     if (outcome.cluster === undefined) throw new Error(`the model "${recorded.name}" has no simulated cluster`)
     return { verdict, cluster: outcome.cluster, runner, outcome, hasHooks }
   })

@@ -22,6 +22,7 @@ import type { CheckScenarioOptions } from '#testing/search/seeds'
 import type { ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
 import { InvalidInputError } from '../errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
+import { keepStdoutForCommand } from '../input/background-work.ts'
 import { type Config, containsCode, overrideOptions, restoreConfigCode } from '../input/config.ts'
 import type { ManifestInput } from '../input/manifests.ts'
 import {
@@ -234,7 +235,8 @@ export async function createClusterForReplay(
     }
     if (setting.model !== undefined && typeof file === 'string') {
       const { model } = setting
-      const { options, system } = (await withoutConsoleOutput(() => replayModelPath(model, file))).cluster
+      keepStdoutForCommand()
+      const { options, system } = (await replayModelPath(model, file, { isSilent: true })).cluster
       requireRecordedPrograms(programs)
       const cluster = createCluster(options)
       cluster.system.copyMachinesFrom(system)

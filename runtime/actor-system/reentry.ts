@@ -4,9 +4,17 @@ import { ActorUsageError } from '../options/usage-error.ts'
 import { isInsideStep } from './with-delivery.ts'
 
 let lastRefusal: ActorUsageError | undefined
+let isReadOnly = false
 
-/** @throws {ActorUsageError} While a machine of any actor system is computing a step. Observers run after that. */
-export function assertOutsideMachine(): void {
+/**
+ * @throws {ActorUsageError} While a machine of any actor system is computing a step, and inside `runReadOnly`. Observers
+ *   run after a step.
+ */
+export function assertMayAct(): void {
+  if (isReadOnly) {
+    lastRefusal = new ActorUsageError('code that only observes a run gave a command, injected a fault or advanced time')
+    throw lastRefusal
+  }
   if (!isInsideStep()) return
   const { self } = currentEventDeliveryMetadata
   lastRefusal = new ActorUsageError(
@@ -26,4 +34,15 @@ export function rethrowRefusal<T>(step: () => T): T {
     if (lastRefusal === earlier) throw error
   }
   throw lastRefusal
+}
+
+/** Calls `observe`, which may only read. @throws {ActorUsageError} When it has tried to act or to advance time. */
+export function runReadOnly<T>(observe: () => T): T {
+  const wasReadOnly = isReadOnly
+  isReadOnly = true
+  try {
+    return rethrowRefusal(observe)
+  } finally {
+    isReadOnly = wasReadOnly
+  }
 }

@@ -26,8 +26,9 @@ export type { ClusterMatchers }
  * and its message gives the steps, the seed, a replay command and an inspector report in `orrery-results/`. An
  * inconclusive verdict fails a case too. See docs/guides/model-based-testing.md.
  *
- * @throws {UsageError} When an option is invalid, an event has no action, a state has neither a condition nor an
- *   assertion, or the model is unbounded.
+ * An invalid model gets one case, which fails with a `UsageError`: an option is invalid, an event has no action, a state
+ * has neither a condition nor an assertion, or the model is unbounded.
+ *
  * @example
  * testModel(createRolloutModel())
  */

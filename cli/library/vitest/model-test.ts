@@ -1,6 +1,7 @@
 /** Models as vitest cases. It does not import vitest, because `kube-orrery/testing` uses it in Node.js too. */
 import type { TestContext } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
+import { ModelRunner } from '#testing/model/run-model'
 import {
   MAX_TIMEOUT_MS,
   type ModelReporter,
@@ -11,6 +12,7 @@ import { planModelTest } from '#testing/model/test-plan'
 import { filterError } from '../../output/filter.ts'
 import { createRealModelRunner } from '../../real-cluster/run-model.ts'
 import { findSessionOfEnvironment } from '../../real-cluster/session.ts'
+import { awaitWithinTimeout } from '../../test/model-timeout.ts'
 import { filterTestErrors } from './filter.ts'
 import type { AssertModelVerdict } from './model-report.ts'
 
@@ -22,16 +24,21 @@ export function testModelWithReports<M extends AnyStateMachine, S>(options: Test
     onTestFailed?.(filterTestErrors)
     // The import is lazy, because it loads much of the CLI, which other users of `kube-orrery/testing` do not need.
     const { createModelAssertion } = await import('./model-report.ts')
-    assertModelVerdict ??= createModelAssertion(options.machine)
     try {
-      await assertModelVerdict(await judge(), task)
+      const judged = await judge()
+      assertModelVerdict ??= createModelAssertion(options.machine)
+      await assertModelVerdict(judged, task)
     } catch (error) {
       throw onTestFailed === undefined ? filterError(error) : error
     }
   }
   const session = findSessionOfEnvironment()
-  if (session === undefined) return registerModelCases(options, report)
-  const runner = createRealModelRunner(planModelTest(options), session)
-  // The framework's timeout would count the real time of the waits, so the runner applies `timeoutMs` itself.
-  registerModelCases({ ...options, timeoutMs: MAX_TIMEOUT_MS }, report, runner)
+  const createRunner = (): ModelRunner => {
+    const plan = planModelTest(options)
+    if (session !== undefined) return createRealModelRunner(plan, session)
+    return new ModelRunner(plan, { awaitResult: (result) => awaitWithinTimeout(plan.test, result) })
+  }
+  // The runner applies `timeoutMs` itself. The framework's timeout would leave a hung path in the way of the later ones,
+  // and would count the waits of a real cluster.
+  registerModelCases({ ...options, timeoutMs: MAX_TIMEOUT_MS }, report, createRunner)
 }

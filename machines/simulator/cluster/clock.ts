@@ -2,7 +2,7 @@
 
 import type { ActorSystem } from '#runtime/actor-system'
 import { Emitter } from '#runtime/actor-system/observers'
-import { assertOutsideMachine } from '#runtime/actor-system/reentry'
+import { assertMayAct } from '#runtime/actor-system/reentry'
 import { isEvaluatingCondition, pauseScriptReads } from '#runtime/reads'
 
 /** The interval between observations while there are no API writes. Actors can change state without writing. */
@@ -208,7 +208,7 @@ export class ClusterClock {
   }
 
   run(durationMs: number): void {
-    assertOutsideMachine()
+    assertMayAct()
     const endMs = this.presentMs + durationMs
     const resumeReads = pauseScriptReads()
     try {
@@ -242,7 +242,7 @@ export class ClusterClock {
    * @returns False if the limit was reached or no event is left.
    */
   advance(isDone: (deadlineMs: number) => boolean, options: AdvanceOptions = {}): boolean {
-    assertOutsideMachine()
+    assertMayAct()
     const resumeReads = pauseScriptReads()
     try {
       while (!this.advanceOnce(isDone, options)) if (!this.awaitLateWork()) return false

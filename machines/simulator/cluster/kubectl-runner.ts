@@ -30,6 +30,7 @@ import {
 } from '#protocol/kubectl'
 import type { Pod } from '#protocol/objects'
 import type { ExternalOperation } from '#runtime/actor-system'
+import { assertMayAct } from '#runtime/actor-system/reentry'
 import { type Address, type CallLostEvent, describeActor, MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
 import { rejectUnmodelled, type WaitTarget } from './checked-waits.ts'
 import { type AdminRequest, planRequestRepeat, type RepeatPlan } from './command-effects.ts'
@@ -341,6 +342,8 @@ export class KubectlRunner {
 
   /** Starts a command without waiting for it. Returns an id for `getResult`. */
   start(command: KubectlCommand, awaitsRetry = false): number {
+    // A refused command must not use up an ID, on which the addresses of later commands depend.
+    assertMayAct()
     // The output filter must also know the Secrets that are rejected, or sent as a dry run.
     for (const secret of listSentSecrets(command)) notifyStorageWriteListeners(secret)
     const commandId = ++this.commandCount

@@ -127,10 +127,12 @@ test('a cluster in another field than "cluster" is reported', async () => {
   expect(verdict.warnings).toMatchObject([{ message: expect.stringContaining('field "k8s"') }])
 })
 
-test('the CLI warns about what the chosen paths of a model leave untested', () => {
-  const scenarios = listPathScenarios({ ...createModel(), paths: [[]] })
+test('the CLI warns of a transition that no path of a model takes', () => {
+  const machine = createMachine({ on: { go: [{ guard: () => false, actions: 'never' }, { actions: 'always' }] } })
+  const model = { machine, setup: () => booted.fork(), events: { go() {} }, states: { '*': () => true }, lookAhead: 0 }
+  const scenarios = listPathScenarios(model)
   const results = scenarios.map((each) => runTaskSync(each.createSystemUnderTest(() => undefined).run({})).result)
-  expect(judge(results).warnings).toContainEqual(expect.objectContaining({ id: 'untested-states' }))
+  expect(judge(results).warnings).toContainEqual(expect.objectContaining({ id: 'untaken-transitions' }))
 })
 
 test.each([

@@ -34,7 +34,7 @@ const runs = (image: string) => (cluster: Cluster) =>
 const toPaths = (...paths: string[]) => paths.map((path) => path.split(' ').map((type) => ({ type })))
 /** No test uses all profiles, and some choose their paths, so those warnings are left out. */
 const listWarnings = ({ warnings }: ModelVerdict) =>
-  warnings.filter(({ property }) => !/^(paths|transitions|profile)/.test(property))
+  warnings.filter(({ property }) => !/^(transitions|profile)/.test(property))
 const summarize = (verdict: ModelVerdict) => [verdict.status, ...listWarnings(verdict).map(({ property }) => property)]
 const listFailedEvents = ({ failures }: ModelVerdict) =>
   failures.map(({ events }) => events.map(({ type }) => type).join(' '))
@@ -93,7 +93,7 @@ describe('every run has its own system', () => {
   })
 })
 
-test('a failure on a tour shrinks to the events that it needs, and the rest of the tour is reported', async () => {
+test('a failure on a tour shrinks to the events that it needs', async () => {
   const names = [...'abcdefgh']
   const states = Object.fromEntries(names.map((name) => [name, { on: { back: 'home' } }]))
   const home = { on: Object.fromEntries(names.map((name) => [name, name])) }
@@ -105,7 +105,6 @@ test('a failure on a tour shrinks to the events that it needs, and the rest of t
     warnings: { 'unseen-step': 'off' },
   })
   expect(listFailedEvents(verdict)).toEqual(['c back g'])
-  expect(verdict.warnings).toMatchObject([{ property: 'steps not run', details: ['back in "g"', 'back in "h"'] }])
 })
 
 describe('a state that a tour leaves in time', () => {
@@ -123,7 +122,11 @@ describe('a state that a tour leaves in time', () => {
     ['crash-20m', {}, ['late crash']],
     ['crash-3m', { lookAhead: 0 }, []],
     ['crash-3m', { paths: 'random', count: 1, length: 1, allowUnreached: ['rollBack'] }, []],
-    ['crash-3m', { states: { old: runs('old'), new: { condition: runs('crash-3m'), stableFor: '1m' } } }, []],
+    [
+      'crash-3m',
+      { states: { old: runs('old'), new: { condition: runs('crash-3m'), stableFor: '1m' } } },
+      ['late crash'],
+    ],
   ])('with the image %s and %j warns of %j', async (image, options, warnings) => {
     expect(summarize(await runModel({ ...createRelease(image), ...options }))).toEqual(['passed', ...warnings])
   })
@@ -198,10 +201,10 @@ describe('a step whose target holds throughout', () => {
 })
 
 describe('a parent state that is false during a step between its children', () => {
-  const create = (reenter: boolean, serving: NonNullable<Model['states']>[string]): Model => ({
+  const create = (serving: NonNullable<Model['states']>[string]): Model => ({
     machine: createMachine({
       initial: 'serving',
-      states: { serving: { initial: 'v1', states: { v1: { on: { upgrade: { target: 'v2', reenter } } }, v2: {} } } },
+      states: { serving: { initial: 'v1', states: { v1: { on: { upgrade: 'v2' } }, v2: {} } } },
     }),
     setup,
     events: { upgrade: deploy('slow') },
@@ -210,19 +213,12 @@ describe('a parent state that is false during a step between its children', () =
   })
 
   test('warns, with the length of the lapse', async () => {
-    const warnings = listWarnings(await runModel(create(false, isServing)))
-    expect(warnings).toMatchObject([
-      { message: expect.stringMatching(/"serving".* false for [45]\d.*"always".*reenter/) },
-    ])
+    const warnings = listWarnings(await runModel(create(isServing)))
+    expect(warnings).toMatchObject([{ message: expect.stringMatching(/"serving".* false for [45]\d.*"always"/) }])
   })
 
-  test.each([
-    ['the transition reenters', create(true, isServing)],
-    [
-      'its condition tells the snapshots apart',
-      create(false, (cluster, state) => runs(state.matches('serving.v1') ? 'old' : 'slow')(cluster)),
-    ],
-  ])('does not warn if %s', async (_, model) => {
+  test('does not warn if its condition tells the snapshots apart', async () => {
+    const model = create((cluster, state) => runs(state.matches('serving.v1') ? 'old' : 'slow')(cluster))
     expect(summarize(await runModel(model))).toEqual(['passed'])
   })
 })

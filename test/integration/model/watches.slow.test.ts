@@ -10,6 +10,12 @@ booted.kubectl('create configmap note')
 const hasNote = (c: Cluster) => c.exists('configmaps', 'note')
 const options = { setup: () => booted.fork(), events: {}, stableFor: '1s' } as const
 
+function recreateNote(c: Cluster): void {
+  c.kubectl('delete configmap note')
+  c.run('1s')
+  c.kubectl('create configmap note')
+}
+
 test('a hold within the budget of the first ten minutes does not use up the look-ahead', async () => {
   const cluster = booted.fork()
   cluster.spawn(createMachine({ initial: 'a', states: { a: { after: { 18: 'b' } }, b: { after: { 18: 'a' } } } }))
@@ -24,37 +30,21 @@ test.each([
   ['its parent', { root: { restart: '.up' } }, []],
 ])('a transition of %s that an eventless one follows', async (_, on: { up?: object; root?: object }, expected) => {
   const up = { initial: 'choosing', on: { ...on.up }, states: { choosing: { always: 'chosen' }, chosen: {} } }
-  const restart = (c: Cluster): void => {
-    c.kubectl('delete configmap note')
-    c.run('1s')
-    c.kubectl('create configmap note')
-  }
   const machine = createMachine({ initial: 'up', on: { ...on.root }, states: { up } })
   const { warnings } = await runModel({
     ...options,
     machine,
-    events: { restart },
+    events: { restart: recreateNote },
     states: { up: hasNote },
     lookAhead: 0,
   })
   expect(warnings.map(({ property }) => property)).toEqual(expected)
 })
 
-test('a condition that takes time has lapsed even if its next evaluation succeeds', async () => {
-  const { warnings } = await runModel({
-    ...options,
-    machine: createMachine({ initial: 'up', states: { up: { on: { restart: {} } } } }),
-    setup: () => ({ cluster: booted.fork(), failuresLeft: 0 }),
-    events: {
-      restart(system) {
-        system.failuresLeft = 1
-        system.cluster.run('3s')
-      },
-    },
-    states: { up: (system) => system.cluster.kubectl('get configmap note') !== '' && system.failuresLeft-- <= 0 },
-    lookAhead: 0,
-  })
-  expect(warnings).toMatchObject([{ property: 'lapse of up during restart' }])
+test.each([{}, 'up', { target: 'up', reenter: true }])('the transition %j lets a state lapse', async (restart) => {
+  const machine = createMachine({ initial: 'up', states: { up: { on: { restart } } } })
+  const model = { ...options, machine, events: { restart: recreateNote }, states: { up: hasNote }, lookAhead: 0 }
+  expect(await runModel(model)).toMatchObject({ status: 'passed', warnings: [] })
 })
 
 test.each([

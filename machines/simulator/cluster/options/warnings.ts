@@ -148,7 +148,7 @@ export const WARNINGS = {
   },
   'state-lapse': {
     group: 'Models',
-    meaning: 'The condition of a state was false during a step that does not leave that state.',
+    meaning: 'The condition of a state was false during a step between its children, or during an ignored event.',
     cure: 'To fail on that, add the condition to `always`.',
     subject: STATE,
   },
@@ -163,20 +163,10 @@ export const WARNINGS = {
     meaning: 'No path sends an event that a guard refuses, so a system that accepts it passes.',
     cure: 'Set `sendIgnoredEvents: true`. If the guards only keep the model finite, turn the warning off.',
   },
-  'untested-states': {
-    group: 'Models',
-    meaning: 'The paths that you chose leave states or events out.',
-    cure: 'Add a path, or list them in `allowUnreached`.',
-  },
   'untaken-transitions': {
     group: 'Models',
     meaning: 'No path takes a transition between two states that the paths reach.',
     cure: 'Add a payload that satisfies its guard, or list its event in `allowUnreached`.',
-  },
-  'steps-not-run': {
-    group: 'Models',
-    meaning: 'Some steps were not checked, because their paths had ended at an earlier step that did not pass.',
-    cure: 'Fix the earlier step.',
   },
   'missed-state': {
     group: 'Models',

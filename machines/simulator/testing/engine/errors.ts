@@ -29,6 +29,15 @@ export class RunEndedError extends Error {
   }
 }
 
+/** Ends a run whose result nobody needs any more. Like any `UsageError`, it leaves no look-ahead and no verdict. */
+export class RunAbandonedError extends UsageError {
+  override name = 'RunAbandonedError'
+
+  constructor() {
+    super('the run was stopped')
+  }
+}
+
 const AUTHORING_ERRORS = [UsageError, UnsupportedActorError, InvalidManifestError, ReferenceError]
 
 /**

@@ -65,12 +65,17 @@ export class TestRun {
   readonly names: NameTracker
   /** @internal */
   readonly generatedFaults: GeneratedFaults
+  /**
+   * How far the run looks ahead even without an `always`, unless `lookAhead` is shorter.
+   *
+   * @internal
+   */
+  minLookAheadMs = 0
   private readonly monitors: readonly Monitor[]
   private readonly verifiers = new Set<() => void>()
   private readonly cleanups: (() => void)[] = []
   private scriptReads: ScriptReads | undefined
   private lookAheadStartMs: number | undefined
-  private monitoredLookAheadMs = 0
   private spentOnRequeues: Spending | undefined
   private ending: { readonly error: unknown } | undefined
 
@@ -218,15 +223,14 @@ export class TestRun {
   }
 
   /**
-   * Like `monitor`, until `durationMs` into the look-ahead. The run then looks that far ahead even without an `always`.
+   * Like `monitor`, until `minLookAheadMs` into the look-ahead.
    *
    * @internal
    */
-  monitorLookAhead(durationMs: number, observe: () => void): void {
-    this.monitoredLookAheadMs = durationMs
+  monitorMinimumLookAhead(observe: () => void, isDue: () => boolean): void {
     this.monitor(() => {
-      if (this.cluster.clock.now <= (this.lookAheadStartMs ?? Infinity) + durationMs) observe()
-    })
+      if (this.cluster.clock.now <= (this.lookAheadStartMs ?? Infinity) + this.minLookAheadMs) observe()
+    }, isDue)
   }
 
   /** Calls each function that `monitor` has registered. A change outside the cluster triggers no observer. */
@@ -307,7 +311,7 @@ export class TestRun {
       if (this.options.scope !== 'matcher') finishRealTraffic(cluster)
       return
     }
-    const minMs = this.monitoredLookAheadMs
+    const minMs = this.minLookAheadMs
     const { hasActiveAlways } = this.conditions
     const limit = this.options.lookAhead
     const isTurnedOff = limit !== undefined && toMilliseconds(limit) === 0

@@ -7,9 +7,6 @@ interface Stream {
 
 /** A browser has no `process`. */
 const host = globalThis as { console?: object | undefined; process?: { stdout?: Stream; stderr?: Stream } }
-/** The number of actions in progress. Asynchronous ones may end in any order. */
-let depth = 0
-let restorers: readonly (() => void)[] = []
 
 /** The methods are ordinary properties, so that a test can still replace them, as `vi.spyOn` does. */
 function createSilentConsole(console: object | undefined): object {
@@ -34,39 +31,29 @@ function replace<T, K extends keyof T>(target: T, key: K, value: T[K]): () => vo
   }
 }
 
-/** Starts to discard output, and returns a function that ends it. */
-function silence(): () => void {
-  if (depth++ === 0) {
-    const streams = [host.process?.stdout, host.process?.stderr].filter((stream) => stream !== undefined)
-    restorers = [
-      replace(host, 'console', createSilentConsole(host.console)),
-      ...streams.map((stream) => replace(stream, 'write', discardWrite)),
-    ]
-  }
-  return () => {
-    if (--depth === 0) for (const undo of restorers) undo()
-  }
-}
-
-/** Discards all output to the console, stdout and stderr until `action` returns, or until its promise settles. */
+/**
+ * Discards all output to the console, stdout and stderr until `action` returns. It does not wait for a promise, because
+ * other code, such as the reporter of a test runner, may write meanwhile.
+ */
 export function withoutConsoleOutput<T>(action: () => T): T {
-  const restore = silence()
-  let result: T | undefined
+  const streams = [host.process?.stdout, host.process?.stderr].filter((stream) => stream !== undefined)
+  const restorers = [
+    replace(host, 'console', createSilentConsole(host.console)),
+    ...streams.map((stream) => replace(stream, 'write', discardWrite)),
+  ]
   try {
-    result = action()
-    return result
+    return action()
   } finally {
-    if (result instanceof Promise) result.then(restore, restore)
-    else restore()
+    for (const restore of restorers) restore()
   }
 }
 
-/** Like `withoutConsoleOutput`, for a task. */
+/** Like `withoutConsoleOutput`, for each stretch of a task from one `yield` to the next. */
 export function* silenceTask<T>(task: Task<T>): Task<T> {
-  const restore = silence()
-  try {
-    return yield* task
-  } finally {
-    restore()
+  const iterator: Iterator<unknown, T, unknown> = {
+    next: (value) => withoutConsoleOutput(() => task.next(value)),
+    throw: (error) => withoutConsoleOutput(() => task.throw(error)),
+    return: (value) => withoutConsoleOutput(() => task.return(value as T)),
   }
+  return yield* { [Symbol.iterator]: () => iterator }
 }

@@ -22,23 +22,33 @@ export function toTaskFunction<Args extends unknown[], T>(
   }
 }
 
+export const isPromiseLike = (value: unknown): value is PromiseLike<unknown> =>
+  typeof (value as Partial<PromiseLike<unknown>> | undefined)?.then === 'function'
+
 /**
- * Runs a task that yields no promises.
- *
- * @param inspect Called with each yielded value. It can throw, to reject a promise that the user's code has returned.
+ * Calls `inspect` with each value that a task yields. It can throw, to reject a promise that the user's code has returned.
  * The error is thrown inside the task, so its `finally` blocks run.
  */
-export function runTaskSync<T>(task: Task<T>, inspect?: (value: unknown) => void): T {
+export function* inspectTask<T>(task: Task<T>, inspect: (value: unknown) => void): Task<T> {
   let next = task.next()
   while (!next.done) {
+    let result: unknown
     try {
-      inspect?.(next.value)
+      inspect(next.value)
+      result = yield next.value
     } catch (error) {
       next = task.throw(error)
       continue
     }
-    next = task.next(next.value)
+    next = task.next(result)
   }
+  return next.value
+}
+
+/** Runs a task that yields no promises. */
+export function runTaskSync<T>(task: Task<T>): T {
+  let next = task.next()
+  while (!next.done) next = task.next(next.value)
   return next.value
 }
 

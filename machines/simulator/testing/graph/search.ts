@@ -2,7 +2,7 @@
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import { getErrorMessage } from '#runtime/error-message'
 import { createEventKeys, fingerprintValue } from './identity.ts'
-import { listHandledEventTypes, type ModelNode, type Stimulus, stepMachine } from './step.ts'
+import { isWildcard, listHandledEventTypes, type ModelNode, type Stimulus, stepMachine } from './step.ts'
 
 /** The options of `@xstate/graph` that change which snapshots and events a traversal visits. */
 export interface GraphOptions<Snapshot = AnyMachineSnapshot, Event = EventObject> {
@@ -69,12 +69,13 @@ export function listRuntimeStimuli({ pending, stimulus: { delivery: last } }: Mo
   })
 }
 
-/** Creates a `{ type }` event for each handled event type without a sample. XState's own events are excluded. */
+/** Creates a `{ type }` event for each handled event type without a sample. Wildcards and XState's own events are excluded. */
 export const listEventsWithoutPayload = (
   snapshot: AnyMachineSnapshot,
   samples: readonly EventObject[],
 ): EventObject[] =>
   [...listHandledEventTypes(snapshot)]
+    .filter((type) => !isWildcard(type))
     .filter((type) => !/^xstate\.(after|done\.state)\./.test(type) && !samples.some((sample) => sample.type === type))
     .map((type) => ({ type }))
 

@@ -185,6 +185,13 @@ function createRecordingScope() {
 export const listHandledEventTypes = ({ _nodes }: AnyMachineSnapshot): Set<string> =>
   new Set(_nodes.flatMap((state) => [...state.transitions.keys()]))
 
+/** Whether an event descriptor, such as `*` or `mouse.*`, stands for many types of event, and is none itself. */
+export const isWildcard = (descriptor: string): boolean => descriptor === '*' || descriptor.endsWith('.*')
+
 /** Returns whether an event descriptor, which may end in a wildcard, matches an event type. */
 export const matchesEventType = (descriptor: string, type: string): boolean =>
-  descriptor === type || (descriptor.endsWith('*') && type.startsWith(descriptor.slice(0, -1)))
+  descriptor === type || (isWildcard(descriptor) && `${type}.`.startsWith(descriptor.slice(0, -1)))
+
+/** Whether an active state has a transition for this type of event, whatever its guard. */
+export const handlesEventType = (snapshot: AnyMachineSnapshot, type: string): boolean =>
+  [...listHandledEventTypes(snapshot)].some((descriptor) => matchesEventType(descriptor, type))

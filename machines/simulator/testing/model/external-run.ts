@@ -8,7 +8,7 @@ import { ConditionInterpreter } from '../engine/condition-interpreter.ts'
 import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
 import { describeTimeout } from '../engine/goal.ts'
 import { describeFailedAssertion, NEVER_TRUE_REMARK } from '../engine/properties.ts'
-import type { Task } from '../engine/task.ts'
+import { type Task, waitFor } from '../engine/task.ts'
 import {
   createDiagnostic,
   createRunResult,
@@ -21,7 +21,6 @@ import {
 } from '../engine/verdict.ts'
 import { getLastStep, isTimerEvent, type PlannedPath } from './path.ts'
 import { listConditions, type PathOutcome, type PathRun, type StateCondition } from './path-run.ts'
-import { getStepClaims } from './step-claims.ts'
 import { StepLog } from './step-log.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
@@ -88,10 +87,10 @@ export class ExternalRun implements PathRun {
     }
   }
 
-  async verify(): Promise<void> {
+  *verify(): Task {
     for (const invariant of this.invariants) {
       const { name, attempt, wasTrue } = invariant
-      const { value, error } = await attempt()
+      const { value, error } = yield* waitFor(attempt())
       const details = error === undefined ? [] : [describeFailedAssertion(error)]
       if (value === false)
         throw new RunEndedError('failed', { ...createInvariantDiagnostic(name, 'violated'), details })
@@ -101,30 +100,21 @@ export class ExternalRun implements PathRun {
     }
   }
 
-  async beginStep(path: PlannedPath): Promise<boolean> {
+  beginStep(path: PlannedPath): boolean {
     const { test } = this
     const step = getLastStep(path)
-    const from = path.at(-2)
     if (isTimerEvent(step.event) && !Object.hasOwn(test.events, step.event.type))
       throw new UsageError(
         `events: add an action for "${step.event.type}". Only on a simulated cluster does a timer need none.`,
       )
-    // A system in real time is never run again without an action, so nothing is suspected there.
-    if (from === undefined || this.clock !== undefined || !getStepClaims(test.machine, from, step).isChange) return true
-    for (const condition of listConditions(test, this.system, step.state)) {
-      // Outside its state, a condition may ask for something that does not exist.
-      const attempt = await this.attempt(condition).catch(() => undefined)
-      if (attempt?.value !== true) return true
-    }
-    this.log.noteUnseen('action')
     return true
   }
 
-  async awaitState(path: PlannedPath): Promise<boolean> {
+  *awaitState(path: PlannedPath): Task<boolean> {
     const conditions = listConditions(this.test, this.system, getLastStep(path).state)
     this.conditions += conditions.length
-    if (this.clock === undefined) await this.requireNow(conditions)
-    else await this.poll(conditions, this.clock)
+    if (this.clock === undefined) yield* this.requireNow(conditions)
+    else yield* this.poll(conditions, this.clock)
     return true
   }
 
@@ -146,14 +136,15 @@ export class ExternalRun implements PathRun {
         ...(error instanceof RunEndedError ? error.diagnostic : describeAssertion(error)),
         atMs: Math.round((this.clock?.now() ?? 0) - this.startMs),
       })
-    const failures = this.hasEnded ? [describe()] : []
+    const isInconclusive = error instanceof RunEndedError && error.outcome === 'inconclusive'
+    const ending = this.hasEnded && { [isInconclusive ? 'inconclusive' : 'failures']: [describe()] }
     const requirements = this.invariants.map(({ name, wasTrue }): Requirement => {
       const diagnostic = createDiagnostic(createInvariantDiagnostic(name, NEVER_TRUE_REMARK))
       return { id: `always: ${name}`, ...(!wasTrue && { unmet: { outcome: 'inconclusive', diagnostic } }) }
     })
     const warningLevels = this.test.warnings
     const result = createRunResult({
-      failures,
+      ...ending,
       warnings,
       warningLevels,
       requirements,
@@ -163,29 +154,29 @@ export class ExternalRun implements PathRun {
     return { result, error, systemKind: this.clock ? 'real-time' : 'untimed' }
   }
 
-  private attempt({ key, evaluate }: StateCondition): Promise<Attempt> {
-    return new ConditionInterpreter(this, 'eventually', key).attemptAsync(evaluate)
+  private *attempt({ key, evaluate }: StateCondition): Task<Attempt> {
+    return yield* waitFor(new ConditionInterpreter(this, 'eventually', key).attemptAsync(evaluate))
   }
 
-  private async requireNow(conditions: readonly StateCondition[]): Promise<void> {
+  private *requireNow(conditions: readonly StateCondition[]): Task {
     if (conditions.some(({ wait }) => wait.within || wait.stableFor)) this.warn(NO_CLOCK_WARNING)
     for (const condition of conditions) {
       const { key } = condition
-      const attempt = await this.attempt(condition)
+      const attempt = yield* this.attempt(condition)
       if (attempt.value !== true)
         throw createStateError(key, `states: the condition for "${key}" is not true`, describeLastAttempt(attempt))
     }
   }
 
   /** Polls until the conditions have been true together, and each has then stayed true for its stability window. */
-  private async poll(conditions: readonly StateCondition[], clock: ModelClock): Promise<void> {
+  private *poll(conditions: readonly StateCondition[], clock: ModelClock): Task {
     const startMs = clock.now()
     const waits = conditions.map((condition) => new PolledWait(condition, clock, startMs))
     let open = waits
     let togetherSinceMs: number | undefined
     for (;;) {
-      await this.verify()
-      for (const wait of open) await wait.poll(() => this.attempt(wait.condition))
+      yield* this.verify()
+      for (const wait of open) yield* wait.poll(() => this.attempt(wait.condition))
       if (open.some(({ hasLapsed }) => hasLapsed)) {
         togetherSinceMs = undefined
         open = waits
@@ -197,7 +188,7 @@ export class ExternalRun implements PathRun {
       }
       if (open.length === 0) return
       this.onPoll?.()
-      await clock.sleep(Math.min(...open.map((wait) => wait.computePauseMs())))
+      yield clock.sleep(Math.min(...open.map((wait) => wait.computePauseMs())))
     }
   }
 }
@@ -231,10 +222,10 @@ class PolledWait {
   }
 
   /** @throws {RunEndedError} When the condition is false at its limit, or has become true after it. */
-  async poll(call: () => Promise<Attempt>): Promise<void> {
+  *poll(call: () => Task<Attempt>): Task {
     const { timer, deadlineMs } = this
     timer.start()
-    const attempt = await call()
+    const attempt = yield* call()
     timer.stop()
     const isTrue = attempt.value === true
     if (!isTrue && timer.endMs >= deadlineMs) throw this.createTimeoutError(describeLastAttempt(attempt))

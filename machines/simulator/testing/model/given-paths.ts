@@ -3,7 +3,7 @@ import type { AnyMachineSnapshot, EventObject } from 'xstate'
 import { createEventKeys, formatValue } from '../graph/identity.ts'
 import { startMachine } from '../graph/machine-model.ts'
 import { listRuntimeStimuli, type SearchSettings } from '../graph/search.ts'
-import { listHandledEventTypes, type ModelNode } from '../graph/step.ts'
+import { handlesEventType, listHandledEventTypes, type ModelNode } from '../graph/step.ts'
 import { LazyModel } from './lazy-model.ts'
 import { formatModelEvent, formatSnapshot, type PathSource, type PlannedStep, removeRepeatedPaths } from './path.ts'
 
@@ -49,7 +49,7 @@ export function followGivenPaths(
     for (const { event, state } of steps) {
       const from = path.at(-1) as PlannedStep
       // A path may have an event that a guard refuses, to test that the event changes nothing.
-      const edge = send(from, event, allowsUnhandled || listHandledEventTypes(from.state).has(event.type))
+      const edge = send(from, event, allowsUnhandled || handlesEventType(from.state, event.type))
       const problem = edge ? findStateMismatch(edge.state, state) : describeRejectedEvent(settings, from.state, event)
       if (problem !== undefined)
         reject(`paths[${index}], event ${path.length} (${formatModelEvent(event)}): ${problem}`)

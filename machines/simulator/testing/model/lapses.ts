@@ -1,93 +1,129 @@
-/** Watches the conditions of a model's states where they are not required, so that a lapse can cause a warning. */
-import { resolveWait } from '#cluster/waiting'
+/**
+ * Watches the conditions of a model's states where they are not required, so that a lapse can cause a warning. A watch
+ * only reads: the run and its verdict are the same without it.
+ */
+import { ReadLog } from '#cluster-core/queries/read-log'
+import { runReadOnly } from '#runtime/actor-system/reentry'
 import { formatRoundedDuration, formatVirtualTime } from '#runtime/options/duration'
+import { ConditionInterpreter } from '../engine/condition-interpreter.ts'
 import type { GoalRequest } from '../engine/conditions.ts'
-import { Goal } from '../engine/goal.ts'
 import type { TestRun } from '../engine/run.ts'
 import { formatPath, getLastStep, type PlannedPath } from './path.ts'
 
-/** For how long the last state of a path is watched in the look-ahead. */
-const HOLD_MS = 600_000
-/** The pause during that time between the evaluations of a condition that takes time, such as one with a request. */
-const HOLD_POLL_PAUSE_MS = 10_000
-
-/** Measures for how long a condition is false. */
-class LapseWatch {
-  readonly name: string
-  /** When the condition was first false, and what it read then. */
-  first: { readonly atMs: number; readonly reads: readonly string[] } | undefined
-  durationMs = 0
+/** Evaluates a condition without any effect on the run. */
+export class ConditionObserver {
+  readonly reads: ReadLog
   private readonly run: TestRun
-  private readonly goal: Goal
-  private lastFalseMs: number | undefined
+  private readonly evaluate: () => boolean | undefined
+  private isObservable = true
 
-  constructor(run: TestRun, request: GoalRequest) {
-    this.name = request.name
+  constructor(run: TestRun, { name, predicate }: GoalRequest) {
+    const interpreter = new ConditionInterpreter(run, 'eventually', name)
     this.run = run
-    this.goal = new Goal(run, run.names, { ...request, wait: resolveWait(request.name) })
+    this.reads = new ReadLog(run.cluster.reader)
+    this.evaluate = () => interpreter.attempt(() => predicate(run.cluster)).value
   }
 
-  get advancesTime(): boolean {
-    return this.goal.advancesTime
+  /** Whether an actor that the condition has read has taken a step since. */
+  get hasActorChanged(): boolean {
+    return this.isObservable && this.reads.actorReads.hasChanged
   }
 
-  /** Evaluates the condition, and returns its value. See `Goal.sample`. */
-  sample(pauseMs?: number): boolean | undefined {
-    const isTrue = this.trySample(pauseMs)
-    if (isTrue === undefined) return undefined
-    const { now } = this.run.cluster.clock
-    this.durationMs += now - (this.lastFalseMs ?? now)
-    this.lastFalseMs = isTrue ? undefined : now
-    if (!isTrue) this.first ??= { atMs: now, reads: this.goal.condition.describeReads() }
-    return isTrue
-  }
-
-  private trySample(pauseMs: number | undefined): boolean | undefined {
+  /** Returns whether the condition is true, or undefined once it has tried to take time, as a request does. */
+  observe(): boolean | undefined {
+    const { queries, real } = this.run.cluster
+    // On a real cluster, even a query can start a watch, and so take time.
+    if (!this.isObservable || real !== undefined) return undefined
+    // The names that a condition asks for, and whether they are found, count towards the verdict.
+    const { listener } = queries
+    queries.listener = undefined
     try {
-      return this.goal.sample(pauseMs)
-    } catch (error) {
-      if (this.run.hasEnded) throw error
-      // Outside its state, a condition may ask for something that does not exist, such as a kind that the action defines.
-      return false
+      return runReadOnly(() => this.reads.record(this.evaluate)) === true
+    } catch {
+      this.isObservable = false
+      return undefined
+    } finally {
+      queries.listener = listener
     }
   }
 }
 
-/** Watches the conditions of a step's target state from before the step's action. */
+/** When a condition was first false, and what it read then. */
+interface Lapse {
+  readonly atMs: number
+  readonly reads: readonly string[]
+}
+
+/** Watches the condition of a state that is active both before and after a step. */
+class LapseWatch {
+  readonly name: string
+  first: Lapse | undefined
+  durationMs = 0
+  /** Whether the condition tells the two snapshots apart, so that it is meant to be false on the way between them. */
+  dependsOnSnapshot = false
+  private readonly run: TestRun
+  private readonly before: ConditionObserver
+  private readonly after: ConditionObserver
+  private lastFalseMs: number | undefined
+
+  constructor(run: TestRun, before: GoalRequest, after: GoalRequest) {
+    this.name = before.name
+    this.run = run
+    this.before = new ConditionObserver(run, before)
+    this.after = new ConditionObserver(run, after)
+  }
+
+  get hasActorChanged(): boolean {
+    return this.before.hasActorChanged
+  }
+
+  update(): void {
+    if (this.dependsOnSnapshot) return
+    const { now } = this.run.cluster.clock
+    this.durationMs += now - (this.lastFalseMs ?? now)
+    this.lastFalseMs = undefined
+    // The condition gets the next snapshot only once the system has left the previous one.
+    if (this.before.observe() !== false) return
+    const holdsAfter = this.after.observe()
+    this.dependsOnSnapshot = holdsAfter !== false
+    if (this.dependsOnSnapshot) return
+    this.lastFalseMs = now
+    this.first ??= { atMs: now, reads: this.after.reads.describeReads() }
+  }
+}
+
+/** Watches, from before a step's action, the conditions of states that are active both before and after the step. */
 export class StepWatch {
   readonly stop: () => void
   private readonly run: TestRun
-  private readonly targets: readonly LapseWatch[]
-  /** For each state that the step does not leave, its condition with the snapshot from before the step. */
-  private readonly kept = new Map<LapseWatch, LapseWatch>()
-  private isBeforeAction = true
+  private readonly watches: readonly LapseWatch[]
 
-  /** @param keptSources The conditions, in the previous snapshot, of the states that the step does not leave. */
-  constructor(run: TestRun, targets: readonly GoalRequest[], keptSources: readonly GoalRequest[]) {
+  /** @param before The conditions to watch, with the previous snapshot. `after` has them with the next one. */
+  constructor(run: TestRun, before: readonly GoalRequest[], after: readonly GoalRequest[]) {
     this.run = run
-    this.targets = targets.map((request) => new LapseWatch(run, request))
-    for (const target of this.targets) {
-      const source = keptSources.find(({ name }) => name === target.name)
-      if (source !== undefined) this.kept.set(target, new LapseWatch(run, source))
+    this.watches = before.flatMap((source) => {
+      const target = after.find(({ name }) => name === source.name)
+      return target === undefined ? [] : new LapseWatch(run, source, target)
+    })
+    const update = (): void => {
+      for (const watch of this.watches) watch.update()
     }
-    this.stop = run.monitor(() => this.update())
-    this.isBeforeAction = false
+    this.stop = run.monitor(update, () => this.watches.some((watch) => watch.hasActorChanged))
   }
 
-  /** Whether some condition has been false, so that the state's being true says something about the action. */
-  get hasSeenChange(): boolean {
-    return this.targets.some(({ first }) => first !== undefined)
+  get hasSeenLapse(): boolean {
+    return this.watches.some(({ first }) => first !== undefined)
   }
 
-  /** Warns of each state that the last step of `path` does not leave, and that has been false. */
-  reportLapses(path: PlannedPath): void {
+  /** Warns of each of `keptStates` that has been false during the last step of `path`. */
+  reportLapses(path: PlannedPath, keptStates: readonly string[]): void {
     const { event } = getLastStep(path)
-    for (const { name, first, durationMs } of this.kept.keys()) {
-      if (first === undefined) continue
+    for (const { name, first, durationMs, dependsOnSnapshot } of this.watches) {
+      if (first === undefined || dependsOnSnapshot || !keptStates.includes(name)) continue
       const message =
         `"${event.type}" does not leave the state "${name}", but its condition was false for ` +
         `${formatRoundedDuration(durationMs)}, from ${formatVirtualTime(first.atMs)}. ` +
-        `To forbid that, add the condition to "always". If it is expected, declare the transition on "${name}", with reenter: true.`
+        'To fail on that, add the condition to "always".'
       const details = [`Path: ${formatPath(path)}`, ...first.reads]
       this.run.warn({
         id: `state-lapse:${name}`,
@@ -98,37 +134,28 @@ export class StepWatch {
       })
     }
   }
-
-  private update(): void {
-    for (const target of this.targets) {
-      const source = this.kept.get(target)
-      if (source === undefined && this.hasSeenChange) continue
-      if (target.sample() !== false) continue
-      // If an evaluation takes time, two results may differ only because the system has recovered between them.
-      const areComparable = this.isBeforeAction || !target.advancesTime
-      // A condition that tells the two snapshots apart is meant to be false until the action has had its effect.
-      if (areComparable && source?.sample() === true) this.kept.delete(target)
-    }
-  }
 }
 
-/** Watches the conditions of the state in which `path` has ended, until ten minutes into the look-ahead. */
-export function holdLastState(run: TestRun, path: PlannedPath, conditions: readonly GoalRequest[]): void {
-  if (conditions.length === 0) return
-  const watches = conditions.map((request) => new LapseWatch(run, request))
-  const startMs = run.cluster.now
-  run.monitorLookAhead(HOLD_MS, () => {
-    for (const watch of watches) if (watch.first === undefined) watch.sample(HOLD_POLL_PAUSE_MS)
-  })
+/** Watches a condition of the state in which `path` has ended, through the shortest look-ahead of a path. */
+export function watchLastState(run: TestRun, path: PlannedPath, condition: GoalRequest): void {
+  const { name } = condition
+  if (!run.isWarningOn(`short-lived-state:${name}`)) return
+  const { clock } = run.cluster
+  const observer = new ConditionObserver(run, condition)
+  const startMs = clock.now
+  let lapse: Lapse | undefined
+  const update = (): void => {
+    if (lapse !== undefined || observer.observe() !== false) return
+    lapse = { atMs: clock.now, reads: observer.reads.describeReads() }
+  }
+  run.monitorMinimumLookAhead(update, () => observer.hasActorChanged)
   run.onFinish(() => {
-    for (const { name, first } of watches) {
-      if (first === undefined || run.hasEnded) continue
-      const message =
-        `the state "${name}" did not last: with no further event, its condition turned false ` +
-        `${formatRoundedDuration(first.atMs - startMs)} after the path had ended. ` +
-        'If the state is meant to end by itself, give it an "after" transition, or give its condition a stableFor.'
-      const details = [`Path: ${formatPath(path)}`, ...first.reads]
-      run.warn({ id: `short-lived-state:${name}`, property: `hold of ${name}`, atMs: first.atMs, message, details })
-    }
+    if (lapse === undefined || run.hasEnded) return
+    const message =
+      `the state "${name}" did not last: with no further event, its condition turned false ` +
+      `${formatRoundedDuration(lapse.atMs - startMs)} after the path had ended. ` +
+      'If the system is meant to leave the state by itself, the model lacks an "after" transition.'
+    const details = [`Path: ${formatPath(path)}`, ...lapse.reads]
+    run.warn({ id: `short-lived-state:${name}`, property: `hold of ${name}`, atMs: lapse.atMs, message, details })
   })
 }

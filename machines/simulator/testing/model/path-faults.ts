@@ -22,7 +22,7 @@ import { createWriteFaultStrategy, type ExploreFaultsOptions } from '../search/s
 import { createClusterUnderTest } from '../search/systematic/system-under-test.ts'
 import type { PlannedPath } from './path.ts'
 import { findCluster, type PathOutcome } from './path-run.ts'
-import { addPathToDiagnostics, runPath, withSystem } from './run-path.ts'
+import { addPathToDiagnostics, runPath, withTeardown } from './run-path.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
 type SimulatedOutcome = PathOutcome & { readonly cluster: Cluster }
@@ -173,10 +173,9 @@ export class PathSearch {
  * @throws {UsageError} When the system has no simulated cluster.
  */
 export function* forkAfterSetup(test: ParsedModelTest, feature: string): Task<Cluster> {
-  const fork = yield* withSystem(
-    test,
-    toTaskFunction((system) => findCluster(system)?.fork()),
-  )
+  const system = yield test.setup()
+  const forkCluster = toTaskFunction(() => findCluster(system)?.fork())
+  const fork = yield* withTeardown(test, system, forkCluster())
   if (fork !== undefined) return fork
   throw new UsageError(`${feature}: setup must return a simulated cluster, or an object with a "cluster" field`)
 }

@@ -6,7 +6,7 @@ import type { WaitOptions } from '#cluster/waiting'
 import type { Fault } from '#faults/kinds'
 import { withCheckedMatches } from '#runtime/inspect/checked-matches'
 import type { RunNames } from '../engine/names.ts'
-import type { Awaitable, Task } from '../engine/task.ts'
+import type { Task } from '../engine/task.ts'
 import type { RunResult } from '../engine/verdict.ts'
 import type { FaultSite } from '../search/systematic/fault-points.ts'
 import { listActiveKeys, type PlannedPath } from './path.ts'
@@ -24,6 +24,8 @@ export interface PathOutcome {
   /** The exception that ended the run, if any. */
   readonly error: unknown
   readonly systemKind: 'simulated' | 'real-time' | 'untimed'
+  /** Whether the model's code, apart from `setup`, has returned a promise. */
+  readonly isAsync?: boolean
   readonly cluster?: Cluster
   /** The object and actor names that the run used. They are checked for misspellings after all paths have run. */
   readonly names?: RunNames | undefined
@@ -42,11 +44,11 @@ export interface PathRun {
   /** Starts to check the model's `always` conditions. */
   start(): void
   /** Evaluates the `always` conditions now. */
-  verify(): Awaitable<void>
+  verify(): Task
   /** Prepares a step before its action. Returns false if generated faults have made the path overrun a timer. */
-  beginStep(path: PlannedPath): Awaitable<boolean>
+  beginStep(path: PlannedPath): boolean
   /** Waits for the conditions of the step's state. Returns false if the state came and went during a generated fault. */
-  awaitState(path: PlannedPath): Awaitable<boolean>
+  awaitState(path: PlannedPath): Task<boolean>
   /** Lets time pass in place of `awaitState`, because the next event overlaps this step. */
   skipState(durationMs: number): void
   /** Calls one of the model's `assertions`, and returns its result. */

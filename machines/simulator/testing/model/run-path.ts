@@ -1,10 +1,13 @@
 /** The loop that runs a path of a model: in a test, under faults, while shrinking, and for the inspector. */
 import type { Cluster } from '#cluster/cluster'
 import { KubectlError } from '#cluster/kubectl-result'
+import { RealClusterError } from '#cluster/real/connection'
+import { getErrorMessage } from '#runtime/error-message'
 import { withCheckedMatches } from '#runtime/inspect/checked-matches'
 import { UsageError } from '#runtime/options/usage-error'
-import { type Awaitable, type Task, waitFor } from '../engine/task.ts'
-import type { Diagnostic, RunResult } from '../engine/verdict.ts'
+import { isAuthoringError, RunAbandonedError, RunEndedError } from '../engine/errors.ts'
+import { type Awaitable, inspectTask, isPromiseLike, type Task, waitFor } from '../engine/task.ts'
+import { createDiagnostic, type Diagnostic, type RunResult } from '../engine/verdict.ts'
 import { ExternalRun } from './external-run.ts'
 import { explainIgnoredEvent } from './ignored-events.ts'
 import {
@@ -29,8 +32,6 @@ export interface PathController {
 
 export interface PathOptions extends SimulatedRunOptions {
   readonly controller?: PathController
-  /** The index of a step whose action is left out, to find out whether any check notices that. */
-  readonly omittedAction?: number
   /** Called before each step, and at each poll in real time, so that a caller can tell a long run from a hung one. */
   readonly onStepProgress?: (() => void) | undefined
 }
@@ -42,53 +43,120 @@ export interface PathOptions extends SimulatedRunOptions {
  */
 export function* runPath(test: ParsedModelTest, path: PlannedPath, options: PathOptions = {}): Task<PathOutcome> {
   const overlapDelayMs = yield* measureOverlapDelay(test, path)
-  return yield* withSystem(test, function* (system) {
-    const cluster = findCluster(system)
-    const run: PathRun = cluster
-      ? new SimulatedRun(test, system, cluster, path, options)
-      : new ExternalRun(test, system, options.onStepProgress)
-    let taken: PlannedPath = []
-    const steps = [...path]
-    for (const [i, step] of steps.entries()) {
-      options.onStepProgress?.()
-      taken = [...taken, step]
-      run.log.begin(step, { onlyWaits: isTimerEvent(step.event) && !Object.hasOwn(test.events, step.event.type) })
-      try {
-        options.controller?.beforeStep(cluster)
-        if (i === 0) run.start()
-        const interruptedAfterMs = path[i + 1]?.overlap && overlapDelayMs
-        yield* runStep(test, system, run, taken, { hasAction: i !== options.omittedAction, interruptedAfterMs })
-        const logged = run.log.steps[i] as LoggedStep
-        // After a refused command, the system is not in the state from which the later steps start.
-        if (run.hasEnded || logged.status === 'refused') break
-        const added = yield* waitFor(options.controller?.afterStep(taken, logged))
-        if (added !== undefined) steps.push(added)
-      } catch (error) {
-        run.end(error)
-        break
-      }
+  const system = yield test.setup()
+  let isAsync = false
+  const notePromise = (value: unknown): void => {
+    if (!isPromiseLike(value)) return
+    isAsync = true
+    if (options.omission === undefined) return
+    // The promise may wait for the omitted action for ever, or reject when nothing waits for it any more.
+    value.then(undefined, () => undefined)
+    throw new RunAbandonedError()
+  }
+  const steps = runSteps(test, system, path, options, overlapDelayMs)
+  const outcome = yield* inspectTask(withTeardown(test, system, steps, addTeardownError), notePromise)
+  return { ...outcome, isAsync }
+}
+
+function* runSteps(
+  test: ParsedModelTest,
+  system: unknown,
+  path: PlannedPath,
+  options: PathOptions,
+  overlapDelayMs: number,
+): Task<PathOutcome> {
+  const cluster = findCluster(system)
+  const run: PathRun = cluster
+    ? new SimulatedRun(test, system, cluster, path, options)
+    : new ExternalRun(test, system, options.onStepProgress)
+  let taken: PlannedPath = []
+  const steps = [...path]
+  for (const [i, step] of steps.entries()) {
+    options.onStepProgress?.()
+    taken = [...taken, step]
+    run.log.begin(step, { onlyWaits: isTimerEvent(step.event) && !Object.hasOwn(test.events, step.event.type) })
+    try {
+      options.controller?.beforeStep(cluster)
+      if (i === 0) run.start()
+      const interruptedAfterMs = path[i + 1]?.overlap && overlapDelayMs
+      yield* runStep(test, system, run, taken, { hasAction: i !== options.omission?.index, interruptedAfterMs })
+      const logged = run.log.steps[i] as LoggedStep
+      // After a refused command, the system is not in the state from which the later steps start.
+      if (run.hasEnded || logged.status === 'refused') break
+      const added = yield* waitFor(options.controller?.afterStep(taken, logged))
+      if (added !== undefined) steps.push(added)
+    } catch (error) {
+      run.end(error)
+      break
     }
-    return { ...run.finish(taken), path: taken, steps: run.log.steps }
-  })
+  }
+  return { ...run.finish(taken), path: taken, steps: run.log.steps }
 }
 
 /** The clusters that each test has run on. */
 const usedClusters = new WeakMap<Cluster, ParsedModelTest['setup']>()
 
-/** Calls `setup`, then `use`, and in any case `teardown`. */
-export function* withSystem<T>(test: ParsedModelTest, use: (system: unknown) => Task<T>): Task<T> {
-  const system = yield test.setup()
+/**
+ * Runs a task on a system that `setup` has just returned, and in any case calls `teardown`.
+ *
+ * @param onError Combines the task's result with an exception from `teardown`. By default, the exception is thrown.
+ */
+export function* withTeardown<T>(
+  test: ParsedModelTest,
+  system: unknown,
+  task: Task<T>,
+  onError?: (result: T, error: unknown) => T,
+): Task<T> {
+  let result: T
   try {
-    const cluster = findCluster(system)
-    if (cluster !== undefined && usedClusters.get(cluster) === test.setup)
-      throw new UsageError(
-        'setup returned a cluster that an earlier run has changed. Create the cluster in setup, or return base.fork().',
-      )
-    if (cluster !== undefined) usedClusters.set(cluster, test.setup)
-    return yield* use(system)
-  } finally {
-    yield test.teardown?.(system)
+    claimCluster(test, findCluster(system))
+    result = yield* task
+  } catch (error) {
+    try {
+      yield test.teardown?.(system)
+    } catch (teardownError) {
+      if (error instanceof RunAbandonedError) throw teardownError
+      if (error instanceof Error) error.message += `\n${describeLaterTeardownError(teardownError)}`
+    }
+    throw error
   }
+  try {
+    yield test.teardown?.(system)
+    return result
+  } catch (error) {
+    if (onError === undefined) throw error
+    return onError(result, error)
+  }
+}
+
+function claimCluster({ setup }: ParsedModelTest, cluster: Cluster | undefined): void {
+  if (cluster === undefined) return
+  if (usedClusters.get(cluster) === setup)
+    throw new UsageError(
+      'setup returned a cluster that an earlier run has changed. Create the cluster in setup, or return base.fork().',
+    )
+  usedClusters.set(cluster, setup)
+}
+
+const describeLaterTeardownError = (error: unknown): string =>
+  `Afterwards, teardown failed too: ${getErrorMessage(error)}`
+
+/** An exception from `teardown` fails a path that has passed. Otherwise it may be a mere effect, so it comes second. */
+function addTeardownError(outcome: PathOutcome, error: unknown): PathOutcome {
+  const { result } = outcome
+  if (error instanceof RunAbandonedError) throw error
+  for (const list of ['failures', 'inconclusive'] as const) {
+    const [first, ...rest] = result[list]
+    if (first === undefined) continue
+    const details = [...first.details, describeLaterTeardownError(error)]
+    return { ...outcome, result: { ...result, [list]: [{ ...first, details }, ...rest] } }
+  }
+  if (isAuthoringError(error) || error instanceof RealClusterError) throw error
+  const message = `teardown failed: ${getErrorMessage(error)}`
+  const position = { seed: result.seed, atMs: outcome.cluster?.now ?? 0 }
+  const isInconclusive = error instanceof RunEndedError && error.outcome === 'inconclusive'
+  const diagnostic = createDiagnostic({ kind: 'assertion', property: 'teardown', message, ...position })
+  return { ...outcome, error, result: { ...result, [isInconclusive ? 'inconclusive' : 'failures']: [diagnostic] } }
 }
 
 /** Returns how long the overlapping event of a path waits. "Halfway" needs a run that shows the whole time. */
@@ -110,8 +178,8 @@ interface StepOptions {
 function* runStep(test: ParsedModelTest, system: unknown, run: PathRun, path: PlannedPath, options: StepOptions): Task {
   const step = getLastStep(path)
   const state = withCheckedMatches(step.state)
-  yield run.verify()
-  if (!(yield* waitFor(run.beginStep(path)))) return run.log.complete('missed')
+  yield* run.verify()
+  if (!run.beginStep(path)) return run.log.complete('missed')
   try {
     if (options.hasAction) yield test.events[step.event.type]?.(system, step.event, state)
   } catch (error) {
@@ -120,19 +188,19 @@ function* runStep(test: ParsedModelTest, system: unknown, run: PathRun, path: Pl
   }
   if (run.hasEnded) return
   run.log.noteActionEnd()
-  yield run.verify()
+  yield* run.verify()
   if (options.interruptedAfterMs !== undefined) {
     run.skipState(options.interruptedAfterMs)
     return run.log.complete('overlapped')
   }
-  if (!(yield* waitFor(run.awaitState(path)))) return run.log.complete('missed')
+  if (!(yield* run.awaitState(path))) return run.log.complete('missed')
   for (const [key, assertion] of selectActive(test.assertions, state)) {
     if ((yield* run.assert(() => assertion(system, state))) === false)
       throw new UsageError(
         `assertions: "${key}" returned false, but an assertion fails by throwing. A condition belongs in "states".`,
       )
   }
-  yield run.verify()
+  yield* run.verify()
   if (!run.hasEnded) run.log.complete('passed')
 }
 

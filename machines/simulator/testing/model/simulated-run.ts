@@ -5,14 +5,15 @@ import type { Cluster } from '#cluster/cluster'
 import { DEFAULT_WITHIN_MS } from '#cluster/waiting'
 import { acceptsWrites } from '#cluster-core/queries/write-probe'
 import type { GoalRequest } from '../engine/conditions.ts'
+import { RunAbandonedError } from '../engine/errors.ts'
 import type { ClusterPredicate } from '../engine/properties.ts'
 import { TestRun } from '../engine/run.ts'
 import { parseRunOptions } from '../engine/run-options.ts'
-import type { Task } from '../engine/task.ts'
+import { type Task, toTaskFunction } from '../engine/task.ts'
 import type { RunScenarioOptions } from '../scenario/scenario.ts'
 import { observeSites } from '../search/point-plan.ts'
 import type { FaultSite } from '../search/systematic/fault-points.ts'
-import { holdLastState, StepWatch } from './lapses.ts'
+import { StepWatch, watchLastState } from './lapses.ts'
 import { getLastStep, type PlannedPath } from './path.ts'
 import { PathAssertions } from './path-assertions.ts'
 import { listConditions, type PathOutcome, type PathRun } from './path-run.ts'
@@ -27,14 +28,24 @@ const FAULT_LEAD_MS = 100
 const API_PROBE_INTERVAL_MS = 1_000
 /** The extra wait after an API server restart, because custom resources are served later than built-in ones. */
 const API_STARTUP_MS = 10_000
+/** How long time runs on after the last step of a path, even without an `always`. */
+const MIN_LOOK_AHEAD_MS = 600_000
+
+/** Leaves out the action of one step, to find out whether any check notices that. */
+export interface Omission {
+  readonly index: number
+  /** The virtual time at which the steps are abandoned, because they seem to wait for the omitted action. */
+  readonly untilMs: number
+}
 
 export interface SimulatedRunOptions {
   /** Whether the outcome has `sites`. Default false. */
   readonly listsSites?: boolean
   /** The faults and hooks of a fault search, if the run belongs to one. */
   readonly search?: RunScenarioOptions
-  /** Whether the last state is watched in the look-ahead. Default false. */
+  /** Whether the path looks ahead even without an `always`, and its last state is watched meanwhile. Default false. */
   readonly holds?: boolean
+  readonly omission?: Omission
 }
 
 export class SimulatedRun implements PathRun {
@@ -53,6 +64,9 @@ export class SimulatedRun implements PathRun {
   /** Whether the assertions of the present step could come before its action has taken effect. */
   private mayAssertEarly = false
   private hasOverrunTimer = false
+  /** Whether a condition of the present step has been false since its action. */
+  private hasWaited = false
+  private stopTimeLimit: (() => void) | undefined
 
   constructor(
     test: ParsedModelTest,
@@ -85,14 +99,17 @@ export class SimulatedRun implements PathRun {
 
   start(): void {
     const { testRun, system } = this
-    this.options.search?.beforeScript?.(testRun)
+    const { search, omission } = this.options
+    search?.beforeScript?.(testRun)
+    if (omission !== undefined)
+      this.stopTimeLimit = testRun.monitor(() => {
+        if (testRun.cluster.clock.now > omission.untilMs) throw new RunAbandonedError()
+      })
     for (const [name, condition] of Object.entries(this.test.always))
       testRun.conditions.always(name, (() => condition(system)) as ClusterPredicate)
   }
 
-  verify(): void {
-    this.testRun.verify()
-  }
+  readonly verify = toTaskFunction(() => this.testRun.verify())
 
   beginStep(path: PlannedPath): boolean {
     const { test, testRun } = this
@@ -114,10 +131,13 @@ export class SimulatedRun implements PathRun {
     return !this.hasOverrunTimer
   }
 
-  awaitState(path: PlannedPath): boolean {
+  readonly awaitState = toTaskFunction((path: PlannedPath) => this.awaitConditions(path))
+
+  private awaitConditions(path: PlannedPath): boolean {
     const { timedStep, watch } = this
     const goals = this.listGoals(getLastStep(path).state)
     this.awaitFaults()
+    this.hasWaited = false
     const hasDefaultWindow = goals.some(({ options }) => options?.stableFor === undefined)
     // A model with timers says itself that its states do not last.
     this.mayAssertEarly = !hasDefaultWindow && timedStep === undefined
@@ -127,8 +147,9 @@ export class SimulatedRun implements PathRun {
     } else if (goals.length > 0) this.testRun.conditions.awaitGoals(...goals)
     if (watch === undefined) return true
     watch.stop()
-    watch.reportLapses(path)
-    const isSeen = timedStep?.isDelayConfirmed() ?? watch.hasSeenChange
+    watch.reportLapses(path, this.claims.keptStates)
+    const hasSeenReentry = this.claims.isReentry === true && watch.hasSeenLapse
+    const isSeen = timedStep?.isDelayConfirmed() ?? (this.hasWaited || hasSeenReentry)
     if (this.claims.isChange && !isSeen) this.log.noteUnseen(timedStep?.isWait ? 'timer' : 'action')
     return true
   }
@@ -147,13 +168,15 @@ export class SimulatedRun implements PathRun {
     const { testRun } = this
     const { search, holds } = this.options
     const sites = [...this.sites, ...(this.listSitesOfStep?.() ?? [])]
+    this.stopTimeLimit?.()
     if (search === undefined) this.assertions.warnIfEarly()
     else warnOfMissedStates(testRun, path, this.log.steps)
     testRun.execute(() => search?.after?.(testRun))
     if (holds && this.log.steps.at(-1)?.status === 'passed') {
       const { state } = getLastStep(path)
       const lasting = this.selectConditions(state, listLastingStates(this.test, state))
-      testRun.execute(() => holdLastState(testRun, path, lasting))
+      testRun.minLookAheadMs = MIN_LOOK_AHEAD_MS
+      for (const condition of lasting) watchLastState(testRun, path, condition)
     }
     const finished = { ...testRun.finish(), names: testRun.names.summarize(), systemKind: 'simulated' } as const
     if (search === undefined) return { ...finished, ...(sites.length > 0 && { sites }) }
@@ -198,8 +221,14 @@ export class SimulatedRun implements PathRun {
     this.watch = undefined
     if (from === undefined || step.overlap !== undefined || this.options.search !== undefined) return
     this.claims = getStepClaims(this.test.machine, from, step)
-    const kept = this.selectConditions(from.state, this.claims.keptStates)
-    this.watch = new StepWatch(this.testRun, this.listRequests(step.state), kept)
+    const { testRun } = this
+    const { isReentry, keptStates } = this.claims
+    // A lapse may be all that shows the action of a step that reenters its state.
+    const watchesAll = isReentry && testRun.isWarningOn(`unseen-step:${step.event.type}`)
+    const watched = this.listRequests(from.state).filter(
+      ({ name }) => watchesAll || (keptStates.includes(name) && testRun.isWarningOn(`state-lapse:${name}`)),
+    )
+    this.watch = new StepWatch(testRun, watched, this.listRequests(step.state))
   }
 
   private selectConditions(snapshot: AnyMachineSnapshot, keys: readonly string[]): GoalRequest[] {
@@ -210,8 +239,16 @@ export class SimulatedRun implements PathRun {
   private listGoals(snapshot: AnyMachineSnapshot): GoalRequest[] {
     return this.listRequests(snapshot).map((request) => ({
       ...request,
-      onAttempt: (isTrue) => this.log.observe(request.name, isTrue),
+      onAttempt: (isTrue) => this.noteAttempt(request.name, isTrue),
     }))
+  }
+
+  private noteAttempt(key: string, isTrue: boolean): void {
+    this.log.observe(key, isTrue)
+    if (isTrue) return
+    this.hasWaited = true
+    // The condition has noticed that the action is missing, so the rest of the run has nothing to show.
+    if (this.options.omission?.index === this.log.steps.length - 1) throw new RunAbandonedError()
   }
 
   private listRequests(snapshot: AnyMachineSnapshot): GoalRequest[] {

@@ -10,7 +10,9 @@ import type { ParsedModelTest } from './test-options.ts'
 export interface StepClaims {
   /** Whether the step changes the snapshot or reenters a state, so that some check should notice its action. */
   readonly isChange: boolean
-  /** The paths of the states that the step does not leave, whose conditions should hold throughout it. */
+  /** Whether the step reenters a state, and changes nothing else. */
+  readonly isReentry?: boolean
+  /** The paths of the states that the step happens inside, whose conditions should hold throughout it. */
   readonly keptStates: readonly string[]
 }
 
@@ -27,12 +29,16 @@ export function getStepClaims(machine: AnyStateMachine, from: PlannedStep, step:
     // A transition of an ancestor reenters the state, even if an eventless transition inside it follows.
     if (transitions.some(({ source, target }) => target?.length && isWithin(state.parent, source))) return false
     const inner = transitions.filter(({ source }) => isWithin(source, state))
-    // A state without an inner transition is in another parallel region, about which the step says nothing.
-    return step.isIgnored || (inner.length > 0 && inner.every((transition) => staysIn(state, transition)))
+    // The step says nothing about another parallel region. A transition to itself claims only that a state returns.
+    const involvesChild = inner.some(({ source, target = [] }) => [source, ...target].some((end) => end !== state))
+    return step.isIgnored || (involvesChild && inner.every((transition) => staysIn(state, transition)))
   }
   const stillActive = step.state._nodes.filter((state) => state.parent && from.state._nodes.includes(state))
+  const isSameState = getStateKey(from) === getStateKey(step)
+  const isReentry = isSameState && transitions.some(({ reenter }) => reenter)
   return {
-    isChange: getStateKey(from) !== getStateKey(step) || transitions.some(({ reenter }) => reenter),
+    isChange: !isSameState || isReentry,
+    isReentry,
     keptStates: stillActive.filter(isKept).map(formatStatePath),
   }
 }
@@ -50,11 +56,9 @@ export function listStepTransitions(
 
 /** Whether a transition whose source is within `state` does not leave that state. */
 function staysIn(state: AnyStateNode, { source, target = [], reenter }: AnyTransitionDefinition): boolean {
-  const contains = (ancestor: AnyStateNode): boolean => [source, ...target].every((end) => isWithin(end, ancestor))
+  if (!target.every((end) => isWithin(end, state))) return false
   // XState exits and reenters a target that is an ancestor of the source.
-  const isReentered = reenter || (source !== state && target.includes(state))
-  const isInnermost = !Object.values<AnyStateNode>(state.states).some(contains)
-  return contains(state) && !(isReentered && isInnermost)
+  return source === state ? !reenter : !target.includes(state)
 }
 
 const isWithin = (state: AnyStateNode | undefined, ancestor: AnyStateNode): boolean =>

@@ -14,6 +14,8 @@ export interface LoggedStep {
   readonly unseen?: 'action' | 'timer'
   /** The virtual time at which the action returned. */
   readonly actedAtMs?: number | undefined
+  /** The virtual time at which the step was complete. */
+  readonly endedAtMs?: number | undefined
   readonly start?: RecordingPosition | undefined
   /** Absent if the step has ended the run. */
   readonly end?: RecordingPosition | undefined
@@ -66,7 +68,7 @@ export class StepLog {
   }
 
   complete(status: NonNullable<LoggedStep['status']>): void {
-    this.update({ status, end: this.getPosition() })
+    this.update({ status, endedAtMs: this.cluster?.clock.now, end: this.getPosition() })
   }
 
   private update(changes: LoggedStep): void {

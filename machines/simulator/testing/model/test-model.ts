@@ -1,5 +1,6 @@
 /** Registers the paths of a model as test cases. */
 import type { AnyStateMachine } from 'xstate'
+import { getErrorMessage } from '#runtime/error-message'
 import { UsageError } from '#runtime/options/usage-error'
 import { formatDiagnostics } from '../engine/verdict.ts'
 import { formatModelCoverage } from '../graph/coverage.ts'
@@ -16,8 +17,8 @@ export interface TestModelOptions<M extends AnyStateMachine, S> extends ModelTes
   /** The `test` function of vitest. It can be omitted with `kube-orrery/vitest`, or if globals are enabled. */
   readonly test?: RegisterTest
   /**
-   * The wall-clock timeout for each step of a path, in milliseconds. Default 600,000. On a real cluster, it applies to
-   * each promise that the model returns, and the cluster's waits and commands do not count.
+   * The wall-clock timeout for each promise that the model returns, in milliseconds. Default 600,000, and 0 is no limit.
+   * Time spent waiting for a real cluster does not count. In a browser, a case gets this time for each of its steps.
    */
   readonly timeoutMs?: number
 }
@@ -36,8 +37,9 @@ export type ModelReporter = (judge: () => Promise<JudgedPaths>, context: CaseCon
  * shortest failing path. With random paths, only the summary case is registered. In Node.js, a failure on a simulated
  * cluster comes with a replay command and an inspector report.
  *
- * @throws {UsageError} When an option is invalid, an event has no action, a state has neither a condition nor an
- *   assertion, or the model is unbounded.
+ * An invalid model gets one case, which fails with a `UsageError`: an option is invalid, an event has no action, a state
+ * has neither a condition nor an assertion, or the model is unbounded.
+ *
  * @example
  * testModel({ test, ...createRolloutModel() })
  */
@@ -51,25 +53,59 @@ export function testModel<M extends AnyStateMachine, S>(options: TestModelOption
 export function registerModelCases<M extends AnyStateMachine, S>(
   options: TestModelOptions<M, S>,
   report: ModelReporter,
-  runner = new ModelRunner(planModelTest(options)),
+  createRunner = (): ModelRunner => new ModelRunner(planModelTest(options)),
 ): void {
-  const { plan } = runner
   const { test = (globalThis as { test?: RegisterTest }).test, timeoutMs = DEFAULT_STEP_TIMEOUT_MS } = options
   if (test === undefined)
     throw new UsageError('testModel: import it from kube-orrery/vitest, pass a "test" function, or use runModel')
   // A model may keep its handles in variables, so its cases run one after another even in a concurrent suite.
-  let previous: Promise<JudgedPaths> | undefined
-  const register = (name: string, judge: () => Promise<JudgedPaths>, limitMs: number): void => {
-    const judgeInTurn = (): Promise<JudgedPaths> => (previous = previous?.then(judge, judge) ?? judge())
+  let previous: Promise<unknown> = Promise.resolve()
+  const shortenRepeatedError = createErrorShortener()
+  const register = (name: string, limitMs: number, judge: (isRetry: boolean) => Promise<JudgedPaths>): void => {
+    let attempts = 0
+    const judgeInTurn = (): Promise<JudgedPaths> => {
+      const judged = previous.then(() => judge(attempts++ > 0))
+      previous = judged.catch(() => undefined)
+      return judged.catch((error: unknown) => Promise.reject(shortenRepeatedError(error, name)))
+    }
     // vitest requires the context to be destructured.
     const body = ({ task, onTestFailed }: CaseContext = {}): Promise<void> =>
       report(judgeInTurn, { task, onTestFailed })
     test(name, body, Math.min(limitMs, MAX_TIMEOUT_MS))
   }
+
+  let runner: ModelRunner
+  try {
+    runner = createRunner()
+  } catch (error) {
+    // An exception here would keep the other tests of the file from running.
+    register(`${options.machine?.id ?? 'model'}: the model is valid`, MAX_TIMEOUT_MS, () => Promise.reject(error))
+    return
+  }
+  const { plan } = runner
   const names = listCaseNames(plan)
-  for (const [i, path] of listCasePaths(plan).entries())
-    register(names[i] as string, () => runner.judgePath(path), timeoutMs * path.length)
-  register(names.at(-1) as string, () => runner.judgeModel(), timeoutMs * plan.paths.flat().length)
+  const casePaths = listCasePaths(plan)
+  for (const [i, path] of casePaths.entries())
+    register(names[i] as string, timeoutMs * path.length, (isRetry) => {
+      if (isRetry) runner.forget([path])
+      return runner.judgePath(path)
+    })
+  register(names.at(-1) as string, timeoutMs * plan.paths.flat().length, (isRetry) => {
+    // A path with a case of its own has been retried there.
+    if (isRetry && casePaths.length === 0) runner.forget(plan.paths)
+    return runner.judgeModel()
+  })
+}
+
+/** An exception without a verdict, as from `setup`, usually recurs on every path, so only the first case prints it. */
+function createErrorShortener(): (error: unknown, caseName: string) => unknown {
+  const firstCases = new Map<string, string>()
+  return (error, caseName) => {
+    const message = getErrorMessage(error)
+    const firstCase = firstCases.get(message) ?? caseName
+    firstCases.set(message, firstCase)
+    return firstCase === caseName ? error : new Error(`The model throws the same error as in the case "${firstCase}".`)
+  }
 }
 
 const listCasePaths = ({ test, paths }: ModelPlan): readonly PlannedPath[] => (test.paths === 'random' ? [] : paths)

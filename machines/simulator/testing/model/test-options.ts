@@ -18,6 +18,7 @@ import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { isEventList, type MachineModelOptions, type ModelPath, type SampleEvent } from '../graph/machine-model.ts'
 import { GRAPH_OPTIONS } from '../graph/search.ts'
+import { isWildcard } from '../graph/step.ts'
 import { type CheckScenarioOptions, checkScenarioEntries } from '../search/seeds.ts'
 import { type ExploreFaultsOptions, exploreFaultsEntries } from '../search/systematic/explore-faults.ts'
 import type { GivenPath } from './given-paths.ts'
@@ -121,11 +122,11 @@ export interface ModelTest<M extends AnyStateMachine, S>
    */
   readonly overlap?: boolean
   /**
-   * The paths to test. `'transitions'` (default) are tours of about 20 events, which take every transition from every
+   * The paths to test. `'transitions'` (default) are tours, which take every transition from every
    * snapshot. `'shortest'` reaches every snapshot, and `'simple'` takes every acyclic path. With these three, each state
    * without a timer also ends some path. `'random'` takes seeded walks, so the model may be infinite. You can also list
-   * paths from `@xstate/graph`, or event sequences that share a start state. Untested states and events then cause only a
-   * warning.
+   * paths from `@xstate/graph`, or event sequences that share a start state. They need not reach every state and
+   * event.
    */
   readonly paths?: (typeof PATH_KINDS)[number] | readonly (ModelPath | readonly SampleEvent<M>[])[]
   /**
@@ -246,6 +247,11 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
   const test = moveSamplesToTraversal(parseOptions(modelTestSchema, input, source), source)
   if ('fromState' in test.traversal)
     throw new UsageError(`${source}: fromState is not a traversal option; move it to the top level, beside setup`)
+  const wildcard = Object.keys(test.events).find(isWildcard)
+  if (wildcard !== undefined)
+    throw new UsageError(
+      `${source}: events: "${wildcard}" is a wildcard; add an action for each event that it should match`,
+    )
   const requireFor = (options: readonly string[], isMet: boolean, need: string): void => {
     const given = options.find((option) => Reflect.get(input, option) !== undefined)
     if (given !== undefined && !isMet) throw new UsageError(`${source}: ${given} needs ${need}`)

@@ -1,6 +1,5 @@
 /** Validates a model test and generates its paths. */
-
-import type { AnyStateMachine } from 'xstate'
+import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import { isWarningOn, parseWarningId, type WarningId } from '#cluster/options/warnings'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/coverage'
 import { UsageError } from '#runtime/options/usage-error'
@@ -9,6 +8,7 @@ import type { ModelCoverage } from '../graph/coverage.ts'
 import { formatValue } from '../graph/identity.ts'
 import { createMachineModel, type MachineModelOptions, resolveSettings, startMachine } from '../graph/machine-model.ts'
 import type { SearchSettings } from '../graph/search.ts'
+import { handlesEventType, isWildcard, listHandledEventTypes, matchesEventType } from '../graph/step.ts'
 import { enumeratePaths } from './enumerated-paths.ts'
 import { followGivenPaths } from './given-paths.ts'
 import { IgnoredEvents } from './ignored-events.ts'
@@ -78,9 +78,32 @@ function planIgnoredEvents(plan: ModelPlan, reject: ThrowIfProblem): ModelPlan {
   return { ...plan, warnings: [...plan.warnings, ...warnings] }
 }
 
-function toModelOptions({ traversal, fromState }: ParsedModelTest): MachineModelOptions<AnyStateMachine> {
+function toModelOptions(test: ParsedModelTest): MachineModelOptions<AnyStateMachine> {
+  const { machine, traversal, fromState } = test
   const { toState, limit: _limit, ...rest } = traversal
-  return { ...rest, fromState, stopWhen: traversal.stopWhen ?? toState }
+  const options = { ...rest, fromState, stopWhen: traversal.stopWhen ?? toState }
+  const { events: listSamples } = resolveSettings(machine, options)
+  const hasWildcard = listStateNodes(machine).some(({ transitions }) => [...transitions.keys()].some(isWildcard))
+  if (!hasWildcard) return options
+  return {
+    ...options,
+    events: (snapshot: AnyMachineSnapshot) => addWildcardEvents(test, snapshot, listSamples(snapshot)),
+  }
+}
+
+/** A wildcard names no event, so it stands for the events that have an action, and that it matches. */
+function addWildcardEvents(
+  { events, payloads = {} }: ParsedModelTest,
+  snapshot: AnyMachineSnapshot,
+  samples: readonly EventObject[],
+): EventObject[] {
+  const named = listHandledEventTypes(snapshot)
+  const hasPayload = (type: string): boolean =>
+    Object.hasOwn(payloads, type) || samples.some((sample) => sample.type === type)
+  const matched = Object.keys(events)
+    .filter((type) => !type.startsWith('xstate.') && !named.has(type) && !hasPayload(type))
+    .filter((type) => handlesEventType(snapshot, type))
+  return [...samples, ...matched.map((type) => ({ type }))]
 }
 
 const OPTIONS_INVALID_FOR_RANDOM_PATHS = ['maxDepth', 'maxStates', 'limit', 'serializeState', 'runs', 'paths']
@@ -134,7 +157,7 @@ function createFiniteModel(
     reject(describeException(event, message, 'a list of samples for it to the "payloads" option'))
   if (!model.complete && maxDepth === undefined && maxStates === undefined)
     reject(
-      "the model has too many snapshots; limit its context with guards, set traversal.maxDepth, or use paths: 'random'",
+      "the model has too many snapshots; leave the context that does not matter out of traversal.serializeState, limit the context with guards, set traversal.maxDepth, or use paths: 'random'",
     )
   return model
 }
@@ -175,22 +198,10 @@ function classifyUntested(
 ): Pick<ModelPlan, 'gaps' | 'warnings'> {
   const { toState, stopWhen, filterEvents } = test.traversal
   const isSelected = Array.isArray(test.paths) || (toState ?? stopWhen ?? filterEvents) !== undefined
-  const isLeftOut = ({ isAdjacent }: UntestedItem): boolean =>
-    isSelected || (test.fromState !== undefined && !isAdjacent)
-  const leftOut = untested.filter(isLeftOut).map(({ gap }) => gap.property)
-  const transitions = listUntakenTransitions(test, coverage)
-  const advice = isSelected ? '' : ` ${formatCoverageAdvice(test)}.`
-  return {
-    gaps: untested.filter((each) => !isLeftOut(each)).map(({ gap }) => gap),
-    warnings: [
-      ...warnOfItems(
-        'untested-states',
-        'the chosen paths leave these states and events untested. Add a path, or use allowUnreached.',
-        leftOut,
-      ),
-      ...warnOfItems('untaken-transitions', `no path takes these transitions.${advice}`, transitions),
-    ],
-  }
+  if (isSelected) return { gaps: [], warnings: [] }
+  const gaps = untested.filter(({ isAdjacent }) => isAdjacent || test.fromState === undefined).map(({ gap }) => gap)
+  const message = `no path takes these transitions. ${formatCoverageAdvice(test)}.`
+  return { gaps, warnings: warnOfItems('untaken-transitions', message, listUntakenTransitions(test, coverage)) }
 }
 
 const warnOfItems = (id: WarningId, message: string, details: readonly string[]): Warning[] =>
@@ -205,7 +216,7 @@ function listUntakenTransitions(
   return listStateNodes(machine)
     .flatMap(listTransitions)
     .filter(({ text, event }) => coverage.transitions.unreached.includes(text) && !allowUnreached.includes(event))
-    .filter((transition) => joinsReachedStates(transition, coverage))
+    .filter((transition) => !isWildcard(transition.event) && joinsReachedStates(transition, coverage))
     .map(({ text }) => text)
 }
 
@@ -324,7 +335,7 @@ const createUntestedDiagnostic = (property: string, problem: string, advice: str
 const findTransitions = ({ machine }: ParsedModelTest, type: string) =>
   listStateNodes(machine)
     .flatMap(listTransitions)
-    .filter(({ event }) => event === type)
+    .filter(({ event }) => matchesEventType(event, type))
 
 export const hasConditionOrAssertion = ({ states, assertions }: ParsedModelTest, key: string): boolean =>
   Object.hasOwn(states, key) || Object.hasOwn(assertions, key)

@@ -14,6 +14,7 @@ import type { TestRun } from '../engine/run.ts'
 import type { DiagnosticInput } from '../engine/verdict.ts'
 import { startMachine } from '../graph/machine-model.ts'
 import { type ModelNode, stepMachine } from '../graph/step.ts'
+import { ConditionObserver } from './lapses.ts'
 import { isTimerEvent, listActiveKeys, type PlannedStep } from './path.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
@@ -73,6 +74,7 @@ class ConditionWatch {
   private deadlineMs = Infinity
   private readonly run: TestRun
   private readonly goal: Goal
+  private readonly observer: ConditionObserver
   private isTrue: boolean
 
   /** @param isTrue Whether an earlier step has seen the condition to be true. */
@@ -81,6 +83,7 @@ class ConditionWatch {
     this.name = name
     this.run = run
     this.isTrue = isTrue
+    this.observer = new ConditionObserver(run, request)
     this.goal = new Goal(run, run.names, { ...request, wait: resolveWait(name) })
   }
 
@@ -100,6 +103,11 @@ class ConditionWatch {
   /** Evaluates the condition, and returns whether it is true. */
   update(): boolean {
     return this.record(this.goal.holds())
+  }
+
+  /** Whether the condition has been false, or may be by now. It has no effect on the run. */
+  mayHaveEnded(): boolean {
+    return this.end !== undefined || this.observer.observe() !== true
   }
 
   /** Like `update`, for an observer. See `Goal.sample`. */
@@ -175,14 +183,17 @@ export abstract class TimedStep {
     const { run, due } = this
     const overrun = this.previous?.timers.find((timer) => timer !== due && this.hasFired(timer, this.sources))
     if (overrun !== undefined) {
-      this.reportOverrun(createOverrunError(overrun))
+      this.reportOverrun?.(createOverrunError(overrun))
       return false
     }
     if (due === undefined) return true
     for (const target of this.targets) target.setDeadline(this.getDeadlineMs(due, target.name))
-    this.watch([...selectOwn(due, this.sources), ...this.targets])
+    const hasAction = Object.hasOwn(this.test.events, due.event.type)
+    const stopWatching = this.watch(this.targets, { sources: selectOwn(due, this.sources), hasAction })
     const stopObserving = observeActions(run.cluster, () => {
-      if (!isEvaluatingCondition()) this.due = undefined
+      if (isEvaluatingCondition()) return
+      this.due = undefined
+      stopWatching()
     })
     this.cleanups.push(stopObserving)
     run.onFinish(stopObserving)
@@ -243,14 +254,14 @@ export abstract class TimedStep {
   isDelayConfirmed(): boolean | undefined {
     const { due } = this
     if (due === undefined) return undefined
-    const hasLeftSource = selectOwn(due, this.sources).some((watch) => watch.end !== undefined || !watch.update())
+    const hasLeftSource = selectOwn(due, this.sources).some((watch) => watch.mayHaveEnded())
     return hasLeftSource || this.targets.some(({ reachedAtMs = Infinity }) => reachedAtMs > getLowerBoundMs(due))
   }
 
   /** Whether a generated fault has kept the run from seeing the state before one of its timers fired. */
   abstract hasMissedState(state: TimerState): boolean
 
-  protected abstract reportOverrun(error: RunEndedError): void
+  protected reportOverrun?(error: RunEndedError): void
 
   /** Returns how the pending timers change the wait for the condition of a state. */
   protected abstract adaptGoal(key: string, timers: readonly Timer[]): Partial<GoalRequest>
@@ -300,15 +311,34 @@ export abstract class TimedStep {
     })
   }
 
-  private watch(watches: readonly ConditionWatch[]): void {
-    for (const watch of watches) watch.unevaluatedSinceMs = this.run.cluster.now
-    for (const watch of watches) {
-      const stop = this.run.monitor(
-        () => watch.sample(),
+  /**
+   * @param options.sources The conditions of the previous state, which are watched until they turn false.
+   * @param options.hasAction Whether an action follows, which the target's conditions must not precede.
+   * @returns A function that stops the watch before the step ends.
+   */
+  private watch(
+    targets: readonly ConditionWatch[],
+    { sources = [] as readonly ConditionWatch[], hasAction = false } = {},
+  ): () => void {
+    for (const watch of [...sources, ...targets]) watch.unevaluatedSinceMs = this.run.cluster.now
+    let isBeforeAction = hasAction
+    const monitor = (watch: ConditionWatch, isWatched: () => boolean): (() => void) =>
+      this.run.monitor(
+        () => {
+          if (isWatched()) watch.sample()
+        },
         () => watch.hasActorChanged,
       )
-      this.cleanups.push(stop)
+    const stops = [
+      ...sources.map((source) => monitor(source, () => source.end === undefined)),
+      ...targets.map((target) => monitor(target, () => !isBeforeAction)),
+    ]
+    isBeforeAction = false
+    const stop = (): void => {
+      for (const stopMonitor of stops) stopMonitor()
     }
+    this.cleanups.push(stop)
+    return stop
   }
 
   /** Whether the timer's state has ended at a time at which the timer may have been the reason. */
@@ -355,7 +385,7 @@ export class BoundedStep extends TimedStep {
     return false
   }
 
-  protected reportOverrun(error: RunEndedError): void {
+  protected override reportOverrun(error: RunEndedError): void {
     throw error
   }
 
@@ -428,10 +458,6 @@ export class BoundedStep extends TimedStep {
 export class DisturbedStep extends TimedStep {
   hasMissedState({ timers }: TimerState): boolean {
     return timers.some((timer) => this.hasFired(timer, this.targets))
-  }
-
-  protected reportOverrun({ diagnostic }: RunEndedError): void {
-    this.run.warn({ ...diagnostic, id: 'missed-state' })
   }
 
   protected adaptGoal(key: string, timers: readonly Timer[]): Partial<GoalRequest> {

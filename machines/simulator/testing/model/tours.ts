@@ -15,7 +15,7 @@ export interface TourOptions {
   readonly canFollow: (path: PlannedPath) => boolean
 }
 
-/** The number of events after which a tour ends. The way to its first new edge does not count. */
+/** The number of events after which a tour ends, unless the way to its first new edge, which does not count, is longer. */
 const MAX_TOUR_EVENTS = 20
 
 /** Yields `start`, and then its shortest continuation to each snapshot that it can reach, nearest first. */
@@ -57,7 +57,8 @@ export function planTours(graph: SnapshotGraph, { toState, canFollow }: TourOpti
   const tours: PlannedPath[] = []
   while (untaken.size > 0) {
     let tour = walkToUntakenEdge([graph.root]) as PlannedPath
-    const maxLength = tour.length - 1 + MAX_TOUR_EVENTS
+    // A long way to the first new edge would be repeated by many short tours.
+    const maxLength = tour.length - 1 + Math.max(MAX_TOUR_EVENTS, tour.length)
     for (;;) {
       untaken.delete(getLastStep(tour))
       const longer = walkToUntakenEdge(tour)

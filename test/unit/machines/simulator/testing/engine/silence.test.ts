@@ -1,6 +1,7 @@
 import nodeConsole from 'node:console'
 import { expect, test, vi } from 'vitest'
-import { withoutConsoleOutput } from '#testing/engine/silence'
+import { silenceTask, withoutConsoleOutput } from '#testing/engine/silence'
+import { runTaskAsync, type Task } from '#testing/engine/task'
 
 test('a silenced test prints nothing, and can still spy on the console', () => {
   const outer = vi.spyOn(console, 'info').mockImplementation(() => undefined)
@@ -29,4 +30,21 @@ test('a silenced test can still create a console', () => {
   const { Console } = withoutConsoleOutput(() => console)
   vi.unstubAllGlobals()
   expect(Console).toBe(nodeConsole.Console)
+})
+
+test('other code can write while a silenced task waits', async () => {
+  const write = vi.spyOn(process.stdout, 'write').mockImplementation(() => true)
+  function* print(): Task {
+    process.stdout.write('before')
+    try {
+      yield Promise.reject(new Error('failed'))
+    } catch {
+      process.stdout.write('after')
+    }
+  }
+  const finished = runTaskAsync(silenceTask(print()))
+  process.stdout.write('meanwhile')
+  await finished
+  expect(write.mock.calls).toEqual([['meanwhile']])
+  write.mockRestore()
 })

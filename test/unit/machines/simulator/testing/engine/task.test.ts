@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { runTaskSync, type Task, waitFor } from '#testing/engine/task'
+import { inspectTask, runTaskSync, type Task, waitFor } from '#testing/engine/task'
 
 test('an error of `inspect` is thrown inside the task, whose cleanup may still wait', () => {
   const log: string[] = []
@@ -13,6 +13,6 @@ test('an error of `inspect` is thrown inside the task, whose cleanup may still w
   const inspect = (value: unknown): void => {
     if (value === 'action') throw new Error('rejected')
   }
-  expect(() => runTaskSync(run(), inspect)).toThrow('rejected')
+  expect(() => runTaskSync(inspectTask(run(), inspect))).toThrow('rejected')
   expect(log).toEqual(['teardown'])
 })

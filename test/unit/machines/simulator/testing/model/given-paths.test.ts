@@ -70,19 +70,18 @@ describe.each([
       states: { shut: { on: { lock: 'locked' } }, locked: { on: { push: { guard: () => false, target: 'shut' } } } },
     })
     const verdict = await run(gate, { paths: createTestModel(gate).getShortestPaths() })
-    expect(verdict).toMatchObject({ status: 'passed', runs: ['lock push'], warnings: [{ id: 'untaken-transitions' }] })
+    expect(verdict).toMatchObject({ status: 'passed', runs: ['lock push'], warnings: [] })
   })
 })
 
 describe('written paths', () => {
-  it('pass with a warning about what they leave untested, unless that is allowed', async () => {
+  it('pass without a warning, and their coverage shows what they leave untested', async () => {
     const paths = [toEvents('add pay')]
     expect(await run(order, { paths })).toMatchObject({
       status: 'passed',
       coverage: { paths: 1, states: { unreached: ['cancelled', 'shipped'] } },
-      warnings: [{ details: ['state cancelled', 'state shipped', 'event edit'] }, { id: 'untaken-transitions' }],
+      warnings: [],
     })
-    expect((await run(order, { paths, allowUnreached: ['cancelled', 'shipped', 'edit'] })).warnings).toEqual([])
   })
 
   it.each([[{ steps: toEvents('add pay').map((event) => ({ event })) }], [toEvents('xstate.init add pay')]])(
@@ -124,11 +123,11 @@ describe('fromState', () => {
     ['simple', ['ship', '']],
     ['random', ['ship']],
     [[toEvents('ship')], ['ship']],
-  ])('starts the paths %j, and warns about the earlier states', async (paths, runs) => {
+  ])('starts the paths %j, and does not demand the earlier states', async (paths, runs) => {
     expect(await run(order, { paths, fromState: paid })).toMatchObject({
       status: 'passed',
       runs,
-      warnings: [{ details: ['state browsing', 'state cart', 'state cancelled'] }],
+      warnings: [],
     })
   })
 
@@ -172,10 +171,10 @@ describe('the other traversal options', () => {
     [{ traversal: { toState: isIn('paid') }, paths: 'random', length: 3 }, ['add pay']],
     [{ traversal: { stopWhen: isIn('paid') } }, ['add edit add pay', 'add cancel', '', 'add']],
     [{ traversal: { filterEvents } }, ['add cancel', '', 'add']],
-  ])('select paths, and warn about the rest (%#)', async (options, runs) => {
+  ])('select paths, and leave the rest to the coverage (%#)', async (options, runs) => {
     const verdict = await run(order, options)
     expect(verdict).toMatchObject({ status: 'passed', runs })
-    expect(verdict.warnings[0]?.details).toContain('state shipped')
+    expect(verdict.coverage.states.unreached).toContain('shipped')
   })
 
   it('serializeState makes a model finite, and its conditions still get the real snapshots', async () => {

@@ -75,6 +75,8 @@ describe('model tests', () => {
     [{ assertions: { open: () => false } }, '"open" returned false'],
     [{ states: { '*': () => 'yes' as never } }, 'must return a boolean, got string'],
     [{ states: { '*': { condition: () => true, withn: 1 } } }, 'did you mean "within"'],
+    [createTest({ '*': moveTo('open') }), '"*" is a wildcard'],
+    [{ traversal: { limit: 2 } }, /too many snapshots.*serializeState/],
     [{ assertion: {} }, 'did you mean "assertions"'],
     [{ stableFor: 'soon' as never }, 'stableFor: expected a duration'],
   ])('rejects invalid definition %#', async (changes, message) => {
@@ -83,6 +85,80 @@ describe('model tests', () => {
 
   it('does not take undefined for true', async () => {
     expect((await runModel({ ...createTest(), states: { '*': () => undefined } })).status).toBe('failed')
+  })
+})
+
+describe('the cases of a model', () => {
+  function listCases(changes: object) {
+    const cases: { name: string; run: () => Promise<string> }[] = []
+    const getMessage = ({ message }: Error) => message
+    const test = (name: string, body: () => Promise<void>) =>
+      cases.push({ name, run: () => body().then(() => 'passed', getMessage) })
+    testModel({ ...createTest(), ...changes, test })
+    return cases
+  }
+  const fail = (message: string) => () => Promise.reject(new Error(message))
+
+  it('are a single failing one if the model is invalid', async () => {
+    const cases = listCases({ events: {} })
+    expect(cases).toMatchObject([{ name: 'door: the model is valid' }])
+    expect(await cases[0]?.run()).toContain('add an action for "close"')
+  })
+
+  it('print an exception from setup once, and again when that case is retried', async () => {
+    const cases = listCases({ setup: fail('no door') })
+    const reference = `The model throws the same error as in the case "${cases[0]?.name}".`
+    const messages = await Promise.all(cases.map(({ run }) => run()))
+    expect(messages).toEqual(['no door', reference, reference, reference])
+    expect(await cases[0]?.run()).toBe('no door')
+  })
+
+  it.each(['transitions', 'random'])('run again when they are retried, with paths: %s', async (paths) => {
+    let isJammed = true
+    const close = (door: Door) => Object.assign(door, { state: isJammed ? 'jammed' : 'closed' })
+    const [first] = listCases({ ...createTest({ close }), paths })
+    expect(await first?.run()).toContain('FAIL')
+    isJammed = false
+    expect(await first?.run()).toBe('passed')
+  })
+
+  it('report an exception from teardown after the failure of the path', async () => {
+    const [tour, passing] = listCases({ ...createTest({ lock: moveTo('jammed') }), teardown: fail('stuck') })
+    expect(await tour?.run()).toMatch(/^FAIL {2}states: .*2\. lock: locked\n.*teardown failed too: stuck/s)
+    expect(await passing?.run()).toMatch(/^FAIL {2}teardown failed: stuck/)
+  })
+
+  it('report an exception from teardown after a mistake in the model', async () => {
+    const [tour] = listCases({ states: { '*': () => 'yes' }, teardown: fail('stuck') })
+    expect(await tour?.run()).toMatch(/must return a boolean.*teardown failed too: stuck/s)
+  })
+})
+
+describe('a wildcard', () => {
+  async function listSent(on: object, types: readonly string[], options = {}) {
+    const sent = new Set<string>()
+    const verdict = await runModel({
+      machine: createMachine({ initial: 'a', states: { a: { on: { go: 'b', ...on } }, b: {} } }),
+      setup: () => ({}),
+      events: Object.fromEntries(types.map((type) => [type, () => sent.add(type)])),
+      states: { '*': () => true },
+      ...options,
+    })
+    expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
+    return [...sent].sort()
+  }
+
+  it.each(['*', 'key.*'])('%s needs no action and no coverage', async (wildcard) => {
+    expect(await listSent({ [wildcard]: 'b' }, ['go'])).toEqual(['go'])
+  })
+
+  it.each(['transitions', 'random'])('stands for the actions that it matches, with paths: %s', async (paths) => {
+    const types = ['go', 'key.down', 'key.up']
+    expect(await listSent({ 'key.*': 'b' }, types, { paths })).toEqual(types)
+  })
+
+  it('does not excuse an action that it does not match', async () => {
+    await expect(listSent({ 'key.*': 'b' }, ['go', 'keyboard'])).rejects.toThrow('never takes "keyboard"')
   })
 })
 

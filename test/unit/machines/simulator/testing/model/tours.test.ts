@@ -46,6 +46,11 @@ describe('the default paths', () => {
     expect(new Set(edges).size).toBe(22)
   })
 
+  test('are longer if the way to a new edge is, so that it is seldom repeated', () => {
+    const steps = plan(createCounter(200)).paths.flatMap((path) => path.slice(1))
+    expect(steps.length).toBeLessThan(4 * 400)
+  })
+
   test('all end in toState', () => {
     expect(listPaths(star, { traversal: { toState: (snapshot) => snapshot.matches('atA') } })).toEqual(['b → back → a'])
   })
@@ -201,18 +206,18 @@ describe('the claims of a statechart', () => {
   test.each([
     ['sibling', true, ['app', 'app.up']],
     ['toChild', true, ['app', 'app.up']],
-    ['siblingReenter', true, ['app']],
-    ['self', false, ['app', 'app.up', 'app.up.v1']],
-    ['targetless', false, ['app', 'app.up', 'app.up.v1']],
+    ['siblingReenter', true, ['app', 'app.up']],
+    ['self', false, ['app', 'app.up']],
+    ['targetless', false, ['app', 'app.up']],
     ['selfReenter', true, ['app', 'app.up']],
     ['toParent', false, ['app']],
     ['viaTransient', false, ['app']],
     ['count', true, []],
-    ['both', true, ['app', 'app.up', 'other']],
+    ['both', true, ['app', 'app.up']],
     ['refused', false, ['app', 'app.up', 'app.up.v1', 'other']],
   ])('%s', (type, isChange, keptStates) => {
     const claims = getStepClaims(machine, ...(follow(type) as [PlannedStep, PlannedStep]))
-    expect({ ...claims, keptStates: claims.keptStates.toSorted() }).toEqual({ isChange, keptStates })
+    expect({ isChange: claims.isChange, keptStates: claims.keptStates.toSorted() }).toEqual({ isChange, keptStates })
   })
 
   test.each([
