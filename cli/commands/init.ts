@@ -22,14 +22,18 @@ type PackageManifest = Partial<Record<'scripts' | 'dependencies' | 'devDependenc
 }
 
 const DEPENDENCIES = ['@types/node', '@xstate/graph', 'esbuild', 'rxjs', 'typescript', 'vitest', 'xstate']
-const COMPILER_OPTIONS = {
-  target: 'es2023',
-  module: 'preserve',
-  strict: true,
-  noEmit: true,
-  skipLibCheck: true,
-  allowImportingTsExtensions: true,
-  types: ['node'],
+const TSCONFIG = {
+  compilerOptions: {
+    target: 'es2023',
+    module: 'preserve',
+    strict: true,
+    noEmit: true,
+    skipLibCheck: true,
+    allowImportingTsExtensions: true,
+    types: ['node'],
+  },
+  // Other folders may hold code whose packages are not installed, such as the guides' examples. Imports are followed.
+  include: ['*.ts', '*.mts', '**/*.test.*', '**/*.spec.*'],
 }
 
 const formatJson = (value: object): string => `${JSON.stringify(value, undefined, 2)}\n`
@@ -46,15 +50,34 @@ const EXAMPLE_FILES = [EXAMPLE_MANIFEST, 'web.test.ts', 'upgrade.test.ts']
  */
 const RERUN_SETTING =
   "forceRerunTriggers: ['*((?!orrery-results/|coverage/)*/)!(*.test|*.spec).{yaml,yml,json,tpl,env,js,mjs,cjs,ts,mts,cts}', '**/Dockerfile'],"
+const SETUP_FILE = 'orrery.setup.ts'
 const VITEST_CONFIG = `import { defineConfig } from 'vitest/config'
 
 export default defineConfig({
   test: {
+    // Test files share a process, so that the simulator is loaded and optimized once. The setup file says what else
+    // they share. To give each file its own process, which takes two or three times as long, run vitest --isolate.
+    isolate: false,
+    setupFiles: ['./${SETUP_FILE}'],
+    // A simulation can take longer than vitest's defaults of 5 and 10 seconds. scenarioTest and testModel have timeoutMs.
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
     // Manifests and programs are read, not imported, so --watch and --changed must be told about them.
     // Leave out the folders to which tests write, as with orrery-results.
     ${RERUN_SETTING}
   },
 })
+`
+const VITEST_SETUP = `import { vi } from 'vitest'
+
+// This runs before each test file, which thus gets new copies of your modules, and no mocks or stubs of another file.
+// Files still share the packages in node_modules, added matchers, real timers and listeners that were left behind,
+// and whatever they assign directly to process.env or globalThis. Use vi.stubEnv and vi.stubGlobal for those two.
+vi.resetModules()
+vi.restoreAllMocks()
+vi.useRealTimers()
+vi.unstubAllEnvs()
+vi.unstubAllGlobals()
 `
 
 export const initCommand = () =>
@@ -62,12 +85,18 @@ export const initCommand = () =>
     createOutputFolder(folder)
     const ownManifests = findOwnManifests(folder)
     const vitestConfig = findVitestConfig(folder)
-    extendPackageManifest(folder)
-    addFile(join(folder, 'tsconfig.json'), formatJson({ compilerOptions: COMPILER_OPTIONS }))
+    const tsconfig = join(folder, 'tsconfig.json')
+    // An existing tsconfig.json may emit files, and existing tests may never have been type-checked.
+    const checksTypes = !existsSync(tsconfig) && vitestConfig === undefined
+    // npm appends the arguments of `npm test -- FILE` to the script, so vitest comes last.
+    const testScript = checksTypes ? 'tsc && vitest run' : 'vitest run'
+    const { scripts } = extendPackageManifest(folder, testScript)
+    addFile(tsconfig, formatJson(TSCONFIG))
     addFile(join(folder, '.gitignore'), 'node_modules\norrery-results\n')
     if (findDefaultConfigFile(folder) === undefined)
       addFile(join(folder, 'orrery.config.yaml'), readStarterFile('orrery.config.yaml'))
     addFile(vitestConfig ?? join(folder, 'vitest.config.mts'), VITEST_CONFIG)
+    if (vitestConfig === undefined) addFile(join(folder, SETUP_FILE), VITEST_SETUP)
     if (ownManifests === undefined) {
       for (const name of EXAMPLE_FILES) addFile(join(folder, name), readStarterFile(name))
     } else {
@@ -80,7 +109,7 @@ export const initCommand = () =>
     }
     const steps = folder === '.' ? [] : [`cd ${quoteForShell(folder)}`]
     steps.push('npm install')
-    if (ownManifests === undefined) steps.push('npx vitest run')
+    if (ownManifests === undefined) steps.push(scripts?.test === testScript ? 'npm test' : 'npx vitest run')
     printLine(`\nNext: ${steps.join(' && ')}`)
   })
 
@@ -107,7 +136,8 @@ function findVitestConfig(folder: string): string | undefined {
   return name && join(folder, name)
 }
 
-function extendPackageManifest(folder: string): void {
+/** Adds the missing packages, and `testScript` unless the project has a test script. Returns the result. */
+function extendPackageManifest(folder: string, testScript: string): PackageManifest {
   const path = join(folder, 'package.json')
   const project = existsSync(path) ? readPackageManifest(path) : { private: true, type: 'module' }
   const own = readPackageManifest(join(PACKAGE_ROOT, 'package.json'))
@@ -118,10 +148,11 @@ function extendPackageManifest(folder: string): void {
     .map((name) => [name, versions[name] ?? `file:${packOrreryInto(folder)}`])
   project.devDependencies = { ...project.devDependencies, ...Object.fromEntries(added) }
   if (project.scripts?.test?.includes('no test specified') ?? true)
-    project.scripts = { ...project.scripts, test: 'vitest run' }
+    project.scripts = { ...project.scripts, test: testScript }
   const action = existsSync(path) ? 'updated' : 'created'
   writeUnfilteredFile(path, formatJson(project))
   printLine(`${action} ${path}`)
+  return project
 }
 
 function readPackageManifest(path: string): PackageManifest {
