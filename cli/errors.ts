@@ -21,6 +21,9 @@ export class InvalidInputError extends UsageError {
   override name = 'InvalidInputError'
 }
 
+/** A mistake in one test, such as an exception or an endless loop. `orrery test` can go on with the other tests. */
+export class InvalidTestError extends InvalidInputError {}
+
 const DUMP_ADVICE = [
   'The input looks like the output of kubectl get. To start from that cluster, pass it with --from, beside your manifests.',
   'To use it as manifests, remove metadata.resourceVersion, metadata.uid, status and the objects that the cluster created.',
@@ -59,6 +62,8 @@ export function trackRunForCrashReport(record: () => object): void {
 export interface ErrorDetails {
   readonly message: string
   readonly exitCode: number
+  /** Set for an `InvalidTestError`. Any other error, such as a lost queue, would recur in each test. */
+  readonly isOfOneTest?: true
   /** The stack trace. This field and `recording`, the current run as JSON, are set only for internal errors. */
   readonly stack?: string
   readonly recording?: string
@@ -79,6 +84,7 @@ export function describeError(thrown: unknown): ErrorDetails {
   if (thrown instanceof JobError) return thrown.details
   const error = normalizeInputError(thrown)
   const message = getErrorMessage(error)
+  if (error instanceof InvalidTestError) return { message, exitCode: EXIT_CODES.invalidInput, isOfOneTest: true }
   if (error instanceof InvalidInputError) return { message, exitCode: EXIT_CODES.invalidInput }
   if (error instanceof KubectlError || error instanceof WaitTimeoutError)
     return { message, exitCode: EXIT_CODES.checkFailed }

@@ -2,7 +2,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { createManifestJobs } from '../check/manifest-jobs.ts'
-import { describeError, InvalidInputError } from '../errors.ts'
+import { describeError, InvalidTestError } from '../errors.ts'
 import { loadConfig } from '../input/config.ts'
 import { loadProgramsOfJob } from '../input/programs.ts'
 import { listLifecycleScenarios } from '../operator/manifests.ts'
@@ -29,7 +29,7 @@ async function createHandlers(context: JobContext): Promise<Handlers> {
     : listLifecycleScenarios((setup as ScenarioSetup).initialManifests)
   const scenario = scenarios.find(({ name }) => name === reference?.name)
   if (scenario === undefined)
-    throw new InvalidInputError(
+    throw new InvalidTestError(
       `${reference?.file}: a worker found no scenario "${reference?.name}"; its name must be constant`,
     )
   return new Map(Object.entries(HANDLER_FACTORIES[kind](setup as never, { ...scenario, operatorCommand, config })))

@@ -4,7 +4,7 @@ import { serialize } from 'node:v8'
 import { MessageChannel } from 'node:worker_threads'
 import { Piscina } from 'piscina'
 import { getErrorMessage } from '#runtime/error-message'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError, InvalidTestError } from '../errors.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 import type { ThreadTask } from './thread.ts'
 import type { FoundFailure, Job, JobContext, JobExecutor, JobOutcome, ReportProgress } from './types.ts'
@@ -72,7 +72,7 @@ export class ThreadPool implements JobExecutor {
       return await this.pool.run(task, { signal: controller.signal, transferList: [progressPort] as never })
     } catch (error) {
       if (signal.aborted || !controller.signal.aborted) throw error
-      throw new InvalidInputError(
+      throw new InvalidTestError(
         `${job.label}: timed out after ${job.timeoutMs / 1_000}s of real time. Look for an endless loop, or raise --job-timeout.`,
       )
     } finally {

@@ -12,7 +12,7 @@ import type { PathOutcome } from '#testing/model/path-run'
 import { type JudgedPaths, ModelRunner } from '#testing/model/run-model'
 import { type ModelPlan, planModelTest } from '#testing/model/test-plan'
 import { hasPassed } from '#testing/search/search'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidTestError } from '../errors.ts'
 import type { ReportProgress } from '../jobs/types.ts'
 import { exportFilterState, filterText, mergeFilterState, type OutputFilterState } from '../output/filter.ts'
 import type { LoadedScenario } from './load.ts'
@@ -114,7 +114,7 @@ export function toModelVerdictData({ verdict, failedRuns, runner }: JudgedPaths)
 }
 
 export function createModelJobs(overrides: ModelOverrides, { model, name, file }: LoadedScenario) {
-  if (model === undefined) throw new InvalidInputError(`${file}: "${name}" is not a model`)
+  if (model === undefined) throw new InvalidTestError(`${file}: "${name}" is not a model`)
   const createToken = (
     { cluster, path, faults, result }: PathOutcome,
     recorded: RecordedModelRun,

@@ -6,7 +6,7 @@ import { followEvents, listEventKeys } from '#testing/model/path'
 import { ModelRunner } from '#testing/model/run-model'
 import { listCaseNames } from '#testing/model/test-model'
 import { planModelTest } from '#testing/model/test-plan'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError, InvalidTestError } from '../errors.ts'
 import { interceptExit } from '../input/intercept-exit.ts'
 import { loadScenarios } from './load.ts'
 import { applyModelOverrides, type ModelOverrides } from './model-overrides.ts'
@@ -60,7 +60,7 @@ export async function runModelCode<T>(file: string, run: () => Promise<T>): Prom
     )
   } catch (error) {
     if (error instanceof InvalidInputError) throw error
-    throw new InvalidInputError(`${file}: ${getErrorMessage(error)}`, { cause: error })
+    throw new InvalidTestError(`${file}: ${getErrorMessage(error)}`, { cause: error })
   }
 }
 

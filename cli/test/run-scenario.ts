@@ -15,7 +15,7 @@ import { executeScenario, type Scenario } from '#testing/scenario/scenario'
 import type { SearchJob, SearchRun, SearchStrategy } from '#testing/search/search'
 import { createSeedStrategy } from '#testing/search/seeds'
 import { createSystematicStrategy, type ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
-import { InvalidInputError, JobError, trackRunForCrashReport } from '../errors.ts'
+import { InvalidInputError, InvalidTestError, JobError, trackRunForCrashReport } from '../errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
 import { overrideOptions, restoreConfigCode, toRecordedOptions, withConfig } from '../input/config.ts'
 import { interceptExit } from '../input/intercept-exit.ts'
@@ -174,7 +174,7 @@ export class ScenarioRunner {
     } catch (error) {
       if ([InvalidInputError, MachineCrashedError, JobError].some((type) => error instanceof type)) throw error
       if (this.loaded.file === '') throw error
-      throw new InvalidInputError(`${locateError(error, this.loaded.file)}: ${getErrorMessage(error)}`, {
+      throw new InvalidTestError(`${locateError(error, this.loaded.file)}: ${getErrorMessage(error)}`, {
         cause: error,
       })
     }

@@ -289,10 +289,8 @@ type ErrorJudge = (error: unknown, finished: readonly RecordedJobResult[]) => Sc
 
 function createErrorJudge(scenario: LoadedScenario, scenarios: readonly LoadedScenario[]): ErrorJudge {
   return (error, finished) => {
-    const { exitCode, message } = describeError(error)
-    // The error of one test begins with its file or its name. Any other, such as a lost queue, would recur in each test.
-    const isOfThisTest = [scenario.file, scenario.name].some((place) => message.startsWith(`${place}:`))
-    const isOneTestOfSeveral = isOfThisTest && scenarios.length > 1
+    const { exitCode, message, isOfOneTest } = describeError(error)
+    const isOneTestOfSeveral = isOfOneTest && scenarios.length > 1
     // Operator runs are slow, so the finished ones are still reported after an error such as a timeout.
     const hasOperatorResults =
       scenario.operatorCommand !== undefined && (finished.length > 0 || scenario !== scenarios[0])

@@ -8,7 +8,6 @@ import { type ClusterTrace, findLastAtMost, type TraceStep } from './trace.ts'
 /** Bounds the cost of a seek. An etcd member takes thousands of steps without changing its role. */
 const MAX_RECENT_STEPS = 200
 const MAX_NAMED_STATES = 2
-const FAILED_REQUEST_LABEL = /^(after .*(request|list) timeout|call\.lost|response 5\d\d)$/
 
 /** Lists an actor's latest steps up to `step`, newest first. */
 function listRecentSteps(trace: ClusterTrace, actor: number, step: number): TraceStep[] {
@@ -133,11 +132,11 @@ export function getPartState(
 
 /** Returns whether a request has timed out or failed since the actor last heard from another process. */
 function hasFailedRequest(trace: ClusterTrace, actor: number, step: number): boolean {
-  for (const { label, sender } of listRecentSteps(trace, actor, step)) {
-    if (FAILED_REQUEST_LABEL.test(label)) return true
+  for (const { requestOutcome, sender } of listRecentSteps(trace, actor, step)) {
+    if (requestOutcome === 'failed') return true
     const isFromOutside = sender >= 0 && trace.actors[sender]?.process !== trace.actors[actor]?.process
     // A controller gets its responses through an API client in its own process.
-    if (isFromOutside || label.startsWith('response')) return false
+    if (isFromOutside || requestOutcome === 'answered') return false
   }
   return false
 }

@@ -9,6 +9,7 @@ import type { ExternalOperation } from '#runtime/actor-system'
 import { formatElapsedTime, formatRoundedDuration } from '#runtime/options/duration'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import { redactCommandLine } from './redact-command-line.ts'
+import type { TraceStep } from './trace.ts'
 
 const stripGroup = (resource: string): string => resource.replace(/\..*/, '')
 
@@ -51,6 +52,16 @@ export function isBackgroundMessage(event: EventObject): boolean | undefined {
   if (event.type === 'watch.events')
     return (event as WatchEvents).changes.every(({ object }) => object.kind === 'Lease')
   return /^(Msg|raft\.|api\.health|probe\.re[qs]|etcd\.(Health|Watch|watched))/.test(event.type) || undefined
+}
+
+/** XState names the event of a timer after its delay, such as `request timeout`. */
+const REQUEST_TIMEOUT_EVENT = /^xstate\.after\.[^.]*(request|list) timeout\./
+
+/** Returns how a message ends a request of its receiver, if it does. */
+export function findRequestOutcome(event: EventObject): TraceStep['requestOutcome'] {
+  if (event.type === 'call.lost' || REQUEST_TIMEOUT_EVENT.test(event.type)) return 'failed'
+  if (event.type !== 'api.response') return undefined
+  return (event as ApiResponse).code >= 500 ? 'failed' : 'answered'
 }
 
 /** Whether an actor is a whole kubectl command, and not a flow that a command line runs. */

@@ -34,7 +34,14 @@ import { createChunkLists } from './chunk-lists.ts'
 import { findComponentOfActor } from './components.ts'
 import { EtcdMarkerFinder } from './etcd-markers.ts'
 import { filterMarkerText } from './filter-marker.ts'
-import { formatEventType, formatFaultOperation, formatMessageLabel, formatSkip, isBackgroundMessage } from './labels.ts'
+import {
+  findRequestOutcome,
+  formatEventType,
+  formatFaultOperation,
+  formatMessageLabel,
+  formatSkip,
+  isBackgroundMessage,
+} from './labels.ts'
 import { type ClusterWithProfile, ObjectRecorder } from './object-recorder.ts'
 import { toOutage } from './outages.ts'
 import { ProgramActorRecorder } from './program-actors.ts'
@@ -227,6 +234,7 @@ export class TraceRecorder {
         states: after === undefined ? [] : listActiveStatePaths(after.value),
         transitions: transitions.flatMap((transition) => this.transitionIds.get(machine)?.get(transition) ?? []),
         isRequest: call > 0,
+        requestOutcome: this.cluster ? findRequestOutcome(event) : undefined,
         isBackground: isBackground ?? (from !== to && this.backgroundSteps[cause] === true),
       },
       {
@@ -436,14 +444,15 @@ export class TraceRecorder {
   }
 
   private addStep(step: Partial<TraceStep>, details: TraceStepDetails = {}): number {
-    const { atMs = this.system.now, actor = -1, sender = -1, cause = -1, reason } = step
+    const { atMs = this.system.now, actor = -1, sender = -1, cause = -1, reason, requestOutcome } = step
     const { label = '', states = [], transitions = [], isRequest = false, isBackground = false } = step
-    const key = `${label}\n${states}\n${transitions}\n${isRequest}\n${isBackground}\n${reason}`
+    const key = `${label}\n${states}\n${transitions}\n${isRequest}\n${isBackground}\n${reason}\n${requestOutcome}`
     let templateId = this.templateIds.get(key)
     if (templateId === undefined) {
       templateId = this.templateIds.size
       this.templateIds.set(key, templateId)
-      this.pending.templates.push({ label, states, transitions, isRequest, isBackground, ...(reason && { reason }) })
+      const optional = { ...(reason && { reason }), ...(requestOutcome && { requestOutcome }) }
+      this.pending.templates.push({ label, states, transitions, isRequest, isBackground, ...optional })
     }
     this.pending.steps.push([atMs, actor, sender, cause < 0 ? 0 : this.stepCount - cause, templateId])
     this.pending.details.push(this.redactor.stringify(details))

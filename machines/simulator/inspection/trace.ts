@@ -45,6 +45,8 @@ export interface TraceStep {
   readonly transitions: readonly number[]
   /** Whether the message opens a call or a stream. */
   readonly isRequest: boolean
+  /** Set if the step ends a request of the actor. It has `failed` if it timed out, was lost or got a server error. */
+  readonly requestOutcome?: 'answered' | 'failed' | undefined
   /** Whether the step is part of a heartbeat, a health check or Raft replication. */
   readonly isBackground: boolean
 }
