@@ -19,27 +19,6 @@ import { watchServerState } from './states/watches.ts'
 
 export const etcdMachine = etcdSetup.createMachine({
   id: 'etcd',
-  meta: {
-    ...declareCauses<EtcdMemberContext>({ batchesRequests: true, isStalled: ({ lead }) => lead === '' }),
-    slide: {
-      title: 'The Raft roles of an etcd member',
-      states: {
-        follower: "Follower: copies the leader's log",
-        preCandidate: 'Pre-candidate: asks whether it could win',
-        candidate: 'Candidate: starts a new term and asks for votes',
-        leader: 'Leader: sends heartbeats, commits what a majority stored',
-      },
-      arrows: {
-        'follower > preCandidate': 'no heartbeat in time',
-        'preCandidate > candidate': 'a majority agrees',
-        'candidate > leader': 'a majority votes for it',
-        'preCandidate > follower': 'refused, or hears a leader',
-        'candidate > follower': 'loses, or hears a leader',
-        'candidate > preCandidate': 'split vote',
-        'leader > follower': 'sees a higher term, or loses its majority',
-      },
-    },
-  },
   description: 'One etcd member: a Raft node, its write-ahead log and the multi-version store.',
   context: initialContext(createEtcdMemberContext),
   initial: 'starting',
@@ -73,6 +52,27 @@ export const etcdMachine = etcdSetup.createMachine({
     refused: {
       type: 'final',
       description: 'Bootstrap failed: no peer lists this member, or it was already bootstrapped and has lost its data.',
+    },
+  },
+  meta: {
+    ...declareCauses<EtcdMemberContext>({ batchesRequests: true, isStalled: ({ lead }) => lead === '' }),
+    slide: {
+      title: 'The Raft roles of an etcd member',
+      states: {
+        follower: "Follower: copies the leader's log",
+        preCandidate: 'Pre-candidate: asks whether it could win',
+        candidate: 'Candidate: starts a new term and asks for votes',
+        leader: 'Leader: sends heartbeats, commits what a majority stored',
+      },
+      arrows: {
+        'follower > preCandidate': 'no heartbeat in time',
+        'preCandidate > candidate': 'a majority agrees',
+        'candidate > leader': 'a majority votes for it',
+        'preCandidate > follower': 'refused, or hears a leader',
+        'candidate > follower': 'loses, or hears a leader',
+        'candidate > preCandidate': 'split vote',
+        'leader > follower': 'sees a higher term, or loses its majority',
+      },
     },
   },
 })

@@ -31,21 +31,6 @@ export const apiRequestMachine = setup({
   actions: { ...writeRequestActions, ...webhookActions },
 }).createMachine({
   id: 'api-request',
-  meta: {
-    slide: {
-      title: 'A write request in kube-apiserver',
-      states: {
-        authenticating: 'Authenticate: who is asking?',
-        authorizing: 'Authorize: may they do this?',
-        buildingObject: 'Decode: apply the patch, set defaults',
-        admitting: 'Mutate: admission plugins and webhooks',
-        validating: 'Validate: the object, then admission policies and webhooks',
-        committing: 'Store: in etcd, by compare-and-swap',
-        done: 'Respond',
-      },
-      arrows: { 'authenticating > authorizing > buildingObject > admitting > validating > committing > done': '' },
-    },
-  },
   description: 'Takes one write through authentication, authorization, admission and validation to etcd.',
   context: initialContext(
     // The fields are listed explicitly because a spread is slower and this runs for every request.
@@ -403,5 +388,20 @@ export const apiRequestMachine = setup({
       },
     },
     done: { type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'A write request in kube-apiserver',
+      states: {
+        authenticating: 'Authenticate: who is asking?',
+        authorizing: 'Authorize: may they do this?',
+        buildingObject: 'Decode: apply the patch, set defaults',
+        admitting: 'Mutate: admission plugins and webhooks',
+        validating: 'Validate: the object, then admission policies and webhooks',
+        committing: 'Store: in etcd, by compare-and-swap',
+        done: 'Respond',
+      },
+      arrows: { 'authenticating > authorizing > buildingObject > admitting > validating > committing > done': '' },
+    },
   },
 })

@@ -31,30 +31,6 @@ const SCHEDULING_QUEUE_CAUSES = declareCauses<SchedulerContext>({
 
 export const schedulerMachine = schedulerSetup.createMachine({
   id: 'scheduler',
-  meta: {
-    ...SCHEDULING_QUEUE_CAUSES,
-    slide: {
-      title: 'The scheduling cycle of kube-scheduler',
-      states: {
-        idle: 'Queue: highest priority first',
-        filtering: 'Filter: which nodes can run the pod?',
-        scoring: 'Score: pick the best node',
-        preempting: 'Preempt: evict pods of lower priority, if that helps',
-        reserving: 'Reserve: assume the pod is on the node',
-        permitting: 'Permit: plugins may delay the binding',
-        startingBindingCycle: 'Bind: set nodeName, in the background',
-      },
-      arrows: {
-        'idle > filtering': 'next pod',
-        'filtering > scoring': 'several',
-        'filtering > reserving': 'one',
-        'filtering > preempting': 'none',
-        'preempting > idle': 'the pod stays Pending',
-        'scoring > reserving > permitting > startingBindingCycle': '',
-        'startingBindingCycle > idle': 'done with this pod',
-      },
-    },
-  },
   description: 'Takes one pod at a time from its queue through filtering, scoring and, if no node fits, preemption.',
   context: initialContext((input: SchedulerInput, delivery) =>
     createSchedulerContext(input, delivery.at, getFeatures(delivery)),
@@ -240,6 +216,30 @@ export const schedulerMachine = schedulerSetup.createMachine({
           description: 'Every 30 s, requeues the pods that have been unschedulable for more than 5 min.',
           after: { 'flush of unschedulable pods': { target: 'empty', actions: 'flush the unschedulable pods' } },
         },
+      },
+    },
+  },
+  meta: {
+    ...SCHEDULING_QUEUE_CAUSES,
+    slide: {
+      title: 'The scheduling cycle of kube-scheduler',
+      states: {
+        idle: 'Queue: highest priority first',
+        filtering: 'Filter: which nodes can run the pod?',
+        scoring: 'Score: pick the best node',
+        preempting: 'Preempt: evict pods of lower priority, if that helps',
+        reserving: 'Reserve: assume the pod is on the node',
+        permitting: 'Permit: plugins may delay the binding',
+        startingBindingCycle: 'Bind: set nodeName, in the background',
+      },
+      arrows: {
+        'idle > filtering': 'next pod',
+        'filtering > scoring': 'several',
+        'filtering > reserving': 'one',
+        'filtering > preempting': 'none',
+        'preempting > idle': 'the pod stays Pending',
+        'scoring > reserving > permitting > startingBindingCycle': '',
+        'startingBindingCycle > idle': 'done with this pod',
       },
     },
   },

@@ -213,23 +213,6 @@ export const kubeProxyMachine = setup({
 }).createMachine({
   id: 'kube-proxy',
   description: 'Makes services reachable on one node.',
-  meta: {
-    ...SYNC_CAUSES,
-    slide: {
-      title: 'How kube-proxy keeps the rules of a node current',
-      states: {
-        waitingForCaches: 'List: Services and their EndpointSlices',
-        syncing: 'Write rules: from each Service IP to the IPs of its ready pods',
-        synced: 'Watch: the rules are up to date',
-        dirty: 'Collect changes: to limit the rate of writes',
-      },
-      arrows: {
-        'waitingForCaches > syncing > synced': '',
-        'synced > dirty': 'a Service or an endpoint changes',
-        'dirty > syncing': 'when minSyncPeriod allows',
-      },
-    },
-  },
   context: initialContext((input: KubeProxyInput, { at }) => ({
     ...input,
     tracker: EMPTY_PROXY_CHANGE_TRACKER,
@@ -280,6 +263,23 @@ export const kubeProxyMachine = setup({
       description: 'The rate limiter allows one sync per minSyncPeriod, and before 1.34 a burst of two.',
       always: { guard: 'rate limit allows sync', target: 'syncing' },
       after: { 'remaining minSyncPeriod': 'syncing' },
+    },
+  },
+  meta: {
+    ...SYNC_CAUSES,
+    slide: {
+      title: 'How kube-proxy keeps the rules of a node current',
+      states: {
+        waitingForCaches: 'List: Services and their EndpointSlices',
+        syncing: 'Write rules: from each Service IP to the IPs of its ready pods',
+        synced: 'Watch: the rules are up to date',
+        dirty: 'Collect changes: to limit the rate of writes',
+      },
+      arrows: {
+        'waitingForCaches > syncing > synced': '',
+        'synced > dirty': 'a Service or an endpoint changes',
+        'dirty > syncing': 'when minSyncPeriod allows',
+      },
     },
   },
 })

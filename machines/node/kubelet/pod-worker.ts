@@ -11,30 +11,6 @@ import { createPodWorkerContext } from './pod/worker.ts'
 
 export const podWorkerMachine = podWorkerSetup.createMachine({
   id: 'pod-worker',
-  meta: {
-    slide: {
-      title: "The kubelet's worker for one pod",
-      states: {
-        admitting: 'Admit: does the pod fit?',
-        rejected: 'Rejected',
-        idle: 'Watch: for an update, an exit or a probe',
-        mounting: 'Mount volumes',
-        creatingSandbox: 'Create sandbox: network and pod IP, if it has none',
-        pulling: 'Pull image: if it is needed',
-        'syncing.startingContainer.starting': 'Start container: init containers first',
-        terminating: 'Terminate: preStop, SIGTERM, then SIGKILL',
-        terminated: 'Terminated: final status',
-      },
-      arrows: {
-        'admitting > idle': 'yes',
-        'admitting > rejected': 'no',
-        'idle > mounting': 'start or restart',
-        'mounting > creatingSandbox > pulling > syncing.startingContainer.starting > idle': '',
-        'idle > terminating': 'deleted, evicted or finished',
-        'terminating > terminated': '',
-      },
-    },
-  },
   description: 'Runs one pod on its node, from admission to removal.',
   context: initialContext(createPodWorkerContext),
   initial: 'admitting',
@@ -116,5 +92,29 @@ export const podWorkerMachine = podWorkerSetup.createMachine({
       },
     },
     removed: { type: 'final', entry: 'remove containers and sandboxes' },
+  },
+  meta: {
+    slide: {
+      title: "The kubelet's worker for one pod",
+      states: {
+        admitting: 'Admit: does the pod fit?',
+        rejected: 'Rejected',
+        idle: 'Watch: for an update, an exit or a probe',
+        mounting: 'Mount volumes',
+        creatingSandbox: 'Create sandbox: network and pod IP, if it has none',
+        pulling: 'Pull image: if it is needed',
+        'syncing.startingContainer.starting': 'Start container: init containers first',
+        terminating: 'Terminate: preStop, SIGTERM, then SIGKILL',
+        terminated: 'Terminated: final status',
+      },
+      arrows: {
+        'admitting > idle': 'yes',
+        'admitting > rejected': 'no',
+        'idle > mounting': 'start or restart',
+        'mounting > creatingSandbox > pulling > syncing.startingContainer.starting > idle': '',
+        'idle > terminating': 'deleted, evicted or finished',
+        'terminating > terminated': '',
+      },
+    },
   },
 })

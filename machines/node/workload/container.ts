@@ -15,28 +15,6 @@ import { FAULT_CAUSES } from './faults.ts'
 
 export const containerMachine = containerSetup.createMachine({
   id: 'container',
-  meta: {
-    ...FAULT_CAUSES,
-    slide: {
-      title: 'The life of a container',
-      states: {
-        created: 'Created: no process yet',
-        starting: 'Starting: runc starts the process',
-        running: 'Running',
-        stopping: 'Stopping: SIGTERM was sent',
-        exited: 'Exited: the exit code is kept',
-        deleted: 'Deleted',
-      },
-      arrows: {
-        'created > starting': 'start',
-        'starting > running': '',
-        'running > stopping': 'stop',
-        'running > exited': 'process ends, or is OOM-killed',
-        'stopping > exited': 'process ends, or SIGKILL after the grace period',
-        'exited > deleted': 'remove',
-      },
-    },
-  },
   description: 'The lifecycle of one container and the program that runs in it.',
   context: initialContext((input: ContainerInput, clock) => createContainerContext(input, clock)),
   initial: 'created',
@@ -249,5 +227,27 @@ export const containerMachine = containerSetup.createMachine({
       on: { 'container.delete': 'deleted' },
     },
     deleted: { type: 'final' },
+  },
+  meta: {
+    ...FAULT_CAUSES,
+    slide: {
+      title: 'The life of a container',
+      states: {
+        created: 'Created: no process yet',
+        starting: 'Starting: runc starts the process',
+        running: 'Running',
+        stopping: 'Stopping: SIGTERM was sent',
+        exited: 'Exited: the exit code is kept',
+        deleted: 'Deleted',
+      },
+      arrows: {
+        'created > starting': 'start',
+        'starting > running': '',
+        'running > stopping': 'stop',
+        'running > exited': 'process ends, or is OOM-killed',
+        'stopping > exited': 'process ends, or SIGKILL after the grace period',
+        'exited > deleted': 'remove',
+      },
+    },
   },
 })

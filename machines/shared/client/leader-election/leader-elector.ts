@@ -111,42 +111,6 @@ export const leaderElectorMachine = setup({
   },
 }).createMachine({
   id: 'leader-elector',
-  meta: {
-    ...declareCauses<LeaderElectorContext>({
-      heartbeat: ({ lease, identity, apiserver }) => ({
-        lease: `kube-system/${lease}`,
-        holder: identity,
-        apiserver,
-        timeoutMs: REQUEST_TIMEOUT_MS,
-        survivesRestart: false,
-      }),
-      effect: (effect, { after }) =>
-        effect.do === 'send' && effect.event.type === 'leadership.gained'
-          ? { written: after.observedRecord.lease?.metadata.resourceVersion }
-          : undefined,
-    }),
-    slide: {
-      title: 'Leader election with a Lease',
-      states: {
-        'acquiring.gettingLease': 'Read Lease',
-        'acquiring.waiting': 'Stand by',
-        'acquiring.updatingLease': 'Take Lease: only one write succeeds',
-        renewing: 'Renew: as the leader',
-        holding: 'Lead',
-        lost: 'Exit',
-      },
-      arrows: {
-        'acquiring.gettingLease > acquiring.waiting': 'held by another',
-        'acquiring.waiting > acquiring.gettingLease': 'try again',
-        'acquiring.gettingLease > acquiring.updatingLease': 'free or expired',
-        'acquiring.updatingLease > acquiring.waiting': 'conflict',
-        'acquiring.updatingLease > renewing': 'won',
-        'renewing > holding': 'renewed',
-        'holding > renewing': 'after 2 s',
-        'renewing > lost': 'no renewal for 10 s',
-      },
-    },
-  },
   description: 'Acquires and renews the Lease that makes one replica of a component the leader.',
   context: initialContext((input: LeaderElectorInput) => ({ observedRecord: NO_OBSERVED_LEASE, tries: 0, ...input })),
   initial: 'acquiring',
@@ -297,6 +261,42 @@ export const leaderElectorMachine = setup({
       description: 'Leadership is lost, so the process must exit.',
       entry: 'report leadership lost',
       type: 'final',
+    },
+  },
+  meta: {
+    ...declareCauses<LeaderElectorContext>({
+      heartbeat: ({ lease, identity, apiserver }) => ({
+        lease: `kube-system/${lease}`,
+        holder: identity,
+        apiserver,
+        timeoutMs: REQUEST_TIMEOUT_MS,
+        survivesRestart: false,
+      }),
+      effect: (effect, { after }) =>
+        effect.do === 'send' && effect.event.type === 'leadership.gained'
+          ? { written: after.observedRecord.lease?.metadata.resourceVersion }
+          : undefined,
+    }),
+    slide: {
+      title: 'Leader election with a Lease',
+      states: {
+        'acquiring.gettingLease': 'Read Lease',
+        'acquiring.waiting': 'Stand by',
+        'acquiring.updatingLease': 'Take Lease: only one write succeeds',
+        renewing: 'Renew: as the leader',
+        holding: 'Lead',
+        lost: 'Exit',
+      },
+      arrows: {
+        'acquiring.gettingLease > acquiring.waiting': 'held by another',
+        'acquiring.waiting > acquiring.gettingLease': 'try again',
+        'acquiring.gettingLease > acquiring.updatingLease': 'free or expired',
+        'acquiring.updatingLease > acquiring.waiting': 'conflict',
+        'acquiring.updatingLease > renewing': 'won',
+        'renewing > holding': 'renewed',
+        'holding > renewing': 'after 2 s',
+        'renewing > lost': 'no renewal for 10 s',
+      },
     },
   },
 })

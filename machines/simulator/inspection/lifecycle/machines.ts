@@ -10,25 +10,6 @@ import { type AnyStateMachine, createMachine } from 'xstate'
  */
 export const podLifecycleMachine = createMachine({
   id: 'pod-lifecycle',
-  meta: {
-    slide: {
-      title: 'The phases of a pod',
-      states: {
-        Unscheduled: 'Pending: without a node',
-        Starting: 'Pending: on a node',
-        Running: 'Running',
-        Succeeded: 'Succeeded',
-        Failed: 'Failed',
-      },
-      arrows: {
-        'Unscheduled > Starting': 'bind',
-        'Starting > Running': 'containers start',
-        'Running > Succeeded': 'containers succeed',
-        'Running > Failed': 'fail or evict',
-        'Starting > Failed': 'fail, evict or reject',
-      },
-    },
-  },
   initial: 'Absent',
   states: {
     Absent: { on: { create: 'Active.Unscheduled', 'create with nodeName': 'Active.Bound.Starting' } },
@@ -55,6 +36,25 @@ export const podLifecycleMachine = createMachine({
     },
     Finished: { initial: 'Succeeded', states: { Succeeded: {}, Failed: {} }, on: { remove: 'Deleted' } },
     Deleted: { type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'The phases of a pod',
+      states: {
+        Unscheduled: 'Pending: without a node',
+        Starting: 'Pending: on a node',
+        Running: 'Running',
+        Succeeded: 'Succeeded',
+        Failed: 'Failed',
+      },
+      arrows: {
+        'Unscheduled > Starting': 'bind',
+        'Starting > Running': 'containers start',
+        'Running > Succeeded': 'containers succeed',
+        'Running > Failed': 'fail or evict',
+        'Starting > Failed': 'fail, evict or reject',
+      },
+    },
   },
 })
 
@@ -151,22 +151,6 @@ export const claimLifecycleMachine = createMachine({
  */
 export const containerLifecycleMachine = createMachine({
   id: 'container-lifecycle',
-  meta: {
-    slide: {
-      title: 'The states of a container',
-      states: {
-        Waiting: 'Waiting: ContainerCreating, ImagePullBackOff, CrashLoopBackOff and other reasons',
-        Running: 'Running',
-        Terminated: 'Terminated: Completed, Error or OOMKilled',
-      },
-      arrows: {
-        'Waiting > Running': 'start',
-        'Running > Terminated': 'exit or kill',
-        'Terminated > Running': 'first restart',
-        'Terminated > Waiting': 'back off before a later restart',
-      },
-    },
-  },
   initial: 'Waiting',
   states: {
     Waiting: {
@@ -196,6 +180,22 @@ export const containerLifecycleMachine = createMachine({
       initial: 'Completed',
       states: { Completed: {}, Error: {}, OOMKilled: {} },
       on: { 'first restart': 'Running', 'later restart': 'Waiting.CrashLoopBackOff' },
+    },
+  },
+  meta: {
+    slide: {
+      title: 'The states of a container',
+      states: {
+        Waiting: 'Waiting: ContainerCreating, ImagePullBackOff, CrashLoopBackOff and other reasons',
+        Running: 'Running',
+        Terminated: 'Terminated: Completed, Error or OOMKilled',
+      },
+      arrows: {
+        'Waiting > Running': 'start',
+        'Running > Terminated': 'exit or kill',
+        'Terminated > Running': 'first restart',
+        'Terminated > Waiting': 'back off before a later restart',
+      },
     },
   },
 })

@@ -22,28 +22,6 @@ export const cronJobMachine = setup({
   actions: cronJobActions,
 }).createMachine({
   id: 'cronjob',
-  meta: {
-    slide: {
-      title: 'One sync of the CronJob controller',
-      states: {
-        idle: 'Idle',
-        cleaningUpJobs: 'Clean up: finished Jobs beyond the history limits',
-        checkingConcurrency: 'Policy: is an earlier Job still active?',
-        deletingActiveJob: 'Delete: that Job',
-        creatingJob: 'Create: a Job',
-        syncingStatus: 'Write: the status',
-      },
-      arrows: {
-        'idle > cleaningUpJobs': 'timer or event',
-        'cleaningUpJobs > checkingConcurrency': 'run is due',
-        'cleaningUpJobs > syncingStatus': 'not due, or suspended',
-        'checkingConcurrency > deletingActiveJob': 'yes: Replace',
-        'checkingConcurrency > creatingJob': 'no, or Allow',
-        'checkingConcurrency > syncingStatus': 'yes: Forbid',
-        'deletingActiveJob > creatingJob > syncingStatus > idle': '',
-      },
-    },
-  },
   context: initialContext((input: ObjectReconcilerInput) =>
     shallowMerge({ ...EMPTY_SYNC_STATE, schedule: undefined }, input),
   ),
@@ -225,5 +203,27 @@ export const cronJobMachine = setup({
       ],
     },
     deleted: { entry: 'report object deleted', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One sync of the CronJob controller',
+      states: {
+        idle: 'Idle',
+        cleaningUpJobs: 'Clean up: finished Jobs beyond the history limits',
+        checkingConcurrency: 'Policy: is an earlier Job still active?',
+        deletingActiveJob: 'Delete: that Job',
+        creatingJob: 'Create: a Job',
+        syncingStatus: 'Write: the status',
+      },
+      arrows: {
+        'idle > cleaningUpJobs': 'timer or event',
+        'cleaningUpJobs > checkingConcurrency': 'run is due',
+        'cleaningUpJobs > syncingStatus': 'not due, or suspended',
+        'checkingConcurrency > deletingActiveJob': 'yes: Replace',
+        'checkingConcurrency > creatingJob': 'no, or Allow',
+        'checkingConcurrency > syncingStatus': 'yes: Forbid',
+        'deletingActiveJob > creatingJob > syncingStatus > idle': '',
+      },
+    },
   },
 })

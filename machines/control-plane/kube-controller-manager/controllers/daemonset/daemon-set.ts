@@ -27,28 +27,6 @@ export const daemonSetMachine = setup({
   actions: daemonSetActions,
 }).createMachine({
   id: 'daemonset',
-  meta: {
-    slide: {
-      title: 'One sync of the DaemonSet controller',
-      states: {
-        idle: 'Idle',
-        claimingPodsAndRevisions: 'Claim pods: adopt or release them by selector',
-        syncingRevision: 'Record revision: of the pod template',
-        creatingPods: 'Create pods: one on each eligible node',
-        deletingPods: 'Delete pods: misplaced, or outdated within maxUnavailable',
-        syncingStatus: 'Write status',
-      },
-      arrows: {
-        'idle > claimingPodsAndRevisions': 'watch event',
-        'claimingPodsAndRevisions > syncingRevision': '',
-        'syncingRevision > creatingPods': 'a node has no pod',
-        'syncingRevision > deletingPods': 'a pod must go',
-        'syncingRevision > syncingStatus': 'nothing to do',
-        'creatingPods > syncingStatus > idle': '',
-        'deletingPods > syncingStatus': '',
-      },
-    },
-  },
   context: initialContext((input: ObjectReconcilerInput) =>
     shallowMerge({ ...EMPTY_SYNC_STATE, expectations: NO_EXPECTATIONS, backOffs: NO_FAILED_POD_BACKOFFS }, input),
   ),
@@ -266,5 +244,27 @@ export const daemonSetMachine = setup({
       ],
     },
     deleted: { entry: 'report object deleted', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One sync of the DaemonSet controller',
+      states: {
+        idle: 'Idle',
+        claimingPodsAndRevisions: 'Claim pods: adopt or release them by selector',
+        syncingRevision: 'Record revision: of the pod template',
+        creatingPods: 'Create pods: one on each eligible node',
+        deletingPods: 'Delete pods: misplaced, or outdated within maxUnavailable',
+        syncingStatus: 'Write status',
+      },
+      arrows: {
+        'idle > claimingPodsAndRevisions': 'watch event',
+        'claimingPodsAndRevisions > syncingRevision': '',
+        'syncingRevision > creatingPods': 'a node has no pod',
+        'syncingRevision > deletingPods': 'a pod must go',
+        'syncingRevision > syncingStatus': 'nothing to do',
+        'creatingPods > syncingStatus > idle': '',
+        'deletingPods > syncingStatus': '',
+      },
+    },
   },
 })

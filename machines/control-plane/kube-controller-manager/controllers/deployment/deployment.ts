@@ -21,36 +21,6 @@ import { EMPTY_SYNC_STATE } from './sync.ts'
 
 export const deploymentMachine = deploymentSetup.createMachine({
   id: 'deployment',
-  meta: {
-    slide: {
-      title: 'One sync of the Deployment controller',
-      states: {
-        idle: 'Idle',
-        preparing: 'Claim: adopt matching ReplicaSets',
-        creatingReplicaSet: 'Create ReplicaSet: for the new template',
-        'rolling.scalingUpNew': 'Scale up new: within maxSurge',
-        'rolling.scalingDownOld': 'Scale down old: within maxUnavailable',
-        recreating: 'Recreate: stop all, then start all',
-        scaling: 'Scale ReplicaSets: in proportion',
-        finishing: 'Finish: prune history, write status',
-      },
-      arrows: {
-        'idle > preparing': 'watch event',
-        'preparing > creatingReplicaSet': 'template changed',
-        'preparing > rolling.scalingUpNew': 'rolling update: room to surge',
-        'preparing > rolling.scalingDownOld': 'rolling update: enough available',
-        'preparing > recreating': 'Recreate strategy',
-        'preparing > scaling': 'replicas changed',
-        'creatingReplicaSet > finishing': '',
-        'rolling.scalingUpNew > finishing': '',
-        'rolling.scalingDownOld > finishing': '',
-        'recreating > finishing': '',
-        'scaling > finishing': '',
-        'finishing > idle': 'until the next sync',
-        'preparing > finishing': 'done, or waiting',
-      },
-    },
-  },
   context: initialContext((input: ObjectReconcilerInput) => shallowMerge(EMPTY_SYNC_STATE, input)),
   initial: 'idle',
   description:
@@ -89,5 +59,35 @@ export const deploymentMachine = deploymentSetup.createMachine({
     creatingReplicaSet: creatingReplicaSetState,
     finishing: finishingState,
     deleted: { entry: 'report object deleted', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One sync of the Deployment controller',
+      states: {
+        idle: 'Idle',
+        preparing: 'Claim: adopt matching ReplicaSets',
+        creatingReplicaSet: 'Create ReplicaSet: for the new template',
+        'rolling.scalingUpNew': 'Scale up new: within maxSurge',
+        'rolling.scalingDownOld': 'Scale down old: within maxUnavailable',
+        recreating: 'Recreate: stop all, then start all',
+        scaling: 'Scale ReplicaSets: in proportion',
+        finishing: 'Finish: prune history, write status',
+      },
+      arrows: {
+        'idle > preparing': 'watch event',
+        'preparing > creatingReplicaSet': 'template changed',
+        'preparing > rolling.scalingUpNew': 'rolling update: room to surge',
+        'preparing > rolling.scalingDownOld': 'rolling update: enough available',
+        'preparing > recreating': 'Recreate strategy',
+        'preparing > scaling': 'replicas changed',
+        'creatingReplicaSet > finishing': '',
+        'rolling.scalingUpNew > finishing': '',
+        'rolling.scalingDownOld > finishing': '',
+        'recreating > finishing': '',
+        'scaling > finishing': '',
+        'finishing > idle': 'until the next sync',
+        'preparing > finishing': 'done, or waiting',
+      },
+    },
   },
 })

@@ -32,27 +32,6 @@ export const createHpaMachine = (customKinds: readonly DiscoveredResource[]) =>
     actions: { ...createHpaTargetActions(customKinds), ...hpaMetricActions, ...hpaActions },
   }).createMachine({
     id: 'horizontal-pod-autoscaler',
-    meta: {
-      slide: {
-        title: 'One sync of the HorizontalPodAutoscaler controller',
-        states: {
-          idle: 'Idle',
-          gettingScale: 'Read scale: current replicas of the target',
-          collectingMetrics: 'Get metrics: of its pods',
-          computingReplicas: 'Compute: replicas × usage ÷ target, then stabilize and limit',
-          scalingTarget: 'Scale target',
-          syncingStatus: 'Write status',
-        },
-        arrows: {
-          'idle > gettingScale': 'every 15 s',
-          'gettingScale > collectingMetrics > computingReplicas': '',
-          'gettingScale > scalingTarget': 'below min or above max',
-          'computingReplicas > scalingTarget': 'differs',
-          'computingReplicas > syncingStatus': 'same',
-          'scalingTarget > syncingStatus > idle': '',
-        },
-      },
-    },
     context: initialContext((input: ObjectReconcilerInput) =>
       shallowMerge({ ...EMPTY_SYNC_STATE, history: EMPTY_HPA_HISTORY }, input),
     ),
@@ -192,5 +171,26 @@ export const createHpaMachine = (customKinds: readonly DiscoveredResource[]) =>
       },
       finishingSync: { entry: 'finish sync', always: 'idle' },
       deleted: { entry: 'report object deleted', type: 'final' },
+    },
+    meta: {
+      slide: {
+        title: 'One sync of the HorizontalPodAutoscaler controller',
+        states: {
+          idle: 'Idle',
+          gettingScale: 'Read scale: current replicas of the target',
+          collectingMetrics: 'Get metrics: of its pods',
+          computingReplicas: 'Compute: replicas × usage ÷ target, then stabilize and limit',
+          scalingTarget: 'Scale target',
+          syncingStatus: 'Write status',
+        },
+        arrows: {
+          'idle > gettingScale': 'every 15 s',
+          'gettingScale > collectingMetrics > computingReplicas': '',
+          'gettingScale > scalingTarget': 'below min or above max',
+          'computingReplicas > scalingTarget': 'differs',
+          'computingReplicas > syncingStatus': 'same',
+          'scalingTarget > syncingStatus > idle': '',
+        },
+      },
     },
   })

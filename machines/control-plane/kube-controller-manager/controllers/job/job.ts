@@ -25,27 +25,6 @@ export const jobMachine = setup({
   actions: jobActions,
 }).createMachine({
   id: 'job',
-  meta: {
-    slide: {
-      title: 'One sync of the Job controller',
-      states: {
-        idle: 'Idle',
-        claimingPods: 'Claim pods: adopt or release them by selector',
-        creatingPods: 'Create pods: up to parallelism and the remaining completions',
-        deletingPods: 'Delete pods: that are still active',
-        trackingFinishedPods: 'Track pods: record finished ones, remove their finalizers',
-        syncingStatus: 'Write status: counts, then Complete or Failed',
-      },
-      arrows: {
-        'idle > claimingPods': 'watch event',
-        'claimingPods > creatingPods': 'too few pods',
-        'claimingPods > deletingPods': 'too many, or outcome decided',
-        'claimingPods > trackingFinishedPods': 'nothing to change',
-        'creatingPods > trackingFinishedPods > syncingStatus > idle': '',
-        'deletingPods > trackingFinishedPods': '',
-      },
-    },
-  },
   context: initialContext((input: ObjectReconcilerInput) =>
     shallowMerge({ ...INITIAL_JOB_TRACKING_STATE, ...EMPTY_SYNC_STATE }, input),
   ),
@@ -207,5 +186,26 @@ export const jobMachine = setup({
       ],
     },
     deleted: { entry: 'report object deleted', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One sync of the Job controller',
+      states: {
+        idle: 'Idle',
+        claimingPods: 'Claim pods: adopt or release them by selector',
+        creatingPods: 'Create pods: up to parallelism and the remaining completions',
+        deletingPods: 'Delete pods: that are still active',
+        trackingFinishedPods: 'Track pods: record finished ones, remove their finalizers',
+        syncingStatus: 'Write status: counts, then Complete or Failed',
+      },
+      arrows: {
+        'idle > claimingPods': 'watch event',
+        'claimingPods > creatingPods': 'too few pods',
+        'claimingPods > deletingPods': 'too many, or outcome decided',
+        'claimingPods > trackingFinishedPods': 'nothing to change',
+        'creatingPods > trackingFinishedPods > syncingStatus > idle': '',
+        'deletingPods > trackingFinishedPods': '',
+      },
+    },
   },
 })

@@ -11,25 +11,6 @@ import { nodeTaintsRegion } from './states/taints.ts'
 
 export const nodeHealthMachine = nodeHealthSetup.createMachine({
   id: 'node-health',
-  meta: {
-    slide: {
-      title: "A node's health in the node lifecycle controller",
-      states: {
-        healthy: 'Ready',
-        markingUnknown: 'Mark node: Ready becomes Unknown',
-        marking: 'Mark its pods: as not ready',
-        unreachable: 'Unreachable: a NoExecute taint starts the eviction timers',
-        notReady: 'Not ready: its pods are marked, and it is tainted too',
-      },
-      arrows: {
-        'healthy > markingUnknown': 'heartbeats stop',
-        'markingUnknown > marking > unreachable': '',
-        'unreachable > healthy': 'the kubelet reports again',
-        'healthy > notReady': 'the kubelet reports a problem',
-        'notReady > healthy': 'it recovers',
-      },
-    },
-  },
   description: "Tracks one node's health, taints it, and marks its pods as not ready.",
   context: initialContext((input: NodeHealthInput) => ({
     noExecuteAction: 'keep' as const,
@@ -56,5 +37,24 @@ export const nodeHealthMachine = nodeHealthSetup.createMachine({
       },
     },
     removed: { entry: 'record RemovingNode event', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: "A node's health in the node lifecycle controller",
+      states: {
+        healthy: 'Ready',
+        markingUnknown: 'Mark node: Ready becomes Unknown',
+        marking: 'Mark its pods: as not ready',
+        unreachable: 'Unreachable: a NoExecute taint starts the eviction timers',
+        notReady: 'Not ready: its pods are marked, and it is tainted too',
+      },
+      arrows: {
+        'healthy > markingUnknown': 'heartbeats stop',
+        'markingUnknown > marking > unreachable': '',
+        'unreachable > healthy': 'the kubelet reports again',
+        'healthy > notReady': 'the kubelet reports a problem',
+        'notReady > healthy': 'it recovers',
+      },
+    },
   },
 })

@@ -28,28 +28,6 @@ export const persistentVolumeMachine = setup({
   actions: persistentVolumeActions,
 }).createMachine({
   id: 'persistent-volume',
-  meta: {
-    slide: {
-      title: 'One sync of a PersistentVolume',
-      states: {
-        idle: 'Idle',
-        evaluating: 'Compare: the volume with its claim',
-        updatingStatus: 'Write phase: Available, Bound, Released or Failed',
-        reclaiming: 'Reclaim: by its policy',
-        deleting: 'Delete volume',
-        unbinding: 'Unbind',
-      },
-      arrows: {
-        'idle > evaluating': 'watch event',
-        'evaluating > updatingStatus': 'phase differs',
-        'updatingStatus > reclaiming': 'Released',
-        'reclaiming > deleting': 'Delete',
-        'reclaiming > unbinding': 'Recycle',
-        'reclaiming > idle': 'Retain',
-      },
-      sidePaths: ['call.lost', 'request timeout'],
-    },
-  },
   description: 'Maintains the phase of one volume, and reclaims it once it is released.',
   context: initialContext((input: ObjectReconcilerInput) => ({ ...input, ...EMPTY_SYNC_STATE })),
   initial: 'idle',
@@ -155,5 +133,27 @@ export const persistentVolumeMachine = setup({
       after: onRequestTimeout,
     },
     notFound: { entry: 'report object deleted', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One sync of a PersistentVolume',
+      states: {
+        idle: 'Idle',
+        evaluating: 'Compare: the volume with its claim',
+        updatingStatus: 'Write phase: Available, Bound, Released or Failed',
+        reclaiming: 'Reclaim: by its policy',
+        deleting: 'Delete volume',
+        unbinding: 'Unbind',
+      },
+      arrows: {
+        'idle > evaluating': 'watch event',
+        'evaluating > updatingStatus': 'phase differs',
+        'updatingStatus > reclaiming': 'Released',
+        'reclaiming > deleting': 'Delete',
+        'reclaiming > unbinding': 'Recycle',
+        'reclaiming > idle': 'Retain',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
   },
 })

@@ -31,28 +31,6 @@ export function createReplicaSetMachine(kind: ReplicaControllerKind) {
     actions: createReplicaSetActions(kind),
   }).createMachine({
     id: kind.name,
-    meta: {
-      slide: {
-        title: `One sync of the ${kind.kind} controller`,
-        states: {
-          idle: 'Idle',
-          claimingPods: 'Claim pods: adopt or release them by selector',
-          countingPods: 'Count pods: compare with spec.replicas',
-          creatingPods: 'Create pods: in growing batches',
-          deletingPods: 'Delete pods: pending and unready ones first',
-          syncingStatus: 'Write status',
-        },
-        arrows: {
-          'idle > claimingPods': 'watch event',
-          'claimingPods > countingPods': '',
-          'countingPods > creatingPods': 'too few',
-          'countingPods > deletingPods': 'too many',
-          'countingPods > syncingStatus': 'equal',
-          'creatingPods > syncingStatus > idle': '',
-          'deletingPods > syncingStatus': '',
-        },
-      },
-    },
     context: initialContext((input: ObjectReconcilerInput) => ({
       expectations: NO_EXPECTATIONS,
       ...EMPTY_SYNC_STATE,
@@ -158,6 +136,28 @@ export function createReplicaSetMachine(kind: ReplicaControllerKind) {
         ],
       },
       deleted: { entry: 'report object deleted', type: 'final' },
+    },
+    meta: {
+      slide: {
+        title: `One sync of the ${kind.kind} controller`,
+        states: {
+          idle: 'Idle',
+          claimingPods: 'Claim pods: adopt or release them by selector',
+          countingPods: 'Count pods: compare with spec.replicas',
+          creatingPods: 'Create pods: in growing batches',
+          deletingPods: 'Delete pods: pending and unready ones first',
+          syncingStatus: 'Write status',
+        },
+        arrows: {
+          'idle > claimingPods': 'watch event',
+          'claimingPods > countingPods': '',
+          'countingPods > creatingPods': 'too few',
+          'countingPods > deletingPods': 'too many',
+          'countingPods > syncingStatus': 'equal',
+          'creatingPods > syncingStatus > idle': '',
+          'deletingPods > syncingStatus': '',
+        },
+      },
     },
   })
 }

@@ -34,25 +34,6 @@ export const statefulSetMachine = setup({
   actions: statefulSetActions,
 }).createMachine({
   id: 'statefulset',
-  meta: {
-    slide: {
-      title: 'One sync of the StatefulSet controller (OrderedReady)',
-      states: {
-        idle: 'Idle',
-        claimingPodsAndRevisions: 'Claim pods: adopt or release them by selector',
-        syncingRevision: 'Record revision: of the pod template',
-        runningOperations: 'Change one pod: create the lowest ordinal and its PVCs, or delete the highest',
-        syncingStatus: 'Write status',
-      },
-      arrows: {
-        'idle > claimingPodsAndRevisions': 'watch event',
-        'claimingPodsAndRevisions > syncingRevision': '',
-        'syncingRevision > runningOperations': 'a pod is missing, extra or outdated',
-        'syncingRevision > syncingStatus': 'done, or a pod is not Ready yet',
-        'runningOperations > syncingStatus > idle': '',
-      },
-    },
-  },
   context: initialContext((input: ObjectReconcilerInput) => shallowMerge(EMPTY_SYNC_STATE, input)),
   initial: 'idle',
   description:
@@ -226,5 +207,24 @@ export const statefulSetMachine = setup({
       ],
     },
     deleted: { entry: 'report object deleted', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One sync of the StatefulSet controller (OrderedReady)',
+      states: {
+        idle: 'Idle',
+        claimingPodsAndRevisions: 'Claim pods: adopt or release them by selector',
+        syncingRevision: 'Record revision: of the pod template',
+        runningOperations: 'Change one pod: create the lowest ordinal and its PVCs, or delete the highest',
+        syncingStatus: 'Write status',
+      },
+      arrows: {
+        'idle > claimingPodsAndRevisions': 'watch event',
+        'claimingPodsAndRevisions > syncingRevision': '',
+        'syncingRevision > runningOperations': 'a pod is missing, extra or outdated',
+        'syncingRevision > syncingStatus': 'done, or a pod is not Ready yet',
+        'runningOperations > syncingStatus > idle': '',
+      },
+    },
   },
 })
