@@ -3,6 +3,7 @@ import { type Cluster, type ClusterOptions, createCluster } from '#machines/inde
 import { runCustomResourceScenario } from '#test/support/custom-resource-scenario'
 import { runEphemeralVolumeScenario } from '#test/support/ephemeral-volume-scenario'
 import { GUEST_NAMESPACE_MANIFEST, GUEST_RESOURCE_MANIFESTS } from '#test/support/guest-namespace'
+import { addOtherWorkloads, triggerPreemption } from '#test/support/other-workloads'
 import { SHOP_MANIFESTS } from './digest.ts'
 import { isShopAvailable } from './shop-scenario.ts'
 
@@ -65,52 +66,6 @@ function runRollouts({ kubectl }: Cluster): void {
 
 const PROCESSES = ['kubelet/node-1', 'containerd/node-1', 'kube-proxy/node-3', 'etcd/cp-1', 'kube-apiserver/cp-2']
 
-const REPLICATION_CONTROLLER = `
-  apiVersion: v1
-  kind: ReplicationController
-  metadata: { name: old-fashioned }
-  spec:
-    replicas: 2
-    template:
-      metadata: { labels: { app: old-fashioned } }
-      spec: { containers: [{ name: main, image: nginx:1.27 }] }
-`
-
-/** The HPA first scales its target up to `minReplicas` and then queries metrics. */
-const AUTOSCALER = `
-  apiVersion: autoscaling/v2
-  kind: HorizontalPodAutoscaler
-  metadata: { name: old-fashioned }
-  spec:
-    minReplicas: 3
-    maxReplicas: 4
-    scaleTargetRef: { apiVersion: v1, kind: ReplicationController, name: old-fashioned }
-    metrics: [{ type: Resource, resource: { name: cpu, target: { type: AverageValue, averageValue: 100m } } }]
-`
-
-const STATEFUL_SET = `
-  apiVersion: apps/v1
-  kind: StatefulSet
-  metadata: { name: db }
-  spec:
-    replicas: 2
-    selector: { matchLabels: { app: db } }
-    template:
-      metadata: { labels: { app: db } }
-      spec: { containers: [{ name: main, image: nginx:1.27 }] }
-`
-
-const DAEMON_SET = `
-  apiVersion: apps/v1
-  kind: DaemonSet
-  metadata: { name: everywhere }
-  spec:
-    selector: { matchLabels: { app: everywhere } }
-    template:
-      metadata: { labels: { app: everywhere } }
-      spec: { containers: [{ name: main, image: nginx:1.27 }] }
-`
-
 function crashAndPauseProcesses(cluster: Cluster): void {
   for (const process of PROCESSES) {
     cluster.faults.crash(process)
@@ -139,75 +94,8 @@ function drainNode(cluster: Cluster): void {
   cluster.kubectl.uncordon('node-3')
 }
 
-/** Fills each node with a low-priority Pod, so that the high-priority Pod must preempt one. */
-const FILLER_DEPLOYMENT = `
-  apiVersion: apps/v1
-  kind: Deployment
-  metadata: { name: filler }
-  spec:
-    replicas: 3
-    selector: { matchLabels: { app: filler } }
-    template:
-      metadata: { labels: { app: filler } }
-      spec: { containers: [{ name: main, image: nginx:1.27, resources: { requests: { cpu: '2.5' } } }] }
-`
-const HIGH_PRIORITY_POD = `
-  apiVersion: scheduling.k8s.io/v1
-  kind: PriorityClass
-  metadata: { name: urgent }
-  value: 1000
----
-  apiVersion: v1
-  kind: Pod
-  metadata: { name: urgent }
-  spec:
-    priorityClassName: urgent
-    containers: [{ name: main, image: nginx:1.27, resources: { requests: { cpu: '2' } } }]
-`
-
-function triggerPreemption(cluster: Cluster): void {
-  cluster.apply(FILLER_DEPLOYMENT)
-  cluster.run('10s')
-  cluster.apply(HIGH_PRIORITY_POD)
-  cluster.run('10s')
-}
-
-/** A Job that never completes, an empty Job with a short TTL, and a CronJob that replaces its Job every minute. */
-const JOBS = `
-  apiVersion: batch/v1
-  kind: Job
-  metadata: { name: endless }
-  spec:
-    template:
-      spec: { restartPolicy: Never, containers: [{ name: main, image: nginx:1.27 }] }
----
-  apiVersion: batch/v1
-  kind: Job
-  metadata: { name: nothing }
-  spec:
-    completions: 0
-    ttlSecondsAfterFinished: 1
-    template:
-      spec: { restartPolicy: Never, containers: [{ name: main, image: nginx:1.27 }] }
----
-  apiVersion: batch/v1
-  kind: CronJob
-  metadata: { name: cleaning }
-  spec:
-    schedule: '* * * * *'
-    concurrencyPolicy: Replace
-    jobTemplate:
-      spec:
-        template:
-          spec: { restartPolicy: Never, containers: [{ name: main, image: nginx:1.27 }] }
-`
-
 function addWorkloadsAndTearDown(cluster: Cluster): void {
-  cluster.apply(REPLICATION_CONTROLLER)
-  cluster.apply(AUTOSCALER)
-  cluster.apply(STATEFUL_SET)
-  cluster.apply(DAEMON_SET)
-  cluster.apply(JOBS)
+  addOtherWorkloads(cluster)
   cluster.run('10s')
   cluster.kubectl('get pods -A')
   cluster.kubectl.delete('job/endless')

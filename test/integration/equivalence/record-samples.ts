@@ -16,6 +16,7 @@ import { runEphemeralVolumeScenario } from '#test/support/ephemeral-volume-scena
 import type { ActorHistory, MachineSamples } from '#test/support/equivalence'
 import { GUEST_NAMESPACE_MANIFEST, GUEST_RESOURCE_MANIFESTS } from '#test/support/guest-namespace'
 import { runKwokScenario } from '#test/support/kwok-scenario'
+import { addOtherWorkloads, triggerPreemption } from '#test/support/other-workloads'
 import { runSchedulerExtensionsScenario } from '#test/support/scheduler-extensions-scenario'
 import { BUILT_IN_SAMPLE_RUNS } from '#testing/graph/runs/index'
 
@@ -115,11 +116,7 @@ function runShopScenario(cluster: Cluster): void {
     c.revision > 0 && ['node-1', 'node-2', 'node-3'].every((name) => c.node(name).ready)
   cluster.runUntil(areReady, { within: '5m' })
   for (const name of readdirSync(SHOP).sort()) cluster.apply(readFileSync(new URL(name, SHOP), 'utf8'), { file: name })
-  cluster.apply(REPLICATION_CONTROLLER)
-  cluster.apply(AUTOSCALER)
-  cluster.apply(STATEFUL_SET)
-  cluster.apply(DAEMON_SET)
-  cluster.apply(JOB)
+  addOtherWorkloads(cluster, { jobNamespace: 'shop' })
   const isShopAvailable = (c: Cluster): boolean =>
     ['cart', 'api', 'web'].every((name) => c.deployment(name, 'shop').available)
   cluster.runUntil(isShopAvailable, { within: '5m' })
@@ -152,117 +149,6 @@ function addGuestNamespace(cluster: Cluster): void {
   cluster.apply(GUEST_RESOURCE_MANIFESTS)
   cluster.run('5s')
 }
-
-/** Fills the nodes and then creates a high-priority Pod. */
-function triggerPreemption(cluster: Cluster): void {
-  cluster.apply(FILLER_DEPLOYMENT)
-  cluster.run('10s')
-  cluster.apply(HIGH_PRIORITY_POD)
-  cluster.run('10s')
-}
-const FILLER_DEPLOYMENT = `
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: filler }
-spec:
-  replicas: 3
-  selector: { matchLabels: { app: filler } }
-  template:
-    metadata: { labels: { app: filler } }
-    spec: { containers: [{ name: main, image: nginx:1.27, resources: { requests: { cpu: '2.5' } } }] }
-`
-const HIGH_PRIORITY_POD = `
-apiVersion: scheduling.k8s.io/v1
-kind: PriorityClass
-metadata: { name: urgent }
-value: 1000
----
-apiVersion: v1
-kind: Pod
-metadata: { name: urgent }
-spec:
-  priorityClassName: urgent
-  containers: [{ name: main, image: nginx:1.27, resources: { requests: { cpu: '2' } } }]
-`
-
-/** Exercises the ReplicationController variant of the ReplicaSet machine. */
-const REPLICATION_CONTROLLER = `
-apiVersion: v1
-kind: ReplicationController
-metadata: { name: old, namespace: default }
-spec:
-  replicas: 1
-  selector: { app: old }
-  template:
-    metadata: { labels: { app: old } }
-    spec: { containers: [{ name: old, image: nginx:1.27 }] }
-`
-
-/** The HPA first scales its target up to `minReplicas` and then queries metrics. */
-const AUTOSCALER = `
-apiVersion: autoscaling/v2
-kind: HorizontalPodAutoscaler
-metadata: { name: old, namespace: default }
-spec:
-  minReplicas: 2
-  maxReplicas: 4
-  scaleTargetRef: { apiVersion: v1, kind: ReplicationController, name: old }
-  metrics: [{ type: Resource, resource: { name: cpu, target: { type: AverageValue, averageValue: 100m } } }]
-`
-
-const STATEFUL_SET = `
-apiVersion: apps/v1
-kind: StatefulSet
-metadata: { name: db, namespace: default }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: db } }
-  template:
-    metadata: { labels: { app: db } }
-    spec: { containers: [{ name: db, image: nginx:1.27 }] }
-`
-
-/** Gives the DaemonSet controller work whenever a node fails or recovers. */
-const DAEMON_SET = `
-apiVersion: apps/v1
-kind: DaemonSet
-metadata: { name: log, namespace: default }
-spec:
-  selector: { matchLabels: { app: log } }
-  template:
-    metadata: { labels: { app: log } }
-    spec: { containers: [{ name: log, image: nginx:1.27 }] }
-`
-
-/** A Job that never completes, a CronJob that replaces its Job every minute, and an empty Job with a short TTL. */
-const JOB = `
-apiVersion: batch/v1
-kind: Job
-metadata: { name: stocktaking, namespace: shop }
-spec:
-  template:
-    spec: { restartPolicy: Never, containers: [{ name: main, image: nginx:1.27 }] }
----
-apiVersion: batch/v1
-kind: CronJob
-metadata: { name: cleaning, namespace: shop }
-spec:
-  schedule: '* * * * *'
-  concurrencyPolicy: Replace
-  jobTemplate:
-    spec:
-      template:
-        spec: { restartPolicy: Never, containers: [{ name: main, image: nginx:1.27 }] }
----
-apiVersion: batch/v1
-kind: Job
-metadata: { name: nothing, namespace: shop }
-spec:
-  completions: 0
-  ttlSecondsAfterFinished: 1
-  template:
-    spec: { restartPolicy: Never, containers: [{ name: main, image: nginx:1.27 }] }
-`
 
 /** Starts a client that sends HTTP requests to the shop. */
 function startHttpClient(cluster: Cluster): void {
