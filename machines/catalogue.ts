@@ -98,12 +98,12 @@ import type { ControllerRegistration } from './shared/client/controller/registra
 import { eventRecorderMachine } from './shared/client/events/event-recorder.ts'
 import { leadingProcessMachine } from './shared/client/leader-election/leader-elected-process.ts'
 import { leaderElectorMachine } from './shared/client/leader-election/leader-elector.ts'
-import { COMPONENTS, isPlumbing } from './simulator/inspection/components.ts'
+import { COMPONENTS, findComponentOfMachine, isPlumbing } from './simulator/inspection/components.ts'
 
 /** A built-in machine, the component that runs it and the file that defines it. */
 export interface MachineCatalogEntry {
   readonly machine: AnyStateMachine
-  /** The Kubernetes component, such as `kubelet` or `kube-controller-manager`. */
+  /** The Kubernetes component that runs it, such as `kubelet`, or else its group, such as `client-go` or `kernel`. */
   readonly component: string
   /** The source file, relative to the repository root. */
   readonly source: string
@@ -118,14 +118,30 @@ function findRole(machineId: string): MachineCatalogEntry['role'] {
   return COMPONENTS.some(({ main }) => main?.machine === machineId) ? 'main' : undefined
 }
 
-type Machine = { readonly id: string }
-const createEntries = (component: string, sources: Readonly<Record<string, Machine>>): MachineCatalogEntry[] =>
-  Object.entries(sources).map(([source, machine]) => ({
-    machine: machine as AnyStateMachine,
-    component,
-    source: `machines/${source}`,
-    role: findRole(machine.id),
-  }))
+function getComponentName(machineId: string): string {
+  const component = findComponentOfMachine(machineId)
+  if (component === undefined)
+    throw new Error(`the machine ${machineId} belongs to no component; add it to COMPONENTS, or give it a group`)
+  return component.name
+}
+
+/** Machines by their source files. */
+type Sources = Readonly<Record<string, { readonly id: string }>>
+
+const createEntry = (source: string, machine: { readonly id: string }, component: string): MachineCatalogEntry => ({
+  machine: machine as AnyStateMachine,
+  component,
+  source: `machines/${source}`,
+  role: findRole(machine.id),
+})
+
+/** Creates the entries of machines that `COMPONENTS` assigns to a component. */
+const createEntries = (sources: Sources): MachineCatalogEntry[] =>
+  Object.entries(sources).map(([source, machine]) => createEntry(source, machine, getComponentName(machine.id)))
+
+/** Creates the entries of machines that `COMPONENTS` leaves out, or that different kinds of component share. */
+const createGroup = (group: string, sources: Sources): MachineCatalogEntry[] =>
+  Object.entries(sources).map(([source, machine]) => createEntry(source, machine, group))
 
 /** The source files of the controller machines that have a statechart of their own, by id. */
 const CONTROLLER_SOURCES: Readonly<Record<string, string>> = {
@@ -177,29 +193,26 @@ const CONTROLLER_SOURCES: Readonly<Record<string, string>> = {
   'local-path-volume': 'addons/local-path-provisioner/deletion.ts',
 }
 
-const createControllerEntries = (
-  component: string,
-  registrations: readonly ControllerRegistration[],
-): MachineCatalogEntry[] =>
+const createControllerEntries = (registrations: readonly ControllerRegistration[]): MachineCatalogEntry[] =>
   registrations.flatMap(({ descriptor, machines }) => {
     const { object, resource } = descriptor as Partial<ControllerDefinition>
     return machines.map((machine) => {
       const isPerObject = machine.id === object
       const genericSource = `shared/client/controller/${isPerObject ? 'reconciler' : 'controller'}.ts`
       const source = `machines/${CONTROLLER_SOURCES[machine.id] ?? genericSource}`
-      return { machine, component, source, resource: isPerObject ? resource : undefined }
+      return { machine, component: getComponentName(machine.id), source, resource: isPerObject ? resource : undefined }
     })
   })
 
 /** All built-in machines, grouped by component in the order in which the components handle a new pod. */
 export const machineCatalog: readonly MachineCatalogEntry[] = [
-  ...createEntries('host', {
+  ...createGroup('host', {
     'host/host.ts': hostMachine,
     'host/pod-unit.ts': podUnitMachine,
     'host/unit.ts': unitMachine,
   }),
-  ...createEntries('etcd', { 'control-plane/etcd/member.ts': etcdMachine }),
-  ...createEntries('kube-apiserver', {
+  ...createEntries({ 'control-plane/etcd/member.ts': etcdMachine }),
+  ...createEntries({
     'control-plane/kube-apiserver/apiserver.ts': kubeApiserverMachine,
     'control-plane/kube-apiserver/request.ts': apiRequestMachine,
     'control-plane/kube-apiserver/webhooks/call.ts': webhookCallMachine,
@@ -215,35 +228,36 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
     'control-plane/kube-apiserver/handlers/collection-deletion.ts': apiCollectionDeletionMachine,
     'control-plane/kube-apiserver/bootstrap.ts': apiserverBootstrapMachine,
     'control-plane/kube-apiserver/handlers/health-check.ts': apiHealthCheckMachine,
-    'control-plane/kube-apiserver/in-cluster-request.ts': inClusterRequestMachine,
     'control-plane/kube-apiserver/storage/compactor.ts': etcdCompactorMachine,
+  }),
+  ...createControllerEntries([...crdControllers, apiServiceRegistration]),
+  ...createGroup('apiserver-load-balancer', {
     'control-plane/apiserver-load-balancer/load-balancer.ts': loadBalancerMachine,
   }),
-  ...createControllerEntries('kube-apiserver', [...crdControllers, apiServiceRegistration]),
-  ...createEntries('client-go', {
+  ...createGroup('client-go', {
     'shared/client/leader-election/leader-elected-process.ts': leadingProcessMachine,
     'shared/client/leader-election/leader-elector.ts': leaderElectorMachine,
     'shared/client/cache/reflector.ts': reflectorMachine,
     'shared/client/events/event-recorder.ts': eventRecorderMachine,
     'shared/client/api-client.ts': apiClientMachine,
   }),
-  ...createEntries('kube-controller-manager', {
+  ...createGroup('kube-controller-manager', {
     'control-plane/kube-controller-manager/service-accounts.ts': controllerAccountsMachine,
   }),
-  ...createControllerEntries('kube-controller-manager', builtInControllers),
-  ...createControllerEntries('local-path-provisioner', localPathProvisionerRegistrations),
-  ...createEntries('local-path-provisioner', {
+  ...createControllerEntries(builtInControllers),
+  ...createControllerEntries(localPathProvisionerRegistrations),
+  ...createControllerEntries(csiRegistrations),
+  ...createGroup('storage', {
     'addons/local-path-provisioner/default-class.ts': defaultStorageClassMachine,
+    'addons/csi/storage-system.ts': storageSystemMachine,
   }),
-  ...createControllerEntries('csi', csiRegistrations),
-  ...createEntries('csi', { 'addons/csi/storage-system.ts': storageSystemMachine }),
-  ...createEntries('kube-scheduler', {
+  ...createEntries({
     'control-plane/kube-scheduler/scheduler.ts': schedulerMachine,
     'control-plane/kube-scheduler/binding/binding-cycle.ts': bindingCycleMachine,
     'control-plane/kube-scheduler/preemption/eviction.ts': evictionMachine,
     'control-plane/kube-scheduler/extenders/extender-round.ts': extenderRoundMachine,
   }),
-  ...createEntries('kubelet', {
+  ...createEntries({
     'node/kubelet/kubelet.ts': kubeletMachine,
     'node/kubelet/node-lease.ts': nodeLeaseMachine,
     'node/kubelet/node-status.ts': nodeStatusMachine,
@@ -254,7 +268,6 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
     'node/kubelet/shutdown-manager.ts': shutdownManagerMachine,
     'node/kubelet/pod-worker.ts': podWorkerMachine,
     'node/kubelet/volume-manager/pod-volume.ts': podVolumeMachine,
-    'node/kubelet/volume-manager/remote-filesystem.ts': remoteFilesystemMachine,
     'node/kubelet/pod-resize.ts': podResizeMachine,
     'node/kubelet/probe-worker.ts': probeWorkerMachine,
     'node/kubelet/image-puller.ts': imagePullerMachine,
@@ -262,45 +275,59 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
     'node/kubelet/container-deletor.ts': containerDeletorMachine,
     'node/kubelet/status-manager.ts': statusManagerMachine,
   }),
-  ...createEntries('containerd', {
+  ...createGroup('kubelet', {
+    'node/kubelet/volume-manager/remote-filesystem.ts': remoteFilesystemMachine,
+  }),
+  ...createEntries({
     'node/container-runtime/containerd/containerd.ts': containerdMachine,
     'node/container-runtime/containerd/pod-sandbox.ts': podSandboxMachine,
     'node/container-runtime/containerd/image-pull.ts': imagePullMachine,
     'node/workload/container.ts': containerMachine,
+  }),
+  ...createGroup('workload', {
     'node/workload/node-process/node-process.ts': nodeProcessMachine,
     'node/workload/network/client.ts': networkClientMachine,
+    'control-plane/kube-apiserver/in-cluster-request.ts': inClusterRequestMachine,
+  }),
+  ...createGroup('kernel', {
     'node/workload/cpu/cpu-scheduler.ts': cpuSchedulerMachine,
     'node/workload/memory/oom-killer.ts': oomKillerMachine,
-    'node/workload/network/sender-finder.ts': senderFinderMachine,
-    'node/workload/network/traffic.ts': trafficMachine,
   }),
-  ...createEntries('cni', {
+  ...createGroup('cni', {
     'addons/flannel/flanneld.ts': flanneldMachine,
     'addons/calico/calico-node.ts': calicoNodeMachine,
     'addons/calico/felix.ts': felixMachine,
     'addons/calico/bird.ts': birdMachine,
     'addons/calico/bgp-session.ts': bgpSessionMachine,
   }),
-  ...createEntries('kube-proxy', {
+  ...createEntries({
     'node/kube-proxy/kube-proxy.ts': kubeProxyMachine,
-    'addons/ingress/ingress-controller.ts': ingressControllerMachine,
-    'addons/router/router.ts': routerMachine,
     'node/kube-proxy/netfilter.ts': netfilterMachine,
   }),
-  ...createEntries('coredns', { 'addons/coredns/coredns.ts': corednsMachine }),
-  ...createEntries('metrics-server', { 'addons/metrics-server/metrics-server.ts': metricsServerMachine }),
-  ...createControllerEntries('cloud-controller-manager', cloudControllers),
-  ...createEntries('cloud', {
+  ...createGroup('coredns', { 'addons/coredns/coredns.ts': corednsMachine }),
+  ...createGroup('ingress', {
+    'addons/ingress/ingress-controller.ts': ingressControllerMachine,
+  }),
+  ...createGroup('router', {
+    'addons/router/router.ts': routerMachine,
+  }),
+  ...createGroup('traffic', {
+    'node/workload/network/traffic.ts': trafficMachine,
+    'node/workload/network/sender-finder.ts': senderFinderMachine,
+  }),
+  ...createGroup('metrics-server', { 'addons/metrics-server/metrics-server.ts': metricsServerMachine }),
+  ...createControllerEntries(cloudControllers),
+  ...createGroup('cloud', {
     'cloud/provider/cloud-api.ts': cloudApiMachine,
     'cloud/provider/instance.ts': cloudInstanceMachine,
     'cloud/provider/load-balancer.ts': cloudLoadBalancerMachine,
   }),
-  ...createEntries('logging', {
+  ...createGroup('logging', {
     'addons/logging/log-agent.ts': logAgentMachine,
     'addons/logging/log-store.ts': logStoreMachine,
   }),
-  ...createEntries('kubeadm', { 'addons/kubeadm/addon-installer.ts': addonInstallerMachine }),
-  ...createEntries('kwok', {
+  ...createGroup('kubeadm', { 'addons/kubeadm/addon-installer.ts': addonInstallerMachine }),
+  ...createGroup('kwok', {
     'addons/kwok/kwok.ts': kwokMachine,
     'addons/kwok/node.ts': kwokNodeMachine,
     'addons/kwok/lease.ts': kwokLeaseMachine,
@@ -309,7 +336,7 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
     'addons/kwok/stage-worker.ts': kwokPlayerMachine,
     'addons/kwok/scale.ts': kwokctlScaleMachine,
   }),
-  ...createEntries('kubectl', {
+  ...createGroup('kubectl', {
     'kubectl/apply.ts': kubectlApplyMachine,
     'kubectl/wait.ts': kubectlWaitMachine,
     'kubectl/drain.ts': kubectlDrainMachine,

@@ -357,5 +357,11 @@ export function findComponentOfActor(address: string): Component | undefined {
   return COMPONENTS.find(({ name }) => address.startsWith(`${name}/`))
 }
 
+/** Returns the first component that lists a machine. The runtimes share theirs, as do those that elect a leader. */
+export function findComponentOfMachine(machineId: string): Component | undefined {
+  const runsMachine = ({ machine, worker }: ComponentPart) => machine === machineId || worker?.machine === machineId
+  return COMPONENTS.find(({ main, parts }) => main?.machine === machineId || parts.some(runsMachine))
+}
+
 /** Returns whether a machine only connects others, as a reflector does, so that pictures leave it out. */
 export const isPlumbing = (machineId: string): boolean => PLUMBING.has(machineId)
