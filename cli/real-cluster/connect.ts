@@ -26,7 +26,7 @@ import {
   type SessionOptions,
   type WorkerEvent,
 } from './protocol.ts'
-import { createGuardError, throwIfRefused } from './refusals.ts'
+import { createGuardError, throwIfDependentsRefused, throwIfRefused } from './refusals.ts'
 import { listAmbiguousHosts, restoreDefault } from './rename.ts'
 import { describeRequest, toApiResponse, toRestRequest } from './requests.ts'
 import { WorkerClient } from './worker-client.ts'
@@ -213,7 +213,7 @@ class Connection implements SandboxConnection {
     // What the guards deny to a controller, such as the operator of a custom resource, shows only in an Event.
     if (event.type === 'write' && event.resource.kind === 'Event' && event.resource.group === '') {
       const { involvedObject, message = '' } = event.object as Event
-      throwIfRefused(`${involvedObject.kind} ${involvedObject.name}`, message)
+      throwIfDependentsRefused(`${involvedObject.kind} ${involvedObject.name}`, message)
     }
     return event
   }

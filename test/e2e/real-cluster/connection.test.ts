@@ -169,7 +169,7 @@ describe('guards', () => {
     ['label namespace default pod-security.kubernetes.io/enforce-', /cannot patch resource "namespaces"/],
     ['create priorityclass high --value=1000', /cannot create resource "priorityclasses"/],
     ['create role wide --verb=patch --resource=namespaces', /grants rights.*namespaces/],
-    [`create role wide --verb=get --resource='*'`, /of roles "wide" is refused.*in place of "\*"/],
+    [`create role wide --verb=get --resource='*'`, /for roles\/wide is refused.*in place of "\*"/],
     ['create role wide --verb=escalate --resource=roles', /grants rights.*escalate/],
     ['create rolebinding wide --clusterrole=cluster-admin --serviceaccount=default:default', /grants rights/],
     ['create service loadbalancer public --tcp=80', /LoadBalancer/],

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { findOutage, findUnknownFlag, parseResult } from '#cli/real-cluster/command-result'
-import { createGuardError, throwIfRefused } from '#cli/real-cluster/refusals'
+import { createGuardError, throwIfDependentsRefused, throwIfRefused } from '#cli/real-cluster/refusals'
 
 const parse = (verb: string, error: string, exitCode = 1) =>
   parseResult(verb, { exitCode, stdout: '', stderr: `${error}\n` })
@@ -125,14 +125,14 @@ test("a flag that kubectl lacks is told from one that a container's program lack
 })
 
 test.each([
-  ['denied request: kube-orrery refuses externalIPs', 'it involves externalIPs. Change'],
+  ['denied request: kube-orrery refuses externalIPs', 'a test cannot ask for externalIPs. Change'],
   [
     'User "system:serviceaccount:default:kube-orrery" cannot patch resource "customresourcedefinitions"',
     'yourself first',
   ],
   ['User \\"system:serviceaccount:default:kube-orrery\\" cannot get nodes', 'its namespace, and cannot get nodes'],
   ['user "system:serviceaccount:default:kube-orrery" grants permissions not currently held:\n{a}', 'such as {a}'],
-  ['would violate PodSecurity "baseline:latest": hostPID', 'its pods violate PodSecurity "baseline:latest": hostPID'],
+  ['would violate PodSecurity "baseline:latest": hostPID', 'the pods violate PodSecurity "baseline:latest": hostPID'],
 ])('%s is a refusal', (text, message) => expect(() => throwIfRefused('It', text)).toThrow(message))
 
 test.each(['User "system:serviceaccount:default:app" cannot get nodes', 'exceeded quota'])('%s is a result', (text) => {
@@ -157,5 +157,13 @@ test('a refusal names the object that the guard has denied, and no other', () =>
   const errors = `pods "a" is forbidden: exceeded quota
     roles.rbac.authorization.k8s.io "b" is forbidden: user "system:serviceaccount:default:kube-orrery" grants permissions not currently held:
     {APIGroups:[""], Resources:["*"], Verbs:["get"]}`
-  expect(() => throwIfRefused('kubectl apply', errors)).toThrow(/^kubectl apply of roles "b" is refused.*in place of/)
+  expect(() => throwIfRefused('kubectl apply', errors)).toThrow(/^kubectl apply for roles\/b is refused.*in place of/)
+})
+
+test("a refusal in a controller's Event names the owner, and not the generated name of a pod", () => {
+  const message = 'Error creating: pods "d-w7zkj" is forbidden: violates PodSecurity "baseline:latest": hostPID'
+  expect(() => throwIfDependentsRefused('DaemonSet d', message)).toThrow(
+    /^The pods of DaemonSet d are refused on a real cluster: the pods violate PodSecurity/,
+  )
+  expect(() => throwIfDependentsRefused('DaemonSet d', 'pods "d-w7zkj" is forbidden: exceeded quota')).not.toThrow()
 })
