@@ -445,9 +445,7 @@ export type MachinesById = {
   readonly 'api-collection-deletion': typeof apiCollectionDeletionMachine
   readonly 'apiserver-bootstrap': typeof apiserverBootstrapMachine
   readonly 'api-health-check': typeof apiHealthCheckMachine
-  readonly 'in-cluster-request': typeof inClusterRequestMachine
   readonly 'etcd-compactor': typeof etcdCompactorMachine
-  readonly 'load-balancer': typeof loadBalancerMachine
   readonly 'definition-naming-controller': typeof definitionNamingControllerMachine
   readonly 'definition-establishing-controller': typeof definitionEstablishingControllerMachine
   readonly 'definition-establishment': typeof definitionEstablishmentMachine
@@ -455,6 +453,7 @@ export type MachinesById = {
   readonly 'definition-deletion': typeof definitionDeletionMachine
   readonly 'api-service-controller': typeof apiServiceControllerMachine
   readonly 'api-service-availability': typeof apiServiceAvailabilityMachine
+  readonly 'load-balancer': typeof loadBalancerMachine
   readonly 'leading-process': typeof leadingProcessMachine
   readonly 'leader-elector': typeof leaderElectorMachine
   readonly reflector: typeof reflectorMachine
@@ -544,7 +543,6 @@ export type MachinesById = {
   readonly 'local-path-claim': typeof localPathClaimMachine
   readonly 'local-path-deletion-controller': typeof localPathDeletionControllerMachine
   readonly 'local-path-volume': typeof localPathVolumeMachine
-  readonly 'default-storage-class': typeof defaultStorageClassMachine
   readonly 'csi-provisioning-controller': typeof csiProvisioningControllerMachine
   readonly 'csi-claim': typeof csiClaimMachine
   readonly 'csi-deletion-controller': typeof csiDeletionControllerMachine
@@ -555,6 +553,7 @@ export type MachinesById = {
   readonly 'csi-expansion': typeof csiExpansionMachine
   readonly 'csi-node-registrar-controller': typeof csiNodeRegistrarControllerMachine
   readonly 'csi-node': typeof csiNodeMachine
+  readonly 'default-storage-class': typeof defaultStorageClassMachine
   readonly 'storage-system': typeof storageSystemMachine
   readonly scheduler: typeof schedulerMachine
   readonly 'binding-cycle': typeof bindingCycleMachine
@@ -570,33 +569,34 @@ export type MachinesById = {
   readonly 'shutdown-manager': typeof shutdownManagerMachine
   readonly 'pod-worker': typeof podWorkerMachine
   readonly 'pod-volume': typeof podVolumeMachine
-  readonly 'remote-filesystem': typeof remoteFilesystemMachine
   readonly 'pod-resize': typeof podResizeMachine
   readonly 'probe-worker': typeof probeWorkerMachine
   readonly 'image-puller': typeof imagePullerMachine
   readonly 'container-killer': typeof containerKillerMachine
   readonly 'container-deletor': typeof containerDeletorMachine
   readonly 'status-manager': typeof statusManagerMachine
+  readonly 'remote-filesystem': typeof remoteFilesystemMachine
   readonly containerd: typeof containerdMachine
   readonly 'pod-sandbox': typeof podSandboxMachine
   readonly 'image-pull': typeof imagePullMachine
   readonly container: typeof containerMachine
   readonly 'node-process': typeof nodeProcessMachine
   readonly 'network-client': typeof networkClientMachine
+  readonly 'in-cluster-request': typeof inClusterRequestMachine
   readonly 'cpu-scheduler': typeof cpuSchedulerMachine
   readonly 'oom-killer': typeof oomKillerMachine
-  readonly 'sender-finder': typeof senderFinderMachine
-  readonly traffic: typeof trafficMachine
   readonly flanneld: typeof flanneldMachine
   readonly 'calico-node': typeof calicoNodeMachine
   readonly felix: typeof felixMachine
   readonly bird: typeof birdMachine
   readonly 'bgp-session': typeof bgpSessionMachine
   readonly 'kube-proxy': typeof kubeProxyMachine
-  readonly 'ingress-controller': typeof ingressControllerMachine
-  readonly router: typeof routerMachine
   readonly netfilter: typeof netfilterMachine
   readonly coredns: typeof corednsMachine
+  readonly 'ingress-controller': typeof ingressControllerMachine
+  readonly router: typeof routerMachine
+  readonly traffic: typeof trafficMachine
+  readonly 'sender-finder': typeof senderFinderMachine
   readonly 'metrics-server': typeof metricsServerMachine
   readonly 'cloud-node-controller': typeof cloudNodeControllerMachine
   readonly 'cloud-node': typeof cloudNodeMachine

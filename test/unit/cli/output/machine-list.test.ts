@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
 import { GENERIC_MACHINES, listInstances } from '#cli/output/machine-groups'
+import { findComponent, findComponentOfMachine } from '#inspection/components'
 import { machineCatalog } from '#machines/catalogue'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { runCliCommand } from '../helpers.ts'
@@ -14,6 +15,13 @@ test('names every machine under its component, and folds the generic ones', asyn
   expect(out).toMatch(/^ {2}pod-worker +\d+ states +\d+ transitions/m)
   expect(out).toMatch(/^ {2}\d+ × the generic work-queue:$/m)
   expect(out).not.toMatch(/deployment-controller +\d+ states/)
+})
+
+test('apart from plumbing and leader election, a machine is under a component exactly if that lists it', () => {
+  const misplaced = machineCatalog
+    .filter(({ role, component }) => role !== 'plumbing' && component !== 'client-go')
+    .filter(({ machine, component }) => findComponent(component) !== findComponentOfMachine(machine.id))
+  expect(misplaced.map(({ machine }) => machine.id)).toEqual([])
 })
 
 test.each(GENERIC_MACHINES)('the instances of the generic $id have the same states', (generic) => {
