@@ -1,5 +1,5 @@
-/** The `scenario-tests` rows: a vitest process that runs one file of small scenarios against the built package. */
-import { spawnSync } from 'node:child_process'
+/** The rows that run vitest against the built package, in a project that `orrery init` has made. */
+import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
@@ -20,16 +20,64 @@ for (let i = 0; i < ${tests}; i++)
   })
 `
 
-/** Returns milliseconds of CPU time over all threads. The project finds its other packages in the checkout. */
-export function measureScenarioTests(tests: number): [cpuMs: number, peakMb: number] {
+const expectRollout = "eventually('it is rolled out', (c) => c.deployment(app, 'shop').rolledOut)"
+const keepAvailable = "always('it is available', (c) => c.deployment(app, 'shop').availableReplicas >= 1)"
+
+/** Ordinary tests of the example shop, by subject. Each is one file, and runs for two of its applications. */
+const SHOP_TESTS = {
+  start: "expect(cluster.deployment(app, 'shop').availableReplicas).toBe(3)",
+  request: "expect(cluster.request('http://' + app + '.shop').status).toBe(200)",
+  scale: `kubectl.scale(target, 5, inShop); ${expectRollout}`,
+  release: `${keepAvailable}; kubectl.setImage(target, { [container]: app + ':2' }, inShop); ${expectRollout}`,
+  restart: `${keepAvailable}; kubectl.rolloutRestart(target, inShop); ${expectRollout}`,
+  deletion: `kubectl.delete('pod/' + cluster.deployment(app, 'shop').pods[0].metadata.name, inShop); ${expectRollout}`,
+  drain: `${keepAvailable}; kubectl.drain(node); ${expectRollout}`,
+  power: `faults.powerOff(node); run('2m'); faults.powerOn(node); ${expectRollout}`,
+  stop: "kubectl.scale(target, 0, inShop); eventually('no pod is left', (c) => c.deployment(app, 'shop').pods.length === 0)",
+  traffic:
+    "const requests = cluster.traffic('http://' + app + '.shop'); kubectl.scale(target, 4, inShop); run('30s'); expect(requests.failed).toBe(0)",
+}
+
+const createShopTestFile = (body: string): string => `
+import { loadManifests } from 'kube-orrery/node'
+import { scenarioTest } from 'kube-orrery/vitest'
+import { expect } from 'vitest'
+
+const shop = await loadManifests('../docs/examples/shop')
+const inShop = { namespace: 'shop' }
+
+for (const [app, container, node] of [['api', 'api', 'node-1'], ['web', 'nginx', 'node-2']])
+  scenarioTest(app, { nodes: 3 }, ({ cluster, apply, waitForReady, kubectl, faults, run, always, eventually }) => {
+    const target = 'deployment/' + app
+    apply(shop)
+    waitForReady()
+    ${body}
+  })
+`
+
+/** The CPU time is that of all threads. */
+type Usage = [cpuMs: number, peakMb: number]
+
+export const measureScenarioTests = (tests: number): Usage => measureVitest([createTestFile(tests)])
+
+/** The peak memory should hardly depend on the number of files. */
+export const measureSmallFiles = (files: number): Usage => measureVitest(Array(files).fill(createTestFile(1)))
+
+export const measureShopSuite = (...flags: string[]): Usage =>
+  measureVitest(Object.values(SHOP_TESTS).map(createShopTestFile), flags)
+
+/** The project finds its other packages in the checkout. */
+function measureVitest(testFiles: readonly string[], flags: readonly string[] = []): Usage {
   const installed = join(PROJECT, 'node_modules/kube-orrery')
   mkdirSync(installed, { recursive: true })
   try {
     for (const path of ['package.json', 'dist']) cpSync(path, join(installed, path), { recursive: true })
-    writeFileSync(join(PROJECT, 'package.json'), '{ "type": "module" }')
-    writeFileSync(join(PROJECT, 'vitest.config.js'), "export default { test: { pool: 'threads' } }")
-    writeFileSync(join(PROJECT, 'web.test.js'), createTestFile(tests))
-    const args = ['--import', PRINT_USAGE, resolve('node_modules/vitest/vitest.mjs'), 'run']
+    writeFileSync(join(PROJECT, 'package.json'), '{ "type": "module", "devDependencies": { "kube-orrery": "*" } }')
+    execFileSync(process.execPath, ['cli/orrery.js', 'init', PROJECT])
+    for (const [i, text] of testFiles.entries()) writeFileSync(join(PROJECT, `measured-${i}.test.js`), text)
+    // The usage of a process includes that of its threads, but not that of its children.
+    const vitestArgs = ['run', 'measured-', '--pool=threads', '--maxWorkers=1', ...flags]
+    const args = ['--import', PRINT_USAGE, resolve('node_modules/vitest/vitest.mjs'), ...vitestArgs]
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: PROJECT, encoding: 'utf8' })
     if (status !== 0) throw new Error(`vitest exited with ${status}:\n${stdout}${stderr}`)
     const usage = JSON.parse(stderr.trim().split('\n').at(-1) ?? '') as NodeJS.ResourceUsage

@@ -34,7 +34,7 @@ import {
   measureRolloutSeeds,
   measureShutdown,
 } from './programs.ts'
-import { measureScenarioTests } from './scenario-tests.ts'
+import { measureScenarioTests, measureShopSuite, measureSmallFiles } from './scenario-tests.ts'
 import { measureServeStartup } from './serve-startup.ts'
 
 /** The client rate limit and the number of concurrent clients with which the real control plane was measured. */
@@ -69,6 +69,10 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['fork', measureForks],
   ['scenario-tests-1', () => measureScenarioTests(1)],
   ['scenario-tests-20', () => measureScenarioTests(20)],
+  ['suite', () => measureShopSuite()],
+  ['suite-isolated', () => measureShopSuite('--isolate')],
+  ['test-files-20', () => measureSmallFiles(20)],
+  ['test-files-100', () => measureSmallFiles(100)],
   ['faults-500', () => measureFaultRuns(500)],
   ['pod-faults-100', () => measurePodFaults(100)],
   ['program-start', () => measureProgramStarts(20)],
@@ -105,6 +109,9 @@ export const OPTIONAL_WORKLOADS: readonly string[] = [
   'operator-go',
   'pods-150000',
   'program-seeds-200',
+  'suite-isolated',
+  'test-files-20',
+  'test-files-100',
 ]
 
 function measure(work: () => unknown): number {

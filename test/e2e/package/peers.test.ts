@@ -50,14 +50,15 @@ describe.for(
     cpSync(join(packageRoot, 'docs/examples'), join(project, 'docs/examples'), { recursive: true, filter })
     writeFileSync(
       join(project, 'tsconfig.examples.json'),
-      '{ "extends": "./tsconfig.json", "include": ["examples", "web.test.ts"] }',
+      '{ "extends": "./tsconfig.json", "include": ["examples", "*.ts", "*.mts"] }',
     )
     run(process.execPath, [tsc, '-p', 'tsconfig.examples.json'], project)
     const loader = pathToFileURL(join(modules, 'tsx/dist/loader.mjs')).href
     const nodeTestArgs = ['--import', loader, '--test', '--test-reporter=tap', ...nodeTests]
     expect(run(process.execPath, nodeTestArgs, join(project, 'examples'))).toMatch(/^# pass [1-9]/m)
-    const flags = ['--maxWorkers=1', '--no-isolate', '--silent', '--testTimeout=120000']
-    expect(run('npm', ['test', '--', ...flags], project)).toMatch(/Tests .*\d\d passed/)
+    // `npm test` would check the types again.
+    const vitestArgs = ['node_modules/vitest/vitest.mjs', 'run', '--maxWorkers=1', '--silent']
+    expect(run(process.execPath, vitestArgs, project)).toMatch(/Tests .*\d\d passed/)
   }, 900_000)
 
   test("a strict program compiles, with the package's declarations checked, and runs", () => {

@@ -1,6 +1,7 @@
 /** Runs the project that `orrery init` creates in the ways in which users run Vitest. */
-import { cpSync, realpathSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, realpathSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { createVitest } from 'vitest/node'
 import { TOOL_MODULES } from '#cli/dev/optional-tools'
@@ -23,6 +24,62 @@ test('a change to a manifest or a program selects the tests, and their own outpu
     vitest.config.related = [`${vitest.config.root}/${file}`]
     expect(await vitest.getRelevantTestSpecifications(), file).toHaveLength(inputs.includes(file) ? 1 : 0)
   }
+})
+
+/** Writes files into a new folder of the project, for the duration of the test. */
+function addFolder(name: string, files: Readonly<Record<string, string>>): void {
+  const folder = join(project, name)
+  mkdirSync(folder)
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text)
+}
+
+/** Each file leaves behind what the other must not find, so their order does not matter. */
+const createUntidyTest = (mocked: string, real: string): string => `
+import { createCluster } from 'kube-orrery'
+import 'kube-orrery/vitest'
+import { expect, test, vi } from 'vitest'
+import * as mocked from './${mocked}.ts'
+import * as real from './${real}.ts'
+import { visits } from './visits.ts'
+
+vi.mock('./${mocked}.ts', () => ({ name: 'mock' }))
+
+test('finds nothing of the other file', () => {
+  expect([mocked.name, real.name, visits.push('${mocked}')]).toEqual(['mock', '${real}', 1])
+  expect([vi.isFakeTimers(), vi.isMockFunction(Math.random)]).toEqual([false, false])
+  expect([process.env.STUB, Reflect.get(globalThis, 'stub')]).toEqual([undefined, undefined])
+  expect(createCluster({ nodes: 1 })).not.toHaveEvent('Killing')
+  console.log('process', process.pid)
+  vi.useFakeTimers().stubEnv('STUB', 'set').stubGlobal('stub', true).spyOn(Math, 'random')
+})`
+
+test('npm test runs the named files in one process, and each without the modules, mocks and stubs of another', () => {
+  addFolder('untidy', {
+    'a.ts': "export const name = 'a'",
+    'b.ts': "export const name = 'b'",
+    'visits.ts': 'export const visits: string[] = []',
+    'a.test.ts': createUntidyTest('a', 'b'),
+    'b.test.ts': createUntidyTest('b', 'a'),
+    'unrelated.ts': "import 'a-package-that-is-not-installed'",
+  })
+  const args = ['test', '--', 'untidy/', '--maxWorkers=1', '--reporter=verbose']
+  const output = stripVTControlCharacters(runCommand('npm', args, project))
+  expect(output).toMatch(/Test Files +2 passed \(2\)/)
+  const [first, second] = output.match(/^process \d+$/gm) ?? []
+  expect(first).toBeDefined()
+  expect(second).toBe(first)
+})
+
+test('npm test fails if a test reads a field that a plain object lacks', () => {
+  addFolder('mistaken', {
+    'restarts.test.ts': `
+      import { scenarioTest } from 'kube-orrery/vitest'
+      scenarioTest('restarts', {}, ({ always }) => {
+        always('no pod restarts', (c) => !c.get('pods').some((pod) => pod.restarts > 0))
+      })`,
+  })
+  expect(() => runCommand('npm', ['test'], project)).toThrow(/restarts\.test\.ts.*TS2339.*'restarts'/)
 })
 
 test('the example passes under jsdom', (context) => {

@@ -15,7 +15,8 @@ async function initProject(files: Readonly<Record<string, string>> = {}) {
   }
   const { code, out } = await runCliCommand(initCommand(), folder)
   expect(code).toBe(0)
-  return { out, has: (name: string) => existsSync(join(folder, name)) }
+  const { scripts } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+  return { out, testScript: scripts.test, has: (name: string) => existsSync(join(folder, name)) }
 }
 
 test.each([
@@ -44,7 +45,29 @@ test.each(['vite.config.js', 'vitest.config.ts'])(
   '%s stays in effect, and the line to add is printed',
   async (name) => {
     const { out, has } = await initProject({ [name]: 'export default {}' })
-    expect(has('vitest.config.mts')).toBe(false)
+    expect(['vitest.config.mts', 'orrery.setup.ts'].map(has)).toEqual([false, false])
     expect(out).toContain(`${name}:\n  forceRerunTriggers: [`)
   },
 )
+
+const withTestScript = (script: string) =>
+  JSON.stringify({ scripts: { test: script }, devDependencies: { 'kube-orrery': '*' } })
+
+test.each([
+  ['nothing', {}, 'tsc && vitest run'],
+  ['manifests', { 'k8s/api.yaml': WEB_DEPLOYMENT_YAML }, 'tsc && vitest run'],
+  ["npm's placeholder", { 'package.json': withTestScript('echo "Error: no test specified"') }, 'tsc && vitest run'],
+  ['a tsconfig.json', { 'tsconfig.json': '{}' }, 'vitest run'],
+  ['a vite.config.js', { 'vite.config.js': 'export default {}' }, 'vitest run'],
+  ['a test script', { 'package.json': withTestScript('jest') }, 'jest'],
+])(
+  'npm test checks types only with the configuration that init creates: the project has %s',
+  async (_, files, script) => {
+    expect((await initProject(files)).testScript).toBe(script)
+  },
+)
+
+test('the next step is npm test, unless that runs something else', async () => {
+  expect((await initProject()).out).toMatch(/npm install && npm test$/m)
+  expect((await initProject({ 'package.json': withTestScript('jest') })).out).toMatch(/npm install && npx vitest run$/m)
+})

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import { InvalidOptionsError, resolveClusterOptions } from '#cluster-core/options/options'
+import type { ClusterOptions, NodePool } from '#machines/index'
 
 test('applies defaults and derives the etcd size from the control plane count', () => {
   expect(resolveClusterOptions({})).toMatchObject({ nodes: 3, controlPlanes: 1, etcd: 1, seed: 42, strict: true })
@@ -88,4 +89,13 @@ test.each([
 
 test('an external etcd forces the ready option to false', () => {
   expect(resolveClusterOptions({ etcd: ['http://a:2379', 'http://b:2379/'] })).toMatchObject({ ready: false })
+})
+
+test('the exported types describe the options as a user writes them', () => {
+  const large: NodePool = { name: 'large', size: 1, capacity: { cpu: 16 } }
+  const options: ClusterOptions = { capacity: { cpu: 8 }, nodePools: [large] }
+  expect(resolveClusterOptions(options)).toMatchObject({
+    capacity: { cpu: '8' },
+    nodePools: [{ capacity: { cpu: '16' } }],
+  })
 })
