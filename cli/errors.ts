@@ -22,7 +22,9 @@ export class InvalidInputError extends UsageError {
 }
 
 /** A mistake in one test, such as an exception or an endless loop. `orrery test` can go on with the other tests. */
-export class InvalidTestError extends InvalidInputError {}
+export class InvalidTestError extends InvalidInputError {
+  override name = 'InvalidTestError'
+}
 
 const DUMP_ADVICE = [
   'The input looks like the output of kubectl get. To start from that cluster, pass it with --from, beside your manifests.',
