@@ -14,6 +14,7 @@ export {
   type ExperimentProperty,
   type ExperimentWorkload,
 } from '#cluster/options/custom-experiment'
+export type { RecentTraffic } from '#cluster/recent-traffic'
 export type { ActorHandle } from '#runtime/actor-handle'
 export type { NoteTarget } from '#runtime/actor-system'
 export type { EntryCounter } from '#runtime/entry-counter'
@@ -63,7 +64,6 @@ export type { ContainerOptions, ExecResult, LogOptions } from './simulator/clust
 export { InvalidManifestError } from './simulator/cluster/read-manifests.ts'
 export { type RunKubectlInput, runKubectl } from './simulator/cluster/run-kubectl.ts'
 export type {
-  RecentTraffic,
   RequestOptions,
   Traffic,
   TrafficOperation,

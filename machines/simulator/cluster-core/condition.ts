@@ -55,8 +55,14 @@ export interface Attempt {
   readonly error?: unknown
 }
 
+/** Thrown by a read that has no data to answer from, such as the failures of a period in which no request finished. */
+export class NoDataError extends Error {
+  override name = 'NoDataError'
+}
+
 /** Explains why the last attempt of a wait was not true, unless the condition has simply returned false. */
 export function describeLastAttempt(attempt: Attempt): string[] {
+  if (attempt.error instanceof NoDataError) return [`The last attempt had no data: ${attempt.error.message}`]
   if ('error' in attempt) return [`The last attempt threw: ${formatException(attempt.error)}`]
   if (attempt.value !== undefined) return []
   return [`The condition returned undefined, and only true holds. ${PASSES_ADVICE}`]

@@ -1,7 +1,13 @@
 /** The waits of a `Cluster` that throw at their limit, and so count as checks. */
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
-import { type Attempt, describeLastAttempt, evaluateClusterPredicate, isBlockFailure } from '#cluster-core/condition'
+import {
+  type Attempt,
+  describeLastAttempt,
+  evaluateClusterPredicate,
+  isBlockFailure,
+  NoDataError,
+} from '#cluster-core/condition'
 import { PreconditionError } from '#cluster-core/precondition'
 import { isUnmodelledBehaviour, UnmodelledFeatureError } from '#cluster-core/queries/assumptions'
 import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
@@ -107,8 +113,9 @@ function attemptCondition<C extends WaitTarget>(cluster: C, condition: (cluster:
   try {
     return { value: evaluateClusterPredicate(condition, cluster, 'runUntil') }
   } catch (error) {
+    const isNotTrueYet = isBlockFailure(error) || error instanceof NoDataError
     // An actor or an observer can throw while the block waits for a response.
-    if (!isBlockFailure(error) || error === cluster.clock.lastError) throw error
+    if (!isNotTrueYet || error === cluster.clock.lastError) throw error
     return { value: false, error }
   }
 }

@@ -1,5 +1,6 @@
 /** How a kubectl command ends. */
 import { isUnavailable } from '#client/errors'
+import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
 import { SecretRedactor } from '#inspection/redact'
 import type { Status } from '#protocol/api'
 import type { KubectlFailure, KubectlFinished } from '#protocol/kubectl'
@@ -33,9 +34,9 @@ export function toResult({
   failures,
 }: Omit<KubectlFinished, 'type'>): KubectlResult {
   const output = { exitCode, stdout, stderr, warnings }
-  if (exitCode === 0) return output
+  if (exitCode === 0) return deepFreeze(output)
   const { reason = 'CommandFailed', status } = selectMainFailure(failures) ?? {}
-  return { ...output, failures, reason, ...(status && { status }) }
+  return deepFreeze({ ...output, failures, reason, ...(status && { status }) })
 }
 
 /** The result of a command that ended with one error. */

@@ -1,6 +1,7 @@
 /** `cluster.request`, and how it waits out the generated faults of a search. See docs/reference/faults.md#time-limits. */
 
 import { listControlPlaneHosts } from '#cluster-core/topology/topology'
+import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
 import { getClusterObservers } from '#faults/observers'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'
@@ -69,7 +70,8 @@ function takeResult(cluster: RequestCluster, traffic: Traffic): RequestResult | 
   // The caller gets the result, so the test needs no warning that it has ignored the counters.
   getClusterObservers(cluster.system).counterReads.set(traffic.address, 'read')
   cluster.system.send(traffic.address, { type: 'traffic.delete' })
-  return result
+  // The step cache shares the result with the other runs of a search.
+  return deepFreeze(result)
 }
 
 /** Returns advice to append to the description of a request that has failed while a generated fault was active. */

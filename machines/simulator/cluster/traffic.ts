@@ -4,18 +4,14 @@ import type { AnyEventObject, EventObject } from 'xstate'
 import { formatHostWithPort, type ParsedUrl, parseUrl } from '#base/net/url'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { reportCounterRead, type TrafficCounter } from '#cluster-core/queries/reads'
+import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
 import { describeFault } from '#faults/kinds'
 import { type CounterRead, getClusterObservers } from '#faults/observers'
 import { listScheduledFaults, nameChosenPods } from '#faults/schedule'
 import type { HistoryEntry, PlannedOperation } from '#node/workload/network/history'
-import {
-  type LatencyHistogram,
-  summarizeLatency,
-  type TrafficLatency,
-  toHistogram,
-} from '#node/workload/network/latency'
+import { type LatencyHistogram, summarizeLatency, type TrafficLatency } from '#node/workload/network/latency'
 import type { TrafficOutage } from '#node/workload/network/outages'
-import { listResultsSince, RECENT_PERIOD_MS } from '#node/workload/network/recent-results'
+import { RECENT_PERIOD_MS } from '#node/workload/network/recent-results'
 import {
   type TrafficContext,
   type TrafficInput,
@@ -27,12 +23,12 @@ import type { RequestResult } from '#node/workload/network/types'
 import { type PacketPayload, toHttpHeaders } from '#protocol/packet'
 import { type ActorSystem } from '#runtime/actor-system'
 import { type ActorAddress, type Address, deriveRandom, describeActor } from '#runtime/contract'
-import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { isJsonData, isPlainData } from '#runtime/plain-data'
 import { reportOtherRead } from '#runtime/reads'
-import { SortedMap } from '#runtime/sorted-map'
 import { announceTrafficChange } from './load-changes.ts'
+import { createNoDataError, measureRecentTraffic, noteCounterRead, type RecentTraffic } from './recent-traffic.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
 
 export interface RequestOptions {
@@ -98,26 +94,13 @@ export const asMeasurement = <Options extends RequestOptions>(options: Options):
 export const readTrafficContext = (system: ActorSystem, address: Address): TrafficContext | undefined =>
   readContext<'traffic'>(system, address) ?? getClusterObservers(system).realTraffic.get(address)?.context
 
-function noteCounterRead(system: ActorSystem, address: Address, { last }: TrafficContext, kind: CounterRead): void {
-  const reads = getClusterObservers(system).counterReads
-  if (last === undefined) reads.set(address, 'too early')
-  else if (reads.get(address) !== 'read') reads.set(address, kind)
-}
-
-/** The requests that have finished in a recent period. It is a snapshot, so make it inside a condition. */
-export interface RecentTraffic {
-  /** The sum of `succeeded` and `failed`. Requests in flight are not included. */
-  readonly sent: number
-  readonly succeeded: number
-  readonly failed: number
-  /** Failed requests count too. All values are 0 if no request has finished in the period. */
-  readonly latencyMs: TrafficLatency
-}
-
 /** A condition reads the latency far more often than a request finishes. */
 const latencySummaries = new WeakMap<LatencyHistogram, TrafficLatency>()
 
-/** The live counters of the requests started by `cluster.traffic`. They follow a later fork while that is under test. */
+/**
+ * The live counters of the requests started by `cluster.traffic`. They follow a later fork while that is under test.
+ * The objects and lists that they return are deeply frozen.
+ */
 export class Traffic<Event extends EventObject = EventObject> {
   /** The address of the actor that sends the requests. */
   readonly address: ActorAddress<TrafficProtocol>
@@ -141,7 +124,7 @@ export class Traffic<Event extends EventObject = EventObject> {
   }
   /** The periods with failed requests, oldest first. A second without a failure ends an outage. */
   get outages(): readonly TrafficOutage[] {
-    return this.readCounter('outages')
+    return deepFreeze(this.readCounter('outages'))
   }
   /**
    * The number of successful responses by pod, keyed by `namespace/name`. It lacks those that a look-ahead skips, so no
@@ -149,13 +132,14 @@ export class Traffic<Event extends EventObject = EventObject> {
    */
   get servers(): Readonly<Record<string, number>> {
     this.#getSystem().idle.noteTimeRead()
-    return this.context.servers
+    return deepFreeze(this.context.servers)
   }
   /**
    * How long all requests since the start took, in milliseconds and with DNS. For a recent period, use `last`.
    * Failed requests count too, so one that timed out counts with its timeout.
-   * All values are 0 until a request has finished. No time is skipped while a condition reads it.
+   * No time is skipped while a condition reads it.
    *
+   * @throws Until a request has finished. See `RecentTraffic` for what that means in a condition.
    * @example
    * always('requests are fast', () => requests.failed === 0 && requests.latencyMs.p99 < 250)
    */
@@ -165,14 +149,16 @@ export class Traffic<Event extends EventObject = EventObject> {
     const context = this.read('only latency', { isCumulative: true })
     // A request that hangs is in no percentile yet, so an assertion has come too early if that request then fails.
     reportCounterRead(system, this.address, 'failed')
-    const summary = latencySummaries.get(context.latency) ?? summarizeLatency(context.latency)
+    if (context.last === undefined) throw createNoDataError(context, 'latencyMs')
+    const summary = latencySummaries.get(context.latency) ?? Object.freeze(summarizeLatency(context.latency))
     latencySummaries.set(context.latency, summary)
     reportOtherRead(system, `${this.address} latency`, () => describeLatency(context, summary), context.input.startMs)
     return summary
   }
   /**
    * Returns the counts and latencies of the requests that have finished within `period` before now. No time is skipped
-   * while a condition reads them, unless it reads only a `failed` of 0.
+   * while a condition reads them, unless it reads only a `failed` of 0. If there is no such request, `failed` and
+   * `latencyMs` throw.
    *
    * @param period Milliseconds, or text such as `'30s'`.
    * @throws {UsageError} When the period is 0, or longer than ten minutes.
@@ -190,7 +176,7 @@ export class Traffic<Event extends EventObject = EventObject> {
   }
   /** The result of the request that finished last. */
   get lastResult(): RequestResult | undefined {
-    return this.context.last
+    return deepFreeze(this.context.last)
   }
   /**
    * Every request so far, in the order of sending.
@@ -200,10 +186,14 @@ export class Traffic<Event extends EventObject = EventObject> {
   get history(): readonly HistoryEntry<Event>[] {
     const { history } = this.context
     if (history === undefined) throw new UsageError('this traffic keeps no history; give it the option operations')
-    return history.values() as HistoryEntry<Event>[]
+    return deepFreeze(history.values()) as HistoryEntry<Event>[]
   }
-  /** Stops sending. Requests in flight are still counted as time advances. */
+  /**
+   * Stops sending. Requests in flight are still counted as time advances. If an `eventually` reads `last`, its stability
+   * window is completed first.
+   */
   stop(): void {
+    getClusterObservers(this.#getSystem()).beforeTrafficStop.emit(this.address)
     announceTrafficChange(this.#getSystem())
     this.#getSystem().send(this.address, { type: 'traffic.stop' })
   }
@@ -213,7 +203,7 @@ export class Traffic<Event extends EventObject = EventObject> {
   }
   toJSON(): Pick<Traffic, 'sent' | 'succeeded' | 'failed' | 'outages' | 'servers'> {
     const { sent, succeeded, failed, outages, servers } = this.context
-    return { sent, succeeded, failed, outages, servers }
+    return deepFreeze({ sent, succeeded, failed, outages, servers })
   }
 
   private readCounter<Name extends TrafficCounter>(name: Name): TrafficContext[Name] {
@@ -237,51 +227,6 @@ export class Traffic<Event extends EventObject = EventObject> {
     const cumulativeSinceMs = isCumulative ? context.input.startMs : undefined
     reportOtherRead(system, this.address, () => describeCounters(context, system), cumulativeSinceMs)
     return context
-  }
-}
-
-function measureRecentTraffic(
-  system: ActorSystem,
-  address: Address,
-  context: TrafficContext,
-  periodMs: number,
-): RecentTraffic {
-  const { recent = SortedMap.of(), input } = context
-  const sinceMs = system.internals.now - periodMs
-  const [first] = listResultsSince(recent, sinceMs, 1)
-  const [, succeededBefore, failedBefore] = first ?? [0, context.succeeded, context.failed]
-  const succeeded = context.succeeded - succeededBefore
-  const failed = context.failed - failedBefore
-  const measureLatency = (): TrafficLatency =>
-    summarizeLatency(toHistogram(listResultsSince(recent, sinceMs).map(([durationMs]) => durationMs)))
-  reportOtherRead(system, `${address} last ${periodMs}`, () => {
-    const { p50, p99, max } = measureLatency()
-    const subject = `the last ${formatElapsedTime(periodMs)} of the traffic to ${input.request.host}:${input.request.port}`
-    return `${subject}: ${failed} of ${succeeded + failed} requests failed; p50 ${p50}ms, p99 ${p99}ms, max ${max}ms`
-  })
-  const noteRead = (kind: CounterRead, { changesWithTime = true } = {}): void => {
-    if (changesWithTime) system.idle.noteTimeRead()
-    noteCounterRead(system, address, context, kind)
-  }
-  return {
-    get sent() {
-      noteRead('read')
-      return succeeded + failed
-    },
-    get succeeded() {
-      noteRead('read')
-      return succeeded
-    },
-    get failed() {
-      // Only successful requests are skipped as idle time, so 0 stays 0.
-      noteRead('read', { changesWithTime: failed > 0 })
-      reportCounterRead(system, address, 'failed')
-      return failed
-    },
-    get latencyMs() {
-      noteRead('only latency')
-      return measureLatency()
-    },
   }
 }
 

@@ -122,6 +122,8 @@ export interface TrafficContext {
   /** The number of sources that have failed in a row. */
   readonly failovers: number
   readonly isLookingAhead: boolean
+  /** The virtual time at which skipped requests were last counted. */
+  readonly skippedUntilMs?: number
   /** Whether a request has changed its server, as it does a program or a profile with `requestCpuMs`. */
   readonly isStateful?: true
   /** Every request so far, if the input has `operations`. */
@@ -358,7 +360,9 @@ export const trafficMachine = setup({
     'begin look-ahead': update(() => ({ isLookingAhead: true })),
     'count skipped requests as successes': update((context, _, clock) => {
       const skipped = context.isLookingAhead ? countMissedRequests(context, clock) : 0
-      return { sent: context.sent + skipped, succeeded: context.succeeded + skipped }
+      if (skipped === 0) return {}
+      const skippedUntilMs = getVirtualTimeMs(context, clock)
+      return { sent: context.sent + skipped, succeeded: context.succeeded + skipped, skippedUntilMs }
     }),
     'move to sender': updateWithEffects('sender.found', moveToSender),
     'replace sources': update('traffic.sourcesChanged', replaceSources),

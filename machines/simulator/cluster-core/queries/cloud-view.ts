@@ -2,6 +2,7 @@
 import { listCloudRoutes } from '#cloud/provider/calls'
 import { CLOUD_CONTROL_ADDRESS, getLoadBalancerAddress } from '#cloud/provider/messages'
 import type { LoadBalancerTarget } from '#cloud/provider/targets'
+import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
 import type { CloudInstance, CloudRoute } from '#protocol/cloud'
 import type { ActorSystem } from '#runtime/actor-system'
 import { reportOtherRead } from '#runtime/reads'
@@ -45,5 +46,5 @@ export function readCloud(system: ActorSystem): CloudView {
     const nodes = Object.fromEntries(context?.targets.map(({ name, health }) => [name, health]) ?? [])
     return { service, address: configuration.ingress[0]?.ip ?? configuration.ingress[0]?.hostname ?? '', nodes }
   })
-  return { instances: resources.instances.values(), loadBalancers, routes: listCloudRoutes(resources) }
+  return deepFreeze({ instances: resources.instances.values(), loadBalancers, routes: listCloudRoutes(resources) })
 }

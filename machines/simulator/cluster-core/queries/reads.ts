@@ -55,12 +55,16 @@ export interface ObjectReadListener extends ReadListener {
   onObjectRead?(read: ObjectRead): void
   onCall?(call: CallRead): void
   onCounterRead?(address: string, counter: TrafficCounter): void
+  onRecentTrafficRead?(address: string): void
 }
 
 const findObjectListener: (system: object) => ObjectReadListener | undefined = findListener
 
 export const reportCounterRead = (system: object, address: string, counter: TrafficCounter): void =>
   findObjectListener(system)?.onCounterRead?.(address, counter)
+
+export const reportRecentTrafficRead = (system: object, address: string): void =>
+  findObjectListener(system)?.onRecentTrafficRead?.(address)
 
 export const reportObjectRead = (system: object, read: ObjectRead): void =>
   findObjectListener(system)?.onObjectRead?.(read)

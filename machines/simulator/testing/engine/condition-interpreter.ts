@@ -1,5 +1,5 @@
 /** Decides what the result or the exception of a user's condition means. See docs/reference/verdicts.md#conditions. */
-import { type Attempt, evaluateClusterPredicate, isBlockFailure } from '#cluster-core/condition'
+import { type Attempt, evaluateClusterPredicate, isBlockFailure, NoDataError } from '#cluster-core/condition'
 import { isAssertionError } from '#runtime/assertion'
 import { isRetryable } from './errors.ts'
 
@@ -57,7 +57,7 @@ export class ConditionInterpreter {
     if (!isRetryable(error)) return false
     // An actor or another condition can end the run while this condition waits for a response.
     if (this.kind === 'eventually') return !this.run.hasEnded
-    if (isBlockFailure(error)) return true
+    if (isBlockFailure(error) || error instanceof NoDataError) return true
     return this.kind !== 'sometimes' && isAssertionError(error)
   }
 }

@@ -2,6 +2,7 @@
 
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import { getClusterObservers } from '#faults/observers'
+import type { Address } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
 import { type Action, type ActionKind, mayHaveEffect, observeActions } from './actions.ts'
 import { ConditionInterpreter } from './condition-interpreter.ts'
@@ -47,8 +48,9 @@ export class Conditions {
     this.earlierWaits = cluster.clock.checkedWaits
     this.goals = new OpenGoals(cluster, run.generatedFaults, (error) => run.end(error))
     run.onFinish(observeActions(cluster, run.guard(this.beginAction.bind(this))))
-    const { beforeLoadChange, beforeRequest } = getClusterObservers(cluster.system)
+    const { beforeLoadChange, beforeRequest, beforeTrafficStop } = getClusterObservers(cluster.system)
     run.onFinish(beforeLoadChange.subscribe(run.guard(this.beginLoadChange.bind(this))))
+    run.onFinish(beforeTrafficStop.subscribe(run.guard(this.beginTrafficStop.bind(this))))
     run.onFinish(beforeRequest.subscribe(() => this.countAction({ isOrigin: false })))
     run.onFinish(() => {
       this.isFinished = true
@@ -80,6 +82,7 @@ export class Conditions {
       if (this.isAbandoned) return
       condition.requireEveryWrite(cluster)
       condition.evaluate(cluster, names, (result) => {
+        if (condition.lacksData) return
         // The confirmation calls the predicate again, which overwrites the last attempt.
         const { error } = condition.lastAttempt
         condition.confirmViolation(cluster, result)
@@ -173,7 +176,7 @@ export class Conditions {
    * @internal
    */
   listRegressedGoals(): Goal[] {
-    return [...this.regressionMonitors.keys()].map(({ goal }) => goal).filter((goal) => !goal.holds())
+    return [...this.regressionMonitors.keys()].map(({ goal }) => goal).filter((goal) => goal.isFalse())
   }
 
   /**
@@ -320,6 +323,12 @@ export class Conditions {
     if (this.goals.isUpdating || this.run.hasEnded || this.run.cluster.clock.isStepping) return
     this.goals.complete()
     this.dropGoals()
+  }
+
+  /** A condition on the recent requests would run out of data in its stability window. */
+  private beginTrafficStop(address: Address): void {
+    if (this.goals.isUpdating || this.run.hasEnded || this.run.cluster.clock.isStepping) return
+    if (this.goals.some(({ condition }) => condition.recentTraffic.has(address))) this.goals.complete()
   }
 
   private dropGoals(): void {

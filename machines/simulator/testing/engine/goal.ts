@@ -180,6 +180,11 @@ export class Goal {
     return holds
   }
 
+  /** Evaluates the condition on the present state only. A condition that has no data is neither true nor false. */
+  isFalse(): boolean {
+    return !this.holds() && !this.condition.lacksData
+  }
+
   /**
    * Like `holds`, for an observer that watches a condition without waiting for it. A condition that takes time is
    * evaluated only after each `pauseMs`, and never during another evaluation, whose steps call the observers again.
@@ -307,7 +312,8 @@ export class Goal {
     const explained = explain?.() ?? {}
     const unmet = 'object' in explained ? undefined : describeUnmetCondition(this.run.cluster, condition)
     // A condition with its own explanation comes from a model, a search or a flag, where runUntil cannot be called.
-    const hint = this.hasBeenInTime && explain === undefined ? TRANSIENT_STATE_HINT : ''
+    const mayBeTransient = this.hasBeenInTime && !condition.lacksData
+    const hint = mayBeTransient && explain === undefined ? TRANSIENT_STATE_HINT : ''
     const isLate = lastAttempt.value === true && (this.advancesTime || this.timer.isSlow || !this.hasBeenInTime)
     const reasons = isLate ? [this.timer.describeLateResult(startMs)] : describeLastAttempt(lastAttempt)
     const error = new RunEndedError('failed', {

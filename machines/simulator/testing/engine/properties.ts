@@ -3,7 +3,7 @@
 import type { Cluster } from '#cluster/cluster'
 import { computeDefaultWindowMs } from '#cluster/readiness'
 import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#cluster/waiting'
-import { type Attempt, describeLastAttempt, evaluateClusterPredicate } from '#cluster-core/condition'
+import { type Attempt, describeLastAttempt, evaluateClusterPredicate, NoDataError } from '#cluster-core/condition'
 import type { ObjectMirror } from '#cluster-core/queries/object-mirror'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
@@ -33,6 +33,11 @@ export class Condition extends Reads {
       return this.lastAttempt.value
     }
     this.sinceMs = cluster.clock.now
+  }
+
+  /** Whether the last result is unknown, because a read had no data. It then counts as false. */
+  get lacksData(): boolean {
+    return this.lastAttempt.error instanceof NoDataError
   }
 
   /** Evaluates the predicate on each state since the previous call, oldest first. */
@@ -180,8 +185,10 @@ export interface AlwaysHandle {
 }
 
 function describeNeverTrue(condition: Condition): DiagnosticInput {
-  if (condition.kind === 'always') return condition.describe(NEVER_TRUE_REMARK)
-  return { ...condition.describe('never true'), details: describeLastAttempt(condition.lastAttempt) }
+  const details = describeLastAttempt(condition.lastAttempt)
+  if (condition.kind !== 'always') return { ...condition.describe('never true'), details }
+  if (condition.lacksData) return { ...condition.describe('it never had data, so nothing was checked'), details }
+  return condition.describe(NEVER_TRUE_REMARK)
 }
 
 /** Requires each `always` and `sometimes` to have been true at least once. `problem` is set for those never true. */

@@ -43,6 +43,8 @@ export class Reads extends ReadLog {
   private removedObject: string | undefined
   /** The objects that the last evaluation passed to `exists`. */
   private testedForExistence: string[] = []
+  /** The addresses of the traffic of which any evaluation has read a recent period. */
+  readonly recentTraffic = new Set<string>()
   private readonly cluster: Cluster
   private readonly testedSystem: object
   private readsTestedCluster = false
@@ -80,6 +82,10 @@ export class Reads extends ReadLog {
     if (id === undefined) return
     this.object = id
     if (isExistenceTest) this.testedForExistence.push(id)
+  }
+
+  onRecentTrafficRead(address: string): void {
+    this.recentTraffic.add(address)
   }
 
   override onSystemRead(system: object): void {

@@ -39,7 +39,7 @@ export class RegressionMonitor {
     if (!isWindowComplete || !this.isWatching || !goal.condition.readsObjects) return
     const writes = cluster.reader.listChangesAfter(revision)
     if (writes.length === 0) return
-    if (goal.holds()) this.cause = undefined
+    if (!goal.isFalse()) this.cause = undefined
     else this.cause ??= `since ${formatVirtualTime(cluster.now)}, when ${writes.map(describeWrite).join(', ')}`
     if (isLookingAhead) this.lateCause ??= this.cause
   }
@@ -52,7 +52,7 @@ export class RegressionMonitor {
       ...goal.condition.describe(`the condition passed, but ${remark}`),
       id: `regression:${goal.condition.name}`,
     })
-    if (!goal.holds()) return describe(`is false at the end of the run, ${cause}`)
+    if (goal.isFalse()) return describe(`is false at the end of the run, ${cause}`)
     if (this.lateCause === undefined) return undefined
     return describe(`was false for a while in the look-ahead, ${this.lateCause}`)
   }

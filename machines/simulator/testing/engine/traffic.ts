@@ -23,7 +23,10 @@ export function finishRealTraffic({ system }: Cluster): void {
 }
 
 export function stopOperations({ system }: Cluster): void {
-  for (const address of listTrafficWithOperations(system)) system.send(address, { type: 'traffic.stop' })
+  for (const address of listTrafficWithOperations(system)) {
+    getClusterObservers(system).beforeTrafficStop.emit(address)
+    system.send(address, { type: 'traffic.stop' })
+  }
 }
 
 /** Keeps test traffic running after the script only if an `always` condition is still there to check it. */

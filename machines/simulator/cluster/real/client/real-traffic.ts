@@ -1,7 +1,10 @@
 /** What a test sees of its requests on a real cluster. Reading what only a simulation knows is refused. */
 import type { EventObject } from 'xstate'
+import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
+import { getClusterObservers } from '#faults/observers'
 import type { TrafficOutage } from '#node/workload/network/outages'
 import type { RequestResult } from '#node/workload/network/types'
+import type { ActorSystem } from '#runtime/actor-system'
 import { Traffic } from '../../traffic.ts'
 import type { TrafficCluster } from '../../traffic-source.ts'
 import type { RealSession } from '../session.ts'
@@ -18,7 +21,7 @@ function refuseFields<T extends object>(
   const copy = { ...object }
   for (const field of fields)
     Object.defineProperty(copy, field, { enumerable: false, get: () => session.refuse(`"${field}" of ${subject}`) })
-  return copy
+  return deepFreeze(copy)
 }
 
 export function refuseUnknownFields(session: RealSession, result: RequestResult): RequestResult {
@@ -32,17 +35,21 @@ export function refuseUnknownFields(session: RealSession, result: RequestResult)
 }
 
 export class RealTraffic<Event extends EventObject> extends Traffic<Event> {
+  readonly #system: ActorSystem
   readonly #session: RealSession
   readonly #generator: TrafficGenerator
 
   constructor(cluster: TrafficCluster, address: Traffic['address'], session: RealSession, generator: TrafficGenerator) {
     super(cluster, address)
+    this.#system = cluster.system
     this.#session = session
     this.#generator = generator
   }
 
   override get outages(): readonly TrafficOutage[] {
-    return super.outages.map((outage) => refuseFields(this.#session, outage, 'an outage', UNKNOWN_FAILURE_FIELDS))
+    return deepFreeze(
+      super.outages.map((outage) => refuseFields(this.#session, outage, 'an outage', UNKNOWN_FAILURE_FIELDS)),
+    )
   }
 
   override get servers(): never {
@@ -55,6 +62,7 @@ export class RealTraffic<Event extends EventObject> extends Traffic<Event> {
   }
 
   override stop(): void {
+    getClusterObservers(this.#system).beforeTrafficStop.emit(this.address)
     this.#generator.stop()
   }
 

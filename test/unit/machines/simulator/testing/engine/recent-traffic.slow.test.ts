@@ -2,9 +2,12 @@ import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import type { Traffic } from '#cluster/traffic'
+import { NoDataError } from '#cluster-core/condition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { runModel } from '#machines/testing'
+import { passes } from '#testing/engine/passes'
 import type { Verdict } from '#testing/engine/verdict'
+import type { ScenarioContext } from '#testing/scenario/context'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 import { deployed, runBody } from './fixtures.ts'
 
@@ -32,7 +35,11 @@ describe('last', () => {
         const failed = entries.filter(({ failure }) => failure).length
         const max = expect.closeTo(Math.max(0, ...entries.map(({ startMs, endMs = 0 }) => endMs - startMs)), 0)
         const counts = { sent: entries.length, succeeded: entries.length - failed, failed }
-        expect(requests.last(periodMs)).toMatchObject({ ...counts, latencyMs: { max } })
+        const recent = requests.last(periodMs)
+        if (entries.length === 0) expect(() => recent.failed).toThrow(NoDataError)
+        expect(recent).toMatchObject(
+          entries.length === 0 ? { sent: 0, succeeded: 0 } : { ...counts, latencyMs: { max } },
+        )
       }
     }
     expect(requests.failed).toBeGreaterThan(0)
@@ -65,6 +72,143 @@ describe('last', () => {
     })
     expect(verdict).toMatchObject({ status: 'passed', warnings: [], coverage: { pending: [] } })
   })
+})
+
+describe('a period without requests', () => {
+  const UNKNOWN = 'is unknown, because no request to web:80 has finished in the last 5s'
+  const afterTraffic = (check: (context: ScenarioContext, requests: Traffic) => void) =>
+    play((s) => {
+      const requests = s.traffic('http://web', { requests: 3 })
+      s.run('10s')
+      check(s, requests)
+    })
+  const describeFirst = ([first]: Verdict['failures']): string => [first?.message, ...(first?.details ?? [])].join('\n')
+
+  describe.each<[string, (requests: Traffic) => () => boolean]>([
+    ['no failure', (requests) => () => requests.last('5s').failed === 0],
+    ['the negation of a failure', (requests) => () => !(requests.last('5s').failed > 0)],
+    ['a latency', (requests) => () => requests.last('5s').latencyMs.p99 < 100],
+    ['a block', (requests) => passes<[]>(() => expect(requests.last('5s').failed).toBe(0))],
+  ])('with a condition on %s', (_, createCondition) => {
+    test.each<[string, (context: ScenarioContext, condition: () => boolean) => void]>([
+      ['eventually', (s, condition) => s.eventually('x', condition, { within: '2s' })],
+      ['runUntil', (s, condition) => s.runUntil(condition, { within: '2s' })],
+      ['an assertion', (s, condition) => s.assert(condition())],
+    ])('fails %s', (_kind, check) => {
+      const { failures } = afterTraffic((s, requests) => check(s, createCondition(requests)))
+      expect(describeFirst(failures)).toContain(UNKNOWN)
+    })
+
+    test('leaves an always inconclusive', () => {
+      const { inconclusive } = afterTraffic((s, requests) => s.always('x', createCondition(requests)))
+      expect(describeFirst(inconclusive)).toContain('it never had data')
+      expect(describeFirst(inconclusive)).toContain(UNKNOWN)
+    })
+
+    test('does not satisfy a sometimes', () => {
+      const { warnings } = afterTraffic((s, requests) => s.sometimes('x', createCondition(requests)))
+      expect(warnings).toMatchObject([{ id: 'unreached-sometimes:x', details: [expect.stringContaining(UNKNOWN)] }])
+    })
+
+    test('is skipped by an always that has data at other times, and waited out by runUntil', () => {
+      const verdict = play((s) => {
+        const requests = s.traffic('http://web', { requests: 3 })
+        s.always('x', createCondition(requests))
+        s.runUntil(createCondition(requests))
+        s.run('10s')
+      })
+      expect(verdict.status).toBe('passed')
+    })
+  })
+
+  test('does not hide a later violation of an always', () => {
+    const { failures } = play((s) => {
+      const requests = s.traffic('http://web', { perSecond: 0.1 })
+      s.always('x', () => requests.last('1s').failed === 0)
+      s.run('5s')
+      scale(s.cluster, 0)
+    })
+    expect(failures).toMatchObject([{ kind: 'always' }])
+  })
+
+  test('fails an eventually whose data runs out in its stability window', () => {
+    const { failures } = play((s) => {
+      const requests = s.traffic('http://web', { requests: 3 })
+      s.eventually('x', () => requests.last('5s').failed === 0)
+    })
+    expect(failures[0]?.message).toMatch(/did not stay true\)$/)
+    expect(failures[0]?.details[0]).toContain(UNKNOWN)
+  })
+
+  test.each([
+    ['the script', {}],
+    ['the end of the scenario', { operations: [{ event: { type: 'get' } }] }],
+  ])('is no failure and no regression if %s stops the traffic after an eventually', (stopper, options) => {
+    const verdict = play((s) => {
+      const requests = s.traffic('http://web', { perSecond: 2, ...options })
+      s.eventually('x', () => requests.last('5s').failed === 0)
+      if (stopper !== 'the script') return
+      requests.stop()
+      s.run('10s')
+    })
+    expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
+  })
+
+  test('does not occur while the look-ahead skips requests', () => {
+    let unknown = 0
+    const { cluster } = play((s) => {
+      s.kubectl('run task --image=busybox --restart=Never --command -- sleep 3600')
+      const requests = s.traffic('http://web', { perSecond: 0.5 })
+      s.run('5s')
+      s.always('x', () => {
+        unknown++
+        const { failed } = requests.last('5s')
+        unknown--
+        return failed === 0
+      })
+    })
+    expect(cluster.system.idle.skippedMs).toBeGreaterThan(600_000)
+    expect(unknown).toBe(0)
+  })
+
+  test('makes the total latency unknown until the first request has finished', () => {
+    const requests = exposed.fork().traffic('http://web')
+    expect(() => requests.latencyMs).toThrow('"latencyMs" is unknown, because no request to web:80 has finished yet')
+  })
+})
+
+test('a condition cannot read a result of last that was made outside it', () => {
+  const cluster = exposed.fork()
+  const earlier = startTraffic(cluster).last('5s')
+  expect(() => cluster.runUntil(() => earlier.failed === 0)).toThrow("call it inside: requests.last('5s').failed")
+  expect(earlier.failed).toBe(0)
+})
+
+test('results are deeply frozen', () => {
+  const listUnfrozen = (value: unknown, path: string): string[] => {
+    if (typeof value !== 'object' || value === null) return []
+    const inner = Object.entries(value).flatMap(([key, each]) => listUnfrozen(each, `${path}.${key}`))
+    return Object.isFrozen(value) ? inner : [path, ...inner]
+  }
+  const cluster = exposed.fork()
+  const requests = cluster.traffic('http://web', { operations: [{ event: { type: 'get' } }] })
+  const request = cluster.request('http://web')
+  scale(cluster, 0)
+  cluster.run('5s')
+  const { outages, servers, lastResult, history, latencyMs } = requests
+  const results = {
+    request,
+    outages,
+    servers,
+    lastResult,
+    history,
+    latencyMs,
+    json: requests.toJSON(),
+    last: requests.last('5s'),
+    command: cluster.kubectl.attempt('get pod absent'),
+  }
+  expect([outages.length, request.hops.length]).not.toContain(0)
+  expect(listUnfrozen(Object.freeze(results), 'results')).toEqual([])
 })
 
 describe('the warning of totals', () => {
