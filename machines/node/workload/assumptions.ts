@@ -128,3 +128,21 @@ export function listPortGaps({ config, network, program }: Container, port: numb
     { feature: 'undeclared-port', detail: describePortAssumption(port, serves === undefined ? 'open' : 'closed') },
   ]
 }
+
+/** The topic of the notes about the connections that were accepted only because their port is assumed to be open. */
+export const ASSUMED_PORT_TOPIC = 'assumed-port'
+
+export interface AssumedPortNote {
+  /** The workload, as `Kind/namespace/name`. */
+  readonly object: string
+  readonly port: number
+}
+
+/** The assumption alone does not show that a port was used, because each `targetPort` of a Service causes it. */
+export function noteAssumedPort(container: Container, port: number): readonly RecordDiagnosticNoteEffect[] {
+  const object = container.config.origin?.object
+  if (object === undefined || container.program.behaviour.serves !== undefined) return []
+  if (listPortGaps(container, port).length === 0) return []
+  const value: AssumedPortNote = { object, port }
+  return [{ do: 'note', topic: ASSUMED_PORT_TOPIC, key: `${object} ${port}`, value }]
+}

@@ -3,7 +3,7 @@
 import { connectToShellPort } from '#node/shell/shell'
 import { isRunningUnsimulatedProgram } from '#node/shell/unknown'
 import { type Effect, getMonotonicTime, type HostClock } from '#runtime/contract'
-import { listPortGaps, listResponseGaps, recordContainerSimulationGap } from './assumptions.ts'
+import { listPortGaps, listResponseGaps, noteAssumedPort, recordContainerSimulationGap } from './assumptions.ts'
 import { getContainerHealth, getServedHttpStatus } from './behaviour.ts'
 import {
   applyShellResult,
@@ -103,12 +103,10 @@ function connectToProgram(
     return [{}, response === 'refused' ? response : 'no-response', []]
   }
   const { profile, behaviour } = context.program
-  const notes = recordContainerSimulationGap(context.config, listPortGaps(context, port))
   const isUnhealthy =
     (profile.readyAfterMs ?? profile.health) !== undefined &&
     getContainerHealth(behaviour, getContainerAgeMs(context, clock)) !== 'healthy'
-  if (isServedByProfile(context.program) || isUnhealthy)
-    return [{}, respondByProfile(context, port, request, clock), notes]
+  if (isServedByProfile(context.program) || isUnhealthy) return connectByProfile(context, port, request, clock)
   const [shell, result, served] = connectToShellPort(
     getCurrentShellState(context, clock),
     getMonotonicTime(clock),
@@ -120,7 +118,20 @@ function connectToProgram(
   if (served === 'no-response') return [change, served, effects]
   if (served !== undefined) return [change, { ...served, isHealthy: true }, effects]
   if (!shell.processes.some(isRunningUnsimulatedProgram)) return [change, 'refused', effects]
-  return [change, respondByProfile(context, port, request, clock), [...effects, ...notes]]
+  const [, outcome, notes] = connectByProfile(context, port, request, clock)
+  return [change, outcome, [...effects, ...notes]]
+}
+
+function connectByProfile(
+  context: ContainerContext,
+  port: number,
+  request: WebRequest | undefined,
+  clock: HostClock,
+): ConnectionResult {
+  const outcome = respondByProfile(context, port, request, clock)
+  const notes = recordContainerSimulationGap(context.config, listPortGaps(context, port))
+  if (outcome === 'refused') return [{}, outcome, notes]
+  return [{}, outcome, [...notes, ...noteAssumedPort(context, port)]]
 }
 
 function respondByProfile(

@@ -14,6 +14,7 @@ import {
 } from '#cluster/options/check-settings'
 import { InvalidManifestError, readApplication } from '#cluster/read-manifests'
 import type { ClusterOptions } from '#cluster-core/options/options'
+import { getId } from '#cluster-core/queries/pod-templates'
 import type { Manifests } from '#cluster-core/queries/resource-types'
 import { getNodesFromClusterDump } from '#cluster-core/topology/dump'
 import type { Explanation } from '#inspection/changes/types'
@@ -40,7 +41,6 @@ import { actsOnlyOn, getExperiment, planExperiments, runExperiment } from './exp
 import { BROKEN_IMAGE, FALLBACK_PROFILE } from './experiments/releases.ts'
 import { listSettledWhatIfs } from './experiments/what-ifs.ts'
 import { isInformational, listFacts } from './observation/facts.ts'
-import { getId } from './queries/objects.ts'
 import { listCustomObjects } from './queries/operators.ts'
 import type { CheckHandlers, ExplanationJob } from './steps.ts'
 import type {

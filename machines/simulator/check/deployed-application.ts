@@ -5,6 +5,7 @@ import { HookFailedError, type InstallSteps, planInstall } from '#cluster/instal
 import { KubectlError } from '#cluster/kubectl-result'
 import type { ResolvedCheckSettings } from '#cluster/options/check-settings'
 import { awaitReadiness, listWorkloads } from '#cluster/readiness'
+import { getId } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { flattenManifestLists } from '#cluster-core/topology/dump'
 import { listInstalledManifests } from '#manifests/hooks'
@@ -16,7 +17,7 @@ import type { SuppliedPlaceholders } from './change/base-evidence.ts'
 import { Connectivity } from './observation/connectivity.ts'
 import type { Fact, FactOf, StuckWorkload } from './observation/facts.ts'
 import { observeSymptoms } from './observation/symptoms.ts'
-import { getId, isLongRunning } from './queries/objects.ts'
+import { isLongRunning } from './queries/objects.ts'
 import { isPreExisting, listPreExistingObjects } from './queries/pre-existing-objects.ts'
 
 /** How the manifests under test (the input) differ from their previous version (the base, given by `--base`). */

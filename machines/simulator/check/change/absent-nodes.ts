@@ -3,9 +3,10 @@
  * would create a node that never becomes ready, but that gets requests, drains and DaemonSet pods. It is left out.
  */
 
+import { getId } from '#cluster-core/queries/pod-templates'
 import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
-import { type ClusterView, getId } from '../queries/objects.ts'
+import type { ClusterView } from '../queries/objects.ts'
 import type { Measurement, PlannedChange } from '../types.ts'
 import { listChangedObjects } from './affected-workloads.ts'
 

@@ -3,6 +3,7 @@
 import type { CustomResourceDefinition } from '#api/crd/crd'
 import { deepEqual } from '#base/collections/equality'
 import { listScalars } from '#base/collections/scalars'
+import { getId, getPodSpec, getTemplatePod, listContainers } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { listGeneratedSecrets } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
@@ -10,7 +11,7 @@ import { getManifestId } from '#manifests/source-position'
 import type { ApiObject } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
 import { findDependencies } from '../queries/dependencies.ts'
-import { getId, getPodSpec, getTemplatePod, listContainers, WORKLOAD_KINDS } from '../queries/objects.ts'
+import { WORKLOAD_KINDS } from '../queries/objects.ts'
 import { isUsedBy } from '../queries/usage.ts'
 
 /** Lists the objects that were added, altered or removed. An altered one is listed in both of its versions. */

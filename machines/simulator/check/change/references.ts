@@ -5,6 +5,9 @@
 
 import { isRecord } from '#base/collections/records'
 import type { RequestOptions } from '#cluster/traffic'
+import { listConfiguration } from '#cluster-core/queries/configuration'
+import { getId, getNamespace, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
+import { listDeclaredWorkloads } from '#cluster-core/queries/settings'
 import { getNotRenderedReason } from '#manifests/applications'
 import type { ApiObject, Service } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
@@ -16,14 +19,12 @@ import {
   findAddresses,
   findDependencies,
   findServiceByHost,
-  listConfiguration,
   losesHost,
   mentionsHost,
 } from '../queries/dependencies.ts'
-import { findDenyingPolicy, findStored, getId, getNamespace, getTemplatePod, selectsPod } from '../queries/objects.ts'
+import { findDenyingPolicy, findStored } from '../queries/objects.ts'
 import { listCustomObjects, listCustomResources } from '../queries/operators.ts'
 import { listSelectedWorkloads } from '../queries/selectors.ts'
-import { listDeclaredWorkloads } from '../queries/settings.ts'
 import { pairContainers } from './setting-changes.ts'
 
 const CONNECTION_ASSUMPTION =

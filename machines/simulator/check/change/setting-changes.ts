@@ -1,12 +1,18 @@
 /** Compares what each container receives in the base and in the input. */
 
 import { distance } from 'fastest-levenshtein'
+import { getId, getTemplatePod } from '#cluster-core/queries/pod-templates'
+import {
+  type ContainerSettings,
+  describeSetting,
+  listContainerSettings,
+  type Setting,
+} from '#cluster-core/queries/settings'
 import { type FieldChange, listFieldChanges } from '#inspection/field-changes'
 import { SecretRedactor } from '#inspection/redact'
 import type { core, PersistentVolumeClaim, StatefulSet } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
-import { type ClusterView, getId, getTemplatePod, MAX_TYPO_EDITS } from '../queries/objects.ts'
-import { type ContainerSettings, describeSetting, listContainerSettings, type Setting } from '../queries/settings.ts'
+import { type ClusterView, MAX_TYPO_EDITS } from '../queries/objects.ts'
 
 interface ContainerPair {
   readonly before: ContainerSettings

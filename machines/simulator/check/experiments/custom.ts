@@ -11,6 +11,7 @@ import type {
   ExperimentFinding,
   ExperimentProperty,
 } from '#cluster/options/custom-experiment'
+import { getId } from '#cluster-core/queries/pod-templates'
 import { isAssertionError } from '#runtime/contract'
 import { getErrorMessage } from '#runtime/error-message'
 import { parseOptions } from '#runtime/options/parse'
@@ -18,7 +19,6 @@ import { UsageError } from '#runtime/options/usage-error'
 import { isClusterError } from '#testing/engine/errors'
 import type { DeployedApplication } from '../deployed-application.ts'
 import type { TolerableHarm } from '../observation/observation.ts'
-import { getId } from '../queries/objects.ts'
 import type { Experiment, ExperimentRun, RunPlan } from './run.ts'
 
 /** The kind of harm that each property forbids. PodDisruptionBudgets are checked even if `budget` is not listed. */

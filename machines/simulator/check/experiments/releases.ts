@@ -4,6 +4,7 @@ import { kubeControllerManagerActor } from '#client/leader-election/leader-elect
 import type { Cluster } from '#cluster/cluster'
 import { toDeleteCommand } from '#cluster/kubectl-line'
 import { KubectlError } from '#cluster/kubectl-result'
+import { getNamespace, getPodSpec } from '#cluster-core/queries/pod-templates'
 import { getContainerStatuses, type Workload } from '#cluster-core/queries/workloads'
 import { listControlPlaneHosts } from '#cluster-core/topology/topology'
 import type { Deployment, StatefulSet } from '#protocol/objects'
@@ -14,8 +15,6 @@ import { IMAGE_PULL_REASONS, observeSymptoms } from '../observation/symptoms.ts'
 import {
   getDesiredReplicas,
   getFewestReplicas,
-  getNamespace,
-  getPodSpec,
   isServing,
   listAutoscalers,
   supportsRollouts,

@@ -1,22 +1,14 @@
 /** Experiments that restart a container in changed conditions: with leftover files, an expired Job or lost data. */
 import { getPodClaims } from '#api/storage/pod-claims'
 import type { Cluster } from '#cluster/cluster'
+import { listConfiguration } from '#cluster-core/queries/configuration'
+import { getId, getNamespace, getPodSpec, listContainers } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { listControlPlaneHosts } from '#cluster-core/topology/topology'
 import { findDataDirectory } from '#node/workload/images'
 import type { core, Job } from '#protocol/objects'
 import type { Stage } from '../observation/facts.ts'
-import { listConfiguration } from '../queries/dependencies.ts'
-import {
-  findExpiringJob,
-  getCommandLine,
-  getId,
-  getNamespace,
-  getPodSpec,
-  listContainers,
-  supportsRollouts,
-  toReference,
-} from '../queries/objects.ts'
+import { findExpiringJob, getCommandLine, supportsRollouts, toReference } from '../queries/objects.ts'
 import { CannotActError, type Experiment, type ExperimentRun } from './run.ts'
 
 /** Deletes the workload's first pod, and returns the workload if it does not become ready again. */

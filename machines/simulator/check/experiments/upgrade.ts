@@ -7,6 +7,7 @@
 
 import { listUnusedManifests, planHooks, planInstall, planPrune } from '#cluster/install'
 import { asMeasurement } from '#cluster/traffic'
+import { getId } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { isForcedByApplication, isKnownToBePruned, listUnrenderedApplications } from '#manifests/applications'
 import { isHook } from '#manifests/hooks'
@@ -17,7 +18,7 @@ import { listChangedObjects } from '../change/affected-workloads.ts'
 import type { DeployedApplication, InputChange } from '../deployed-application.ts'
 import { tryRequest } from '../observation/connectivity.ts'
 import { isInformational, listFacts, type TestRequest } from '../observation/facts.ts'
-import { getId, isServing, WORKLOAD_KINDS } from '../queries/objects.ts'
+import { isServing, WORKLOAD_KINDS } from '../queries/objects.ts'
 import { install } from './install.ts'
 import { type Experiment, type ExperimentRun, type RunPlan, requestDeletion } from './run.ts'
 

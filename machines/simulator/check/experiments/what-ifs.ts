@@ -9,24 +9,21 @@ import { KubectlError } from '#cluster/kubectl-result'
 import type { ExperimentName } from '#cluster/options/check-settings'
 import { listWorkloads } from '#cluster/readiness'
 import { toSimulatorAssumption } from '#cluster-core/queries/assumptions'
+import { listConfiguration } from '#cluster-core/queries/configuration'
+import { getId, getNamespace, getPodSpec, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import { isHook, listHookEvents } from '#manifests/hooks'
 import type { ApiObject, CronJob, core, Deployment, Job, Service, StatefulSet } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
 import { findRefusingBackends } from '../observation/connectivity.ts'
 import { isInformational } from '../observation/facts.ts'
 import { isDown } from '../observation/monitor.ts'
-import { findUnpublishedPeerService, listConfiguration } from '../queries/dependencies.ts'
+import { findUnpublishedPeerService } from '../queries/dependencies.ts'
 import {
   declaresPort,
   findUnprobedServer,
   getDesiredReplicas,
-  getId,
-  getNamespace,
-  getPodSpec,
-  getTemplatePod,
   isServing,
   listProbedPorts,
-  selectsPod,
   supportsRollouts,
   toReference,
 } from '../queries/objects.ts'

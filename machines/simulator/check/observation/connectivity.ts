@@ -2,20 +2,11 @@
 import type { Cluster } from '#cluster/cluster'
 import type { RequestOptions } from '#cluster/traffic'
 import { asMeasurement } from '#cluster/traffic'
+import { getId, getNamespace, getPodSpec, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { RequestResult } from '#node/workload/network/types'
 import type { core, Pod, Service } from '#protocol/objects'
-import {
-  getEndpoint,
-  getId,
-  getNamespace,
-  getPodSpec,
-  getTemplatePod,
-  isMetricsPort,
-  isServing,
-  selectsPod,
-  toReference,
-} from '../queries/objects.ts'
+import { getEndpoint, isMetricsPort, isServing, toReference } from '../queries/objects.ts'
 import { isAssumed } from '../queries/programs.ts'
 import { getTargetPort, listSelectedWorkloads, listWorkloadsWithoutPort } from '../queries/selectors.ts'
 import type { Fact, FactOf, FailedRequest, TestRequest } from './facts.ts'

@@ -2,12 +2,12 @@
 
 import type { ExperimentFinding } from '#cluster/options/custom-experiment'
 import type { RequestOptions } from '#cluster/traffic'
+import type { MountedFile } from '#cluster-core/queries/settings'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { LocatedManifest } from '#manifests/problems'
 import type { RequestFailure } from '#node/workload/network/types'
 import type { ApiObject, CronJob, core, Pod, PodDisruptionBudget, Service } from '#protocol/objects'
 import type { ClusterView } from '../queries/objects.ts'
-import type { MountedFile } from '../queries/settings.ts'
 import type { Symptoms } from './symptoms.ts'
 
 /** A request that succeeds before any disruption, and that the experiments repeat. */

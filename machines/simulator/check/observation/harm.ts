@@ -2,8 +2,9 @@
 
 import { groupBy } from '#base/collections/group-by'
 import type { ManifestProperty } from '#cluster/options/check-settings'
+import { getId } from '#cluster-core/queries/pod-templates'
 import type { Namespace } from '#protocol/objects'
-import { formatRoundedSeconds, getDesiredReplicas, getId } from '../queries/objects.ts'
+import { formatRoundedSeconds, getDesiredReplicas } from '../queries/objects.ts'
 import { type FactOf, isInformational, listFacts, STAGES, type TestRequest } from './facts.ts'
 import {
   type Disturbance,

@@ -1,21 +1,14 @@
 /** Sends requests during an experiment, and records what happens to each workload's pods. */
 import type { Cluster } from '#cluster/cluster'
 import { asMeasurement, startTraffic, type Traffic, type TrafficOptions } from '#cluster/traffic'
+import { getId, getPodSpec, selectsPod } from '#cluster-core/queries/pod-templates'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { PROXY_MIN_SYNC_PERIOD_MS } from '#node/kube-proxy/runner'
 import type { TrafficOutage } from '#node/workload/network/outages'
 import { isTerminating, type Pod } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/options/duration'
-import {
-  countRestarts,
-  getControllerId,
-  getEndpoint,
-  getId,
-  getPodSpec,
-  isServing,
-  selectsPod,
-} from '../queries/objects.ts'
+import { countRestarts, getControllerId, getEndpoint, isServing } from '../queries/objects.ts'
 import { getTargetPort } from '../queries/selectors.ts'
 import { isInformational, type TestRequest } from './facts.ts'
 import type { TimeSeries } from './types.ts'

@@ -1,13 +1,15 @@
 /** Finds the Services and the configuration that a workload's pod spec refers to. */
 import { groupBy } from '#base/collections/group-by'
 import { findNearestName } from '#base/collections/nearest'
+import { type ConfigurationText, listConfiguration, mentionsPort } from '#cluster-core/queries/configuration'
+import { getId, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
+import { ROOT_CA_CONFIG_MAP } from '#cluster-core/queries/settings'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { getKeys, listPodReferences } from '#manifests/placeholders'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { isMisspeltHost } from './misspelt-hosts.ts'
-import { type ClusterView, getId, getTemplatePod, selectsPod } from './objects.ts'
-import { describeSetting, listWorkloadSettings, ROOT_CA_CONFIG_MAP, type Setting } from './settings.ts'
+import type { ClusterView } from './objects.ts'
 
 /**
  * Lists the ConfigMaps and Secrets that the pod requires and that do not exist, such as `Secret db`, and the missing
@@ -36,42 +38,6 @@ export function listMissingConfiguration(
     }))
   })
 }
-
-interface ConfigurationText extends Pick<Setting, 'kind' | 'name'> {
-  /** Describes where the text is, such as `the variable API_URL`. */
-  readonly origin: string
-  readonly text: string
-}
-
-/** The comments of the usual configuration formats and of scripts. */
-const COMMENT = /(?<!\S)(#|\/\/)[^\n]*|(?<![^\n])[ \t]*(;|-- )[^\n]*|(?<!\S)\/\*[\s*].*?(\*\/|$)|<!--.*?(-->|$)/gs
-/** What a setting has in place of a value that is unknown, or that differs from pod to pod. */
-const UNKNOWN_VALUE = /<(key |(metadata|spec|status)\.)[^<>]*>/g
-
-/** Lists the variables, arguments and files of a workload, with `$(NAME)` expanded and without comments. */
-export const listConfiguration = (cluster: ClusterView, { object }: Pick<Workload, 'object'>): ConfigurationText[] =>
-  listWorkloadSettings(cluster, object)
-    .flatMap(({ settings = [] }) => settings)
-    .filter(({ kind }) => ['variable', 'argument', 'command', 'file'].includes(kind))
-    .map((setting) => {
-      const { kind, name, value } = setting
-      const mayHaveComments = kind === 'file' || kind === 'command' || value.includes('\n')
-      const text = `${kind === 'argument' ? `${name}=` : ''}${mayHaveComments ? value.replace(COMMENT, '') : value}`
-        .replaceAll('<metadata.namespace>', getTemplatePod(object).metadata.namespace ?? '')
-        .replace(UNKNOWN_VALUE, '$()')
-      return { origin: `the ${describeSetting(setting)}`, kind, name, text }
-    })
-
-/** Matches a standalone number that could be a port. The first group matches if a host name precedes it. */
-const PORT_PATTERN = /([a-z]\d*:)?(?<![\w.])([1-9]\d{0,4})\b/g
-
-/** Lists the numbers that may be ports. One that follows a host name, as in `db:5432`, is usually that of a peer. */
-export const listPortMentions = (text: string) =>
-  [...text.matchAll(PORT_PATTERN)].map(([, host, port]) => ({ port: Number(port), hasHost: host !== undefined }))
-
-/** Whether the text has the port without a host name, as in `--port=80` or `0.0.0.0:80`. */
-export const mentionsPort = (text: string, port: number): boolean =>
-  listPortMentions(text).some((each) => each.port === port && !each.hasHost)
 
 /** An optional scheme, which ends in three slashes for gRPC's `dns:///`, credentials, a host name, and a port. */
 const ADDRESS_PATTERN =

@@ -4,22 +4,20 @@ import { findResourceByKind } from '#api/schema/schema'
 import { matchesLabelSelector, matchesLabelSet, matchesNodeSelectorTerms } from '#api/selectors/selector'
 import type { Cluster } from '#cluster/cluster'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import { getArguments, getPodSpec, listContainers } from '#cluster-core/queries/pod-templates'
 import { isReady } from '#cluster-core/queries/views'
 import { countReplicas, getContainerStatuses, getController, type Workload } from '#cluster-core/queries/workloads'
 import { getNodesFromClusterDump } from '#cluster-core/topology/dump'
 import type { RequestFailure } from '#node/workload/network/types'
 import {
   type ApiObject,
-  type CronJob,
   type core,
-  type Deployment,
   isTerminating,
   type Job,
   type Node,
   objectKey,
   type Pod,
   type PodDisruptionBudget,
-  type Service,
 } from '#protocol/objects'
 import { formatSeconds } from '#runtime/options/duration'
 
@@ -47,20 +45,11 @@ export const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Replic
 /** The largest edit distance that counts as a typo. Swapping two letters takes two edits. */
 export const MAX_TYPO_EDITS = 2
 
-/** Removes null fields, as the API server does. Helm templates often render an empty list or map as null. */
-export const dropNulls = (object: ApiObject): ApiObject =>
-  JSON.parse(JSON.stringify(object), (_, value: unknown) =>
-    Array.isArray(value) ? value.filter((item) => item !== undefined) : (value ?? undefined),
-  )
-
-export const getId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)
 /** Returns the object's controlling owner as `Kind/namespace/name`, if it has one. */
 export function getControllerId(object: ApiObject): string | undefined {
   const owner = getController(object)
   return owner && formatObjectId(owner.kind, { ...object.metadata, name: owner.name })
 }
-
-export const getNamespace = ({ metadata }: ApiObject) => ({ namespace: metadata.namespace ?? 'default' })
 
 export const getResource = (cluster: ClusterView, { apiVersion, kind }: ApiObject): string | undefined =>
   findResourceByKind(cluster.profile, apiVersion, kind)?.name
@@ -72,13 +61,6 @@ export function findStored(cluster: ClusterView, object: ApiObject): ApiObject |
 /** Returns `resource/name`, as kubectl commands take it. */
 export const toReference = ({ kind, metadata }: ApiObject): string => `${kind.toLowerCase()}/${metadata.name}`
 
-/** Returns the pod spec of a workload. It is empty for a Job that was deleted after its TTL. */
-export const getPodSpec = ({ object }: Pick<Workload, 'object'>): core.PodSpec => getTemplatePod(object).spec
-export const listContainers = ({ initContainers = [], containers }: core.PodSpec): core.Container[] => [
-  ...initContainers,
-  ...containers,
-]
-export const getArguments = ({ command = [], args = [] }: core.Container): string[] => [...command, ...args]
 export const getCommandLine = (container: core.Container): string => getArguments(container).join(' ')
 export const getDesiredReplicas = ({ object }: Workload): number =>
   object.kind === 'Pod' ? 1 : countReplicas(object).desired
@@ -94,11 +76,6 @@ export const isOnLiveNode = ({ system }: ClusterView, { spec: { nodeName = '' } 
   !system.hosts.includes(nodeName) || system.isUp(nodeName)
 export const isServing = (cluster: ClusterView, pod: Pod): boolean =>
   isReady(pod) && !isTerminating(pod) && isOnLiveNode(cluster, pod)
-
-export const selectsPod = ({ metadata, spec: { selector } }: Service, pod: Pod): boolean =>
-  selector !== undefined &&
-  metadata.namespace === pod.metadata.namespace &&
-  matchesLabelSet(selector, pod.metadata.labels)
 
 export const findDenyingPolicy = (cluster: ClusterView, { policies }: RequestFailure) =>
   cluster.get('netpol').find((policy) => policies?.includes(objectKey(policy)))
@@ -122,14 +99,6 @@ export const listAutoscalers = (cluster: ClusterView, { object }: Workload) =>
 /** The number of replicas that remain when the workload is idle. */
 export const getFewestReplicas = (cluster: ClusterView, workload: Workload): number =>
   Math.min(getDesiredReplicas(workload), ...listAutoscalers(cluster, workload).map(({ spec }) => spec.minReplicas ?? 1))
-
-/** Returns a pod as the workload or CronJob would create it. */
-export function getTemplatePod(object: ApiObject): Pod {
-  if (object.kind === 'Pod') return object as Pod
-  const { spec } = object.kind === 'CronJob' ? (object as CronJob).spec.jobTemplate : (object as Deployment)
-  const metadata = { ...spec?.template?.metadata, name: object.metadata.name, ...getNamespace(object) }
-  return { apiVersion: 'v1', kind: 'Pod', metadata, spec: spec?.template?.spec ?? { containers: [] } } as Pod
-}
 
 /** Returns the `host:port` at which a Service reaches the pod, unless the pod lacks the named port. */
 export function getEndpoint({ spec, status }: Pod, targetPort: number | string): string | undefined {

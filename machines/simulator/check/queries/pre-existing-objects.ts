@@ -1,8 +1,9 @@
 /** Separates the input from the rest of a cluster dump, which takes up room and answers requests but is not checked. */
 import { listWorkloads } from '#cluster/readiness'
+import { getId, selectsPod } from '#cluster-core/queries/pod-templates'
 import { flattenManifestLists, getNodesFromClusterDump } from '#cluster-core/topology/dump'
 import type { ApiObject } from '#protocol/objects'
-import { type ClusterView, getControllerId, getId, selectsPod } from './objects.ts'
+import { type ClusterView, getControllerId } from './objects.ts'
 
 /**
  * Lists the objects of the dump that the input does not define. A Service in front of one of the input's workloads

@@ -1,13 +1,14 @@
 /** What is known about the programs in a workload's containers, and which results rest on an assumption about them. */
 import { getBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { parseImageName } from '#api/meta/image-name'
+import { listConfiguration, listPortMentions } from '#cluster-core/queries/configuration'
+import { getArguments, getTemplatePod } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { describePortAssumption } from '#node/workload/assumptions'
 import { resolveUserProfile } from '#node/workload/behaviour'
 import { findBuiltInImageBehaviour, startsBuiltInServer } from '#node/workload/images'
 import type { ApiObject, core, Pod } from '#protocol/objects'
-import { listConfiguration, listPortMentions } from './dependencies.ts'
-import { type ClusterView, getArguments, getTemplatePod } from './objects.ts'
+import type { ClusterView } from './objects.ts'
 
 /** The kinds of assumption that are recorded when a container's program is not simulated. */
 export const PROGRAM_ASSUMPTIONS = ['unknown-image', 'unknown-program', 'skipped-command']

@@ -1,16 +1,9 @@
 /** Which of the pods that a Service selects are meant to serve it, and which workloads others depend on. */
+
+import { getPodSpec, getTemplatePod, listContainers, selectsPod } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { ApiObject, core, Service } from '#protocol/objects'
-import {
-  type ClusterView,
-  declaresPort,
-  getPodSpec,
-  getTemplatePod,
-  isMetricsPort,
-  listContainers,
-  listDisruptionBudgets,
-  selectsPod,
-} from './objects.ts'
+import { type ClusterView, declaresPort, isMetricsPort, listDisruptionBudgets } from './objects.ts'
 
 export const getTargetPort = ({ port, targetPort = port }: core.ServicePort): number | string => targetPort
 

@@ -1,9 +1,9 @@
 /** Decides whether a pod uses an object, such as a ConfigMap, or is selected by one, such as a Service. */
 import { matchesLabelSelector } from '#api/selectors/selector'
+import { dropNulls, listContainers, selectsPod } from '#cluster-core/queries/pod-templates'
 import { getVolumeSourceKeys, listEnvConfigMapAndSecretKeys } from '#node/kubelet/pod/references'
 import type { NetworkPolicyObject } from '#protocol/cni'
 import type { ApiObject, HorizontalPodAutoscaler, Pod, PodDisruptionBudget, Service } from '#protocol/objects'
-import { dropNulls, listContainers, selectsPod } from './objects.ts'
 
 type UsagePredicate = (object: ApiObject, pod: Pod) => boolean | undefined
 

@@ -1,9 +1,10 @@
 /** Queries on the volumes that tie a workload to one node. */
 
 import { getPodClaims } from '#api/storage/pod-claims'
+import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { ApiObject, core } from '#protocol/objects'
-import { type ClusterView, getId, getPodSpec } from './objects.ts'
+import type { ClusterView } from './objects.ts'
 
 export const EXCLUSIVE_ACCESS_MODES = ['ReadWriteOnce', 'ReadWriteOncePod']
 

@@ -2,8 +2,9 @@
 
 import { findResourceByKind } from '#api/schema/schema'
 import { getWarningsForObject } from '#api/warnings/index'
+import { getId } from '#cluster-core/queries/pod-templates'
 import type { ApiObject } from '#protocol/objects'
-import { type ClusterView, getId } from '../queries/objects.ts'
+import type { ClusterView } from '../queries/objects.ts'
 import { defineRule } from './rule.ts'
 
 function listWarnings({ profile, reader }: ClusterView, { apiVersion, kind, metadata }: ApiObject): string[] {

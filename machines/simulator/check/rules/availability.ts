@@ -1,5 +1,7 @@
 /** Rules for downtime, and for requests that fail while pods start and stop. */
 
+import { getId, getPodSpec, getTemplatePod } from '#cluster-core/queries/pod-templates'
+import { isUndeclaredPort } from '#cluster-core/queries/undeclared-ports'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { closesListenerOnTerm } from '#node/workload/behaviour'
 import type { Deployment, Pod, StatefulSet } from '#protocol/objects'
@@ -18,15 +20,11 @@ import {
   findUnprobedServer,
   getDesiredReplicas,
   getFewestReplicas,
-  getId,
-  getPodSpec,
-  getTemplatePod,
   getZone,
   listAutoscalers,
   listDisruptionBudgets,
   spansNodes,
 } from '../queries/objects.ts'
-import { isUndeclaredPort } from '../queries/ports.ts'
 import { getUserProfile } from '../queries/programs.ts'
 import { hasDependents } from '../queries/selectors.ts'
 import { listExclusiveVolumes } from '../queries/volumes.ts'

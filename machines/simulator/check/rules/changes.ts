@@ -1,10 +1,10 @@
 /** Rules that compare the manifests with their previous version, for mistakes that the simulation would not show. */
 
+import { getId } from '#cluster-core/queries/pod-templates'
+import { describeSetting } from '#cluster-core/queries/settings'
 import { getManifestId } from '#manifests/source-position'
 import { describeMissingReference } from '../change/base-evidence.ts'
 import { listEmptiedMounts, listLostSettings } from '../change/setting-changes.ts'
-import { getId } from '../queries/objects.ts'
-import { describeSetting } from '../queries/settings.ts'
 import { defineRule, findBadReferences } from './rule.ts'
 
 export const settingLost = defineRule({

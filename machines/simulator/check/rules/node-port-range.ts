@@ -1,7 +1,7 @@
 /** The simulated cluster accepts any node port, because the range of a real one can be configured. */
 
+import { getId } from '#cluster-core/queries/pod-templates'
 import { listMovedNodePorts } from '#manifests/service-addresses'
-import { getId } from '../queries/objects.ts'
 import { defineRule } from './rule.ts'
 
 export const nodePortRange = defineRule({

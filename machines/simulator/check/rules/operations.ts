@@ -1,19 +1,13 @@
 /** Rules for installations, updates, drains and deletions that do not complete. */
 
 import { omitPostFilterMessage } from '#api/scheduling/fit-error'
+import { getId } from '#cluster-core/queries/pod-templates'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import { findPodProblem } from '#cluster-core/queries/workloads'
 import { type FactOf, listFacts } from '../observation/facts.ts'
 import { getInput } from '../observation/observation.ts'
 import { listMissingConfiguration } from '../queries/dependencies.ts'
-import {
-  countRestarts,
-  findExpiringJob,
-  getDesiredReplicas,
-  getId,
-  isServing,
-  listAutoscalers,
-} from '../queries/objects.ts'
+import { countRestarts, findExpiringJob, getDesiredReplicas, isServing, listAutoscalers } from '../queries/objects.ts'
 import { patchPodSpec } from './patches.ts'
 import { type Detection, defineRule, listHarmOf, type ObservationWithHarms } from './rule.ts'
 import { STARTUP_RULE_IDS } from './startup-rules.ts'

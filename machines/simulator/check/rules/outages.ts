@@ -1,18 +1,13 @@
 /** Rules for slow or missing recovery after the loss of a node. */
+
+import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { type core, isTerminating } from '#protocol/objects'
 import { toMilliseconds } from '#runtime/options/duration'
 import { isInformational } from '../observation/facts.ts'
 import { describeOutage } from '../observation/harm.ts'
 import { formatChanges, isDown, measureDowntimeMs } from '../observation/monitor.ts'
-import {
-  formatRoundedSeconds,
-  getId,
-  getPodSpec,
-  hasDescribedNodes,
-  isOnLiveNode,
-  isServing,
-} from '../queries/objects.ts'
+import { formatRoundedSeconds, hasDescribedNodes, isOnLiveNode, isServing } from '../queries/objects.ts'
 import { usesDefaultStorage } from '../queries/volumes.ts'
 import { patchPodSpec } from './patches.ts'
 import { type Detection, defineRule, listHarmOf, type ObservationWithHarms, type RulePatch } from './rule.ts'

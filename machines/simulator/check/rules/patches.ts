@@ -1,4 +1,7 @@
 /** Candidate patches for workloads. Each function returns none where its patch does not apply. */
+
+import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
+import { isUndeclaredPort } from '#cluster-core/queries/undeclared-ports'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { core } from '#protocol/objects'
 import type { SuggestedPatch } from '../observation/types.ts'
@@ -6,13 +9,10 @@ import {
   type ClusterView,
   findUnprobedServer,
   getFewestReplicas,
-  getId,
-  getPodSpec,
   listAutoscalers,
   listProbedPorts,
   supportsRollouts,
 } from '../queries/objects.ts'
-import { isUndeclaredPort } from '../queries/ports.ts'
 import { listExclusiveVolumes } from '../queries/volumes.ts'
 import type { RulePatch } from './rule.ts'
 

@@ -1,10 +1,11 @@
 /** The rule for rejected updates. Objects that hold data get their own advice, because recreating them can lose it. */
 
 import { listMutableStatefulSetFields } from '#api/validation/apps/stateful-sets'
+import { getId } from '#cluster-core/queries/pod-templates'
 import { listFieldChanges } from '#inspection/field-changes'
 import type { ApiObject } from '#protocol/objects'
 import { getInput, type Observation } from '../observation/observation.ts'
-import { findStored, getId } from '../queries/objects.ts'
+import { findStored } from '../queries/objects.ts'
 import { defineRule, listHarmOf } from './rule.ts'
 
 const ADVICE_BY_KIND: Readonly<Record<string, string>> = {

@@ -2,6 +2,7 @@
 import { sumPodResources } from '#api/quota/pod'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { listWorkloads } from '#cluster/readiness'
+import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { core, Deployment, HorizontalPodAutoscaler } from '#protocol/objects'
@@ -10,8 +11,6 @@ import { isInitialDeployment, type Observation } from '../observation/observatio
 import {
   type ClusterView,
   getDesiredReplicas,
-  getId,
-  getPodSpec,
   isServing,
   listDisruptionBudgets,
   listSelectedNodes,

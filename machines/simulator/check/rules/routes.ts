@@ -9,9 +9,10 @@ import {
   resolveBackend,
 } from '#addons/ingress/gateway-api'
 import { findResourceByName } from '#api/schema/schema'
+import { getId } from '#cluster-core/queries/pod-templates'
 import { isKnownToBePruned } from '#manifests/applications'
 import { getManifestId } from '#manifests/source-position'
-import { type ClusterView, getId } from '../queries/objects.ts'
+import type { ClusterView } from '../queries/objects.ts'
 import { defineRule } from './rule.ts'
 
 const GATEWAY_REJECTION_MESSAGES = {

@@ -1,14 +1,13 @@
 /** Rules for pods that are rejected at admission or cannot be scheduled. */
 
 import { getPodClaims } from '#api/storage/pod-claims'
+import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
 import { listControlPlaneHosts } from '#cluster-core/topology/topology'
 import type { StuckWorkload } from '../observation/facts.ts'
 import { isInitialDeployment } from '../observation/observation.ts'
 import type { Shortage } from '../observation/symptoms.ts'
 import {
   getDesiredReplicas,
-  getId,
-  getPodSpec,
   getZone,
   hasDescribedNodes,
   listDisruptionBudgets,

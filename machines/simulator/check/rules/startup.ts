@@ -1,5 +1,6 @@
 /** Rules for scheduled pods that do not start, become ready or keep running. */
 
+import { getArguments, getId, getPodSpec, listContainers } from '#cluster-core/queries/pod-templates'
 import { getContainerStatuses, getController } from '#cluster-core/queries/workloads'
 import { API_SERVICE_KEY, toServiceEnvVars } from '#node/kubelet/pod/service-env'
 import { getDisabledVolumeError } from '#node/kubelet/pod/sync-pod'
@@ -8,15 +9,7 @@ import { listFacts, type StuckWorkload } from '../observation/facts.ts'
 import { isInitialDeployment } from '../observation/observation.ts'
 import { IMAGE_PULL_REASONS, listEvidence } from '../observation/symptoms.ts'
 import { findUnpublishedPeerService, listMissingConfiguration } from '../queries/dependencies.ts'
-import {
-  type ClusterView,
-  countRestarts,
-  getArguments,
-  getId,
-  getPodSpec,
-  listContainers,
-  supportsRollouts,
-} from '../queries/objects.ts'
+import { type ClusterView, countRestarts, supportsRollouts } from '../queries/objects.ts'
 import { addStartupProbe, patchPodSpec } from './patches.ts'
 import { type Detection, defineRule, type ObservationWithHarms } from './rule.ts'
 import {

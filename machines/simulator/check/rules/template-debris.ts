@@ -1,8 +1,8 @@
 /** Finds what a template leaves in a setting when a value is missing or has the wrong type. */
 
+import { getId } from '#cluster-core/queries/pod-templates'
+import { describeSetting, listContainerSettings, type Setting } from '#cluster-core/queries/settings'
 import { createValueFormatter } from '../change/setting-changes.ts'
-import { getId } from '../queries/objects.ts'
-import { describeSetting, listContainerSettings, type Setting } from '../queries/settings.ts'
 import { defineRule, findBadReferences } from './rule.ts'
 
 /** Matches the start of a database or broker URL. These need a host, unlike a listen address such as `http://:80`. */

@@ -2,6 +2,8 @@
 
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { listWorkloads } from '#cluster/readiness'
+import { getId } from '#cluster-core/queries/pod-templates'
+import { listUndeclaredPorts } from '#cluster-core/queries/undeclared-ports'
 import { isHook } from '#manifests/hooks'
 import { getManifestId } from '#manifests/source-position'
 import { type ApiObject, type Deployment, isTerminating } from '#protocol/objects'
@@ -9,8 +11,7 @@ import { describeFailure, type FactOf, listFacts } from '../observation/facts.ts
 import type { Harm } from '../observation/harm.ts'
 import { formatChanges, isDown } from '../observation/monitor.ts'
 import { getInput, type Observation } from '../observation/observation.ts'
-import { findStored, getDesiredReplicas, getId } from '../queries/objects.ts'
-import { listUndeclaredPorts } from '../queries/ports.ts'
+import { findStored, getDesiredReplicas } from '../queries/objects.ts'
 import { type Detection, defineRule, findBadReferences, type ObservationWithHarms } from './rule.ts'
 import { listStuckInStage } from './stuck.ts'
 

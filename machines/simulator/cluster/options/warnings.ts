@@ -100,6 +100,13 @@ export const WARNINGS = {
     cure: 'Correct the image or the command of the entry.',
     subject: 'the image of the entry',
   },
+  'undeclared-port': {
+    group: 'Setup',
+    meaning:
+      'A request or a probe succeeded only because its port is assumed to be open: the pod declares other ports, and nothing else mentions this one.',
+    cure: 'Correct the `targetPort` or the probe, or declare the port as a `containerPort`.',
+    subject: 'the Service, or the workload of the probe, such as `Service/default/web`',
+  },
   'unused-code': {
     group: 'Setup',
     meaning: 'A controller, a webhook function or an external system of yours was never called.',

@@ -7,6 +7,7 @@ import { RunEndedError } from './errors.ts'
 import type { CoverageCheck } from './names.ts'
 import type { RunContext } from './run-context.ts'
 import { listTrafficRequirements } from './traffic.ts'
+import { monitorUndeclaredPorts } from './undeclared-ports.ts'
 import { UserCodeMonitor } from './user-code.ts'
 
 /** A monitor that has started. `finish` reports its findings, after the run has stopped observing the cluster. */
@@ -15,9 +16,15 @@ export interface Monitor {
 }
 
 export const startMonitors = (run: RunContext): Monitor[] =>
-  [monitorUserCode, monitorNames, monitorTraffic, monitorApiWarnings, monitorEtcdHistory, monitorInvariants].flatMap(
-    (start) => start(run) ?? [],
-  )
+  [
+    monitorUserCode,
+    monitorNames,
+    monitorTraffic,
+    monitorApiWarnings,
+    monitorUndeclaredPorts,
+    monitorEtcdHistory,
+    monitorInvariants,
+  ].flatMap((start) => start(run) ?? [])
 
 function requireAll({ diagnostics }: RunContext, checks: readonly CoverageCheck[]): void {
   for (const { id, problem } of checks) diagnostics.require(id, problem)

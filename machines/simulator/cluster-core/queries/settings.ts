@@ -4,21 +4,14 @@ import { POD_SPEC_PATHS } from '#api/assumptions/origin'
 import { groupBy } from '#base/collections/group-by'
 import { hasCredentials, isCredentialName } from '#base/credentials'
 import { decodeBase64 } from '#base/encoding/base64'
-import type { Workload } from '#cluster-core/queries/workloads'
 import { getPlaceholderReason } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
 import { ExpansionLimitError, expandEnvReferences, makeEnvironmentVariables } from '#node/kubelet/pod/environment'
 import { listEnvConfigMapAndSecretKeys, listProjections } from '#node/kubelet/pod/references'
 import type { ApiObject, ConfigMap, core, Pod } from '#protocol/objects'
-import {
-  type ClusterView,
-  dropNulls,
-  getArguments,
-  getId,
-  getPodSpec,
-  getTemplatePod,
-  listContainers,
-} from './objects.ts'
+import type { ObjectReader } from './object-reader.ts'
+import { dropNulls, getArguments, getId, getPodSpec, getTemplatePod, listContainers } from './pod-templates.ts'
+import type { Workload } from './workloads.ts'
 
 /** One input of a container, such as an environment variable, a flag or a mounted file. */
 export interface Setting {
@@ -40,8 +33,13 @@ export interface ContainerSettings {
   readonly settings: readonly Setting[] | undefined
 }
 
+/** The part of a cluster from which ConfigMaps and Secrets are read. */
+export interface SettingSource {
+  readonly reader: ObjectReader
+}
+
 interface Application {
-  readonly cluster: ClusterView
+  readonly cluster: SettingSource
   readonly manifests: readonly LocatedManifest[]
 }
 
@@ -60,7 +58,7 @@ export const ROOT_CA_CONFIG_MAP = 'kube-root-ca.crt'
 export const readValue = ({ kind, data }: ConfigMap, key: string): string =>
   kind === 'Secret' ? new TextDecoder().decode(decodeBase64(data?.[key] ?? '').bytes) : (data?.[key] ?? '')
 
-export function listMountedFiles(cluster: ClusterView, workload: Pick<Workload, 'object'>): MountedFile[] {
+export function listMountedFiles(cluster: SettingSource, workload: Pick<Workload, 'object'>): MountedFile[] {
   const { containers, volumes = [] } = getPodSpec(workload)
   const listItems = (volume: core.Volume) =>
     listProjections(volume).flatMap(({ kind, name, items }) => {
@@ -111,7 +109,7 @@ function readComparableValue(source: ConfigMap, key: string): string {
 }
 
 function readComparableConfigMapOrSecret(
-  { reader }: ClusterView,
+  { reader }: SettingSource,
   { metadata }: Pod,
   key: string,
 ): ConfigMap | undefined {
@@ -147,7 +145,7 @@ function parseArguments(words: readonly string[]): Setting[] {
   ]
 }
 
-function resolveSettings(cluster: ClusterView, pod: Pod, container: core.Container): Setting[] | undefined {
+function resolveSettings(cluster: SettingSource, pod: Pod, container: core.Container): Setting[] | undefined {
   const keys = listEnvConfigMapAndSecretKeys(container)
   const sources = Object.fromEntries(keys.map((key) => [key, readComparableConfigMapOrSecret(cluster, pod, key)]))
   const env = (container.env ?? []).map(toComparableEnvVar)
@@ -175,7 +173,7 @@ function resolveSettings(cluster: ClusterView, pod: Pod, container: core.Contain
 export const listDeclaredWorkloads = ({ manifests }: Application): ApiObject[] =>
   [...new Map(manifests.map(({ object }) => [getId(object), object])).values()].filter(hasPodTemplate).map(dropNulls)
 
-export function listWorkloadSettings(cluster: ClusterView, workload: ApiObject): ContainerSettings[] {
+export function listWorkloadSettings(cluster: SettingSource, workload: ApiObject): ContainerSettings[] {
   const pod = getTemplatePod(workload)
   return listContainers(pod.spec).map((container) => {
     try {

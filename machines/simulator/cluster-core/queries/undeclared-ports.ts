@@ -1,9 +1,15 @@
 /** Finds probes and Services that work only because an unknown program is assumed to listen on every port. */
-import type { Workload } from '#cluster-core/queries/workloads'
+import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { describePortAssumption } from '#node/workload/assumptions'
 import type { Service } from '#protocol/objects'
-import { listConfiguration, mentionsPort } from './dependencies.ts'
-import { type ClusterView, getId, getPodSpec, listContainers, selectsPod } from './objects.ts'
+import { listConfiguration, mentionsPort } from './configuration.ts'
+import { getId, getPodSpec, listContainers, selectsPod } from './pod-templates.ts'
+import type { SettingSource } from './settings.ts'
+import type { Workload } from './workloads.ts'
+
+interface PortSource extends SettingSource {
+  readonly assumptions: readonly SimulatorAssumption[]
+}
 
 export function describePorts(workload: Workload): string {
   const ports = listContainers(getPodSpec(workload))
@@ -33,12 +39,12 @@ function listPortUses(workload: Workload, services: readonly Service[]) {
 }
 
 /** Lists the probes and Services whose port was only assumed to be open, and that nothing else mentions. */
-export function listUndeclaredPorts(cluster: ClusterView, workload: Workload) {
+export function listUndeclaredPorts(cluster: PortSource, workload: Workload) {
   const assumptions = cluster.assumptions.filter(
     ({ feature, object }) => feature === 'undeclared-port' && object === workload.id,
   )
   if (assumptions.length === 0) return []
-  const uses = listPortUses(workload, cluster.get('services'))
+  const uses = listPortUses(workload, cluster.reader.list('services') as Service[])
   return uses.flatMap(({ object, origin, port }) => {
     if (!assumptions.some(({ detail }) => detail === describePortAssumption(Number(port), 'open'))) return []
     // Ports need no declaration, so a second mention counts as evidence that the number is intended.
@@ -52,5 +58,5 @@ export function listUndeclaredPorts(cluster: ClusterView, workload: Workload) {
 }
 
 /** Whether the port may be a typo. A probe on such a port passes in the simulator, so no patch may add one. */
-export const isUndeclaredPort = (cluster: ClusterView, workload: Workload, port: number | string): boolean =>
+export const isUndeclaredPort = (cluster: PortSource, workload: Workload, port: number | string): boolean =>
   listUndeclaredPorts(cluster, workload).some((each) => each.port === port)

@@ -1,0 +1,36 @@
+/** Reads the pod template of a workload. */
+import { formatObjectId } from '#api/assumptions/assumption'
+import { matchesLabelSet } from '#api/selectors/selector'
+import type { ApiObject, CronJob, core, Deployment, Pod, Service } from '#protocol/objects'
+import type { Workload } from './workloads.ts'
+
+/** Removes null fields, as the API server does. Helm templates often render an empty list or map as null. */
+export const dropNulls = (object: ApiObject): ApiObject =>
+  JSON.parse(JSON.stringify(object), (_, value: unknown) =>
+    Array.isArray(value) ? value.filter((item) => item !== undefined) : (value ?? undefined),
+  )
+
+export const getId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)
+
+export const getNamespace = ({ metadata }: ApiObject) => ({ namespace: metadata.namespace ?? 'default' })
+
+/** Returns a pod as the workload or CronJob would create it. */
+export function getTemplatePod(object: ApiObject): Pod {
+  if (object.kind === 'Pod') return object as Pod
+  const { spec } = object.kind === 'CronJob' ? (object as CronJob).spec.jobTemplate : (object as Deployment)
+  const metadata = { ...spec?.template?.metadata, name: object.metadata.name, ...getNamespace(object) }
+  return { apiVersion: 'v1', kind: 'Pod', metadata, spec: spec?.template?.spec ?? { containers: [] } } as Pod
+}
+
+/** Returns the pod spec of a workload. It is empty for a Job that was deleted after its TTL. */
+export const getPodSpec = ({ object }: Pick<Workload, 'object'>): core.PodSpec => getTemplatePod(object).spec
+export const listContainers = ({ initContainers = [], containers }: core.PodSpec): core.Container[] => [
+  ...initContainers,
+  ...containers,
+]
+export const getArguments = ({ command = [], args = [] }: core.Container): string[] => [...command, ...args]
+
+export const selectsPod = ({ metadata, spec: { selector } }: Service, pod: Pod): boolean =>
+  selector !== undefined &&
+  metadata.namespace === pod.metadata.namespace &&
+  matchesLabelSet(selector, pod.metadata.labels)
