@@ -2,6 +2,7 @@
  * Watches the conditions of a model's states where they are not required, so that a lapse can cause a warning. A watch
  * only reads: the run and its verdict are the same without it.
  */
+import { NoDataError } from '#cluster-core/condition'
 import { ReadLog } from '#cluster-core/queries/read-log'
 import { runReadOnly } from '#runtime/actor-system/reentry'
 import { formatRoundedDuration, formatVirtualTime } from '#runtime/options/duration'
@@ -16,12 +17,17 @@ export class ConditionObserver {
   private readonly run: TestRun
   private readonly evaluate: () => boolean | undefined
   private isObservable = true
+  private lacksData = false
 
   constructor(run: TestRun, { name, predicate }: GoalRequest) {
     const interpreter = new ConditionInterpreter(run, 'eventually', name)
     this.run = run
     this.reads = new ReadLog(run.cluster.reader)
-    this.evaluate = () => interpreter.attempt(() => predicate(run.cluster)).value
+    this.evaluate = () => {
+      const { value, error } = interpreter.attempt(() => predicate(run.cluster))
+      this.lacksData = error instanceof NoDataError
+      return value
+    }
   }
 
   /** Whether an actor that the condition has read has taken a step since. */
@@ -29,7 +35,10 @@ export class ConditionObserver {
     return this.isObservable && this.reads.actorReads.hasChanged
   }
 
-  /** Returns whether the condition is true, or undefined once it has tried to take time, as a request does. */
+  /**
+   * Returns whether the condition is true. The result is undefined while it has no data, and once it has tried to take
+   * time, as a request does.
+   */
   observe(): boolean | undefined {
     const { queries, real } = this.run.cluster
     // On a real cluster, even a query can start a watch, and so take time.
@@ -38,7 +47,8 @@ export class ConditionObserver {
     const { listener } = queries
     queries.listener = undefined
     try {
-      return runReadOnly(() => this.reads.record(this.evaluate)) === true
+      const isTrue = runReadOnly(() => this.reads.record(this.evaluate)) === true
+      return this.lacksData ? undefined : isTrue
     } catch {
       this.isObservable = false
       return undefined

@@ -154,6 +154,24 @@ describe('a period without requests', () => {
     expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
   })
 
+  test.each([
+    [1, 'failed'],
+    [10, 'passed'],
+  ])("after %i requests, a model's state has %s, with no warning of its later end", async (count, status) => {
+    const verdict = await runModel({
+      machine: createMachine({ initial: 'up', states: { up: {} } }),
+      setup() {
+        const cluster = exposed.fork()
+        return { cluster, requests: cluster.traffic('http://web', { perSecond: 1, requests: count }) }
+      },
+      events: {},
+      states: { up: ({ requests }) => requests.last('2s').failed === 0 },
+      within: '5s',
+      stableFor: '5s',
+    })
+    expect(verdict).toMatchObject({ status, warnings: [] })
+  })
+
   test('does not occur while the look-ahead skips requests', () => {
     let unknown = 0
     const { cluster } = play((s) => {
