@@ -51,7 +51,7 @@ function findScriptListener(system: object): ReadListener | undefined {
 export const findListener = (system: object): ReadListener | undefined =>
   evaluation?.listener ?? findScriptListener(system)
 
-/** A new object for each evaluation. */
+/** A new object for each evaluation, by which a view recognizes the evaluation that has made it. */
 let evaluation: { readonly listener: ReadListener } | undefined
 
 export const getEvaluation = (): typeof evaluation => evaluation

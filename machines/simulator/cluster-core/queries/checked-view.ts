@@ -16,7 +16,7 @@ export interface ViewSource {
   readonly queries: { find(resource: string, name: string, namespace: string): ApiObject | undefined }
 }
 
-export interface ViewDefinition<View> {
+interface ViewDefinition<View> {
   /** Returns the expression that makes the view, such as `cluster.pod('web')`. */
   formatQuery(): string
   /** Queries the present values of the fields. */

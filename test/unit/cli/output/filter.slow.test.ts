@@ -139,7 +139,7 @@ test('keeps JSON and XML well-formed, whatever the values are', () => {
   learnSecret('true', '1234', 'error', 'name', 'a<b&"c"')
   const value = { ok: true, ms: 1234, level: 'error', token: 'orrery1.1234', text: 'error 1234 \u202e' }
   expect(JSON.parse(toSanitizedJson(value))).toEqual({ ...value, text: '<redacted> <redacted> \\u202e' })
-  expect(filterDocument('<error name="a&lt;b&amp;&quot;c&quot;">true</error>', 'xml')).toBe(
+  expect(filterDocument('<error name="a&lt;b&amp;&quot;c&quot;">1234</error>', 'xml')).toBe(
     '<error name="&lt;redacted&gt;">&lt;redacted&gt;</error>',
   )
 })
