@@ -80,9 +80,11 @@ export function createCheckedView<View extends object>(source: ViewSource, defin
       // This is a query like any other, so a condition that reads the view is evaluated again after each write.
       const present = readPresent()
       const presentValue: unknown = Reflect.get(present, field)
-      if (typeof presentValue !== 'function' && !deepEqual(value, presentValue))
+      if (typeof presentValue === 'function') return presentValue
+      if (!deepEqual(value, presentValue))
         throw createChangedFieldError(definition.formatQuery(), field, value, presentValue)
-      return definition.report(findTestedSystem(), present, field, presentValue)
+      // The proxy of a frozen view must return its own list, and not an equal one.
+      return definition.report(findTestedSystem(), present, field, value)
     },
   })
 }
