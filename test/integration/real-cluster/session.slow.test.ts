@@ -53,23 +53,26 @@ test.each([0, 400])('a wait that blocks does not exceed a timeoutMs of %i', asyn
   expect(await confirm({ timeoutMs, events: { a: block, b() {} } })).toMatchObject({ ok: true, coverage: { runs: 2 } })
 })
 
-test.each(['/home/config', undefined])('only the connection sees a KUBECONFIG of %s during a run', async (original) => {
-  vi.stubEnv('KUBECONFIG', original)
-  onTestFinished(() => void vi.unstubAllEnvs())
-  const seen: (string | undefined)[] = []
-  const record = (): void => void seen.push(process.env['KUBECONFIG'])
-  connect.mockImplementationOnce(() => {
+test.each(['user/kubeconfig', undefined])(
+  'only the connection sees a KUBECONFIG of %s during a run',
+  async (original) => {
+    vi.stubEnv('KUBECONFIG', original)
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const seen: (string | undefined)[] = []
+    const record = (): void => void seen.push(process.env['KUBECONFIG'])
+    connect.mockImplementationOnce(() => {
+      record()
+      return new ScriptedConnection()
+    })
+    const setup = (): Cluster => {
+      record()
+      return createCluster()
+    }
+    await confirm({ setup, paths: [[{ type: 'a' }]], events: { a: record, b() {} }, teardown: record })
     record()
-    return new ScriptedConnection()
-  })
-  const setup = (): Cluster => {
-    record()
-    return createCluster()
-  }
-  await confirm({ setup, paths: [[{ type: 'a' }]], events: { a: record, b() {} }, teardown: record })
-  record()
-  expect(seen).toEqual([devNull, original, '/sandbox/kubeconfig', '/sandbox/kubeconfig', original])
-})
+    expect(seen).toEqual([devNull, original, '/sandbox/kubeconfig', '/sandbox/kubeconfig', original])
+  },
+)
 
 test('paths that have no connection are not counted as runs', async () => {
   connect.mockImplementationOnce(() => {
