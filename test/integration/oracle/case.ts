@@ -10,12 +10,30 @@ export type Query =
   | { readonly type: 'pods'; readonly namespace: string; readonly atLeast: number }
   | { readonly type: 'power'; readonly host: string }
   | { readonly type: 'time'; readonly fromMs: number; readonly toMs: number }
+  /** Whether the Deployment controller's actor for `web` is in a state. */
+  | { readonly type: 'actor'; readonly state: string }
+  /** Whether `web` is available, found out by a call that takes time. */
+  | { readonly type: 'call'; readonly call: keyof typeof CALLS }
+  /** Whether no request of the traffic has failed recently. */
+  | { readonly type: 'recent'; readonly periodMs: number }
+
+/** The first two block until their answer is true. */
+const CALLS = {
+  rolloutStatus: "c.kubectl('rollout status deployment/web').includes('successfully')",
+  wait: "c.kubectl('wait --for=condition=Available deployment/web').includes('condition met')",
+  get: "c.kubectl('get deployment web -o jsonpath={.status.availableReplicas}') === '1'",
+  request: "c.request('http://web').status === 200",
+}
+
+export const TRAFFIC = { url: 'http://web', options: { perSecond: 2 } }
 
 export interface Condition {
   readonly query: Query
   readonly isNegated: boolean
   /** Whether the condition returns undefined while the object of its query does not exist. */
   readonly isOptional: boolean
+  /** Makes the condition a block that asserts its value, with or without `passes`. */
+  readonly block?: 'passes' | 'bare'
 }
 
 export type PropertyStep =
@@ -41,8 +59,11 @@ export type Step =
   | { readonly type: 'delete'; readonly object: string; readonly isCaught: boolean }
   | { readonly type: 'powerOff' | 'powerOn'; readonly host: string }
   | { readonly type: 'inject'; readonly fault: Fault }
+  | { readonly type: 'startTraffic' | 'stopTraffic' }
+  /** Makes a view of `web`, lets time pass, and then asserts something of its `availableReplicas` that is always true. */
+  | { readonly type: 'readOldView'; readonly ms: number }
 
-type Manifest = ReturnType<typeof createConfigMap | typeof createDeployment>
+type Manifest = ReturnType<typeof createConfigMap | typeof createDeployment | typeof createService>
 
 /** Times are in milliseconds. */
 export interface OracleCase {
@@ -62,9 +83,28 @@ export interface OracleCase {
 export const createConfigMap = (name: string, value: string) =>
   ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { value } }) as const
 
-export function createDeployment(replicas: number) {
+export const createService = () =>
+  ({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'web' },
+    spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
+  }) as const
+
+/** Both count from each start of the container. */
+interface ProbeDelays {
+  readonly readyAfterSeconds?: number
+  readonly killedAfterSeconds?: number
+}
+
+export function createDeployment(replicas: number, { readyAfterSeconds, killedAfterSeconds }: ProbeDelays = {}) {
   const labels = { app: 'web' }
-  const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
+  const createProbe = (action: object, initialDelaySeconds: number | undefined) =>
+    initialDelaySeconds && { ...action, initialDelaySeconds, periodSeconds: 1, failureThreshold: 1 }
+  const readinessProbe = createProbe({ httpGet: { port: 80 } }, readyAfterSeconds)
+  const livenessProbe = createProbe({ exec: { command: ['false'] } }, killedAfterSeconds)
+  const container = { name: 'web', image: 'nginx', readinessProbe, livenessProbe }
+  const template = { metadata: { labels }, spec: { containers: [container] } }
   const spec = { replicas, selector: { matchLabels: labels }, template }
   return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec } as const
 }
@@ -78,6 +118,7 @@ export function formatScenarioModule(name: string, { seed, nodes, script }: Orac
     return 'isCaught' in step && step.isCaught ? `try { ${statement} } catch {}` : statement
   })
   return `import { ok } from 'node:assert'
+import { passes } from 'kube-orrery'
 
 const orThrow = (value) => { ok(value !== false); return value }
 
@@ -85,7 +126,7 @@ export default {
   name: '${name}',
   options: { seed: ${seed}, nodes: ${nodes} },
   body: ({ assert, cluster, kubectl, faults, run, runUntil, always, eventually, sometimes }) => {
-    let handle;
+    let handle, requests;
     ${lines.join(';\n    ')}
   },
 }
@@ -107,7 +148,7 @@ function formatStep(step: Step, name: string): string {
     case 'assert':
       return `{ const c = cluster; assert(${formatCondition(step.condition)}) }`
     case 'runUntil':
-      return `runUntil((c) => ${formatCondition(step.condition)}, { within: ${step.within} })`
+      return `runUntil(${formatPredicate(step)}, { within: ${step.within} })`
     case 'run':
       return `run(${step.ms})`
     case 'apply':
@@ -121,11 +162,22 @@ function formatStep(step: Step, name: string): string {
       return `faults.${step.type}('${step.host}')`
     case 'inject':
       return `faults.inject(${JSON.stringify(step.fault)})`
+    case 'startTraffic':
+      return `requests = cluster.traffic('${TRAFFIC.url}', ${JSON.stringify(TRAFFIC.options)})`
+    case 'stopTraffic':
+      return 'requests.stop()'
+    case 'readOldView':
+      return `{ const view = cluster.deployment('web'); run(${step.ms}); assert(view.availableReplicas >= 0) }`
   }
 }
 
-const formatPredicate = ({ condition, throwsIfFalse }: PropertyStep): string =>
-  `(c) => ${throwsIfFalse ? 'orThrow' : ''}(${formatCondition(condition)})`
+function formatPredicate(step: { readonly condition: Condition; readonly throwsIfFalse?: boolean }): string {
+  const { condition, throwsIfFalse } = step
+  const expression = formatCondition(condition)
+  if (condition.block === undefined) return `(c) => ${throwsIfFalse ? 'orThrow' : ''}(${expression})`
+  const block = `(c) => { ok(${expression}) }`
+  return condition.block === 'passes' ? `passes(${block})` : block
+}
 
 function formatCondition({ query, isNegated, isOptional }: Condition): string {
   const { test, target } = formatQuery(query)
@@ -153,5 +205,11 @@ function formatQuery(query: Query): { readonly test: string; readonly target?: s
       return { test: `c.system.isUp('${query.host}')` }
     case 'time':
       return { test: `c.now >= ${query.fromMs} && c.now < ${query.toMs}` }
+    case 'actor':
+      return { test: `c.deployment('web').actor.getSnapshot().matches('${query.state}')` }
+    case 'call':
+      return { test: CALLS[query.call] }
+    case 'recent':
+      return { test: `requests.last(${query.periodMs}).failed === 0` }
   }
 }

@@ -8,9 +8,10 @@ import { testCommand } from '#cli/commands/test'
 import { assertScenario } from '#cli/library/vitest/scenario-test'
 import { type LoadedScenario, loadScenarios } from '#cli/test/load'
 import type { Fault } from '#faults/kinds'
+import { UsageError } from '#runtime/options/usage-error'
 import { runCliCommand } from '#test/unit/cli/helpers'
 import type { Verdict } from '#testing/engine/verdict'
-import { executeScenario } from '#testing/scenario/scenario'
+import { executeScenario, type RunScenarioOptions } from '#testing/scenario/scenario'
 import { checkScenario } from '#testing/search/seeds'
 import { formatScenarioModule, type OracleCase } from './case.ts'
 import { expectRun, expectSearch, forkCluster, parseVitestError, toSearchOptions } from './expectations.ts'
@@ -27,7 +28,7 @@ type Reported = Pick<Comparison, 'actual' | 'output'>
 type FrontEnd = (testCase: OracleCase, scenario: LoadedScenario) => Promise<readonly Comparison[]>
 type SearchReport = Verdict & { readonly token?: string; readonly failures: readonly { faults?: readonly Fault[] }[] }
 
-const EXIT_CODES = { passed: 0, failed: 1, inconclusive: 2 }
+const EXIT_CODES = { passed: 0, failed: 1, inconclusive: 2, invalid: 2 }
 
 export async function loadCase(directory: string, index: number, testCase: OracleCase): Promise<LoadedScenario> {
   const file = join(directory, `case-${index}.mjs`)
@@ -35,18 +36,41 @@ export async function loadCase(directory: string, index: number, testCase: Oracl
   return (await loadScenarios(file))[0] as LoadedScenario
 }
 
-export function compareRunScenario(testCase: OracleCase, scenario: LoadedScenario): Comparison {
-  const { seed, stableFor, schedule: faults } = testCase
-  const verdict = executeScenario(scenario, { cluster: forkCluster(testCase, seed), stableFor, faults })
-  return { frontEnd: 'executeScenario', expected: expectRun(testCase, seed, faults), ...readVerdict(verdict) }
+const INVALID = { status: 'invalid' } as const
+
+/** Returns the usage error of an invalid test in place of its verdict. */
+function catchUsageError<T>(run: () => T): T | UsageError {
+  try {
+    return run()
+  } catch (error) {
+    if (error instanceof UsageError) return error
+    throw error
+  }
 }
+
+/** Plays the case on a booted cluster, without the forks of a search. */
+export function playCase(testCase: OracleCase, scenario: LoadedScenario, warnings?: RunScenarioOptions['warnings']) {
+  const { seed, stableFor, schedule: faults } = testCase
+  const cluster = forkCluster(testCase, seed)
+  const { revision } = cluster
+  const verdict = catchUsageError(() => executeScenario(scenario, { cluster, stableFor, faults, warnings }))
+  // The list leaves out heartbeats, which the revision counts.
+  const writes = { changes: cluster.reader.listChangesAfter(revision), revision: cluster.revision }
+  return { reported: readVerdict(verdict), writes }
+}
+
+export const compareRunScenario = (testCase: OracleCase, reported: Reported): Comparison => ({
+  frontEnd: 'executeScenario',
+  expected: expectRun(testCase, testCase.seed, testCase.schedule),
+  ...reported,
+})
 
 /** These front ends boot their own clusters. */
 export const BOOTING_FRONT_ENDS: readonly FrontEnd[] = [
   async (testCase, scenario) => {
-    const verdict = checkScenario(scenario, toSearchOptions(testCase))
+    const verdict = catchUsageError(() => checkScenario(scenario, toSearchOptions(testCase)))
     const search = { frontEnd: 'checkScenario', expected: expectSearch(testCase), ...readVerdict(verdict) }
-    const expected = expectCounterexample(testCase, verdict)
+    const expected = verdict instanceof UsageError ? undefined : expectCounterexample(testCase, verdict)
     return expected === undefined ? [search] : [search, { ...search, frontEnd: 'shrinker', expected }]
   },
 
@@ -63,6 +87,7 @@ export const BOOTING_FRONT_ENDS: readonly FrontEnd[] = [
   async (testCase, { file }) => {
     const expected = expectRun(testCase, testCase.seed, [])
     const { report, ...run } = await runCli(runCommand(), file, ...toFlags({ 'stable-for': testCase.stableFor }))
+    if (report === undefined) return [{ frontEnd: 'orrery run', expected, ...run }]
     return [
       { frontEnd: 'orrery run', expected, ...run },
       { frontEnd: 'orrery replay', expected, ...(await runCli(replayCommand(), report.token as string, file)) },
@@ -74,8 +99,8 @@ export const BOOTING_FRONT_ENDS: readonly FrontEnd[] = [
     const flags = [...toFlags({ 'stable-for': stableFor, every, until }), '--seeds', `${seeds}`, '--faults', faults]
     const { report, ...check } = await runCli(testCommand(), file, ...flags.flat())
     const search = { frontEnd: 'orrery test', expected: expectSearch(testCase), ...check }
-    const expected = expectCounterexample(testCase, report)
-    if (expected === undefined) return [search]
+    const expected = report && expectCounterexample(testCase, report)
+    if (report === undefined || expected === undefined) return [search]
     const replay = await runCli(replayCommand(), report.token as string, file)
     return [search, { frontEnd: 'orrery replay', expected, ...replay }]
   },
@@ -92,15 +117,18 @@ const toFlags = (durations: Readonly<Record<string, number | undefined>>): strin
 
 async function runCli(
   ...[command, ...args]: Parameters<typeof runCliCommand>
-): Promise<Reported & { report: SearchReport }> {
+): Promise<Reported & { report?: SearchReport }> {
   const { code, out, err } = await runCliCommand(command, ...args, '--json')
+  if (out === '' && code === EXIT_CODES.invalid) return { actual: INVALID, output: err }
   if (out === '') throw new Error(`exit code ${code}: ${err}`)
   const [report] = [JSON.parse(out)].flat() as [SearchReport]
   if (code !== EXIT_CODES[report.status]) throw new Error(`exit code ${code} for the status ${report.status}`)
   return { report, ...readVerdict(report) }
 }
 
-function readVerdict({ status, ok, failures, inconclusive }: Verdict): Reported {
+function readVerdict(verdict: Verdict | UsageError): Reported {
+  if (verdict instanceof UsageError) return { actual: INVALID, output: verdict.message }
+  const { status, ok, failures, inconclusive } = verdict
   if (ok !== (status === 'passed')) throw new Error(`ok is ${ok} for the status ${status}`)
   const output = [...failures, ...inconclusive]
     .map((each) => `${each.kind}, at ${each.atMs}: ${each.message}`)

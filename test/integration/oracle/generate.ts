@@ -1,7 +1,15 @@
 /** Generates cases. Each theme steers towards one rule, because a uniform choice would nearly always fail at once. */
 import fc, { type Arbitrary } from 'fast-check'
 import type { Fault } from '#faults/kinds'
-import { type Condition, createConfigMap, createDeployment, type OracleCase, type Query, type Step } from './case.ts'
+import {
+  type Condition,
+  createConfigMap,
+  createDeployment,
+  createService,
+  type OracleCase,
+  type Query,
+  type Step,
+} from './case.ts'
 
 const { constant, constantFrom: pick, oneof } = fc
 const record = <T>(model: { [K in keyof T]: Arbitrary<T[K]> }): Arbitrary<T> =>
@@ -145,6 +153,46 @@ const unsetWindow = { stableFor: defaultWindow }
 const removeWeb = concat(remove(constant('deployment/web')), run(constant(1_000)))
 const webIsSmall = condition(constant({ type: 'replicas', name: 'web', atLeast: 3 }), yes, no)
 
+const asBlock = (of: Arbitrary<Condition>, block: 'passes' | 'bare' = 'passes'): Arbitrary<Condition> =>
+  of.map((each) => ({ ...each, block }))
+const maybeBlock = (of: Arbitrary<Condition>) => oneof(of, asBlock(of))
+const waitUntil = (of: Arbitrary<Condition>, within: Arbitrary<number>): Arbitrary<Step> =>
+  record({ type: constant('runUntil'), condition: of, within })
+const shortRuns = { stableFor: pick(2_000, 5_000), nodes: constant(1), seeds: constant(1) }
+
+const applyService = apply(constant(createService()))
+/** The container is ready after that many seconds, and may be killed six to eight seconds later, again and again. */
+const applySlowWeb = (min: number, max: number, isKilled = false) =>
+  concat(
+    applyService,
+    apply(
+      fc
+        .tuple(fc.integer({ min, max }), fc.integer({ min: 6, max: 8 }))
+        .map(([readyAfterSeconds, upSeconds]) =>
+          createDeployment(1, {
+            readyAfterSeconds,
+            ...(isKilled && { killedAfterSeconds: readyAfterSeconds + upSeconds }),
+          }),
+        ),
+    ),
+  )
+const callFor = (call: Arbitrary<(Query & { type: 'call' })['call']>) =>
+  maybeBlock(condition(record({ type: constant('call'), call }), no, no))
+const blockingCall = callFor(pick('rolloutStatus', 'wait'))
+const anyCall = callFor(pick('rolloutStatus', 'wait', 'get', 'request'))
+
+/** The actor is in these states for about a millisecond, in which it may see no write. */
+const briefState = record({ type: constant('actor'), state: pick('creatingReplicaSet', 'backingOff', 'backingOff') })
+
+const startTraffic = concat(
+  applyService,
+  applyDeployment,
+  run(constant(6_000), no),
+  constant<Step>({ type: 'startTraffic' }),
+)
+const stopTraffic = concat(run(constant(3_000), no), constant<Step>({ type: 'stopTraffic' }))
+const noRecentFailure = condition(constant({ type: 'recent', periodMs: 2_000 }), no, no)
+
 const THEMES: readonly Arbitrary<OracleCase>[] = [
   theme(concat(upTo(7, anyStep), anyProperty)),
   theme(concat(install, upTo(5, anyStep), anyProperty)),
@@ -212,6 +260,83 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
   theme(concat(always(healthy, no), endAlways, run(seconds(10, 20))), { profile: profile(seconds(8, 10)) }),
   // A generated fault must not undo the script's.
   theme(concat(powerOff(constant('node-1')), always(condition(powerQuery)), run(seconds(10, 25))), randomFaults),
+  // Conditions that take time: a late result, any result, a lapse that a call waits out, and another window meanwhile.
+  theme(concat(applySlowWeb(8, 12), eventually(blockingCall, shortWindow, constant(5_000))), shortRuns),
+  theme(concat(applySlowWeb(5, 8), waitUntil(blockingCall, constant(2_000))), shortRuns),
+  theme(
+    concat(
+      applySlowWeb(2, 8),
+      upTo(1, waitUntil(anyCall, pick(5_000, 20_000))),
+      eventually(anyCall, shortWindow, constant(20_000)),
+      calm,
+    ),
+    shortRuns,
+  ),
+  theme(concat(applySlowWeb(3, 5, true), eventually(blockingCall, constant(12_000), constant(20_000))), shortRuns),
+  theme(
+    concat(
+      applySlowWeb(10, 12),
+      eventually(
+        condition(
+          seconds(9, 13).map((fromMs) => ({ type: 'time', fromMs, toMs: fromMs + 2_000 })),
+          yes,
+        ),
+        constant(12_000),
+        constant(1_000),
+      ),
+      eventually(blockingCall, constant(0), constant(40_000)),
+    ),
+    shortRuns,
+  ),
+  // Blocks of assertions.
+  theme(
+    concat(
+      sometimes(asBlock(webIsUp)),
+      applyDeployment,
+      waitUntil(asBlock(webIsUp), constant(20_000)),
+      lasting(asBlock(condition(objectQuery))),
+    ),
+    shortRuns,
+  ),
+  theme(
+    concat(
+      upTo(1, always(asBlock(healthy, 'bare'))),
+      eventually(asBlock(healthy, 'bare'), shortWindow, constant(1_000)),
+    ),
+    shortRuns,
+  ),
+  // Built-in actors.
+  theme(concat(always(maybeBlock(condition(briefState, yes, no))), applyDeployment, run()), shortRuns),
+  theme(
+    concat(
+      sometimes(maybeBlock(condition(briefState, no, no)), no),
+      applyDeployment,
+      eventually(webIsUp, shortWindow, constant(20_000)),
+    ),
+    shortRuns,
+  ),
+  // Reads that cannot know their answer.
+  theme(
+    concat(
+      startTraffic,
+      always(maybeBlock(noRecentFailure)),
+      upTo(1, removeWeb),
+      stopTraffic,
+      run(constant(4_000)),
+      endAlways,
+    ),
+    shortRuns,
+  ),
+  theme(
+    concat(
+      startTraffic,
+      stopTraffic,
+      run(constant(4_000)),
+      oneof(eventually(maybeBlock(noRecentFailure), shortWindow, constant(1_000)), assertion(noRecentFailure)),
+    ),
+    shortRuns,
+  ),
+  theme(concat(applyDeployment, run(pick(0, 0, 6_000)), constant<Step>({ type: 'readOldView', ms: 6_000 })), shortRuns),
 ]
 /** This theme takes ten virtual minutes, so it is used in every tenth round only. */
 const SLOW_THEME = theme(concat(stopControllers, loseNode, eventually(nodeIsReady, defaultWindow)), unsetWindow)

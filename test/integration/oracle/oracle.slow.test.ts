@@ -1,6 +1,7 @@
 /**
  * Compares the verdicts of all front ends with those of an independent oracle, on generated cases. Every case goes
- * through `runScenario`. The other front ends cost several times as much, so they take turns.
+ * through `runScenario`, and must have the same verdict and API writes with all warnings off. The other front ends cost
+ * several times as much, so they take turns.
  *
  * `ORRERY_ORACLE_CASES` selects other cases than the sample: one number, or `first-last`. `ORRERY_ORACLE_ALL` sends each
  * case through every front end.
@@ -10,7 +11,7 @@ import { IS_SOAK } from '#test/support/soak'
 import { createTempDirectory } from '#test/unit/cli/helpers'
 import { createDeployment, formatScenarioModule, type OracleCase } from './case.ts'
 import { isAccepted } from './expectations.ts'
-import { BOOTING_FRONT_ENDS, type Comparison, compareRunScenario, loadCase } from './front-ends.ts'
+import { BOOTING_FRONT_ENDS, type Comparison, compareRunScenario, loadCase, playCase } from './front-ends.ts'
 import { CYCLE_LENGTH, generateCase, THEME_COUNT } from './generate.ts'
 import { RULES } from './run-judge.ts'
 
@@ -44,7 +45,8 @@ const formatDisagreement = ({ frontEnd, expected, actual, output }: Comparison):
 test.each(indexes)('case %i', async (index) => {
   const testCase = generateCase(index)
   const scenario = await loadCase(directory, index, testCase)
-  const results = [compareRunScenario(testCase, scenario)]
+  const played = playCase(testCase, scenario)
+  const results = [compareRunScenario(testCase, played.reported)]
   for (const frontEnd of selectFrontEnds(testCase, index)) results.push(...(await frontEnd(testCase, scenario)))
   comparisons.push(...results)
   const disagreements = results.filter(({ expected, actual }) => !isAccepted(expected, actual)).map(formatDisagreement)
@@ -53,6 +55,9 @@ test.each(indexes)('case %i', async (index) => {
     formatScenarioModule(scenario.name, testCase),
   ]
   if (disagreements.length > 0) expect.fail([...disagreements, ...description].join('\n'))
+  expect(playCase(testCase, scenario, { '*': 'off' }), ['With all warnings off:', ...description].join('\n')).toEqual(
+    played,
+  )
 })
 
 test('the look-ahead must reach the replacement of a pod on a lost node', async () => {
@@ -64,7 +69,10 @@ test('the look-ahead must reach the replacement of a pod on a lost node', async 
     { type: 'powerOff', host: 'node-1' },
   ]
   const testCase = { seed: 1, nodes: 2, seeds: 1, stableFor: 0, schedule: [], script }
-  const { expected, actual } = compareRunScenario(testCase, await loadCase(directory, -1, testCase))
+  const { expected, actual } = compareRunScenario(
+    testCase,
+    playCase(testCase, await loadCase(directory, -1, testCase)).reported,
+  )
   const failure = { status: 'failed', property: 'always 2' }
   expect([expected.outcomes, actual]).toMatchObject([[failure], failure])
 })
@@ -79,5 +87,5 @@ test.runIf(usesEveryTheme)('the cases reach every rule, and few of them are ambi
   expect(RULES.filter((rule) => !expectations.some(({ rules }) => rules.has(rule)))).toEqual([])
   expect(new Set(comparisons.map(({ frontEnd }) => frontEnd)).size).toBe(7)
   for (const status of ['passed', 'failed', 'inconclusive']) expect(getShare(status), status).toBeGreaterThan(0.1)
-  expect(getShare('passed', 'failed', 'inconclusive')).toBeGreaterThan(0.9)
+  expect(getShare('passed', 'failed', 'inconclusive', 'invalid')).toBeGreaterThan(0.9)
 })

@@ -8,7 +8,8 @@ import { type GeneratedFaults, type JudgedRun, READINGS, RULES, type Rule, RunJu
 import { getObjectKey } from './state.ts'
 
 export interface Outcome {
-  readonly status: 'passed' | 'failed' | 'inconclusive'
+  /** An invalid test gets a usage error in place of a verdict. */
+  readonly status: 'passed' | 'failed' | 'inconclusive' | 'invalid'
   /** The condition that failed, or `exception`. */
   readonly property?: string
   readonly object?: string | undefined
@@ -29,10 +30,11 @@ export type OracleRun = readonly JudgedRun[]
 export function judgeRun(cluster: Cluster, testCase: OracleCase, generated: GeneratedFaults): OracleRun {
   const has = (...types: readonly Step['type'][]): boolean => testCase.script.some(({ type }) => types.includes(type))
   const hasFaults = typeof generated === 'function' || generated.length > 0 || has('inject', 'powerOff')
+  const hasCall = testCase.script.some((step) => 'condition' in step && step.condition.query.type === 'call')
   const runs = new Map<string, JudgedRun>()
   return READINGS.map((reading) => {
     const { window, lateDeadlineMs, outages } = reading
-    const key = String(has('eventually') ? [window, lateDeadlineMs, hasFaults && outages] : window)
+    const key = String(has('eventually') || hasCall ? [window, lateDeadlineMs, hasFaults && outages] : window)
     const run = runs.get(key) ?? new RunJudge(cluster.fork(), testCase, generated, reading).judge()
     runs.set(key, run)
     return run
@@ -56,7 +58,9 @@ function combineRuns(runs: readonly JudgedRun[], search: OracleCase | undefined)
   const failed = runs.find(({ failures }) => failures.length > 0)
   if (failed !== undefined)
     return {
-      outcomes: failed.failures.map(({ property, object }) => ({ status: 'failed', property, object })),
+      outcomes: failed.failures.map(({ property, object, rule }) =>
+        rule === 'a view is out of date' ? { status: 'invalid' } : { status: 'failed', property, object },
+      ),
       rules: new Set([...failed.failures.map(({ rule }) => rule), ...failed.notes]),
     }
   const listUnmet = (field: 'names' | 'sometimes'): string[] =>

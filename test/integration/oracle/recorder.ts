@@ -4,17 +4,19 @@
  */
 import type { Cluster } from '#cluster/cluster'
 import { KubectlError } from '#cluster/kubectl-result'
+import type { Traffic } from '#cluster/traffic'
 import type { MvccKeyChange, MvccStore } from '#control-plane/etcd/mvcc/store'
 import type { Fault } from '#faults/kinds'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import type { ApiObject } from '#protocol/objects'
-import type { Step } from './case.ts'
+import { type Step, TRAFFIC } from './case.ts'
 import type { State } from './state.ts'
 
 /** A state is repeated at each multiple of this, so conditions on time must change only then. */
 const TICK_MS = 100
 const RECORDED_KINDS = ['ConfigMap', 'Deployment', 'Namespace', 'Node', 'Pod']
 const STORAGE_PROCESSES = ['etcd/cp-1', 'kube-apiserver/cp-1']
+const DEPLOYMENT_ACTOR = 'deployment-controller/cp-1/default/web'
 
 export class Recorder {
   readonly states: State[] = []
@@ -22,6 +24,8 @@ export class Recorder {
   private readonly poweredOff = new Set<string>()
   private faults: readonly FaultState[] = []
   private revision = 0
+  private traffic: Traffic | undefined
+  private results = { succeeded: 0, failed: 0 }
   private state: State = {
     atMs: 0,
     objects: new Map(),
@@ -33,6 +37,9 @@ export class Recorder {
     startedFaults: 0,
     hasScheduledFault: false,
     timedFaults: [],
+    actorState: undefined,
+    lastResultMs: -Infinity,
+    lastFailureMs: -Infinity,
   }
 
   constructor(cluster: Cluster) {
@@ -100,6 +107,8 @@ export class Recorder {
     if (step.type === 'scale') cluster.kubectl.scale('deployment/web', step.replicas)
     if (step.type === 'delete') cluster.kubectl.delete(step.object, { wait: false })
     if (step.type === 'inject') cluster.faults.inject(step.fault)
+    if (step.type === 'startTraffic') this.traffic = cluster.traffic(TRAFFIC.url, TRAFFIC.options)
+    if (step.type === 'stopTraffic') this.traffic?.stop()
     if (step.type === 'powerOff') {
       cluster.faults.powerOff(step.host)
       this.poweredOff.add(step.host)
@@ -124,11 +133,29 @@ export class Recorder {
         })
         return true
       })
+    this.recordActor()
+    this.recordTraffic()
     const faults = listScheduledFaults(system)
     const controlPlane = this.getControlPlane()
     if (faults === this.faults && controlPlane === this.state.controlPlane && this.states.length > 0) return
     this.faults = faults
     this.recordFaults()
+  }
+
+  private recordActor(): void {
+    const value = this.cluster.system.snapshot(DEPLOYMENT_ACTOR)?.value
+    const actorState = typeof value === 'object' ? Object.keys(value)[0] : value
+    if (actorState !== this.state.actorState) this.add({ actorState })
+  }
+
+  private recordTraffic(): void {
+    const { traffic, results } = this
+    if (traffic === undefined) return
+    const { succeeded, failed } = traffic
+    const { now } = this.cluster
+    if (failed > results.failed) this.add({ lastResultMs: now, lastFailureMs: now })
+    if (succeeded > results.succeeded) this.add({ lastResultMs: now })
+    this.results = { succeeded, failed }
   }
 
   private recordFaults(): void {

@@ -6,13 +6,23 @@ import type { Cluster } from '#cluster/cluster'
 import type { Fault } from '#faults/kinds'
 import { type Condition, getPropertyName, type OracleCase, type PropertyStep, type Step } from './case.ts'
 import { Recorder } from './recorder.ts'
-import { evaluate, getObjectKey, hasStrandedPod, isNodeReady, type State } from './state.ts'
+import {
+  countAvailableReplicas,
+  evaluate,
+  getObjectKey,
+  hasStrandedPod,
+  isNodeReady,
+  lacksData,
+  type State,
+} from './state.ts'
 
 const DEFAULT_WITHIN_MS = 600_000
 const MIN_DEFAULT_WINDOW_MS = 60_000
 const MAX_DEFAULT_WINDOW_MS = 600_000
 /** A change without a write is seen within 50 ms, plus 250 ms if the cluster is idle. */
 const SAMPLING_MS = 300
+/** A condition that takes time is polled once a second, its last poll gets a second, and endpoints lag by as much. */
+const POLLING_MS = 1_000 + SAMPLING_MS
 /** How long a control plane that has all its processes may be unable to write before that is noticed. */
 const NOTICE_MS = 15_000
 /** A write that shows the control plane to work comes at least this long after the start of the wait. */
@@ -35,6 +45,15 @@ export const RULES = [
   'eventually restarts its window',
   'eventually is undefined',
   'eventually retries an exception',
+  'a condition that takes time holds',
+  'a condition that takes time is late',
+  'a condition that takes time is unstable',
+  'a block is not true yet',
+  'a block lacks passes',
+  'an actor passes through a state',
+  'always skips an instant without data',
+  'a wait or an assertion has no data',
+  'a view is out of date',
   'an action waits for a window',
   'a scheduled fault restarts the window',
   'a random fault is left out',
@@ -104,7 +123,8 @@ interface Moment {
 type EventuallyStep = PropertyStep & { readonly type: 'eventually' }
 
 const hasUnmarkedNode = (state: State): boolean => state.silentNodes.some((node) => isNodeReady(state, node))
-const readsObjects = ({ query }: Condition): boolean => query.type !== 'power' && query.type !== 'time'
+const readsObjects = ({ query }: Condition): boolean => !['power', 'time', 'call', 'recent'].includes(query.type)
+const takesTime = ({ query }: Condition): boolean => query.type === 'call'
 const getStartMs = ({ start }: Fault): number => Number(start)
 
 export class RunJudge {
@@ -151,7 +171,8 @@ export class RunJudge {
       if (step?.type === 'sometimes') this.judgeSometimes(step, index, states.slice(from))
     }
     const firstMs = Math.min(...this.failures.map(({ atMs }) => atMs))
-    const isCheck = ({ type }: Step): boolean => ['always', 'eventually', 'assert', 'runUntil'].includes(type)
+    const isCheck = ({ type }: Step): boolean =>
+      ['always', 'eventually', 'assert', 'runUntil', 'readOldView'].includes(type)
     const last = states.at(-1) as State
     if (this.failures.length > 0 && this.doubts.includes('the status is stale'))
       this.notes.push('a failure outranks a stale status')
@@ -196,20 +217,54 @@ export class RunJudge {
       case 'eventually':
         return this.playEventually(step, index)
       case 'assert':
+        this.noteDecisiveState(step.condition, this.getState(now.index))
         return evaluate(step.condition, this.getState(now.index)) === true || this.throwInBody()
+      case 'readOldView':
+        return this.playOldView(step.ms)
       case 'run':
         this.advanceTo(now.atMs + step.ms)
         return true
-      case 'runUntil': {
-        const met = this.findState(now.index, now.atMs + step.within, (each) => evaluate(step.condition, each) === true)
-        if (met === undefined) this.advanceTo(now.atMs + step.within)
-        else this.now = this.getMoment(met, now.atMs)
-        if (met !== undefined) this.doubtIfVacuous(step.condition, [this.getState(met)])
-        return met !== undefined || this.throwInBody()
-      }
+      case 'runUntil':
+        return this.playRunUntil(step)
       default:
         return this.playAction(step)
     }
+  }
+
+  private playRunUntil({ condition, within }: Step & { readonly type: 'runUntil' }): boolean {
+    const { now } = this
+    const deadlineMs = now.atMs + within + (takesTime(condition) ? this.getLatenessMs(condition) : 0)
+    const met = this.findState(now.index, deadlineMs, (each) => evaluate(condition, each) === true)
+    if (met === undefined) {
+      this.advanceTo(deadlineMs)
+      return this.throwInBody()
+    }
+    this.now = this.getMoment(met, now.atMs)
+    if (condition.block === 'passes' && met > now.index) this.notes.push('a block is not true yet')
+    this.doubtIfVacuous(condition, [this.getState(met)])
+    return true
+  }
+
+  private playOldView(ageMs: number): boolean {
+    const earlier = countAvailableReplicas(this.getState(this.now.index))
+    this.advanceTo(this.now.atMs + ageMs)
+    if (countAvailableReplicas(this.getState(this.now.index)) === earlier) return true
+    this.fail(this.now.atMs, 'a view is out of date')
+    return false
+  }
+
+  /** Returns how long after its limit a condition may become true. The engine may also miss the last moments before. */
+  private getLatenessMs(condition: Condition): number {
+    const { lateDeadlineMs } = this.reading
+    if (!takesTime(condition)) return lateDeadlineMs
+    return lateDeadlineMs === 0 ? -POLLING_MS : POLLING_MS
+  }
+
+  /** Notes the rules for the kind of condition that `state` has decided. */
+  private noteDecisiveState(condition: Condition, state: State): void {
+    if (condition.query.type === 'actor') this.notes.push('an actor passes through a state')
+    if (condition.block === 'bare') this.notes.push('a block lacks passes')
+    if (lacksData(condition, state)) this.notes.push('a wait or an assertion has no data')
   }
 
   private playAction(step: Step): boolean {
@@ -237,9 +292,11 @@ export class RunJudge {
     const unblocked = this.findState(this.now.index, Infinity, (state) => !state.timedFaults.includes('generated'))
     const { reached, endMs, outcome } = this.judgeEventually(step, index, this.getMoment(unblocked ?? 0, this.now.atMs))
     this.windowsEndMs = Math.max(this.windowsEndMs, endMs)
+    if (outcome === 'held' && takesTime(step.condition)) this.notes.push('a condition that takes time holds')
     if (outcome !== 'held') this.brokenAtMs = Math.min(this.brokenAtMs, endMs)
     this.injectFaults(cancelled)
-    if (reached === undefined) this.advanceTo(endMs)
+    // The window of a condition that takes time is completed before the call returns.
+    if (reached === undefined || takesTime(step.condition)) this.advanceTo(endMs)
     else this.now = reached
     return reached !== undefined || outcome === 'undecided'
   }
@@ -292,7 +349,16 @@ export class RunJudge {
     const start = earlier.at(-1) as State
     const isDisturbed = start.startedFaults > 0 || earlier.some(({ silentNodes }) => silentNodes.length > 0)
     const horizonMs = startMs + HORIZONS_MS[isDisturbed ? 'disturbed' : 'calm']
-    if (this.reading.window === 'longest') return horizonMs
+    // Nothing after a violation can change the verdict, and recording the rest takes most of the oracle's time.
+    const isViolated = (state: State): boolean =>
+      this.testCase.script.some(
+        (step, index) => isJudged(step, index) && 'condition' in step && evaluate(step.condition, state) === false,
+      )
+    if (isViolated(start)) return startMs + SAMPLING_MS
+    if (this.reading.window === 'longest') {
+      const violation = this.findState(earlier.length - 1, horizonMs, isViolated)
+      return violation === undefined ? horizonMs : this.getState(violation).atMs + SAMPLING_MS
+    }
     if (!hasStrandedPod(start)) return startMs
     const evicted = this.findState(earlier.length - 1, horizonMs, (state) => !hasStrandedPod(state))
     const isEviction = evicted !== undefined && this.getState(evicted).silentNodes.length > 0
@@ -305,7 +371,11 @@ export class RunJudge {
     const values = allStates.map((state, i) => (i < from ? undefined : evaluate(step.condition, state)))
     this.doubtIfVacuous(step.condition, allStates.slice(from, last + 1))
     const firstTrue = values.slice(0, last + 1).indexOf(true)
-    const violation = values.findIndex((value, i) => value === false || (!value && firstTrue >= 0 && i > firstTrue))
+    const isSkipped = (i: number): boolean => lacksData(step.condition, allStates[i] as State)
+    const isUndefinedAgain = (i: number): boolean => values[i] === undefined && firstTrue >= 0 && i > firstTrue
+    const violation = values.findIndex((value, i) => value === false || (isUndefinedAgain(i) && !isSkipped(i)))
+    if (values.some((_, i) => i <= last && isUndefinedAgain(i) && isSkipped(i)))
+      this.notes.push('always skips an instant without data')
     const state = allStates[violation]
     if (violation > last) this.notes.push('always is ended before a violation')
     if (state === undefined || violation > last) {
@@ -322,16 +392,21 @@ export class RunJudge {
     if (values[violation] === undefined) rule = 'always turns undefined'
     const atMs = Math.max(state.atMs, (this.calls[index] as Moment).atMs)
     if (values[violation] === false && step.throwsIfFalse) rule = 'a condition throws'
+    this.noteDecisiveState(step.condition, state)
     this.fail(atMs, rule, step, index)
   }
 
   private judgeSometimes(step: PropertyStep, index: number, states: readonly State[]): void {
-    const isThrown = (state: State): boolean => step.throwsIfFalse && evaluate(step.condition, state) === false
+    const { block } = step.condition
+    const mayThrow = block === undefined ? step.throwsIfFalse : block === 'bare'
+    const isThrown = (state: State): boolean => mayThrow && evaluate(step.condition, state) === false
     const first = states.find((state) => this.isTrue(step.condition, state) || isThrown(state))
     const decisive = first !== undefined && isThrown(first) ? undefined : first
     if (first !== decisive) this.fail((first as State).atMs, 'a condition throws')
     if (states.some((state) => this.isVacuous(step.condition, state))) this.vacuous.push(getPropertyName(step, index))
     if (decisive !== undefined && decisive.atMs > this.now.atMs) this.notes.push('sometimes is true after the script')
+    if (block === 'passes' && decisive !== undefined && decisive !== states[0])
+      this.notes.push('a block is not true yet')
     this.sometimes.set(getPropertyName(step, index), decisive !== undefined)
   }
 
@@ -344,7 +419,7 @@ export class RunJudge {
     let startMs = call.atMs
     let startedFaults = Infinity
     const hasNewFault = (state: State): boolean => state.startedFaults > startedFaults
-    const getDeadlineMs = (): number => startMs + within + this.reading.lateDeadlineMs
+    const getDeadlineMs = (): number => startMs + within + this.getLatenessMs(condition)
     for (let from: number | undefined = call.index; from !== undefined; ) {
       if (hasNewFault(this.getState(from))) {
         this.notes.push('a scheduled fault restarts the window')
@@ -383,6 +458,9 @@ export class RunJudge {
       return 'undecided'
     }
     if (this.doubtIfVacuous(step.condition, [last])) return 'undecided'
+    this.noteDecisiveState(step.condition, last)
+    if (takesTime(step.condition))
+      this.notes.push(`a condition that takes time is ${rule === 'eventually is late' ? 'late' : 'unstable'}`)
     this.fail(atMs, evaluate(step.condition, last) === undefined ? 'eventually is undefined' : rule, step, index)
     return 'failed'
   }
@@ -419,7 +497,9 @@ export class RunJudge {
     const isOver = (state: State): boolean =>
       !this.isMet(step, state) || (!state.hasScheduledFault && (!needsWrite || isConfirmed(state)))
     const over = this.getState(this.findState(start.index, Infinity, isOver) ?? 0)
-    return Math.max(over.atMs, this.getWindowEnd(start.atMs, stableFor))
+    // Each end of the window waits for a poll.
+    const pollingMs = takesTime(condition) && this.reading.window === 'longest' ? 2 * POLLING_MS : 0
+    return Math.max(over.atMs, this.getWindowEnd(start.atMs, stableFor)) + pollingMs
   }
 
   private judgeGeneratedFaults(): Pick<JudgedRun, 'hasGeneratedFault' | 'hasTestedFault'> {

@@ -21,6 +21,11 @@ export interface State {
   readonly hasScheduledFault: boolean
   /** The owners of the active faults that have a duration. */
   readonly timedFaults: readonly FaultOwner[]
+  /** The state of the Deployment controller's actor for `web`, without its substates. */
+  readonly actorState: string | undefined
+  /** When a request of the traffic last finished, and when one last failed. */
+  readonly lastResultMs: number
+  readonly lastFailureMs: number
 }
 
 /** Returns the key of the object that a query names. */
@@ -33,6 +38,8 @@ export function getObjectKey(query: Query): string | undefined {
       return `Node/${query.name}`
     case 'replicas':
       return `Deployment/default/${query.name}`
+    case 'actor':
+      return 'Deployment/default/web'
     default:
       return undefined
   }
@@ -51,7 +58,23 @@ export const hasStrandedPod = ({ objects, silentNodes }: State): boolean =>
     return key.startsWith('Pod/default/') && !metadata.deletionTimestamp && silentNodes.includes(spec.nodeName ?? '')
   })
 
-export function evaluate({ query, isNegated, isOptional }: Condition, state: State): boolean | undefined {
+/** Whether the condition reads a period in which no request has finished. */
+export const lacksData = ({ query }: Condition, { atMs, lastResultMs }: State): boolean =>
+  query.type === 'recent' && lastResultMs <= atMs - query.periodMs
+
+/** An exception counts as false here. */
+export function evaluate(condition: Condition, state: State): boolean | undefined {
+  if (lacksData(condition, state)) return undefined
+  const value = evaluateExpression(condition, state)
+  if (condition.block === undefined) return value
+  if (value !== true) return false
+  return condition.block === 'passes' ? true : undefined
+}
+
+export const countAvailableReplicas = ({ objects }: State, name = 'web'): number =>
+  (objects.get(`Deployment/default/${name}`) as Deployment | undefined)?.status?.availableReplicas ?? 0
+
+function evaluateExpression({ query, isNegated, isOptional }: Condition, state: State): boolean | undefined {
   const key = getObjectKey(query)
   const object = state.objects.get(key ?? '')
   if (isOptional && query.type !== 'exists' && key !== undefined && object === undefined) return undefined
@@ -67,7 +90,7 @@ function evaluateQuery(query: Query, object: ApiObject | undefined, state: State
     case 'nodeReady':
       return isNodeReady(state, query.name)
     case 'replicas':
-      return ((object as Deployment | undefined)?.status?.availableReplicas ?? 0) >= query.atLeast
+      return countAvailableReplicas(state, query.name) >= query.atLeast
     case 'pods':
       return (
         [...state.objects.keys()].filter((key) => key.startsWith(`Pod/${query.namespace}/`)).length >= query.atLeast
@@ -76,5 +99,11 @@ function evaluateQuery(query: Query, object: ApiObject | undefined, state: State
       return state.hostsUp.includes(query.host)
     case 'time':
       return state.atMs >= query.fromMs && state.atMs < query.toMs
+    case 'actor':
+      return state.actorState === query.state
+    case 'call':
+      return countAvailableReplicas(state) > 0
+    case 'recent':
+      return state.lastFailureMs <= state.atMs - query.periodMs
   }
 }
