@@ -166,14 +166,12 @@ const applySlowWeb = (min: number, max: number, isKilled = false) =>
   concat(
     applyService,
     apply(
-      fc
-        .tuple(fc.integer({ min, max }), fc.integer({ min: 6, max: 8 }))
-        .map(([readyAfterSeconds, upSeconds]) =>
-          createDeployment(1, {
-            readyAfterSeconds,
-            ...(isKilled && { killedAfterSeconds: readyAfterSeconds + upSeconds }),
-          }),
-        ),
+      fc.tuple(fc.integer({ min, max }), fc.integer({ min: 6, max: 8 })).map(([readyAfterSeconds, upSeconds]) =>
+        createDeployment(1, {
+          readyAfterSeconds,
+          ...(isKilled && { killedAfterSeconds: readyAfterSeconds + upSeconds }),
+        }),
+      ),
     ),
   )
 const callFor = (call: Arbitrary<(Query & { type: 'call' })['call']>) =>

@@ -39,8 +39,8 @@ const toStates = <S>(states: Record<string, State>, getTime: (system: S) => Time
     ]),
   )
 
-const runSimulated = (states: Record<string, State>) =>
-  runModel({ machine, events: {}, setup: () => booted.fork(), states: toStates(states, toTime), lookAhead: 0 })
+const runSimulated = (states: Record<string, State>, model = machine) =>
+  runModel({ machine: model, events: {}, setup: () => booted.fork(), states: toStates(states, toTime), lookAhead: 0 })
 
 function runExternal(states: Record<string, State>): Promise<Verdict> {
   let nowMs = 0
@@ -121,4 +121,14 @@ describe('while one condition blocks', () => {
     })
     expect(verdict.status).toBe(status)
   })
+})
+
+test.each([
+  [20_000, /^passed/],
+  [40_000, /^failed.*"done" became true after 4/s],
+])("a timer's target that blocks for %i ms is reached when it returns", async (endMs, expected) => {
+  const timed = createMachine({ initial: 'on', states: { on: { after: { 20000: 'done' } }, done: {} } })
+  const done = { condition: waitOut([0, endMs]), stableFor: 0 }
+  const on = { condition: ({ now }: Time) => now() < endMs, stableFor: 0 }
+  expect(summarize(await runSimulated({ on, done }, timed))).toMatch(expected)
 })
