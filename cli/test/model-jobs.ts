@@ -4,7 +4,6 @@ import { relative } from 'node:path'
 import type { Fault } from '#faults/kinds'
 import { explainFailure } from '#testing/engine/explain'
 import type { JobBatch } from '#testing/engine/jobs'
-import { withoutConsoleOutput } from '#testing/engine/silence'
 import type { Task } from '#testing/engine/task'
 import { formatPath, getPathKey, listEventKeys, type PlannedPath } from '#testing/model/path'
 import { planModelPoints } from '#testing/model/path-faults'
@@ -13,7 +12,7 @@ import type { PathOutcome } from '#testing/model/path-run'
 import { type JudgedPaths, ModelRunner } from '#testing/model/run-model'
 import { type ModelPlan, planModelTest } from '#testing/model/test-plan'
 import { hasPassed } from '#testing/search/search'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidTestError } from '../errors.ts'
 import type { ReportProgress } from '../jobs/types.ts'
 import { exportFilterState, filterText, mergeFilterState, type OutputFilterState } from '../output/filter.ts'
 import type { LoadedScenario } from './load.ts'
@@ -115,7 +114,7 @@ export function toModelVerdictData({ verdict, failedRuns, runner }: JudgedPaths)
 }
 
 export function createModelJobs(overrides: ModelOverrides, { model, name, file }: LoadedScenario) {
-  if (model === undefined) throw new InvalidInputError(`${file}: "${name}" is not a model`)
+  if (model === undefined) throw new InvalidTestError(`${file}: "${name}" is not a model`)
   const createToken = (
     { cluster, path, faults, result }: PathOutcome,
     recorded: RecordedModelRun,
@@ -137,7 +136,7 @@ export function createModelJobs(overrides: ModelOverrides, { model, name, file }
     })
     const result = { ...verdict, failures, token: failures[0]?.token }
     if (!needsRun || result.token !== undefined) return result
-    const shown = failed ?? (await withoutConsoleOutput(() => runner.showDefaultPath()))
+    const shown = failed ?? (await runner.silently(() => runner.showDefaultPath()))
     const modelRun = describeModelRun(runner, shown)
     return shown.cluster ? { ...result, token: createToken(shown, modelRun) } : { ...result, modelRun }
   }
