@@ -19,8 +19,14 @@ import { canLookAhead } from '#testing/engine/look-ahead'
 import type { ClusterPredicate } from '#testing/engine/properties'
 import { findEnclosingRun, runTest, type TestRun } from '#testing/engine/run'
 import { type RunOptions, runOptionsSchema } from '#testing/engine/run-options'
-import type { Verdict } from '#testing/engine/verdict'
-import { createDiagnostic, type Diagnostic, formatLookAhead, judge } from '#testing/engine/verdict'
+import {
+  createDiagnostic,
+  type Diagnostic,
+  formatLookAhead,
+  getDiagnosticKey,
+  judge,
+  type RunResult,
+} from '#testing/engine/verdict'
 import { containsCode } from '../../input/config.ts'
 import { traceCluster, writeTraceReport } from '../../inspector/report.ts'
 import { formatAssumptionSummary } from '../../output/assumptions.ts'
@@ -83,12 +89,23 @@ function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: D
   return [...lines, `  Inspect: ${report}`].join('\n')
 }
 
-/** Passes on the warnings of a matcher, even after a failure, because `.not` turns that failure into a pass. */
-function reportWarnings(cluster: Cluster, { warnings }: Verdict): void {
+/** The warnings that the present test has printed, so that a matcher in a loop prints each only once. */
+let printed = { testName: undefined as string | undefined, keys: new Set<string>() }
+
+/** Passes the warnings of a matcher on to the scenario or model around it, or else prints them. */
+function reportWarnings({ currentTestName }: MatcherState, cluster: Cluster, result: RunResult): void {
+  // The failures are left out, because `.not` turns one into a pass.
+  const { warnings } = judge([{ ...result, failures: [] }])
   const run = findEnclosingRun(cluster)
+  if (run !== undefined) {
+    for (const warning of warnings) run.warn(warning)
+    return
+  }
+  if (printed.testName !== currentTestName) printed = { testName: currentTestName, keys: new Set() }
   for (const warning of warnings) {
-    if (run !== undefined) run.warn(warning)
-    else console.warn(filterText(formatWarningsAndUnchecked({ inconclusive: [], warnings: [warning] }).join('\n')))
+    if (printed.keys.has(getDiagnosticKey(warning))) continue
+    printed.keys.add(getDiagnosticKey(warning))
+    console.warn(filterText(formatWarningsAndUnchecked({ inconclusive: [], warnings: [warning] }).join('\n')))
   }
 }
 
@@ -125,7 +142,7 @@ function runClusterMatcher(
     // The order of the watches can leave a correct test undecided, and a UsageError would give it no verdict at all.
     throw new RealClusterError(inconclusive.map(({ message }) => message).join('\n'))
   }
-  reportWarnings(received, verdict)
+  reportWarnings(state, received, result)
   const pass = failure === undefined
   const hasLookedAhead = 'lookAhead' in options
   const hasLeftTimers = hasLookedAhead && verdict.coverage.pending.length > 0
