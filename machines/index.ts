@@ -56,6 +56,7 @@ export { defineController } from './simulator/cluster/controller-runtime/define-
 export * from './simulator/cluster/controller-runtime/types.ts'
 export { createCluster, listSchedulingAttempts } from './simulator/cluster/create.ts'
 export type { EtcdMaintenance, EtcdRestoreOptions, EtcdSnapshot } from './simulator/cluster/etcd.ts'
+export type { Helm } from './simulator/cluster/helm/helm.ts'
 export type { ApplyOptions } from './simulator/cluster/install.ts'
 export type { Kubectl } from './simulator/cluster/kubectl.ts'
 export { KubectlError, type KubectlResult } from './simulator/cluster/kubectl-result.ts'

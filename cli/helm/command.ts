@@ -110,6 +110,7 @@ const READING: VerbSyntax = {
   valueFlags: ['namespace', 'output', 'revision', 'max', 'template'],
   shorthands: { n: 'namespace', o: 'output', a: 'all' },
 }
+const SHOWING: VerbSyntax = { switches: [], valueFlags: ['namespace', 'jsonpath'], shorthands: { n: 'namespace' } }
 const VERBS: Readonly<Record<string, VerbSyntax>> = {
   install: RENDERING,
   upgrade: RENDERING,
@@ -120,6 +121,9 @@ const VERBS: Readonly<Record<string, VerbSyntax>> = {
   history: READING,
   hist: READING,
   get: READING,
+  show: SHOWING,
+  inspect: SHOWING,
+  version: { ...READING, switches: ['short'] },
 }
 
 /** One letter is a drive on Windows. */
@@ -134,8 +138,8 @@ export function parseHelmCommand([verb = '', ...args]: readonly string[]): HelmC
   if (args.some((arg) => arg.includes('\0')))
     throw new UsageError(`helm ${verb}: an argument contains a null character`)
   const { flags, operands } = parseArguments(verb, syntax, args)
-  if (syntax !== RENDERING) return { verb, flags, operands, chart: undefined, files: [] }
-  if (verb !== 'template' && !flags.includes('--dry-run=server'))
+  if (syntax !== RENDERING && syntax !== SHOWING) return { verb, flags, operands, chart: undefined, files: [] }
+  if ((verb === 'install' || verb === 'upgrade') && !flags.includes('--dry-run=server'))
     throw new UsageError(`helm ${verb} is refused without --dry-run=server: the real Helm only plans and reads here`)
   const chart = requireLocalChart(operands.at(-1) ?? '')
   return { verb, flags, operands: operands.slice(0, -1), chart, files: flags.flatMap(listLocalFiles) }

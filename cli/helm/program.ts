@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
+import { gunzipSync, gzipSync } from 'node:zlib'
 import { type HelmCluster, type HelmOutput, setHelmProgram } from '#cluster/helm/program'
 import { createRefusal } from '#cluster/real/support'
 import { withoutReportingReads } from '#runtime/reads'
@@ -21,6 +22,8 @@ export function enableHelm(): void {
   setHelmProgram({
     getMajorVersion: () => getHelmVersion().major,
     read: (cluster, args) => withoutReportingReads(() => read(cluster, args)),
+    gzip: (text) => gzipSync(text),
+    gunzip: (bytes) => gunzipSync(bytes).toString(),
   })
 }
 
@@ -86,6 +89,10 @@ function execute(command: HelmCommand, listing: FolderListing, answer: Parameter
   const { verb, operands, chart } = command
   // Helm looks for the subcommand of `get` only before `--`. No operand starts with a dash.
   if (chart === undefined) return runHelm([verb, ...operands, ...command.flags], answer)
+  if (verb === 'show' || verb === 'inspect')
+    return withSafeChart(chart, listing, (location) =>
+      runHelm([verb, ...operands, ...command.flags, resolve(location)], answer),
+    )
   // Helm would load the OpenAPI documents only to learn that the server validates fields itself.
   const flags = [...command.flags, '--disable-openapi-validation']
   const schema = listing.files.find(hasExternalSchemaReference)

@@ -1,7 +1,8 @@
 /** Helm's hook annotations (helm.sh/docs/topics/charts_hooks), and their counterparts in Argo CD. */
 import type { ManifestObject } from '#protocol/kubectl'
 
-export type HookEvent = `${'pre' | 'post'}-${'install' | 'upgrade' | 'rollback' | 'delete'}`
+export type HookEvent = `${'pre' | 'post'}-${'install' | 'upgrade' | 'rollback' | 'delete'}` | 'test'
+type DeletePolicy = 'before-hook-creation' | 'hook-succeeded' | 'hook-failed'
 
 const readList = ({ object }: ManifestObject, annotation: string): readonly string[] | undefined =>
   object.metadata.annotations?.[annotation]
@@ -18,13 +19,13 @@ const ARGO_EVENTS: ReadonlyMap<string, readonly HookEvent[]> = new Map([
 
 /** Empty for an object that is not a hook. */
 export const listHookEvents = (manifest: ManifestObject): readonly string[] =>
-  readList(manifest, 'helm.sh/hook') ??
+  readList(manifest, 'helm.sh/hook')?.map((event) => event.replace(/^test-success$/, 'test')) ??
   readList(manifest, 'argocd.argoproj.io/hook')?.flatMap((phase) => ARGO_EVENTS.get(phase) ?? phase) ??
   []
 
 export const isHook = (manifest: ManifestObject): boolean => listHookEvents(manifest).length > 0
 
-export const hasDeletePolicy = (hook: ManifestObject, policy: 'before-hook-creation' | 'hook-succeeded'): boolean =>
+export const hasDeletePolicy = (hook: ManifestObject, policy: DeletePolicy): boolean =>
   hook.object.kind !== 'CustomResourceDefinition' &&
   (readList(hook, 'helm.sh/hook-delete-policy') ?? ['before-hook-creation']).includes(policy)
 

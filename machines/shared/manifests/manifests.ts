@@ -136,6 +136,26 @@ function tryGetCrdResources(crd: CustomResourceDefinition): readonly CustomResou
 }
 
 /** Returns undefined if the text is nested too deeply for the parser. */
+/**
+ * Reads YAML that Helm has rendered and parsed before. Like Helm, it leaves all validation to the API server. The
+ * `resource` of a kind that is not served is empty.
+ */
+export function readUnvalidatedManifests(text: string, profile: ApiProfile, namespace: string): ManifestObject[] {
+  const flatten = (object: (ApiObject & { readonly items?: ApiObject[] }) | null): ApiObject[] => {
+    if (!object?.kind) return []
+    if (object.kind.endsWith('List') && 'items' in object) return (object.items ?? []).flatMap(flatten)
+    return [{ ...object, metadata: object.metadata ?? {} }]
+  }
+  const documents = parseDocuments(text, new LineCounter(), false) ?? []
+  const objects = documents.flatMap((document) => flatten(document.toJS({ maxAliasCount: -1 })))
+  return objects.map((object) => {
+    const { apiVersion, kind } = object
+    const resourceInfo = findResourceByKind(profile, apiVersion, kind)
+    const resource = resourceInfo && getStorageResourceInfo(profile, resourceInfo).name
+    return { resource: resource ?? '', object: withDefaultNamespace(object, resourceInfo, namespace) }
+  })
+}
+
 function parseDocuments(text: string, lineCounter: LineCounter, uniqueKeys: boolean) {
   try {
     return [

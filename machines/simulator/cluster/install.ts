@@ -20,7 +20,7 @@ import {
 import type { LocatedManifest } from '#manifests/problems'
 import { formatObjectProblem, formatRejection, getManifestId } from '#manifests/source-position'
 import type { KubectlCommand, KubectlFailure, ManifestObject } from '#protocol/kubectl'
-import type { ConfigMap, PersistentVolume, Pod } from '#protocol/objects'
+import type { ApiObject, ConfigMap, PersistentVolume, Pod } from '#protocol/objects'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import type { Kubectl } from './kubectl.ts'
 import { toDeleteCommand } from './kubectl-line.ts'
@@ -100,25 +100,29 @@ const listRejections = ({ failures = [] }: KubectlResult, manifests: readonly Lo
   })
 
 /** The part of `Cluster` that an installation needs. */
-interface InstallTarget {
+export interface InstallTarget {
   readonly now: number
   readonly profile: ApiProfile
   readonly kubectl: Kubectl
   readonly reader: ObjectReader
 }
-/** Each step asks for virtual time to advance until a condition holds or a limit has passed. */
-export type InstallSteps<T = void> = Generator<{ readonly until: () => boolean; readonly withinMs: number }, T>
+/** Asks for virtual time to advance until a condition holds or a limit has passed. */
+export interface InstallStep {
+  readonly until: () => boolean
+  readonly withinMs: number
+}
+export type InstallSteps<T = void> = Generator<InstallStep, T>
 
 const PREREQUISITE_TIMEOUT_MS = 10_000
 /** The default of Helm's `--timeout`. */
-const HELM_TIMEOUT: Duration = '5m'
+export const HELM_TIMEOUT: Duration = '5m'
 const [WEBHOOK_TIMEOUT_MS, WEBHOOK_RETRY_MS] = [120_000, 5_000]
 const WEBHOOK_CONFIGURATIONS = [
   'mutatingwebhookconfigurations.admissionregistration.k8s.io',
   'validatingwebhookconfigurations.admissionregistration.k8s.io',
 ]
 
-const findLive = (cluster: InstallTarget, { resource, object: { metadata } }: ManifestObject) =>
+export const findLive = (cluster: InstallTarget, { resource, object: { metadata } }: ManifestObject) =>
   findResourceByName(cluster.profile, resource) && cluster.reader.find(resource, metadata.name, metadata.namespace)
 const isPlaceholder = ({ object }: ManifestObject) =>
   ['requested', 'assumed'].includes(getPlaceholderReason(object) ?? '')
@@ -230,14 +234,26 @@ export function* planInstall(
 const servesEveryVersion = ({ profile }: InstallTarget, { spec }: CustomResourceDefinition): boolean =>
   spec.versions.every(({ name }) => findResourceByKind(profile, `${spec.group}/${name}`, spec.names.kind))
 
+export const isKeptByHelm = ({ metadata }: ApiObject): boolean =>
+  metadata.annotations?.['helm.sh/resource-policy'] === 'keep'
+
 /** Whether Helm, Flux or Argo CD is told to leave the object in place. */
-function isExemptFromPruning({ object: { metadata } }: LocatedManifest): boolean {
-  const marks = { ...metadata.labels, ...metadata.annotations }
+function isExemptFromPruning({ object }: LocatedManifest): boolean {
+  const marks = { ...object.metadata.labels, ...object.metadata.annotations }
   return (
-    marks['helm.sh/resource-policy'] === 'keep' ||
+    isKeptByHelm(object) ||
     marks['kustomize.toolkit.fluxcd.io/prune'] === 'disabled' ||
     (marks['argocd.argoproj.io/sync-options'] ?? '').split(/, */).includes('Prune=false')
   )
+}
+
+/** Lists the objects of `before` that `after` lacks. */
+export function listRemovedManifests<T extends ManifestObject>(
+  before: readonly T[],
+  after: readonly ManifestObject[],
+): T[] {
+  const remaining = new Set(after.map(getManifestId))
+  return before.filter((each) => !remaining.has(getManifestId(each)))
 }
 
 /** Lists the objects that an upgrade from `before` to `after` prunes. */
@@ -245,7 +261,6 @@ export function listUnusedManifests(
   before: readonly LocatedManifest[],
   after: readonly LocatedManifest[],
 ): LocatedManifest[] {
-  const kept = new Set([...after, ...listGeneratedSecrets(after)].map(getManifestId))
   const unrendered = listUnrenderedApplications(after).map(({ object }) => object)
   // What an application would install after the upgrade is unknown if it, or one above it, was not rendered.
   const owners = new Map(before.map((each) => [getManifestId(each), each.source?.application]))
@@ -256,11 +271,8 @@ export function listUnusedManifests(
   }
   const isChartCrd = ({ resource, source }: LocatedManifest) =>
     resource === CRD_RESOURCE && source?.renderedBy === 'helm' && source.file.split(/[\\/]/).includes('crds')
-  return before.filter(
-    (each) =>
-      !kept.has(getManifestId(each)) &&
-      !isUnknown(each) &&
-      ![isHook, isPlaceholder, isExemptFromPruning, isChartCrd].some((is) => is(each)),
+  return listRemovedManifests(before, [...after, ...listGeneratedSecrets(after)]).filter(
+    (each) => !isUnknown(each) && ![isHook, isPlaceholder, isExemptFromPruning, isChartCrd].some((is) => is(each)),
   )
 }
 
@@ -271,7 +283,7 @@ export function* planPrune(cluster: InstallTarget, manifests: readonly LocatedMa
 }
 
 /** A timeout is not an error here: the objects that depend on these are then rejected with the reason. */
-function* awaitUsable(cluster: InstallTarget, manifests: readonly ManifestObject[]): InstallSteps {
+export function* awaitUsable(cluster: InstallTarget, manifests: readonly ManifestObject[]): InstallSteps {
   const deadlineMs = cluster.now + PREREQUISITE_TIMEOUT_MS
   for (const manifest of manifests) {
     const { name } = manifest.object.metadata
@@ -329,40 +341,102 @@ function* applyObjects(
   }
 }
 
-/** Runs the hooks of one event, each to its end, as Helm's `execHook` does. */
+/** How hooks reach the cluster: through kubectl for `apply` and the check, or through Helm's own requests. */
+export interface HookRunner {
+  /** Whether the delete policies also apply after a hook has failed. Otherwise the hooks are kept for diagnosis. */
+  readonly cleansUpAfterFailure: boolean
+  create(hook: LocatedManifest): Iterable<InstallStep>
+  /** Does nothing if the hook does not exist. */
+  delete(hook: LocatedManifest): Iterable<InstallStep>
+  /** Is called when a hook has ended, before it is deleted. Returns whether to run it again. */
+  onEnd?(hook: LocatedManifest, failure: KubectlFailure | undefined): boolean
+}
+
+const createKubectlHookRunner = (
+  cluster: InstallTarget,
+  manifests: readonly LocatedManifest[],
+  event: HookEvent,
+  within: Duration,
+): HookRunner => ({
+  cleansUpAfterFailure: false,
+  *create(hook) {
+    yield* applyObjects(cluster, [hook], manifests, within)
+    yield* awaitUsable(cluster, [hook])
+  },
+  delete: (hook) => deleteHook(cluster, hook, event, within),
+})
+
+/**
+ * Runs the hooks of one event, each to its end, as Helm's `execHook` does.
+ *
+ * @throws {HookFailedError} When a hook fails or takes longer than `within`.
+ */
 export function* planHooks(
   cluster: InstallTarget,
   manifests: readonly LocatedManifest[],
   event: HookEvent,
   within = HELM_TIMEOUT,
+  runner = createKubectlHookRunner(cluster, manifests, event, within),
 ): InstallSteps {
   const hooks = listHooks(manifests, event).map((hook, i) => {
     const { generateName, name = `${generateName}${Math.floor(cluster.now + i).toString(36)}` } = hook.object.metadata
     return { ...hook, object: { ...hook.object, metadata: { ...hook.object.metadata, name } } }
   })
-  for (const hook of hooks) {
-    if (hasDeletePolicy(hook, 'before-hook-creation')) yield* deleteHook(cluster, hook, event, within)
-    yield* applyObjects(cluster, [hook], manifests, within)
-    yield* awaitUsable(cluster, [hook])
-    if (runsToCompletion(hook)) yield* awaitHook(cluster, hook, event, within)
+  function* deleteSucceeded(succeeded: readonly LocatedManifest[]): InstallSteps {
+    for (const hook of succeeded) if (hasDeletePolicy(hook, 'hook-succeeded')) yield* runner.delete(hook)
   }
-  for (const hook of hooks) if (hasDeletePolicy(hook, 'hook-succeeded')) yield* deleteHook(cluster, hook, event, within)
+  for (const [index, hook] of hooks.entries()) {
+    if (hasDeletePolicy(hook, 'before-hook-creation')) yield* runner.delete(hook)
+    const failure = yield* runHook(cluster, hook, event, within, runner)
+    if (failure === undefined) continue
+    if (runner.cleansUpAfterFailure) {
+      if (hasDeletePolicy(hook, 'hook-failed')) yield* runner.delete(hook)
+      yield* deleteSucceeded(hooks.slice(0, index))
+    }
+    throw new HookFailedError(hook, event, failure)
+  }
+  yield* deleteSucceeded([...hooks].reverse())
 }
 
-function* awaitHook(cluster: InstallTarget, hook: LocatedManifest, event: HookEvent, within: Duration): InstallSteps {
+function* runHook(
+  cluster: InstallTarget,
+  hook: LocatedManifest,
+  event: HookEvent,
+  within: Duration,
+  runner: HookRunner,
+): InstallSteps<KubectlFailure | undefined> {
+  for (;;) {
+    yield* runner.create(hook)
+    const failure = runsToCompletion(hook) ? yield* awaitHook(cluster, hook, event, within) : undefined
+    if (!runner.onEnd?.(hook, failure)) return failure
+  }
+}
+
+function* awaitHook(
+  cluster: InstallTarget,
+  hook: LocatedManifest,
+  event: HookEvent,
+  within: Duration,
+): InstallSteps<KubectlFailure | undefined> {
   const hasEnded = (condition: string, phase: string): boolean => {
     const live = findLive(cluster, hook)
     return hasTrueCondition(live, condition) || (live as Pod | undefined)?.status?.phase === phase
   }
-  const hasFailed = () => hasEnded('Failed', 'Failed')
+  // The mirror of a real cluster may not have the hook yet.
+  let hasExisted = false
+  const wasDeleted = (): boolean => {
+    const exists = findLive(cluster, hook) !== undefined
+    hasExisted ||= exists
+    return hasExisted && !exists
+  }
+  const hasFailed = () => hasEnded('Failed', 'Failed') || wasDeleted()
   const hasSucceeded = () => hasEnded('Complete', 'Succeeded')
   yield { until: () => hasSucceeded() || hasFailed(), withinMs: toMilliseconds(within) }
-  if (hasSucceeded()) return
+  if (hasSucceeded()) return undefined
+  if (!hasFailed()) return { reason: 'HookTimeout', message: `the ${event} hook did not finish within ${within}` }
+  if (wasDeleted()) return { reason: 'HookFailed', message: `the ${event} hook was deleted before it finished` }
   const explanation = getObjectCondition(findLive(cluster, hook), 'Failed')?.reason ?? 'a container failed'
-  const failure = hasFailed()
-    ? { reason: 'HookFailed', message: `the ${event} hook failed: ${explanation}` }
-    : { reason: 'HookTimeout', message: `the ${event} hook did not finish within ${within}` }
-  throw new HookFailedError(hook, event, failure)
+  return { reason: 'HookFailed', message: `the ${event} hook failed: ${explanation}` }
 }
 
 function* deleteHook(cluster: InstallTarget, hook: LocatedManifest, event: HookEvent, within: Duration): InstallSteps {

@@ -29,7 +29,7 @@ import type {
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { ContainerExited, ContainerInput } from '#protocol/workload'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
-import { formatKubectlCommand, isKubectlCommand } from './labels.ts'
+import { findHelmCommand, formatKubectlCommand, isKubectlCommand } from './labels.ts'
 import type { TimelineMarker, TracedAction, TraceStepDetails } from './trace.ts'
 
 type Action = Omit<TracedAction, 'step'>
@@ -91,6 +91,8 @@ export function findAction(
 /** Returns the start or the failure of a user's command. The command of a container is an action of its pod. */
 export function listCommandMarkers(record: TraceRecord): Omit<TimelineMarker, 'step'>[] {
   const { machine, to, event } = record
+  const helmCommand = findHelmCommand(record)
+  if (helmCommand?.isStart) return [{ kind: 'command', text: helmCommand.line }]
   if (!isKubectlCommand(machine, to) || !kubectlActor.matches(to)) return []
   const { exitCode, stderr = '' } = findSentEvent<KubectlFinished>(record, 'kubectl.finished') ?? {}
   const failures = exitCode ? [{ kind: 'warning', text: `kubectl failed: ${stderr.trimEnd()}` } as const] : []

@@ -7,6 +7,7 @@ import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { KubectlCommand } from '#protocol/kubectl'
 import type { ExternalOperation } from '#runtime/actor-system'
 import { formatElapsedTime, formatRoundedDuration } from '#runtime/options/duration'
+import type { TraceRecord } from '#runtime/trace'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import { redactCommandLine } from './redact-command-line.ts'
 import type { TraceStep } from './trace.ts'
@@ -67,6 +68,12 @@ export function findRequestOutcome(event: EventObject): TraceStep['requestOutcom
 /** Whether an actor is a whole kubectl command, and not a flow that a command line runs. */
 export const isKubectlCommand = (machine: string, address: string): boolean =>
   machine === 'kubectl' || (machine.startsWith('kubectl-') && !address.endsWith('/flow'))
+
+/** Returns the Helm command of a request that the script has sent, but not of a copy that a server passes on. */
+export function findHelmCommand({ from, event }: Pick<TraceRecord, 'from' | 'event'>): ApiRequest['helmCommand'] {
+  if (event.type !== 'api.request' || !from.startsWith('client/')) return undefined
+  return (event as ApiRequest).helmCommand
+}
 
 const MAX_NAMED_OBJECTS = 3
 

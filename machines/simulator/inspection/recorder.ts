@@ -35,6 +35,7 @@ import { findComponentOfActor } from './components.ts'
 import { EtcdMarkerFinder } from './etcd-markers.ts'
 import { filterMarkerText } from './filter-marker.ts'
 import {
+  findHelmCommand,
   findRequestOutcome,
   formatEventType,
   formatFaultOperation,
@@ -115,6 +116,7 @@ export class TraceRecorder {
   private topology: unknown
   private notes: unknown
   private lastAddress = ''
+  private helmStartStep = -1
   private lastAnnouncement = -1
 
   /** @param options.payloads Whether to record contexts, timers and events other than API requests. Default true. */
@@ -220,7 +222,10 @@ export class TraceRecorder {
       return
     }
     const resolved = this.causes?.addDelivery(record, snapshots, this.stepCount, senderStep)
-    const cause = resolved?.cause ?? senderStep
+    const helmCommand = findHelmCommand(record)
+    if (helmCommand?.isStart) this.helmStartStep = this.stepCount
+    // Helm is no actor, so nothing else links its later requests to its command.
+    const cause = helmCommand?.isStart === false ? this.helmStartStep : (resolved?.cause ?? senderStep)
     const isBackground = this.cluster && isBackgroundMessage(event)
     const details = this.hasPayloads ? toStepDetails(record, snapshots) : toRequestDetails(record)
     const reason = this.cluster && findStatedReason(record, after?.context)
@@ -243,6 +248,7 @@ export class TraceRecorder {
         ...(machine === 'network-client' && findRequestChange(snapshots)),
         ...(reason && { reason }),
         ...(from === OPERATOR_ADDRESS && { client: OPERATOR_CONTROLLER }),
+        ...(helmCommand && { client: 'helm' }),
         ...(from === FAULT_CLIENT && { client: 'a fault' }),
       },
     )

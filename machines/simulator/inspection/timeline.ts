@@ -10,7 +10,7 @@ import type { ApiObject, Event } from '#protocol/objects'
 import type { ExternalOperation } from '#runtime/actor-system'
 import { isLongDuration } from '#runtime/options/duration'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/trace'
-import { formatFaultOperation, formatKubectlCommand, formatSkip, isKubectlCommand } from './labels.ts'
+import { findHelmCommand, formatFaultOperation, formatKubectlCommand, formatSkip, isKubectlCommand } from './labels.ts'
 
 export interface TimelineEntry {
   readonly at: number
@@ -42,6 +42,8 @@ export class ClusterTimeline {
   }
 
   private handleRecord(record: TraceRecord): void {
+    const helmCommand = findHelmCommand(record)
+    if (helmCommand?.isStart) this.addEntry(record.at, { source: 'user', text: helmCommand.line, kind: 'command' })
     if (record.event.type !== ACTOR_START_EVENT) return
     const { machine, input } = record.event as EventObject & { machine: string; input: unknown }
     if (isKubectlCommand(machine, record.to)) {

@@ -34,6 +34,9 @@ export interface HelmProgram {
    * @throws {UsageError} When an argument would make Helm use the network, another cluster or another store.
    */
   read(cluster: HelmCluster, args: readonly string[]): HelmOutput
+  /** Compresses a release for its Secret. Equal texts give equal bytes. */
+  gzip(text: string): Uint8Array
+  gunzip(bytes: Uint8Array): string
 }
 
 let installed: HelmProgram | undefined

@@ -27,6 +27,7 @@ interface RealClusterSettings {
 const MEMBER_SUPPORT: Readonly<Record<keyof Cluster, 'works' | 'refused'>> = {
   options: 'works',
   kubectl: 'works',
+  helm: 'works',
   reader: 'works',
   clock: 'works',
   queries: 'works',

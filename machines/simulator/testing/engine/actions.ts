@@ -53,7 +53,7 @@ function classifyOperation(operation: ExternalOperation, system: ActorSystem): A
       return /^(?:traffic|kubectl)\./.test(operation.event.type) ? undefined : 'other'
     case 'call':
       if (operation.event.type.startsWith('etcd.')) return 'other'
-      return isReadRequest(operation.event as ApiRequest) ? undefined : 'command'
+      return isCommandRequest(operation.event as ApiRequest) ? 'command' : undefined
     case 'spawn': {
       if (!operation.address.startsWith('kubectl/')) return operation.machine === 'traffic' ? undefined : 'other'
       return isReadOnlyCommand((operation.input as KubectlInput).command) ? undefined : 'command'
@@ -69,8 +69,12 @@ function isReadOnlyCommand(command: KubectlCommand): boolean {
   return verb.isReadOnly === true || (flags.dryRun ?? 'none') !== 'none'
 }
 
-const isReadRequest = ({ verb, subresource }: ApiRequest): boolean =>
-  verb === 'list' || (verb === 'get' && subresource !== 'exec')
+function isCommandRequest({ verb, subresource, helmCommand }: ApiRequest): boolean {
+  // All requests of a Helm command are one action. It begins before Helm plans, so that the plan is not stale.
+  if (helmCommand !== undefined) return helmCommand.isStart
+  const isRead = verb === 'list' || (verb === 'get' && subresource !== 'exec')
+  return !isRead
+}
 
 function isGeneratedFault(command: FaultCommand, system: ActorSystem): boolean {
   if (command.type === 'inject') return command.owner === 'generated'

@@ -1,0 +1,136 @@
+/** Keeps the revisions of a release in Secrets that the real Helm can read (Helm's pkg/storage). */
+import { decodeBase64, encodeBase64 } from '#base/encoding/base64'
+import type { ApiObject, Secret } from '#protocol/objects'
+import { catchReleaseError, type HelmClient } from './client.ts'
+import type { HelmProgram } from './program.ts'
+
+type ReleaseStatus =
+  | 'pending-install'
+  | 'pending-upgrade'
+  | 'pending-rollback'
+  | 'deployed'
+  | 'failed'
+  | 'superseded'
+  | 'uninstalling'
+  | 'uninstalled'
+
+export interface ReleaseHook {
+  readonly name?: string
+  readonly path: string
+  readonly manifest: string
+  readonly events?: readonly string[]
+  last_run?: { readonly started_at?: string; readonly completed_at?: string; readonly phase: string }
+}
+
+/** One revision, as Helm serializes it. The fields that are left out, such as the chart and values, are only carried along. */
+export interface Release {
+  readonly name: string
+  readonly namespace: string
+  readonly version: number
+  readonly manifest?: string
+  readonly hooks?: readonly ReleaseHook[]
+  /** Only Helm 4 sets it. */
+  readonly apply_method?: 'ssa' | 'csa'
+  info: {
+    readonly status: ReleaseStatus
+    readonly description: string
+    readonly first_deployed: string
+    readonly last_deployed: string
+    readonly deleted?: string
+    readonly notes?: string | undefined
+  }
+}
+
+/** A stored revision. Its labels answer most questions, so its chart is decoded only on demand. */
+export interface Revision {
+  readonly version: number
+  readonly status: ReleaseStatus
+  read(): Release
+}
+
+/** The default of `--history-max`. */
+const MAX_HISTORY = 10
+const DECODER = new TextDecoder()
+
+/** Changes the status of `release` itself, and returns it. */
+export function setStatus(release: Release, status: ReleaseStatus, description = release.info.description): Release {
+  release.info = { ...release.info, status, description }
+  return release
+}
+
+export class ReleaseStorage {
+  private readonly client: HelmClient
+  private readonly program: HelmProgram
+  private readonly name: string
+  private readonly namespace: string
+
+  constructor(client: HelmClient, program: HelmProgram, name: string, namespace: string) {
+    this.client = client
+    this.program = program
+    this.name = name
+    this.namespace = namespace
+  }
+
+  /** Lists the revisions, oldest first. */
+  list(): Revision[] {
+    const options = { labelSelector: `owner=helm,name=${this.name}` }
+    const { list } = this.client.request({ verb: 'list', resource: 'secrets', namespace: this.namespace, options })
+    const revisions = ([...(list?.objects.values() ?? [])] as Secret[]).map((secret) => ({
+      version: Number(secret.metadata.labels?.['version']),
+      status: secret.metadata.labels?.['status'] as ReleaseStatus,
+      read: () => this.decode(secret),
+    }))
+    return revisions.sort((a, b) => a.version - b.version)
+  }
+
+  create(release: Release): void {
+    this.client.request({ verb: 'create', ...this.toTarget(release), body: this.encode(release) })
+  }
+
+  update(release: Release): void {
+    this.client.request({ verb: 'update', ...this.toTarget(release), body: this.encode(release) })
+  }
+
+  /** Like `update`, but a failure does not end the command, which leaves the stored status behind. */
+  tryUpdate(release: Release): void {
+    catchReleaseError(() => this.update(release))
+  }
+
+  delete(revision: Pick<Revision, 'version'>): void {
+    const { name, namespace } = this.toTarget(revision)
+    this.client.delete({
+      resource: 'secrets',
+      object: { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace } },
+    })
+  }
+
+  supersedeDeployed(): void {
+    const deployed = this.list().filter(({ status }) => status === 'deployed')
+    for (const revision of deployed) this.tryUpdate(setStatus(revision.read(), 'superseded'))
+  }
+
+  /** Makes room for one more revision. The one that is deployed stays, however old it is. */
+  removeLeastRecent(history: readonly Revision[]): void {
+    const deployed = history.findLast(({ status }) => status === 'deployed')
+    const excess = Math.max(0, history.length + 1 - MAX_HISTORY)
+    for (const revision of history.filter((each) => each !== deployed).slice(0, excess)) this.delete(revision)
+  }
+
+  private toTarget({ version }: Pick<Revision, 'version'>) {
+    return { resource: 'secrets', namespace: this.namespace, name: `sh.helm.release.v1.${this.name}.v${version}` }
+  }
+
+  private encode(release: Release): ApiObject {
+    const { name, namespace } = this.toTarget(release)
+    const labels = { name: this.name, owner: 'helm', status: release.info.status, version: String(release.version) }
+    // Helm encodes the archive itself, before the API encodes the Secret's data.
+    const data = { release: encodeBase64(encodeBase64(this.program.gzip(JSON.stringify(release)))) }
+    const metadata = { name, namespace, labels }
+    return { apiVersion: 'v1', kind: 'Secret', type: 'helm.sh/release.v1', metadata, data } as Secret
+  }
+
+  private decode({ data }: Secret): Release {
+    const text = DECODER.decode(decodeBase64(data?.['release'] ?? '').bytes)
+    return JSON.parse(this.program.gunzip(decodeBase64(text).bytes))
+  }
+}
