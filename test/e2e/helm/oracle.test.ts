@@ -1,0 +1,119 @@
+/**
+ * The real Helm, acting on a served cluster, is the oracle of `cluster.helm`. After each command of a generated sequence,
+ * both must agree on its success, the objects, the order of hooks and the history.
+ * Repeat sequences with `ORRERY_HELM_SEEDS=3,17 npm test -- helm/oracle`.
+ */
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { gunzipSync } from 'node:zlib'
+import { describe, expect, test } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import type { Release } from '#cluster/helm/storage'
+import { splitWords } from '#cluster/split-words'
+import type { ApiObject, Secret } from '#protocol/objects'
+import { KubectlSession } from '#test/e2e/kubectl/session'
+import { useHelm } from '#test/support/helm'
+import { sampleRows } from '#test/support/soak'
+import { generateSequence } from './sequences.ts'
+
+const ALL_SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
+const SEEDS = process.env['ORRERY_HELM_SEEDS']?.split(',').map(Number) ?? sampleRows(ALL_SEEDS, 2)
+const OPTIONS = { nodes: 1 }
+/** Lets pods and Jobs end, so that the next command finds the same state although the real Helm was slower. */
+const SETTLE_TIME = '1m'
+
+function describeObject(object: ApiObject): unknown {
+  const { metadata, spec, data } = object as ApiObject & { spec?: object; data?: object }
+  const { name, labels = {}, annotations, managedFields = [] } = metadata
+  const { 'app.kubernetes.io/managed-by': managedBy } = labels
+  const writes = managedFields.filter(({ manager }) => manager === 'helm').map(({ operation }) => operation)
+  // The server derives the others from the object's UID or its order of creation.
+  const stableSpec = object.kind === 'Job' ? undefined : { ...spec, clusterIP: undefined, clusterIPs: undefined }
+  return { kind: object.kind, name, managedBy, annotations, writes, spec: stableSpec, data }
+}
+
+function describeRevision({ data }: Secret): string {
+  const archive = Buffer.from(atob(data?.['release'] ?? ''), 'base64')
+  const { version, info, hooks = [] }: Release = JSON.parse(gunzipSync(archive).toString())
+  const phases = hooks.map(({ name, last_run }) => `${name}=${last_run?.phase}`)
+  // The wording of the error after the colon is our own.
+  return `${version} ${info.status} (${info.description.split(':')[0]}) ${phases.join(' ')}`
+}
+
+/** Returns a function that lets the cluster settle, and describes it and what has happened since the last call. */
+function observe(cluster: Cluster) {
+  const order: string[] = []
+  for (const resource of ['configmaps', 'jobs', 'deployments'])
+    cluster.watch$(resource, 'default').subscribe(({ type, object: { metadata } }) => {
+      const isOrdered = metadata.name.startsWith('hook-') || resource === 'deployments'
+      if (isOrdered && type !== 'MODIFIED') order.push(`${type} ${metadata.name}`)
+    })
+  return (hasSucceeded: boolean) => {
+    cluster.run(SETTLE_TIME)
+    const resources = ['configmaps', 'services', 'deployments', 'jobs']
+    if (cluster.exists('crd', 'widgets.example.com')) resources.push('widgets')
+    const objects = resources.flatMap((resource) => cluster.get(resource, 'default'))
+    return {
+      hasSucceeded,
+      order: order.splice(0),
+      history: cluster.get('secrets', 'default').map(describeRevision),
+      objects: objects.filter(({ metadata }) => !metadata.name.startsWith('kube')).map(describeObject),
+    }
+  }
+}
+
+function runRealHelm({ folder }: KubectlSession, args: readonly string[]): Promise<string | undefined> {
+  const env = { PATH: process.env['PATH'], HOME: folder, KUBECONFIG: join(folder, 'kubeconfig') }
+  return new Promise((resolve) => execFile('helm', args, { env }, (error) => resolve(error?.message)))
+}
+
+/**
+ * Returns the first command after which the two differ, if any.
+ *
+ * @param shortTimeout The real Helm's `--timeout` for a command that has timed out in the simulator.
+ */
+async function findDifference(lines: readonly string[], shortTimeout: string) {
+  const cluster = createCluster(OPTIONS)
+  const session = await KubectlSession.start('30x', OPTIONS)
+  try {
+    const [describeSimulated, describeReal] = [observe(cluster), observe(session.cluster)]
+    for (const [index, line] of lines.entries()) {
+      const [program, ...args] = splitWords(line)
+      if (program === 'kubectl') {
+        for (const each of [cluster, session.cluster]) each.kubectl.attempt(args)
+        continue
+      }
+      const startMs = cluster.now
+      const result = cluster.helm.attempt([...args, '--timeout=2m'])
+      const hasTimedOut = cluster.now - startMs >= 120_000
+      // Validation is left to the server either way, and the OpenAPI documents take most of a command's time.
+      const flags = ['install', 'upgrade'].includes(args[0] ?? '') ? ['--disable-openapi-validation'] : []
+      const realError = await runRealHelm(session, [
+        ...args,
+        ...flags,
+        `--timeout=${hasTimedOut ? shortTimeout : '90s'}`,
+      ])
+      const simulated = describeSimulated(result.exitCode === 0)
+      const real = describeReal(realError === undefined)
+      if (isDeepStrictEqual(simulated, real)) continue
+      const message = [...lines.slice(0, index + 1), `Simulated: ${result.stderr}`, `Real: ${realError}`].join('\n')
+      return { simulated, real, message, hasTimedOut }
+    }
+    return undefined
+  } finally {
+    session.end()
+  }
+}
+
+describe.for([3, 4] as const)('Helm %i', (major) => {
+  test.for(SEEDS)('agrees with the real one on sequence %i', { timeout: 600_000 }, async (seed, context) => {
+    useHelm(context, major)
+    const lines = generateSequence(seed, major)
+    let difference = await findDifference(lines, '3s')
+    // The real Helm's timeout is in real time, so on a busy machine it can also strike a step that would have ended.
+    if (difference?.hasTimedOut) difference = await findDifference(lines, '20s')
+    expect(difference?.simulated, difference?.message).toEqual(difference?.real)
+  })
+})

@@ -1,0 +1,61 @@
+/** Generates sequences of Helm commands for the oracle's chart, with kubectl commands in between. */
+import { deriveRandom } from '#runtime/contract'
+
+const CHART = 'test/e2e/helm/oracle-chart'
+const LENGTH = 7
+const EVENTS = ['install', 'upgrade', 'upgrade', 'rollback', 'delete'].flatMap((each) => [
+  `pre-${each}`,
+  `post-${each}`,
+])
+const POLICIES = ['hook-succeeded', 'hook-succeeded+hook-failed', 'before-hook-creation+hook-failed', 'hook-failed']
+/** Shell commands for the chart's Job. `--set` would turn `true` and `false` into booleans. */
+const [SUCCEEDS, FAILS] = ['echo', 'test']
+const INTERFERENCE = [
+  'scale deployment/web --replicas=3',
+  'scale deployment/web --replicas=3',
+  'delete service/web',
+  'create configmap second',
+  'annotate service/web helm.sh/resource-policy=keep',
+  `patch widget/main --type=merge -p '{"spec":{"size":2}}'`,
+]
+
+/** Each line starts with `helm` or `kubectl`. */
+export function generateSequence(seed: number, major: 3 | 4): string[] {
+  let draws = 0
+  const pick = <T>(choices: readonly T[]): T => choices[deriveRandom(seed, 'helm', draws++) % choices.length] as T
+  const oneIn = (count: number, text: string): string[] => pick([[text], ...Array<string[]>(count - 1).fill([])])
+  const drawWait = () =>
+    pick([[], [], ['--wait'], ['--wait', '--wait-for-jobs'], [major === 4 ? '--wait=legacy' : '--wait']])
+  const drawConflicts = () => (major === 4 ? oneIn(3, '--force-conflicts') : [])
+  const drawDeployment = (verb: string, index: number): string[] => {
+    const values = [
+      `mark=m${index}`,
+      ...oneIn(3, 'name=second'),
+      ...oneIn(4, 'service=false'),
+      ...oneIn(3, 'kept=false'),
+      ...oneIn(5, 'widget=false'),
+      ...oneIn(4, 'replicas=2'),
+      ...oneIn(3, `image=${pick(['example/web:2', 'registry.invalid/web'])}`),
+      ...oneIn(8, 'selector=b'),
+      ...oneIn(6, `job=${pick([SUCCEEDS, FAILS])}`),
+      ...oneIn(3, `fail=${pick([...EVENTS, 'test'])}`),
+      ...oneIn(10, `hang=${pick(EVENTS)}`),
+      ...oneIn(3, `policy=${pick(POLICIES)}`),
+    ]
+    const undo = oneIn(4, major === 3 ? '--atomic' : '--rollback-on-failure')
+    const reuse = verb === 'install' ? [] : oneIn(6, '--reuse-values')
+    return [verb, 'app', CHART, '--set', values.join(), ...undo, ...reuse, ...drawWait(), ...drawConflicts()]
+  }
+  const drawCommand = (index: number): string => {
+    const later = ['upgrade', 'upgrade -i', 'upgrade -i', 'upgrade -i', 'rollback', 'rollback', 'kubectl', 'kubectl']
+    const verb = pick(index === 0 ? ['install', 'upgrade -i'] : [...later, 'uninstall', 'test', 'install'])
+    if (verb === 'kubectl') return `kubectl ${pick(INTERFERENCE)}`
+    if (verb === 'test') return 'helm test app'
+    let words: string[]
+    if (verb === 'rollback') words = ['rollback app', ...oneIn(2, '1'), ...drawWait(), ...drawConflicts()]
+    else if (verb === 'uninstall') words = ['uninstall app', ...oneIn(2, '--keep-history'), ...oneIn(2, '--wait')]
+    else words = drawDeployment(verb, index)
+    return ['helm', ...words, ...oneIn(8, '--no-hooks')].join(' ')
+  }
+  return Array.from({ length: LENGTH }, (_, index) => drawCommand(index))
+}

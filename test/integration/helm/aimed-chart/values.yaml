@@ -1,0 +1,2 @@
+v: one
+extra: true

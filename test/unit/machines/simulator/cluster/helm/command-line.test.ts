@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest'
+import { parseHelmCommand, redactHelmLine, splitHelmLine } from '#cluster/helm/command-line'
+
+const parse = (line: string, major: 3 | 4 = 4) => parseHelmCommand(splitHelmLine(line), major, 'default')
+
+test.each([
+  [
+    'helm -n shop upgrade -if a.yaml app ./c --set=a=b',
+    { verb: 'upgrade', namespace: 'shop', install: true, renderingFlags: ['--values', 'a.yaml', '--set', 'a=b'] },
+  ],
+  ['install --wait app ./c --timeout 2m', { release: 'app', operand: './c', wait: 'watcher', timeoutMs: 120_000 }],
+  ['install app ./c --wait=legacy', { wait: 'legacy', timeoutMs: undefined }],
+  ['install app ./c --wait=hookOnly', { wait: undefined }],
+  [
+    'upgrade app ./c --atomic --reuse-values',
+    { wait: 'watcher', rollbackOnFailure: true, reuseFlags: ['--reuse-values'] },
+  ],
+  ['delete app --keep-history=false', { verb: 'uninstall', keepHistory: false }],
+])('parses %s', (line, expected) => expect(parse(line)).toMatchObject(expected))
+
+test('Helm 3 waits by its own rules', () => expect(parse('rollback app --wait', 3)?.wait).toBe('legacy'))
+test('leaves a verb that reads to the real Helm', () => expect(parse('ls --anything')).toBeUndefined())
+
+test.each([
+  ['repo add a b', 4, '"helm repo" is not simulated'],
+  ['upgarde a b', 4, 'did you mean "upgrade"'],
+  ['upgrade a b --cleanup-on-fail', 4, 'the flag --cleanup-on-fail of "helm upgrade" is not simulated'],
+  ['install a b --keep-history', 4, 'the flag --keep-history of "helm install"'],
+  ['upgrade a b --force-conflicts', 3, 'needs Helm 4'],
+  ['upgrade a b --wait=watcher', 3, 'expected true or false'],
+  ['install a', 4, 'needs a release and a chart'],
+  ['rollback a last', 4, 'optionally a revision'],
+  ['test a --timeout 30', 4, 'a positive duration'],
+  ['list | wc', 4, 'No shell runs the line'],
+] as const)('refuses %s', (line, major, message) => expect(() => parse(line, major)).toThrow(message))
+
+test.each([
+  ['--set a=b,db.password=x,y,c=d', 'a=b,db.password=<redacted>,c=d'],
+  ['--set-string=url=postgres://u:x@db', '--set-string=url=<redacted>'],
+  [`--set-json 'db={"a":1,"password":"x"}'`, 'db=<redacted>'],
+])('redacts %s', (flag, expected) =>
+  expect(redactHelmLine(splitHelmLine(`install a b ${flag}`)).title).toContain(expected),
+)
