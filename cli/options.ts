@@ -202,6 +202,11 @@ const addInputFlags = <Flags extends OptionValues>(command: Command<[], Flags>) 
     .option('--set <key=value>', 'a value for Helm charts; repeatable', appendFlagValue)
     .option('--release <name>', "the Helm release name (default: the chart's folder name)")
     .option(
+      '--api-versions <api>',
+      "an add-on's API that charts check for, as GROUP/VERSION[/KIND]; repeatable",
+      appendFlagValue,
+    )
+    .option(
       '--chart-cache <folder>',
       "where the charts of Flux and Argo CD objects are, as NAME-VERSION.tgz (default: Helm's cache)",
     )

@@ -9,6 +9,7 @@ import { withoutReportingReads } from '#runtime/reads'
 import { hasExternalSchemaReference } from '../input/chart-schemas.ts'
 import { type FolderListing, isFile, listFolder, reportSkipped } from '../input/confine.ts'
 import { withSafeChart } from '../input/helm.ts'
+import { reportReleaseCapabilities } from '../input/helm-capabilities.ts'
 import { noteInputFiles } from '../input/input-files.ts'
 import { type Fingerprint, fingerprintResponse, matchesAnswer, toAnswer } from './answers.ts'
 import { type HelmCommand, parseHelmCommand } from './command.ts'
@@ -33,6 +34,8 @@ function read(cluster: HelmCluster, args: readonly string[]): HelmOutput {
   const command = parseHelmCommand(args)
   const listing = listInputFiles(command)
   const isRendering = command.chart !== undefined
+  if (command.chart !== undefined && command.verb !== 'template')
+    reportReleaseCapabilities(command.chart, listing.files, cluster.reader.profile)
   // Only a recording can count the uses, and a run without one is never repeated.
   if (!system.hasRecording) return execute(command, listing, (request) => answerViewRequest(cluster, request))
 

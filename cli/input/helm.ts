@@ -12,7 +12,7 @@ import { InvalidInputError } from '../errors.ts'
 import { hasExternalSchemaReference } from './chart-schemas.ts'
 import { type FolderListing, isFile, isInside, listFolder, reportSkipped } from './confine.ts'
 import { readDecodedFile } from './encoding.ts'
-import { reportUnservedVersions } from './helm-capabilities.ts'
+import { listServedApis, reportTemplateCapabilities } from './helm-capabilities.ts'
 import { noteInputFiles } from './input-files.ts'
 import { type InputPermissions, runTool, withTemporaryFolder } from './run-tool.ts'
 
@@ -25,6 +25,11 @@ export interface HelmOptions extends InputPermissions {
   readonly set?: readonly string[] | undefined
   /** The name of the Helm release. Default: the name of the chart's folder or archive. */
   readonly release?: string | undefined
+  /**
+   * The APIs of your cluster's add-ons, for a chart's `.Capabilities.APIVersions`, such as `cert-manager.io/v1` or
+   * `cert-manager.io/v1/Certificate`. They are added to those that the simulated cluster serves.
+   */
+  readonly apiVersions?: readonly string[] | undefined
   /** Sets `.Release.IsUpgrade` in a chart's templates. Default false. */
   readonly isUpgrade?: boolean | undefined
   /** A folder with the charts that Flux and Argo CD objects name, as `NAME-VERSION.tgz`. Default: Helm's repository cache. */
@@ -70,7 +75,7 @@ export function renderChart(
       schema,
       'values are not validated, because a schema refers to another document; to fetch it, pass --allow-remote',
     )
-  if (!quiet) reportUnservedVersions(chart, files, profile)
+  if (!quiet) reportTemplateCapabilities(chart, files, profile, splitApiVersions(options))
   const flags = [
     ...(schema === undefined ? [] : ['--skip-schema-validation']),
     ...setString.map((value) => `--set-string=${value}`),
@@ -79,7 +84,7 @@ export function renderChart(
     const { renderedCharts, values = [], set, namespace, release = getReleaseName(chart), isUpgrade } = options
     const names = files.map((file) => relative(chart, file))
     const digests = renderedCharts && [...files, ...values].map((file) => hash('sha256', readFileSync(file)))
-    const key = JSON.stringify([names, digests, set, flags, namespace, release, isUpgrade])
+    const key = JSON.stringify([names, digests, set, flags, namespace, release, isUpgrade, options.apiVersions])
     const output = renderedCharts?.get(key) ?? runHelmTemplate(chart, flags, location, profile, options)
     renderedCharts?.set(key, output)
     return splitOutput(chart, output)
@@ -104,10 +109,13 @@ export function withSafeChart<T>(
 }
 
 /** Returns the values for Helm's `--kube-version` and `--api-versions`. Helm adds its built-in API versions to them. */
-export const getHelmCapabilities = ({ features, resources }: ApiProfile) => ({
-  kubeVersion: getGitVersion(features.release),
-  apiVersions: [...new Set(resources.flatMap(({ apiVersion, kind }) => [apiVersion, `${apiVersion}/${kind}`]))].join(),
+export const getHelmCapabilities = (profile: ApiProfile, options: HelmOptions) => ({
+  kubeVersion: getGitVersion(profile.features.release),
+  apiVersions: [...listServedApis(profile), ...splitApiVersions(options)].join(),
 })
+
+/** Like Helm's own flag, an entry may be a list with commas. */
+const splitApiVersions = ({ apiVersions = [] }: HelmOptions): string[] => apiVersions.flatMap((each) => each.split(','))
 
 function runHelmTemplate(
   chart: string,
@@ -117,7 +125,7 @@ function runHelmTemplate(
   options: HelmOptions,
 ): string {
   const { namespace = 'default', values = [], set = [], release = getReleaseName(chart) } = options
-  const { kubeVersion, apiVersions } = getHelmCapabilities(profile)
+  const { kubeVersion, apiVersions } = getHelmCapabilities(profile, options)
   const output = runTool(
     chart,
     'helm',

@@ -8,10 +8,10 @@ import type { ManifestText } from '#manifests/manifests'
 import { InvalidInputError } from '../errors.ts'
 import { isFile } from './confine.ts'
 import { readDecodedFile } from './encoding.ts'
-import { getHelmCapabilities } from './helm.ts'
+import { getHelmCapabilities, type HelmOptions } from './helm.ts'
 import { areInputFilesWatched, noteInputFiles } from './input-files.ts'
 import { findKustomization, KustomizationAudit, listBases, listReferencedPaths } from './kustomize-audit.ts'
-import { type InputPermissions, runTool, withTemporaryFolder } from './run-tool.ts'
+import { runTool, withTemporaryFolder } from './run-tool.ts'
 
 /** The annotation in kustomize's output, whose formatting is fixed. */
 const ORIGIN_PATTERN = /^ {4}config\.kubernetes\.io\/origin: \|\n((?: {6}.*\n)+)/m
@@ -64,15 +64,15 @@ function build(
   input: string,
   folder: string,
   profile: ApiProfile,
-  permissions: InputPermissions,
+  options: HelmOptions,
   flags: readonly string[] = [],
 ): string {
-  const { kubeVersion, apiVersions } = getHelmCapabilities(profile)
+  const { kubeVersion, apiVersions } = getHelmCapabilities(profile, options)
   const helmFlags = ['--enable-helm', `--helm-kube-version=${kubeVersion}`, `--helm-api-versions=${apiVersions}`]
-  const args = [...(permissions.enableHelm ? helmFlags : []), ...flags, folder]
+  const args = [...(options.enableHelm ? helmFlags : []), ...flags, folder]
   const output =
-    runTool(input, 'kustomize', ['build', ...args], permissions) ??
-    runTool(input, 'kubectl', ['kustomize', ...args], permissions)
+    runTool(input, 'kustomize', ['build', ...args], options) ??
+    runTool(input, 'kubectl', ['kustomize', ...args], options)
   if (output !== undefined) return output
   throw new InvalidInputError(
     `${input}: this is a kustomization, but neither kustomize nor kubectl is on the PATH. Install one, or pass the rendered manifests.`,
@@ -84,10 +84,10 @@ export function renderKustomization(
   folder: string,
   root: string,
   profile: ApiProfile,
-  permissions: InputPermissions,
+  options: HelmOptions,
 ): readonly ManifestText[] {
   if (areInputFilesWatched()) noteInputFiles(folder, ...collectReferencedPaths([folder]))
-  new KustomizationAudit(root, permissions, (path) => build(folder, path, profile, permissions)).checkFolder(folder)
+  new KustomizationAudit(root, options, (path) => build(folder, path, profile, options)).checkFolder(folder)
   const kustomization = findKustomization(folder) ?? folder
   const target = realpathSync(folder)
   // Origin annotations can be enabled only in a kustomization file, so a temporary one wraps the user's.
@@ -96,10 +96,10 @@ export function renderKustomization(
     try {
       const sortOptions = parseDocument(readDecodedFile(kustomization)).get('sortOptions')
       writeWrapperKustomization(wrapper, { resources: [relative(wrapper, target)], sortOptions })
-      output = build(folder, wrapper, profile, permissions)
+      output = build(folder, wrapper, profile, options)
     } catch {
       // Building without the wrapper gives a clearer error, and supports kustomize versions without `buildMetadata`.
-      output = build(folder, target, profile, permissions)
+      output = build(folder, target, profile, options)
     }
     return splitOutput(output).map(({ text, origin }) => {
       const file = origin && join(folder, relative(target, resolve(wrapper, origin)))
@@ -128,15 +128,15 @@ export function buildOverlay(
   { root, folders = [], texts = [], components = [], settings, allowsOuterFiles, normalizes }: Overlay,
   owner: { readonly file: string; readonly line: number },
   profile: ApiProfile,
-  permissions: InputPermissions,
+  options: HelmOptions,
 ): ManifestText[] {
   const isSet = (value: unknown) => (Array.isArray(value) ? value.length > 0 : value !== undefined)
   const changesTexts = normalizes || [components, ...Object.values(settings)].some(isSet)
   if (!changesTexts && folders.length === 0) return [...texts]
   const name = folders[0] ?? owner.file
   const flags = allowsOuterFiles ? ['--load-restrictor=LoadRestrictionsNone'] : []
-  const run = (folder: string) => build(name, folder, profile, permissions, flags)
-  const audit = new KustomizationAudit(root, permissions, run, true)
+  const run = (folder: string) => build(name, folder, profile, options, flags)
+  const audit = new KustomizationAudit(root, options, run, true)
   for (const folder of [...folders, ...components]) audit.checkFolder(folder)
   return withTemporaryFolder((wrapper) => {
     const copies = new Map((changesTexts ? texts : []).map((text, i) => [`input-${i}.yaml`, text]))

@@ -122,7 +122,12 @@ const INPUT: FlagSet = {
     ...SMALL_CLUSTER,
     ...createChart(
       'app/chart',
-      createConfigMap('settings', { a: '{{ .Values.a }}', b: '{{ .Values.b }}', release: '{{ .Release.Name }}' }),
+      createConfigMap('settings', {
+        a: '{{ .Values.a }}',
+        b: '{{ .Values.b }}',
+        release: '{{ .Release.Name }}',
+        api: '{{ .Capabilities.APIVersions.Has `a.io/v1` }}',
+      }),
       createDeployment({}, { volumes: [{ name: 'db', secret: { secretName: 'db' } }] }),
     ),
     ...createChart('app/overlay/charts/chart', createConfigMap('inflated')),
@@ -146,6 +151,7 @@ const INPUT: FlagSet = {
     '--values=values.yaml': (cluster) => expect(readChartOutput(cluster)).toMatchObject({ a: 'from-file' }),
     '--set=b=from-flag': (cluster) => expect(readChartOutput(cluster)).toMatchObject({ b: 'from-flag' }),
     '--release=blue': (cluster) => expect(readChartOutput(cluster)).toMatchObject({ release: 'blue' }),
+    '--api-versions=a.io/v1': (cluster) => expect(String(readChartOutput(cluster)?.['api'])).toBe('true'),
     '--chart-cache=cache': ({ configmaps }) => expect(listNames(configmaps)).toContain('cached'),
     '--enable-helm': ({ configmaps }) => expect(listNames(configmaps)).toContain('inflated'),
     '--allow-remote': ({ configmaps }) => expect(listNames(configmaps)).toContain('fetched'),

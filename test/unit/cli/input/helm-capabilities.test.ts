@@ -34,3 +34,24 @@ test('reports the group versions that a chart asks for and only Helm has', async
     `${chart}/templates/a.yaml: Helm says that policy/v1beta1 is available, but Kubernetes 1.32 does not serve it`,
   ])
 })
+
+test('names the APIs of add-ons that a chart or its packed subchart asks for, until they are supplied', async (context) => {
+  skipUnlessInstalled(context, 'helm', spawnSync('helm', ['version']).error === undefined)
+  const builtIn = ['apps/v1', 'policy/v1beta1/PodSecurityPolicy', 'networking.k8s.io/v9/Ingress']
+  const chart = createChart('shop', ['cert-manager.io/v1', ...builtIn])
+  writeFileSync(
+    join(chart, 'templates/b.yaml'),
+    '{{ if "cert-manager.io/v1" | .Capabilities.APIVersions.Has }}{{ fail "supplied" }}{{ end }}' +
+      '{{ if has "keda.sh/v1alpha1" .Capabilities.APIVersions }}{{ end }}',
+  )
+  createChart('db', ['monitoring.coreos.com/v1/ServiceMonitor'])
+  mkdirSync(join(chart, 'charts'))
+  createArchive({ file: join(chart, 'charts/db-1.0.0.tgz'), cwd: directory, gzip: true, sync: true }, ['db'])
+  const run = async (...flags: string[]) => (await runCliCommand(runCommand(), chart, '--api-only', ...flags)).err
+  expect(await run()).toContain(
+    'out: cert-manager.io/v1, keda.sh/v1alpha1, monitoring.coreos.com/v1/ServiceMonitor. If your cluster has them, name them with --api-versions',
+  )
+  const err = await run('--api-versions', 'cert-manager.io/v1,keda.sh/v1alpha1')
+  expect(err).toContain('out: monitoring.coreos.com/v1/ServiceMonitor. If')
+  expect(err).toContain('supplied')
+})
