@@ -49,7 +49,7 @@ function toEntries(caches: InformerCaches, route: HttpRoute): HttpRouteEntry[] {
   const toBackend = (reference: BackendRef): WeightedBackend => {
     const { name = '', port, weight = 1 } = reference
     const { namespace, problem } = resolveBackend(list, route, reference)
-    const endpoints = listEndpoints(caches, namespace, { service: { name, port: { number: port ?? 0 } } })
+    const endpoints = listEndpoints(caches, namespace, name, (each) => each.port === port)
     return { description: `${source} → Service ${name}:${port}`, endpoints, weight, problem }
   }
   return listItems(route.spec?.rules).flatMap((rule, i) => {

@@ -2,7 +2,7 @@
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCaches } from '#protocol/cache'
 import type { Endpoint } from '#protocol/network'
-import type { ApiObject, networking } from '#protocol/objects'
+import type { ApiObject, core, networking } from '#protocol/objects'
 
 export const INGRESSES = 'ingresses.networking.k8s.io'
 export const INGRESS_CLASS = 'nginx'
@@ -24,21 +24,27 @@ export const listIngresses = (caches: InformerCaches) =>
 export const hasOwnClass = ({ metadata, spec }: Ingress): boolean =>
   (spec?.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'] ?? INGRESS_CLASS) === INGRESS_CLASS
 
+/** Like `serviceEndpoints` of ingress-nginx, this accepts the `targetPort` of a port as well as its number or name. */
+export function isIngressBackendPort(
+  { name, port, targetPort }: core.ServicePort,
+  backend: networking.IngressServiceBackend | undefined,
+): boolean {
+  const wanted = backend?.port?.name || backend?.port?.number
+  return wanted !== undefined && [name, port, targetPort].includes(wanted)
+}
+
+/** Lists the ready endpoints of the first port of a Service that `selects` accepts. */
 export function listEndpoints(
   caches: InformerCaches,
   namespace: string | undefined,
-  { service }: networking.IngressBackend,
+  serviceName: string | undefined,
+  selects: (port: core.ServicePort) => boolean,
 ): Endpoint[] {
-  const servicePort = caches.services?.objects
-    .get(`${namespace}/${service?.name}`)
-    ?.spec.ports?.find(({ name, port }) =>
-      service?.port?.name ? name === service.port.name : port === service?.port?.number,
-    )
+  const servicePort = caches.services?.objects.get(`${namespace}/${serviceName}`)?.spec.ports?.find(selects)
   if (servicePort === undefined) return []
   return (caches['endpointslices.discovery.k8s.io']?.objects.values() ?? []).flatMap(
     ({ metadata, ports, endpoints }) => {
-      if (metadata.namespace !== namespace || metadata.labels?.['kubernetes.io/service-name'] !== service?.name)
-        return []
+      if (metadata.namespace !== namespace || metadata.labels?.['kubernetes.io/service-name'] !== serviceName) return []
       const port = ports?.find(({ name = '' }) => name === (servicePort.name ?? ''))?.port
       if (port === undefined) return []
       return (endpoints ?? [])
@@ -57,7 +63,9 @@ function toRoutes(caches: InformerCaches, { metadata: { namespace, name }, spec 
       path,
       pathType,
       description: `Ingress ${namespace}/${name} → ${backend.service === undefined ? 'resource' : `Service ${backend.service.name}:${backend.service.port?.name || backend.service.port?.number}`}`,
-      endpoints: listEndpoints(caches, namespace, backend),
+      endpoints: listEndpoints(caches, namespace, backend.service?.name, (port) =>
+        isIngressBackendPort(port, backend.service),
+      ),
     })),
   )
 }

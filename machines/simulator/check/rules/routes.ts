@@ -8,6 +8,7 @@ import {
   listItems,
   resolveBackend,
 } from '#addons/ingress/gateway-api'
+import { isIngressBackendPort } from '#addons/ingress/routing'
 import { findResourceByName } from '#api/schema/schema'
 import { getId } from '#cluster-core/queries/pod-templates'
 import { isKnownToBePruned } from '#manifests/applications'
@@ -97,7 +98,7 @@ function listBrokenIngressBackends(cluster: ClusterView) {
       if (each?.service === undefined) return []
       const { name, port: { number, name: portName } = {} } = each.service
       const spec = cluster.object('services', name, namespace)?.spec
-      const hasPort = spec?.ports?.some((port) => port.port === number || (port.name && port.name === portName))
+      const hasPort = spec?.ports?.some((port) => isIngressBackendPort(port, each.service))
       if (spec?.type === 'ExternalName' || hasPort) return []
       const port = number ?? `named ${portName}`
       return {
