@@ -1,6 +1,7 @@
 /** Implements `--until` and `--for`, the conditions that `orrery run` waits for after applying manifests. */
 
 import { findResourceByAlias } from '#api/schema/schema'
+import { rejectUnrunWorkloads } from '#cluster/checked-waits'
 import type { Cluster } from '#cluster/cluster'
 import { describeMissingObjects, HookFailedError } from '#cluster/install'
 import { awaitQuiet, trackLastChange } from '#cluster/quiet'
@@ -65,6 +66,8 @@ export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: 
       })
     for (const missing of describeMissingObjects(cluster, input.manifests))
       run.warn({ id: 'missing-object', kind: 'name', property: missing, message: missing })
+    const waitsForAll = flags.until?.includes('/') !== true
+    if (message === undefined && waitsForAll) rejectUnrunWorkloads(cluster)
   }
   const finished = runTest(cluster, script, { invariants: false, isBuiltIn: true, warnings: flags.warnings })
   // A failed `--until` condition ends the run by throwing, so the workloads have not been listed yet.

@@ -86,6 +86,7 @@ export type { PodSchedulingAttempt } from './simulator/cluster-core/queries/expl
 export type { LogEntry, LogQuery } from './simulator/cluster-core/queries/logs.ts'
 export { StorageUnavailableError } from './simulator/cluster-core/queries/object-reader.ts'
 export type { ProgramActorSnapshot } from './simulator/cluster-core/queries/programs.ts'
+export type { ReleaseView } from './simulator/cluster-core/queries/release-view.ts'
 export type * from './simulator/cluster-core/queries/resource-types.ts'
 export { getObjectCondition, isReady } from './simulator/cluster-core/queries/views.ts'
 export type { WatchEvent } from './simulator/cluster-core/queries/watch.ts'

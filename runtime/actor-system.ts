@@ -7,6 +7,7 @@
 
 import type { AnyEventObject, EventObject } from 'xstate'
 import type { Callee, Recipient, SpawnAddress } from './actor-definition.ts'
+import { recordNote } from './actor-system/apply-effects.ts'
 import { crossNetwork, resolveDeliverableActorEvent } from './actor-system/deliver.ts'
 import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
@@ -288,7 +289,8 @@ export class ActorSystem {
    */
   operate(operation: ExternalOperation): number {
     assertMayAct()
-    if (operation.op === 'note' || operation.op === 'attach') return this.recordAnnotation(operation)
+    if (operation.op === 'note' || operation.op === 'attach' || operation.op === 'diagnose')
+      return this.recordAnnotation(operation)
     if (!this.isInFaultScheduler) this.observers.beforeOperation.emit(operation)
     const { count: after, steps, now: at } = this.state
     // Whatever an operation schedules takes a sequence number, so no two operations that have effects share an ID.
@@ -315,7 +317,8 @@ export class ActorSystem {
   private recordAnnotation(operation: ExternalOperation): number {
     const { count: after, steps, now: at } = this.state
     this.record({ after, steps, at, operation })
-    if (operation.op === 'attach') return 0
+    if (operation.op === 'diagnose') recordNote(this.state, operation.note)
+    if (operation.op !== 'note') return 0
     this.observers.notify(this.observers.operations, operation, at, { id: -1 - this.state.seq, isScheduled: false })
     return 0
   }

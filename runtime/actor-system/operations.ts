@@ -2,7 +2,7 @@
  * The messages and faults that can be applied to an actor system from outside, as data that is recorded and replayed.
  */
 import type { EventObject } from 'xstate'
-import type { Address } from '../contract.ts'
+import type { Address, RecordDiagnosticNoteEffect } from '../contract.ts'
 import { closeExternalChannel, closeStreamFromClient, openExternalChannel } from './channels.ts'
 import {
   bufferActorStreamEvents,
@@ -93,6 +93,8 @@ export type ExternalOperation =
   | { readonly op: 'note'; readonly text: string; readonly target: NoteTarget }
   /** JSON data that the recording keeps for the code that drives the run. It has no effect, and is not observed. */
   | { readonly op: 'attach'; readonly topic: string; readonly value: unknown }
+  /** Adds to `notes` for the code that drives the run, as the effect `note` does for an actor. It is not observed. */
+  | { readonly op: 'diagnose'; readonly note: RecordDiagnosticNoteEffect }
 
 /** An external operation and the point in the run at which it was applied. */
 export interface RecordedExternalOperation {
@@ -153,6 +155,7 @@ export function applyExternalOperation(state: ActorSystemState, operation: Exter
     case 'fault':
     case 'note':
     case 'attach':
+    case 'diagnose':
       return {}
     case 'skip':
       skipTo(state, operation.toMs)
@@ -181,6 +184,7 @@ type FaultOperation = Exclude<
       | 'skip'
       | 'note'
       | 'attach'
+      | 'diagnose'
   }
 >
 

@@ -6,6 +6,8 @@ export interface GeneratedSecret {
   readonly keys: readonly string[]
   /** Whether it may have keys that the custom resource does not list. */
   readonly hasOtherKeys: boolean
+  /** The status condition that the operator sets to True once it has written the Secret. */
+  readonly condition: { readonly type: string; readonly reason?: string }
 }
 
 interface Template {
@@ -34,6 +36,7 @@ function describeExternalSecret({ target, data, dataFrom }: Spec, name: string):
     name: target?.name || name,
     keys: [...fetched, ...Object.keys(templated ?? {})],
     hasOtherKeys: Boolean(templateFrom || (keepsFetchedKeys && dataFrom)),
+    condition: { type: 'Ready', reason: 'SecretSynced' },
   }
 }
 
@@ -44,11 +47,21 @@ export function findGeneratedSecret(object: ApiObject): GeneratedSecret | undefi
     case 'ExternalSecret.external-secrets.io':
       return describeExternalSecret(spec, name)
     case 'SealedSecret.bitnami.com':
-      return { name, keys: Object.keys({ ...spec.encryptedData, ...spec.template?.data }), hasOtherKeys: false }
+      return {
+        name,
+        keys: Object.keys({ ...spec.encryptedData, ...spec.template?.data }),
+        hasOtherKeys: false,
+        condition: { type: 'Synced' },
+      }
     case 'Certificate.cert-manager.io': {
       const hasOtherKeys = Boolean(spec.keystores || spec.additionalOutputFormats)
       return spec.secretName
-        ? { name: spec.secretName, keys: ['tls.crt', 'tls.key', 'ca.crt'], hasOtherKeys }
+        ? {
+            name: spec.secretName,
+            keys: ['tls.crt', 'tls.key', 'ca.crt'],
+            hasOtherKeys,
+            condition: { type: 'Ready', reason: 'Ready' },
+          }
         : undefined
     }
     default:

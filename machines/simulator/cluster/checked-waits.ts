@@ -1,6 +1,6 @@
 /** The waits of a `Cluster` that throw at their limit, and so count as checks. */
 
-import type { SimulatorAssumption } from '#api/assumptions/assumption'
+import { formatObjectId, type SimulatorAssumption } from '#api/assumptions/assumption'
 import {
   type Attempt,
   describeLastAttempt,
@@ -11,6 +11,7 @@ import {
 import { PreconditionError } from '#cluster-core/precondition'
 import { isUnmodelledBehaviour, UnmodelledFeatureError } from '#cluster-core/queries/assumptions'
 import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
+import { listUnrunWorkloads } from '#cluster-core/queries/unrun-workloads'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { Deadline } from './default-limits.ts'
@@ -25,7 +26,7 @@ export interface WaitTarget extends ObservedCluster {
   readonly revision: number
 }
 
-interface TimeoutDetails extends Partial<Pick<WaitTimeoutError, 'details' | 'object' | 'isStale'>> {
+interface TimeoutDetails extends Partial<Pick<WaitTimeoutError, 'details' | 'object' | 'isInconclusive'>> {
   /** @internal */
   readonly reads?: ConditionReads | undefined
 }
@@ -39,8 +40,8 @@ export class WaitTimeoutError extends Error {
   readonly details: readonly string[]
   /** The object that was waited for, as `Kind/namespace/name`, if known. */
   readonly object: string | undefined
-  /** Whether the status was stale, so that the result is unknown. A test is then inconclusive. */
-  readonly isStale: boolean
+  /** Whether the result is unknown, because the status was stale or nothing runs a workload. A test is then inconclusive. */
+  readonly isInconclusive: boolean
   /** @internal */
   readonly reads: ConditionReads | undefined
 
@@ -49,13 +50,13 @@ export class WaitTimeoutError extends Error {
     cluster: { readonly now: number; readonly system: { readonly seed: number } },
     options: TimeoutDetails = {},
   ) {
-    const { details = [], object, isStale = false, reads } = options
+    const { details = [], object, isInconclusive = false, reads } = options
     const heading = `${summary} (seed ${cluster.system.seed}, at ${formatVirtualTime(cluster.now)})`
     super([heading, ...details].join('\n  '))
     this.summary = summary
     this.details = details
     this.object = object
-    this.isStale = isStale
+    this.isInconclusive = isInconclusive
     this.reads = reads
   }
 }
@@ -65,6 +66,20 @@ export function rejectUnmodelled(cluster: WaitTarget): void {
   if (cluster.options.unmodelled !== 'error') return
   const unmodelled = cluster.assumptions.filter(isUnmodelledBehaviour)
   if (unmodelled.length > 0) throw new UnmodelledFeatureError(unmodelled)
+}
+
+/** @throws {WaitTimeoutError} An inconclusive one, when the cluster has a workload of a kind that nothing runs. */
+export function rejectUnrunWorkloads(cluster: ObservedCluster): void {
+  const ids = listUnrunWorkloads(cluster).map(({ kind, metadata }) => formatObjectId(kind, metadata))
+  if (ids.length === 0) return
+  throw new WaitTimeoutError(`readiness is unknown: no controller runs ${ids.join(', ')}`, cluster, {
+    details: [
+      'Supply a controller with the option `controllers` or with --operator, or use a built-in kind such as Deployment.',
+      'To test the other workloads alone, wait for them by name, with eventually or --until.',
+    ],
+    object: ids[0],
+    isInconclusive: true,
+  })
 }
 
 export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueries<C> }>(
@@ -134,8 +149,9 @@ export function waitForReady(cluster: WaitTarget, options: WaitOptions | undefin
     throw new WaitTimeoutError(`workloads not ready within ${within}`, cluster, {
       details: problems,
       object: unready,
-      isStale,
+      isInconclusive: isStale,
     })
+  rejectUnrunWorkloads(cluster)
   if (workloads.length === 0 && cluster.get('cronjobs').length === 0)
     throw new PreconditionError('waitForReady: the cluster has no workloads. Apply manifests first.')
 }

@@ -2,14 +2,17 @@
  * Installs an application with a sequence of kubectl commands. The steps yield what they wait for, so the caller can
  * advance time synchronously, or asynchronously when etcd is external.
  */
+import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { type ApiProfile, findResourceByKind, findResourceByName } from '#api/schema/schema'
 import { groupBy } from '#base/collections/group-by'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import { RELEASE_NAME_ANNOTATION } from '#cluster-core/queries/release-view'
 import { getObjectCondition, hasTrueCondition } from '#cluster-core/queries/views'
 import { exceedsAnnotationLimit, LAST_APPLIED_ANNOTATION } from '#machines/kubectl/apply-patch'
 import { listUnrenderedApplications } from '#manifests/applications'
 import { createPlaceholderCrd } from '#manifests/custom-kinds'
+import { findGeneratedSecret } from '#manifests/generated-secrets'
 import { type HookEvent, hasDeletePolicy, isHook, listHooks, runsToCompletion } from '#manifests/hooks'
 import {
   findMissingObjects,
@@ -23,7 +26,7 @@ import type { KubectlCommand, KubectlFailure, ManifestObject } from '#protocol/k
 import type { ApiObject, ConfigMap, PersistentVolume, Pod } from '#protocol/objects'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import type { Kubectl } from './kubectl.ts'
-import { toDeleteCommand } from './kubectl-line.ts'
+import { createCommandLine, toDeleteCommand } from './kubectl-line.ts'
 import { createRedactor, KubectlError, type KubectlResult, toFailedResult } from './kubectl-result.ts'
 import { DEFAULT_WITHIN } from './waiting.ts'
 
@@ -171,6 +174,24 @@ export const describeMissingObjects = (cluster: InstallTarget, manifests: readon
         path,
       ),
     )
+
+/** Names one object of each chart that the cluster already has. Several releases may share a Namespace or a CRD. */
+export function detectChartUpgrades(
+  cluster: InstallTarget,
+  manifests: readonly LocatedManifest[],
+): SimulationGapOccurrence[] {
+  const isInstalled = (manifest: LocatedManifest): boolean => {
+    if (manifest.source?.chart === undefined || ['namespaces', CRD_RESOURCE].includes(manifest.resource)) return false
+    // A hook may have only a `generateName`.
+    const annotations = isHook(manifest) ? {} : (findLive(cluster, manifest)?.metadata.annotations ?? {})
+    return LAST_APPLIED_ANNOTATION in annotations || RELEASE_NAME_ANNOTATION in annotations
+  }
+  return groupBy(manifests.filter(isInstalled), ({ source }) => source?.chart ?? '').map(([first]) => ({
+    feature: 'chart-upgrade',
+    object: getManifestId(first),
+    field: 'metadata.name',
+  }))
+}
 
 /** A real cluster would refuse the first query or command too, but those do not know the manifest's file. */
 function requireMirroredNamespace({ reader }: InstallTarget, manifests: readonly LocatedManifest[]): void {
@@ -328,7 +349,7 @@ function* applyObjects(
       ...(exceedsAnnotationLimit({ resource, object }) && { serverSide: true }),
     }))
     const result = yield* runCommand(cluster, { command: 'apply', objects }, within)
-    if (result.exitCode === 0) return
+    if (result.exitCode === 0) return yield* reportGeneratedSecrets(cluster, manifests)
     // A test may have completed a stability window before the first attempt was sent.
     deadlineMs ??= cluster.now + WEBHOOK_TIMEOUT_MS
     const rejections = listRejections(result, pending)
@@ -338,6 +359,26 @@ function* applyObjects(
       rejections.every(({ failure }) => failure.status?.unavailableBackend === 'webhook')
     if (!canRetry) throw new ManifestRejectedError(result, pending)
     pending = rejections.map(({ manifest }) => manifest)
+  }
+}
+
+/** Sets the condition that the operator would set, for each object whose Secret and CRD are both placeholders. */
+function* reportGeneratedSecrets(cluster: InstallTarget, manifests: readonly ManifestObject[]): InstallSteps {
+  for (const manifest of manifests) {
+    const { resource, object } = manifest
+    const { name, namespace = 'default' } = object.metadata
+    const secret = findGeneratedSecret(object)
+    if (secret === undefined || cluster.reader.mirror !== undefined) continue
+    const standIns = [
+      cluster.reader.find(CRD_RESOURCE, resource),
+      cluster.reader.find('secrets', secret.name, namespace),
+    ]
+    if (standIns.some((each) => getPlaceholderReason(each) !== 'assumed')) continue
+    if (getObjectCondition(findLive(cluster, manifest), secret.condition.type) !== undefined) continue
+    const patch = JSON.stringify({ status: { conditions: [{ ...secret.condition, status: 'True' }] } })
+    const argv = ['patch', `${resource}/${name}`, '-n', namespace, '--subresource=status', '--type=merge', '-p', patch]
+    const result = yield* runCommand(cluster, createCommandLine(argv))
+    if (result.exitCode !== 0) throw new ManifestRejectedError(result, [manifest])
   }
 }
 

@@ -100,7 +100,7 @@ export function formatFaultOperation(operation: ExternalOperation): string | und
   if (operation.op === 'send') return formatCloudCommand(operation.event)
   if (operation.op === 'restoreDisks') return 'restore etcd'
   if (operation.op === 'saveDisk' || operation.op === 'skip') return undefined
-  if (operation.op === 'note' || operation.op === 'attach') return undefined
+  if (operation.op === 'note' || operation.op === 'attach' || operation.op === 'diagnose') return undefined
   if ('event' in operation || 'number' in operation || 'address' in operation) return undefined
   const action = operation.op.replace(/[A-Z]/, (letter) => ` ${letter.toLowerCase()}`)
   const duration = 'ms' in operation ? ` (${formatElapsedTime(operation.ms)})` : ''

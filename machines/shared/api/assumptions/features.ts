@@ -41,6 +41,12 @@ export const SIMULATION_GAPS = {
       'An object that the input lacks is created elsewhere. A placeholder with the referenced keys stands in for it.',
     override: 'Add the object to the input.',
   },
+  'chart-upgrade': {
+    category: 'unmodelled',
+    assumed:
+      'A chart was applied over an earlier rendering, as with kubectl. Unlike Helm, that deletes no object that the chart has dropped, and keeps no revisions.',
+    override: "Release the chart with `helm`, as in `helm('upgrade --install shop ./chart')`.",
+  },
   'supplied-setting': {
     category: 'assumed',
     assumed: 'Your cluster has a node label or a key that the input needs and does not provide.',

@@ -40,6 +40,8 @@ function toNote(
   status: object,
 ): RecordDiagnosticNoteEffect {
   const { name, namespace, uid = '', creationTimestamp, ownerReferences = [] } = metadata
-  const value = { kind, metadata: { name, namespace, uid, creationTimestamp, ownerReferences }, spec: {}, status }
+  const release = Object.entries(metadata.annotations ?? {}).filter(([key]) => key.startsWith('meta.helm.sh/'))
+  const ownership = { ownerReferences, ...(release.length > 0 && { annotations: Object.fromEntries(release) }) }
+  const value = { kind, metadata: { name, namespace, uid, creationTimestamp, ...ownership }, spec: {}, status }
   return { do: 'note', topic: REMOVAL_TOPICS[outcome], key: uid, value }
 }

@@ -9,6 +9,7 @@ import {
   type Pod,
   type Service,
 } from '#protocol/objects'
+import { isAwaitingPods } from '../queries/unrun-workloads.ts'
 import { getObjectCondition } from '../queries/views.ts'
 import { findPodProblem, getController } from '../queries/workloads.ts'
 import {
@@ -133,6 +134,7 @@ function diagnoseOther(reader: DiagnosisReader, object: ApiObject): Blocker[] {
     ({ type, metadata }) => type === 'Warning' && Number(metadata.resourceVersion) > revision,
   )
   const { status = 'True', reason, message } = getObjectCondition(object, 'Ready') ?? {}
+  if (isAwaitingPods(object)) return toDetails(object, warning ?? `no controller has acted on ${formatName(object)}`)
   if (status === 'True') return toDetails(object, warning)
   const summary = [`${formatName(object)} has Ready=${status}`, reason, message].filter(Boolean).join(': ')
   return [{ reason: 'NotReady', object, message: summary }, ...toDetails(object, warning)]

@@ -82,7 +82,7 @@ const detectStoredGates = ({
     return [{ feature: 'stored-feature', object: 'Cluster', field: `featureGates.${gate}` }]
   })
 
-const hasControllerForCrd = (controllers: ResolvedClusterOptions['controllers'], crdId: string): boolean =>
+export const hasControllerForCrd = (controllers: ResolvedClusterOptions['controllers'], crdId: string): boolean =>
   controllers.some(
     ({ descriptor }) => 'resource' in descriptor && crdId === `CustomResourceDefinition/${String(descriptor.resource)}`,
   )

@@ -9,7 +9,14 @@ import { withReadListener } from '#runtime/reads'
 import { FieldTrace, type TracedFields } from './field-trace.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import type { ObjectReader } from './object-reader.ts'
-import { type CallRead, type FieldRead, type ObjectRead, type ObjectReadListener, reportObjectRead } from './reads.ts'
+import {
+  type CallRead,
+  type FieldRead,
+  type ObjectRead,
+  type ObjectReadListener,
+  RELEASE_RESOURCE,
+  reportObjectRead,
+} from './reads.ts'
 
 /** What a failed condition has read. Objects are given as `Kind/namespace/name` or `Kind/name`. */
 export interface ConditionReads {
@@ -95,7 +102,8 @@ export function formatTarget(
   { resource, namespace, name }: Omit<ObjectRead, 'field' | 'value'>,
 ): string {
   if (name === undefined) return `the whole list of ${resource}${namespace === undefined ? '' : ` in ${namespace}`}`
-  return `${reader.resolve(resource).kind} ${toNamespacedKey(namespace, name)}`
+  const kind = resource === RELEASE_RESOURCE ? resource : reader.resolve(resource).kind
+  return `${kind} ${toNamespacedKey(namespace, name)}`
 }
 
 export class ReadLog implements ObjectReadListener {
@@ -155,8 +163,8 @@ export class ReadLog implements ObjectReadListener {
   onSystemRead(_system: object): void {}
 
   onFieldRead({ target, field, value }: FieldRead): void {
-    const { resource, namespace, name } = target
-    if (field !== 'object') this.onObjectRead({ resource, namespace, name, field, value })
+    const { resource, namespace, name, sources } = target
+    if (field !== 'object') this.onObjectRead({ resource, namespace, name, field, value, sources })
   }
 
   onObjectRead(read: ObjectRead): void {
@@ -181,7 +189,8 @@ export class ReadLog implements ObjectReadListener {
   summarize(): ConditionReads {
     const named = this.listLatestFirst().filter(({ name }) => name !== undefined)
     const write = this.falsifyingWrite ?? this.findLastWrite()
-    return { objects: [...new Set(named.map((read) => this.getId(read)))], ...(write && { write }) }
+    const ids = named.flatMap((read) => read.sources?.map(getObjectId) ?? this.getId(read))
+    return { objects: [...new Set(ids)], ...(write && { write }) }
   }
 
   /**
@@ -189,8 +198,10 @@ export class ReadLog implements ObjectReadListener {
    * view's `pods` are left out.
    */
   listObjects(source: 'object' | 'items'): ApiObject[] {
-    const queries = this.listLatestFirst().filter(({ field }) => field === source)
-    const objects = queries.flatMap(({ value }) => toObjects(value))
+    const objects = this.listLatestFirst().flatMap(({ field, value, sources = [] }) => {
+      if (field === source) return toObjects(value)
+      return source === 'object' ? sources : []
+    })
     const deciding = objects.filter((object) => formatObject(object) === this.trace.lastTarget)
     return [...new Set([...deciding, ...objects])]
   }
@@ -266,8 +277,11 @@ export class ReadLog implements ObjectReadListener {
     if (previous === undefined || (!this.isTrue && previous.shown === read.shown)) return undefined
     const [before, after] = [toObjects(previous.value), toObjects(read.value)]
     const changed = findDifference(before, after, objectKey) ?? findDifference(before, after, getVersion)
-    if (changed !== undefined) return formatObjectId(changed.kind ?? '', changed.metadata)
-    return previous.shown === read.shown ? undefined : this.getId(read)
+    if (changed !== undefined) return getObjectId(changed)
+    if (previous.shown === read.shown) return undefined
+    if (read.sources === undefined) return this.getId(read)
+    const written = read.sources.find((object) => Number(getVersion(object)) > this.revision)
+    return written && getObjectId(written)
   }
 
   private findLastWrite(): Write | undefined {
@@ -286,6 +300,7 @@ const getKey = ({ resource, namespace, name, field }: ObjectRead): string => `${
 /** Gives the same text as `formatTarget`. */
 const formatObject = (object: ApiObject): string => `${object.kind} ${objectKey(object)}`
 const toObjects = (value: unknown): ApiObject[] => (typeof value === 'object' ? [value as ApiObject].flat() : [])
+const getObjectId = ({ kind = '', metadata }: ApiObject): string => formatObjectId(kind, metadata)
 const getVersion = ({ metadata }: ApiObject): string | undefined => metadata.resourceVersion
 
 function findDifference(before: ApiObject[], after: ApiObject[], identify: (object: ApiObject) => string | undefined) {

@@ -1,5 +1,9 @@
 /** Reports the objects, lists, fields of views and calls that a test reads. Nothing in the simulation depends on it. */
+import type { ApiObject } from '#protocol/objects'
 import { findListener, getEvaluation, isEvaluatingCondition, type ReadListener } from '#runtime/reads'
+
+/** The `resource` with which the view of a Helm release reports its reads. The API does not serve it. */
+export const RELEASE_RESOURCE = 'Helm release'
 
 /** The present value of a field, which was read from the view of one object. */
 export interface FieldRead {
@@ -13,6 +17,8 @@ export interface ViewTarget {
   readonly name: string
   /** Whether the view was made from an object, rather than from the defaults for a missing one. */
   readonly isKnown: boolean
+  /** For a view of several objects, those that explain the value, the most relevant first. */
+  readonly sources?: readonly ApiObject[] | undefined
 }
 
 /** An object or a list that a query has returned, or a field of a view. */
@@ -27,6 +33,8 @@ export interface ObjectRead {
   readonly value: unknown
   /** Whether the query was `exists`, which gives the test nothing else of the object. */
   readonly isExistenceTest?: boolean
+  /** As in `ViewTarget`. */
+  readonly sources?: readonly ApiObject[] | undefined
 }
 
 /** A call that took virtual time and gave a result, such as a request or `kubectl get`. */

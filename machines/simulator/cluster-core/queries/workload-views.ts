@@ -26,7 +26,8 @@ import type { ObjectMirror } from './object-mirror.ts'
 import { ObjectReader } from './object-reader.ts'
 import { findRemovedObject } from './objects.ts'
 import { findProgramActor, type ProgramActorSnapshot } from './programs.ts'
-import { reportFieldRead, type ViewTarget } from './reads.ts'
+import { RELEASE_RESOURCE, reportFieldRead, type ViewTarget } from './reads.ts'
+import { createReleaseView } from './release-view.ts'
 import { hasTrueCondition, isDeploymentAvailable, isDeploymentRolledOut, isReady } from './views.ts'
 import { findExpiredJob } from './workload-coverage.ts'
 import { countReplicas, getContainerStatuses, getController } from './workloads.ts'
@@ -316,6 +317,7 @@ export const createNodeView = (source: ViewSource, name: string): NodeView =>
 
 /** Creates a view by the `resource` with which it reports its reads. */
 export function createView(source: ViewSource, resource: string, name: string, namespace = 'default'): object {
+  if (resource === RELEASE_RESOURCE) return createReleaseView(source, name, namespace)
   if (resource === 'nodes') return createNodeView(source, name)
   if (resource === 'pods') return createPodView(source, name, namespace)
   if (resource === 'job') return createJobView(source, name, namespace)

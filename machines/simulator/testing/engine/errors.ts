@@ -79,7 +79,7 @@ export function classifyError(error: unknown, cluster: Cluster): Pick<RunEndedEr
     return { outcome: 'inconclusive', diagnostic: { kind: 'coverage', property: 'script', message: error.message } }
   if (error instanceof RunEndedError && error.outcome === 'inconclusive') return error
   const diagnostic = error instanceof RunEndedError ? error.diagnostic : describeError(error, cluster)
-  const outcome = error instanceof WaitTimeoutError && error.isStale ? 'inconclusive' : 'failed'
+  const outcome = error instanceof WaitTimeoutError && error.isInconclusive ? 'inconclusive' : 'failed'
   const details = [...(diagnostic.details ?? []), ...describeStoppedActors(cluster)]
   return { outcome, diagnostic: { ...diagnostic, details } }
 }

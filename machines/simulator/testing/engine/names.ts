@@ -8,6 +8,7 @@ import type { Cluster } from '#cluster/cluster'
 import type { WarningId } from '#cluster/options/warnings'
 import type { QueryListener } from '#cluster/tracked-queries'
 import { findRemovedObject } from '#cluster-core/queries/objects'
+import { findReleaseOfSecretId } from '#cluster-core/queries/release-view'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import { getStoreGeneration } from '#control-plane/etcd/mvcc/store'
 import { forEachKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
@@ -349,6 +350,14 @@ export function mergeNames(runs: readonly RunNames[]): CoverageCheck[] {
 
 function checkObjectExisted(id: string, existingIds: readonly string[]): CoverageCheck {
   if (existingIds.includes(id)) return createNameCheck(id)
+  const release = findReleaseOfSecretId(id)
+  if (release !== undefined) {
+    const releases = existingIds.flatMap((each) => findReleaseOfSecretId(each) ?? [])
+    // Helm may have removed the Secret that was asked for from the history.
+    if (releases.includes(release)) return createNameCheck(id)
+    const problem = `the Helm release ${release} never existed, so nothing was checked.`
+    return createNameCheck(id, `${problem} ${suggestName(release, releases)}`, id)
+  }
   const advice = 'To assert that an object is absent, use cluster.exists.'
   return createNameCheck(
     id,

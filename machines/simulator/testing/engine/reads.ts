@@ -3,7 +3,8 @@ import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { ReadLog } from '#cluster-core/queries/read-log'
-import type { FieldRead, ObjectRead, ViewTarget } from '#cluster-core/queries/reads'
+import { type FieldRead, type ObjectRead, RELEASE_RESOURCE, type ViewTarget } from '#cluster-core/queries/reads'
+import { toReleaseSecretName } from '#cluster-core/queries/release-view'
 import type { DiagnosticInput, WarningInput } from './verdict.ts'
 
 export interface NamedObject {
@@ -194,6 +195,8 @@ export class Reads extends ReadLog {
   }
 
   private resolve({ resource, namespace, name }: ViewTarget): NamedObject {
+    if (resource === RELEASE_RESOURCE)
+      return { resource: this.cluster.reader.resolve('secrets'), namespace, name: toReleaseSecretName(name, 1) }
     return { resource: this.cluster.reader.resolve(resource), namespace, name }
   }
 }

@@ -75,8 +75,8 @@ export class ScriptReads implements ObjectReadListener {
     this.addObject('value', { ...read, value: Array.isArray(read.value) ? [...read.value] : read.value })
   }
 
-  onFieldRead({ target: { resource, namespace, name }, field, value }: FieldRead): void {
-    this.onObjectRead({ resource, namespace, name, field, value })
+  onFieldRead({ target: { resource, namespace, name, sources }, field, value }: FieldRead): void {
+    this.onObjectRead({ resource, namespace, name, field, value, sources })
   }
 
   onOtherRead(id: string, describe: () => string): void {

@@ -1,6 +1,6 @@
 /** The settle period follows the test script. It waits for faults to end and for the cluster to stabilize. */
 
-import { WaitTimeoutError } from '#cluster/checked-waits'
+import { rejectUnrunWorkloads, WaitTimeoutError } from '#cluster/checked-waits'
 import type { Cluster } from '#cluster/cluster'
 import { awaitReadiness } from '#cluster/readiness'
 import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waiting'
@@ -82,6 +82,7 @@ export function awaitSettled(cluster: Cluster, options: WaitOptions): void {
     throw new WaitTimeoutError(`the cluster did not settle within ${within}`, cluster, {
       details: problems,
       object: unready,
-      isStale,
+      isInconclusive: isStale,
     })
+  rejectUnrunWorkloads(cluster)
 }

@@ -4,6 +4,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { describeMissingObjects } from '#cluster/install'
 import { readApplication } from '#cluster/read-manifests'
+import { attachManifestSource } from '#manifests/source-position'
 
 const empty = createCluster({ nodes: 1 })
 const object = (apiVersion: string, kind: string, fields = '', metadata = 'name: a') =>
@@ -166,6 +167,15 @@ describe('Secrets whose values are not in the input', () => {
     expect(listAssumed(cluster, 'placeholder')).toHaveLength(1)
   })
 
+  test('make their ExternalSecret Ready, unless it names none', () => {
+    const cluster = empty.fork()
+    const wait = () => cluster.kubectl.attempt('wait externalsecret/a --for=condition=Ready --timeout=1s').exitCode
+    cluster.apply(external('target: { creationPolicy: None }'))
+    expect(wait()).toBe(1)
+    cluster.apply(external('data: [{ secretKey: x }]'))
+    expect(wait()).toBe(0)
+  })
+
   test('gain the keys of a later version', () => {
     const cluster = empty.fork()
     cluster.apply(external('data: [{ secretKey: x }]'))
@@ -199,4 +209,44 @@ describe('an object that is defined twice', () => {
     'is allowed where the definitions do not conflict: %s',
     (text) => expect(read(text)).toHaveLength(2),
   )
+})
+
+describe('a custom resource beside a ready pod', () => {
+  const rollout = (spec: string) => object('argoproj.io/v1alpha1', 'Rollout', `spec: { ${spec} }`)
+  const template = 'template: { spec: { containers: [{ name: app, image: nginx }] } }'
+  const start = (spec: string) => {
+    const cluster = empty.fork()
+    cluster.apply(pod() + rollout(spec))
+    return cluster
+  }
+
+  test.each([template, 'workloadRef: { kind: Deployment, name: a }'])('makes readiness unknown with %s', (spec) => {
+    const message = expect.stringContaining('no controller runs Rollout/default/a')
+    expect(() => start(spec).waitForReady()).toThrow(expect.objectContaining({ message, isInconclusive: true }))
+  })
+
+  test.each(['template: { data: {} }', `replicas: 0, ${template}`])('is not waited for with %s', (spec) => {
+    expect(() => start(spec).waitForReady()).not.toThrow()
+  })
+
+  test('is left to whatever has written its status', () => {
+    const cluster = start(template)
+    cluster.kubectl(
+      `patch rollouts.argoproj.io/a --subresource=status --type=merge -p '{"status":{"phase":"Healthy"}}'`,
+    )
+    expect(() => cluster.waitForReady()).not.toThrow()
+  })
+})
+
+test('a chart that is applied over an earlier rendering is not a Helm upgrade', () => {
+  const cluster = empty.fork()
+  const source = { file: 'chart/templates/a.yaml', line: 1, column: 1, renderedBy: 'helm', chart: 'chart' }
+  const chart = read(object('v1', 'ConfigMap')).map((each) => attachManifestSource({ ...each, source }))
+  cluster.apply(chart)
+  cluster.apply(object('v1', 'ConfigMap'))
+  expect(listAssumed(cluster, 'chart-upgrade')).toEqual([])
+  cluster.apply(chart)
+  expect(listAssumed(cluster, 'chart-upgrade')).toEqual(['ConfigMap/default/a'])
+  expect(listAssumed(cluster.rewind(cluster.now), 'chart-upgrade')).toHaveLength(1)
+  expect(checkManifests(chart, { cluster: { nodes: 1 }, experiments: ['reapply'] }).assumptions).toEqual([])
 })

@@ -1,0 +1,140 @@
+/** The view of a Helm release, from the labels of Helm's Secrets and the annotations of the release's objects. */
+import { findResourceByKind } from '#api/schema/schema'
+import { type ApiObject, type Pod, toNamespacedKey } from '#protocol/objects'
+import { withoutReportingReads } from '#runtime/reads'
+import { createCheckedView, type ViewSource } from './checked-view.ts'
+import type { ObjectReader } from './object-reader.ts'
+import { findRemovedObject } from './objects.ts'
+import { RELEASE_RESOURCE, reportFieldRead } from './reads.ts'
+import { listUnrunWorkloads } from './unrun-workloads.ts'
+import { listRemovedWorkloads } from './workload-coverage.ts'
+import { assessWorkloadReadiness, getController, WORKLOAD_RESOURCES } from './workloads.ts'
+
+export const RELEASE_NAME_ANNOTATION = 'meta.helm.sh/release-name'
+const RELEASE_NAMESPACE_ANNOTATION = 'meta.helm.sh/release-namespace'
+
+/**
+ * A summary of a Helm release. Like the other views, it does not update: reading a field whose value has changed since
+ * the view was made throws a `UsageError`.
+ */
+export interface ReleaseView {
+  /** The status of the latest revision, as in `helm status`. Undefined if the release does not exist. */
+  readonly status:
+    | 'deployed'
+    | 'failed'
+    | 'pending-install'
+    | 'pending-upgrade'
+    | 'pending-rollback'
+    | 'superseded'
+    | 'uninstalling'
+    | 'uninstalled'
+    | 'unknown'
+    | undefined
+  /** The number of the latest revision, or 0 if the release does not exist. A rollback adds a revision. */
+  readonly revision: number
+  /**
+   * Whether the latest revision is deployed, and each workload that the release has in the cluster is ready, as for
+   * `Cluster.waitForReady`. Hooks do not count.
+   */
+  readonly ready: boolean
+  /** The pods of its workloads, including terminating ones, and without those of hooks. */
+  readonly pods: readonly Pod[]
+}
+
+export const toReleaseSecretName = (release: string, revision: number): string =>
+  `sh.helm.release.v1.${release}.v${revision}`
+
+/** Converts the ID of a release's Secret to `namespace/release`. Returns undefined for any other object. */
+export function findReleaseOfSecretId(id: string): string | undefined {
+  const [, namespace, name] = /^Secret\/([^/]+)\/sh\.helm\.release\.v1\.(.+)\.v\d+$/.exec(id) ?? []
+  return name && toNamespacedKey(namespace, name)
+}
+
+const getRevision = (secret: ApiObject | undefined): number => Number(secret?.metadata.labels?.['version'] ?? 0)
+
+function findLatestSecret(reader: ObjectReader, name: string, namespace: string): ApiObject | undefined {
+  return reader
+    .list('secrets', namespace)
+    .filter(({ metadata: { labels } }) => labels?.['owner'] === 'helm' && labels['name'] === name)
+    .sort((a, b) => getRevision(a) - getRevision(b))
+    .at(-1)
+}
+
+/** Returns the controller of an object, even if it has just been deleted. */
+function findController(reader: ObjectReader, object: ApiObject): ApiObject | undefined {
+  const owner = getController(object)
+  const resource = owner && findResourceByKind(reader.profile, owner.apiVersion, owner.kind)
+  if (owner === undefined || resource === undefined || !resource.namespaced) return undefined
+  const { namespace } = object.metadata
+  return (
+    reader.find(resource, owner.name, namespace) ??
+    findRemovedObject(reader.store, resource, toNamespacedKey(namespace, owner.name))
+  )
+}
+
+/** Whether Helm has marked the object, or one of its controllers, as a part of the release. */
+function isInRelease(reader: ObjectReader, object: ApiObject, name: string, namespace: string): boolean {
+  // Owner references can form a cycle.
+  const visited = new Set<string | undefined>()
+  let current: ApiObject | undefined = object
+  while (current !== undefined && !visited.has(current.metadata.uid)) {
+    const { annotations = {}, uid } = current.metadata
+    if (annotations[RELEASE_NAME_ANNOTATION] === name && annotations[RELEASE_NAMESPACE_ANNOTATION] === namespace)
+      return true
+    visited.add(uid)
+    current = findController(reader, current)
+  }
+  return false
+}
+
+/** The objects behind the fields of each result of `readRelease`. */
+const sourcesByView = new WeakMap<ReleaseView, { readonly secrets: ApiObject[]; readonly unready: ApiObject[] }>()
+
+function readRelease(source: ViewSource, name: string, namespace: string): ReleaseView {
+  const { reader, system, options, queries } = source
+  const secret = findLatestSecret(reader, name, namespace)
+  const isMember = (object: ApiObject): boolean => isInRelease(reader, object, name, namespace)
+  // A chart may put objects into any namespace, but a test on a real cluster can read only its own.
+  const scope = reader.mirror === undefined ? undefined : namespace
+  const get = <T extends ApiObject>(resource: string) => reader.list(resource, scope) as T[]
+  const stored = WORKLOAD_RESOURCES.flatMap((resource) => get(resource)).filter(isMember)
+  const removed = listRemovedWorkloads({ system, get }, stored).filter(isMember)
+  const workloads = assessWorkloadReadiness([...stored, ...removed], options.epochMs + reader.nowMs).filter(
+    ({ topLevel }) => topLevel,
+  )
+  const unready = [
+    ...workloads.filter(({ problem }) => problem !== undefined).map(({ object }) => object),
+    ...listUnrunWorkloads(source).filter(isMember),
+  ]
+  // These queries tell the test which statuses it depends on, and whether the release exists. Reports show the fields.
+  withoutReportingReads(() => {
+    for (const { object } of workloads.filter((each) => stored.includes(each.object)))
+      queries.find(object.kind, object.metadata.name, object.metadata.namespace ?? namespace)
+    queries.find('secrets', secret?.metadata.name ?? toReleaseSecretName(name, 1), namespace)
+  })
+  const status = secret?.metadata.labels?.['status'] as ReleaseView['status']
+  const view = {
+    status,
+    revision: getRevision(secret),
+    ready: status === 'deployed' && unready.length === 0,
+    pods: stored.filter((object): object is Pod => object.kind === 'Pod'),
+  }
+  sourcesByView.set(view, { secrets: secret === undefined ? [] : [secret], unready })
+  return view
+}
+
+export function createReleaseView(source: ViewSource, name: string, namespace: string): ReleaseView {
+  return createCheckedView(source, {
+    formatQuery: () => `cluster.release('${name}'${namespace === 'default' ? '' : `, '${namespace}'`})`,
+    read: (tested) => readRelease(tested, name, namespace),
+    report(system, view, field, value) {
+      const { secrets = [], unready = [] } = sourcesByView.get(view) ?? {}
+      const sources = field === 'ready' ? [...unready, ...secrets] : secrets
+      const target = { resource: RELEASE_RESOURCE, namespace, name, isKnown: view.status !== undefined, sources }
+      // A release whose workloads are all ready may still have failed, which only its status shows.
+      if (field === 'ready' && view.status !== 'deployed')
+        reportFieldRead(system, { target, field: 'status', value: view.status })
+      return reportFieldRead(system, { target, field, value })
+    },
+  })
+}

@@ -1,0 +1,45 @@
+/** Finds the custom resources that ask for pods, such as Argo's Rollout, and that no controller has acted on. */
+import type { ApiObject, core } from '#protocol/objects'
+import type { ResolvedClusterOptions } from '../options/options.ts'
+import { hasControllerForCrd } from './assumptions.ts'
+import type { ObjectReader } from './object-reader.ts'
+import { WORKLOAD_RESOURCES } from './workloads.ts'
+
+/** Nothing has validated these fields. */
+interface CustomWorkload extends ApiObject {
+  readonly spec?: {
+    readonly replicas?: unknown
+    readonly template?: core.PodTemplateSpec
+    readonly workloadRef?: unknown
+  }
+  readonly status?: object
+}
+
+/** Whether a custom resource has a pod template or refers to one, wants pods, and has no status. */
+export function isAwaitingPods(object: ApiObject): boolean {
+  const { spec, status } = object as CustomWorkload
+  const hasTemplate = Array.isArray(spec?.template?.spec?.containers) || Boolean(spec?.workloadRef)
+  return hasTemplate && spec?.replicas !== 0 && Object.keys(status ?? {}).length === 0
+}
+
+export function listUnrunWorkloads(cluster: {
+  readonly reader: ObjectReader
+  readonly options: ResolvedClusterOptions
+}): ApiObject[] {
+  const { reader, options } = cluster
+  // A real cluster has its own controllers.
+  if (reader.mirror !== undefined) return []
+  const waiting = reader.profile.resources
+    .filter(
+      ({ custom, name }) => custom && !hasControllerForCrd(options.controllers, `CustomResourceDefinition/${name}`),
+    )
+    .flatMap((resource) => reader.list(resource))
+    .filter(isAwaitingPods)
+  if (waiting.length === 0) return []
+  // An operator that runs as a program or outside the simulation shows itself only through what it writes.
+  const references = WORKLOAD_RESOURCES.flatMap((resource) => reader.list(resource)).flatMap(
+    ({ metadata }) => metadata.ownerReferences ?? [],
+  )
+  const owners = new Set<string | undefined>(references.map(({ uid }) => uid))
+  return [...new Set(waiting)].filter(({ metadata }) => !owners.has(metadata.uid))
+}
