@@ -15,8 +15,10 @@ export interface HelmCommand {
   readonly flags: readonly string[]
   /** The operands before the chart. */
   readonly operands: readonly string[]
-  /** The path of the chart, if the verb renders one. */
+  /** The path of the chart, if the verb takes one. */
   readonly chart: string | undefined
+  /** Whether the verb executes templates, whose output may be random. */
+  readonly isRendering: boolean
   /** The files that `--values` and `--set-file` name. They need not exist. */
   readonly files: readonly string[]
 }
@@ -111,6 +113,11 @@ const READING: VerbSyntax = {
   shorthands: { n: 'namespace', o: 'output', a: 'all' },
 }
 const SHOWING: VerbSyntax = { switches: [], valueFlags: ['namespace', 'jsonpath'], shorthands: { n: 'namespace' } }
+const VERSION: VerbSyntax = {
+  switches: ['short'],
+  valueFlags: ['namespace', 'template'],
+  shorthands: { n: 'namespace' },
+}
 const VERBS: Readonly<Record<string, VerbSyntax>> = {
   install: RENDERING,
   upgrade: RENDERING,
@@ -123,7 +130,7 @@ const VERBS: Readonly<Record<string, VerbSyntax>> = {
   get: READING,
   show: SHOWING,
   inspect: SHOWING,
-  version: { ...READING, switches: ['short'] },
+  version: VERSION,
 }
 
 /** One letter is a drive on Windows. */
@@ -132,17 +139,22 @@ const URL_SCHEME = /^\s*[a-z][a-z\d+.-]+:/i
 const FILE_ASSIGNMENT = /(?:\\.|[^\\=,])+=([^\\,{]+)(?:,|$)/gsy
 
 /** @throws {UsageError} When an argument could make Helm use the network, another cluster or another store. */
-export function parseHelmCommand([verb = '', ...args]: readonly string[]): HelmCommand {
+export function parseHelmCommand(argv: readonly string[]): HelmCommand {
+  // Of the flags that may precede the verb, only the namespace is allowed.
+  const position = argv.findIndex((arg, i) => !arg.startsWith('-') && !/^(-n|--namespace)$/.test(argv[i - 1] ?? ''))
+  const verb = argv[position] ?? ''
   const syntax = getOwnProperty(VERBS, verb)
   if (syntax === undefined) throw new UsageError(`helm ${verb} is refused: the real Helm only plans and reads here`)
+  const args = argv.filter((_, i) => i !== position)
   if (args.some((arg) => arg.includes('\0')))
     throw new UsageError(`helm ${verb}: an argument contains a null character`)
   const { flags, operands } = parseArguments(verb, syntax, args)
-  if (syntax !== RENDERING && syntax !== SHOWING) return { verb, flags, operands, chart: undefined, files: [] }
-  if ((verb === 'install' || verb === 'upgrade') && !flags.includes('--dry-run=server'))
+  const isRendering = syntax === RENDERING
+  if (isRendering && verb !== 'template' && !flags.includes('--dry-run=server'))
     throw new UsageError(`helm ${verb} is refused without --dry-run=server: the real Helm only plans and reads here`)
-  const chart = requireLocalChart(operands.at(-1) ?? '')
-  return { verb, flags, operands: operands.slice(0, -1), chart, files: flags.flatMap(listLocalFiles) }
+  let chart: string | undefined
+  if (isRendering || syntax === SHOWING) chart = requireLocalChart(operands.pop() ?? '')
+  return { verb, flags, operands, chart, isRendering, files: flags.flatMap(listLocalFiles) }
 }
 
 function parseArguments(verb: string, syntax: VerbSyntax, args: readonly string[]) {
@@ -155,14 +167,19 @@ function parseArguments(verb: string, syntax: VerbSyntax, args: readonly string[
       operands.push(arg)
       continue
     }
-    const [, spelling = arg, attached] = /^(--[^=]+|-.)(?:=|(?=.)|$)((?<==).*|.+)?$/s.exec(arg) ?? []
+    const spelling = /^--[^=]+|^-./.exec(arg)?.[0] ?? arg
+    const suffix = arg.slice(spelling.length)
     const name = getOwnProperty(syntax.shorthands, spelling.slice(1)) ?? spelling.slice(2)
     const takesValue = syntax.valueFlags.includes(name)
     if (!takesValue && !syntax.switches.includes(name))
       throw new UsageError(
         `helm ${verb} ${spelling} is refused: Helm may use only local files and the simulated cluster. Remove the flag.`,
       )
-    const value = takesValue ? (attached ?? rest.shift()) : attached
+    let value: string | undefined
+    if (suffix.startsWith('=')) value = suffix.slice(1)
+    else if (takesValue) value = suffix || rest.shift()
+    // In `-aq`, the letters after a switch are further flags.
+    else if (suffix !== '') rest.unshift(`-${suffix}`)
     if (takesValue && value === undefined) throw new UsageError(`helm ${verb} ${spelling} needs a value`)
     flags.push(value === undefined ? `--${name}` : `--${name}=${value}`)
   }

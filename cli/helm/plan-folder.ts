@@ -26,12 +26,10 @@ export function sharePlansWithThreads(): void {
 
 /** Returns the folder's path, and creates it if necessary. */
 export function openPlanFolder(): string {
-  let folder = findFolder()
-  if (folder === undefined) {
-    folder = nameFolder()
-    // Test runners end their workers without running exit handlers.
-    removeOnExit(folder)
-  }
+  const known = findFolder()
+  const folder = known ?? nameFolder()
   mkdirSync(folder, { recursive: true, mode: 0o700 })
+  // Test runners end their workers without running exit handlers.
+  if (known === undefined) removeOnExit(folder)
   return folder
 }

@@ -4,7 +4,6 @@ import { readFileSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { type HelmCluster, type HelmOutput, setHelmProgram } from '#cluster/helm/program'
-import { createRefusal } from '#cluster/real/support'
 import { withoutReportingReads } from '#runtime/reads'
 import { hasExternalSchemaReference } from '../input/chart-schemas.ts'
 import { type FolderListing, isFile, listFolder, reportSkipped } from '../input/confine.ts'
@@ -13,6 +12,7 @@ import { reportReleaseCapabilities } from '../input/helm-capabilities.ts'
 import { noteInputFiles } from '../input/input-files.ts'
 import { type Fingerprint, fingerprintResponse, matchesAnswer, toAnswer } from './answers.ts'
 import { type HelmCommand, parseHelmCommand } from './command.ts'
+import { readIgnoreRules } from './ignore.ts'
 import { findOrCreatePlan, listRecordedPlans, type Plan, toPlanOperation } from './plan-store.ts'
 import { getHelmVersion, runHelm } from './process.ts'
 import type { ViewRequest } from './protocol.ts'
@@ -29,13 +29,12 @@ export function enableHelm(): void {
 }
 
 function read(cluster: HelmCluster, args: readonly string[]): HelmOutput {
-  if (cluster.real !== undefined) throw createRefusal('helm')
   const { system } = cluster
   const command = parseHelmCommand(args)
   const listing = listInputFiles(command)
-  const isRendering = command.chart !== undefined
-  if (command.chart !== undefined && command.verb !== 'template')
-    reportReleaseCapabilities(command.chart, listing.files, cluster.reader.profile)
+  const { verb, chart, isRendering } = command
+  if (chart !== undefined && (verb === 'install' || verb === 'upgrade'))
+    reportReleaseCapabilities(chart, listing.files, cluster.reader.profile)
   // Only a recording can count the uses, and a run without one is never repeated.
   if (!system.hasRecording) return execute(command, listing, (request) => answerViewRequest(cluster, request))
 
@@ -54,7 +53,8 @@ function read(cluster: HelmCluster, args: readonly string[]): HelmOutput {
   const plan = findOrCreatePlan(key, matches, () => {
     const requests = new Map<string, ViewRequest>()
     const output = execute(command, listing, (request) => {
-      requests.set(toRequestId(request), request)
+      // The OpenAPI documents are large, and tell Helm that the server validates fields. No template sees them.
+      if (!request.path.startsWith('/openapi/')) requests.set(toRequestId(request), request)
       return answerViewRequest(cluster, request)
     })
     const answers = [...requests.values()].map((request) => toAnswer(request, getFingerprint(request), output))
@@ -70,7 +70,7 @@ const toRequestId = ({ path, accept }: ViewRequest): string => `${path} ${accept
 /** Notes all files of a command as inputs, and returns those of its chart. */
 function listInputFiles({ chart, files }: HelmCommand): FolderListing {
   if (chart === undefined) return { files: [], unsafe: [] }
-  const listing = listFolder(chart, chart)
+  const listing = listFolder(chart, chart, readIgnoreRules(chart))
   noteInputFiles(chart, join(chart, 'templates'), ...listing.files, ...files)
   return listing
 }
@@ -89,23 +89,15 @@ function digestCommand({ verb, flags, operands, chart = '', files }: HelmCommand
 }
 
 function execute(command: HelmCommand, listing: FolderListing, answer: Parameters<typeof runHelm>[1]): HelmOutput {
-  const { verb, operands, chart } = command
-  // Helm looks for the subcommand of `get` only before `--`. No operand starts with a dash.
-  if (chart === undefined) return runHelm([verb, ...operands, ...command.flags], answer)
-  if (verb === 'show' || verb === 'inspect')
-    return withSafeChart(chart, listing, (location) =>
-      runHelm([verb, ...operands, ...command.flags, resolve(location)], answer),
-    )
-  // Helm would load the OpenAPI documents only to learn that the server validates fields itself.
-  const flags = [...command.flags, '--disable-openapi-validation']
-  const schema = listing.files.find(hasExternalSchemaReference)
+  const { verb, operands, flags, chart } = command
+  const args = [verb, ...operands, ...flags]
+  if (chart === undefined) return runHelm(args, answer)
+  const schema = command.isRendering ? listing.files.find(hasExternalSchemaReference) : undefined
   if (schema !== undefined) {
     reportSkipped(schema, 'values are not validated, because a schema refers to another document')
-    flags.push('--skip-schema-validation')
+    args.push('--skip-schema-validation')
   }
-  const output = withSafeChart(chart, listing, (location) =>
-    runHelm([verb, ...flags, '--', ...operands, resolve(location)], answer),
-  )
+  const output = withSafeChart(chart, listing, (location) => runHelm([...args, resolve(location)], answer))
   return { ...output, stdout: removeDeploymentTimes(output.stdout) }
 }
 

@@ -46,7 +46,7 @@ export interface FolderListing {
 const MAX_VISITS_PER_FOLDER = 20
 
 /** Lists a folder as a tool that follows every link would see it. */
-export function listFolder(folder: string, root: string): FolderListing {
+export function listFolder(folder: string, root: string, isIgnored?: (path: string) => boolean): FolderListing {
   const listing: FolderListing = { files: [], unsafe: [] }
   const visits = new Map<string, number>()
   const visit = (path: string, ancestors: readonly string[]): unknown => {
@@ -58,7 +58,8 @@ export function listFolder(folder: string, root: string): FolderListing {
     visits.set(real, count)
     if (ancestors.some((ancestor) => isInside(real, ancestor)) || count > MAX_VISITS_PER_FOLDER)
       return listing.unsafe.push({ path, reason: 'a circular link' })
-    return readdirSync(path).map((name) => visit(join(path, name), [...ancestors, real]))
+    const entries = readdirSync(path).map((name) => join(path, name))
+    return entries.filter((entry) => !isIgnored?.(entry)).map((entry) => visit(entry, [...ancestors, real]))
   }
   visit(folder, [])
   return listing

@@ -12,7 +12,6 @@ export interface HelmCluster {
   readonly system: ActorSystem
   readonly options: ResolvedClusterOptions
   readonly reader: ObjectReader
-  readonly real: object | undefined
 }
 
 /** How a call of Helm has ended. */
