@@ -17,7 +17,7 @@ function nameFolder(): string {
   return folder
 }
 
-/** Makes the threads that start from now on share the plans of this one. Nothing is created until there is a plan. */
+/** Makes the threads that start from now on share the plans of this one. Nothing is created until Helm runs. */
 export function sharePlansWithThreads(): void {
   if (findFolder() !== undefined) return
   const folder = nameFolder()

@@ -8,6 +8,7 @@ import type { HttpResponse } from '#control-plane/kube-apiserver/http'
 import { UsageError } from '#runtime/options/usage-error'
 import { BlockingWorker } from '../blocking-worker.ts'
 import { OFFLINE_ENVIRONMENT, toRelativePaths, withTemporaryFolder } from '../input/run-tool.ts'
+import { openPlanFolder } from './plan-folder.ts'
 import { HELM_TIMEOUT_MS, type HelmThreadCommand, type HelmThreadEvent, type ViewRequest } from './protocol.ts'
 
 /** The thread kills Helm at the timeout, and reports that within this time. */
@@ -23,6 +24,9 @@ interface HelmVersion {
 
 const versionsByPath = new Map<string | undefined, HelmVersion>()
 let thread: BlockingWorker<HelmThreadCommand, HelmThreadEvent> | undefined
+
+/** A thread whose job is cancelled runs no `finally`, but the folder of the plans is still removed. */
+const withHelmFolder = <T>(use: (folder: string) => T): T => withTemporaryFolder(use, openPlanFolder())
 
 /** @param folder An empty folder, which takes the place of the user's plugins, repositories and registries. */
 function createEnvironment(folder: string): NodeJS.ProcessEnv {
@@ -50,7 +54,7 @@ export function getHelmVersion(): HelmVersion {
 }
 
 function readHelmVersion(): HelmVersion {
-  const { error, stdout } = withTemporaryFolder((folder) =>
+  const { error, stdout } = withHelmFolder((folder) =>
     spawnSync('helm', ['version', '--short'], {
       env: createEnvironment(folder),
       encoding: 'utf8',
@@ -78,7 +82,7 @@ function readHelmVersion(): HelmVersion {
 export function runHelm(args: readonly string[], answer: (request: ViewRequest) => HttpResponse): HelmOutput {
   thread ??= new BlockingWorker('cli/helm/thread')
   const current = thread
-  return withTemporaryFolder((folder) => {
+  return withHelmFolder((folder) => {
     const env = createEnvironment(folder)
     current.send({ type: 'run', args, env, kubeconfig: env['KUBECONFIG'] as string })
     try {

@@ -13,6 +13,7 @@ import { noteInputFiles } from '../input/input-files.ts'
 import { type Fingerprint, fingerprintResponse, matchesAnswer, toAnswer } from './answers.ts'
 import { type HelmCommand, parseHelmCommand } from './command.ts'
 import { readIgnoreRules } from './ignore.ts'
+import { openPlanFolder } from './plan-folder.ts'
 import { findOrCreatePlan, listRecordedPlans, type Plan, toPlanOperation } from './plan-store.ts'
 import { getHelmVersion, runHelm } from './process.ts'
 import type { ViewRequest } from './protocol.ts'
@@ -97,7 +98,8 @@ function execute(command: HelmCommand, listing: FolderListing, answer: Parameter
     reportSkipped(schema, 'values are not validated, because a schema refers to another document')
     args.push('--skip-schema-validation')
   }
-  const output = withSafeChart(chart, listing, (location) => runHelm([...args, resolve(location)], answer))
+  const run = (location: string) => runHelm([...args, resolve(location)], answer)
+  const output = withSafeChart(chart, listing, run, { parent: openPlanFolder() })
   return { ...output, stdout: removeDeploymentTimes(output.stdout) }
 }
 

@@ -97,7 +97,7 @@ export function withSafeChart<T>(
   chart: string,
   { files, unsafe }: FolderListing,
   run: (location: string) => T,
-  { quiet = false } = {},
+  { quiet = false, parent }: { readonly quiet?: boolean; readonly parent?: string } = {},
 ): T {
   if (unsafe.length === 0) return run(chart)
   for (const { path, reason } of unsafe) if (!quiet && basename(path) !== '.git') reportSkipped(path, reason)
@@ -105,7 +105,7 @@ export function withSafeChart<T>(
     // On Node.js 24, the option `dereference` does not copy the file behind a link.
     for (const file of files) cpSync(realpathSync(file), join(copy, relative(chart, file)))
     return run(copy)
-  })
+  }, parent)
 }
 
 /** Returns the values for Helm's `--kube-version` and `--api-versions`. Helm adds its built-in API versions to them. */

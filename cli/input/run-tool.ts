@@ -19,8 +19,8 @@ export class UnavailableSourceError extends InvalidInputError {
   override name = 'UnavailableSourceError'
 }
 
-export function withTemporaryFolder<T>(use: (folder: string) => T): T {
-  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'orrery-input-')))
+export function withTemporaryFolder<T>(use: (folder: string) => T, parent = tmpdir()): T {
+  const folder = realpathSync(mkdtempSync(join(parent, 'orrery-input-')))
   try {
     return use(folder)
   } finally {
