@@ -44,20 +44,23 @@ function describeRevision({ data }: Secret): string {
 
 /** Returns a function that lets the cluster settle, and describes it and what has happened since the last call. */
 function observe(cluster: Cluster) {
-  const order: string[] = []
+  // A served cluster reports the changes of each resource in batches, so only their revisions give the order.
+  const changes: { readonly revision: number; readonly text: string }[] = []
   for (const resource of ['configmaps', 'jobs', 'deployments'])
     cluster.watch$(resource, 'default').subscribe(({ type, object: { metadata } }) => {
       const isOrdered = metadata.name.startsWith('hook-') || resource === 'deployments'
-      if (isOrdered && type !== 'MODIFIED') order.push(`${type} ${metadata.name}`)
+      if (!isOrdered || type === 'MODIFIED') return
+      changes.push({ revision: Number(metadata.resourceVersion), text: `${type} ${metadata.name}` })
     })
   return (hasSucceeded: boolean) => {
     cluster.run(SETTLE_TIME)
     const resources = ['configmaps', 'services', 'deployments', 'jobs']
     if (cluster.exists('crd', 'widgets.example.com')) resources.push('widgets')
     const objects = resources.flatMap((resource) => cluster.get(resource, 'default'))
+    const ordered = changes.splice(0).sort((a, b) => a.revision - b.revision)
     return {
       hasSucceeded,
-      order: order.splice(0),
+      order: ordered.map(({ text }) => text),
       history: cluster.get('secrets', 'default').map(describeRevision),
       objects: objects.filter(({ metadata }) => !metadata.name.startsWith('kube')).map(describeObject),
     }

@@ -410,6 +410,8 @@ function listConcurrentWrites({ observer, write, start }: Occurrence): readonly 
   if (previous === undefined || next === undefined || !hasSucceeded(next)) return []
   // If the kubectl command is already running, it will send this write itself.
   if ((observer.commandStartsMs.get(next.client) ?? Infinity) <= write.atMs) return []
+  // A write of Helm cannot come before the hooks and other writes of its command.
+  if (next.request.helmCommand !== undefined) return []
   const { verb, resource, subresource, namespace, apiVersion, patchType, body, options } = next.request
   const name = getObjectName(next.request)
   if (!name || hasVersionPrecondition(next.request)) return []
