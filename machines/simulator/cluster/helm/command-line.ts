@@ -105,8 +105,18 @@ export function splitHelmLine(line: CommandLine): readonly string[] {
   return words[0] === 'helm' ? words.slice(1) : words
 }
 
-export const hasNamespaceFlag = (argv: readonly string[]): boolean =>
-  argv.some((arg) => /^(?:-n|--namespace\b)/.test(arg))
+/** Returns the arguments for the real Helm of a command that only reads: its verb first, and with a namespace. */
+export function toReadArguments(argv: readonly string[], defaultNamespace: string): string[] {
+  const { word, args } = findVerb(argv)
+  const hasNamespace = args.some((arg) => /^(?:-n|--namespace\b)/.test(arg))
+  return hasNamespace ? [word, ...args] : [word, ...args, '--namespace', defaultNamespace]
+}
+
+/** Flags may stand before the verb. */
+function findVerb(argv: readonly string[]): { readonly word: string; readonly args: readonly string[] } {
+  const position = argv.findIndex((arg, i) => !arg.startsWith('-') && !findFlag(argv[i - 1] ?? '')?.takesValue)
+  return { word: argv[position] ?? '', args: argv.filter((_, i) => i !== position) }
+}
 
 /**
  * @param defaultNamespace The namespace without `--namespace`.
@@ -118,13 +128,11 @@ export function parseHelmCommand(
   major: 3 | 4,
   defaultNamespace: string,
 ): HelmCommand | undefined {
-  const position = argv.findIndex((arg, i) => !arg.startsWith('-') && !findFlag(argv[i - 1] ?? '')?.takesValue)
-  const word = argv[position] ?? ''
+  const { word, args } = findVerb(argv)
   const name = getOwnProperty(VERB_ALIASES, word) ?? word
   if (READING_VERBS.includes(name)) return undefined
   const verb = ACTING_VERBS.find((each) => each === name)
   if (verb === undefined) throw new CommandLineError(describeUnknownVerb(name))
-  const args = argv.filter((_, i) => i !== position)
   const { operands, values, ...passed } = parseFlags(verb, args, major)
   requireOperands(verb, operands)
   const isSet = (flag: string): boolean => parseSwitch(flag, values.get(flag) ?? 'false')

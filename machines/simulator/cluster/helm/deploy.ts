@@ -1,6 +1,7 @@
 /** `helm install`, `upgrade` and `rollback` (Helm's pkg/action). Each adds a revision. */
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { isAlreadyExists } from '#client/errors'
+import { RELEASE_NAME_ANNOTATION } from '#cluster-core/queries/release-view'
 import type { ManifestObject } from '#protocol/kubectl'
 import { awaitUsable, findLive, listRemovedManifests } from '../install.ts'
 import { catchReleaseError, ReleaseError, runAll } from './client.ts'
@@ -158,7 +159,7 @@ function listOwnedObjects(session: HelmSession, release: Release): ManifestObjec
     const labels = { ...object.metadata.labels, 'app.kubernetes.io/managed-by': 'Helm' }
     const annotations = {
       ...object.metadata.annotations,
-      'meta.helm.sh/release-name': release.name,
+      [RELEASE_NAME_ANNOTATION]: release.name,
       'meta.helm.sh/release-namespace': release.namespace,
     }
     return { resource, object: { ...object, metadata: { ...object.metadata, labels, annotations } } }

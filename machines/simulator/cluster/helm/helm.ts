@@ -7,7 +7,7 @@ import { rejectUnmodelled } from '../checked-waits.ts'
 import type { CommandLine } from '../kubectl-line.ts'
 import { KubectlError, type KubectlResult, toResult } from '../kubectl-result.ts'
 import { catchReleaseError, ReleaseError } from './client.ts'
-import { hasNamespaceFlag, parseHelmCommand, redactHelmLine, splitHelmLine } from './command-line.ts'
+import { parseHelmCommand, redactHelmLine, splitHelmLine, toReadArguments } from './command-line.ts'
 import { install, rollback, upgrade } from './deploy.ts'
 import { formatStatus, listTests } from './format-status.ts'
 import { getHelmProgram } from './program.ts'
@@ -67,7 +67,7 @@ function execute(cluster: HelmTarget, line: CommandLine): Execution {
   const namespace = cluster.kubectl.runner.namespace ?? 'default'
   const command = parseHelmCommand(argv, program.getMajorVersion(), namespace)
   if (command === undefined) {
-    const output = program.read(cluster, hasNamespaceFlag(argv) ? argv : [...argv, '--namespace', namespace])
+    const output = program.read(cluster, toReadArguments(argv, namespace))
     const failures = [{ reason: 'CommandFailed', message: output.stderr.trimEnd() }]
     return { title, secrets, result: toResult({ ...output, warnings: [], failures }) }
   }

@@ -1,5 +1,6 @@
 /** Keeps the revisions of a release in Secrets that the real Helm can read (Helm's pkg/storage). */
 import { decodeBase64, encodeBase64 } from '#base/encoding/base64'
+import { toReleaseSecretName } from '#cluster-core/queries/release-view'
 import type { ApiObject, Secret } from '#protocol/objects'
 import { catchReleaseError, type HelmClient } from './client.ts'
 import type { HelmProgram } from './program.ts'
@@ -117,7 +118,7 @@ export class ReleaseStorage {
   }
 
   private toTarget({ version }: Pick<Revision, 'version'>) {
-    return { resource: 'secrets', namespace: this.namespace, name: `sh.helm.release.v1.${this.name}.v${version}` }
+    return { resource: 'secrets', namespace: this.namespace, name: toReleaseSecretName(this.name, version) }
   }
 
   private encode(release: Release): ApiObject {
