@@ -4,6 +4,7 @@ import { gunzipSync } from 'node:zlib'
 import { LRUCache } from 'lru-cache'
 import { isRecord } from '#base/collections/records'
 import type { HelmOutput } from '#cluster/helm/program'
+import { RELEASE_SECRET_TYPE } from '#cluster-core/queries/release-view'
 import type { HttpResponse } from '#control-plane/kube-apiserver/http'
 import type { ViewRequest } from './protocol.ts'
 
@@ -27,7 +28,6 @@ const IDENTITY_FIELDS = new Set(['uid', 'resourceVersion', 'managedFields'])
 const TIME_LABELS = new Set(['createdAt', 'modifiedAt'])
 /** The data of ConfigMaps and Secrets and the values of releases, in which nothing is incidental. */
 const USER_FIELDS = new Set(['data', 'config', 'values'])
-const RELEASE_SECRET_TYPE = 'helm.sh/release.v1'
 
 /** Every upgrade reads all revisions again, and a large one takes tens of milliseconds to unpack. */
 const releaseDigests = new LRUCache<string, string, string>({

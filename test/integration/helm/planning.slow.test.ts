@@ -16,6 +16,7 @@ import { getHelmProgram } from '#cluster/helm/program'
 import { withReadListener } from '#runtime/reads'
 import { createSymbolicLink, skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { createTempDirectory } from '#test/unit/cli/helpers'
+import { normalizeClusterState } from '#testing/search/normalized-state'
 
 enableHelm()
 const directory = createTempDirectory()
@@ -199,6 +200,18 @@ describe('with the real Helm', () => {
       expect(clusters.map((cluster) => planValue(cluster, chart))).toEqual(expected)
     },
   )
+
+  test('runs that release at different times end with equal objects', () => {
+    const chart = writeChart(RANDOM)
+    const [early, late] = [0, 5_000].map((delay) => {
+      const cluster = booted.fork()
+      cluster.run(delay)
+      for (const verb of ['install', 'upgrade']) cluster.helm([verb, 'app', chart])
+      return normalizeClusterState(cluster, [], ['ConfigMap', 'Secret'])
+    })
+    expect(early?.join()).toContain('sh.helm.release.v1.app.v2')
+    expect(late).toEqual(early)
+  })
 
   test('the times of a stored release matter to its history, but not to an upgrade', () => {
     const chart = writeChart(RANDOM)

@@ -10,6 +10,7 @@ import { listUnrunWorkloads } from './unrun-workloads.ts'
 import { listRemovedWorkloads } from './workload-coverage.ts'
 import { assessWorkloadReadiness, getController, WORKLOAD_RESOURCES } from './workloads.ts'
 
+export const RELEASE_SECRET_TYPE = 'helm.sh/release.v1'
 export const RELEASE_NAME_ANNOTATION = 'meta.helm.sh/release-name'
 const RELEASE_NAMESPACE_ANNOTATION = 'meta.helm.sh/release-namespace'
 

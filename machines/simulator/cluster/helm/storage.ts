@@ -1,6 +1,7 @@
 /** Keeps the revisions of a release in Secrets that the real Helm can read (Helm's pkg/storage). */
+
 import { decodeBase64, encodeBase64 } from '#base/encoding/base64'
-import { toReleaseSecretName } from '#cluster-core/queries/release-view'
+import { RELEASE_SECRET_TYPE, toReleaseSecretName } from '#cluster-core/queries/release-view'
 import type { ApiObject, Secret } from '#protocol/objects'
 import { catchReleaseError, type HelmClient } from './client.ts'
 import type { HelmProgram } from './program.ts'
@@ -127,7 +128,7 @@ export class ReleaseStorage {
     // Helm encodes the archive itself, before the API encodes the Secret's data.
     const data = { release: encodeBase64(encodeBase64(this.program.gzip(JSON.stringify(release)))) }
     const metadata = { name, namespace, labels }
-    return { apiVersion: 'v1', kind: 'Secret', type: 'helm.sh/release.v1', metadata, data } as Secret
+    return { apiVersion: 'v1', kind: 'Secret', type: RELEASE_SECRET_TYPE, metadata, data } as Secret
   }
 
   private decode({ data }: Secret): Release {

@@ -9,6 +9,7 @@ import { isRecord } from '#base/collections/records'
 import type { Cluster } from '#cluster/cluster'
 import { readExternalState } from '#cluster-core/external-systems/state'
 import { findLatestEtcdStore } from '#cluster-core/queries/objects'
+import { RELEASE_SECRET_TYPE } from '#cluster-core/queries/release-view'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
 import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { hasLeaderRecord } from '#protocol/leader-election'
@@ -128,6 +129,8 @@ function markObservedGeneration(object: ApiObject): ApiObject {
 }
 
 function decodeSecret(object: ApiObject): ApiObject {
+  // A Helm release is compressed together with its times. The Secret's labels have its revision and status.
+  if ('type' in object && object.type === RELEASE_SECRET_TYPE) return { ...object, data: {} } as ApiObject
   const entries = listSecretEntries(object).map(([key, value]) => [key, decodeText(value)])
   return entries.length === 0 ? object : ({ ...object, data: Object.fromEntries(entries) } as ApiObject)
 }
