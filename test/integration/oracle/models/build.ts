@@ -1,13 +1,16 @@
 /** Turns a case into the options of `testModel`. The CLI loads this file as a user's module. */
+import { createHash } from 'node:crypto'
 import { type Cluster, createCluster } from 'kube-orrery'
 import { type AnyStateMachine, createMachine } from 'xstate'
 import type { ModelCase, RunLog } from './case.ts'
 import { createRegion, type Region } from './features.ts'
 
+const DIGESTED_RESOURCES = ['pods', 'deployments', 'jobs', 'configmaps', 'endpointslices', 'leases', 'events']
+
 export type GeneratedModel = ReturnType<typeof buildModel>
 
 /** @param options.runs Receives a log for each call of `setup`. */
-export function buildModel(modelCase: ModelCase, { skipIdle = true, runs = [] as RunLog[] } = {}) {
+export function buildModel(modelCase: ModelCase, { skipIdle = true, hasAdvice = true, runs = [] as RunLog[] } = {}) {
   const { name, seed, features, paths, ...waits } = modelCase
   const regions = features.map(createRegion)
   const merge = <K extends keyof Region>(field: K): NonNullable<Region[K]> =>
@@ -35,11 +38,15 @@ export function buildModel(modelCase: ModelCase, { skipIdle = true, runs = [] as
     },
     teardown(cluster: Cluster): void {
       log.endMs = cluster.system.now
+      const objects = DIGESTED_RESOURCES.map((resource) => cluster.reader.list(resource))
+      log.writes = createHash('sha256')
+        .update(JSON.stringify([cluster.revision, objects]))
+        .digest('hex')
     },
     events: Object.fromEntries(events),
     states: merge('states'),
     assertions: merge('assertions'),
     always: merge('always'),
-    warnings: { 'refused-events': 'off' } as const,
+    warnings: { [hasAdvice ? 'refused-events' : '*']: 'off' } as const,
   }
 }

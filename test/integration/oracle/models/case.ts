@@ -22,6 +22,7 @@ export type Feature =
   | { readonly type: 'load'; readonly bug?: 'wrong port' }
   | { readonly type: 'outage'; readonly bug?: 'lasts' }
   | { readonly type: 'job'; readonly bug?: 'early' | 'late' }
+  | { readonly type: 'gate'; readonly delayMs: number }
 
 /** A list of event types. */
 export type Path = readonly string[]
@@ -42,4 +43,6 @@ export interface ModelCase {
 export interface RunLog {
   readonly actions: { readonly type: string; readonly atMs: number }[]
   endMs?: number
+  /** A digest of the objects at the end, whose resource versions and Events reflect every write and its time. */
+  writes?: string
 }

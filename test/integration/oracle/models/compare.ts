@@ -24,9 +24,9 @@ export interface EngineResult {
   readonly paths: readonly PathResult[]
 }
 
-export async function runEngine(modelCase: ModelCase): Promise<EngineResult> {
+export async function runEngine(modelCase: ModelCase, { hasAdvice = true } = {}): Promise<EngineResult> {
   const runs: RunLog[] = []
-  const runner = new ModelRunner(planModelTest(buildModel(modelCase, { runs })))
+  const runner = new ModelRunner(planModelTest(buildModel(modelCase, { hasAdvice, runs })))
   const { verdict } = await runner.judgeModel()
   const paths = runner.plan.paths.map((path, index) => ({
     path: path.slice(1).map(({ event }) => event.type),
@@ -79,6 +79,13 @@ export function expectAgreement(modelCase: ModelCase, { verdict, paths }: Engine
     const shrunk = failure.events.map(({ type }) => type)
     expect(getJudgement(modelCase, shrunk).properties, `${shrunk} of ${label}`).toContain(getProperty(failure))
   }
+}
+
+/** Requires the same verdict and the same writes from a model whose warnings are all off. */
+export async function expectSameWithoutAdvice(modelCase: ModelCase, expected: EngineResult): Promise<void> {
+  const { verdict, paths } = await runEngine(modelCase, { hasAdvice: false })
+  expect(verdict).toEqual({ ...expected.verdict, warnings: [] })
+  expect(paths).toEqual(expected.paths.map((path) => ({ ...path, summary: { ...path.summary, warnings: [] } })))
 }
 
 function expectAgreementOnPath(modelCase: ModelCase, { path, summary, log }: PathResult): void {

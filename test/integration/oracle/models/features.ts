@@ -43,6 +43,8 @@ export function createRegion(feature: Feature): Region {
       return createOutage(feature)
     case 'job':
       return createJob(feature)
+    case 'gate':
+      return createGate(feature)
   }
 }
 
@@ -253,7 +255,7 @@ function createLoad({ bug }: FeatureOf<'load'>): Region {
 function createOutage({ bug }: FeatureOf<'outage'>): Region {
   const fault = { kind: 'fail-probe', pods: 'deployment/cache', probe: 'readiness' } as const
   return {
-    chart: { on: { disturb: { actions: () => undefined } } },
+    chart: { initial: 'calm', states: { calm: { on: { disturb: { actions: () => undefined } } } } },
     setup: (cluster) => deploy(cluster, 'cache'),
     events: { disturb: (cluster) => cluster.faults.inject(bug === 'lasts' ? fault : { ...fault, duration: 20_000 }) },
     states: { outage: { condition: (c) => c.deployment('cache').availableReplicas > 0 } },
@@ -275,6 +277,33 @@ function createJob({ bug }: FeatureOf<'job'>): Region {
       'job.idle': { condition: (c) => !c.exists('jobs', 'task') },
       'job.running': { condition: (c) => c.job('task').active === 1, stableFor: 0 },
       'job.done': { condition: (c) => c.job('task').complete },
+    },
+  }
+}
+
+/** The conditions block. Before its action, that of a state would wait for longer than any limit. */
+function createGate({ delayMs }: FeatureOf<'gate'>): Region {
+  const spec = {
+    terminationGracePeriodSeconds: 1,
+    containers: [{ name: 'main', image: 'gate:1', readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 1 } }],
+  }
+  const succeeds = (...commands: string[]): StateCheck => ({
+    condition: (c) => commands.every((command) => c.kubectl(command) !== undefined),
+  })
+  return {
+    chart: createToggle('shut', 'unlock', 'open', 'lock'),
+    images: [{ image: 'gate:1', readyAfterMs: delayMs }],
+    events: {
+      unlock: (cluster) => cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'gate' }, spec }),
+      lock: (cluster) => cluster.kubectl('delete pod gate --wait=false'),
+    },
+    states: {
+      gate: succeeds('get namespace default'),
+      'gate.shut': succeeds('wait pod/gate --for=delete --timeout=40s'),
+      'gate.open': succeeds(
+        'wait pod/gate --for=create --timeout=40s',
+        'wait pod/gate --for=condition=Ready --timeout=40s',
+      ),
     },
   }
 }

@@ -49,6 +49,9 @@ const THEMES: readonly Arbitrary<Feature>[] = [
   // A condition lapses after its window.
   signals(fixedSignal(0), fixedSignal(0, 5), fixedSignal(1)),
   signals(signal),
+  // A condition blocks for a time within both limits, between them, or beyond both.
+  constant({ type: 'gate', delayMs: 6_000 }),
+  record({ type: constant('gate'), delayMs: pick(20_000, 34_000) }),
 ]
 
 /** Returns the model with this number, which is always the same. */
@@ -64,8 +67,8 @@ export function generateModel(index: number): ModelCase {
   })
   const [drawn] = fc.sample(arbitrary, { seed: index, numRuns: 1, unbiased: true })
   const { main, second, options, lookAhead, usesDefaultPaths, walks } = drawn as NonNullable<typeof drawn>
-  // The judge has no rules for a timer that is pending during other steps.
-  const isAlone = second === undefined || second.type === main.type || main.type === 'job'
+  // The judge has no rules for a timer that is pending during other steps, or for what happens while a condition blocks.
+  const isAlone = second === undefined || second.type === main.type || ['job', 'gate'].includes(main.type)
   const features = isAlone ? [main] : [main, second]
   const modelCase = { name: `model-${index}`, ...options, ...(lookAhead !== undefined && { lookAhead }), features }
   if (isAlone && usesDefaultPaths) return modelCase

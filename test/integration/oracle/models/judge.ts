@@ -4,8 +4,8 @@
  */
 import { AssertionError } from 'node:assert'
 import { isDeepStrictEqual } from 'node:util'
-import type { Cluster } from 'kube-orrery'
-import { type AnyMachineSnapshot, initialTransition, transition } from 'xstate'
+import { type Cluster, KubectlError } from 'kube-orrery'
+import { type AnyMachineSnapshot, type AnyStateNode, initialTransition, transition } from 'xstate'
 import { buildModel, type GeneratedModel } from './build.ts'
 import type { ModelCase, Path, RunLog } from './case.ts'
 
@@ -14,6 +14,7 @@ export const RULES = [
   'everything held',
   'everything held after a window restarted',
   'a condition is late',
+  'a condition blocks beyond its limit',
   'a condition does not last',
   'always is violated in a step',
   'always is violated after the last step',
@@ -37,6 +38,8 @@ export interface Judgement {
 const DEFAULT_LOOK_AHEAD_MS = 150_000
 const TIMER_TOLERANCE_MS = 10_000
 const MAX_SLEEP_MS = 100
+/** The time beyond the limit in which the last call of a condition that blocks may return. */
+const LAST_POLL_MS = 1_000
 
 interface ActiveCondition {
   readonly key: string
@@ -59,7 +62,10 @@ class PathFailedError extends Error {
 export function judgePath(modelCase: ModelCase, path: Path): Judgement {
   const { suspects, ...judgement } = playPath(modelCase, path)
   if (judgement.properties.length > 0) return { ...judgement, unseen: [] }
-  const unseen = suspects.filter((index) => playPath(modelCase, path, index).properties.length === 0)
+  const unseen = suspects.filter((index) => {
+    const without = playPath(modelCase, path, index)
+    return without.properties.length === 0 && without.suspects.includes(index)
+  })
   return { ...judgement, unseen: unseen.map((index) => path[index] as string) }
 }
 
@@ -85,13 +91,16 @@ const isRelated = (a: string, b: string): boolean => `${a}.`.startsWith(`${b}.`)
 
 class PathJudge {
   readonly warnings = new Set<string>()
-  /** The indexes of the steps that have changed the snapshot, but no condition. */
+  /** The indexes of the steps that have changed the snapshot, and whose conditions were never false after the action. */
   readonly suspects: number[] = []
   private watched: readonly ActiveCondition[] = []
   /** The keys of the watched conditions that have been false. */
   private readonly seenFalse = new Set<string>()
   private readonly model: GeneratedModel
   private readonly cluster: Cluster
+  /** The keys of the conditions that have been seen to take time. They are polled, and never watched. */
+  private readonly blocking = new Set<string>()
+  private hasWaited = false
   private hasRestartedWindow = false
   private hasTakenAllSteps = false
   private lastActionMs = 0
@@ -117,14 +126,16 @@ class PathJudge {
     this.runAssertions(snapshot)
     for (const [index, type] of path.entries()) {
       const [next] = transition(model.machine, snapshot, { type })
-      this.watch(this.listConditions(next))
-      if (type.startsWith('xstate.after.')) this.checkTimer(type, snapshot, next)
+      const isTimer = type.startsWith('xstate.after.')
+      this.watch(this.listConditions(next).filter(({ key }) => snapshot.matches(key)))
+      if (isTimer) this.checkTimer(type, snapshot, next)
+      this.hasWaited = isTimer
       this.lastActionMs = cluster.now
       if (index !== omittedAction) model.events[type]?.(cluster)
       this.awaitState(next)
       this.noteLapses(type, snapshot, next)
       const isChange = !isDeepStrictEqual([snapshot.value, snapshot.context], [next.value, next.context])
-      if (isChange && this.seenFalse.size === 0) this.suspects.push(index)
+      if (isChange && !this.hasWaited) this.suspects.push(index)
       this.runAssertions(next)
       snapshot = next
     }
@@ -148,8 +159,8 @@ class PathJudge {
     const { machine } = this.model
     if (!isDeepStrictEqual(source.context, target.context)) return
     for (const key of this.seenFalse) {
-      const containsTransition = machine.getStateNodeById(`${machine.id}.${key}`).events.includes(type)
-      if (source.matches(key) && containsTransition) this.warnings.add(`lapse of ${key} during ${type}`)
+      const children = Object.values<AnyStateNode>(machine.getStateNodeById(`${machine.id}.${key}`).states)
+      if (children.some(({ events }) => events.includes(type))) this.warnings.add(`lapse of ${key} during ${type}`)
     }
   }
 
@@ -172,8 +183,13 @@ class PathJudge {
     let togetherSinceMs = Infinity
     const listOpen = () => conditions.filter(({ stableFor }) => cluster.now < togetherSinceMs + stableFor)
     const listWindowEnds = () => listOpen().map(({ stableFor }) => togetherSinceMs + stableFor)
-    for (; ; this.advance(...listWindowEnds())) {
-      const unmet = conditions.filter(({ holds }) => !holds())
+    const pause = (): void => {
+      if (conditions.some(({ key }) => this.blocking.has(key))) this.runTo(cluster.now + MAX_SLEEP_MS)
+      else this.advance(...listWindowEnds())
+    }
+    for (; ; pause()) {
+      const unmet = conditions.filter((condition) => !this.poll(condition, startMs, seenTrue.has(condition)))
+      this.hasWaited ||= unmet.length > 0
       for (const condition of conditions) if (!unmet.includes(condition)) seenTrue.add(condition)
       if (unmet.length === 0) togetherSinceMs = Math.min(togetherSinceMs, cluster.now)
       if (listOpen().length === 0) return
@@ -187,6 +203,18 @@ class PathJudge {
         throw new PathFailedError('a condition does not last', keys)
       if (late.length > 0) throw new PathFailedError('a condition is late', keys)
     }
+  }
+
+  /** In a generated model, a condition that blocks stays true once it has been true. */
+  private poll({ key, holds, within }: ActiveCondition, startMs: number, wasTrue: boolean): boolean {
+    const { cluster } = this
+    const calledAtMs = cluster.now
+    const isTrue = holds()
+    if (cluster.now === calledAtMs) return isTrue
+    this.blocking.add(key)
+    if (isTrue && !wasTrue && cluster.now > startMs + within + LAST_POLL_MS)
+      throw new PathFailedError('a condition blocks beyond its limit', [key])
+    return isTrue
   }
 
   /** In a generated model, a timer's state has no window, so it has only just been seen to be true. */
@@ -208,14 +236,21 @@ class PathJudge {
     const active = Object.entries(model.states).filter(([key]) => snapshot.matches(key))
     return active.map(([key, { condition, within = model.within, stableFor = model.stableFor }]) => ({
       key,
-      holds: () => condition(cluster, snapshot),
+      holds() {
+        try {
+          return condition(cluster, snapshot)
+        } catch (error) {
+          if (error instanceof KubectlError) return false
+          throw error
+        }
+      },
       within,
       stableFor,
     }))
   }
 
   private watch(conditions: readonly ActiveCondition[]): void {
-    this.watched = conditions
+    this.watched = conditions.filter(({ key }) => !this.blocking.has(key))
     this.seenFalse.clear()
     this.observe()
   }

@@ -7,7 +7,14 @@
  */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { createTempDirectory } from '#test/unit/cli/helpers'
-import { type EngineResult, expectAgreement, getJudgement, getStatus, runEngine } from './compare.ts'
+import {
+  type EngineResult,
+  expectAgreement,
+  expectSameWithoutAdvice,
+  getJudgement,
+  getStatus,
+  runEngine,
+} from './compare.ts'
 import { expectSameInCli, FRONT_ENDS, writeModels } from './front-ends.ts'
 import { generateModel, LARGE_MODEL } from './generate.ts'
 import { type Judgement, RULES } from './judge.ts'
@@ -39,6 +46,8 @@ describe.each(indexes)('model %i', (index) => {
   const modelCase = generateModel(index)
 
   test('the judge agrees', async () => expectAgreement(modelCase, await getResult(index)))
+
+  test('advice changes no verdict and no write', async () => expectSameWithoutAdvice(modelCase, await getResult(index)))
 
   for (const [name, expectSame] of frontEnds.filter((_, turn) => hasTurn(index, turn)))
     test(`each path has the same verdict ${name}`, async () => expectSame(modelCase, await getResult(index), directory))

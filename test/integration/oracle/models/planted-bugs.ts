@@ -67,7 +67,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'traffic stops after the last step',
-    model: 33,
+    model: 35,
     plant: () =>
       runBefore(TestRun.prototype, 'finish', ({ cluster: { system } }) => {
         for (const address of listTrafficGenerators(system)) system.send(address, { type: 'traffic.stop' })
