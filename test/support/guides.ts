@@ -23,6 +23,12 @@ const listCodeBlocks = (page: string): { language: string; code: string }[] =>
 export const listQuotedOutputs = (page: string): string[] =>
   listCodeBlocks(page).flatMap(({ language, code }) => (['', 'text'].includes(language) ? [code] : []))
 
+/** Lists the blocks with the language `ts fragment` that a quoted output follows. */
+export const listFragmentsWithOutput = (page: string): string[] =>
+  listCodeBlocks(page).flatMap(({ language, code }, i, blocks) =>
+    language === 'ts fragment' && blocks[i + 1]?.language === 'text' ? [code] : [],
+  )
+
 /**
  * Saves each code block under the name in its first line. Unnamed blocks are numbered; `ts fragment` is skipped.
  *

@@ -12,7 +12,7 @@ import { testModelWithReports } from '#cli/library/vitest/model-test'
 import { loadScenarios } from '#cli/test/load'
 import { loadTestFile } from '#cli/test/test-file'
 import { loadCommand } from '#test/support/commands'
-import { extractExamples, listGuides, listQuotedOutputs } from '#test/support/guides'
+import { extractExamples, listFragmentsWithOutput, listGuides, listQuotedOutputs } from '#test/support/guides'
 import { createTempDirectory, runCliCommand } from '../../unit/cli/helpers.ts'
 
 const directory = createTempDirectory()
@@ -65,6 +65,21 @@ async function runModelCases(filepath: string, events: object = {}): Promise<str
     lines.push(await result.then(() => `✓ ${name}`).catch(({ message }) => message))
   }
   return lines.join('\n')
+}
+
+/** Returns the diagnostics or the error of the call of `runModel` in a fragment of the reference for models. */
+function runModelFragment(code: string, index: number): Promise<string> {
+  const name = `fragment-${index}.ts`
+  write(
+    name,
+    `import assert from 'node:assert/strict'
+    import * as testing from 'kube-orrery/testing'
+    import { assign, createMachine } from 'xstate'
+    import { kubectl, model } from './web-model.ts'
+    const runModel = (test) => testing.runModel(test).then(testing.formatDiagnostics, String).then(console.log)
+    ${code}`,
+  )
+  return runExample(name)
 }
 
 function writeWatchLog(): string {
@@ -134,7 +149,10 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
     () => runModelCases(join(directory, 'maintenance.test.ts')),
     () => runModelCases(join(directory, 'maintenance.test.ts'), { uncordon: () => undefined }),
   ],
-  'models.md': [() => runExample('site-upgrade.ts')],
+  'models.md': [
+    ...listFragmentsWithOutput('docs/reference/models.md').map((code, i) => () => runModelFragment(code, i)),
+    () => runExample('site-upgrade.ts'),
+  ],
   'programs.md': [() => runExample('lost-requests.ts')],
   'README.md': [
     () => runModelCases(editExample('release.test.ts', 'k8s/', 'docs/examples/starter/k8s/')),

@@ -323,7 +323,7 @@ const joinsReachedStates = (
 ): boolean => [source, ...targets].every((node) => !states.unreached.includes(formatStatePath(node)))
 
 const formatCoverageAdvice = ({ paths }: ParsedModelTest): string =>
-  `Check the guards, ${paths === 'random' ? 'payloads, count and length' : 'traversal.events and the bounds'}`
+  `Check the guards, ${paths === 'random' ? 'payloads, count and length' : 'payloads and bounds'}`
 
 const createUntestedDiagnostic = (property: string, problem: string, advice: string): Diagnostic =>
   createDiagnostic({
