@@ -60,7 +60,7 @@ type Usage = [cpuMs: number, peakMb: number]
 
 export const measureScenarioTests = (tests: number): Usage => measureVitest([createTestFile(tests)])
 
-/** The peak memory should hardly depend on the number of files. */
+/** To tell a leak from garbage, limit the heap with `NODE_OPTIONS=--max-old-space-size=128`. */
 export const measureSmallFiles = (files: number): Usage => measureVitest(Array(files).fill(createTestFile(1)))
 
 export const measureShopSuite = (...flags: string[]): Usage =>
