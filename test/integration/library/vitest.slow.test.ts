@@ -48,7 +48,7 @@ test('a matcher that is inconclusive, or whose condition throws, fails with and 
   const malformed = passes(() => JSON.parse('{'))
   expect(() => expect(cluster).not.toEventuallySatisfy(malformed, quickly)).toThrow(SyntaxError)
   expect(cluster).not.toEventuallySatisfy(
-    passes((c) => expect(c.get('nodes')).toEqual([])),
+    passes((c) => expect(c.get('nodes')).toHaveLength(1)),
     quickly,
   )
 })
