@@ -90,10 +90,10 @@ function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: D
 }
 
 /** The warnings that the present test has printed, so that a matcher in a loop prints each only once. */
-let printed = { testName: undefined as string | undefined, keys: new Set<string>() }
+let printed = { testId: '', keys: new Set<string>() }
 
 /** Passes the warnings of a matcher on to the scenario or model around it, or else prints them. */
-function reportWarnings({ currentTestName }: MatcherState, cluster: Cluster, result: RunResult): void {
+function reportWarnings({ testPath, currentTestName }: MatcherState, cluster: Cluster, result: RunResult): void {
   // The failures are left out, because `.not` turns one into a pass.
   const { warnings } = judge([{ ...result, failures: [] }])
   const run = findEnclosingRun(cluster)
@@ -101,7 +101,9 @@ function reportWarnings({ currentTestName }: MatcherState, cluster: Cluster, res
     for (const warning of warnings) run.warn(warning)
     return
   }
-  if (printed.testName !== currentTestName) printed = { testName: currentTestName, keys: new Set() }
+  // Test files may share a process, and the name of a test.
+  const testId = `${testPath} ${currentTestName}`
+  if (printed.testId !== testId) printed = { testId, keys: new Set() }
   for (const warning of warnings) {
     if (printed.keys.has(getDiagnosticKey(warning))) continue
     printed.keys.add(getDiagnosticKey(warning))

@@ -57,6 +57,16 @@ describe('a condition that reads nothing present', () => {
     expect(warn.mock.calls).toEqual([[expect.stringContaining('never changed')]])
   })
 
+  test('a matcher warns in each of two files that share a process and the name of a test', () => {
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+    onTestFinished(() => warn.mockRestore())
+    for (const testPath of ['a.test.ts', 'b.test.ts']) {
+      const state = { testPath, currentTestName: 'starts' } as never
+      matchers.toEventuallySatisfy.call(state, base.fork(), () => true, { stableFor: 0 })
+    }
+    expect(warn).toHaveBeenCalledTimes(2)
+  })
+
   test('reading only another cluster is inconclusive', () => {
     expect(runBody((s) => s.always('x', () => base.deployment('web').available))).toMatchObject(
       inconclusive('a different cluster'),
