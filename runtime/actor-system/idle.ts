@@ -60,7 +60,8 @@ const isInFlight = ({ kind }: EventQueueItem): boolean => kind !== 'timer' && ki
 export class IdleTime {
   private readonly state: ActorSystemState
   private readonly applySkip: (toMs: number) => void
-  private timeReads = 0
+  /** The number of calls of `noteTimeRead`. */
+  timeReads = 0
 
   constructor(state: ActorSystemState, applySkip: (toMs: number) => void) {
     this.state = state

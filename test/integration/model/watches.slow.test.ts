@@ -51,6 +51,7 @@ test.each([
   ['#job.done', false],
   ['finished', true],
 ])('a timer with the target %s leaves the other region held: %s', async (target, isHeld) => {
+  const lockMachine = createMachine({ initial: 'held', states: { held: { after: { 30000: 'free' } }, free: {} } })
   const work = { initial: 'running', states: { running: { after: { 30000: target } }, finished: {} } }
   const { warnings } = await runModel({
     ...options,
@@ -60,7 +61,11 @@ test.each([
       states: { active: { type: 'parallel', states: { work, lock: {} } }, done: {} },
     }),
     paths: [[]],
-    states: { 'active.lock': (c) => c.now < 30_000 },
+    setup() {
+      const cluster = booted.fork()
+      return { cluster, lock: cluster.spawn(lockMachine) }
+    },
+    states: { 'active.lock': ({ lock }) => lock.getSnapshot().matches('held') },
     lookAhead: '1m',
   })
   expect(warnings.some(({ property }) => property === 'hold of active.lock')).toBe(isHeld)

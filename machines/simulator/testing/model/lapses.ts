@@ -18,10 +18,14 @@ export class ConditionObserver {
   private readonly evaluate: () => boolean | undefined
   private isObservable = true
   private lacksData = false
+  private seenSkippedMs: number
+  /** The virtual time by which every heartbeat has come again after the last skip of idle time. */
+  private heartbeatsFreshAtMs = 0
 
   constructor(run: TestRun, { name, predicate }: GoalRequest) {
     const interpreter = new ConditionInterpreter(run, 'eventually', name)
     this.run = run
+    this.seenSkippedMs = run.cluster.system.idle.skippedMs
     this.reads = new ReadLog(run.cluster.reader)
     this.evaluate = () => {
       const { value, error } = interpreter.attempt(() => predicate(run.cluster))
@@ -40,21 +44,33 @@ export class ConditionObserver {
    * time, as a request does.
    */
   observe(): boolean | undefined {
-    const { queries, real } = this.run.cluster
+    const { queries, real, system } = this.run.cluster
     // On a real cluster, even a query can start a watch, and so take time.
     if (!this.isObservable || real !== undefined) return undefined
+    const { timeReads } = system.idle
+    const areHeartbeatsStale = this.checkForStaleHeartbeats()
     // The names that a condition asks for, and whether they are found, count towards the verdict.
     const { listener } = queries
     queries.listener = undefined
     try {
       const isTrue = runReadOnly(() => this.reads.record(this.evaluate)) === true
-      return this.lacksData ? undefined : isTrue
+      // A watch must not prevent skipping, so a condition that reads the time can see a Lease that seems to have expired.
+      const mayBeMisled = areHeartbeatsStale && system.idle.timeReads !== timeReads
+      return this.lacksData || mayBeMisled ? undefined : isTrue
     } catch {
       this.isObservable = false
       return undefined
     } finally {
       queries.listener = listener
     }
+  }
+
+  private checkForStaleHeartbeats(): boolean {
+    const { clock, system } = this.run.cluster
+    const { skippedMs, roundMs } = system.idle
+    if (skippedMs !== this.seenSkippedMs) this.heartbeatsFreshAtMs = clock.now + roundMs
+    this.seenSkippedMs = skippedMs
+    return clock.now < this.heartbeatsFreshAtMs
   }
 }
 
