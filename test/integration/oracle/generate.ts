@@ -318,7 +318,7 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
     concat(
       startTraffic,
       always(maybeBlock(noRecentFailure)),
-      upTo(1, removeWeb),
+      oneof(constant([]), constant([]), removeWeb),
       stopTraffic,
       run(constant(4_000)),
       endAlways,
