@@ -94,7 +94,7 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
     if (timer.isLate(deadlineMs)) return false
     timer.start()
     const result = tracked()
-    timer.stop()
+    timer.stop(result === true)
     return result === true && !timer.isLate(deadlineMs)
   }
   const met = new Deadline(cluster, { ...wait, isForCondition: true }).advance(isMet, {

@@ -31,10 +31,11 @@ export class PollTimer {
     this.startLagMs = this.clock.lagMs
   }
 
-  stop(): void {
+  stop(isTrue: boolean): void {
     const { now, lagMs } = this.clock
     this.durationMs = now + lagMs - (this.startMs + this.startLagMs)
-    this.fastestMs = Math.min(this.fastestMs, this.durationMs)
+    // A request that is refused is quick, however long a successful one takes.
+    if (isTrue) this.fastestMs = Math.min(this.fastestMs, this.durationMs)
     // A quick call reads the cluster as it was at `now`, unless a slow one has already waited beyond that.
     this.endMs = Math.max(this.endMs, this.isSlow ? now + lagMs : now)
   }
@@ -45,7 +46,7 @@ export class PollTimer {
 
   /**
    * Whether the last call took longer than this condition needs. `kubectl wait` returns true after a lapse, and only its
-   * duration shows that lapse. Comparing with the fastest call lets a request that is always slow hold.
+   * duration shows that lapse. Comparing with the fastest true call lets a request that is always slow hold.
    */
   get hasWaited(): boolean {
     return this.durationMs > this.fastestMs + POLL_ALLOWANCE_MS

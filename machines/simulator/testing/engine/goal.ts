@@ -269,16 +269,17 @@ export class Goal {
     const { now } = cluster.clock
     this.isEvaluating = true
     this.timer.start()
+    let isTrue = false
     try {
       if (isWaived?.()) return { value: true }
       const attempt = this.interpreter.attempt(() => predicate(cluster))
-      const { value } = attempt
-      if (onAttempt !== undefined) withoutReportingReads(() => onAttempt(value === true))
-      if (this.isFirstAttempt && value === true && cluster.clock.now === now) this.warnOfCumulativeReads()
+      isTrue = attempt.value === true
+      if (onAttempt !== undefined) withoutReportingReads(() => onAttempt(isTrue))
+      if (this.isFirstAttempt && isTrue && cluster.clock.now === now) this.warnOfCumulativeReads()
       this.isFirstAttempt = false
       return attempt
     } finally {
-      this.timer.stop()
+      this.timer.stop(isTrue)
       this.isEvaluating = false
       this.advancesTime ||= cluster.clock.now > now
     }

@@ -226,8 +226,8 @@ class PolledWait {
     const { timer, deadlineMs } = this
     timer.start()
     const attempt = yield* call()
-    timer.stop()
     const isTrue = attempt.value === true
+    timer.stop(isTrue)
     if (!isTrue && timer.endMs >= deadlineMs) throw this.createTimeoutError(describeLastAttempt(attempt))
     const hasBecomeTrue = isTrue && (!this.isTrue || timer.hasWaited)
     if (hasBecomeTrue && timer.isLate(deadlineMs))

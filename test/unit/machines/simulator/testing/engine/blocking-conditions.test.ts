@@ -86,6 +86,11 @@ describe.each(WAITS_WITH_WINDOW)('the window of %s', (_, check) => {
     ['restarts after a call that had to wait', waitOut([2_000, 7_000]), /^passed/],
     ['cannot restart after the limit', waitOut([2_000, 10_000]), /^failed.*did not stay true.*restarts the stability/s],
     ['is not filled by calls that all had to wait', waitOut([0, 4_000], [4_250, 7_000], [7_250, 10_000]), /^failed/],
+    [
+      'holds if only false calls are quick',
+      (time) => time.now() > 500 && waitOut([0, time.now() + 3_000])(time),
+      /^passed/,
+    ],
     ['holds if every call is slow', (time) => waitOut([0, time.now() + 3_000])(time), /^passed/],
   ])('%s', async (_name, condition, expected) => {
     expect(summarize(await check({ ...wait, condition }))).toMatch(expected)
