@@ -51,7 +51,7 @@ test('a vitest case shows every warning that fails it, also that of a matcher', 
 
 test('a model fails, without a path to shrink', async () => {
   const machine = createMachine({ initial: 'idle', states: { idle: { on: { stay: {} } } } })
-  const idle = { machine, setup: () => ({}), events: { stay() {} }, states: { idle: () => true }, within: '1s' }
+  const idle = { machine, setup: () => ({}), events: { stay() {} }, states: { idle: () => true }, within: 1_000 }
   expect(await runModel(idle)).toMatchObject({ status: 'passed', warnings: [{ id: 'ignored-options' }] })
   expect(await runModel({ ...idle, warnings: { '*': 'fail' } })).toMatchObject({
     status: 'failed',

@@ -243,7 +243,7 @@ describe('a search', () => {
       createMachine({ ...once.config, invoke: { id: 'load', src: fromPromise(async () => 1) } }),
     )
     const result = exploreStateSpace(simulation, { always: { early: () => actor.getSnapshot().matches('before') } })
-    expectTypeOf(result).toExtend<Omit<Verdict, 'assumptions' | 'coverage'>>()
+    expectTypeOf(result).toExtend<Omit<Verdict, 'assumptions' | 'coverage' | 'warnings'>>()
     expect(result).toMatchObject({
       status: 'failed',
       ok: false,
