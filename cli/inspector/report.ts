@@ -17,7 +17,7 @@ import type { Config, ConfigFlag } from '../input/config.ts'
 import { writeOutputFile } from '../output/files.ts'
 import { filterText } from '../output/filter.ts'
 import type { ReporterFlags } from '../output/reporters.ts'
-import { formatDiagnostic } from '../output/sections.ts'
+import { formatDiagnostic, formatWarning } from '../output/sections.ts'
 import { quoteForShell } from '../output/shell.ts'
 import { ProgressLine, printErrorLine, printLine } from '../output/terminal.ts'
 import { replayRecording } from '../test/recording.ts'
@@ -182,7 +182,7 @@ type ReportedVerdict = Pick<Verdict, 'status' | 'coverage' | 'inconclusive' | 'w
 const listCaveats = ({ coverage, inconclusive, warnings, assumptions }: ReportedVerdict): string[] => [
   ...formatLookAhead(coverage).map((text) => `Look-ahead: ${text}`),
   ...inconclusive.map((diagnostic) => `Not checked: ${formatDiagnostic(diagnostic)}`),
-  ...warnings.map((diagnostic) => `Warning: ${formatDiagnostic(diagnostic)}`),
+  ...warnings.map((warning) => `Warning: ${formatWarning(warning)}`),
   ...(assumptions.length > 0 ? ['Assumptions:', ...formatSimulatorAssumptions(assumptions)] : []),
 ]
 

@@ -22,12 +22,13 @@ class FileSummary {
   private shortest: Pick<PassedTest, 'name' | 'coverage'> | undefined
   private isDeferred = false
 
-  /** Prints the line at once, unless `defer` has been called, as under a runner that does not tell when a file ends. */
+  /** Prints the line at once unless `defer` has been called, because only vitest tells which tests are still to come. */
   add({ name, file, advice, coverage, assumptions }: PassedTest): void {
     if (file !== this.file) {
       this.file = file
       this.hasAssumptions = false
       this.hasMentionedAssumptions = false
+      this.shortest = undefined
     }
     this.advice = advice
     this.hasAssumptions ||= !assumptions.every(isUnmodelledBehaviour)

@@ -5,6 +5,7 @@ import { CRD_RESOURCE } from '#api/crd/crd'
 import { findNearestName } from '#base/collections/nearest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import { mergeWarningLevels } from '#cluster/options/warnings'
 import { OPERATOR_CONTROLLER } from '#faults/senders'
 import type { UserInfo } from '#protocol/api'
 import type { ApplyFlow, KubectlInput, ManifestObject } from '#protocol/kubectl'
@@ -84,7 +85,8 @@ export function createOperatorStrategy(
     )
   const strategy = createWriteFaultStrategy(
     create,
-    { ...options, depth: options.depth ?? 1 },
+    // The runs of a model's path do not see `scenario`, which has the levels of the config file.
+    { ...options, depth: options.depth ?? 1, warnings: mergeWarningLevels(scenario.warnings, options.warnings) },
     { ...scenario.options, hasOperator: true },
   )
   return { ...strategy, repeats: FAILURE_RERUN_COUNT }

@@ -11,7 +11,7 @@ import { filterText } from './filter.ts'
 import { formatJunitSuites, type TestCase } from './junit.ts'
 import { escapeText, formatComment, formatDetails } from './markdown.ts'
 import { assertSafeOutputs, removeStaleOutputs } from './overwrite.ts'
-import { formatDiagnostic } from './sections.ts'
+import { formatDiagnostic, formatWarning } from './sections.ts'
 import { formatFailure } from './verdict.ts'
 
 export interface ReporterFlags {
@@ -99,7 +99,7 @@ function toTestCase(test: ReportedTest): TestCase {
     ...(test.coverage === undefined ? [] : [test.coverage]),
     ...verdict.inconclusive.map((reason) => `Not checked: ${formatDiagnostic(reason)}`),
     ...problems.flatMap(({ lines }) => lines),
-    ...verdict.warnings.map((warning) => `Warning: ${formatDiagnostic(warning)}`),
+    ...verdict.warnings.map((warning) => `Warning: ${formatWarning(warning)}`),
     ...(verdict.assumptions.length > 0 ? ['Assumptions:', ...formatSimulatorAssumptions(verdict.assumptions)] : []),
   ].join('\n')
   return { name, element: JUNIT_ELEMENTS[getStatus(test)], message: problems[0]?.message ?? summary, text }
@@ -113,8 +113,8 @@ const formatMarkdownProblems = (test: ReportedTest): string[] =>
 
 function formatMarkdown(command: string, tests: readonly ReportedTest[]): string {
   const ranked = STATUSES_WORST_FIRST.flatMap((status) => tests.filter((test) => getStatus(test) === status))
-  const listRemarks = (field: 'inconclusive' | 'warnings') =>
-    ranked.flatMap(({ name, verdict }) => verdict[field].map((remark) => `${name}: ${formatDiagnostic(remark)}`))
+  const listRemarks = (field: 'inconclusive' | 'warnings', format: typeof formatDiagnostic) =>
+    ranked.flatMap(({ name, verdict }) => verdict[field].map((remark) => `${name}: ${format(remark)}`))
   const coverage = ranked.flatMap((test) => (test.coverage === undefined ? [] : [test.name, test.coverage]))
   return formatComment({
     command,
@@ -124,8 +124,8 @@ function formatMarkdown(command: string, tests: readonly ReportedTest[]): string
     coverage,
     sections: [
       { title: 'Tests', items: ranked.map((test) => `${getStatus(test)}: ${test.name} (${test.summary})`) },
-      { title: 'Not checked', items: listRemarks('inconclusive') },
-      { title: 'Warnings', items: listRemarks('warnings') },
+      { title: 'Not checked', items: listRemarks('inconclusive', formatDiagnostic) },
+      { title: 'Warnings', items: listRemarks('warnings', formatWarning) },
     ],
     assumptions: mergeSimulatorAssumptions(tests.flatMap(({ verdict }) => verdict.assumptions)),
   })

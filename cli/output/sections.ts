@@ -1,5 +1,5 @@
 /** The titled lists of which reports consist. */
-import type { Diagnostic } from '#testing/engine/verdict'
+import { type Diagnostic, formatMessage } from '#testing/engine/verdict'
 
 /** A titled list in a report. It is left out if it has no items. */
 export interface Section {
@@ -10,6 +10,10 @@ export interface Section {
 }
 
 export const formatDiagnostic = ({ message, details }: Diagnostic): string => [message, ...details].join(' – ')
+
+/** Like `formatDiagnostic`, with the ID by which the option `warnings` selects the warning. */
+export const formatWarning = (warning: Diagnostic): string =>
+  formatDiagnostic({ ...warning, message: formatMessage(warning) })
 
 export const createDiagnosticSection = (title: string, diagnostics: readonly Diagnostic[]): Section => ({
   title,

@@ -32,7 +32,7 @@ export async function runRealScenario(
   })
   // A `sometimes` condition may need one of the runs that were left out.
   const isSample = hasFaults || options.seeds !== 1
-  return { verdict: judge([result], { isSample }), error }
+  return { verdict: judge([result], { isSample, isExcerpt: isSample }), error }
 }
 
 /** Returns the name of the file, with the line that is running, if any. */

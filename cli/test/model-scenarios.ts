@@ -2,6 +2,7 @@
 
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
+import { mergeWarningLevels } from '#cluster/options/warnings'
 import { UsageError } from '#runtime/options/usage-error'
 import { inspectTask, isPromiseLike, runTaskSync, toTaskFunction } from '#testing/engine/task'
 import { createRequirement, type Warning } from '#testing/engine/verdict'
@@ -42,6 +43,7 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
     name: `${test.machine.id}: ${formatPath(path)}`,
     options: cluster.options,
     body: () => undefined,
+    warnings: test.warnings,
     ...(i === 0 && { plannedCoverage: coverage }),
     createSystemUnderTest(prepare, ignoredFields) {
       const setup = (): unknown => {
@@ -50,7 +52,8 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
         return system
       }
       const run = (search: RunScenarioOptions) => {
-        const outcome = runTaskSync(inspectTask(runPath({ ...test, setup }, path, { search }), rejectPromise))
+        const searched = { ...test, setup, warnings: mergeWarningLevels(test.warnings, search.warnings) }
+        const outcome = runTaskSync(inspectTask(runPath(searched, path, { search }), rejectPromise))
         return { ...addWarnings(outcome, i === 0 ? warnings : []), cluster: outcome.cluster as Cluster }
       }
       return createClusterUnderTest(cluster, toTaskFunction(run), ignoredFields)

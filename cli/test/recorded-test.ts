@@ -118,7 +118,10 @@ async function runAgain(
       const message = `${pluralize(missed, 'recorded fault')} did not fire, so the failure was not tried again. Run orrery test.`
       const inconclusive =
         missed > 0 ? [createDiagnostic({ kind: 'coverage', property: 'faults', seed: original.seed, message })] : []
-      const verdict = test.needsSearch ? repeatSearch(runner) : judge([result], { isSample: true, inconclusive })
+      const isExcerpt = test.setup.strategy.kind !== 'once'
+      const verdict = test.needsSearch
+        ? repeatSearch(runner)
+        : judge([result], { isSample: true, isExcerpt, inconclusive })
       const recording = runner.record(cluster.recording, test.job, verdict.failures[0])
       return { verdict: withOmissions(verdict, { file: scenario.file, hasHooks: scenario.hasHooks }), recording }
     }

@@ -13,7 +13,7 @@ import { enableSimulationNotice } from '../../real-cluster/simulation-notice.ts'
 import { withFilteredMessages } from './filter.ts'
 import { type ClusterMatchers, matchers } from './matchers.ts'
 import { testModelWithReports } from './model-test.ts'
-import { createSummarizedTest } from './summarized-test.ts'
+import { summarizedTest } from './summarized-test.ts'
 
 export type { OperatorOptions } from '../../operator/options.ts'
 export type { ScenarioTestOptions } from '../scenario-test-options.ts'
@@ -33,7 +33,7 @@ export type { ClusterMatchers }
  * testModel(createRolloutModel())
  */
 export const testModel = <M extends AnyStateMachine, S>(options: TestModelOptions<M, S>): void =>
-  testModelWithReports({ test: createSummarizedTest(), ...options })
+  testModelWithReports({ test: summarizedTest, ...options })
 
 expect.extend(withFilteredMessages(matchers))
 showLookAheadProgress()

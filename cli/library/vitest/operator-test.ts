@@ -4,8 +4,7 @@ import { mergeWarningLevels } from '#cluster/options/warnings'
 import type { Duration } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
 import { runTaskSync } from '#testing/engine/task'
-import type { Verdict, Warning } from '#testing/engine/verdict'
-import { addWarnings } from '#testing/engine/verdict'
+import { addWarnings, type Verdict, type Warning } from '#testing/engine/verdict'
 import type { ModelTest } from '#testing/model/test-options'
 import type { Scenario } from '#testing/scenario/scenario'
 import { runLocalSearch, type SearchPacer } from '#testing/search/search'
@@ -26,7 +25,7 @@ import { parseBudget, SearchTimer } from '../../test/search-timer.ts'
 import { withoutFailureReports } from './matchers.ts'
 import { assertVerdict } from './report.ts'
 import { withFilteredErrors } from './scenario-test.ts'
-import { createSummarizedTest } from './summarized-test.ts'
+import { summarizedTest } from './summarized-test.ts'
 import { countEarlierWithSameName, toUniqueName } from './tasks.ts'
 
 /** The options of `operatorTest`. Without a scenario or a model, the custom resources are created, deleted and recreated. */
@@ -75,15 +74,18 @@ export function operatorTest<M extends AnyStateMachine, S>(input: OperatorTestOp
     verdicts.push(verdict)
     return verdicts.length === cases.length ? warnOfUnusedAcceptedFindings(verdicts, options) : []
   }
-  const test = createSummarizedTest()
   for (const [i, each] of cases.entries())
-    test(each.name, { timeout: timeoutMs }, ({ task }) => {
-      const name = each === scenario ? toUniqueName(each.name, countEarlierWithSameName(task)) : each.name
-      const loaded = { file: task.file.filepath, ...each, name, initialManifests, operatorCommand }
-      const strategy = { kind: 'systematic', options, operator } as const
-      timer.startSearch(each.name, cases.length - i)
-      return withFilteredErrors(() => assertOperator(loaded, strategy, timer, listWarnings))
-    })
+    summarizedTest(
+      each.name,
+      ({ task }) => {
+        const name = each === scenario ? toUniqueName(each.name, countEarlierWithSameName(task)) : each.name
+        const loaded = { file: task.file.filepath, ...each, name, initialManifests, operatorCommand }
+        const strategy = { kind: 'systematic', options, operator } as const
+        timer.startSearch(each.name, cases.length - i)
+        return withFilteredErrors(() => assertOperator(loaded, strategy, timer, listWarnings))
+      },
+      timeoutMs,
+    )
 }
 
 /**

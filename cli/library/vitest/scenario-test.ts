@@ -4,7 +4,7 @@ import { runScenarioTest } from '../scenario-test.ts'
 import { createScenarioTest, type ScenarioTest, type ScenarioTestOptions } from '../scenario-test-options.ts'
 import { filterTestErrors } from './filter.ts'
 import { withoutFailureReports } from './matchers.ts'
-import { createSummarizedTest } from './summarized-test.ts'
+import { summarizedTest } from './summarized-test.ts'
 import { countEarlierWithSameName, toUniqueName } from './tasks.ts'
 
 /**
@@ -20,10 +20,14 @@ import { countEarlierWithSameName, toUniqueName } from './tasks.ts'
  * }, { faults: ['crash'] })
  */
 export const scenarioTest: ScenarioTest = createScenarioTest((scenario, options, timeout) =>
-  createSummarizedTest()(scenario.name, { timeout }, ({ task }) => {
-    const name = toUniqueName(scenario.name, countEarlierWithSameName(task))
-    return assertScenario({ ...scenario, name, file: task.file.filepath }, options)
-  }),
+  summarizedTest(
+    scenario.name,
+    ({ task }) => {
+      const name = toUniqueName(scenario.name, countEarlierWithSameName(task))
+      return assertScenario({ ...scenario, name, file: task.file.filepath }, options)
+    },
+    timeout,
+  ),
 )
 
 /** Runs a scenario. @throws {Error} With the failure report, unless it passes. */

@@ -1,19 +1,33 @@
-import { type TestAPI, test } from 'vitest'
-import { fileSummary } from '../file-summary.ts'
-
 /**
- * Returns vitest's `test`, extended so that the file's summary is printed after its last case. It must be called while
- * each file is collected, because vitest forgets the fixtures of earlier files that have shared the process.
+ * Prints a file's summary after its last simulation. A hook or a fixture cannot do that: inside `describe`, `afterAll`
+ * belongs to that suite, and vitest refuses a fixture with the scope of the file.
  */
-export const createSummarizedTest = (): TestAPI<object> =>
-  test.extend<{ orreryFileSummary: undefined }>({
-    orreryFileSummary: [
-      // oxlint-disable-next-line no-empty-pattern -- vitest requires the context to be destructured.
-      async ({}, use) => {
-        fileSummary.defer()
-        await use(undefined)
-        fileSummary.finish()
-      },
-      { scope: 'file', auto: true },
-    ],
+import { type RunnerTask, type TestContext, test } from 'vitest'
+import { fileSummary } from '../file-summary.ts'
+import { listCases } from './tasks.ts'
+
+/** Marks the `meta` of the cases that add to the summary. */
+const MARK = 'orrery'
+
+/** Vitest sets the result of a case only after its hooks, and by then a concurrent case may have ended too. */
+const finishedCases = new WeakSet<RunnerTask>()
+
+function isPending(task: RunnerTask): boolean {
+  if (!(MARK in task.meta) || task.mode !== 'run' || finishedCases.has(task)) return false
+  return task.result === undefined || task.result.state === 'run'
+}
+
+type CaseBody = (context: Pick<TestContext, 'task' | 'onTestFailed'>) => Promise<void>
+
+/** Declares a vitest case whose verdict adds to the summary of its file. */
+export function summarizedTest(name: string, body: CaseBody, timeoutMs: number): void {
+  test(name, { timeout: timeoutMs, meta: { [MARK]: true } }, async ({ task, onTestFailed }) => {
+    fileSummary.defer()
+    try {
+      await body({ task, onTestFailed })
+    } finally {
+      finishedCases.add(task)
+      if (!listCases(task.file).some(isPending)) fileSummary.finish()
+    }
   })
+}

@@ -1,4 +1,5 @@
 /** Runs the project that `orrery init` creates in the ways in which users run Vitest. */
+import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, realpathSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
@@ -69,6 +70,40 @@ test('npm test runs the named files in one process, and each without the modules
   const [first, second] = output.match(/^process \d+$/gm) ?? []
   expect(first).toBeDefined()
   expect(second).toBe(first)
+})
+
+const SUITES = `
+import { scenarioTest } from 'kube-orrery/vitest'
+import { describe, test } from 'vitest'
+
+const declare = (name: string, lookAhead: string) =>
+  scenarioTest(name, { nodes: 0 }, ({ kubectl, always }) => {
+    kubectl('create cronjob report --image=busybox --schedule="0 0 1 6 *" -- true')
+    always('it exists', (c) => c.exists('cronjob', 'report'))
+  }, { lookAhead })
+
+describe('a suite', () => declare('long', '2m'))
+describe('another suite', () => {
+  declare('short', '1m')
+  declare('filtered out', '1s')
+})
+test('a plain test', () => undefined)`
+
+test('each file prints one line for the tests that have run, also from inside describe', () => {
+  addFolder('suites', { 'a.test.ts': SUITES, 'b.test.ts': SUITES })
+  const args = [
+    'node_modules/vitest/vitest.mjs',
+    'run',
+    'suites/',
+    '--maxWorkers=1',
+    '--reporter=verbose',
+    '-t',
+    'long|short|plain',
+  ]
+  const env = { ...process.env, NODE_OPTIONS: '' }
+  const { status, stderr } = spawnSync(process.execPath, args, { cwd: project, env, encoding: 'utf8' })
+  expect(status, stderr).toBe(0)
+  expect(stderr.match(/"[\w ]+" held until/g)).toEqual(['"short" held until', '"short" held until'])
 })
 
 test('npm test fails if a test reads a field that a plain object lacks', () => {

@@ -1,5 +1,5 @@
 /** The option `warnings` has the same effect in every front end. */
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
@@ -8,10 +8,14 @@ import { runCommand } from '#cli/commands/run'
 import { testCommand } from '#cli/commands/test'
 import { matchers } from '#cli/library/vitest/matchers'
 import { assertScenario } from '#cli/library/vitest/scenario-test'
+import { listPathScenarios } from '#cli/test/model-scenarios'
+import { createCluster } from '#cluster/create'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
+import { runTaskSync } from '#testing/engine/task'
 import { runModel } from '#testing/model/run-model'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { checkScenario } from '#testing/search/seeds'
+import { exploreFaults } from '#testing/search/systematic/explore-faults'
 
 expect.extend(matchers)
 const directory = createTempDirectory()
@@ -59,6 +63,29 @@ test('a model fails, without a path to shrink', async () => {
   })
 })
 
+test("a model's path for an operator has the levels of the model and of the search", () => {
+  const [path] = listPathScenarios({
+    machine: createMachine({ initial: 'idle', states: { idle: { on: { stay: {} } } } }),
+    setup: () => createCluster(options),
+    events: { stay() {} },
+    states: { idle: (c) => c.exists('namespaces', 'default') },
+    stableFor: 0,
+    warnings: { program: 'off' },
+  })
+  expect(path?.warnings).toEqual({ program: 'off' })
+  const run = path?.createSystemUnderTest(() => undefined).run({ warnings: { '*': 'fail' } })
+  expect(run && runTaskSync(run).result.warningLevels).toEqual({ program: 'off', '*': 'fail' })
+})
+
+test('a systematic search fails on a warning of the whole search', () => {
+  const body: ScenarioBody = ({ kubectl, eventually }) => {
+    kubectl('create deployment web --image=nginx')
+    eventually('a pod exists', (c) => c.deployment('web').replicas === 1)
+  }
+  const search = { controllers: ['deployment'], budget: 1, warnings: { 'untried-faults': 'fail' } } as const
+  expect(exploreFaults(scenario('s', options, body), search).failures).toMatchObject([{ id: 'untried-faults' }])
+})
+
 const FILE = `import { scenario } from 'kube-orrery'
 export default scenario('s', { nodes: 0 }, ${endsWithAction})`
 const MODEL = `import { createMachine } from 'xstate'
@@ -87,4 +114,27 @@ test.each([
   const recording = /orrery replay (\S+)/.exec(failed.out)?.[1] as string
   const replayed = await runCliCommand(replayCommand(), recording, ...(text === FILE ? [file] : []))
   expect(replayed.code, replayed.out + replayed.err).toBe(1)
+})
+
+test.each(['junit', 'markdown'])('a report of --%s shows the ID', async (format) => {
+  const report = join(directory, `report.${format}`)
+  await runCliCommand(runCommand(), write('scenario.mjs', FILE), `--${format}=${report}`)
+  expect(readFileSync(report, 'utf8')).toContain('unchecked-action')
+})
+
+test('the replay of a fixed test does not fail on a sometimes that only another run reaches', async () => {
+  const writeTest = (name: string, holds: boolean) =>
+    write(
+      name,
+      `import { scenario } from 'kube-orrery'
+      export default scenario('s', { nodes: 0 }, ({ cluster, sometimes, assert }) => {
+        sometimes('it is the second run', (c) => c.exists('namespaces', 'default') && c.system.seed === 2)
+        assert(cluster.exists('namespaces', 'default') === ${holds})
+      }, { warnings: { '*': 'fail' } })`,
+    )
+  const flags = ['--faults=none', '--seeds=2', '--workers=0']
+  const { out } = await runCliCommand(testCommand(), writeTest('broken.mjs', false), ...flags)
+  const recording = /orrery replay (\S+)/.exec(out)?.[1] as string
+  const replayed = await runCliCommand(replayCommand(), recording, writeTest('fixed.mjs', true))
+  expect(replayed).toMatchObject({ code: 0, out: expect.stringContaining('[unreached-sometimes:') })
 })

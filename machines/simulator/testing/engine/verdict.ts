@@ -265,32 +265,39 @@ export const getDiagnosticKey = ({ kind, property, object }: Diagnostic): string
 /** The diagnostics that concern a whole test rather than one of its runs. */
 export type TestDiagnostics = Partial<Pick<Verdict, 'failures' | 'inconclusive' | 'warnings'>>
 
-/**
- * Judges the runs of one test. A test without runs, or whose runs checked nothing, is inconclusive.
- *
- * @param options.isSample Set if only some of the test's runs are given. A `sometimes` condition that was never true is
- * then only a warning.
- */
+interface JudgeOptions extends TestDiagnostics {
+  /** Whether further runs are possible. A `sometimes` condition that was never true is then only a warning. */
+  readonly isSample?: boolean
+  /**
+   * Whether the results repeat only a part of a test that has more runs, as a replay does. The other runs may meet a
+   * requirement, so its warning does not fail the test at any level.
+   */
+  readonly isExcerpt?: boolean
+}
+
+/** Judges the runs of one test. A test without runs, or whose runs checked nothing, is inconclusive. */
 export function judge(
   results: readonly RunResult[],
-  { isSample = false, ...test }: TestDiagnostics & { readonly isSample?: boolean } = {},
+  { isSample = false, isExcerpt = false, ...test }: JudgeOptions = {},
 ): Verdict {
   const failures = [...results.flatMap((result) => result.failures), ...(test.failures ?? [])]
   const inconclusive = [...results.flatMap((result) => result.inconclusive), ...(test.inconclusive ?? [])]
   const warnings = [...results.flatMap((result) => result.warnings), ...(test.warnings ?? [])]
   const endedEarly = failures.length + inconclusive.length > 0
+  const unmet: Warning[] = []
   let unreached = 0
   for (const { outcome, diagnostic } of listUnmetRequirements(results)) {
     // A run that ended early cannot meet all requirements. Misspelled names are still reported, as a possible cause.
     if (endedEarly && diagnostic.kind !== 'name') continue
-    if (outcome === 'warning') warnings.push(diagnostic)
+    if (outcome === 'warning') unmet.push(diagnostic)
     else if (outcome === 'inconclusive') inconclusive.push(diagnostic)
     else if (!isSample) failures.push(diagnostic)
     else {
-      warnings.push({ ...diagnostic, id: `unreached-sometimes:${diagnostic.property}` })
+      unmet.push({ ...diagnostic, id: `unreached-sometimes:${diagnostic.property}` })
       unreached++
     }
   }
+  if (!isExcerpt) warnings.push(...unmet)
   warnings.push(...warnOfShortLookAhead(results))
   const coverage = measureCoverage(results, failures.length > 0)
   if (!endedEarly && coverage.conditions + coverage.checks.length === unreached)
@@ -304,7 +311,11 @@ export function judge(
     assumptions: mergeSimulatorAssumptions(results.flatMap(({ assumptions }) => assumptions)),
     ...summarizeRealCluster(results),
   }
-  return addWarnings<Verdict>(verdict, removeDuplicates(warnings), results[0]?.warningLevels)
+  const levels = results[0]?.warningLevels
+  const judged = addWarnings<Verdict>(verdict, removeDuplicates(warnings), levels)
+  if (!isExcerpt) return judged
+  const shown = unmet.filter(({ id }) => getWarningLevel(levels, id) !== 'off')
+  return { ...judged, warnings: removeDuplicates([...judged.warnings, ...shown]) }
 }
 
 /**
@@ -403,7 +414,11 @@ function listUnmetRequirements(results: readonly RunResult[]): NonNullable<Requi
 
 function removeDuplicates<D extends Diagnostic>(diagnostics: readonly D[]): D[] {
   const byKey = new Map<string, D>()
-  for (const each of diagnostics) if (!byKey.has(getDiagnosticKey(each))) byKey.set(getDiagnosticKey(each), each)
+  for (const each of diagnostics) {
+    // Warnings about one property can have different IDs, and so different levels.
+    const key = `${each.id} ${getDiagnosticKey(each)}`
+    if (!byKey.has(key)) byKey.set(key, each)
+  }
   return [...byKey.values()]
 }
 

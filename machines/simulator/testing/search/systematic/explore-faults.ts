@@ -14,8 +14,7 @@ import { listOf } from '#runtime/options/schema'
 import { UsageError } from '#runtime/options/usage-error'
 import { warnOfSparedActors } from '../../engine/targets.ts'
 import { addWarnings } from '../../engine/verdict.ts'
-import type { Scenario } from '../../scenario/scenario.ts'
-import { executeScenario } from '../../scenario/scenario.ts'
+import { executeScenario, type Scenario } from '../../scenario/scenario.ts'
 import {
   getHarmKey,
   hasFailed,

@@ -100,6 +100,21 @@ describe('the option warnings', () => {
     expect(failure?.details).toEqual(['The option "warnings" makes regression:v fail the test.'])
   })
 
+  test('a warning that is off does not hide another about the same property', () => {
+    const warnings = [warning('v'), { ...warning('v'), id: 'stale-status:v' } as const]
+    const { failures } = judge([run({ warnings, warningLevels: { '*': 'fail', regression: 'off' } })])
+    expect(listIds(failures)).toEqual(['stale-status:v'])
+  })
+
+  test('a part of a test fails on its own warnings, but not on what another run might have met', () => {
+    const judgePart = (result: RunResult, warningLevels: WarningLevels) =>
+      judge([{ ...result, warningLevels }], { isExcerpt: true })
+    expect(judgePart(unmetWarning, { '*': 'fail' })).toMatchObject({ ok: true, warnings: [{ id: 'regression:a' }] })
+    expect(judgePart(unmetWarning, { '*': 'off' })).toMatchObject({ ok: true, warnings: [] })
+    expect(judgePart(run({ warnings: [warning('w')] }), { '*': 'fail' }).status).toBe('failed')
+    expect(judge([{ ...unmetWarning, warningLevels: { '*': 'fail' } }]).status).toBe('failed')
+  })
+
   test('a warning stays one beside a real failure', () => {
     const verdict = judgeWith({ '*': 'fail' }, failed)
     expect(verdict).toMatchObject({ failures: [{ property: 'f' }], warnings: [{ property: 'v' }, { property: 'w' }] })
