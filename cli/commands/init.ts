@@ -2,13 +2,14 @@
 import { execFileSync, execSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, relative, sep } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
 import { getErrorMessage } from '#runtime/error-message'
 import { unlinkSourcesInPlace } from '../dev/doc-links.ts'
 import { InvalidInputError } from '../errors.ts'
 import { findDefaultConfigFile } from '../input/config.ts'
-import { listFolder } from '../input/confine.ts'
+import { findUnsafeReason, listFolder, reportSkipped } from '../input/confine.ts'
+import { getReleaseName, isChart, isLibraryChart } from '../input/helm.ts'
 import { expandInputPath } from '../input/manifests.ts'
 import { createOutputFolder, writeUnfilteredFile } from '../output/files.ts'
 import { quoteForShell } from '../output/shell.ts'
@@ -80,10 +81,33 @@ vi.unstubAllEnvs()
 vi.unstubAllGlobals()
 `
 
+const CHART_TEST_FILE = 'chart.test.ts'
+
+/** @param path The chart's folder, relative to the project. */
+const formatChartTest = (path: string, release: string): string => `import { join } from 'node:path'
+import { scenarioTest } from 'kube-orrery/vitest'
+
+// This needs Helm on the PATH. See node_modules/kube-orrery/docs/guides/helm.md for traffic, faults and models.
+const chart = join(import.meta.dirname, '${path.replaceAll(sep, '/').replaceAll(/['\\]/g, '\\$&')}')
+// Add the values that the chart needs, such as '--set', 'image.tag=1.0', or '--values' and a file.
+const flags = ['--wait']
+
+scenarioTest('${release} is installed, upgraded and rolled back', { nodes: 3 }, ({ helm, eventually }) => {
+  helm(['install', '${release}', chart, ...flags])
+  eventually('it is installed', (c) => c.release('${release}').ready)
+  helm(['upgrade', '${release}', chart, ...flags])
+  eventually('it is upgraded', (c) => c.release('${release}').ready)
+  helm('rollback ${release} --wait')
+  eventually('it is rolled back', (c) => c.release('${release}').ready)
+})
+`
+
 export const initCommand = () =>
   new Command('init').argument('[folder]', 'the project folder', '.').action((folder) => {
     createOutputFolder(folder)
     const ownManifests = findOwnManifests(folder)
+    const chart = findOwnChart(folder)
+    const entriesBefore = readdirSync(folder)
     const vitestConfig = findVitestConfig(folder)
     const tsconfig = join(folder, 'tsconfig.json')
     // An existing tsconfig.json may emit files, and existing tests may never have been type-checked.
@@ -99,6 +123,9 @@ export const initCommand = () =>
     if (vitestConfig === undefined) addFile(join(folder, SETUP_FILE), VITEST_SETUP)
     if (ownManifests === undefined) {
       for (const name of EXAMPLE_FILES) addFile(join(folder, name), readStarterFile(name))
+    } else if (chart !== undefined) {
+      addFile(join(folder, CHART_TEST_FILE), formatChartTest(relative(folder, chart) || '.', getReleaseName(chart)))
+      if (isChart(folder)) extendHelmIgnore(folder, entriesBefore)
     } else {
       printLine(`\nNo example was added, because it could be deployed with your manifests (${ownManifests}).`)
       printLine('For a first test, copy node_modules/kube-orrery/docs/examples/starter/web.test.ts and adapt it.')
@@ -109,7 +136,8 @@ export const initCommand = () =>
     }
     const steps = folder === '.' ? [] : [`cd ${quoteForShell(folder)}`]
     steps.push('npm install')
-    if (ownManifests === undefined) steps.push(scripts?.test === testScript ? 'npm test' : 'npx vitest run')
+    if (ownManifests === undefined || chart !== undefined)
+      steps.push(scripts?.test === testScript ? 'npm test' : 'npx vitest run')
     printLine(`\nNext: ${steps.join(' && ')}`)
   })
 
@@ -127,6 +155,27 @@ function findOwnManifests(folder: string): string | undefined {
   // Every file in the example's folder counts, because it may be a template in a format that is not read.
   const neighbours = listFolder(dirname(example), folder).files.filter((path) => !basename(path).startsWith('.'))
   return [...neighbours, ...expandInputPath(folder, { isRepository: true })].find((path) => !isExample(path))
+}
+
+/** Returns the folder of the project's first chart that can be installed. */
+const findOwnChart = (folder: string): string | undefined =>
+  expandInputPath(folder, { isRepository: true }).find((path) => isChart(path) && !isLibraryChart(path))
+
+/** Keeps the project out of the chart whose folder it shares. Helm would store it in every release and package. */
+function extendHelmIgnore(folder: string, entriesBefore: readonly string[]): void {
+  const path = join(folder, '.helmignore')
+  if (existsSync(path) && findUnsafeReason(path, folder) !== undefined)
+    return reportSkipped(path, 'not a file of the chart')
+  const text = existsSync(path) ? readFileSync(path, 'utf8') : ''
+  const rules = text.split(/\r?\n/)
+  const created = readdirSync(folder).filter((name) => !entriesBefore.includes(name))
+  const added = ['node_modules', 'orrery-results', 'package-lock.json', ...created]
+    .map((name) => `/${name}`)
+    .filter((rule) => !rules.includes(rule))
+  if (added.length === 0) return
+  const separator = text === '' || text.endsWith('\n') ? '' : '\n'
+  writeUnfilteredFile(path, `${text}${separator}${added.join('\n')}\n`)
+  printLine(`${text === '' ? 'created' : 'updated'} ${path}`)
 }
 
 /** Returns the file that Vitest reads. A new `vitest.config` would hide an existing `vite.config`. */

@@ -13,6 +13,7 @@ import { hasExternalSchemaReference } from './chart-schemas.ts'
 import { type FolderListing, isFile, isInside, listFolder, reportSkipped } from './confine.ts'
 import { readDecodedFile } from './encoding.ts'
 import { listServedApis, reportTemplateCapabilities } from './helm-capabilities.ts'
+import { readIgnoreRules } from './helm-ignore.ts'
 import { noteInputFiles } from './input-files.ts'
 import { type InputPermissions, runTool, withTemporaryFolder } from './run-tool.ts'
 
@@ -66,7 +67,7 @@ export function renderChart(
   { setString = [], ...options }: HelmOptions & { readonly setString?: readonly string[] | undefined },
   { quiet = false } = {},
 ): readonly ManifestText[] {
-  const listing = listFolder(chart, root)
+  const listing = listFolder(chart, root, readIgnoreRules(chart))
   const { files } = listing
   noteInputFiles(chart, join(chart, 'templates'), ...files, ...(options.values ?? []))
   const schema = options.allowRemote ? undefined : files.find(hasExternalSchemaReference)

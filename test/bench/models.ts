@@ -1,5 +1,6 @@
 /** The `model-*` rows. They use only the public API, so that older commits can run them too. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { type AnyStateMachine, assign, createMachine } from 'xstate'
 import { createCluster } from '#cluster/create'
 import {
@@ -11,6 +12,7 @@ import {
   type ModelTest,
   runModel,
 } from '#machines/testing'
+import { extractExamples, HELM_GUIDE } from '../support/guides.ts'
 import { runOrrery } from './manifest-check.ts'
 
 /** Returns milliseconds of CPU time over all threads, which is the time on one core. */
@@ -42,6 +44,24 @@ export function measureRandomPathsOnThreads(threads: number): [elapsedMs: number
     return [elapsedMs, peakMb]
   } finally {
     rmSync(file)
+  }
+}
+
+/** Runs its arguments, and then prints the CPU time of all their processes, as `0m1.5s 0m0.2s`. */
+const WITH_CPU_TIME = ['sh', '-c', '"$@" && times', 'sh']
+
+/** Times the whole `orrery test` process and its calls of Helm, in CPU time. */
+export function measureHelmModel(): [cpuMs: number, peakMb: number] {
+  const folder = mkdtempSync('helm-model-')
+  try {
+    extractExamples(HELM_GUIDE, folder)
+    const args = ['test', join(folder, 'shop-release.test.ts'), '--workers=1']
+    const { stdout, peakMb } = runOrrery(args, { launcher: WITH_CPU_TIME })
+    const times = [...stdout.matchAll(/(\d+)m([\d.]+)s/g)].slice(-2)
+    const cpuSeconds = times.reduce((sum, [, minutes, seconds]) => sum + Number(minutes) * 60 + Number(seconds), 0)
+    return [cpuSeconds * 1_000, peakMb]
+  } finally {
+    rmSync(folder, { recursive: true })
   }
 }
 

@@ -86,6 +86,7 @@ const UNCOUNTED = [
   'model-200-threads-1',
   'model-200-threads-2',
   'model-readme',
+  'model-helm',
   'model-shipped',
   'model-64-snapshots',
   'scenario-tests-1',

@@ -18,6 +18,7 @@ import {
   measureRepositoryCheck,
 } from './manifest-check.ts'
 import {
+  measureHelmModel,
   measureManySnapshots,
   measureRandomPaths,
   measureRandomPathsOnThreads,
@@ -89,6 +90,7 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['model-200-threads-1', () => measureRandomPathsOnThreads(1)],
   ['model-200-threads-2', () => measureRandomPathsOnThreads(2)],
   ['model-readme', measureReadmeModel],
+  ['model-helm', measureHelmModel],
   ['model-shipped', measureShippedModels],
   ['model-64-snapshots', measureManySnapshots],
   ['check-shop', () => measureManifestCheck('docs/examples/shop')],

@@ -5,6 +5,9 @@ import { join } from 'node:path'
 /** These pages are generated, and their generators have their own tests. */
 const GENERATED_PAGES = ['docs/reference/api-report.md', 'docs/reference/cli.md', 'docs/reference/findings.md']
 
+/** The examples of this page need Helm. */
+export const HELM_GUIDE = 'docs/guides/helm.md'
+
 /** Lists the pages whose examples are tested, relative to the root of the repository or the package. */
 export function listGuides(root: string): string[] {
   const pages = ['docs/guides', 'docs/reference']

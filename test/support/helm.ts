@@ -5,6 +5,8 @@ import { type TestContext, vi } from 'vitest'
 import { enableHelm } from '#cli/helm/program'
 import { skipUnlessInstalled } from './prerequisites.ts'
 
+export const isHelmInstalled = (): boolean => spawnSync('helm', ['version']).error === undefined
+
 /** Puts that version on the PATH until the test ends, or skips the test. `ORRERY_HELM3` names the program of Helm 3. */
 export function useHelm(context: TestContext, major: 3 | 4): void {
   const helm3 = process.env['ORRERY_HELM3']

@@ -6,9 +6,13 @@ import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { type ApiProfile, findResourceByKind, findResourceByName } from '#api/schema/schema'
 import { groupBy } from '#base/collections/group-by'
+import type { JsonObject } from '#base/collections/records'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
+import { hasControllerForCrd } from '#cluster-core/queries/assumptions'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { RELEASE_NAME_ANNOTATION } from '#cluster-core/queries/release-view'
 import { getObjectCondition, hasTrueCondition } from '#cluster-core/queries/views'
+import { OPERATOR_ADDRESS } from '#faults/senders'
 import { exceedsAnnotationLimit, LAST_APPLIED_ANNOTATION } from '#machines/kubectl/apply-patch'
 import { listUnrenderedApplications } from '#manifests/applications'
 import { createPlaceholderCrd } from '#manifests/custom-kinds'
@@ -24,6 +28,7 @@ import type { LocatedManifest } from '#manifests/problems'
 import { formatObjectProblem, formatRejection, getManifestId } from '#manifests/source-position'
 import type { KubectlCommand, KubectlFailure, ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, ConfigMap, PersistentVolume, Pod } from '#protocol/objects'
+import type { ActorSystem } from '#runtime/actor-system'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import type { Kubectl } from './kubectl.ts'
 import { createCommandLine, toDeleteCommand } from './kubectl-line.ts'
@@ -108,6 +113,8 @@ export interface InstallTarget {
   readonly profile: ApiProfile
   readonly kubectl: Kubectl
   readonly reader: ObjectReader
+  readonly options: ResolvedClusterOptions
+  readonly system: ActorSystem
 }
 /** Asks for virtual time to advance until a condition holds or a limit has passed. */
 export interface InstallStep {
@@ -152,7 +159,7 @@ function listPlaceholderCrds(cluster: InstallTarget, manifests: readonly Located
 }
 
 /** A placeholder never replaces a real object. It extends an earlier placeholder, whose keys pods may still need. */
-function reconcilePlaceholder(cluster: InstallTarget, manifest: LocatedManifest): LocatedManifest[] {
+export function reconcilePlaceholder(cluster: InstallTarget, manifest: LocatedManifest): LocatedManifest[] {
   const live = isPlaceholder(manifest) ? findLive(cluster, manifest) : undefined
   if (live === undefined) return [manifest]
   if (getPlaceholderReason(live) !== 'assumed') return []
@@ -362,23 +369,28 @@ function* applyObjects(
   }
 }
 
-/** Sets the condition that the operator would set, for each object whose Secret and CRD are both placeholders. */
+/** Returns the patch of the status that an operator would write, if a placeholder stands in for the object's Secret. */
+export function findStandInStatus(cluster: InstallTarget, manifest: ManifestObject): JsonObject | undefined {
+  const { reader, options } = cluster
+  const secret = findGeneratedSecret(manifest.object)
+  if (secret === undefined || reader.mirror !== undefined) return undefined
+  const hasController = hasControllerForCrd(options.controllers, `CustomResourceDefinition/${manifest.resource}`)
+  if (hasController || cluster.system.internals.externalHandlers.has(OPERATOR_ADDRESS)) return undefined
+  const live = reader.find('secrets', secret.name, manifest.object.metadata.namespace)
+  const isReported = getObjectCondition(findLive(cluster, manifest), secret.condition.type) !== undefined
+  if (getPlaceholderReason(live) !== 'assumed' || isReported) return undefined
+  return { status: { conditions: [{ ...secret.condition, status: 'True' }] } }
+}
+
 function* reportGeneratedSecrets(cluster: InstallTarget, manifests: readonly ManifestObject[]): InstallSteps {
   for (const manifest of manifests) {
-    const { resource, object } = manifest
-    const { name, namespace = 'default' } = object.metadata
-    const secret = findGeneratedSecret(object)
-    if (secret === undefined || cluster.reader.mirror !== undefined) continue
-    const standIns = [
-      cluster.reader.find(CRD_RESOURCE, resource),
-      cluster.reader.find('secrets', secret.name, namespace),
-    ]
-    if (standIns.some((each) => getPlaceholderReason(each) !== 'assumed')) continue
-    if (getObjectCondition(findLive(cluster, manifest), secret.condition.type) !== undefined) continue
-    const patch = JSON.stringify({ status: { conditions: [{ ...secret.condition, status: 'True' }] } })
-    const argv = ['patch', `${resource}/${name}`, '-n', namespace, '--subresource=status', '--type=merge', '-p', patch]
-    const result = yield* runCommand(cluster, createCommandLine(argv))
-    if (result.exitCode !== 0) throw new ManifestRejectedError(result, [manifest])
+    const patch = findStandInStatus(cluster, manifest)
+    if (patch === undefined) continue
+    const { name, namespace = 'default' } = manifest.object.metadata
+    const flags = ['-n', namespace, '--subresource=status', '--type=merge', '-p', JSON.stringify(patch)]
+    const result = yield* runCommand(cluster, createCommandLine(['patch', `${manifest.resource}/${name}`, ...flags]))
+    // A CRD of the input may lack the subresource.
+    if (result.exitCode !== 0 && result.reason !== 'NotFound') throw new ManifestRejectedError(result, [manifest])
   }
 }
 

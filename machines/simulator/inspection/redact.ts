@@ -9,6 +9,8 @@ export const REDACTED = '<redacted>'
 const PUBLIC_ANNOTATION = /^(kubernetes\.io\/service-account\.|meta\.helm\.sh\/)/
 const OBJECT_REFERENCE = /^<[A-Z]\w* [\w./:-]+( @\d+)?>$/
 const JSON_WEB_TOKEN = /(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]*/g
+/** The value of a Helm release's Secret: a gzip stream in base64, which the API encodes once more. */
+const HELM_RELEASE = /(?:H4sIA|SDRzSU)[A-Za-z\d+/]{20,}={0,2}/g
 /** Shorter values occur in too much unrelated text to be searched for. */
 const MIN_SEARCHED_LENGTH = 4
 /** The simulator prints these values itself, as flags and statuses. Hiding one would only show that a Secret has it. */
@@ -70,7 +72,8 @@ export class SecretRedactor {
     const { data, stringData } = object as SecretValues
     for (const key of Object.keys({ ...data, ...stringData })) this.addValue(VALUE_IN_KEY.exec(key)?.[0].trim() ?? '')
     for (const [key, encoded] of Object.entries(data ?? {}))
-      if (!PUBLIC_KEYS.has(key)) this.learnValue(decodeText(String(encoded)), String(encoded))
+      if (!PUBLIC_KEYS.has(key) && !isHelmRelease(key, encoded))
+        this.learnValue(decodeText(String(encoded)), String(encoded))
     for (const [key, text] of Object.entries(stringData ?? {}))
       if (!PUBLIC_KEYS.has(key)) this.learnValue(String(text), encodeBase64(String(text)))
   }
@@ -115,7 +118,7 @@ export class SecretRedactor {
   }
 
   redactText(text: string): string {
-    const withoutTokens = text.replaceAll(JSON_WEB_TOKEN, REDACTED)
+    const withoutTokens = text.replaceAll(JSON_WEB_TOKEN, REDACTED).replaceAll(HELM_RELEASE, REDACTED)
     const matches = [...this.values].filter((value) => text.includes(value))
     const fragments = this.findFragments(withoutTokens)
     if (matches.length + fragments.length === 0) return withoutTokens
@@ -167,6 +170,10 @@ export class SecretRedactor {
 }
 
 type SecretValues = Partial<Record<'data' | 'stringData', Readonly<Record<string, unknown>>>>
+
+/** Each write of a release has a new value of up to a megabyte, so it is recognized by its form instead of being kept. */
+const isHelmRelease = (key: string, encoded: unknown): boolean =>
+  key === 'release' && String(encoded).replace(HELM_RELEASE, '') === ''
 
 /** `encodeURIComponent` rejects lone surrogates. */
 const encodeUrl = (text: string): string => encodeURIComponent(text.replaceAll(/\p{Cs}/gu, ''))

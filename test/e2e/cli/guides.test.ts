@@ -12,7 +12,9 @@ import { testModelWithReports } from '#cli/library/vitest/model-test'
 import { loadScenarios } from '#cli/test/load'
 import { loadTestFile } from '#cli/test/test-file'
 import { loadCommand } from '#test/support/commands'
-import { extractExamples, listFragmentsWithOutput, listGuides, listQuotedOutputs } from '#test/support/guides'
+import { extractExamples, HELM_GUIDE, listFragmentsWithOutput, listGuides, listQuotedOutputs } from '#test/support/guides'
+import { isHelmInstalled } from '#test/support/helm'
+import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { createTempDirectory, runCliCommand } from '../../unit/cli/helpers.ts'
 
 const directory = createTempDirectory()
@@ -138,6 +140,10 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
       return runCli(runCommand(), 'docs/examples/pod', '--config', write('orrery.config.yaml', config))
     },
   ],
+  'helm.md': [
+    () => runModelCases(join(directory, 'shop-release.test.ts')),
+    () => runModelCases(editExample('shop-release.test.ts', '1.27 --wait', '1.27 --set serviceName=store --wait')),
+  ],
   'histories.md': [() => runCli(runCommand(), join(directory, 'counter.ts'))],
   'inputs.md': [
     () => runCli(runCommand(), write('app.yaml', POD_WITHOUT_SECRET), '--for=10s', '--stable-for=0'),
@@ -187,10 +193,11 @@ const listLines = (text: string): string[] =>
     .split('\n')
     .filter((line) => line.trim() !== '' && line.trim() !== '…')
 
-test.each(QUOTATIONS)(
+test.for(QUOTATIONS)(
   '%s quotes the present output in block %i',
   { timeout: 600_000 },
-  async (name, index, page, quoted) => {
+  async ([name, index, page, quoted], context) => {
+    if (page === HELM_GUIDE) skipUnlessInstalled(context, 'helm', isHelmInstalled())
     const print = OUTPUTS[name]?.[index]
     if (print === undefined) throw new Error('add what prints this block to OUTPUTS')
     extractExamples(page, directory)

@@ -5,10 +5,11 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { basename, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { extractExamples, listGuides } from '#test/support/guides'
-import { type InstalledPackage, installPackage, runCommand as run } from '#test/support/installed-package'
+import { extractExamples, HELM_GUIDE, listGuides } from '#test/support/guides'
+import { isHelmInstalled } from '#test/support/helm'
+import { installPackage, runCommand as run } from '#test/support/installed-package'
 import { PEER_RANGES } from '#test/support/peers'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { sampleRows } from '#test/support/soak'
 import manifest from '../../../package.json' with { type: 'json' }
 
 const modules = fileURLToPath(new URL('../../../node_modules', import.meta.url))
@@ -58,6 +59,7 @@ describe.for(
     expect(run(process.execPath, nodeTestArgs, join(project, 'examples'))).toMatch(/^# pass [1-9]/m)
     // `npm test` would check the types again.
     const vitestArgs = ['node_modules/vitest/vitest.mjs', 'run', '--maxWorkers=1', '--silent']
+    if (!isHelmInstalled()) vitestArgs.push(`--exclude=examples/${basename(HELM_GUIDE, '.md')}/**`)
     expect(run(process.execPath, vitestArgs, project)).toMatch(/Tests .*\d\d passed/)
   }, 900_000)
 
@@ -81,7 +83,6 @@ import 'kube-orrery/diagrams'
 import 'kube-orrery/machines'
 import 'kube-orrery/runtime'
 import 'kube-orrery/testing'
-import { createMachine, waitFor } from 'xstate'
 export const cluster = createCluster({ nodes: 1 })
 export const node = cluster.get('nodes')[0]
 export const door = cluster.spawn(createMachine({ initial: 'open', states: { open: { after: { 1000: 'closed' } }, closed: {} } }))
@@ -94,7 +95,6 @@ console.log(node?.metadata.name, (await closed).value)
 
 const COMPARISON = `import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { createCluster } from 'kube-orrery'
 function hashTrace(engine) {
   const cluster = createCluster({ nodes: 2, controlPlanes: 3, ready: false, engine })
   const hash = createHash('sha256')

@@ -12,7 +12,7 @@ import { assessWorkloadReadiness, getController, WORKLOAD_RESOURCES } from './wo
 
 export const RELEASE_SECRET_TYPE = 'helm.sh/release.v1'
 export const RELEASE_NAME_ANNOTATION = 'meta.helm.sh/release-name'
-const RELEASE_NAMESPACE_ANNOTATION = 'meta.helm.sh/release-namespace'
+export const RELEASE_NAMESPACE_ANNOTATION = 'meta.helm.sh/release-namespace'
 
 /**
  * A summary of a Helm release. Like the other views, it does not update: reading a field whose value has changed since

@@ -98,6 +98,11 @@ export class HelmClient {
     else this.request({ verb: 'create', ...this.toTarget(object), body: object })
   }
 
+  /** Does nothing if the object's kind lacks the subresource. */
+  patchStatus({ object }: ManifestObject, body: JsonObject): void {
+    this.requestIfFound({ verb: 'patch', ...this.toTarget(object), subresource: 'status', patchType: 'merge', body })
+  }
+
   /** Does not wait for the object to go, and does nothing if it does not exist. */
   delete({ object }: ManifestObject): void {
     this.requestIfFound({ verb: 'delete', ...this.toTarget(object), options: { propagationPolicy: 'Background' } })

@@ -1,7 +1,7 @@
 /** `helm install`, `upgrade` and `rollback` (Helm's pkg/action). Each adds a revision. */
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { isAlreadyExists } from '#client/errors'
-import { RELEASE_NAME_ANNOTATION } from '#cluster-core/queries/release-view'
+import { RELEASE_NAME_ANNOTATION, RELEASE_NAMESPACE_ANNOTATION } from '#cluster-core/queries/release-view'
 import type { ManifestObject } from '#protocol/kubectl'
 import { awaitUsable, findLive, listRemovedManifests } from '../install.ts'
 import { catchReleaseError, ReleaseError, runAll } from './client.ts'
@@ -33,6 +33,7 @@ export function install(session: HelmSession, history: readonly Revision[]): str
     session.runHooks(release, 'pre-install')
     if (adopted.length > 0) update(session, release, adopted, objects)
     else runAll(objects.map((each) => () => session.client.create(each, { isServerSide })))
+    session.supplyGeneratedSecrets(objects)
     session.awaitReady(objects)
     session.runHooks(release, 'post-install')
   })
@@ -62,6 +63,7 @@ export function upgrade(session: HelmSession, history: readonly Revision[]): str
   const error = catchReleaseError(() => {
     session.runHooks(release, 'pre-upgrade')
     update(session, release, [...originals, ...adopted], objects)
+    session.supplyGeneratedSecrets(objects)
     session.awaitReady(objects)
     session.runHooks(release, 'post-upgrade')
   })
@@ -108,7 +110,10 @@ function restoreRevision(session: HelmSession, current: Release, target: Release
     storage.tryUpdate(setStatus(release, 'failed', `Rollback "${release.name}" failed: ${updateError.message}`))
     throw updateError
   }
-  const waitError = catchReleaseError(() => session.awaitReady(objects))
+  const waitError = catchReleaseError(() => {
+    session.supplyGeneratedSecrets(objects)
+    session.awaitReady(objects)
+  })
   if (waitError !== undefined) {
     storage.tryUpdate(setStatus(release, 'failed', `Release "${release.name}" failed: ${waitError.message}`))
     throw waitError
@@ -160,7 +165,7 @@ function listOwnedObjects(session: HelmSession, release: Release): ManifestObjec
     const annotations = {
       ...object.metadata.annotations,
       [RELEASE_NAME_ANNOTATION]: release.name,
-      'meta.helm.sh/release-namespace': release.namespace,
+      [RELEASE_NAMESPACE_ANNOTATION]: release.namespace,
     }
     return { resource, object: { ...object, metadata: { ...object.metadata, labels, annotations } } }
   })

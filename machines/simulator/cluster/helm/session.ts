@@ -4,6 +4,7 @@ import { formatRfc3339 } from '#base/time/time'
 import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
 import type { HookEvent } from '#manifests/hooks'
 import { readUnvalidatedManifests } from '#manifests/manifests'
+import { listGeneratedSecrets } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
 import type { ManifestObject } from '#protocol/kubectl'
@@ -14,12 +15,14 @@ import { hasRecentRandomFault, RETRY_INTERVAL_MS } from '../command-retry.ts'
 import { Deadline } from '../default-limits.ts'
 import {
   findLive,
+  findStandInStatus,
   HELM_TIMEOUT,
   HookFailedError,
   type HookRunner,
   type InstallStep,
   type InstallTarget,
   planHooks,
+  reconcilePlaceholder,
 } from '../install.ts'
 import { describeBlockers } from '../readiness.ts'
 import { catchReleaseError, HelmClient, ReleaseError } from './client.ts'
@@ -110,6 +113,17 @@ export class HelmSession {
     } catch (error) {
       if (!(error instanceof HookFailedError)) throw error
       throw new ReleaseError(`${error.object}: ${error.summary}`, { reason: error.reason, details: runner.blockers })
+    }
+  }
+
+  /** Stands in for the operators of ExternalSecrets and the like, as `apply` does. */
+  supplyGeneratedSecrets(manifests: readonly ManifestObject[]): void {
+    const { cluster, client } = this
+    for (const secret of listGeneratedSecrets(manifests).flatMap((each) => reconcilePlaceholder(cluster, each)))
+      client.create(secret, { isServerSide: true, forceConflicts: true })
+    for (const manifest of manifests) {
+      const patch = findStandInStatus(cluster, manifest)
+      if (patch !== undefined) client.patchStatus(manifest, patch)
     }
   }
 

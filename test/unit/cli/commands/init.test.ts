@@ -1,7 +1,9 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { initCommand } from '#cli/commands/init'
+import { listFolder } from '#cli/input/confine'
+import { readIgnoreRules } from '#cli/input/helm-ignore'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
 
 const directory = createTempDirectory()
@@ -16,7 +18,7 @@ async function initProject(files: Readonly<Record<string, string>> = {}) {
   const { code, out } = await runCliCommand(initCommand(), folder)
   expect(code).toBe(0)
   const { scripts } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
-  return { out, testScript: scripts.test, has: (name: string) => existsSync(join(folder, name)) }
+  return { folder, out, testScript: scripts.test, has: (name: string) => existsSync(join(folder, name)) }
 }
 
 test.each([
@@ -25,12 +27,25 @@ test.each([
   ['k8s/main.jsonnet', '{}'],
   ['deploy/prod/api.yml', WEB_DEPLOYMENT_YAML],
   ['kustomization.yaml', 'resources: []'],
-  ['Chart.yaml', 'name: api'],
+  ['Chart.yaml', 'type: library'],
 ])('a project with %s gets no example', async (name, content) => {
   const { out, has } = await initProject({ [name]: content })
   expect(has('k8s/web.yaml')).toBe(name === 'k8s/web.yaml')
   expect(has('web.test.ts')).toBe(false)
   expect(out).toContain('No example was added')
+})
+
+test('a project with a chart gets a test of it', async () => {
+  const { folder, has } = await initProject({ 'charts/api/Chart.yaml': 'name: api' })
+  expect(readFileSync(join(folder, 'chart.test.ts'), 'utf8')).toMatch(/dirname, 'charts\/api'[^]*\['install', 'api'/)
+  expect(['k8s/web.yaml', '.helmignore'].map(has)).toEqual([false, false])
+})
+
+test('a project in the folder of a chart does not become a part of the chart', async () => {
+  const { folder } = await initProject({ 'Chart.yaml': 'name: api', '.helmignore': '*.bak', 'node_modules/a/b.js': '' })
+  const files = listFolder(folder, folder, readIgnoreRules(folder)).files.map((file) => basename(file))
+  expect(files).toEqual(['.helmignore', 'Chart.yaml', 'package.json'])
+  expect(readFileSync(join(folder, '.helmignore'), 'utf8')).toMatch(/^\*\.bak\n\/node_modules\n/)
 })
 
 test.each([

@@ -1,7 +1,7 @@
 /** Reads a chart's `.helmignore`, so that a plan does not depend on `node_modules` or on the results of earlier runs. */
 import { readFileSync, statSync } from 'node:fs'
 import { basename, join, relative, sep } from 'node:path'
-import { findUnsafeReason, isFile } from '../input/confine.ts'
+import { findUnsafeReason, isFile } from './confine.ts'
 
 /** Negations, `?` and character classes are left out. In Helm, no rule takes back what another has ignored. */
 const SIMPLE_RULE = /^[ \t]*(\/?)([\w.~*-]+(?:\/[\w.~*-]+)*)(\/?)[ \t\r]*$/
