@@ -47,7 +47,7 @@ const DEFAULT_LIMIT = 300
 const MAX_BOOT_TAIL_MS = 1_000
 const MAX_PACKET_STEPS = 40
 const OUTSIDE_LANE = 'outside'
-const LEADING_LANES = ['kubectl', 'operator', 'external client', 'etcd', 'kube-apiserver']
+const LEADING_LANES = ['kubectl', 'helm', 'operator', 'external client', 'etcd', 'kube-apiserver']
 const NODE_COMPONENTS = new Set([
   'kube-proxy',
   'flanneld',

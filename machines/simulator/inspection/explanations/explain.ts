@@ -177,7 +177,7 @@ function rankLink({ kind, topic, isFailure, component, cause }: Change, all: rea
   if (topic === 'metadata' && isFromUser) return 2
   if (topic === 'status' || topic === 'metadata' || topic === 'routine') return isFailure ? 2 : 0
   if (isFailure) return 3
-  const repeatsCommand = component === 'kubectl' && all[cause]?.kind === 'command'
+  const repeatsCommand = ['kubectl', 'helm'].includes(component) && all[cause]?.kind === 'command'
   return kind === 'action' || topic === 'removal' || repeatsCommand ? 1 : 2
 }
 

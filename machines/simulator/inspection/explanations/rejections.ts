@@ -29,7 +29,7 @@ export function findRejectedWrite(
 
 /** The user has already seen the error of a command. */
 const isControllerRejection = ({ topic, component, isBackground }: Change): boolean =>
-  topic === 'rejection' && component !== 'kubectl' && !isBackground
+  topic === 'rejection' && !['kubectl', 'helm'].includes(component) && !isBackground
 
 /** Returns the keys and UIDs of the objects and of all that they control, directly or not. */
 function collectDependents(snapshot: TraceSnapshot, roots: readonly string[]) {

@@ -1,0 +1,55 @@
+/** What reports say about Helm releases, and what stands in for the add-ons that a chart needs. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeEach, expect, test, vi } from 'vitest'
+import { exportFilterState, filterText } from '#cli/output/filter'
+import { createCluster } from '#cluster/create'
+import { drawSequence, drawTimeline, recordTrace } from '#machines/diagrams'
+import { formatExplanation } from '#machines/index'
+import { isHelmInstalled } from '#test/support/helm'
+import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { createTempDirectory } from '../../unit/cli/helpers.ts'
+import '#cli/library/node'
+
+const directory = createTempDirectory()
+const booted = createCluster({ nodes: 1 })
+beforeEach((context) => skipUnlessInstalled(context, 'helm', isHelmInstalled()))
+
+test('explanations and diagrams name the command, and nothing shows a stored release or a credential', () => {
+  const cluster = booted.fork()
+  const trace = recordTrace(cluster, () => {
+    cluster.helm('install web docs/examples/chart --no-hooks --set db.password=hunter22 --wait')
+  })
+  const why = formatExplanation(cluster.why('deployment/web'))
+  const outputs = [why, drawTimeline(trace), drawSequence(trace, { object: 'deployment/web' })]
+  console.log(why)
+  for (const output of outputs) expect(output).toContain('helm install web')
+  const encoded = cluster.object('secrets', 'sh.helm.release.v1.web.v1')?.data?.['release'] ?? ''
+  const shown = [...outputs, JSON.stringify(trace.chunk), filterText(`${encoded} ${atob(encoded)}`)].join()
+  for (const secret of ['hunter22', encoded.slice(40, 80), atob(encoded).slice(40, 80)])
+    expect(shown.includes(secret), secret).toBe(false)
+  expect(exportFilterState().secrets).not.toContain(encoded)
+})
+
+test('a chart that needs an add-on gets one notice, and with the CRD its ExternalSecret becomes Ready', () => {
+  mkdirSync(join(directory, 'templates'))
+  writeFileSync(join(directory, 'Chart.yaml'), 'apiVersion: v2\nname: app\nversion: 1.0.0\n')
+  const external = (name: string) =>
+    `apiVersion: external-secrets.io/v1\nkind: ExternalSecret\nmetadata: { name: ${name} }\nspec: { data: [{ secretKey: x }] }\n`
+  writeFileSync(
+    join(directory, 'templates/a.yaml'),
+    `{{ if .Capabilities.APIVersions.Has "external-secrets.io/v1" }}\n${external('db')}{{ end }}`,
+  )
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  const cluster = booted.fork()
+  cluster.helm(['install', 'app', directory])
+  cluster.helm(['upgrade', 'app', directory])
+  // This creates a placeholder for the CRD.
+  cluster.apply(external('other'))
+  cluster.helm(['upgrade', 'app', directory, '--wait'])
+  const notices = stderr.mock.calls.map(([text]) => text)
+  stderr.mockRestore()
+  expect(notices).toEqual([expect.stringMatching(/out: external-secrets\.io\/v1\. .* apply their CRDs/)])
+  expect(cluster.object('secrets', 'db')?.data).toEqual({ x: btoa('placeholder') })
+  cluster.kubectl('wait externalsecret/db --for=condition=Ready --timeout=1s')
+})
