@@ -7,9 +7,9 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { extractExamples, HELM_GUIDE, listGuides } from '#test/support/guides'
 import { isHelmInstalled } from '#test/support/helm'
-import { installPackage, runCommand as run } from '#test/support/installed-package'
+import { type InstalledPackage, installPackage, runCommand as run } from '#test/support/installed-package'
 import { PEER_RANGES } from '#test/support/peers'
-import { sampleRows } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import manifest from '../../../package.json' with { type: 'json' }
 
 const modules = fileURLToPath(new URL('../../../node_modules', import.meta.url))
@@ -83,6 +83,7 @@ import 'kube-orrery/diagrams'
 import 'kube-orrery/machines'
 import 'kube-orrery/runtime'
 import 'kube-orrery/testing'
+import { createMachine, waitFor } from 'xstate'
 export const cluster = createCluster({ nodes: 1 })
 export const node = cluster.get('nodes')[0]
 export const door = cluster.spawn(createMachine({ initial: 'open', states: { open: { after: { 1000: 'closed' } }, closed: {} } }))
@@ -95,6 +96,7 @@ console.log(node?.metadata.name, (await closed).value)
 
 const COMPARISON = `import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { createCluster } from 'kube-orrery'
 function hashTrace(engine) {
   const cluster = createCluster({ nodes: 2, controlPlanes: 3, ready: false, engine })
   const hash = createHash('sha256')

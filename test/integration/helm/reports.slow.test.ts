@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, test, vi } from 'vitest'
+import { enableHelm } from '#cli/helm/program'
 import { exportFilterState, filterText } from '#cli/output/filter'
 import { createCluster } from '#cluster/create'
 import { drawSequence, drawTimeline, recordTrace } from '#machines/diagrams'
@@ -9,8 +10,8 @@ import { formatExplanation } from '#machines/index'
 import { isHelmInstalled } from '#test/support/helm'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { createTempDirectory } from '../../unit/cli/helpers.ts'
-import '#cli/library/node'
 
+enableHelm()
 const directory = createTempDirectory()
 const booted = createCluster({ nodes: 1 })
 beforeEach((context) => skipUnlessInstalled(context, 'helm', isHelmInstalled()))
@@ -22,7 +23,6 @@ test('explanations and diagrams name the command, and nothing shows a stored rel
   })
   const why = formatExplanation(cluster.why('deployment/web'))
   const outputs = [why, drawTimeline(trace), drawSequence(trace, { object: 'deployment/web' })]
-  console.log(why)
   for (const output of outputs) expect(output).toContain('helm install web')
   const encoded = cluster.object('secrets', 'sh.helm.release.v1.web.v1')?.data?.['release'] ?? ''
   const shown = [...outputs, JSON.stringify(trace.chunk), filterText(`${encoded} ${atob(encoded)}`)].join()

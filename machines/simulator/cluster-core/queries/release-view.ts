@@ -88,39 +88,72 @@ function isInRelease(reader: ObjectReader, object: ApiObject, name: string, name
   return false
 }
 
-/** The objects behind the fields of each result of `readRelease`. */
-const sourcesByView = new WeakMap<ReleaseView, { readonly secrets: ApiObject[]; readonly unready: ApiObject[] }>()
+/** The objects behind the fields of a view. */
+interface ReleaseObjects {
+  readonly secret: ApiObject | undefined
+  /** The stored workloads that no other one controls. */
+  readonly workloads: readonly ApiObject[]
+  readonly unready: readonly ApiObject[]
+  readonly pods: readonly Pod[]
+}
 
-function readRelease(source: ViewSource, name: string, namespace: string): ReleaseView {
-  const { reader, system, options, queries } = source
-  const secret = findLatestSecret(reader, name, namespace)
+function findReleaseObjects(source: ViewSource, name: string, namespace: string): ReleaseObjects {
+  const { reader, system, options } = source
   const isMember = (object: ApiObject): boolean => isInRelease(reader, object, name, namespace)
   // A chart may put objects into any namespace, but a test on a real cluster can read only its own.
   const scope = reader.mirror === undefined ? undefined : namespace
   const get = <T extends ApiObject>(resource: string) => reader.list(resource, scope) as T[]
   const stored = WORKLOAD_RESOURCES.flatMap((resource) => get(resource)).filter(isMember)
   const removed = listRemovedWorkloads({ system, get }, stored).filter(isMember)
-  const workloads = assessWorkloadReadiness([...stored, ...removed], options.epochMs + reader.nowMs).filter(
-    ({ topLevel }) => topLevel,
-  )
-  const unready = [
-    ...workloads.filter(({ problem }) => problem !== undefined).map(({ object }) => object),
-    ...listUnrunWorkloads(source).filter(isMember),
-  ]
-  // These queries tell the test which statuses it depends on, and whether the release exists. Reports show the fields.
-  withoutReportingReads(() => {
-    for (const { object } of workloads.filter((each) => stored.includes(each.object)))
-      queries.find(object.kind, object.metadata.name, object.metadata.namespace ?? namespace)
-    queries.find('secrets', secret?.metadata.name ?? toReleaseSecretName(name, 1), namespace)
-  })
-  const status = secret?.metadata.labels?.['status'] as ReleaseView['status']
-  const view = {
-    status,
-    revision: getRevision(secret),
-    ready: status === 'deployed' && unready.length === 0,
+  const all = assessWorkloadReadiness([...stored, ...removed], options.epochMs + reader.nowMs)
+  const workloads = all.filter(({ topLevel }) => topLevel)
+  return {
+    secret: findLatestSecret(reader, name, namespace),
+    workloads: workloads.map(({ object }) => object).filter((object) => !removed.includes(object)),
+    unready: [
+      ...workloads.filter(({ problem }) => problem !== undefined).map(({ object }) => object),
+      ...listUnrunWorkloads(source).filter(isMember),
+    ],
     pods: stored.filter((object): object is Pod => object.kind === 'Pod'),
   }
-  sourcesByView.set(view, { secrets: secret === undefined ? [] : [secret], unready })
+}
+
+/** A condition is evaluated many times between two writes, so each reader's last result is kept with its inputs. */
+const lastResults = new WeakMap<
+  ObjectReader,
+  { readonly inputs: readonly unknown[]; readonly objects: ReleaseObjects }
+>()
+
+function getReleaseObjects(source: ViewSource, name: string, namespace: string): ReleaseObjects {
+  const { reader, system } = source
+  // A mirror must learn of every read.
+  if (reader.mirror !== undefined) return findReleaseObjects(source, name, namespace)
+  const inputs = [name, namespace, reader.store, reader.readRevision, reader.profile, system.notes]
+  const last = lastResults.get(reader)
+  // Only the readiness of a Job depends on the time.
+  const isReusable = last?.inputs.every((input, i) => input === inputs[i]) && !last.objects.workloads.some(isJob)
+  const objects = last && isReusable ? last.objects : findReleaseObjects(source, name, namespace)
+  lastResults.set(reader, { inputs, objects })
+  return objects
+}
+
+const isJob = ({ kind }: ApiObject): boolean => kind === 'Job'
+
+const objectsByView = new WeakMap<ReleaseView, ReleaseObjects>()
+
+function readRelease(source: ViewSource, name: string, namespace: string): ReleaseView {
+  const objects = getReleaseObjects(source, name, namespace)
+  const { secret, workloads, unready, pods } = objects
+  // These queries tell the test which statuses it depends on, and whether the release exists. Reports show the fields.
+  withoutReportingReads(() => {
+    for (const { kind, metadata } of workloads)
+      source.queries.find(kind, metadata.name, metadata.namespace ?? namespace)
+    source.queries.find('secrets', secret?.metadata.name ?? toReleaseSecretName(name, 1), namespace)
+  })
+  const status = secret?.metadata.labels?.['status'] as ReleaseView['status']
+  const ready = status === 'deployed' && unready.length === 0
+  const view = { status, revision: getRevision(secret), ready, pods: [...pods] }
+  objectsByView.set(view, objects)
   return view
 }
 
@@ -129,7 +162,8 @@ export function createReleaseView(source: ViewSource, name: string, namespace: s
     formatQuery: () => `cluster.release('${name}'${namespace === 'default' ? '' : `, '${namespace}'`})`,
     read: (tested) => readRelease(tested, name, namespace),
     report(system, view, field, value) {
-      const { secrets = [], unready = [] } = sourcesByView.get(view) ?? {}
+      const { secret, unready = [] } = objectsByView.get(view) ?? {}
+      const secrets = secret === undefined ? [] : [secret]
       const sources = field === 'ready' ? [...unready, ...secrets] : secrets
       const target = { resource: RELEASE_RESOURCE, namespace, name, isKnown: view.status !== undefined, sources }
       // A release whose workloads are all ready may still have failed, which only its status shows.

@@ -55,6 +55,7 @@ const MEMBER_SUPPORT: Readonly<Record<keyof Cluster, 'works' | 'refused'>> = {
   replicaSet: 'works',
   job: 'works',
   cronJob: 'works',
+  release: 'works',
   pod: 'works',
   node: 'works',
   events: 'works',
