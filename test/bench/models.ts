@@ -55,7 +55,7 @@ export function measureHelmModel(): [cpuMs: number, peakMb: number] {
   const folder = mkdtempSync('helm-model-')
   try {
     extractExamples(HELM_GUIDE, folder)
-    const args = ['test', join(folder, 'shop-release.test.ts'), '--workers=1']
+    const args = ['test', join(folder, 'shop-release.test.ts'), '--workers=1', '--strict']
     const { stdout, peakMb } = runOrrery(args, { launcher: WITH_CPU_TIME })
     const times = [...stdout.matchAll(/(\d+)m([\d.]+)s/g)].slice(-2)
     const cpuSeconds = times.reduce((sum, [, minutes, seconds]) => sum + Number(minutes) * 60 + Number(seconds), 0)

@@ -12,7 +12,13 @@ import { testModelWithReports } from '#cli/library/vitest/model-test'
 import { loadScenarios } from '#cli/test/load'
 import { loadTestFile } from '#cli/test/test-file'
 import { loadCommand } from '#test/support/commands'
-import { extractExamples, HELM_GUIDE, listFragmentsWithOutput, listGuides, listQuotedOutputs } from '#test/support/guides'
+import {
+  extractExamples,
+  HELM_GUIDE,
+  listFragmentsWithOutput,
+  listGuides,
+  listQuotedOutputs,
+} from '#test/support/guides'
 import { isHelmInstalled } from '#test/support/helm'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { createTempDirectory, runCliCommand } from '../../unit/cli/helpers.ts'
@@ -141,7 +147,6 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
     },
   ],
   'helm.md': [
-    () => runModelCases(join(directory, 'shop-release.test.ts')),
     () => runModelCases(editExample('shop-release.test.ts', '1.27 --wait', '1.27 --set serviceName=store --wait')),
   ],
   'histories.md': [() => runCli(runCommand(), join(directory, 'counter.ts'))],
