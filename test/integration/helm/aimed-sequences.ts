@@ -1,7 +1,7 @@
 /** Sequences that each aim at one behaviour of Helm. The results are those of Helm 4.2.0 on kube-apiserver 1.34.3. */
 import type { ConfigMap } from '#protocol/objects'
 
-export const AIMED_CHART = 'test/integration/helm/aimed-chart'
+const AIMED_CHART = 'test/integration/helm/aimed-chart'
 
 /** A step that sets values is an `upgrade --install`, which also gets the common values. */
 const SEQUENCES: readonly (readonly [name: string, common: string, steps: readonly string[], expected: string])[] = [

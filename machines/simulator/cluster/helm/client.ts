@@ -50,7 +50,7 @@ export function runAll(actions: readonly (() => void)[]): void {
 const joinErrors = (errors: readonly ReleaseError[]): ReleaseError =>
   new ReleaseError(errors.map(({ message }) => message).join('; '), errors[0])
 
-export interface WriteOptions {
+interface WriteOptions {
   readonly isServerSide: boolean
   readonly forceConflicts?: boolean
 }

@@ -35,6 +35,11 @@ export interface Helm {
   attempt(line: CommandLine): KubectlResult
 }
 
+/** Thrown when a Helm command fails. Reports tell it from a failure of kubectl. */
+export class HelmError extends KubectlError {
+  override name = 'HelmError'
+}
+
 interface Execution {
   readonly title: string
   readonly result: KubectlResult
@@ -51,7 +56,7 @@ const ERROR_PREFIXES: Readonly<Record<string, string>> = {
 export function createHelm(cluster: HelmTarget): Helm {
   const helm = (line: CommandLine): string => {
     const { title, result, secrets } = execute(cluster, line)
-    if (result.exitCode !== 0) throw new KubectlError(title, result, secrets)
+    if (result.exitCode !== 0) throw new HelmError(title, result, secrets)
     return result.stdout
   }
   return Object.assign(helm, { attempt: (line: CommandLine) => execute(cluster, line).result })

@@ -3,6 +3,7 @@
 import { WaitTimeoutError } from '#cluster/checked-waits'
 import type { Cluster } from '#cluster/cluster'
 import { DisruptedCallError } from '#cluster/command-retry'
+import { HelmError } from '#cluster/helm/helm'
 import { KubectlError } from '#cluster/kubectl-result'
 import { InvalidManifestError } from '#cluster/read-manifests'
 import { RealClusterError } from '#cluster/real/connection'
@@ -89,6 +90,8 @@ function describeError(error: unknown, cluster: Cluster): DiagnosticInput {
     const { summary, details, object = null, reads } = error
     return { kind: 'wait', property: summary, message: summary, details, object, ...(reads && { reads }) }
   }
+  if (error instanceof HelmError)
+    return { kind: 'command', property: `helm${formatLocation(error)}`, message: error.message }
   if (error instanceof KubectlError)
     return { kind: 'command', property: `kubectl${formatLocation(error)}`, message: error.message }
   const pluginError = error instanceof MachineCrashedError ? error.cause : error
