@@ -187,16 +187,16 @@ export class Goal {
 
   /**
    * Like `holds`, for an observer that watches a condition without waiting for it. A condition that takes time is
-   * evaluated only after each `pauseMs`, and never during another evaluation, whose steps call the observers again.
+   * evaluated only after a pause, and never during another evaluation, whose steps call the observers again.
    *
    * @returns Undefined if the condition was not evaluated.
    */
-  sample(pauseMs = POLL_PAUSE.maxMs): boolean | undefined {
+  sample(): boolean | undefined {
     const { clock } = this.run.cluster
     if (clock.now < this.nextPollMs || (isEvaluatingCondition() && !this.isInstant)) return undefined
     const holds = this.holds()
     if (this.advancesTime) {
-      this.nextPollMs = Math.ceil(clock.now + pauseMs)
+      this.nextPollMs = Math.ceil(clock.now + POLL_PAUSE.maxMs)
       clock.scheduleObservation(this.nextPollMs)
     }
     return holds

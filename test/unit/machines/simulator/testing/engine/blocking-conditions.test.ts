@@ -137,3 +137,26 @@ test.each([
   const on = { condition: ({ now }: Time) => now() < endMs, stableFor: 0 }
   expect(summarize(await runSimulated({ on, done }, timed))).toMatch(expected)
 })
+
+describe("a timer's state whose condition blocks", () => {
+  const timed = createMachine({ initial: 'on', states: { on: { after: { 60000: 'done' } }, done: {} } })
+  const done = { condition: ({ now }: Time) => now() >= 60_000, stableFor: 0 }
+  const runWith = async (condition: TimedCondition) =>
+    summarize(await runSimulated({ on: { condition, stableFor: 0 }, done }, timed))
+
+  test.each([
+    [30_000, /^failed.*the state ended after 3/s],
+    [60_000, /^passed/],
+  ])('has ended when a call begins at %i ms that fails at its timeout', async (endMs, expected) => {
+    const timeOutAfterEnd: TimedCondition = ({ now, block }) => {
+      const isOn = now() < endMs
+      block(isOn ? 100 : 40_000)
+      return isOn
+    }
+    expect(await runWith(timeOutAfterEnd)).toMatch(expected)
+  })
+
+  test('has ended when a call has to wait, even if it then returns true', async () => {
+    expect(await runWith(waitOut([30_000, 40_000]))).toMatch(/^failed.*the state ended after 3/s)
+  })
+})
