@@ -99,6 +99,14 @@ describe('the run without an action', () => {
   })
 
   test.each<[string, Partial<Model>]>([
+    ['that action', { events: { go: async (c) => create('note')(c) } }],
+    ['an earlier assertion', { assertions: { 'parent.a': async () => undefined } }],
+  ])('causes a warning if %s is async', async (_, changes) => {
+    expect((await runModel({ ...model, paths, ...changes })).warnings).toMatchObject([{ id: 'unseen-step:go' }])
+  })
+
+  test.each<[string, Partial<Model>]>([
+    ['a soft assertion fails', afterStep(() => void expect.soft('no note').toBe('a note'))],
     ['an assertion hangs', afterStep(hang)],
     ['an assertion rejects', afterStep(() => Promise.reject(new Error('missing')))],
     ['an assertion polls for ever', afterStep(pollForever)],
@@ -111,11 +119,25 @@ describe('the run without an action', () => {
 
   test.each<[string, () => unknown, Partial<Model>]>([
     ['a system without a cluster', () => ({}), { events: { go() {} }, states: { '*': () => true } }],
-    ['a path with an async action', options.setup, { events: { go: async (c) => create('note')(c) } }],
+    ['a step with an async assertion', options.setup, { assertions: { 'parent.b': async () => undefined } }],
+    ['a model with an async teardown', options.setup, { teardown: async () => undefined }],
   ])('is not made for %s', async (_, createSystem, changes) => {
     const setup = vi.fn(createSystem as Model['setup'])
     expect((await runModel({ ...model, paths, ...changes, setup })).status).toBe('passed')
     expect(setup).toHaveBeenCalledOnce()
+  })
+
+  test.each([
+    ['go', ['unseen-step:go', 'unseen-step:back']],
+    ['back', ['unseen-step:back']],
+  ])('is made only for the steps from the async action %s on', async (type, ids) => {
+    const { warnings } = await runModel({
+      ...model,
+      machine: createMachine({ initial: 'a', states: { a: { on: { go: 'b' } }, b: { on: { back: 'a' } } } }),
+      events: { go() {}, back() {}, [type]: async () => undefined },
+      paths: [[{ type: 'go' }, { type: 'back' }]],
+    })
+    expect(warnings.map(({ id }) => id)).toEqual(ids)
   })
 })
 

@@ -102,7 +102,6 @@ test('a failure on a tour shrinks to the events that it needs', async () => {
     setup: () => [],
     events: Object.fromEntries([...names, 'back'].map((name) => [name, (log: string[]) => log.push(name)])),
     states: { '*': (log) => !(log.includes('c') && log.includes('g')) },
-    warnings: { 'unseen-step': 'off' },
   })
   expect(listFailedEvents(verdict)).toEqual(['c back g'])
 })

@@ -37,9 +37,23 @@ export class AssertionCounter {
 /** The global key of vitest's `expect`. Reading it from there avoids a dependency on vitest. */
 const VITEST_EXPECT = Symbol.for('expect-global')
 
-function countExpectCalls(): number {
-  const globals = globalThis as { readonly [VITEST_EXPECT]?: { getState(): { readonly assertionCalls: number } } }
-  return globals[VITEST_EXPECT]?.getState().assertionCalls ?? 0
+const globals = globalThis as {
+  readonly [VITEST_EXPECT]?: { getState(): { readonly assertionCalls: number }; soft: unknown }
+}
+
+const countExpectCalls = (): number => globals[VITEST_EXPECT]?.getState().assertionCalls ?? 0
+
+/** Makes vitest's `expect.soft` throw until `action` returns. Otherwise it fails the running test, and nothing can catch that. */
+export function withoutSoftAssertions<T>(action: () => T): T {
+  const expect = globals[VITEST_EXPECT]
+  if (expect === undefined) return action()
+  const { soft } = expect
+  expect.soft = expect
+  try {
+    return action()
+  } finally {
+    expect.soft = soft
+  }
 }
 
 function createAssert(onCall: () => void): Assert {

@@ -1,5 +1,5 @@
 /** Keeps the runs that shrink, explain or record a failure from printing the test's own output again. */
-import type { Task } from './task.ts'
+import { type Task, wrapTask } from './task.ts'
 
 interface Stream {
   write(...args: unknown[]): boolean
@@ -49,11 +49,4 @@ export function withoutConsoleOutput<T>(action: () => T): T {
 }
 
 /** Like `withoutConsoleOutput`, for each stretch of a task from one `yield` to the next. */
-export function* silenceTask<T>(task: Task<T>): Task<T> {
-  const iterator: Iterator<unknown, T, unknown> = {
-    next: (value) => withoutConsoleOutput(() => task.next(value)),
-    throw: (error) => withoutConsoleOutput(() => task.throw(error)),
-    return: (value) => withoutConsoleOutput(() => task.return(value as T)),
-  }
-  return yield* { [Symbol.iterator]: () => iterator }
-}
+export const silenceTask = <T>(task: Task<T>): Task<T> => wrapTask(task, withoutConsoleOutput)

@@ -45,6 +45,16 @@ export function* inspectTask<T>(task: Task<T>, inspect: (value: unknown) => void
   return next.value
 }
 
+/** Runs each synchronous stretch of a task, from one `yield` to the next, inside a call of `wrap`. */
+export function* wrapTask<T>(task: Task<T>, wrap: <R>(stretch: () => R) => R): Task<T> {
+  const iterator: Iterator<unknown, T, unknown> = {
+    next: (value) => wrap(() => task.next(value)),
+    throw: (error) => wrap(() => task.throw(error)),
+    return: (value) => wrap(() => task.return(value as T)),
+  }
+  return yield* { [Symbol.iterator]: () => iterator }
+}
+
 /** Runs a task that yields no promises. */
 export function runTaskSync<T>(task: Task<T>): T {
   let next = task.next()

@@ -24,8 +24,8 @@ export interface PathOutcome {
   /** The exception that ended the run, if any. */
   readonly error: unknown
   readonly systemKind: 'simulated' | 'real-time' | 'untimed'
-  /** Whether the model's code, apart from `setup`, has returned a promise. */
-  readonly isAsync?: boolean
+  /** The index of the last step after whose action the model's code has returned a promise, or else -1. */
+  readonly lastAsyncIndex?: number
   readonly cluster?: Cluster
   /** The object and actor names that the run used. They are checked for misspellings after all paths have run. */
   readonly names?: RunNames | undefined

@@ -5,8 +5,9 @@ import { RealClusterError } from '#cluster/real/connection'
 import { getErrorMessage } from '#runtime/error-message'
 import { withCheckedMatches } from '#runtime/inspect/checked-matches'
 import { UsageError } from '#runtime/options/usage-error'
+import { withoutSoftAssertions } from '../engine/assertions.ts'
 import { isAuthoringError, RunAbandonedError, RunEndedError } from '../engine/errors.ts'
-import { type Awaitable, inspectTask, isPromiseLike, type Task, waitFor } from '../engine/task.ts'
+import { type Awaitable, inspectTask, isPromiseLike, type Task, waitFor, wrapTask } from '../engine/task.ts'
 import { createDiagnostic, type Diagnostic, type RunResult } from '../engine/verdict.ts'
 import { ExternalRun } from './external-run.ts'
 import { explainIgnoredEvent } from './ignored-events.ts'
@@ -44,27 +45,33 @@ export interface PathOptions extends SimulatedRunOptions {
 export function* runPath(test: ParsedModelTest, path: PlannedPath, options: PathOptions = {}): Task<PathOutcome> {
   const overlapDelayMs = yield* measureOverlapDelay(test, path)
   const system = yield test.setup()
-  let isAsync = false
+  const { omission } = options
+  let actedIndex = -1
+  let lastAsyncIndex = -1
   const notePromise = (value: unknown): void => {
     if (!isPromiseLike(value)) return
-    isAsync = true
-    if (options.omission === undefined) return
+    lastAsyncIndex = actedIndex
+    // Up to the omitted action, the run is one that the model allows.
+    if (omission === undefined || actedIndex < omission.index) return
     // The promise may wait for the omitted action for ever, or reject when nothing waits for it any more.
     value.then(undefined, () => undefined)
     throw new RunAbandonedError()
   }
-  const steps = runSteps(test, system, path, options, overlapDelayMs)
-  const outcome = yield* inspectTask(withTeardown(test, system, steps, addTeardownError), notePromise)
-  return { ...outcome, isAsync }
+  const onActionEnd = (): void => void actedIndex++
+  const steps = runSteps(test, system, path, { ...options, overlapDelayMs, onActionEnd })
+  let task = inspectTask(withTeardown(test, system, steps, addTeardownError), notePromise)
+  if (omission !== undefined) task = wrapTask(task, withoutSoftAssertions)
+  const outcome = yield* task
+  return { ...outcome, lastAsyncIndex }
 }
 
 function* runSteps(
   test: ParsedModelTest,
   system: unknown,
   path: PlannedPath,
-  options: PathOptions,
-  overlapDelayMs: number,
+  options: PathOptions & Pick<StepOptions, 'onActionEnd'> & { readonly overlapDelayMs: number },
 ): Task<PathOutcome> {
+  const { overlapDelayMs, onActionEnd } = options
   const cluster = findCluster(system)
   const run: PathRun = cluster
     ? new SimulatedRun(test, system, cluster, path, options)
@@ -79,7 +86,8 @@ function* runSteps(
       options.controller?.beforeStep(cluster)
       if (i === 0) run.start()
       const interruptedAfterMs = path[i + 1]?.overlap && overlapDelayMs
-      yield* runStep(test, system, run, taken, { hasAction: i !== options.omission?.index, interruptedAfterMs })
+      const hasAction = i !== options.omission?.index
+      yield* runStep(test, system, run, taken, { hasAction, onActionEnd, interruptedAfterMs })
       const logged = run.log.steps[i] as LoggedStep
       // After a refused command, the system is not in the state from which the later steps start.
       if (run.hasEnded || logged.status === 'refused') break
@@ -170,6 +178,8 @@ function* measureOverlapDelay(test: ParsedModelTest, path: PlannedPath): Task<nu
 
 interface StepOptions {
   readonly hasAction: boolean
+  /** Called once the action has ended, also if the step has none. */
+  readonly onActionEnd: () => void
   /** Set if the next event follows after this time, without waiting for the step's state. */
   readonly interruptedAfterMs: number | undefined
 }
@@ -188,6 +198,7 @@ function* runStep(test: ParsedModelTest, system: unknown, run: PathRun, path: Pl
   }
   if (run.hasEnded) return
   run.log.noteActionEnd()
+  options.onActionEnd()
   yield* run.verify()
   if (options.interruptedAfterMs !== undefined) {
     run.skipState(options.interruptedAfterMs)

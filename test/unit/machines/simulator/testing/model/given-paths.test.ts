@@ -39,7 +39,6 @@ async function run(machine: AnyStateMachine, options: object) {
     teardown: (log) => runs.push(log.join(' ')),
     events: Object.fromEntries(machine.events.map((type) => [type, record])),
     states: { '*': () => true },
-    warnings: { 'unseen-step': 'off' },
     ...options,
   })
   return { ...verdict, runs }

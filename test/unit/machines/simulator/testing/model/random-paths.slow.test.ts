@@ -44,7 +44,6 @@ const createTest = (limit = Infinity): ModelTest<typeof machine, { balance: numb
     thaw: ignore,
   },
   states: { '*': ({ balance }, { context }) => balance === context.balance && balance >= 0 },
-  warnings: { 'unseen-step:freeze': 'off', 'unseen-step:thaw': 'off' },
 })
 
 describe('walks', () => {

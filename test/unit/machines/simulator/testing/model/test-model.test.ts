@@ -284,7 +284,6 @@ describe('a model does not pass with less checked', () => {
       setup: () => ({}),
       events: { go: () => undefined },
       states: { '*': () => true },
-      warnings: { 'unseen-step:go': 'off' } as const,
     }
     expect(await runModel(test)).toMatchObject({
       status: 'passed',
