@@ -26,9 +26,11 @@ test.each([
 test('a startup probe is derived from the existing one, or else from the liveness probe', () => {
   const [livenessProbe, startupProbe] = [{ tcpSocket: { port: 1 } }, { tcpSocket: { port: 2 } }]
   const listPatches = (container: object, assumptions: object[] = []) =>
-    addStartupProbe(toWorkload(web({}, {}, container)), { assumptions, get: () => [] } as unknown as ClusterView).map(
-      ({ patch }) => patch,
-    )
+    addStartupProbe(toWorkload(web({}, {}, container)), {
+      assumptions,
+      get: () => [],
+      reader: { list: () => [] },
+    } as unknown as ClusterView).map(({ patch }) => patch)
   const extend = (base: object) =>
     patchContainer({ startupProbe: { ...base, periodSeconds: 10, failureThreshold: 30 } })
   expect(listPatches({})).toEqual([])
