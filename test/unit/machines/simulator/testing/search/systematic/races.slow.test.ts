@@ -187,7 +187,9 @@ test('a run in which a write of the script misses its object is reported, and no
     },
   )
   const verdict = search(systemUnderTest, ['crash'])
-  expect(formatDiagnostics(verdict)).toMatch(/^WARN.*not judged.*script\n {2}Fault: crash.*missing ConfigMap/s)
+  expect(formatDiagnostics(verdict)).toMatch(
+    /^WARN.*not judged.*script \[uncompared-state\]\n {2}Fault: crash.*missing ConfigMap/s,
+  )
   expect(verdict.coverage).toMatchObject({
     singles: { run: 1, total: 2 },
     exhausted: false,
