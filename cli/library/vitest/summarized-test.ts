@@ -21,7 +21,8 @@ type CaseBody = (context: Pick<TestContext, 'task' | 'onTestFailed'>) => Promise
 
 /** Declares a vitest case whose verdict adds to the summary of its file. */
 export function summarizedTest(name: string, body: CaseBody, timeoutMs: number): void {
-  test(name, { timeout: timeoutMs, meta: { [MARK]: true } }, async ({ task, onTestFailed }) => {
+  const meta: object = { [MARK]: true }
+  test(name, { timeout: timeoutMs, meta }, async ({ task, onTestFailed }) => {
     fileSummary.defer()
     try {
       await body({ task, onTestFailed })
