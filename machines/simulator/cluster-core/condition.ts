@@ -43,7 +43,8 @@ export function evaluateClusterPredicate<T>(
   assertSynchronousResult(result, `${label}: the condition`)
   const type = result === null ? 'null' : typeof result
   // The matchers of Chai, and some of vitest's, return an object.
-  const advice = type === 'object' ? `. ${PASSES_ADVICE}` : ''
+  let advice = type === 'object' ? `. ${PASSES_ADVICE}` : ''
+  if (type === 'function') advice = '. If that is the result of passes(…), use it as the condition itself.'
   throw new UsageError(`${label}: the condition must return a boolean, got ${type}${advice}`)
 }
 

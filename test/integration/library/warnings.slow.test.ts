@@ -38,6 +38,11 @@ test("a test's options override the scenario's, ID by ID", () => {
   expect(() => runScenario(strict, { warnings: { unchecked: 'off' } as never })).toThrow('"unchecked-action"?')
 })
 
+test('the option is not one of the cluster', () => {
+  const misplaced = scenario('s', { warnings: {} } as never, endsWithAction)
+  expect(() => runScenario(misplaced)).toThrow('warnings is an option of the test, and not of its cluster')
+})
+
 test('a search fails with the seed of a run', () => {
   const search = { faults: 'none', seeds: 2, seed: 5, warnings: { '*': 'fail' } } as const
   const { failures } = checkScenario(scenario('s', options, endsWithAction), search)

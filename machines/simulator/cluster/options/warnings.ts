@@ -26,7 +26,7 @@ export const WARNINGS = {
   },
   'wrong-namespace': {
     group: 'Conditions',
-    meaning: 'The lists of an `always` were always empty, and objects of their kind exist only in other namespaces.',
+    meaning: 'The lists of a condition were always empty, and objects of their kind exist only in other namespaces.',
     cure: 'Give the query the right namespace.',
     subject: CONDITION,
   },
@@ -78,9 +78,17 @@ export const WARNINGS = {
   },
   'unread-traffic': {
     group: 'Conditions',
-    meaning: 'The test sent traffic, but did not read its results at a time when they could show a failure.',
+    meaning:
+      'The test read the results of its traffic only before any request had finished. Or requests failed, and it read nothing, or only their latency.',
     cure: 'Check `failed` in an `always`, or after time has passed.',
     subject: 'the host of the URL',
+  },
+  'no-data': {
+    group: 'Conditions',
+    meaning:
+      'An `always` that reads `requests.last` had no data from some command or fault to its end, so it missed their effects.',
+    cure: 'Keep the traffic running, or end the condition before that action.',
+    subject: CONDITION,
   },
   'traffic-gap': {
     group: 'Conditions',

@@ -3,6 +3,7 @@
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import { getClusterObservers } from '#faults/observers'
 import type { Address } from '#runtime/contract'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { type Action, type ActionKind, mayHaveEffect, observeActions } from './actions.ts'
 import { ConditionInterpreter } from './condition-interpreter.ts'
@@ -28,6 +29,8 @@ export class Conditions {
   private readonly conditions: Condition[] = []
   /** The `always` conditions that have not been ended. */
   private readonly invariants = new Set<Condition>()
+  /** For each `always` that has had no data since some action of the script, the time of that action. */
+  private readonly unwatchedActions = new Map<Condition, number>()
   private readonly goals: OpenGoals
   /** A monitor for each `eventually` since the script's last action, mapped to the function that stops the monitor. */
   private readonly regressionMonitors = new Map<RegressionMonitor, () => void>()
@@ -83,6 +86,7 @@ export class Conditions {
       condition.requireEveryWrite(cluster)
       condition.evaluate(cluster, names, (result) => {
         if (condition.lacksData) return
+        this.unwatchedActions.delete(condition)
         // The confirmation calls the predicate again, which overwrites the last attempt.
         const { error } = condition.lastAttempt
         condition.confirmViolation(cluster, result)
@@ -265,9 +269,15 @@ export class Conditions {
       if (inconclusiveReason !== undefined) diagnostics.report('inconclusive', inconclusiveReason)
       else diagnostics.require(`reads of ${reads.kind}: ${reads.name}`, reads.findConstantResult())
     }
-    for (const condition of this.conditions.filter(({ kind, readsLists }) => kind === 'always' && readsLists)) {
+    for (const condition of this.conditions.filter(({ readsLists }) => readsLists)) {
       const problem = condition.findWrongNamespace((resource) => names.listNamespacesWith(resource))
-      diagnostics.require(`lists of always: ${condition.name}`, problem)
+      diagnostics.require(`lists of ${condition.kind}: ${condition.name}`, problem)
+    }
+    for (const [condition, atMs] of this.unwatchedActions) {
+      // A condition that has never had data is inconclusive.
+      if (!condition.wasTrue || this.run.hasEnded) continue
+      const remark = `it had no data from the command or fault at ${formatVirtualTime(atMs)} on, so it checked nothing after that. Keep the traffic running, or call end() on the result of always()`
+      this.run.warn({ ...condition.describe(remark), id: `no-data:${condition.name}` })
     }
     if (this.countWaits() > 0) diagnostics.countCheck('waits')
   }
@@ -303,6 +313,9 @@ export class Conditions {
     this.countAction({ isOrigin: this.firstActionMs === undefined })
     this.firstActionMs ??= this.run.cluster.now
     this.lastActionMs = this.run.cluster.now
+    for (const condition of this.invariants)
+      if (condition.lacksData && !this.unwatchedActions.has(condition))
+        this.unwatchedActions.set(condition, this.lastActionMs)
     this.lastAction = {
       kind,
       atMs: this.run.cluster.now,

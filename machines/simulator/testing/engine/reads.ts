@@ -96,7 +96,7 @@ export class Reads extends ReadLog {
   override onObjectRead(read: ObjectRead): void {
     super.onObjectRead(read)
     const { resource, namespace, field, value } = read
-    if (this.kind !== 'always' || this.hasReadItems || !Array.isArray(value)) return
+    if (this.hasReadItems || !Array.isArray(value)) return
     this.readsLists = true
     this.hasReadItems = value.length > 0
     if (this.readsOtherCluster || field !== 'items' || namespace === undefined) return

@@ -116,6 +116,7 @@ export function runScenario(scenario: Scenario, options: RunScenarioOptions = {}
 
 /** Like `runScenario`, but skips the replay that explains a failure. A search explains only reported failures. */
 export function executeScenario(scenario: Scenario, options: RunScenarioOptions = {}): ScenarioResult {
+  rejectMisplacedOption(scenario)
   const { seed, lookAhead = scenario.lookAhead } = options
   const warnings = mergeWarningLevels(scenario.warnings, options.warnings)
   const { guard = (_, script) => script() } = scenario
@@ -127,6 +128,14 @@ export function executeScenario(scenario: Scenario, options: RunScenarioOptions 
     bootFailure === undefined ? playScenario(scenario, run, options) : repeatBootFailure(run, bootFailure)
   const finished = runTest(cluster, (run) => guard(run, () => script(run)), { ...options, lookAhead, warnings })
   return { ...judge([finished.result], { isSample: true }), ...finished }
+}
+
+function rejectMisplacedOption({ options }: Scenario): void {
+  const name = ['warnings', 'lookAhead'].find((each) => each in Object(options))
+  if (name !== undefined)
+    throw new UsageError(
+      `${name} is an option of the test, and not of its cluster. Move it to the argument after the body.`,
+    )
 }
 
 /** Boots the cluster. If an assertion fails meanwhile, returns it with a fresh cluster, so that the run repeats it. */

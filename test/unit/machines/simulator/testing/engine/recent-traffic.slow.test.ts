@@ -273,3 +273,27 @@ describe('the warning of totals', () => {
     expect(hasWarning(verdict)).toBe(true)
   })
 })
+
+test.each<[string, (context: ScenarioContext, end: () => void) => unknown, string[]]>([
+  ['an action follows', ({ cluster }) => scale(cluster, 0), ['no-data:serves']],
+  ['nothing follows', () => undefined, []],
+  ['it is ended before the action', ({ cluster }, end) => [end(), scale(cluster, 2), cluster.waitForReady()], []],
+])('an always whose traffic has stopped, when %s', (_, goOn, ids) => {
+  const { status, warnings } = play((context) => {
+    const requests = startTraffic(context.cluster)
+    const { end } = context.always('serves', () => requests.last('5s').failed === 0)
+    requests.stop()
+    context.run('10s')
+    goOn(context, end)
+  })
+  expect([status, warnings.map(({ id }) => id)]).toEqual(['passed', ids])
+})
+
+test('an always that gets its first data only after an action has no warning', () => {
+  const verdict = play(({ cluster, always }) => {
+    const requests = cluster.traffic('http://web')
+    always('serves', () => requests.last('5s').failed === 0)
+    scale(cluster, 1)
+  })
+  expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
+})

@@ -257,6 +257,14 @@ describe('always', () => {
     expect(report((t) => [watch(t), scale(t, 0)])).toMatch(/always: up \(violated.*to be 1.*\(was 1\).*kubectl scale/s)
   })
 
+  test('a wait for an empty list in the wrong namespace gets the warning of an always', () => {
+    const body: Body = (t) => {
+      t.kubectl('create namespace shop')
+      t.eventually('gone', (c) => c.get('pods', 'shop').length === 0)
+    }
+    expect(report(body)).toContain('[wrong-namespace:gone]')
+  })
+
   test.each<[string, string, Body, RegExp]>([
     ['another namespace has the kind', 'pods', () => {}, /^WARN .*shop has never had a Pod, but default has/],
     ['no namespace has it', 'jobs', () => {}, /^$/],
