@@ -142,8 +142,8 @@ describe('a correct scenario passes without a warning beside', () => {
   ])('%s', (_, body, cluster = undefined) => expect(runBesideWeb(body, cluster)).toBe('passed'))
 })
 
-test('a Job that runs every hour uses up the steps, and the verdict says so', () =>
-  expect(runBesideWeb(applying(cronJob('0 * * * *')))).toBe('passed, look-ahead'))
+test('a Job that runs every hour gets no warning, although it uses up the steps', () =>
+  expect(runBesideWeb(applying(cronJob('0 * * * *')))).toBe('passed'))
 
 test('no request is skipped while a condition reads the servers', () => {
   const body: ScenarioBody = ({ apply, run, traffic, always }) => {
@@ -183,9 +183,9 @@ describe('a model', () => {
     expect(await run(pod('', {}, { activeDeadlineSeconds: 72_000 }), { always })).toBe('failed')
   })
 
-  test('uses up its steps while the kubelet retries a pod that lacks a ConfigMap', async () => {
+  test('gets no warning while the kubelet retries a pod that lacks a ConfigMap', async () => {
     const waiting = pod('', { envFrom: [{ configMapRef: { name: 'missing' } }] })
-    expect(await run(waiting, { always: { isWebUp } })).toBe('passed, look-ahead')
+    expect(await run(waiting, { always: { isWebUp } })).toBe('passed')
   })
 })
 
