@@ -19,8 +19,7 @@ import {
   listGuides,
   listQuotedOutputs,
 } from '#test/support/guides'
-import { isHelmInstalled } from '#test/support/helm'
-import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { useHelm } from '#test/support/helm'
 import { createTempDirectory, runCliCommand } from '../../unit/cli/helpers.ts'
 
 const directory = createTempDirectory()
@@ -202,7 +201,8 @@ test.for(QUOTATIONS)(
   '%s quotes the present output in block %i',
   { timeout: 600_000 },
   async ([name, index, page, quoted], context) => {
-    if (page === HELM_GUIDE) skipUnlessInstalled(context, 'helm', isHelmInstalled())
+    // Helm 3 waits differently, which changes the quoted times.
+    if (page === HELM_GUIDE) useHelm(context, 4)
     const print = OUTPUTS[name]?.[index]
     if (print === undefined) throw new Error('add what prints this block to OUTPUTS')
     extractExamples(page, directory)

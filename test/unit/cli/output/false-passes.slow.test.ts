@@ -180,3 +180,13 @@ test.each([
       await runCliCommand(runCommand(), write('deep.yaml', head + data), '--nodes=0', '--stable-for=1s'),
     ).toMatchObject({ code, err: code === 0 ? '' : expect.stringContaining('more than 256 levels') })
 })
+
+test('a workload that nothing runs makes the run inconclusive, unless it waits for another by name', async () => {
+  const spec = { workloadRef: { kind: 'Deployment', name: 'web' } }
+  const objects = [
+    job('task', 'true'),
+    { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', metadata: { name: 'web' }, spec },
+  ]
+  expect((await run(objects)).out).toMatch(/no controller runs Rollout\/default\/web[^]*^INCONCLUSIVE/m)
+  expect((await run(objects, '--until=job/task')).code).toBe(0)
+})
