@@ -9,7 +9,7 @@
  */
 const CREDENTIAL_WORDS = {
   anywhere: ['cookie', 'credential', 'passcode', 'passphrase', 'passw', 'pwd', 'secret', 'token', 'webhook'],
-  word: ['pass', 'salt'],
+  word: ['pass', 'pw', 'salt'],
   last: ['auth', 'authorization', 'dsn', 'key'],
 }
 /** Ordinary words that contain one of those. */

@@ -103,9 +103,10 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
   rejectUnmodelled(cluster)
   if (met) return
   cluster.reader.mirror?.requireEveryWrite('runUntil', startMs, log.mirroredResources)
+  // The reasons come first, because describing the reads calls the condition again, which overwrites the last attempt.
+  const reasons = lastAttempt.value === true ? [timer.describeLateResult(calledAtMs)] : describeLastAttempt(lastAttempt)
   const unmet = describeUnmetCondition(cluster, log)
-  const lateness = lastAttempt.value === true ? [timer.describeLateResult(calledAtMs)] : []
-  const details = [...lateness, ...describeLastAttempt(lastAttempt), ...unmet.details]
+  const details = [...reasons, ...unmet.details]
   throw new WaitTimeoutError(`not within ${within}: ${name}`, cluster, { ...unmet, details })
 }
 

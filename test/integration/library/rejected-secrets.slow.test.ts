@@ -94,6 +94,7 @@ test.each([
   [`create secret docker-registry old --docker-username=a --docker-password ${VALUE}`, 'already exists'],
   [`set env deploy/none MODE=public PASSWORD=${VALUE}`, 'MODE=public'],
   [`set env deploy/none BYPASS=cache TOKEN_TTL=3600 SESSION_COOKIE=${VALUE}`, 'BYPASS=cache TOKEN_TTL=3600'],
+  [`set env deploy/none DB_PW=${VALUE}`, 'DB_PW=<redacted>'],
   [`set env deploy/none -e DB=postgres://me:${VALUE}@db`, 'DB=<redacted>'],
   [`set env deploy/none PASSWORD=the ${VALUE}`, 'must be specified before'],
   [`run a --env=API_TOKEN=${VALUE}`, 'API_TOKEN=<redacted>'],

@@ -1,5 +1,5 @@
 /** Makes a view answer truly or throw: it refuses the fields that it lacks, and those that have changed since it was made. */
-import { deepEqual } from 'fast-equals'
+import { deepEqual } from '#base/collections/equality'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import { UsageError } from '#runtime/options/usage-error'

@@ -22,6 +22,7 @@ export interface ProgramActorSnapshot<Context = AnyMachineSnapshot['context']> {
   readonly status: ProgramActorChanged['status']
   /** @throws {UsageError} When the machine has no such state, or the state is always transient. */
   matches(value: StateValue): boolean
+  /** @throws {UsageError} When the machine has no such tag, or only transient states have it. */
   hasTag(tag: string): boolean
 }
 

@@ -156,7 +156,7 @@ export class Conditions {
     goals.add([goal])
     // A condition that advances time would disturb the script's other waits, so its window is completed here.
     goals.advanceUntil(() => !goals.has(goal) || (goal.isReached && !goal.advancesTime))
-    const regression = new RegressionMonitor(this.run, goal)
+    const regression = new RegressionMonitor(this.run, goal, predicate)
     const update = this.run.guard(() => regression.update(!goals.has(goal), this.run.isLookingAhead))
     this.regressionMonitors.set(regression, cluster.addObserver(update))
   }

@@ -5,13 +5,16 @@ import type { MvccKeyChange } from '#control-plane/etcd/mvcc/store'
 import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import type { ApiObject } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/options/duration'
+import { ConditionObserver } from './condition-observer.ts'
 import type { Goal } from './goal.ts'
+import type { ClusterPredicate } from './properties.ts'
 import type { RunContext } from './run-context.ts'
 import type { WarningInput } from './verdict.ts'
 
 export class RegressionMonitor {
   readonly goal: Goal
   private readonly cluster: Cluster
+  private readonly observer: ConditionObserver
   private readonly isWarningOn: boolean
   private revision: number
   /** Describes the writes after which the condition turned false. Undefined while the condition holds. */
@@ -21,9 +24,10 @@ export class RegressionMonitor {
    */
   private lateCause: string | undefined
 
-  constructor(run: RunContext, goal: Goal) {
+  constructor(run: RunContext, goal: Goal, predicate: ClusterPredicate) {
     this.cluster = run.cluster
     this.goal = goal
+    this.observer = new ConditionObserver(run, { name: goal.condition.name, predicate })
     this.revision = run.cluster.revision
     this.isWarningOn = run.isWarningOn(`regression:${goal.condition.name}`)
   }
@@ -36,10 +40,11 @@ export class RegressionMonitor {
   update(isWindowComplete: boolean, isLookingAhead: boolean): void {
     const { cluster, goal, revision } = this
     this.revision = cluster.revision
+    this.observer.noteSkippedTime()
     if (!isWindowComplete || !this.isWatching || !goal.condition.readsObjects) return
     const writes = cluster.reader.listChangesAfter(revision)
     if (writes.length === 0) return
-    if (!goal.isFalse()) this.cause = undefined
+    if (this.observer.observe() !== false) this.cause = undefined
     else this.cause ??= `since ${formatVirtualTime(cluster.now)}, when ${writes.map(describeWrite).join(', ')}`
     if (isLookingAhead) this.lateCause ??= this.cause
   }
@@ -52,7 +57,7 @@ export class RegressionMonitor {
       ...goal.condition.describe(`the condition passed, but ${remark}`),
       id: `regression:${goal.condition.name}`,
     })
-    if (goal.isFalse()) return describe(`is false at the end of the run, ${cause}`)
+    if (this.observer.observe() === false) return describe(`is false at the end of the run, ${cause}`)
     if (this.lateCause === undefined) return undefined
     return describe(`was false for a while in the look-ahead, ${this.lateCause}`)
   }

@@ -2,77 +2,11 @@
  * Watches the conditions of a model's states where they are not required, so that a lapse can cause a warning. A watch
  * only reads: the run and its verdict are the same without it.
  */
-import { NoDataError } from '#cluster-core/condition'
-import { ReadLog } from '#cluster-core/queries/read-log'
-import { runReadOnly } from '#runtime/actor-system/reentry'
 import { formatRoundedDuration, formatVirtualTime } from '#runtime/options/duration'
-import { ConditionInterpreter } from '../engine/condition-interpreter.ts'
+import { ConditionObserver } from '../engine/condition-observer.ts'
 import type { GoalRequest } from '../engine/conditions.ts'
 import type { TestRun } from '../engine/run.ts'
 import { formatPath, getLastStep, type PlannedPath } from './path.ts'
-
-/** Evaluates a condition without any effect on the run. */
-export class ConditionObserver {
-  readonly reads: ReadLog
-  private readonly run: TestRun
-  private readonly evaluate: () => boolean | undefined
-  private isObservable = true
-  private lacksData = false
-  private seenSkippedMs: number
-  /** The virtual time by which every heartbeat has come again after the last skip of idle time. */
-  private heartbeatsFreshAtMs = 0
-
-  constructor(run: TestRun, { name, predicate }: GoalRequest) {
-    const interpreter = new ConditionInterpreter(run, 'eventually', name)
-    this.run = run
-    this.seenSkippedMs = run.cluster.system.idle.skippedMs
-    this.reads = new ReadLog(run.cluster.reader)
-    this.evaluate = () => {
-      const { value, error } = interpreter.attempt(() => predicate(run.cluster))
-      this.lacksData = error instanceof NoDataError
-      return value
-    }
-  }
-
-  /** Whether an actor that the condition has read has taken a step since. */
-  get hasActorChanged(): boolean {
-    return this.isObservable && this.reads.actorReads.hasChanged
-  }
-
-  /**
-   * Returns whether the condition is true. The result is undefined while it has no data, and once it has tried to take
-   * time, as a request does.
-   */
-  observe(): boolean | undefined {
-    const { queries, real, system } = this.run.cluster
-    // On a real cluster, even a query can start a watch, and so take time.
-    if (!this.isObservable || real !== undefined) return undefined
-    const { timeReads } = system.idle
-    const areHeartbeatsStale = this.checkForStaleHeartbeats()
-    // The names that a condition asks for, and whether they are found, count towards the verdict.
-    const { listener } = queries
-    queries.listener = undefined
-    try {
-      const isTrue = runReadOnly(() => this.reads.record(this.evaluate)) === true
-      // A watch must not prevent skipping, so a condition that reads the time can see a Lease that seems to have expired.
-      const mayBeMisled = areHeartbeatsStale && system.idle.timeReads !== timeReads
-      return this.lacksData || mayBeMisled ? undefined : isTrue
-    } catch {
-      this.isObservable = false
-      return undefined
-    } finally {
-      queries.listener = listener
-    }
-  }
-
-  private checkForStaleHeartbeats(): boolean {
-    const { clock, system } = this.run.cluster
-    const { skippedMs, roundMs } = system.idle
-    if (skippedMs !== this.seenSkippedMs) this.heartbeatsFreshAtMs = clock.now + roundMs
-    this.seenSkippedMs = skippedMs
-    return clock.now < this.heartbeatsFreshAtMs
-  }
-}
 
 /** When a condition was first false, and what it read then. */
 interface Lapse {

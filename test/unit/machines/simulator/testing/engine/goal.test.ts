@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
+import type { NodeView } from '#cluster-core/queries/workload-views'
 import type { Fault } from '#faults/kinds'
 import type { ScenarioContext } from '#testing/scenario/context'
 import type { ScenarioBody } from '#testing/scenario/scenario'
@@ -265,6 +266,23 @@ describe('at the end of the run', () => {
       s.run('9s')
     })
     expect(warnings).toEqual(Array(count).fill(expect.stringContaining('no write to an object explains why')))
+  })
+
+  test.each<[string, (cluster: Cluster, earlier: NodeView) => boolean]>([
+    ['reads an earlier view', (_, earlier) => earlier.ready],
+    ['names a missing object', (c) => c.node('node-1').ready || c.node('spare').ready],
+    ['runs a command', (c) => c.node('node-1').ready || c.kubectl('create configmap late').includes('created')],
+  ])('watching a passed eventually that then %s changes neither the run nor its verdict', (_, condition) => {
+    const { status, cluster } = runBody(
+      (s) => {
+        const earlier = s.cluster.node('node-1')
+        s.faults.powerOff('node-1')
+        s.eventually('x', (c) => condition(c, earlier))
+        s.run('90s')
+      },
+      { stableFor: '2s', lookAhead: 0 },
+    )
+    expect([status, cluster.exists('configmap', 'late')]).toEqual(['passed', false])
   })
 
   const scale: ScenarioBody = (s) => s.kubectl.scale('deployment/web', 2)
