@@ -39,8 +39,9 @@ export default {
   // Declaration files can name an interface in an inferred type only if it is exported. Tests may import
   // whatever its own file uses.
   ignoreExportsUsedInFile: isProduction || { interface: true },
-  // The site's build takes the first three from .ci/tools. The package tests find the others by name.
-  ignoreDependencies: ['typedoc', 'vitepress', 'vue', '@xstate/graph-oldest', 'rxjs-oldest'],
+  // The site's build takes the first three from .ci/tools. The package tests find the next two by name, and the tests'
+  // synchronous loader requires the last.
+  ignoreDependencies: ['typedoc', 'vitepress', 'vue', '@xstate/graph-oldest', 'rxjs-oldest', 'ts-blank-space'],
   // Only the built code imports #peers/*.
   ignoreIssues: { 'package.json': ['subpaths'] },
   ignoreBinaries: [

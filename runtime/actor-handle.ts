@@ -15,12 +15,12 @@ import type {
   Subscription,
 } from 'xstate'
 import { isMachineSnapshot, toObserver } from 'xstate'
+import type { ActorSighting } from './actor-reads.ts'
 import type { ActorIncarnation } from './actor-system/state.ts'
 import type { ActorSystem } from './actor-system.ts'
 import {
   type ActorFollower,
   type ActorReading,
-  type ActorSighting,
   findActor,
   findSnapshotMachine,
   followActor,

@@ -1,7 +1,14 @@
 /** Remembers what a condition has read from actors, so that it can be evaluated again when one of them takes a step. */
-import type { ActorSystemState } from './actor-system/state.ts'
-import type { ActorSighting } from './actor-watch.ts'
+import type { ActorIncarnation, ActorSystemState } from './actor-system/state.ts'
 import type { Address } from './contract.ts'
+import type { ActorSnapshot } from './logic.ts'
+
+/** An actor and its snapshot when it was seen. After a restart, the address has another incarnation. */
+export interface ActorSighting {
+  readonly address: Address
+  readonly incarnation: ActorIncarnation
+  readonly snapshot: ActorSnapshot
+}
 
 /** The reads of one condition. It only compares values, so neither the system nor its forks know of it. */
 export class ActorReads {

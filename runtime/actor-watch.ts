@@ -1,8 +1,8 @@
 /** Reads and follows one actor from outside the simulation, up to its end. */
 
 import type { AnyMachineSnapshot, AnyStateMachine, Subscription } from 'xstate'
+import type { ActorSighting } from './actor-reads.ts'
 import { watchActor } from './actor-system/lifecycle.ts'
-import type { ActorIncarnation } from './actor-system/state.ts'
 import type { ActorSystem } from './actor-system.ts'
 import type { CompiledSnapshot } from './compile/compile.ts'
 import type { Address } from './contract.ts'
@@ -10,13 +10,6 @@ import type { ActorSnapshot } from './logic.ts'
 import { withSynchronousErrors } from './observable.ts'
 import { getStatechart } from './xstate/actor-kind.ts'
 import { isXStateSnapshot } from './xstate/step.ts'
-
-/** An actor and its snapshot when it was seen. After a restart, the address has another incarnation. */
-export interface ActorSighting {
-  readonly address: Address
-  readonly incarnation: ActorIncarnation
-  readonly snapshot: ActorSnapshot
-}
 
 /** The latest snapshot of an actor, with the status and error that XState would give it. */
 export interface ActorReading {

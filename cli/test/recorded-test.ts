@@ -72,7 +72,7 @@ export async function repeatRecordedTest(
   if (changes.length === 0) return repeated
   const message = `${changes.join('; ')}. The verdict is that of the new run.`
   const atMs = divergence?.atMs ?? 0
-  const warning = createWarning({ id: 'replay-diverged', property: 'replay', seed: original.seed, atMs, message })
+  const warning = createWarning({ id: 'changed-replay', property: 'replay', seed: original.seed, atMs, message })
   // The option `warnings` does not apply, because the replay of a test that has been fixed always differs.
   return { ...repeated, verdict: { ...verdict, warnings: [warning, ...verdict.warnings] } }
 }

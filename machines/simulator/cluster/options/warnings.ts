@@ -277,7 +277,7 @@ export const WARNINGS = {
     meaning: 'In the look-ahead of `orrery run` or `orrery check`, a container exited with 0, and was restarted.',
     cure: 'Give the container a command that does not end.',
   },
-  'replay-diverged': {
+  'changed-replay': {
     group: 'Command line',
     meaning: 'A replay differs from its recording, because the test or a program has changed.',
     cure: 'Nothing, if you are checking a fix. The verdict is that of the new run.',

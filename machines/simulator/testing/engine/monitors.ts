@@ -5,15 +5,10 @@ import { judgeEtcdHistory, recordEtcdHistories } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
 import { RunEndedError } from './errors.ts'
 import type { CoverageCheck } from './names.ts'
-import type { RunContext } from './run-context.ts'
+import type { Monitor, RunContext } from './run-context.ts'
 import { listTrafficRequirements } from './traffic.ts'
 import { monitorUndeclaredPorts } from './undeclared-ports.ts'
 import { UserCodeMonitor } from './user-code.ts'
-
-/** A monitor that has started. `finish` reports its findings, after the run has stopped observing the cluster. */
-export interface Monitor {
-  finish(): void
-}
 
 export const startMonitors = (run: RunContext): Monitor[] =>
   [

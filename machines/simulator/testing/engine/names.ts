@@ -365,7 +365,7 @@ const createNameCheck = (id: string, message?: string, object: string | null = n
 })
 
 /** Returns a check whose problem is only a warning. */
-export const toWarningCheck = (check: CoverageCheck, id: WarningId): CoverageCheck => ({
+const toWarningCheck = (check: CoverageCheck, id: WarningId): CoverageCheck => ({
   id: check.id,
   problem: check.problem && { ...check.problem, id },
 })

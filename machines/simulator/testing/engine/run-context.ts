@@ -20,3 +20,8 @@ export interface RunContext extends GoalContext {
   verify(): void
   onFinish(cleanup: () => void): void
 }
+
+/** A monitor that has started. `finish` reports its findings, after the run has stopped observing the cluster. */
+export interface Monitor {
+  finish(): void
+}

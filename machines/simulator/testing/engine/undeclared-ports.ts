@@ -4,8 +4,7 @@ import { listSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { listUndeclaredPorts } from '#cluster-core/queries/undeclared-ports'
 import { assessWorkloadReadiness, WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
 import { ASSUMED_PORT_TOPIC, type AssumedPortNote } from '#node/workload/assumptions'
-import type { Monitor } from './monitors.ts'
-import type { RunContext } from './run-context.ts'
+import type { Monitor, RunContext } from './run-context.ts'
 import type { WarningInput } from './verdict.ts'
 
 /** The manifest check has a finding for such a port, and the test around a matcher has this monitor. */
