@@ -133,24 +133,36 @@ const VERBS: Readonly<Record<string, VerbSyntax>> = {
   version: VERSION,
 }
 
+/** On a real cluster, Helm also changes releases. */
+const ACTING: VerbSyntax = {
+  switches: [...RENDERING.switches, 'wait', 'wait-for-jobs', 'atomic', 'rollback-on-failure', 'keep-history'],
+  valueFlags: [...RENDERING.valueFlags, 'timeout'],
+  shorthands: RENDERING.shorthands,
+}
+const ACTING_VERBS = ['install', 'upgrade', 'rollback', 'test', 'uninstall']
+
 /** One letter is a drive on Windows. */
 const URL_SCHEME = /^\s*[a-z][a-z\d+.-]+:/i
 /** One `key=path` of `--set-file`. Helm's escapes and lists are left out of the path, which they would disguise. */
 const FILE_ASSIGNMENT = /(?:\\.|[^\\=,])+=([^\\,{]+)(?:,|$)/gsy
 
-/** @throws {UsageError} When an argument could make Helm use the network, another cluster or another store. */
-export function parseHelmCommand(argv: readonly string[]): HelmCommand {
+/**
+ * @param options.mayAct Allows the verbs and flags that change a release. Default false.
+ * @throws {UsageError} When an argument could make Helm use the network, another cluster or another store.
+ */
+export function parseHelmCommand(argv: readonly string[], { mayAct = false } = {}): HelmCommand {
   // Of the flags that may precede the verb, only the namespace is allowed.
   const position = argv.findIndex((arg, i) => !arg.startsWith('-') && !/^(-n|--namespace)$/.test(argv[i - 1] ?? ''))
   const verb = argv[position] ?? ''
-  const syntax = getOwnProperty(VERBS, verb)
+  const isActing = mayAct && ACTING_VERBS.includes(verb)
+  const syntax = isActing ? ACTING : getOwnProperty(VERBS, verb)
   if (syntax === undefined) throw new UsageError(`helm ${verb} is refused: the real Helm only plans and reads here`)
   const args = argv.filter((_, i) => i !== position)
   if (args.some((arg) => arg.includes('\0')))
     throw new UsageError(`helm ${verb}: an argument contains a null character`)
   const { flags, operands } = parseArguments(verb, syntax, args)
-  const isRendering = syntax === RENDERING
-  if (isRendering && verb !== 'template' && !flags.includes('--dry-run=server'))
+  const isRendering = getOwnProperty(VERBS, verb) === RENDERING
+  if (isRendering && !isActing && verb !== 'template' && !flags.includes('--dry-run=server'))
     throw new UsageError(`helm ${verb} is refused without --dry-run=server: the real Helm only plans and reads here`)
   let chart: string | undefined
   if (isRendering || syntax === SHOWING) chart = requireLocalChart(operands.pop() ?? '')
@@ -173,7 +185,7 @@ function parseArguments(verb: string, syntax: VerbSyntax, args: readonly string[
     const takesValue = syntax.valueFlags.includes(name)
     if (!takesValue && !syntax.switches.includes(name))
       throw new UsageError(
-        `helm ${verb} ${spelling} is refused: Helm may use only local files and the simulated cluster. Remove the flag.`,
+        `helm ${verb} ${spelling} is refused: Helm may use only local files and the test's cluster. Remove the flag.`,
       )
     let value: string | undefined
     if (suffix.startsWith('=')) value = suffix.slice(1)

@@ -14,7 +14,8 @@ import { HELM_TIMEOUT_MS, type HelmThreadCommand, type HelmThreadEvent, type Vie
 /** The thread kills Helm at the timeout, and reports that within this time. */
 const TIMEOUT_GRACE_MS = 10_000
 /** Other variables stay, because a version manager's `helm` may need them. Templates cannot read any. */
-const REMOVED_VARIABLE = /^(HELM_|KUBE|POD_NAMESPACE$)|_PROXY$/i
+const REMOVED_VARIABLE = /^(HELM_|KUBE|POD_NAMESPACE$)/i
+const PROXY_VARIABLE = /_PROXY$/i
 
 interface HelmVersion {
   readonly major: 3 | 4
@@ -28,21 +29,28 @@ let thread: BlockingWorker<HelmThreadCommand, HelmThreadEvent> | undefined
 /** A thread whose job is cancelled runs no `finally`, but the folder of the plans is still removed. */
 const withHelmFolder = <T>(use: (folder: string) => T): T => withTemporaryFolder(use, openPlanFolder())
 
-/** @param folder An empty folder, which takes the place of the user's plugins, repositories and registries. */
-function createEnvironment(folder: string): NodeJS.ProcessEnv {
+/**
+ * Returns an environment that selects no cluster and no store. It keeps the proxy, which a real cluster may need.
+ *
+ * @param folder An empty folder, which takes the place of the user's plugins, repositories and registries.
+ */
+export function createHelmEnvironment(folder: string): NodeJS.ProcessEnv {
   const inherited = Object.entries(process.env).filter(([name]) => !REMOVED_VARIABLE.test(name))
   return {
     ...Object.fromEntries(inherited),
-    ...OFFLINE_ENVIRONMENT,
     HELM_CACHE_HOME: folder,
     HELM_CONFIG_HOME: folder,
     HELM_DATA_HOME: folder,
-    KUBECONFIG: join(folder, 'kubeconfig'),
     // Nothing can be written there. Helm discards cached discovery anyway, and would sync each file that it caches.
     KUBECACHEDIR: devNull,
     NO_COLOR: '1',
     TZ: 'UTC',
   }
+}
+
+function createOfflineEnvironment(folder: string): NodeJS.ProcessEnv {
+  const kept = Object.entries(createHelmEnvironment(folder)).filter(([name]) => !PROXY_VARIABLE.test(name))
+  return { ...Object.fromEntries(kept), ...OFFLINE_ENVIRONMENT, KUBECONFIG: join(folder, 'kubeconfig') }
 }
 
 /** @throws {UsageError} When Helm is not installed, or is neither version 3 nor 4. */
@@ -56,7 +64,7 @@ export function getHelmVersion(): HelmVersion {
 function readHelmVersion(): HelmVersion {
   const { error, stdout } = withHelmFolder((folder) =>
     spawnSync('helm', ['version', '--short'], {
-      env: createEnvironment(folder),
+      env: createOfflineEnvironment(folder),
       encoding: 'utf8',
       timeout: HELM_TIMEOUT_MS,
       killSignal: 'SIGKILL',
@@ -83,7 +91,7 @@ export function runHelm(args: readonly string[], answer: (request: ViewRequest) 
   thread ??= new BlockingWorker('cli/helm/thread')
   const current = thread
   return withHelmFolder((folder) => {
-    const env = createEnvironment(folder)
+    const env = createOfflineEnvironment(folder)
     current.send({ type: 'run', args, env, kubeconfig: env['KUBECONFIG'] as string })
     try {
       const output = serveUntilExit(current, answer)

@@ -69,7 +69,7 @@ function read(cluster: HelmCluster, args: readonly string[]): HelmOutput {
 const toRequestId = ({ path, accept }: ViewRequest): string => `${path} ${accept}`
 
 /** Notes all files of a command as inputs, and returns those of its chart. */
-function listInputFiles({ chart, files }: HelmCommand): FolderListing {
+export function listInputFiles({ chart, files }: HelmCommand): FolderListing {
   if (chart === undefined) return { files: [], unsafe: [] }
   const listing = listFolder(chart, chart, readIgnoreRules(chart))
   noteInputFiles(chart, join(chart, 'templates'), ...listing.files, ...files)
@@ -89,15 +89,19 @@ function digestCommand({ verb, flags, operands, chart = '', files }: HelmCommand
   return hash('sha256', JSON.stringify(parts))
 }
 
+/** Returns the flags that keep Helm from fetching a document to which the chart's schema refers. */
+export function listSchemaFlags({ isRendering }: HelmCommand, listing: FolderListing): string[] {
+  const schema = isRendering ? listing.files.find(hasExternalSchemaReference) : undefined
+  if (schema === undefined) return []
+  reportSkipped(schema, 'values are not validated, because a schema refers to another document')
+  return ['--skip-schema-validation']
+}
+
 function execute(command: HelmCommand, listing: FolderListing, answer: Parameters<typeof runHelm>[1]): HelmOutput {
   const { verb, operands, flags, chart } = command
   const args = [verb, ...operands, ...flags]
   if (chart === undefined) return runHelm(args, answer)
-  const schema = command.isRendering ? listing.files.find(hasExternalSchemaReference) : undefined
-  if (schema !== undefined) {
-    reportSkipped(schema, 'values are not validated, because a schema refers to another document')
-    args.push('--skip-schema-validation')
-  }
+  args.push(...listSchemaFlags(command, listing))
   const run = (location: string) => runHelm([...args, resolve(location)], answer)
   const output = withSafeChart(chart, listing, run, { parent: openPlanFolder() })
   return { ...output, stdout: removeDeploymentTimes(output.stdout) }

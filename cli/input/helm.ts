@@ -96,17 +96,20 @@ export function renderChart(
 /** Calls `run` with the chart's path, or with that of a copy without the unsafe links, because Helm follows every link. */
 export function withSafeChart<T>(
   chart: string,
-  { files, unsafe }: FolderListing,
+  listing: FolderListing,
   run: (location: string) => T,
   { quiet = false, parent }: { readonly quiet?: boolean; readonly parent?: string } = {},
 ): T {
-  if (unsafe.length === 0) return run(chart)
-  for (const { path, reason } of unsafe) if (!quiet && basename(path) !== '.git') reportSkipped(path, reason)
-  return withTemporaryFolder((copy) => {
-    // On Node.js 24, the option `dereference` does not copy the file behind a link.
-    for (const file of files) cpSync(realpathSync(file), join(copy, relative(chart, file)))
-    return run(copy)
-  }, parent)
+  if (listing.unsafe.length === 0) return run(chart)
+  return withTemporaryFolder((copy) => run(copySafeChart(chart, listing, copy, { quiet })), parent)
+}
+
+/** Copies a chart without its unsafe links into the folder `copy`, and returns that path. */
+export function copySafeChart(chart: string, listing: FolderListing, copy: string, { quiet = false } = {}): string {
+  for (const { path, reason } of listing.unsafe) if (!quiet && basename(path) !== '.git') reportSkipped(path, reason)
+  // On Node.js 24, the option `dereference` does not copy the file behind a link.
+  for (const file of listing.files) cpSync(realpathSync(file), join(copy, relative(chart, file)))
+  return copy
 }
 
 /** Returns the values for Helm's `--kube-version` and `--api-versions`. Helm adds its built-in API versions to them. */

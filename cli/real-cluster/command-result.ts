@@ -1,4 +1,4 @@
-/** Recovers the data of kubectl's errors from their text (`checkErr` in kubectl/pkg/cmd/util). */
+/** Recovers the data of kubectl's errors (`checkErr` in kubectl/pkg/cmd/util), and of Helm's, from their text. */
 import { type KubectlResult, toResult } from '#cluster/kubectl-result'
 import type { Status, StatusDetails } from '#protocol/api'
 import type { KubectlFailure } from '#protocol/kubectl'
@@ -47,6 +47,10 @@ const CONTAINER_EXIT = /command terminated with exit code \d+(?=\n?$)|pod \S+ te
 const CONTAINER_DOWN =
   /container not found|is waiting to start|does not have a host assigned|in a completed pod|pod does not exist|container is not created or running|CONTAINER_EXITED|in a (?:stopped|deleted) state|no running task found|container .* is (?:terminated|not available)/
 const WAIT_TIMEOUT = /timed out waiting for the condition|context deadline exceeded|would exceed context deadline/
+/** Helm names the event of a hook only for `install` and `upgrade`. */
+const HELM_HOOK_ERROR = /failed (?:pre|post)-install|(?:pre|post)-upgrade hooks failed/
+/** Helm 3 and 4 print a warning of the server through different loggers. */
+const HELM_WARNING = /(?<=warnings\.go:\d+\] (?!")|Warning: ).*?(?="?$)/gm
 const TRANSPORT_ERROR =
   /Unable to connect to the server|The connection to the server|You must be logged in|provide credentials|^error: (?:unexpected )?EOF$|dial tcp|(?:read|write) tcp|http2: |unexpected EOF\b.*https:|https:.*\bEOF|error reading from error stream|websocket: close|TLS handshake|when reading response body/
 const SERVER_OUTAGE =
@@ -77,6 +81,18 @@ export function parseResult(verb: string, output: ProcessOutput): KubectlResult 
   const ownText = verb === 'exec' ? '' : output.stderr
   const warnings = ownText.match(/(?<=^Warning: ).*/gm) ?? []
   return toResult({ ...output, warnings, failures: parseFailures(verb, output.stderr) })
+}
+
+export function parseHelmResult(verb: string, output: ProcessOutput): KubectlResult {
+  const { stderr } = output
+  const warnings = (stderr.match(HELM_WARNING) ?? []).map((warning) => warning.replaceAll('\\"', '"'))
+  // What Helm has logged before its error, such as a watch that it has restarted, is not the cause.
+  const message = stderr.slice(Math.max(0, stderr.search(/^Error: /m))).trim()
+  const isHookError = HELM_HOOK_ERROR.test(message) || (verb === 'test' && !message.includes('release: not found'))
+  let failure = parseFailure(verb, message)
+  if (failure.status === undefined && isHookError)
+    failure = { message, reason: failure.reason === 'WaitTimeout' ? 'HookTimeout' : 'HookFailed' }
+  return toResult({ ...output, warnings, failures: [failure] })
 }
 
 function parseFailures(verb: string, stderr: string): KubectlFailure[] {

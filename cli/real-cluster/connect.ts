@@ -15,8 +15,10 @@ import {
 } from '#cluster/real/connection'
 import type { KubectlCommandLine } from '#protocol/kubectl'
 import type { ApiObject, Event } from '#protocol/objects'
-import { findOutage, findUnknownFlag, isServerOutage, parseResult } from './command-result.ts'
+import { findOutage, findUnknownFlag, isServerOutage, parseHelmResult, parseResult } from './command-result.ts'
+import { checkHelmPlan } from './helm-plan.ts'
 import { prepareCommand } from './prepare-command.ts'
+import { prepareHelm } from './prepare-helm.ts'
 import {
   type CommandExit,
   type ConnectionLimits,
@@ -130,6 +132,12 @@ class Connection implements SandboxConnection {
     this.client.call('start', id, command, { streams, isEncoded })
   }
 
+  startHelm(id: number, args: readonly string[]): void {
+    const command = prepareHelm(args, this.options.namespace, join(this.options.folder, `command-${id}`))
+    this.commands.set(id, command)
+    this.client.call('start', id, command, {})
+  }
+
   restoreDefault(text: string): string {
     return restoreDefault(text, this.options.namespace)
   }
@@ -185,11 +193,14 @@ class Connection implements SandboxConnection {
   /**
    * Refuses a `web.default` that was not renamed, if `web` is a Service. As a host name, it would miss the test's
    * Service, or reach one in the real `default`. The Service may come later, so each result is checked too.
+   *
+   * @param plannedServices The names of the Services that are about to be created.
    */
-  private checkAmbiguousHosts(sent?: unknown): void {
+  private checkAmbiguousHosts(sent?: unknown, plannedServices: readonly string[] = []): void {
     for (const name of listAmbiguousHosts(sent)) this.ambiguousHosts.add(name)
     if (this.ambiguousHosts.size === 0) return
-    const name = this.client.call('listServiceNames').find((each) => this.ambiguousHosts.has(each))
+    const services = [...plannedServices, ...this.client.call('listServiceNames')]
+    const name = services.find((each) => this.ambiguousHosts.has(each))
     if (name === undefined) return
     this.ambiguousHosts.delete(name)
     throw createGuardError(
@@ -219,20 +230,30 @@ class Connection implements SandboxConnection {
   }
 
   private interpretExit({ id, output, hadOutage }: CommandExit): RealEvent {
-    const { verb, files } = this.commands.get(id) as PreparedCommand
+    const { verb, files, helm } = this.commands.get(id) as PreparedCommand
     this.commands.delete(id)
-    let { stderr } = output
+    let { stdout, stderr } = output
     for (const { path, originalPath } of files) stderr = stderr.replaceAll(path, () => originalPath)
     // The rest of the command line may hold a Secret.
-    const title = `kubectl ${verb}`
+    const title = `${helm ? 'helm' : 'kubectl'} ${verb}`
     throwIfRefused(title, stderr)
-    const result = parseResult(verb, { ...output, stderr })
+    if (helm?.isPlan && output.exitCode === 0) stdout = this.acceptPlan(stdout)
+    const parse = helm ? parseHelmResult : parseResult
+    const result = parse(verb, { ...output, stdout, stderr })
     const unknownFlag = findUnknownFlag(result)
     if (unknownFlag !== undefined)
       throw this.client.fail(`your ${title} has no flag ${unknownFlag}. Install a kubectl that has it.`)
     const outage = findOutage(result, hadOutage)
     if (outage !== undefined) throw this.failWithoutResult(title, outage.status?.message ?? outage.message)
     return { type: 'exit', id, result }
+  }
+
+  /** Returns Helm's plan as the test sees it, unless its objects are refused. */
+  private acceptPlan(plan: string): string {
+    const objects = checkHelmPlan(plan, this.options.namespace, this.resources)
+    const services = objects.filter(({ kind }) => kind === 'Service').map(({ metadata }) => metadata?.name)
+    this.checkAmbiguousHosts(objects, services)
+    return this.restoreDefault(plan)
   }
 
   private failWithoutResult(title: string, cause: string): RealClusterError {

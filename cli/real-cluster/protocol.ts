@@ -35,6 +35,13 @@ export interface PreparedCommand {
   /** Such as `rollout status`. */
   readonly verb: string
   readonly argv: readonly string[]
+  /** Present if the program is Helm, and not kubectl. */
+  readonly helm?: {
+    /** It lacks `KUBECONFIG`. */
+    readonly env: NodeJS.ProcessEnv
+    /** Whether the command is a dry run. Its standard output keeps the real name of the namespace. */
+    readonly isPlan: boolean
+  }
   /** Whether the command runs until it is interrupted. */
   readonly isEndless: boolean
   readonly stdin: string | undefined

@@ -29,6 +29,8 @@ const DENIALS: readonly (readonly [pattern: RegExp, explanation: string, advice?
     'it grants rights that the test does not have, such as',
     'Make the test grant only namespaced resources, and name those of the core group in place of "*"',
   ],
+  // Helm finds that a cluster-scoped object of a chart exists, and stops before the server can deny anything.
+  [/(\w+ "[^"]+") in namespace "" exists and cannot be imported/, 'a release of a test cannot own the cluster-scoped'],
   // For a pod template the server only warns. The pods would never appear, which must not look like a failed wait.
   [/violates? (PodSecurity "baseline.*)/, 'the pods violate'],
 ]

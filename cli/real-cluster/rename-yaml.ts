@@ -31,7 +31,8 @@ export function renameInYaml(text: string, namespace: string): string {
   return result
 }
 
-function readDocument(document: Document): unknown {
+/** Returns undefined for a malformed document. */
+export function readDocument(document: Document): unknown {
   if (document.errors.length > 0) return undefined
   try {
     return JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 })))

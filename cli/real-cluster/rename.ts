@@ -6,6 +6,8 @@ import { isUtf8 } from 'node:buffer'
 import { isRecord } from '#base/collections/records'
 
 const NAME_LABEL = 'kubernetes.io/metadata.name'
+/** Helm adopts an existing object only if this annotation names the release's namespace. */
+const RELEASE_NAMESPACE_ANNOTATION = 'meta.helm.sh/release-namespace'
 const LABEL_MAPS = ['labels', 'matchLabels', 'selector', 'nodeSelector']
 /** The user chooses the keys of these maps, so a key `namespace` means nothing. */
 const DATA_MAPS = ['stringData', 'annotations', 'parameters', 'volumeAttributes', 'options']
@@ -21,6 +23,7 @@ const REFERENCE = new RegExp(
     // A bare `web.default` may be a file or a property, so it is renamed only as the host of a URL.
     String.raw`${HOST_SUFFIX}(?<=://(?:[^\s/]*@)?[\w.-]+\.default)(?![\w.@-])`,
     String.raw`(?<=system:serviceaccounts?:)default(?![\w-])`,
+    String.raw`(?<=${RELEASE_NAMESPACE_ANNOTATION}=)default(?![\w-])`,
   ].join('|'),
   'g',
 )
@@ -73,7 +76,7 @@ const splitPointer = (pointer: string): string[] =>
 function renameField(text: string, namespace: string, path: readonly string[]): string {
   const key = path.at(-1) ?? ''
   const parent = path.at(-2) ?? ''
-  if (key === NAME_LABEL && text === 'default') return namespace
+  if ([NAME_LABEL, RELEASE_NAMESPACE_ANNOTATION].includes(key) && text === 'default') return namespace
   if (LABEL_MAPS.includes(parent)) return text
   const rename = (entry: string): string => renameInText(entry, namespace)
   // A patch has no kind, so any `data` may be that of a Secret.

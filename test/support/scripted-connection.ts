@@ -116,6 +116,10 @@ export class ScriptedConnection implements RealConnection {
     })
   }
 
+  startHelm(): void {
+    throw new Error('the script has no Helm')
+  }
+
   restoreDefault(text: string): string {
     return text.replaceAll('orrery-scripted', 'default')
   }

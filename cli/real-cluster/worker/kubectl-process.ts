@@ -1,4 +1,4 @@
-/** Runs the user's kubectl, so that it cannot outlive this thread. */
+/** Runs the user's kubectl, or Helm in its place, so that it cannot outlive this thread. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { constants } from 'node:os'
@@ -7,7 +7,7 @@ import { joinShellWords } from '#base/encoding/shell-words'
 import type { ProcessOutput } from '../protocol.ts'
 
 /** Descriptor 3 closes however this thread ends. The subshell then kills kubectl and its credential plugins. */
-const SUPERVISOR = '(read -r _ <&3; kill -s KILL 0) >/dev/null 2>&1 & exec kubectl "$@" 3<&-'
+const SUPERVISOR = '(read -r _ <&3; kill -s KILL 0) >/dev/null 2>&1 & exec "$@" 3<&-'
 const INTERRUPT_GRACE_MS = 2_000
 /** These variables change what kubectl does, or which server and namespace it uses. */
 const KUBECTL_VARIABLE = /^(?:KUBECTL_|KUBERNETES_(?:MASTER|SERVICE_)|POD_NAMESPACE$)/
@@ -27,13 +27,9 @@ export class KubectlProcess {
   isInterrupted = false
   private readonly child: ChildProcessWithoutNullStreams
 
-  constructor(args: readonly string[], stdin = '') {
+  constructor(args: readonly string[], stdin = '', { program = 'kubectl', env = createEnvironment() } = {}) {
     const stdio: 'pipe'[] = ['pipe', 'pipe', 'pipe', 'pipe']
-    this.child = spawn('/bin/sh', ['-c', SUPERVISOR, 'sh', ...args], {
-      env: createEnvironment(),
-      stdio,
-      detached: true,
-    })
+    this.child = spawn('/bin/sh', ['-c', SUPERVISOR, 'sh', program, ...args], { env, stdio, detached: true })
     // kubectl need not read its input.
     this.child.stdin.on('error', () => undefined).end(stdin)
     this.child.once('exit', () => this.kill())

@@ -112,29 +112,31 @@ export class Session implements AsyncCalls {
     await Promise.all(this.initialLeases.map((lease) => confirmLeader(this.user, lease)))
   }
 
-  start(id: number, { argv, stdin, files, isEndless }: PreparedCommand, { streams, isEncoded }: StartOptions): void {
+  start(id: number, command: PreparedCommand, { streams, isEncoded }: StartOptions): void {
+    const { files, isEndless, helm } = command
     for (const { path, content } of files) if (content !== undefined) writePrivateFile(path, content)
-    const flags = [`--kubeconfig=${this.kubeconfig}`, `--cache-dir=${join(this.options.folder, 'cache')}`]
     const startMs = readClock()
-    const kubectl = new KubectlProcess([...flags, ...argv], stdin)
-    this.commands.set(id, kubectl)
+    const child = this.spawn(command)
+    this.commands.set(id, child)
     if (streams)
-      kubectl.onLine((line) => this.queue.add({ type: 'line', id, line: isEncoded ? line : this.restore(line) }))
-    void kubectl.output.then(async ({ exitCode, stdout, stderr }) => {
+      child.onLine((line) => this.queue.add({ type: 'line', id, line: isEncoded ? line : this.restore(line) }))
+    void child.output.then(async ({ exitCode, stdout, stderr }) => {
       this.commands.delete(id)
-      if (kubectl.signal !== null && !kubectl.isInterrupted)
-        throw new Error(`something else has ended kubectl with ${kubectl.signal}. Run the test again.`)
+      if (child.signal !== null && !child.isInterrupted)
+        throw new Error(
+          `something else has ended ${helm ? 'helm' : 'kubectl'} with ${child.signal}. Run the test again.`,
+        )
       // `kubectl get --watch` reports success when its connection breaks.
-      if (isEndless && exitCode === 0 && !kubectl.isInterrupted)
+      if (isEndless && exitCode === 0 && !child.isInterrupted)
         throw this.test.createUnreachableError('the watch of kubectl get has ended')
       // kubectl has many words for a lost connection or an expired token, so the server is asked directly.
       if (exitCode !== 0) await Promise.all([this.test.get('/api'), this.mirror.confirm()])
       await this.mirror.catchUp()
       this.queue.add({
         type: 'exit',
-        hadOutage: !kubectl.isInterrupted && this.mirror.outageEndMs > startMs,
+        hadOutage: !child.isInterrupted && this.mirror.outageEndMs > startMs,
         id,
-        output: { exitCode, stdout: this.restore(stdout), stderr: this.restore(stderr) },
+        output: { exitCode, stdout: helm?.isPlan ? stdout : this.restore(stdout), stderr: this.restore(stderr) },
       })
     })
   }
@@ -173,6 +175,13 @@ export class Session implements AsyncCalls {
     } finally {
       this.workspace?.close(isDeleted)
     }
+  }
+
+  private spawn({ argv, stdin, helm }: PreparedCommand): KubectlProcess {
+    if (helm !== undefined)
+      return new KubectlProcess(argv, stdin, { program: 'helm', env: { ...helm.env, KUBECONFIG: this.kubeconfig } })
+    const flags = [`--kubeconfig=${this.kubeconfig}`, `--cache-dir=${join(this.options.folder, 'cache')}`]
+    return new KubectlProcess([...flags, ...argv], stdin)
   }
 
   private restore(text: string): string {

@@ -72,6 +72,8 @@ export interface RemoteKubectl {
   stop(commandId: number): void
   /** Returns undefined if no response arrives in time. */
   request(request: AdminRequest, withinMs: number): ApiResponse | undefined
+  /** Runs the real Helm, and advances the clock until it exits. `timeoutMs` is the value of its `--timeout`, if any. */
+  runHelm(args: readonly string[], timeoutMs?: number): KubectlResult
 }
 
 export class KubectlRunner {

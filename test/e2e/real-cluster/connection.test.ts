@@ -1,17 +1,20 @@
 /** Every guard and every error of the connection to a real cluster, against a real kube-apiserver. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { stringify } from 'yaml'
 import { connectToRealCluster } from '#cli/real-cluster/connect'
 import type { ConnectionLimits } from '#cli/real-cluster/protocol'
 import { RealClusterSession } from '#cli/real-cluster/session'
 import { createCluster } from '#cluster/create'
 import type { KubectlResult } from '#cluster/kubectl-result'
 import { createRealCluster } from '#cluster/real/real-cluster'
+import { UsageError } from '#runtime/options/usage-error'
 import { findOnPath } from '#test/support/find-on-path'
+import { useHelm } from '#test/support/helm'
 import { expectFileMode, skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { explainMissing } from '#test/support/real-kubernetes'
 import { createTempDirectory } from '#test/unit/cli/helpers'
@@ -440,6 +443,85 @@ describe('commands', () => {
     expect(shared.next('line').line).toBe('service/web')
     shared.connection.interrupt(id)
     expect(shared.next('exit').result.stdout).toBe('service/web\n')
+  })
+})
+
+describe('helm', () => {
+  const HOOK = 'annotations: { helm.sh/hook: pre-install }'
+  const configMap = (data: string, metadata = ''): string =>
+    `{ apiVersion: v1, kind: ConfigMap, metadata: { name: settings, ${metadata} }, data: { ${data} } }`
+  const service = (type: string): string =>
+    `{ apiVersion: v1, kind: Service, metadata: { name: db }, spec: { type: ${type}, ports: [{ port: 80 }] } }`
+  const job = (metadata: string, spec = ''): string =>
+    `{ apiVersion: batch/v1, kind: Job, metadata: { name: work, ${metadata} }, spec: { template: { spec: { restartPolicy: Never, containers: ${JSON.stringify(containers)}, ${spec} } } } }`
+
+  function writeChart(templates: readonly string[], crd?: object): string {
+    const chart = createTempDirectory()
+    writeFileSync(join(chart, 'Chart.yaml'), '{ apiVersion: v2, name: shop, version: 1.0.0 }')
+    for (const folder of ['templates', 'crds']) mkdirSync(join(chart, folder))
+    // Helm takes a document that starts with a brace for JSON.
+    for (const [i, text] of templates.entries()) writeFileSync(join(chart, `templates/${i}.yaml`), `# YAML\n${text}`)
+    if (crd !== undefined) writeFileSync(join(chart, 'crds/crd.yaml'), stringify(crd))
+    return chart
+  }
+
+  test.for([3, 4] as const)('Helm %i acts in the namespace, whatever the variables say', (major, context) => {
+    useHelm(context, major)
+    const { connection, namespace } = connect()
+    const variables = { HELM_KUBEAPISERVER: 'https://127.0.0.1:1', HELM_NAMESPACE: 'default', HELM_DRIVER: 'configmap' }
+    for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value)
+    const cluster = createRealCluster(connection, {})
+    const { helm } = cluster
+    const chart = writeChart([configMap('url: "http://db.{{ .Release.Namespace }}.svc/{{ .Values.path }}"')], WIDGETS)
+    const statuses = new Set<unknown>()
+    cluster.addObserver(() => void statuses.add(cluster.release('shop').status))
+
+    cluster.kubectl('create configmap settings --from-literal=other=1')
+    cluster.kubectl('label configmap settings app.kubernetes.io/managed-by=Helm')
+    cluster.kubectl('annotate configmap settings meta.helm.sh/release-name=shop meta.helm.sh/release-namespace=default')
+    const flags = '-n default --create-namespace --atomic --set path=a'
+    expect(helm(`upgrade --install shop ${chart} ${flags}`)).toContain('NAMESPACE: default')
+    expect(statuses).toContain('pending-install')
+    expect(cluster.clock.checkedWaits).toBe(1)
+    helm(`upgrade shop ${chart} --set path=b`)
+    helm('rollback shop')
+    expect(cluster.release('shop')).toMatchObject({ status: 'deployed', revision: 3, ready: true })
+    expect(plane.admin(`get cm settings -n ${namespace} -o jsonpath={.data.url}`)).toBe(`http://db.${namespace}.svc/a`)
+    expect(helm('get manifest shop')).toContain('http://db.default.svc/a')
+    helm('uninstall shop --keep-history')
+    expect(cluster.release('shop').status).toBe('uninstalled')
+
+    // No controller runs the Job.
+    expect(() => helm(`install hook ${writeChart([job(HOOK)])} --timeout 300ms`)).toThrow(
+      expect.objectContaining({ name: 'HelmError', reason: 'HookTimeout' }),
+    )
+    expect(cluster.release('hook').status).toBe('failed')
+    for (const line of [`install a ${chart} --kube-context admin`, 'list --kubeconfig a', 'install a oci://a/b'])
+      expect(() => helm(line), line).toThrow(UsageError)
+    expectError(() => helm(`install public ${writeChart([service('LoadBalancer')])}`), /^helm install.*LoadBalancer/)
+  })
+
+  test('a chart that would leave the namespace is refused before anything is written', (context) => {
+    useHelm(context, 4)
+    const { connection, namespace } = connect()
+    const { helm } = createRealCluster(connection, {})
+    const refusals: [templates: string[], message: RegExp][] = [
+      [[configMap('', 'namespace: default')], /cannot get resource "configmaps"/],
+      [[configMap('', `namespace: default, ${HOOK}`)], /ConfigMap "settings".*metadata.namespace names/],
+      [[configMap('', `namespace: kube-system, ${HOOK}`)], /in the namespace "kube-system" is refused/],
+      [[configMap('url: "{{ b64enc "db.default.svc" }}"')], /data.url names the namespace "default"/],
+      [[configMap('host: "db.default:80"'), service('ClusterIP')], /"db.default" is refused/],
+      [[configMap('a: "{{ lookup "v1" "Secret" "kube-system" "" | len }}"')], /cannot list resource "secrets"/],
+      [['{ apiVersion: v1, kind: Node, metadata: { name: a } }'], /Node "a" is refused/],
+    ]
+    for (const [templates, message] of refusals) expectError(() => helm(`install a ${writeChart(templates)}`), message)
+    const missing = { ...WIDGETS, metadata: { name: 'gadgets.example.com' } }
+    expectError(() => helm(`install a ${writeChart([], missing)}`), /"gadgets.example.com".*yourself first/)
+    for (const line of ['uninstall a -n shop', 'list -n shop']) expectError(() => helm(line), /the namespace "shop"/)
+    expectError(() => helm('list -A'), /--all-namespaces is refused/)
+    expect(plane.admin(`get secrets,services -n ${namespace} -o name`)).toBe('')
+    // The server only warns of a pod template.
+    expectError(() => helm(`install a ${writeChart([job('', 'hostPID: true')])}`), /PodSecurity/)
   })
 })
 

@@ -375,7 +375,6 @@ describe('refusals', () => {
     ['faults.powerOff', (s) => s.faults.powerOff('node-1')],
     ['etcd.status', () => cluster.etcd.status()],
     ['cluster.fork', (s) => s.fork()],
-    ['helm', (s) => s.helm('uninstall web')],
     ['cluster.actors', (s) => s.actors()],
     ['cluster.recording', () => cluster.recording],
     ['cluster.cloud', () => cluster.cloud],

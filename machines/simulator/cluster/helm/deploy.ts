@@ -5,11 +5,18 @@ import { RELEASE_NAME_ANNOTATION, RELEASE_NAMESPACE_ANNOTATION } from '#cluster-
 import type { ManifestObject } from '#protocol/kubectl'
 import { awaitUsable, findLive, listRemovedManifests } from '../install.ts'
 import { catchReleaseError, ReleaseError, runAll } from './client.ts'
+import type { HelmCommand } from './command-line.ts'
 import { formatStatus } from './format-status.ts'
 import { planRelease, readCrds } from './plan.ts'
 import type { HelmSession } from './session.ts'
 import { type Release, type Revision, setStatus } from './storage.ts'
 import { uninstall } from './uninstall.ts'
+
+/** Whether the command installs the release, given its last revision. */
+export function isInstallation(command: HelmCommand, last: Revision | undefined): boolean {
+  if (command.verb === 'install') return true
+  return command.install && (last === undefined || last.status === 'uninstalled')
+}
 
 export function install(session: HelmSession, history: readonly Revision[]): string {
   const { command, storage } = session
@@ -49,7 +56,7 @@ export function install(session: HelmSession, history: readonly Revision[]): str
 export function upgrade(session: HelmSession, history: readonly Revision[]): string {
   const { command, storage } = session
   const last = history.at(-1)
-  if (command.install && (last === undefined || last.status === 'uninstalled'))
+  if (isInstallation(command, last))
     return `Release "${command.release}" does not exist. Installing it now.\n${install(session, history)}`
   // The dry run refuses a release that is missing or pending, and objects that belong to someone else.
   const plan = planRelease(session, 'upgrade')

@@ -8,16 +8,18 @@ import type { CommandLine } from '../kubectl-line.ts'
 import { KubectlError, type KubectlResult, toResult } from '../kubectl-result.ts'
 import { catchReleaseError, ReleaseError } from './client.ts'
 import { parseHelmCommand, redactHelmLine, splitHelmLine, toReadArguments } from './command-line.ts'
+import { delegateCommand } from './delegate.ts'
 import { install, rollback, upgrade } from './deploy.ts'
 import { formatStatus, listTests } from './format-status.ts'
-import { getHelmProgram } from './program.ts'
+import { getHelmProgram, type HelmProgram } from './program.ts'
 import { HelmSession, type HelmTarget } from './session.ts'
 import type { Revision } from './storage.ts'
 import { uninstall } from './uninstall.ts'
 
 /**
  * Runs Helm commands as the cluster administrator. It needs Node.js, and Helm 3 or 4 on the PATH. A command advances
- * virtual time until it exits. A request or hook that fails because of a generated fault is repeated.
+ * virtual time until it exits. A request or hook that fails because of a generated fault is repeated. On a real
+ * cluster, the real Helm acts, in the test's namespace.
  */
 export interface Helm {
   /**
@@ -63,12 +65,11 @@ export function createHelm(cluster: HelmTarget): Helm {
 }
 
 function execute(cluster: HelmTarget, line: CommandLine): Execution {
-  cluster.reader.mirror?.refuse('helm')
   const argv = splitHelmLine(line)
   const { title, credentials } = redactHelmLine(argv)
   const secrets = credentials.map(pairToSecret)
   for (const secret of secrets) notifyStorageWriteListeners(secret)
-  const program = getHelmProgram()
+  const program = selectProgram(cluster)
   const namespace = cluster.kubectl.runner.namespace ?? 'default'
   const command = parseHelmCommand(argv, program.getMajorVersion(), namespace)
   if (command === undefined) {
@@ -88,12 +89,24 @@ function execute(cluster: HelmTarget, line: CommandLine): Execution {
   return { title, result, secrets: [...secrets, ...session.secrets] }
 }
 
+/** On a real cluster, Helm reads from the API server, and its output is never reused. */
+function selectProgram(cluster: HelmTarget): HelmProgram {
+  const program = getHelmProgram()
+  const { remote } = cluster.kubectl.runner
+  if (remote === undefined) return program
+  return { ...program, read: (_, args) => remote.runHelm(args) }
+}
+
 function act(session: HelmSession): KubectlResult {
   const { command, cluster } = session
+  const { remote } = cluster.kubectl.runner
   let stdout = ''
+  let remoteResult: KubectlResult | undefined
   const error = catchReleaseError(() => {
-    stdout = VERBS[command.verb](session, session.storage.list())
+    if (remote === undefined) stdout = VERBS[command.verb](session, session.storage.list())
+    else remoteResult = delegateCommand(session, remote)
   })
+  if (remoteResult !== undefined) return remoteResult
   const warnings = [...session.client.warnings]
   const stderr = warnings.map((warning) => `Warning: ${warning}\n`).join('')
   if (error === undefined) {

@@ -1,4 +1,4 @@
-/** Passes the commands and requests of a `KubectlRunner` to the real kubectl and API server. */
+/** Passes the commands and requests of a `KubectlRunner` to the real kubectl, Helm and API server. */
 import { findResourceByAlias, type ResourceInfo } from '#api/schema/schema'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { type ParsedCommandLine, parseCommandLine } from '#machines/kubectl/command-line'
@@ -22,6 +22,8 @@ import { RealClusterError } from './connection.ts'
 import type { RealSession } from './session.ts'
 
 const INTERRUPT_TIMEOUT_MS = 60_000
+/** Helm limits each of its hooks and waits, so only a Helm that hangs outlasts its own timeout by this much. */
+const HELM_GRACE_MS = 3_600_000
 
 interface Execution {
   /** The command, or the wait that it amounts to, which explains a timeout. */
@@ -75,6 +77,11 @@ export class RealKubectl implements RemoteKubectl {
     const resource = this.reader.resolve(request.resource)
     if (request.verb.startsWith('delete')) this.watchAhead(resource)
     return this.session.request(resource, request, withinMs)
+  }
+
+  runHelm(args: readonly string[], timeoutMs = 0): KubectlResult {
+    const result = this.session.runHelm(args, timeoutMs + HELM_GRACE_MS)
+    return result ?? this.session.fail(new RealClusterError(`helm ${args[0]} has not ended; run the test again`))
   }
 
   /** Without a watch, an object that is deleted before the test's first query would seem never to have existed. */

@@ -86,6 +86,11 @@ export interface RealConnection {
   list(resource: ResourceReference): readonly ApiObject[]
   /** Starts the real kubectl with the test's ServiceAccount. `id` is any number that has not been used yet. */
   start(id: number, command: KubectlCommandLine, options?: StartOptions): void
+  /**
+   * Starts the real Helm likewise. Its objects are not translated, so run an installation or upgrade with
+   * `--dry-run=server --output=json` first: a plan that reaches outside the namespace is refused in place of its `exit`.
+   */
+  startHelm(id: number, args: readonly string[]): void
   /** Replaces the real name of the namespace with `default`. */
   restoreDefault(text: string): string
   /** Ends a command as Ctrl-C would. Its `exit` follows, with what it has printed. */

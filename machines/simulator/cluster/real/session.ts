@@ -4,6 +4,7 @@ import type { ApiResponse } from '#protocol/api'
 import type { KubectlCommandLine } from '#protocol/kubectl'
 import type { ActorSystem } from '#runtime/actor-system'
 import { Emitter } from '#runtime/actor-system/observers'
+import { assertMayAct } from '#runtime/actor-system/reentry'
 import { formatVirtualTime } from '#runtime/options/duration'
 import type { ClusterClock, RealTimePeer } from '../clock.ts'
 import type { AdminRequest } from '../command-effects.ts'
@@ -88,6 +89,17 @@ export class RealSession implements RealTimePeer {
     return () => {
       if (this.commands.has(id)) this.use((connection) => connection.interrupt(id))
     }
+  }
+
+  /** Runs the real Helm, and advances the clock. Returns undefined if it does not exit in time. */
+  runHelm(args: readonly string[], withinMs: number): KubectlResult | undefined {
+    assertMayAct()
+    const id = ++this.lastId
+    let result: KubectlResult | undefined
+    this.commands.set(id, { onExit: (exit) => (result = exit) })
+    this.use((connection) => connection.startHelm(id, args))
+    this.clock.advance(() => result !== undefined, { withinMs })
+    return result
   }
 
   /** Sends an API request, and advances the clock. Returns undefined if no response arrives in time. */

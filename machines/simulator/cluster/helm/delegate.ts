@@ -1,0 +1,67 @@
+/** Leaves a command to the real Helm, on a real cluster. See docs/reference/helm.md#on-a-real-cluster. */
+import { CRD_RESOURCE } from '#api/crd/crd'
+import type { ObjectMirror } from '#cluster-core/queries/object-mirror'
+import { findLive } from '../install.ts'
+import type { KubectlResult } from '../kubectl-result.ts'
+import type { RemoteKubectl } from '../kubectl-runner.ts'
+import { isInstallation } from './deploy.ts'
+import { listTests } from './format-status.ts'
+import { planRelease, readCrds } from './plan.ts'
+import type { HelmSession } from './session.ts'
+
+/** @throws {ReleaseError} When the plan fails. */
+export function delegateCommand(session: HelmSession, remote: RemoteKubectl): KubectlResult {
+  const { cluster, command } = session
+  const { verb, namespace } = command
+  const mirror = cluster.reader.mirror as ObjectMirror
+  if (namespace !== 'default')
+    mirror.refuse(`helm ${verb} in the namespace "${namespace}"`, 'make the test name "default" or no namespace')
+  // As in a simulation, the first request marks the start of the action.
+  const last = session.storage.list().at(-1)
+  if (isInstallation(command, last)) {
+    requireInstalledCrds(session, mirror)
+    checkPlan(session, 'install')
+  } else if (verb === 'upgrade') checkPlan(session, 'upgrade')
+  const result = remote.runHelm(listArguments(session), command.timeoutMs)
+  const runsTests = verb === 'test' && last !== undefined && listTests(last.read()).length > 0
+  if (result.exitCode === 0 && (command.wait !== undefined || runsTests)) cluster.clock.checkedWaits++
+  return result
+}
+
+/** The test cannot create a CRD, and the server says so even if the CRD exists. Helm therefore skips them. */
+function requireInstalledCrds(session: HelmSession, mirror: ObjectMirror): void {
+  for (const manifest of readCrds(session)) {
+    const { kind, metadata } = manifest.object
+    const subject = `the ${kind} "${metadata.name}" of the chart's crds folder`
+    if (manifest.resource !== CRD_RESOURCE) mirror.refuse(subject)
+    if (!findLive(session.cluster, manifest)) mirror.refuse(subject, 'apply it to the cluster yourself first')
+  }
+}
+
+/** The connection refuses a plan that would leave the namespace. Parsing it tells the session its Secrets. */
+function checkPlan(session: HelmSession, verb: 'install' | 'upgrade'): void {
+  const { manifest = '', hooks = [] } = planRelease(session, verb)
+  for (const text of [manifest, ...hooks.map((hook) => hook.manifest)]) session.parse(text)
+}
+
+/** `--create-namespace` is left out, because the namespace exists, and the test has no right to create one. */
+function listArguments({ command, major }: HelmSession): string[] {
+  const { verb, release, operand, wait, timeoutMs } = command
+  const switches = {
+    '--install': command.install,
+    '--wait-for-jobs': command.waitForJobs,
+    '--atomic': command.rollbackOnFailure && major === 3,
+    '--rollback-on-failure': command.rollbackOnFailure && major === 4,
+    '--no-hooks': command.noHooks,
+    '--keep-history': command.keepHistory,
+    '--force-conflicts': command.forceConflicts,
+    '--skip-crds': verb === 'install' || verb === 'upgrade',
+  }
+  const args = [verb, release]
+  if (operand !== '') args.push(operand)
+  args.push(...command.renderingFlags, ...command.reuseFlags)
+  for (const [flag, isSet] of Object.entries(switches)) if (isSet) args.push(flag)
+  if (wait !== undefined) args.push(major === 3 ? '--wait' : `--wait=${wait}`)
+  if (timeoutMs !== undefined) args.push(`--timeout=${timeoutMs}ms`)
+  return args
+}
