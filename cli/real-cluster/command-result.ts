@@ -49,8 +49,9 @@ const CONTAINER_DOWN =
 const WAIT_TIMEOUT = /timed out waiting for the condition|context deadline exceeded|would exceed context deadline/
 /** Helm names the event of a hook only for `install` and `upgrade`. */
 const HELM_HOOK_ERROR = /failed (?:pre|post)-install|(?:pre|post)-upgrade hooks failed/
-/** Helm 3 and 4 print a warning of the server through different loggers. */
-const HELM_WARNING = /(?<=warnings\.go:\d+\] (?!")|Warning: ).*?(?="?$)/gm
+/** Helm logs a warning of the server through klog. Newer versions quote it. */
+const HELM_WARNING = /^.* warnings\.go:\d+\] (?:"Warning: (.*)"|(.*))$/gm
+const WARNING = /(?<=^Warning: ).*/gm
 const TRANSPORT_ERROR =
   /Unable to connect to the server|The connection to the server|You must be logged in|provide credentials|^error: (?:unexpected )?EOF$|dial tcp|(?:read|write) tcp|http2: |unexpected EOF\b.*https:|https:.*\bEOF|error reading from error stream|websocket: close|TLS handshake|when reading response body/
 const SERVER_OUTAGE =
@@ -79,13 +80,20 @@ export const findUnknownFlag = ({ failures }: KubectlResult): string | undefined
 export function parseResult(verb: string, output: ProcessOutput): KubectlResult {
   // What a container prints is not from the server.
   const ownText = verb === 'exec' ? '' : output.stderr
-  const warnings = ownText.match(/(?<=^Warning: ).*/gm) ?? []
+  const warnings = ownText.match(WARNING) ?? []
   return toResult({ ...output, warnings, failures: parseFailures(verb, output.stderr) })
 }
 
+/** Rewrites the server's warnings in Helm's log as kubectl and the simulator print them. */
+export const normalizeHelmWarnings = (stderr: string): string =>
+  stderr.replace(
+    HELM_WARNING,
+    (_, quoted?: string, plain?: string) => `Warning: ${plain ?? quoted?.replaceAll('\\"', '"')}`,
+  )
+
 export function parseHelmResult(verb: string, output: ProcessOutput): KubectlResult {
   const { stderr } = output
-  const warnings = (stderr.match(HELM_WARNING) ?? []).map((warning) => warning.replaceAll('\\"', '"'))
+  const warnings = stderr.match(WARNING) ?? []
   // What Helm has logged before its error, such as a watch that it has restarted, is not the cause.
   const message = stderr.slice(Math.max(0, stderr.search(/^Error: /m))).trim()
   const isHookError = HELM_HOOK_ERROR.test(message) || (verb === 'test' && !message.includes('release: not found'))

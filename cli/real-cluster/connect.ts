@@ -15,7 +15,14 @@ import {
 } from '#cluster/real/connection'
 import type { KubectlCommandLine } from '#protocol/kubectl'
 import type { ApiObject, Event } from '#protocol/objects'
-import { findOutage, findUnknownFlag, isServerOutage, parseHelmResult, parseResult } from './command-result.ts'
+import {
+  findOutage,
+  findUnknownFlag,
+  isServerOutage,
+  normalizeHelmWarnings,
+  parseHelmResult,
+  parseResult,
+} from './command-result.ts'
 import { checkHelmPlan } from './helm-plan.ts'
 import { prepareCommand } from './prepare-command.ts'
 import { prepareHelm } from './prepare-helm.ts'
@@ -233,6 +240,7 @@ class Connection implements SandboxConnection {
     const { verb, files, helm } = this.commands.get(id) as PreparedCommand
     this.commands.delete(id)
     let { stdout, stderr } = output
+    if (helm) stderr = normalizeHelmWarnings(stderr)
     for (const { path, originalPath } of files) stderr = stderr.replaceAll(path, () => originalPath)
     // The rest of the command line may hold a Secret.
     const title = `${helm ? 'helm' : 'kubectl'} ${verb}`

@@ -17,6 +17,7 @@ import { findOnPath } from '#test/support/find-on-path'
 import { useHelm } from '#test/support/helm'
 import { expectFileMode, skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { explainMissing } from '#test/support/real-kubernetes'
+import { sampleRows } from '#test/support/soak'
 import { createTempDirectory } from '#test/unit/cli/helpers'
 import { createRunResult } from '#testing/engine/verdict'
 import { runScenario, scenario } from '#testing/scenario/scenario'
@@ -465,7 +466,7 @@ describe('helm', () => {
     return chart
   }
 
-  test.for([3, 4] as const)('Helm %i acts in the namespace, whatever the variables say', (major, context) => {
+  test.for(sampleRows([4, 3], 1))('Helm %i acts in the namespace, whatever the variables say', (major, context) => {
     useHelm(context, major)
     const { connection, namespace } = connect()
     const variables = { HELM_KUBEAPISERVER: 'https://127.0.0.1:1', HELM_NAMESPACE: 'default', HELM_DRIVER: 'configmap' }
@@ -521,7 +522,7 @@ describe('helm', () => {
     expectError(() => helm('list -A'), /--all-namespaces is refused/)
     expect(plane.admin(`get secrets,services -n ${namespace} -o name`)).toBe('')
     // The server only warns of a pod template.
-    expectError(() => helm(`install a ${writeChart([job('', 'hostPID: true')])}`), /PodSecurity/)
+    expectError(() => helm(`install a ${writeChart([job('', 'hostPID: true')])}`), /PodSecurity.*true\)\. Change/)
   })
 })
 
