@@ -116,7 +116,7 @@ export class Session implements AsyncCalls {
     const { files, isEndless, helm } = command
     for (const { path, content } of files) if (content !== undefined) writePrivateFile(path, content)
     const startMs = readClock()
-    const child = this.spawn(command)
+    const child = this.startProcess(command)
     this.commands.set(id, child)
     if (streams)
       child.onLine((line) => this.queue.add({ type: 'line', id, line: isEncoded ? line : this.restore(line) }))
@@ -177,7 +177,7 @@ export class Session implements AsyncCalls {
     }
   }
 
-  private spawn({ argv, stdin, helm }: PreparedCommand): KubectlProcess {
+  private startProcess({ argv, stdin, helm }: PreparedCommand): KubectlProcess {
     if (helm !== undefined)
       return new KubectlProcess(argv, stdin, { program: 'helm', env: { ...helm.env, KUBECONFIG: this.kubeconfig } })
     const flags = [`--kubeconfig=${this.kubeconfig}`, `--cache-dir=${join(this.options.folder, 'cache')}`]
