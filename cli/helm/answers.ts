@@ -29,6 +29,9 @@ const TIME_LABELS = new Set(['createdAt', 'modifiedAt'])
 /** The data of ConfigMaps and Secrets and the values of releases, in which nothing is incidental. */
 const USER_FIELDS = new Set(['data', 'config', 'values'])
 
+/** A recording is untrusted, and may hold an archive that expands without bounds. */
+const MAX_RELEASE_BYTES = 64 * 2 ** 20
+
 /** Every upgrade reads all revisions again, and a large one takes tens of milliseconds to unpack. */
 const releaseDigests = new LRUCache<string, string, string>({
   max: 1_000,
@@ -66,9 +69,11 @@ function removeIncidental(value: unknown, removed: string[], ignoresTimes: boole
   })
 }
 
-function digestRelease(encoded: string): string {
+/** Digests the value of a release's Secret without its times, and whichever version of zlib has compressed it. */
+export function digestRelease(encoded: string): string {
   try {
-    const release: unknown = JSON.parse(gunzipSync(Buffer.from(atob(encoded), 'base64')).toString())
+    const archive = Buffer.from(atob(encoded), 'base64')
+    const release: unknown = JSON.parse(gunzipSync(archive, { maxOutputLength: MAX_RELEASE_BYTES }).toString())
     return hash('sha256', JSON.stringify(removeIncidental(release, [], true)))
   } catch {
     // Helm reports a damaged release itself.

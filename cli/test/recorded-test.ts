@@ -9,6 +9,7 @@ import { createDiagnostic, createWarning, judge, type Verdict } from '#testing/e
 import { runSearch } from '#testing/search/search'
 import { repeatExperiment } from '../check/manifest-jobs.ts'
 import { InvalidInputError } from '../errors.ts'
+import { digestRelease } from '../helm/answers.ts'
 import { type Config, restoreConfigCode } from '../input/config.ts'
 import {
   describeNodeVersionChange,
@@ -149,9 +150,17 @@ function listProgramChanges(original: RunRecording, repeated: RunRecording): str
   return versionChange === undefined ? [...changes] : [...changes, versionChange]
 }
 
+/** The compressed bytes of a Helm release depend on the operating system and on the version of zlib. */
+const toComparable = (recording: Recording): Recording =>
+  JSON.parse(
+    JSON.stringify(recording, (key, value) =>
+      key === 'release' && typeof value === 'string' ? digestRelease(value) : value,
+    ),
+  )
+
 /** Describes where a new run first differs from its recording. Returns undefined if they are identical. */
 function describeDivergence(original: Recording, repeated: Recording): { atMs: number; message: string } | undefined {
-  const [before, after] = [original, JSON.parse(JSON.stringify(repeated)) as Recording]
+  const [before, after] = [toComparable(original), toComparable(repeated)]
   const index = before.operations.findIndex((operation, i) => !isDeepStrictEqual(operation, after.operations[i]))
   const position = index < 0 ? before.operations.length : index
   const [recorded, actual] = [before.operations[position], after.operations[position]]

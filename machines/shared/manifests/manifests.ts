@@ -13,6 +13,7 @@ import {
   type Node,
   type ParsedNode,
   parseAllDocuments,
+  type YAMLError,
 } from 'yaml'
 import { convertToStorageVersion, getStorageResourceInfo } from '#api/conversion/index'
 import type { CustomResourceDefinition } from '#api/crd/crd'
@@ -26,7 +27,7 @@ import {
   type ResourceInfo,
 } from '#api/schema/schema'
 import { describeSimulatedVersion, getKindReleaseHint, isBuiltInGroup } from '#api/versions/other-releases'
-import { withExactYamlIntegers } from '#base/encoding/int64'
+import { withGoYamlTags } from '#base/encoding/int64'
 import { describeYamlError, QUIET_YAML_OPTIONS } from '#base/encoding/syntax-errors'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
@@ -135,10 +136,11 @@ function tryGetCrdResources(crd: CustomResourceDefinition): readonly CustomResou
   }
 }
 
-/** Returns undefined if the text is nested too deeply for the parser. */
 /**
  * Reads YAML that Helm has rendered and parsed before. Like Helm, it leaves all validation to the API server. The
  * `resource` of a kind that is not served is empty.
+ *
+ * @throws {SyntaxError} When the text is not valid YAML, which Helm's parser tolerates in some cases.
  */
 export function readUnvalidatedManifests(text: string, profile: ApiProfile, namespace: string): ManifestObject[] {
   const flatten = (object: (ApiObject & { readonly items?: ApiObject[] }) | null): ApiObject[] => {
@@ -146,7 +148,10 @@ export function readUnvalidatedManifests(text: string, profile: ApiProfile, name
     if (object.kind.endsWith('List') && 'items' in object) return (object.items ?? []).flatMap(flatten)
     return [{ ...object, metadata: object.metadata ?? {} }]
   }
-  const documents = parseDocuments(text, new LineCounter(), false) ?? []
+  const documents = parseDocuments(text, new LineCounter(), false)
+  if (documents === undefined) throw new SyntaxError(TOO_DEEP_MESSAGE)
+  const [error] = documents.flatMap(({ errors }) => errors)
+  if (error !== undefined) throw new SyntaxError(describeRenderedYamlError(text, error))
   const objects = documents.flatMap((document) => flatten(document.toJS({ maxAliasCount: -1 })))
   return objects.map((object) => {
     const { apiVersion, kind } = object
@@ -156,6 +161,13 @@ export function readUnvalidatedManifests(text: string, profile: ApiProfile, name
   })
 }
 
+function describeRenderedYamlError(text: string, error: YAMLError): string {
+  const [, file = 'the chart'] = [...text.slice(0, error.pos[0]).matchAll(/^# Source: (.+)/gm)].at(-1) ?? []
+  const advice = 'Helm tolerates that, but the simulator does not. Indent every line of a value further than its key.'
+  return `${file} renders invalid YAML: ${describeYamlError(error)}. ${advice}`
+}
+
+/** Returns undefined if the text is nested too deeply for the parser. */
 function parseDocuments(text: string, lineCounter: LineCounter, uniqueKeys: boolean) {
   try {
     return [
@@ -164,7 +176,7 @@ function parseDocuments(text: string, lineCounter: LineCounter, uniqueKeys: bool
         lineCounter,
         ...QUIET_YAML_OPTIONS,
         merge: true,
-        customTags: withExactYamlIntegers,
+        customTags: withGoYamlTags,
         uniqueKeys,
       }),
     ]

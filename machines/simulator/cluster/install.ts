@@ -262,8 +262,9 @@ export function* planInstall(
 const servesEveryVersion = ({ profile }: InstallTarget, { spec }: CustomResourceDefinition): boolean =>
   spec.versions.every(({ name }) => findResourceByKind(profile, `${spec.group}/${name}`, spec.names.kind))
 
+export const RESOURCE_POLICY_ANNOTATION = 'helm.sh/resource-policy'
 export const isKeptByHelm = ({ metadata }: ApiObject): boolean =>
-  metadata.annotations?.['helm.sh/resource-policy'] === 'keep'
+  metadata.annotations?.[RESOURCE_POLICY_ANNOTATION] === 'keep'
 
 /** Whether Helm, Flux or Argo CD is told to leave the object in place. */
 function isExemptFromPruning({ object }: LocatedManifest): boolean {
@@ -275,13 +276,19 @@ function isExemptFromPruning({ object }: LocatedManifest): boolean {
   )
 }
 
+/** Identifies an object in any version of its API. Two groups may have a kind of the same name, as Traefik's do. */
+export function getQualifiedId(manifest: ManifestObject): string {
+  const group = manifest.object.apiVersion.replace(/[^/]*$/, '')
+  return `${group}${getManifestId(manifest)}`
+}
+
 /** Lists the objects of `before` that `after` lacks. */
 export function listRemovedManifests<T extends ManifestObject>(
   before: readonly T[],
   after: readonly ManifestObject[],
 ): T[] {
-  const remaining = new Set(after.map(getManifestId))
-  return before.filter((each) => !remaining.has(getManifestId(each)))
+  const remaining = new Set(after.map(getQualifiedId))
+  return before.filter((each) => !remaining.has(getQualifiedId(each)))
 }
 
 /** Lists the objects that an upgrade from `before` to `after` prunes. */

@@ -16,7 +16,7 @@ import type { ApiObject, Secret } from '#protocol/objects'
 import { KubectlSession } from '#test/e2e/kubectl/session'
 import { useHelm } from '#test/support/helm'
 import { sampleRows } from '#test/support/soak'
-import { generateSequence } from './sequences.ts'
+import { FIXED_SEQUENCES, generateSequence } from './sequences.ts'
 
 const ALL_SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
 const SEEDS = process.env['ORRERY_HELM_SEEDS']?.split(',').map(Number) ?? sampleRows(ALL_SEEDS, 2)
@@ -48,14 +48,15 @@ function observe(cluster: Cluster) {
   const changes: { readonly revision: number; readonly text: string }[] = []
   for (const resource of ['configmaps', 'jobs', 'deployments'])
     cluster.watch$(resource, 'default').subscribe(({ type, object: { metadata } }) => {
-      const isOrdered = metadata.name.startsWith('hook-') || resource === 'deployments'
+      // Helm writes the objects of one kind concurrently, so only one Deployment has a fixed place.
+      const isOrdered = metadata.name.startsWith('hook-') || metadata.name === 'web'
       if (!isOrdered || type === 'MODIFIED') return
       changes.push({ revision: Number(metadata.resourceVersion), text: `${type} ${metadata.name}` })
     })
   return (hasSucceeded: boolean) => {
     cluster.run(SETTLE_TIME)
-    const resources = ['configmaps', 'services', 'deployments', 'jobs']
-    if (cluster.exists('crd', 'widgets.example.com')) resources.push('widgets')
+    const resources = ['configmaps', 'services', 'deployments', 'statefulsets', 'daemonsets', 'jobs']
+    if (cluster.exists('crd', 'widgets.example.com')) resources.push('widgets.example.com')
     const objects = resources.flatMap((resource) => cluster.get(resource, 'default'))
     const ordered = changes.splice(0).sort((a, b) => a.revision - b.revision)
     return {
@@ -110,13 +111,22 @@ async function findDifference(lines: readonly string[], shortTimeout: string) {
   }
 }
 
+async function expectAgreement(lines: readonly string[]): Promise<void> {
+  let difference = await findDifference(lines, '3s')
+  // The real Helm's timeout is in real time, so on a busy machine it can also strike a step that would have ended.
+  if (difference?.hasTimedOut) difference = await findDifference(lines, '20s')
+  expect(difference?.simulated, difference?.message).toEqual(difference?.real)
+}
+
 describe.for([3, 4] as const)('Helm %i', (major) => {
   test.for(SEEDS)('agrees with the real one on sequence %i', { timeout: 600_000 }, async (seed, context) => {
     useHelm(context, major)
-    const lines = generateSequence(seed, major)
-    let difference = await findDifference(lines, '3s')
-    // The real Helm's timeout is in real time, so on a busy machine it can also strike a step that would have ended.
-    if (difference?.hasTimedOut) difference = await findDifference(lines, '20s')
-    expect(difference?.simulated, difference?.message).toEqual(difference?.real)
+    await expectAgreement(generateSequence(seed, major))
+  })
+
+  const fixed = sampleRows(Object.entries(FIXED_SEQUENCES), 1)
+  test.for(fixed)('agrees with the real one on %s', { timeout: 600_000 }, async ([, lines], context) => {
+    useHelm(context, major)
+    await expectAgreement(lines)
   })
 })

@@ -1,5 +1,6 @@
 /** A chart's random values are the same on every thread of the installed package, and in a replay. */
-import { readdirSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
+import { gunzipSync, gzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { useHelm } from '#test/support/helm'
 import { installPackage } from '#test/support/installed-package'
@@ -41,7 +42,15 @@ test('a new password at each upgrade fails and replays, and lookup passes', { ti
   expect(readdirSync(workspace.path('tmp')).filter((name) => name.startsWith('orrery'))).toEqual([])
 
   const runCount = readPasswords(false).length
-  const [, recording] = /orrery replay (\S+\.json)/.exec(output) ?? []
+  const [, recording = ''] = /orrery replay (\S+\.json)/.exec(output) ?? []
+  // Another machine compresses the releases differently.
+  const recorded = workspace.read(recording)
+  const foreign = recorded.replaceAll(/SDRzSU[\w+/=]+/g, (encoded) => {
+    const release = gunzipSync(Buffer.from(atob(encoded), 'base64'))
+    return btoa(gzipSync(release, { level: 1 }).toString('base64'))
+  })
+  expect(foreign).not.toBe(recorded)
+  writeFileSync(workspace.path(recording), foreign)
   const replay = await workspace.run(`replay ${recording} db.test.ts`, 1)
   expect(replay.output).toContain('always: the password stays')
   expect(replay.output).not.toContain('diverged')

@@ -19,6 +19,28 @@ const INTERFERENCE = [
   `patch widget/main --type=merge -p '{"spec":{"size":2}}'`,
 ]
 
+const deploy = (values: string, flags = ''): string => `helm upgrade -i app ${CHART} --set ${values} ${flags}`.trim()
+const deployAndWait = (values: string): string => deploy(values, '--wait --no-hooks')
+const breakImage = (values: string): string[] =>
+  [values, `${values},workloadImage=registry.invalid/worker`].map(deployAndWait)
+
+/** Sequences for the parts of the chart that the generated ones leave out. */
+export const FIXED_SEQUENCES: Readonly<Record<string, readonly string[]>> = {
+  'quirks of public charts': [deploy('quirks=true,mark=a'), deploy('quirks=true,mark=b'), 'helm uninstall app'],
+  'a StatefulSet with a claim, and then a missing image': breakImage('workload=StatefulSet,claim=true'),
+  'a DaemonSet with a claim, and then a missing image': breakImage('workload=DaemonSet,claim=true'),
+  'a Pod with a claim': [deployAndWait('workload=Pod,claim=true')],
+  'a StatefulSet that crashes before it becomes ready': [deployAndWait('workload=StatefulSet,crashes=2')],
+  'a DaemonSet that crashes before it becomes ready': [deployAndWait('workload=DaemonSet,crashes=2')],
+  'a Pod that crashes before it becomes ready': [deployAndWait('workload=Pod,crashes=2')],
+  'a claim that no pod uses': [deployAndWait('claim=true')],
+  'a CRD among the templates, and a kind in two groups': [
+    deploy('namesake=true', '--no-hooks'),
+    deploy('namesake=true,widget=false', '--no-hooks'),
+    deploy('namesake=false', '--no-hooks'),
+  ],
+}
+
 /** Each line starts with `helm` or `kubectl`. */
 export function generateSequence(seed: number, major: 3 | 4): string[] {
   let draws = 0

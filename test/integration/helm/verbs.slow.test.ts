@@ -1,15 +1,48 @@
 /** What `cluster.helm` does beyond the real Helm. test/e2e/helm/oracle.test.ts compares the rest with the real one. */
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
 import { useHelm } from '#test/support/helm'
 import { sampleRows } from '#test/support/soak'
+import { createTempDirectory } from '#test/unit/cli/helpers'
 import { observeActions } from '#testing/engine/actions'
+import { runTest } from '#testing/engine/run'
 import { AIMED_SEQUENCES, summarize } from './aimed-sequences.ts'
 
 const CHART = 'docs/examples/chart'
 const booted = createCluster({ nodes: 1 })
+
+const directory = createTempDirectory()
+
+function writeChart(files: Record<string, string>): string {
+  const chart = mkdtempSync(join(directory, 'chart-'))
+  for (const [name, text] of Object.entries({ 'Chart.yaml': 'apiVersion: v2\nname: app\nversion: 1.0.0', ...files })) {
+    mkdirSync(dirname(join(chart, name)), { recursive: true })
+    writeFileSync(join(chart, name), text)
+  }
+  return chart
+}
+
+const formatCrd = (
+  kind: string,
+  group = 'example.com',
+  annotations = '{}',
+): string => `apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: ${kind.toLowerCase()}s.${group}, annotations: ${annotations} }
+spec:
+  group: ${group}
+  scope: Namespaced
+  names: { kind: ${kind}, plural: ${kind.toLowerCase()}s }
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+`
 
 const listHistory = (cluster: Cluster): string[] =>
   cluster.get('secrets', 'default').map(({ metadata: { labels } }) => `${labels?.['version']} ${labels?.['status']}`)
@@ -74,6 +107,60 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
         .map((each) => Number.parseInt(each))
         .sort((a, b) => a - b),
     ).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10, 11])
+  })
+
+  test.for([
+    ['renders', ''],
+    ['renders only with a cluster', '{{ if not (lookup "v1" "Namespace" "" "default") }}{{ fail "no" }}{{ end }}'],
+  ] as const)('every file of crds/ is installed for a chart that %s', ([, template]) => {
+    const cluster = booted.fork()
+    const chart = writeChart({
+      'crds/a.yaml': `---\n# Source: other/templates/crds.yaml\n${formatCrd('Apple')}`,
+      'crds/b.yaml': formatCrd('Bean'),
+      'crds/c.yaml': formatCrd('Carrot'),
+      'templates/a.yaml': template,
+    })
+    cluster.helm(['install', 'app', chart])
+    const names = cluster.get('customresourcedefinitions').map(({ metadata }) => metadata.name)
+    expect(names).toEqual(['apples.example.com', 'beans.example.com', 'carrots.example.com'])
+  })
+
+  test('a hook can use the CRD and the generated Secret of earlier hooks', () => {
+    const hook = (weight: number) => `{ helm.sh/hook: pre-install, helm.sh/hook-weight: "${weight}" }`
+    const env = '[{ name: URL, valueFrom: { secretKeyRef: { name: db, key: url } } }]'
+    const chart = writeChart({
+      'templates/crd.yaml': formatCrd('ExternalSecret', 'external-secrets.io', hook(1)),
+      'templates/secret.yaml': `{ apiVersion: external-secrets.io/v1, kind: ExternalSecret,
+        metadata: { name: db, annotations: ${hook(2)} }, spec: { dataFrom: [{}] } }`,
+      'templates/pod.yaml': `{ apiVersion: v1, kind: Pod, metadata: { name: migrate, annotations: ${hook(3)} },
+        spec: { restartPolicy: Never, containers: [{ name: main, image: busybox, command: [echo], env: ${env} }] } }`,
+    })
+    expect(booted.fork().helm(['install', 'app', chart])).toContain('STATUS: deployed')
+  })
+
+  test('YAML that only Helm accepts is refused, and not misread', () => {
+    const chart = writeChart({
+      'templates/a.yaml': 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a }\ndata:\n  text: "one\n  two"',
+    })
+    expect(() => booted.fork().helm(['install', 'app', chart])).toThrow('app/templates/a.yaml renders invalid YAML')
+  })
+
+  test('--wait goes on for a StatefulSet whose pod does not fit', () => {
+    const line =
+      'install app test/e2e/helm/oracle-chart --set workload=StatefulSet,cpu=999 --no-hooks --wait --timeout 1m'
+    expect(booted.fork().helm.attempt(line).reason).toBe('WaitTimeout')
+  })
+
+  test('a hook that succeeds only when it runs again gives a warning, and a broken one still fails', () => {
+    const run = (migration: string) => {
+      const cluster = booted.fork()
+      const isRunning = () => cluster.get('pods', 'default').some(({ status }) => status?.phase === 'Running')
+      const crash = () => cluster.faults.inject({ kind: 'crash', pods: 'job/web-migrate' }, { owner: 'generated' })
+      when(cluster, isRunning, crash)
+      return runTest(cluster, () => cluster.helm(`install web ${CHART} --wait --set "migration=${migration}"`)).result
+    }
+    expect(run('sleep 20').warnings.map(({ id }) => id)).toEqual(['repeated-hook:Job/default/web-migrate'])
+    expect(run('sleep 20; exit 1').failures[0]?.message).toMatch(/web-migrate ran [2-8] times/)
   })
 
   describe.for([

@@ -44,6 +44,11 @@ export function stringifyExactJson(value: unknown, indent?: number): string {
 
 /** A `customTags` option for the YAML parser that keeps decimal integers exact, and reads no number without digits. */
 export const withExactYamlIntegers = (tags: Tags): Tags => [LONG_INTEGER_TAG, DIGITLESS_TAG, ...tags]
+/** Also removes the YAML tags for timestamps and base-60 numbers, which Go reads as strings. */
+export const withGoYamlTags = (tags: Tags): Tags =>
+  withExactYamlIntegers(tags).filter(
+    (tag) => typeof tag === 'string' || (tag.tag !== 'tag:yaml.org,2002:timestamp' && tag.format !== 'TIME'),
+  )
 /** The parser's patterns for floats also match `.` and `e1`, which Go reads as strings. */
 const DIGITLESS_TAG: ScalarTag = {
   tag: 'tag:yaml.org,2002:str',

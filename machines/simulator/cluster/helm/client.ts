@@ -10,7 +10,7 @@ import type { ApiResponse } from '#protocol/api'
 import type { KubectlFailure, ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import type { AdminRequest } from '../command-effects.ts'
-import { type InstallTarget, isKeptByHelm, listRemovedManifests } from '../install.ts'
+import { getQualifiedId, type InstallTarget, isKeptByHelm, listRemovedManifests } from '../install.ts'
 import { KubectlError } from '../kubectl-result.ts'
 
 /** Ends a Helm command. The message is what Helm prints after `Error:`. */
@@ -89,7 +89,7 @@ export class HelmClient {
 
   /** Returns undefined if the object does not exist. */
   get({ object }: ManifestObject): ApiObject | undefined {
-    if (!object.metadata.name) return undefined
+    if (!object.metadata.name || !this.isServed(object)) return undefined
     return this.requestIfFound({ verb: 'get', ...this.toTarget(object) })?.object
   }
 
@@ -105,6 +105,7 @@ export class HelmClient {
 
   /** Does not wait for the object to go, and does nothing if it does not exist. */
   delete({ object }: ManifestObject): void {
+    if (!this.isServed(object)) return
     this.requestIfFound({ verb: 'delete', ...this.toTarget(object), options: { propagationPolicy: 'Background' } })
   }
 
@@ -113,7 +114,7 @@ export class HelmClient {
    * After a failed patch it goes on, but prunes nothing.
    */
   update(originals: readonly ManifestObject[], targets: readonly ManifestObject[], options: WriteOptions): void {
-    const originalsById = new Map(originals.map((each) => [getManifestId(each), each.object]))
+    const originalsById = new Map(originals.map((each) => [getQualifiedId(each), each.object]))
     const errors: ReleaseError[] = []
     for (const target of targets) {
       const id = getManifestId(target)
@@ -122,7 +123,7 @@ export class HelmClient {
         this.create(target, options)
         continue
       }
-      const original = originalsById.get(id)
+      const original = originalsById.get(getQualifiedId(target))
       if (original === undefined && this.major === 3)
         throw new ReleaseError(`${id} exists, but is not part of the current revision`)
       const error = catchReleaseError(() => this.patch(original ?? live, target.object, live, options))
@@ -138,6 +139,11 @@ export class HelmClient {
     const resourceInfo = findResourceByKind(this.cluster.profile, apiVersion, kind)
     if (resourceInfo !== undefined) return resourceInfo
     throw new ReleaseError(`the cluster does not serve ${kind} in ${apiVersion}; install its CRD first`)
+  }
+
+  /** A command may have deleted a CRD, and with it the instances, before it comes to those. */
+  private isServed({ apiVersion, kind }: ApiObject): boolean {
+    return findResourceByKind(this.cluster.profile, apiVersion, kind) !== undefined
   }
 
   /** The policy of the live object counts, so an annotation that was added by hand keeps it too. */

@@ -40,7 +40,7 @@ export function install(session: HelmSession, history: readonly Revision[]): str
     session.runHooks(release, 'pre-install')
     if (adopted.length > 0) update(session, release, adopted, objects)
     else runAll(objects.map((each) => () => session.client.create(each, { isServerSide })))
-    session.supplyGeneratedSecrets(objects)
+    session.supplyGeneratedSecrets(release, objects)
     session.awaitReady(objects)
     session.runHooks(release, 'post-install')
   })
@@ -70,7 +70,7 @@ export function upgrade(session: HelmSession, history: readonly Revision[]): str
   const error = catchReleaseError(() => {
     session.runHooks(release, 'pre-upgrade')
     update(session, release, [...originals, ...adopted], objects)
-    session.supplyGeneratedSecrets(objects)
+    session.supplyGeneratedSecrets(release, objects)
     session.awaitReady(objects)
     session.runHooks(release, 'post-upgrade')
   })
@@ -118,7 +118,7 @@ function restoreRevision(session: HelmSession, current: Release, target: Release
     throw updateError
   }
   const waitError = catchReleaseError(() => {
-    session.supplyGeneratedSecrets(objects)
+    session.supplyGeneratedSecrets(release, objects)
     session.awaitReady(objects)
   })
   if (waitError !== undefined) {

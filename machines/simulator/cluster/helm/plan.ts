@@ -1,4 +1,5 @@
 /** Asks the real Helm what an installation or upgrade consists of. */
+import { getGitVersion } from '#api/versions/releases'
 import type { ManifestObject } from '#protocol/kubectl'
 import { ReleaseError } from './client.ts'
 import type { HelmOutput } from './program.ts'
@@ -21,11 +22,30 @@ export function readCrds(session: HelmSession): ManifestObject[] {
   const { release, operand, renderingFlags } = session.command
   const all = requireSuccess(read(session, ['show', 'crds', operand]))
   if (all.trim() === '') return []
-  const { exitCode, stdout } = read(session, ['template', release, operand, ...renderingFlags, '--include-crds'])
+  const flags = [
+    ...renderingFlags,
+    '--include-crds',
+    '--kube-version',
+    getGitVersion(session.cluster.profile.features.release),
+  ]
+  const { exitCode, stdout } = read(session, ['template', release, operand, ...flags])
   // A chart may refuse to render without a cluster. If it is broken, the dry run says so.
-  if (exitCode !== 0) return session.parse(all)
-  const files = stdout.split(/^---\n# Source: /m).filter((file) => CRD_SOURCE.test(file))
-  return files.flatMap((file) => session.parse(`# ${file}`))
+  if (exitCode !== 0) return session.parse(separateDocuments(all))
+  // A file of `crds/` that `helm template` once generated has such comments of its own.
+  const isCrdText = (part: string): boolean => CRD_SOURCE.test(part) || all.includes(`# Source: ${part.trim()}`)
+  const parts = stdout.split(/^---\n# Source: /m).slice(1)
+  return parts.filter(isCrdText).flatMap((part) => session.parse(`# Source: ${part}`))
+}
+
+/** Helm 3 prints the files of `crds/` without separators, so a top-level key that repeats starts another document. */
+function separateDocuments(text: string): string {
+  const keys = new Set<string>()
+  return text.replaceAll(/^(?:---|\w+:)/gm, (key) => {
+    const isRepeated = keys.has(key)
+    if (isRepeated || key === '---') keys.clear()
+    if (key !== '---') keys.add(key)
+    return isRepeated ? `---\n${key}` : key
+  })
 }
 
 const read = ({ program, cluster, command }: HelmSession, args: readonly string[]): HelmOutput =>

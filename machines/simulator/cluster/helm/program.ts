@@ -33,7 +33,7 @@ export interface HelmProgram {
    * @throws {UsageError} When an argument would make Helm use the network, another cluster or another store.
    */
   read(cluster: HelmCluster, args: readonly string[]): HelmOutput
-  /** Compresses a release for its Secret. Equal texts give equal bytes. */
+  /** Compresses a release for its Secret. The bytes differ between machines, so nothing may depend on them. */
   gzip(text: string): Uint8Array
   gunzip(bytes: Uint8Array): string
 }

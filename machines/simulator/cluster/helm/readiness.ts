@@ -37,17 +37,35 @@ type Rules = Readonly<Record<string, (object: never, context: WaitContext) => Ob
 /** How long kstatus gives the scheduler to place a pod. */
 const SCHEDULE_WINDOW_MS = 15_000
 
-export function computeStatus(
-  strategy: WaitStrategy,
-  resource: string,
-  live: ApiObject,
-  context: WaitContext,
-): ObjectStatus {
-  if (strategy === 'legacy') return LEGACY_RULES[resource]?.(live as never, context) ?? 'Current'
+/** Returns the function that gives the status of an object during one wait. `live` is undefined for a missing object. */
+export function createStatusReader(strategy: WaitStrategy) {
+  const known = new Map<string, ObjectStatus>()
+  return (resource: string, live: ApiObject | undefined, context: WaitContext): ObjectStatus => {
+    if (strategy === 'legacy') return computeLegacyStatus(resource, live, context)
+    if (live === undefined) return 'InProgress'
+    // The status of a Pod also depends on the time.
+    if (resource === 'pods') return computeKstatus(resource, live, context)
+    // Helm 4 watches only the objects of the release. It notices a pod's crash loop only if the pod's owner changes too.
+    const version = `${live.metadata.uid} ${live.metadata.resourceVersion}`
+    const status = known.get(version) ?? computeWatchedStatus(resource, live, context)
+    known.set(version, status)
+    return status
+  }
+}
+
+function computeLegacyStatus(resource: string, live: ApiObject | undefined, context: WaitContext): ObjectStatus {
+  const rule = LEGACY_RULES[resource]
+  // Helm 3 does not even fetch these, so they may be gone, as a Job is after its time to live.
+  if (rule === undefined || (resource === 'jobs.batch' && !context.waitForJobs)) return 'Current'
+  return live === undefined ? 'InProgress' : rule(live as never, context)
+}
+
+function computeWatchedStatus(resource: string, live: ApiObject, context: WaitContext): ObjectStatus {
   if (resource === 'deployments.apps' && (live as Deployment).spec.paused) return 'Current'
   const status = computeKstatus(resource, live, context)
   const followsPods = status === 'InProgress' && ['statefulsets.apps', 'replicasets.apps'].includes(resource)
-  const hasFailed = (pod: Pod): boolean => computeKstatus('pods', pod, context) === 'Failed'
+  // An autoscaler may still add a node for a pod that does not fit.
+  const hasFailed = (pod: Pod): boolean => !isUnschedulable(pod) && computeKstatus('pods', pod, context) === 'Failed'
   return followsPods && listOwned<Pod>(context, 'pods', live).some(hasFailed) ? 'Failed' : status
 }
 
@@ -66,6 +84,7 @@ const getObservedGeneration = (object: ApiObject) => (object as Deployment).stat
 const isObserved = (object: ApiObject): boolean => getObservedGeneration(object) === object.metadata.generation
 const areAllAtLeast = (wanted: number, ...counts: (number | undefined)[]): boolean =>
   counts.every((count = 0) => count >= wanted)
+const isUnschedulable = (pod: Pod): boolean => getObjectCondition(pod, 'PodScheduled')?.reason === 'Unschedulable'
 const getClaimStatus = ({ status }: PersistentVolumeClaim): ObjectStatus => toStatus(status?.phase === 'Bound')
 
 const listOwned = <T extends ApiObject>({ reader }: WaitContext, resource: string, { metadata }: ApiObject): T[] =>
@@ -85,8 +104,7 @@ const LEGACY_RULES: Rules = {
     const needsAddress = spec.type === 'LoadBalancer' && !spec.externalIPs?.length
     return toStatus(!needsAddress || Boolean(status?.loadBalancer?.ingress))
   },
-  'jobs.batch'({ spec, status }: Job, { waitForJobs }) {
-    if (!waitForJobs) return 'Current'
+  'jobs.batch'({ spec, status }: Job) {
     if ((status?.failed ?? 0) > (spec.backoffLimit ?? 0)) return 'Failed'
     return toStatus(areAllAtLeast(spec.completions ?? 0, status?.succeeded))
   },
@@ -130,9 +148,8 @@ const KSTATUS_RULES: Rules = {
     const { phase, containerStatuses = [] } = pod.status ?? {}
     if (phase === 'Succeeded' || phase === 'Failed' || hasTrueCondition(pod, 'Ready')) return 'Current'
     const isCrashLooping = containerStatuses.some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff')
-    const isUnschedulable = getObjectCondition(pod, 'PodScheduled')?.reason === 'Unschedulable'
     const isOverdue = nowMs - parseTime(pod.metadata.creationTimestamp ?? '') > SCHEDULE_WINDOW_MS
-    return (phase === 'Running' && isCrashLooping) || (isUnschedulable && isOverdue) ? 'Failed' : 'InProgress'
+    return (phase === 'Running' && isCrashLooping) || (isUnschedulable(pod) && isOverdue) ? 'Failed' : 'InProgress'
   },
   'jobs.batch'(job: Job, { waitForJobs }) {
     if (hasTrueCondition(job, 'Failed')) return 'Failed'

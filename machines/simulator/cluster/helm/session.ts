@@ -7,13 +7,15 @@ import { readUnvalidatedManifests } from '#manifests/manifests'
 import { listGeneratedSecrets } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
-import type { ManifestObject } from '#protocol/kubectl'
+import type { KubectlFailure, ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
-import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
+import { UsageError } from '#runtime/options/usage-error'
 import type { WaitTarget } from '../checked-waits.ts'
 import { hasRecentRandomFault, RETRY_INTERVAL_MS } from '../command-retry.ts'
 import { Deadline } from '../default-limits.ts'
 import {
+  awaitUsable,
   findLive,
   findStandInStatus,
   HELM_TIMEOUT,
@@ -26,9 +28,9 @@ import {
 } from '../install.ts'
 import { describeBlockers } from '../readiness.ts'
 import { catchReleaseError, HelmClient, ReleaseError } from './client.ts'
-import type { HelmCommand, WaitStrategy } from './command-line.ts'
+import type { HelmCommand } from './command-line.ts'
 import type { HelmCluster, HelmProgram } from './program.ts'
-import { computeStatus, type ObjectStatus } from './readiness.ts'
+import { createStatusReader, type ObjectStatus } from './readiness.ts'
 import { type Release, type ReleaseHook, ReleaseStorage } from './storage.ts'
 
 /** The part of `Cluster` that Helm needs. */
@@ -38,7 +40,15 @@ export type HelmTarget = WaitTarget & InstallTarget & HelmCluster
 const WAIT_INTERVALS = { legacy: 2_000, watcher: 'observation' } as const
 
 /** A fault without an end would otherwise make a hook repeat forever. */
-const MAX_REPEAT_DELAY_MS = 320_000
+const MAX_HOOK_REPEATS = 7
+/** The topic of the notes on hooks that have succeeded only when they ran again. Each has the hook's ID, and a `message`. */
+export const REPEATED_HOOK_TOPIC = 'repeated-hook'
+
+/** What a hook was before `toHookAnnotations` replaced its annotations. */
+interface HookOrigin {
+  readonly record: ReleaseHook
+  readonly annotations: ApiObject['metadata']['annotations']
+}
 
 export class HelmSession {
   readonly cluster: HelmTarget
@@ -72,8 +82,15 @@ export class HelmSession {
     return this.major === 4 && release.apply_method === 'ssa'
   }
 
+  /** @throws {UsageError} When the text is not valid YAML. */
   parse(text: string): ManifestObject[] {
-    const manifests = readUnvalidatedManifests(text, this.cluster.profile, this.command.namespace)
+    let manifests: ManifestObject[]
+    try {
+      manifests = readUnvalidatedManifests(text, this.cluster.profile, this.command.namespace)
+    } catch (error) {
+      if (error instanceof SyntaxError) throw new UsageError(`helm: ${error.message}`)
+      throw error
+    }
     for (const { object } of manifests.filter(({ resource }) => resource === 'secrets')) {
       this.secrets.push(object)
       notifyStorageWriteListeners(object)
@@ -99,27 +116,43 @@ export class HelmSession {
   /** Runs the hooks of an event, and notes in `release` how each has ended. */
   runHooks(release: Release, event: HookEvent, isServerSide = this.isServerSide(release)): void {
     if (this.command.noHooks) return
-    const records = new Map<LocatedManifest['source'], ReleaseHook>()
+    const origins = new Map<LocatedManifest['source'], HookOrigin>()
     const hooks = (release.hooks ?? [])
       .filter(({ events }) => events?.includes(event))
-      .flatMap((record) => {
-        const source = { file: record.path, line: 1, column: 1 }
-        records.set(source, record)
-        return this.parse(record.manifest).map((manifest) => ({ ...manifest, source }))
-      })
-    const runner = new ReleaseHookRunner(this, release, records, isServerSide)
+      .flatMap((record) =>
+        this.parseHook(record).map((manifest) => {
+          const source = { file: record.path, line: 1, column: 1 }
+          origins.set(source, { record, annotations: manifest.object.metadata.annotations })
+          return { ...withAnnotations(manifest, toHookAnnotations(record)), source }
+        }),
+      )
+    const runner = new ReleaseHookRunner(this, release, origins, isServerSide)
     try {
       this.runSteps(planHooks(this.cluster, hooks, event, this.timeout, runner))
     } catch (error) {
       if (!(error instanceof HookFailedError)) throw error
-      throw new ReleaseError(`${error.object}: ${error.summary}`, { reason: error.reason, details: runner.blockers })
+      throw new ReleaseError(`${error.object}: ${error.summary}`, { reason: error.reason, details: runner.details })
     }
   }
 
+  private parseHook({ path, manifest }: ReleaseHook): ManifestObject[] {
+    return this.parse(`# Source: ${path}\n${manifest}`)
+  }
+
   /** Stands in for the operators of ExternalSecrets and the like, as `apply` does. */
-  supplyGeneratedSecrets(manifests: readonly ManifestObject[]): void {
+  supplyGeneratedSecrets(release: Release, manifests: readonly ManifestObject[]): void {
     const { cluster, client } = this
-    for (const secret of listGeneratedSecrets(manifests).flatMap((each) => reconcilePlaceholder(cluster, each)))
+    const ids = listGeneratedSecrets(manifests.map(withoutAnnotations)).map(getManifestId)
+    if (ids.length === 0) return
+    // Any object or hook of the release may refer to further keys.
+    const all = [
+      ...this.parse(release.manifest ?? ''),
+      ...(release.hooks ?? []).flatMap((each) => this.parseHook(each)),
+    ]
+    const secrets = listGeneratedSecrets(all.map(withoutAnnotations)).filter((each) =>
+      ids.includes(getManifestId(each)),
+    )
+    for (const secret of secrets.flatMap((each) => reconcilePlaceholder(cluster, each)))
       client.create(secret, { isServerSide: true, forceConflicts: true })
     for (const manifest of manifests) {
       const patch = findStandInStatus(cluster, manifest)
@@ -131,12 +164,20 @@ export class HelmSession {
   awaitReady(manifests: readonly ManifestObject[]): void {
     const { wait } = this.command
     if (wait === undefined) return
+    const { reader, options, clock } = this.cluster
+    const readStatus = createStatusReader(wait)
+    const getStatus = (manifest: ManifestObject): ObjectStatus => {
+      // An object with only a `generateName` cannot be found.
+      if (!manifest.object.metadata.name) return 'Current'
+      const context = { reader, waitForJobs: this.command.waitForJobs, nowMs: options.epochMs + clock.now }
+      return readStatus(manifest.resource, findLive(this.cluster, manifest), context)
+    }
     let unready: readonly { readonly manifest: ManifestObject; readonly status: ObjectStatus }[] = []
     let revision: number | undefined
     const isDecided = (): boolean => {
-      if (revision !== this.cluster.reader.revision) {
-        revision = this.cluster.reader.revision
-        const statuses = manifests.map((manifest) => ({ manifest, status: this.getStatus(wait, manifest) }))
+      if (revision !== reader.revision) {
+        revision = reader.revision
+        const statuses = manifests.map((manifest) => ({ manifest, status: getStatus(manifest) }))
         unready = statuses.filter(({ status }) => status !== 'Current')
       }
       return unready.every(({ status }) => status === 'Failed')
@@ -163,17 +204,6 @@ export class HelmSession {
     return describeBlockers(this.cluster, objects)
   }
 
-  private getStatus(strategy: WaitStrategy, manifest: ManifestObject): ObjectStatus {
-    const { reader, options, clock } = this.cluster
-    const live = findLive(this.cluster, manifest)
-    const context = { reader, waitForJobs: this.command.waitForJobs, nowMs: options.epochMs + clock.now }
-    if (live !== undefined) return computeStatus(strategy, manifest.resource, live, context)
-    // Helm 3 does not look at a Job without `--wait-for-jobs`, so its time to live may remove it.
-    const isIgnoredJob = strategy === 'legacy' && manifest.resource === 'jobs.batch' && !context.waitForJobs
-    const hasGeneratedName = !manifest.object.metadata.name
-    return isIgnoredJob || hasGeneratedName ? 'Current' : 'InProgress'
-  }
-
   private createDeadline(withinMs = toMilliseconds(this.timeout)): Deadline {
     return new Deadline(this.cluster, { withinMs, isDefault: this.command.timeoutMs === undefined })
   }
@@ -181,32 +211,35 @@ export class HelmSession {
 
 class ReleaseHookRunner implements HookRunner {
   readonly cleansUpAfterFailure = true
-  /** What held up the hook that has failed. A delete policy may have removed it since. */
-  blockers: readonly string[] = []
+  /** What held up the hook that has failed, and its earlier runs. A delete policy may have removed it since. */
+  details: readonly string[] = []
   private readonly session: HelmSession
   private readonly release: Release
-  private readonly records: ReadonlyMap<LocatedManifest['source'], ReleaseHook>
+  private readonly origins: ReadonlyMap<LocatedManifest['source'], HookOrigin>
   private readonly isServerSide: boolean
   private startMs = 0
-  private repeatDelayMs = RETRY_INTERVAL_MS
+  /** When and how the earlier runs of the current hook have failed. */
+  private earlierFailures: string[] = []
 
-  constructor(session: HelmSession, release: Release, records: ReleaseHookRunner['records'], isServerSide: boolean) {
+  constructor(session: HelmSession, release: Release, origins: ReleaseHookRunner['origins'], isServerSide: boolean) {
     this.session = session
     this.release = release
-    this.records = records
+    this.origins = origins
     this.isServerSide = isServerSide
   }
 
-  create(hook: LocatedManifest): InstallStep[] {
+  create(hook: LocatedManifest): Iterable<InstallStep> {
     const { session } = this
-    const record = this.records.get(hook.source) as ReleaseHook
+    const { record, annotations } = this.origins.get(hook.source) as HookOrigin
     this.startMs = session.cluster.clock.now
     record.last_run = { started_at: session.timestamp, phase: 'Running' }
     session.storage.tryUpdate(this.release)
-    const error = catchReleaseError(() =>
-      session.client.create(withNamespace(hook, session), { isServerSide: this.isServerSide }),
-    )
-    if (error === undefined) return []
+    const error = catchReleaseError(() => {
+      const manifest = withAnnotations(withNamespace(hook, session), annotations)
+      session.client.create(manifest, { isServerSide: this.isServerSide })
+      session.supplyGeneratedSecrets(this.release, [manifest])
+    })
+    if (error === undefined) return awaitUsable(session.cluster, [hook])
     this.recordEnd(hook, 'Failed')
     throw new ReleaseError(`cannot create the hook ${getManifestId(hook)}: ${error.message}`, error)
   }
@@ -219,28 +252,54 @@ class ReleaseHookRunner implements HookRunner {
     return []
   }
 
-  /** A hook that fails during or soon after a generated fault runs again, at growing intervals. */
-  onEnd(hook: LocatedManifest, failure: { readonly reason: string } | undefined): boolean {
-    const { session } = this
+  /**
+   * A hook that fails during or soon after a generated fault runs again, at growing intervals. Nothing proves that the
+   * fault was the cause, so the test is told of every repetition.
+   */
+  onEnd(hook: LocatedManifest, failure: KubectlFailure | undefined): boolean {
+    const { session, earlierFailures } = this
+    const { clock, system } = session.cluster
     const mayBeDisrupted = failure?.reason === 'HookFailed' && hasRecentRandomFault(session.cluster, this.startMs)
-    if (mayBeDisrupted && this.repeatDelayMs <= MAX_REPEAT_DELAY_MS) {
+    if (mayBeDisrupted && earlierFailures.length < MAX_HOOK_REPEATS) {
+      const delayMs = RETRY_INTERVAL_MS * 2 ** earlierFailures.length
+      earlierFailures.push(`at ${formatVirtualTime(clock.now)}, ${failure.message}`)
       session.client.delete(hook)
       session.awaitDeletion([hook])
-      session.cluster.clock.run(this.repeatDelayMs)
-      this.repeatDelayMs *= 2
+      clock.run(delayMs)
       return true
     }
-    this.repeatDelayMs = RETRY_INTERVAL_MS
+    this.earlierFailures = []
     this.recordEnd(hook, failure === undefined ? 'Succeeded' : 'Failed')
-    if (failure !== undefined) this.blockers = session.describeBlockers([hook])
+    if (failure !== undefined) this.details = session.describeBlockers([hook])
+    if (earlierFailures.length === 0) return false
+    const key = getManifestId(hook)
+    const runs = earlierFailures.length + 1
+    const message = `${key} ran ${runs} times, because a generated fault may have made it fail. First, ${earlierFailures[0]}.`
+    if (failure !== undefined) this.details = [...this.details, message]
+    else system.operate({ op: 'diagnose', note: { do: 'note', topic: REPEATED_HOOK_TOPIC, key, value: { message } } })
     return false
   }
 
   private recordEnd(hook: LocatedManifest, phase: 'Succeeded' | 'Failed'): void {
-    const record = this.records.get(hook.source) as ReleaseHook
+    const { record } = this.origins.get(hook.source) as HookOrigin
     record.last_run = { ...record.last_run, completed_at: this.session.timestamp, phase }
   }
 }
+
+/** Helm's own reading of a hook counts. It ignores the annotations of Argo CD, and those of the items of a List. */
+const toHookAnnotations = ({ events = [], weight = 0, delete_policies: policies }: ReleaseHook) => ({
+  'helm.sh/hook': events.join(),
+  'helm.sh/hook-weight': String(weight),
+  ...(policies && { 'helm.sh/hook-delete-policy': policies.join() }),
+})
+
+function withAnnotations({ resource, object }: ManifestObject, annotations: HookOrigin['annotations']): ManifestObject {
+  const { annotations: _, ...metadata } = object.metadata
+  return { resource, object: { ...object, metadata: { ...metadata, ...(annotations && { annotations }) } } }
+}
+
+/** `listGeneratedSecrets` would skip the hooks of any event but an installation. */
+const withoutAnnotations = (manifest: ManifestObject): ManifestObject => withAnnotations(manifest, undefined)
 
 /** The kind of a hook may have been unknown when it was parsed, because an earlier hook defines it. */
 function withNamespace(hook: ManifestObject, { client, command }: HelmSession): ManifestObject {

@@ -21,6 +21,8 @@ export interface ReleaseHook {
   readonly path: string
   readonly manifest: string
   readonly events?: readonly string[]
+  readonly weight?: number
+  readonly delete_policies?: readonly string[]
   last_run?: { readonly started_at?: string; readonly completed_at?: string; readonly phase: string }
 }
 

@@ -1,6 +1,6 @@
 /** `helm uninstall`. */
 import type { ManifestObject } from '#protocol/kubectl'
-import { isKeptByHelm } from '../install.ts'
+import { isKeptByHelm, RESOURCE_POLICY_ANNOTATION } from '../install.ts'
 import { ReleaseError, runAll } from './client.ts'
 import type { HelmSession } from './session.ts'
 import { type Revision, setStatus } from './storage.ts'
@@ -29,7 +29,10 @@ export function uninstall(session: HelmSession, history: readonly Revision[]): s
   session.runHooks(release, 'pre-delete', major === 4)
   storage.tryUpdate(release)
   const objects = sortForUninstall(session.listObjects(release), major)
-  const deleted = objects.filter(({ object }) => !isKeptByHelm(object))
+  // Unlike an upgrade, this spares an object with any resource policy, although only `keep` is reported.
+  const deleted = objects.filter(
+    ({ object }) => object.metadata.annotations?.[RESOURCE_POLICY_ANNOTATION] === undefined,
+  )
   runAll(deleted.map((each) => () => client.delete(each)))
   // Helm 3 does not wait when it removes an installation that has failed.
   const waits = command.wait !== undefined && (major === 4 || command.verb === 'uninstall')
@@ -43,7 +46,7 @@ export function uninstall(session: HelmSession, history: readonly Revision[]): s
     },
   ])
   const kept = objects
-    .filter((each) => !deleted.includes(each))
+    .filter(({ object }) => isKeptByHelm(object))
     .map(({ object }) => `[${object.kind}] ${object.metadata.name}\n`)
   if (kept.length === 0) return confirmation
   return `These resources were kept due to the resource policy:\n${kept.join('')}\n${confirmation}`

@@ -14,3 +14,13 @@ job: ''
 fail: ''
 hang: ''
 policy: before-hook-creation
+# The kind of a second workload, and how often its container crashes before it becomes ready.
+workload: ''
+workloadImage: busybox
+crashes: 0
+cpu: 10m
+claim: false
+# What public charts have: Lists, nulls, repeated keys and so on.
+quirks: false
+# A CRD for another kind Widget among the templates, and from the next revision an instance.
+namesake: false

@@ -2,20 +2,9 @@
  * Parses a YAML request body like `YAMLToJSON` in sigs.k8s.io/yaml, and detects duplicate keys like `YAMLToJSONStrict`.
  */
 
-import {
-  Composer,
-  type CST,
-  isMap,
-  isScalar,
-  isSeq,
-  Lexer,
-  LineCounter,
-  type ParsedNode,
-  Parser,
-  type Tags,
-} from 'yaml'
+import { Composer, type CST, isMap, isScalar, isSeq, Lexer, LineCounter, type ParsedNode, Parser } from 'yaml'
 import { exceedsNestingDepth, MAX_NESTING_DEPTH } from '#api/meta/request-limits'
-import { withExactYamlIntegers } from '#base/encoding/int64'
+import { withGoYamlTags } from '#base/encoding/int64'
 import { expandYamlAliases } from './aliases.ts'
 import { formatGoYamlError } from './errors.ts'
 
@@ -28,7 +17,7 @@ export interface ParsedYamlBody {
 export function parseYamlBody(text: string): ParsedYamlBody | { readonly error: string } {
   try {
     const lines = new LineCounter()
-    const composer = new Composer({ version: '1.1', uniqueKeys: false, customTags: filterGoYamlTags })
+    const composer = new Composer({ version: '1.1', uniqueKeys: false, customTags: withGoYamlTags })
     const [document] = composer.compose(parseTokens(text, lines), true, text.length)
     if (document === undefined) return { value: null, duplicateKeyErrors: [] }
     if (document.errors.length > 0) return { error: formatGoYamlError(text, document.errors) }
@@ -59,12 +48,6 @@ function* parseTokens(text: string, lines: LineCounter): Generator<CST.Token> {
   }
   yield* parser.end()
 }
-
-/** Removes the YAML tags for timestamps and base-60 numbers, which Go reads as strings. */
-const filterGoYamlTags = (tags: Tags): Tags =>
-  withExactYamlIntegers(tags).filter(
-    (tag) => typeof tag === 'string' || (tag.tag !== 'tag:yaml.org,2002:timestamp' && tag.format !== 'TIME'),
-  )
 
 /** Reports each duplicate key at the line of its value (`setMapIndex` in goyaml.v2's decode.go). */
 function collectDuplicateKeys(duplicateKeyErrors: string[], lines: LineCounter, node: ParsedNode | null): void {
