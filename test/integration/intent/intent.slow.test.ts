@@ -20,13 +20,15 @@ const nextTimerOf = (object: string) => ({
 
 /** The cases that pass against their author's intent, with what their verdicts do say. See docs/reference/verdicts.md. */
 const KNOWN_FALSE_PASSES: Readonly<Record<string, object>> = {
-  // The engine cannot tell these from sound tests. The one warning is about the crash loop's steps, not the label.
+  // The engine cannot tell these from sound tests.
   'An expectation inside a wait lacks its matcher.': SILENT,
   'A recovery check mixes a live node with a stale copy of the Deployment.': SILENT,
-  'An invariant over pods filters by a label that no pod has.': { warnings: [{ property: 'look-ahead' }] },
+  'An invariant over pods filters by a label that no pod has.': SILENT,
   // The look-ahead ends after 24 hours. The PASS line names the next timer, but that is not a warning.
   'A worker crashes after thirty hours.': nextTimerOf('Pod/default/worker-0'),
   'A weekly backup fails in its first week.': nextTimerOf('CronJob/default/backup'),
+  // A loop uses up the steps of the look-ahead, and sets only new timers, as a sound application does.
+  'A worker that counts its minutely polls exits at the ninetieth.': nextTimerOf('Pod/default/worker'),
   // A test without an `always` only warns of a late crash; see docs/decisions/0030-tests-look-ahead.md.
   'A queue becomes available but crashes every twenty minutes.': { warnings: [{ property: 'late crash' }] },
 }

@@ -54,8 +54,7 @@ export const cases: IntentCase[] = [
     t.always('db is ready', (c) => c.statefulSet('db').readyReplicas === 1)
   }),
 
-  // The author expected a failure, but a script's loop is followed for only ten minutes.
-  once('A worker that counts its minutely polls exits at the ninetieth.', 'warned', { nodes: 1 }, (t) => {
+  once('A worker that counts its minutely polls exits at the ninetieth.', 'failed', { nodes: 1 }, (t) => {
     t.apply(deployment('worker', 1, { script: 'i=0; while [ $i -lt 90 ]; do sleep 60; i=$((i+1)); done; exit 1' }))
     t.waitForReady()
     t.always('the worker is available', (c) => c.deployment('worker').availableReplicas === 1)

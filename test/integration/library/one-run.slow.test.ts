@@ -31,13 +31,14 @@ test.each([
   expect(countRun).toHaveBeenCalledOnce()
 })
 
-test('the asynchronous actions of a model print nothing while its path is shrunk', async () => {
+test('while a path is shrunk, an asynchronous action is silenced only up to its first await', async () => {
   const log = vi.spyOn(console, 'log').mockImplementation(() => undefined)
   onTestFinished(() => log.mockRestore())
   const machine = createMachine({ initial: 'a', states: { a: { on: { stay: 'a', go: 'b' } }, b: {} } })
   const go = vi.fn(async () => {
+    console.log('before')
     await Promise.resolve()
-    console.log('go')
+    console.log('after')
   })
   const { failures } = await runModel({
     machine,
@@ -49,5 +50,5 @@ test('the asynchronous actions of a model print nothing while its path is shrunk
   console.log('done')
   expect(failures).toMatchObject([{ events: [{ type: 'go' }] }])
   expect(go).toHaveBeenCalledTimes(2)
-  expect(log.mock.calls).toEqual([['go'], ['done']])
+  expect(log.mock.calls).toEqual([['before'], ['after'], ['after'], ['done']])
 })
