@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isCredentialName } from '#base/credentials'
+import { hasCredentials, isCredentialName } from '#base/credentials'
 
 const split = (names: string): string[] => names.trim().split(/\s+/)
 
@@ -18,3 +18,19 @@ test.each(
     SECRET_NAME secretName TOKEN_TTL cookieDomain webhook.enabled 0
   `),
 )('%s names none', (name) => expect(isCredentialName(name)).toBe(false))
+
+test.each([
+  ['postgres://app:hunter2@db/shop', true],
+  ['Authorization: Bearer abc', true],
+  ['--verbose --password=hunter2', true],
+  ['{"apiKey": "abc"}', true],
+  ['https://example.com/@shop', false],
+  ['--port=80 --verbose', false],
+  ['password', false],
+])('the text %s has credentials: %s', (text, expected) => {
+  expect(hasCredentials(text)).toBe(expected)
+})
+
+test('the plural of a word at the end of a name counts too', () => {
+  expect(isCredentialName('DBPASSWORDS')).toBe(true)
+})

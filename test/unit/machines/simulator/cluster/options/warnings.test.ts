@@ -22,7 +22,12 @@ test.each([
 })
 
 test('a subject may have colons', () => {
-  const warnings = { '*': 'fail', 'unused-profile': 'warn', 'unused-profile:nginx:1': 'off' } as const
+  const warnings = {
+    '*': 'fail',
+    'unused-profile': 'warn',
+    'upstream-bug': 'off',
+    'unused-profile:nginx:1': 'off',
+  } as const
   expect(parseConfig({ warnings })).toEqual({ warnings })
   expect(getWarningLevel(warnings, 'unused-profile:nginx:1')).toBe('off')
   expect(getWarningLevel(warnings, 'unused-profile:nginx')).toBe('warn')
@@ -40,6 +45,7 @@ test('a warning must be looked for while it is on for any subject', () => {
 
 test('a later place overrides an earlier one ID by ID', () => {
   expect(mergeWarningLevels(undefined, undefined)).toBeUndefined()
+  expect(mergeWarningLevels(undefined, 'off' as never)).toBe('off')
   expect(mergeWarningLevels({ '*': 'fail', program: 'off' }, undefined, { program: 'warn' })).toEqual({
     '*': 'fail',
     program: 'warn',

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { WarningLevels } from '#cluster/options/warnings'
 import type { Diagnostic } from '#testing/engine/verdict'
 import {
+  addWarnings,
   createDiagnostic,
   createRequirement,
   createRunResult,
@@ -115,6 +116,11 @@ describe('the option warnings', () => {
     expect(judge([{ ...unmetWarning, warningLevels: { '*': 'fail' } }]).status).toBe('failed')
   })
 
+  test('later warnings are added to the earlier ones, and can fail beside a failing warning', () => {
+    const verdict = addWarnings(judgeWith({ 'regression:v': 'fail' }), [warning('x')], { '*': 'fail' })
+    expect(verdict).toMatchObject({ failures: [{ property: 'v' }, { property: 'x' }], warnings: [{ property: 'w' }] })
+  })
+
   test('a warning stays one beside a real failure', () => {
     const verdict = judgeWith({ '*': 'fail' }, failed)
     expect(verdict).toMatchObject({ failures: [{ property: 'f' }], warnings: [{ property: 'v' }, { property: 'w' }] })
@@ -124,4 +130,18 @@ describe('the option warnings', () => {
     const result = { ...unmet('failed'), warningLevels: { '*': 'off' } } as const
     expect(judge([result], { isSample: true })).toMatchObject({ status: 'inconclusive', warnings: [] })
   })
+})
+
+test('a requirement is met without a problem, and a problem without an ID is inconclusive', () => {
+  expect(createRequirement('a', undefined)).toEqual({ id: 'a' })
+  expect(createRequirement('a', { kind: 'name', property: 'a', message: 'a' }, { seed: 3 })).toEqual({
+    id: 'a',
+    unmet: { outcome: 'inconclusive', diagnostic: diagnostic('a', 'name', 3) },
+  })
+})
+
+test('a look-ahead that was cut short gets a warning, and counts in the coverage unless the test has failed', () => {
+  const short = run({ lookAhead: { endMs: 5, pending: [], isOutOfSteps: true, isCutShort: true } })
+  expect(judge([short])).toMatchObject({ warnings: [{ id: 'short-look-ahead' }], coverage: { heldUntilMs: 5 } })
+  expect(judge([short, failed]).coverage.heldUntilMs).toBeNull()
 })
