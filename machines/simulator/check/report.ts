@@ -9,8 +9,7 @@ import {
   type ResolvedCheckSettings,
   type Suppression,
 } from '#cluster/options/check-settings'
-import type { Warning } from '#testing/engine/verdict'
-import { createDiagnostic, type Diagnostic, judge, type Verdict } from '#testing/engine/verdict'
+import { createDiagnostic, type Diagnostic, judge, type Verdict, type Warning } from '#testing/engine/verdict'
 import {
   type BaseResults,
   existsInBase,

@@ -79,8 +79,8 @@ export interface RemoteKubectl {
 export class KubectlRunner {
   remote: RemoteKubectl | undefined
   readonly retrier: CommandRetrier
-  /** Maps each warning of a command line of `run`, even a failed one, to its verb. */
-  readonly warnings = new Map<string, string>()
+  /** Maps each warning of a command line of `run` or of Helm, even a failed one, to its program and verb. */
+  readonly warnings = new Map<string, { readonly program: 'kubectl' | 'helm'; readonly verb: string }>()
   /** The number of commands started. A fork continues from it, so that actor addresses stay unique. */
   commandCount: number
   private readonly cluster: WaitTarget
@@ -142,7 +142,10 @@ export class KubectlRunner {
     const hasWaited = flags.watch !== false && flags.dryRun !== 'client'
     // A check prints a line for each object. Only a wait for deletion proves something without any.
     const isVacuous = verb.isCheck && result.stdout === '' && flags.for?.toLowerCase() !== 'delete'
-    if (isVacuous) this.warnings.set(`"${getTitle(command)}" selected no object, so it checked nothing`, name)
+    if (isVacuous) {
+      const warning = `"${getTitle(command)}" selected no object, so it checked nothing`
+      this.warnings.set(warning, { program: 'kubectl', verb: name })
+    }
     // A drain checks its own effect, so the check counts as coming after it.
     if (verb.isCheck && hasWaited && !isVacuous) this.cluster.clock.checkedWaits++
     if (!verb.isReadOnly) rejectUnmodelled(this.cluster)
@@ -260,7 +263,8 @@ export class KubectlRunner {
 
   private recordWarnings(command: KubectlCommand, { warnings }: KubectlResult): void {
     if (command.command !== 'line') return
-    for (const warning of warnings) this.warnings.set(warning, parseCommandLine(command.argv).name)
+    for (const warning of warnings)
+      this.warnings.set(warning, { program: 'kubectl', verb: parseCommandLine(command.argv).name })
   }
 
   private resume(commandId: number, plan: RepeatPlan | undefined, withinMs: number): void {

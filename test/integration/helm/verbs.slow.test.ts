@@ -151,6 +151,18 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     expect(booted.fork().helm.attempt(line).reason).toBe('WaitTimeout')
   })
 
+  test('a warning of the API server becomes a warning of the test', () => {
+    const chart = writeChart({
+      'templates/a.yaml': `# YAML\n{ apiVersion: v1, kind: Pod, metadata: { name: a },
+        spec: { containers: [{ name: main, image: nginx, resources: { requests: { memory: 100m } } }] } }`,
+    })
+    const cluster = booted.fork()
+    const { result } = runTest(cluster, () => cluster.helm(['install', 'app', chart, '--wait']))
+    expect(result.warnings).toMatchObject([
+      { id: 'kubectl:install', message: expect.stringMatching(/^helm install printed a warning: .*fractional byte/) },
+    ])
+  })
+
   test('a hook that succeeds only when it runs again gives a warning, and a broken one still fails', () => {
     const run = (migration: string) => {
       const cluster = booted.fork()

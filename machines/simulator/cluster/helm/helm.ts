@@ -85,6 +85,8 @@ function execute(cluster: HelmTarget, line: CommandLine): Execution {
   } finally {
     resumeReads()
   }
+  for (const warning of result.warnings)
+    cluster.kubectl.runner.warnings.set(warning, { program: 'helm', verb: command.verb })
   rejectUnmodelled(cluster)
   return { title, result, secrets: [...secrets, ...session.secrets] }
 }

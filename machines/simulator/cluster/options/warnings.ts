@@ -139,9 +139,10 @@ export const WARNINGS = {
   },
   kubectl: {
     group: 'Setup',
-    meaning: 'A kubectl command printed a warning, as for a deprecated API, or its selector matched no object.',
+    meaning:
+      'A kubectl or Helm command printed a warning, as for a deprecated API, or the selector of a kubectl command matched no object.',
     cure: 'Correct the command or the manifest.',
-    subject: 'the verb, such as `apply`',
+    subject: 'the verb, such as `apply` or `install`',
   },
   'repeated-hook': {
     group: 'Setup',

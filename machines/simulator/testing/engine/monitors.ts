@@ -64,8 +64,8 @@ function monitorApiWarnings({ cluster, options, diagnostics }: RunContext): Moni
   return {
     finish() {
       const { warnings } = cluster.kubectl.runner
-      for (const [warning, verb] of warnings) {
-        const message = `kubectl ${verb} printed a warning: ${warning}`
+      for (const [warning, { program, verb }] of warnings) {
+        const message = `${program} ${verb} printed a warning: ${warning}`
         diagnostics.warn({ id: `kubectl:${verb}`, kind: 'command', property: warning, message })
       }
       warnings.clear()
