@@ -145,3 +145,12 @@ test('a write to a flag that the condition has passed is no cause', () => {
   })
   expect(text).toMatch(/default\/a: rolledOut = true, image = nginx$/)
 })
+
+test('a sum over many objects shows the one that has changed, although it was read first', () => {
+  const text = report(({ always, kubectl }) => {
+    always('x', (c) => NAMES.reduce((sum, name) => sum + c.deployment(name).availableReplicas, 0) === NAMES.length)
+    kubectl('scale deployment a --replicas=0')
+  })
+  expect(text).toMatch(/… 2 more\n.*default\/a: availableReplicas = 0 \(was 1\)\n.*default\/d: /)
+  expect(text).toContain('default/g: availableReplicas = 1')
+})

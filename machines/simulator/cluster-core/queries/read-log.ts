@@ -189,7 +189,7 @@ export class ReadLog implements ObjectReadListener {
   summarize(): ConditionReads {
     const named = this.listLatestFirst().filter(({ name }) => name !== undefined)
     const write = this.falsifyingWrite ?? this.findLastWrite()
-    const ids = named.flatMap((read) => read.sources?.map(getObjectId) ?? this.getId(read))
+    const ids = named.flatMap((read) => this.listIds(read))
     return { objects: [...new Set(ids)], ...(write && { write }) }
   }
 
@@ -222,7 +222,7 @@ export class ReadLog implements ObjectReadListener {
     const { fields, lastTarget } = this.trace
     const targets = this.listTargets()
     if (targets.length === 0) return this.addHeading(['no API object, so the cause is unknown'])
-    const lines = targets.slice(-MAX_TARGETS).map((each) => this.formatLine(each))
+    const lines = this.selectShownTargets(targets).map((each) => this.formatLine(each))
     if (targets.length > MAX_TARGETS) lines.unshift(`… ${targets.length - MAX_TARGETS} more`)
     const listed = new Set(targets.map(({ target }) => target))
     const items = [...fields].filter(([target]) => !listed.has(target))
@@ -248,6 +248,16 @@ export class ReadLog implements ObjectReadListener {
     return this.listTargets()
       .flatMap(({ reads }) => reads)
       .reverse()
+  }
+
+  /** Prefers the last read, and then those that have changed, because any of them can decide a sum. */
+  private selectShownTargets(targets: readonly TargetReads[]): TargetReads[] {
+    const hasChanged = (read: LoggedRead): boolean =>
+      read.earlier !== undefined || this.listIds(read).some((id) => id === this.falsifyingWrite?.object)
+    const changed = targets.filter(({ reads }) => reads.some(hasChanged))
+    const byPriority = new Set([...targets, ...changed, ...targets.slice(-1)].reverse())
+    const shown = [...byPriority].slice(0, MAX_TARGETS)
+    return targets.filter((each) => shown.includes(each))
   }
 
   private formatLine({ target, reads }: TargetReads): string {
@@ -289,6 +299,10 @@ export class ReadLog implements ObjectReadListener {
     // The condition has gone on past the flags of other objects, but their counts may be part of a sum or a comparison.
     const relevant = this.listLatestFirst().filter((read) => deciding.includes(read) || typeof read.shown !== 'boolean')
     return relevant.map((read) => this.writes.get(getKey(read))).find((write) => write !== undefined)
+  }
+
+  private listIds(read: ObjectRead): string[] {
+    return read.sources?.map(getObjectId) ?? [this.getId(read)]
   }
 
   private getId({ resource, namespace, name = '' }: ObjectRead): string {

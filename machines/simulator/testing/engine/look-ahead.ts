@@ -11,7 +11,7 @@ import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import type { EventQueueItem, PendingTimer } from '#runtime/actor-system'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { reportLookAheadProgress } from './progress.ts'
-import type { LookAheadResult } from './verdict.ts'
+import type { LookAheadResult, UnreachedTimer } from './verdict.ts'
 
 const DEFAULT_LIMIT = '24h'
 /** The first minutes have a larger budget, so that even a busy cluster is followed that far. */
@@ -63,15 +63,18 @@ export function lookAhead(cluster: Cluster, options: LookAheadOptions = {}): Loo
   const timersAtStart = cluster.system.idle.listPendingTimers()
   const isOutOfSteps = limitMs > 0 && canLookAhead(cluster) && advanceThroughTimers(cluster, limitMs, options)
   const timers = cluster.system.idle.listPendingTimers().filter(({ timer }) => !isRequestTimeout(cluster, timer))
-  const pending = timers
-    .slice(0, MAX_REPORTED_TIMERS)
-    .map(({ timer, dueMs }) => ({ ...describeTimer(cluster, timer), atMs: Math.round(dueMs) }))
+  const describe = ({ timer, dueMs }: PendingTimer): UnreachedTimer => ({
+    ...describeTimer(cluster, timer),
+    atMs: Math.round(dueMs),
+  })
+  const pending = timers.slice(0, MAX_REPORTED_TIMERS).map(describe)
   // A retry sets new timers for ever, so a limit on those is no sign of anything that the test has missed.
   const knownDueTimes = new Set(timersAtStart.map(({ dueMs }) => dueMs))
-  const hasLeftKnownTimer = timers.some(({ dueMs }) => knownDueTimes.has(dueMs) && dueMs <= startMs + limitMs)
+  const known = timers.findLast(({ dueMs }) => knownDueTimes.has(dueMs) && dueMs <= startMs + limitMs)
   const elapsedMs = cluster.now - startMs + (options.spent?.virtualMs ?? 0)
-  const isCutShort = isOutOfSteps && (elapsedMs < FIRST_PERIOD.durationMs || hasLeftKnownTimer)
-  return { endMs: Math.round(cluster.now), pending, isOutOfSteps, isCutShort }
+  const isCutShort = isOutOfSteps && (elapsedMs < FIRST_PERIOD.durationMs || known !== undefined)
+  const missed = isCutShort && known !== undefined && { missed: describe(known) }
+  return { endMs: Math.round(cluster.now), pending, isOutOfSteps, isCutShort, ...missed }
 }
 
 /** Advances time through the requeues that are due within ten minutes of the virtual time `fromMs`. */

@@ -74,8 +74,8 @@ function describeUnreadResults({ sent, failed }: TrafficContext, read: CounterRe
   if (read === 'read') return undefined
   const failures = `${failed} of ${sent} requests failed`
   if (read === 'only latency') {
-    const advice = 'A refused request is fast, and one that hangs counts only when it ends, so check `failed` too.'
-    return failed === 0 ? undefined : `were read only for their latency, and ${failures}. ${advice}`
+    const advice = 'Check `failed` too. The latency does not show a failure, because a refused request is fast.'
+    return failed === 0 ? undefined : `were read, but none of their counts, and ${failures}. ${advice}`
   }
   const reason = read === 'too early' ? 'were read only before any request had finished' : 'were never read'
   return `${reason}, and ${failures}. Check the results in an always condition, or after time has passed.`

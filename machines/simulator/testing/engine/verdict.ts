@@ -63,6 +63,8 @@ export interface LookAheadResult {
   readonly isOutOfSteps: boolean
   /** Whether the steps ran out within ten minutes, or before a timer that was already pending at the beginning. */
   readonly isCutShort: boolean
+  /** The last of the timers that were already pending at the beginning, and that the steps did not suffice for. */
+  readonly missed?: UnreachedTimer | undefined
 }
 
 /** One problem that a fault has caused. The fields other than `message` identify the problem across runs. */
@@ -395,9 +397,11 @@ function warnOfShortLookAhead(results: readonly RunResult[]): Warning[] {
   const exhausted = results.filter(({ lookAhead }) => lookAhead?.isCutShort)
   const shortest = findShortestLookAhead(exhausted)
   if (shortest === undefined) return []
-  const { endMs, pending } = shortest
+  const { endMs, pending, missed } = shortest
   const runs = `${exhausted.length} of ${results.length} ${results.length === 1 ? 'run' : 'runs'}`
-  const [reached] = formatLookAhead({ heldUntilMs: endMs, pending })
+  let [reached] = formatLookAhead({ heldUntilMs: endMs, pending })
+  if (missed !== undefined)
+    reached = `held until ${formatVirtualTime(endMs)}; not reached: ${missed.description} at ${formatVirtualTime(missed.atMs)}`
   const message =
     `the look-ahead used up its steps in ${runs} (${reached}). ` +
     'Set lookAhead (--look-ahead) to the time that matters, which is then followed in full.'

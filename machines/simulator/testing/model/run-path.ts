@@ -146,6 +146,15 @@ function claimCluster({ setup }: ParsedModelTest, cluster: Cluster | undefined):
   usedClusters.set(cluster, setup)
 }
 
+const TEARDOWN = 'teardown'
+
+/** Whether a path has failed only in its `teardown`. */
+export const isTeardownFailure = ({
+  result: {
+    failures: [failure],
+  },
+}: PathOutcome): boolean => failure?.kind === 'assertion' && failure.property === TEARDOWN
+
 const describeLaterTeardownError = (error: unknown): string =>
   `Afterwards, teardown failed too: ${getErrorMessage(error)}`
 
@@ -163,7 +172,7 @@ function addTeardownError(outcome: PathOutcome, error: unknown): PathOutcome {
   const message = `teardown failed: ${getErrorMessage(error)}`
   const position = { seed: result.seed, atMs: outcome.cluster?.now ?? 0 }
   const isInconclusive = error instanceof RunEndedError && error.outcome === 'inconclusive'
-  const diagnostic = createDiagnostic({ kind: 'assertion', property: 'teardown', message, ...position })
+  const diagnostic = createDiagnostic({ kind: 'assertion', property: TEARDOWN, message, ...position })
   return { ...outcome, error, result: { ...result, [isInconclusive ? 'inconclusive' : 'failures']: [diagnostic] } }
 }
 

@@ -223,7 +223,11 @@ describe('the budget of steps', () => {
     const run = runBody(besideCronJob('0 23 * * *'))
     const { warnings } = judge([run.result, runBody(forEver, { lookAhead: 0 }).result, { ...run.result, seed: 2 }])
     expect(warnings).toMatchObject([
-      { message: expect.stringMatching(/steps in 2 of 3 runs \(held until .*lookAhead/) },
+      {
+        message: expect.stringMatching(
+          /steps in 2 of 3 runs \(held until .*not reached: CronJob.*report runs at 23h.*lookAhead/,
+        ),
+      },
     ])
   })
 

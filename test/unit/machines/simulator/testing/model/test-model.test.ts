@@ -128,6 +128,17 @@ describe('the cases of a model', () => {
     expect(await passing?.run()).toMatch(/^FAIL {2}teardown failed: stuck/)
   })
 
+  it('list a failure of the model before that of a shorter path whose teardown fails', async () => {
+    const { failures } = await runModel({
+      machine: createMachine({ initial: 'a', states: { a: { on: { go: 'b' } }, b: {} } }),
+      setup: () => ({}),
+      teardown: fail('stuck'),
+      events: { go() {} },
+      states: { a: () => true, b: () => false },
+    })
+    expect(failures.map(({ property }) => property)).toEqual(['b', 'teardown'])
+  })
+
   it('report an exception from teardown after a mistake in the model', async () => {
     const [tour] = listCases({ states: { '*': () => 'yes' }, teardown: fail('stuck') })
     expect(await tour?.run()).toMatch(/must return a boolean.*teardown failed too: stuck/s)
