@@ -68,9 +68,12 @@ export function rejectUnmodelled(cluster: WaitTarget): void {
   if (unmodelled.length > 0) throw new UnmodelledFeatureError(unmodelled)
 }
 
-/** @throws {WaitTimeoutError} An inconclusive one, when the cluster has a workload of a kind that nothing runs. */
-export function rejectUnrunWorkloads(cluster: ObservedCluster): void {
-  const ids = listUnrunWorkloads(cluster).map(({ kind, metadata }) => formatObjectId(kind, metadata))
+/**
+ * @param unrun The workloads of kinds that nothing runs. Default: all those of the cluster.
+ * @throws {WaitTimeoutError} An inconclusive one, when there is such a workload.
+ */
+export function rejectUnrunWorkloads(cluster: ObservedCluster, unrun = listUnrunWorkloads(cluster)): void {
+  const ids = unrun.map(({ kind, metadata }) => formatObjectId(kind, metadata))
   if (ids.length === 0) return
   throw new WaitTimeoutError(`readiness is unknown: no controller runs ${ids.join(', ')}`, cluster, {
     details: [

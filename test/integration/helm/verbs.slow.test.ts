@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
+import { filterText } from '#cli/output/filter'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
@@ -90,6 +91,67 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     expect(() => booted.fork().helm(line)).toThrow(
       /db.password=<redacted>.*Deployment\/default\/web did not become ready within 1m.*registry.invalid/s,
     )
+  })
+
+  test('--wait is inconclusive for a workload of the release that nothing runs', () => {
+    const chart = writeChart({
+      'crds/a.yaml': formatCrd('Rollout', 'argoproj.io'),
+      'templates/a.yaml': `# YAML\n{ apiVersion: argoproj.io/v1, kind: Rollout, metadata: { name: app },
+        spec: { template: { spec: { containers: [{ name: main, image: nginx }] } } } }`,
+    })
+    const cluster = booted.fork()
+    const { result } = runTest(cluster, () => cluster.helm(['install', 'app', chart, '--wait']))
+    expect(result.inconclusive[0]?.message).toContain('no controller runs Rollout/default/app')
+    expect(cluster.helm(`install web ${CHART} --no-hooks --wait`)).toContain('STATUS: deployed')
+  })
+
+  test('a release is not ready while one of its workloads is missing', () => {
+    const cluster = booted.fork()
+    cluster.helm(`install web ${CHART} --no-hooks --wait`)
+    expect(cluster.release('web').ready).toBe(true)
+    cluster.kubectl('delete deployment/web')
+    expect(() => cluster.runUntil((c) => c.release('web').ready, { within: '5s' })).toThrow(
+      /missing workloads = .*Deployment\/default\/web/,
+    )
+    cluster.helm('rollback web 1 --wait')
+    expect(cluster.release('web').ready).toBe(true)
+  })
+
+  test('the credentials of a values file are hidden', () => {
+    const file = join(directory, 'values.yaml')
+    writeFileSync(file, 'smtp: [{ apiKey: Unused55abc, host: mail.example.com }]')
+    const cluster = booted.fork()
+    cluster.helm(['install', 'web', CHART, '--no-hooks', '-f', file])
+    expect(filterText(cluster.helm('get values web'))).toMatch(/apiKey: <redacted>\s+host: mail.example.com/)
+  })
+
+  test.for([
+    ['fails', 'exit 1'],
+    ['times out', 'sleep 999'],
+  ] as const)('a hook that %s shows the end of its log, without credentials', ([, end]) => {
+    const line = `install web ${CHART} --timeout 30s --set db.password=hunter22 --set "migration=echo a; echo no hunter22; ${end}"`
+    expect(booted.fork().helm.attempt(line).details?.at(-1)).toMatch(
+      /^Container migrate of Pod default\/web-migrate-\w+ last logged: a \| no <redacted>$/,
+    )
+  })
+
+  test('a failed test shows the end of its log', () => {
+    const cluster = booted.fork()
+    cluster.helm(`install web ${CHART} --no-hooks --set replicas=0`)
+    expect(() => cluster.helm('test web')).toThrow(/Container wget of Pod default\/web-test last logged: .*wget/)
+  })
+
+  test('a command of Helm that is not simulated is not taken for a misspelling', () => {
+    expect(() => booted.fork().helm(`lint ${CHART}`)).toThrow('"helm lint" is not simulated; use install')
+  })
+
+  test('no request fails a few seconds after --wait, as the guide says', () => {
+    const cluster = booted.fork()
+    cluster.helm(`install web ${CHART} --no-hooks --wait`)
+    cluster.run('5s')
+    const requests = cluster.traffic('http://web')
+    cluster.run('2s')
+    expect(requests.failed).toBe(0)
   })
 
   test('a missing namespace fails, and leaves nothing', () => {

@@ -53,6 +53,14 @@ const MAX_LAST_LINES = 3
 /** A longer line is left out whole, because a part of a Secret would escape redaction. */
 const MAX_LINE_LENGTH = 300
 
+/** Returns the end of a log, as reports show it. */
+export const listLastLines = (log: readonly Pick<LogLine, 'text'>[]): string[] =>
+  log
+    .flatMap(({ text }) => text.split('\n'))
+    .filter((line) => line.trim() !== '')
+    .slice(-MAX_LAST_LINES)
+    .map((line) => (line.length > MAX_LINE_LENGTH ? '…' : line))
+
 /** @param log The container's log, including the error as Node prints it. */
 export function noteCrash(
   { network, config }: Pick<ContainerInput, 'network' | 'config'>,
@@ -61,12 +69,7 @@ export function noteCrash(
   { self, at }: EventDeliveryMetadata,
 ): Effect {
   const error = log.findLastIndex(({ text }) => text.includes(crash.message.replace(/^\w+: /, '')))
-  const lastLines = log
-    .filter((_, i) => i !== error)
-    .flatMap(({ text }) => text.split('\n'))
-    .filter((line) => line.trim() !== '')
-    .slice(-MAX_LAST_LINES)
-    .map((line) => (line.length > MAX_LINE_LENGTH ? '…' : line))
+  const lastLines = listLastLines(log.filter((_, i) => i !== error))
   const value: ProgramCrashNote = { ...crash, at, pod: network?.pod ?? '', container: config.metadata.name, lastLines }
   return { do: 'note', topic: PROGRAM_CRASH_TOPIC, key: self, value }
 }

@@ -1,6 +1,9 @@
 /** The view of a Helm release, from the labels of Helm's Secrets and the annotations of the release's objects. */
+import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByKind } from '#api/schema/schema'
+import type { ManifestObject } from '#protocol/kubectl'
 import { type ApiObject, type Pod, toNamespacedKey } from '#protocol/objects'
+import type { ActorSystem } from '#runtime/actor-system'
 import { withoutReportingReads } from '#runtime/reads'
 import { createCheckedView, type ViewSource } from './checked-view.ts'
 import type { ObjectReader } from './object-reader.ts'
@@ -34,8 +37,8 @@ export interface ReleaseView {
   /** The number of the latest revision, or 0 if the release does not exist. A rollback adds a revision. */
   readonly revision: number
   /**
-   * Whether the latest revision is deployed, and each workload that the release has in the cluster is ready, as for
-   * `Cluster.waitForReady`. Hooks do not count.
+   * Whether the latest revision is deployed, and each of its workloads exists and is ready, as for
+   * `Cluster.waitForReady`. Hooks do not count, nor does a Job or Pod that someone has deleted.
    */
   readonly ready: boolean
   /** The pods of its workloads, including terminating ones, and without those of hooks. */
@@ -49,6 +52,26 @@ export const toReleaseSecretName = (release: string, revision: number): string =
 export function findReleaseOfSecretId(id: string): string | undefined {
   const [, namespace, name] = /^Secret\/([^/]+)\/sh\.helm\.release\.v1\.(.+)\.v\d+$/.exec(id) ?? []
   return name && toNamespacedKey(namespace, name)
+}
+
+/** Each note has the UID of a revision's Secret as its key, and the `ids` of the workloads that must exist. */
+const WORKLOADS_TOPIC = 'release-workloads'
+
+const toId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)
+
+/** Notes the workloads of a stored revision, so that the view need not decode its Secret. Jobs and Pods may end. */
+export function noteReleaseWorkloads(
+  { system, reader }: { readonly system: ActorSystem; readonly reader: ObjectReader },
+  { name, namespace, version }: { readonly name: string; readonly namespace: string; readonly version: number },
+  manifests: readonly ManifestObject[],
+): void {
+  const key = reader.find('secrets', toReleaseSecretName(name, version), namespace)?.metadata.uid
+  const ids = manifests
+    .filter(({ resource }) => WORKLOAD_RESOURCES.includes(resource))
+    .filter(({ object }) => object.metadata.name && object.kind !== 'Job' && object.kind !== 'Pod')
+    .map(({ object }) => toId(object))
+  if (key === undefined || ids.length === 0) return
+  system.operate({ op: 'diagnose', note: { do: 'note', topic: WORKLOADS_TOPIC, key, value: { ids } } })
 }
 
 const getRevision = (secret: ApiObject | undefined): number => Number(secret?.metadata.labels?.['version'] ?? 0)
@@ -94,6 +117,8 @@ interface ReleaseObjects {
   /** The stored workloads that no other one controls. */
   readonly workloads: readonly ApiObject[]
   readonly unready: readonly ApiObject[]
+  /** The IDs of the latest revision's workloads that no longer exist. */
+  readonly missing: readonly string[]
   readonly pods: readonly Pod[]
 }
 
@@ -107,8 +132,14 @@ function findReleaseObjects(source: ViewSource, name: string, namespace: string)
   const removed = listRemovedWorkloads({ system, get }, stored).filter(isMember)
   const all = assessWorkloadReadiness([...stored, ...removed], options.epochMs + reader.nowMs)
   const workloads = all.filter(({ topLevel }) => topLevel)
+  const secret = findLatestSecret(reader, name, namespace)
+  const note = system.notes.get(WORKLOADS_TOPIC)?.get(secret?.metadata.uid ?? '') as
+    | { readonly ids: readonly string[] }
+    | undefined
+  const storedIds = new Set(stored.map(toId))
   return {
-    secret: findLatestSecret(reader, name, namespace),
+    secret,
+    missing: (note?.ids ?? []).filter((id) => !storedIds.has(id)),
     workloads: workloads.map(({ object }) => object).filter((object) => !removed.includes(object)),
     unready: [
       ...workloads.filter(({ problem }) => problem !== undefined).map(({ object }) => object),
@@ -143,7 +174,7 @@ const objectsByView = new WeakMap<ReleaseView, ReleaseObjects>()
 
 function readRelease(source: ViewSource, name: string, namespace: string): ReleaseView {
   const objects = getReleaseObjects(source, name, namespace)
-  const { secret, workloads, unready, pods } = objects
+  const { secret, workloads, unready, missing, pods } = objects
   // These queries tell the test which statuses it depends on, and whether the release exists. Reports show the fields.
   withoutReportingReads(() => {
     for (const { kind, metadata } of workloads)
@@ -151,7 +182,7 @@ function readRelease(source: ViewSource, name: string, namespace: string): Relea
     source.queries.find('secrets', secret?.metadata.name ?? toReleaseSecretName(name, 1), namespace)
   })
   const status = secret?.metadata.labels?.['status'] as ReleaseView['status']
-  const ready = status === 'deployed' && unready.length === 0
+  const ready = status === 'deployed' && unready.length === 0 && missing.length === 0
   const view = { status, revision: getRevision(secret), ready, pods: [...pods] }
   objectsByView.set(view, objects)
   return view
@@ -162,13 +193,15 @@ export function createReleaseView(source: ViewSource, name: string, namespace: s
     formatQuery: () => `cluster.release('${name}'${namespace === 'default' ? '' : `, '${namespace}'`})`,
     read: (tested) => readRelease(tested, name, namespace),
     report(system, view, field, value) {
-      const { secret, unready = [] } = objectsByView.get(view) ?? {}
+      const { secret, unready = [], missing = [] } = objectsByView.get(view) ?? {}
       const secrets = secret === undefined ? [] : [secret]
       const sources = field === 'ready' ? [...unready, ...secrets] : secrets
       const target = { resource: RELEASE_RESOURCE, namespace, name, isKnown: view.status !== undefined, sources }
       // A release whose workloads are all ready may still have failed, which only its status shows.
       if (field === 'ready' && view.status !== 'deployed')
         reportFieldRead(system, { target, field: 'status', value: view.status })
+      else if (field === 'ready' && missing.length > 0)
+        reportFieldRead(system, { target, field: 'missing workloads', value: missing.join(', ') })
       return reportFieldRead(system, { target, field, value })
     },
   })

@@ -12,6 +12,11 @@ import { splitWords } from '../split-words.ts'
 
 const ACTING_VERBS = ['install', 'upgrade', 'rollback', 'test', 'uninstall'] as const
 const READING_VERBS = ['list', 'status', 'history', 'get', 'template', 'version', 'show']
+/** Helm's other commands and their aliases, which are no misspellings. */
+const REFUSED_VERBS =
+  'completion create dep dependencies dependency env fetch help lint package plugin pull push registry repo search verify'.split(
+    ' ',
+  )
 const VERB_ALIASES: Readonly<Record<string, string>> = {
   del: 'uninstall',
   delete: 'uninstall',
@@ -163,7 +168,7 @@ const findFlag = (written: string): Flag | undefined => getOwnProperty(FLAGS, to
 function describeUnknownVerb(word: string): string {
   const verbs = [...ACTING_VERBS, ...READING_VERBS]
   if (!/^[a-z]+$/.test(word)) return `helm needs one of these commands: ${verbs.join(', ')}`
-  const similar = findSimilarName(word, verbs)
+  const similar = REFUSED_VERBS.includes(word) ? undefined : findSimilarName(word, verbs)
   const hint = similar ? `did you mean "${similar}"?` : `use ${verbs.join(', ')}`
   return `"helm ${word}" is not simulated; ${hint}`
 }
@@ -235,13 +240,16 @@ function parseTimeout(text: string | undefined): number | undefined {
   throw new CommandLineError('invalid argument for --timeout; expected a positive duration such as 90s or 5m')
 }
 
+/** @param key The path of a chart's value, such as `db.password`. */
+export const isCredentialValue = (key: string, value: string): boolean => isCredentialName(key) || hasCredentials(value)
+
 /** Returns the command line for reports, and each `KEY=VALUE` of `--set` and its variants whose value it hides. */
 export function redactHelmLine(argv: readonly string[]): { readonly title: string; readonly credentials: string[] } {
   const credentials: string[] = []
   const redactPair = (pair: string): string => {
     const key = /^[\w.[\]\\/-]+(?==)/.exec(pair)?.[0]
     if (key === undefined && !hasCredentials(pair)) return pair
-    if (key !== undefined && !isCredentialName(key) && !hasCredentials(pair.slice(key.length + 1))) return pair
+    if (key !== undefined && !isCredentialValue(key, pair.slice(key.length + 1))) return pair
     credentials.push(pair)
     return key === undefined ? REDACTED : `${key}=${REDACTED}`
   }

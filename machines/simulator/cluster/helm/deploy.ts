@@ -41,7 +41,7 @@ export function install(session: HelmSession, history: readonly Revision[]): str
     if (adopted.length > 0) update(session, release, adopted, objects)
     else runAll(objects.map((each) => () => session.client.create(each, { isServerSide })))
     session.supplyGeneratedSecrets(release, objects)
-    session.awaitReady(objects)
+    session.awaitReady(release, objects)
     session.runHooks(release, 'post-install')
   })
   if (error === undefined) {
@@ -71,7 +71,7 @@ export function upgrade(session: HelmSession, history: readonly Revision[]): str
     session.runHooks(release, 'pre-upgrade')
     update(session, release, [...originals, ...adopted], objects)
     session.supplyGeneratedSecrets(release, objects)
-    session.awaitReady(objects)
+    session.awaitReady(release, objects)
     session.runHooks(release, 'post-upgrade')
   })
   if (error === undefined) {
@@ -119,7 +119,7 @@ function restoreRevision(session: HelmSession, current: Release, target: Release
   }
   const waitError = catchReleaseError(() => {
     session.supplyGeneratedSecrets(release, objects)
-    session.awaitReady(objects)
+    session.awaitReady(release, objects)
   })
   if (waitError !== undefined) {
     storage.tryUpdate(setStatus(release, 'failed', `Release "${release.name}" failed: ${waitError.message}`))

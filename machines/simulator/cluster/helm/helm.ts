@@ -27,6 +27,7 @@ export interface Helm {
    *
    * @param line Text that is quoted as in a shell, or the arguments. A leading `helm` is optional. Nothing is expanded.
    * @throws {KubectlError} When the command fails. The release is then left as Helm would leave it.
+   * @throws {WaitTimeoutError} An inconclusive one, after `--wait` for a workload of a kind that nothing runs.
    * @throws {UsageError} When a verb or flag is not simulated, or Helm is not installed.
    * @example
    * helm('upgrade --install shop ./chart -f prod.yaml --set image.tag=2 --wait')
@@ -112,6 +113,7 @@ function act(session: HelmSession): KubectlResult {
   const warnings = [...session.client.warnings]
   const stderr = warnings.map((warning) => `Warning: ${warning}\n`).join('')
   if (error === undefined) {
+    session.requireControllers()
     if (command.wait !== undefined) cluster.clock.checkedWaits++
     return { exitCode: 0, stdout, stderr, warnings }
   }

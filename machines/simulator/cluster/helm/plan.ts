@@ -1,7 +1,10 @@
 /** Asks the real Helm what an installation or upgrade consists of. */
 import { getGitVersion } from '#api/versions/releases'
+import { isObjectLike } from '#base/collections/records'
+import { pairToSecret } from '#machines/kubectl/secret-data'
 import type { ManifestObject } from '#protocol/kubectl'
 import { ReleaseError } from './client.ts'
+import { isCredentialValue } from './command-line.ts'
 import type { HelmOutput } from './program.ts'
 import type { HelmSession } from './session.ts'
 import type { Release } from './storage.ts'
@@ -14,7 +17,17 @@ export function planRelease(session: HelmSession, verb: 'install' | 'upgrade'): 
   const { release, operand, renderingFlags, reuseFlags } = session.command
   const flags = verb === 'upgrade' ? [...renderingFlags, ...reuseFlags] : renderingFlags
   const dryRun = ['--dry-run=server', '--output', 'json']
-  return JSON.parse(requireSuccess(read(session, [verb, release, operand, ...flags, ...dryRun])))
+  const plan: Release = JSON.parse(requireSuccess(read(session, [verb, release, operand, ...flags, ...dryRun])))
+  for (const value of listCredentials(plan.config)) session.addSecret(pairToSecret(`value=${value}`))
+  return plan
+}
+
+/** Lists the values that would be hidden if they had been given with `--set`. */
+function listCredentials(values: unknown, path = ''): string[] {
+  if (isObjectLike(values))
+    return Object.entries(values).flatMap(([key, each]) => listCredentials(each, `${path}.${key}`))
+  if (typeof values !== 'string' && typeof values !== 'number') return []
+  return isCredentialValue(path, String(values)) ? [String(values)] : []
 }
 
 /** Returns the objects of the folders `crds/`, without those of the subcharts that the values disable. */

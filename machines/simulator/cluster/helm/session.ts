@@ -1,7 +1,11 @@
 /** What the verbs of Helm share: the client, the stored revisions, hooks and waits. */
 import { formatDuration } from '#base/time/duration'
 import { formatRfc3339 } from '#base/time/time'
+import { describeLastLogs } from '#cluster-core/queries/last-logs'
+import { noteReleaseWorkloads } from '#cluster-core/queries/release-view'
+import { listUnrunWorkloads } from '#cluster-core/queries/unrun-workloads'
 import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
+import { SecretRedactor } from '#inspection/redact'
 import type { HookEvent } from '#manifests/hooks'
 import { readUnvalidatedManifests } from '#manifests/manifests'
 import { listGeneratedSecrets } from '#manifests/placeholders'
@@ -11,7 +15,7 @@ import type { KubectlFailure, ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import { type Duration, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
-import type { WaitTarget } from '../checked-waits.ts'
+import { rejectUnrunWorkloads, type WaitTarget } from '../checked-waits.ts'
 import { hasRecentRandomFault, RETRY_INTERVAL_MS } from '../command-retry.ts'
 import { Deadline } from '../default-limits.ts'
 import {
@@ -27,6 +31,7 @@ import {
   reconcilePlaceholder,
 } from '../install.ts'
 import { describeBlockers } from '../readiness.ts'
+import { MIN_WINDOW_MS } from '../waiting.ts'
 import { catchReleaseError, HelmClient, ReleaseError } from './client.ts'
 import type { HelmCommand } from './command-line.ts'
 import type { HelmCluster, HelmProgram } from './program.ts'
@@ -57,9 +62,11 @@ export class HelmSession {
   readonly major: 3 | 4
   readonly client: HelmClient
   readonly storage: ReleaseStorage
-  /** The Secrets of the manifests so far, whose values an error must not show. */
+  /** The Secrets of the manifests and values so far, whose values an error must not show. */
   readonly secrets: ApiObject[] = []
   private readonly timeout: Duration
+  /** The objects that `--wait` has waited for. */
+  private awaited: readonly ManifestObject[] = []
 
   /** @param title The redacted command line. */
   constructor(cluster: HelmTarget, program: HelmProgram, command: HelmCommand, title: string) {
@@ -91,11 +98,14 @@ export class HelmSession {
       if (error instanceof SyntaxError) throw new UsageError(`helm: ${error.message}`)
       throw error
     }
-    for (const { object } of manifests.filter(({ resource }) => resource === 'secrets')) {
-      this.secrets.push(object)
-      notifyStorageWriteListeners(object)
-    }
+    for (const { object } of manifests.filter(({ resource }) => resource === 'secrets')) this.addSecret(object)
     return manifests
+  }
+
+  /** Keeps the values of a Secret out of errors and reports. */
+  addSecret(secret: ApiObject): void {
+    this.secrets.push(secret)
+    notifyStorageWriteListeners(secret)
   }
 
   /**
@@ -160,10 +170,12 @@ export class HelmSession {
     }
   }
 
-  /** Waits for the objects if the command has `--wait`. */
-  awaitReady(manifests: readonly ManifestObject[]): void {
+  /** Notes which workloads the revision needs, and waits for its objects if the command has `--wait`. */
+  awaitReady(release: Release, manifests: readonly ManifestObject[]): void {
+    noteReleaseWorkloads(this.cluster, release, manifests)
     const { wait } = this.command
     if (wait === undefined) return
+    this.awaited = manifests
     const { reader, options, clock } = this.cluster
     const readStatus = createStatusReader(wait)
     const getStatus = (manifest: ManifestObject): ObjectStatus => {
@@ -191,6 +203,21 @@ export class HelmSession {
     throw new ReleaseError(`${names} did not become ready within ${this.timeout}`, { reason: 'WaitTimeout', details })
   }
 
+  /**
+   * Helm takes a custom resource without a status for ready, so its wait says nothing about such a workload.
+   *
+   * @throws {WaitTimeoutError} An inconclusive one, when nothing runs a workload that the command has waited for.
+   */
+  requireControllers(): void {
+    if (this.awaited.length === 0) return
+    const ids = new Set(this.awaited.map(getManifestId))
+    const listUnrun = () => listUnrunWorkloads(this.cluster).filter((object) => ids.has(getManifestId({ object })))
+    if (listUnrun().length === 0) return
+    // As in `waitForReady`, an operator gets one window to show itself.
+    this.createDeadline(MIN_WINDOW_MS).advance(() => listUnrun().length === 0)
+    rejectUnrunWorkloads(this.cluster, listUnrun())
+  }
+
   awaitDeletion(manifests: readonly ManifestObject[]): void {
     const listRemaining = () => manifests.filter((manifest) => findLive(this.cluster, manifest))
     if (this.createDeadline().advance(() => listRemaining().length === 0)) return
@@ -202,6 +229,14 @@ export class HelmSession {
   describeBlockers(manifests: readonly ManifestObject[]): string[] {
     const objects = manifests.flatMap((manifest) => findLive(this.cluster, manifest) ?? [])
     return describeBlockers(this.cluster, objects)
+  }
+
+  describeLogs(hook: ManifestObject): string[] {
+    const object = findLive(this.cluster, hook)
+    if (object === undefined) return []
+    const redactor = new SecretRedactor()
+    for (const secret of this.secrets) redactor.learnSecret(secret)
+    return describeLastLogs(this.cluster, object, (line) => redactor.redactText(line))
   }
 
   private createDeadline(withinMs = toMilliseconds(this.timeout)): Deadline {
@@ -270,7 +305,7 @@ class ReleaseHookRunner implements HookRunner {
     }
     this.earlierFailures = []
     this.recordEnd(hook, failure === undefined ? 'Succeeded' : 'Failed')
-    if (failure !== undefined) this.details = session.describeBlockers([hook])
+    if (failure !== undefined) this.details = [...session.describeBlockers([hook]), ...session.describeLogs(hook)]
     if (earlierFailures.length === 0) return false
     const key = getManifestId(hook)
     const runs = earlierFailures.length + 1
