@@ -52,14 +52,15 @@ const EXAMPLE_FILES = [EXAMPLE_MANIFEST, 'web.test.ts', 'upgrade.test.ts']
 const RERUN_SETTING =
   "forceRerunTriggers: ['*((?!orrery-results/|coverage/)*/)!(*.test|*.spec).{yaml,yml,json,tpl,env,js,mjs,cjs,ts,mts,cts}', '**/Dockerfile'],"
 const SETUP_FILE = 'orrery.setup.ts'
-const VITEST_CONFIG = `import { defineConfig } from 'vitest/config'
+const VITEST_CONFIG = `import { fileURLToPath } from 'node:url'
+import { defineConfig } from 'vitest/config'
 
 export default defineConfig({
   test: {
     // Test files share a process, so that the simulator is loaded and optimized once. The setup file says what else
     // they share. To give each file its own process, which takes two or three times as long, run vitest --isolate.
     isolate: false,
-    setupFiles: ['./${SETUP_FILE}'],
+    setupFiles: [fileURLToPath(new URL('./${SETUP_FILE}', import.meta.url))],
     // A simulation can take longer than vitest's defaults of 5 and 10 seconds. scenarioTest and testModel have timeoutMs.
     testTimeout: 120_000,
     hookTimeout: 120_000,

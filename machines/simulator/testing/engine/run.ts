@@ -50,7 +50,8 @@ export function runTest(cluster: Cluster, script: (run: TestRun) => void, option
 const runsByTracker = new WeakMap<object, TestRun>()
 
 /** Returns the run that is testing a cluster, or the cluster that it was forked from. */
-export function findEnclosingRun({ queries: { listener } }: Cluster): TestRun | undefined {
+export function findEnclosingRun(cluster: Cluster): TestRun | undefined {
+  const { listener } = cluster.queries
   return listener && runsByTracker.get(listener)
 }
 
