@@ -154,3 +154,13 @@ test('a sum over many objects shows the one that has changed, although it was re
   expect(text).toMatch(/… 2 more\n.*default\/a: availableReplicas = 0 \(was 1\)\n.*default\/d: /)
   expect(text).toContain('default/g: availableReplicas = 1')
 })
+
+test('the object that makes a sum false is shown before those that have changed earlier', () => {
+  const text = report(({ always, kubectl }) => {
+    always('x', (c) => NAMES.reduce((sum, name) => sum + c.deployment(name).desiredReplicas, 0) >= NAMES.length)
+    const others = NAMES.slice(1).join(' ')
+    for (const replicas of [2, 1]) kubectl(`scale deployment ${others} --replicas=${replicas}`)
+    kubectl('scale deployment a --replicas=0')
+  })
+  expect(text).toContain('default/a: desiredReplicas = 0 (was 1)')
+})

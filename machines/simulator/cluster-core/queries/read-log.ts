@@ -250,12 +250,13 @@ export class ReadLog implements ObjectReadListener {
       .reverse()
   }
 
-  /** Prefers the last read, and then those that have changed, because any of them can decide a sum. */
+  /** Prefers the last read, then the object whose write made the condition false, and then other changed values. */
   private selectShownTargets(targets: readonly TargetReads[]): TargetReads[] {
-    const hasChanged = (read: LoggedRead): boolean =>
-      read.earlier !== undefined || this.listIds(read).some((id) => id === this.falsifyingWrite?.object)
-    const changed = targets.filter(({ reads }) => reads.some(hasChanged))
-    const byPriority = new Set([...targets, ...changed, ...targets.slice(-1)].reverse())
+    const isFalsified = (read: LoggedRead): boolean =>
+      read.name !== undefined && this.listIds(read).some((id) => id === this.falsifyingWrite?.object)
+    const changed = targets.filter(({ reads }) => reads.some(({ earlier }) => earlier !== undefined))
+    const falsified = targets.filter(({ reads }) => reads.some(isFalsified))
+    const byPriority = new Set([...targets, ...changed, ...falsified, ...targets.slice(-1)].reverse())
     const shown = [...byPriority].slice(0, MAX_TARGETS)
     return targets.filter((each) => shown.includes(each))
   }
