@@ -133,6 +133,30 @@ export interface FailureCause {
   readonly reason: string
   /** The injected fault that caused the failure. */
   readonly faultId?: number
+  /** See `RequestFailure.object`. */
+  readonly object?: string
+  readonly dependency?: DependencyFailure
+}
+
+/** A call that a container makes because of the `dependsOn` of its profile. */
+export interface DependencyCall {
+  /** The workload that calls, as `Kind/namespace/name`. */
+  readonly workload: string
+  /** The pod that calls, as `namespace/name`. */
+  readonly pod: string
+  /** The `host:port` that it calls, or the variables of a URL that has no valid value, such as `$(DB_HOST)`. */
+  readonly destination: string
+}
+/** The calls that have kept a server from answering, and what has happened to the last of them. */
+export interface DependencyFailure {
+  /** From the server's own call to the one that has failed or is still unanswered. */
+  readonly calls: readonly DependencyCall[]
+  /** Where the last call ended. */
+  readonly hop: NetworkHopKind | 'client'
+  /** Why the last call failed. */
+  readonly reason: string
+  /** The NetworkPolicies that denied the last call, as `namespace/name`. */
+  readonly policies?: readonly string[]
 }
 /** Why a packet was not delivered. The client of a `dropped` packet waits for its timeout; the others fail at once. */
 export interface PacketFailure extends FailureCause {

@@ -87,6 +87,27 @@ const createdObjectSchema = openObject<ApiObject & Readonly<Record<string, unkno
   metadata: openObject({ name: stringOf('a name'), namespace: v.optional(stringSchema) }),
 })
 
+const dependencyUrlSchema = stringOf('a URL such as "http://api/orders"')
+
+const dependencySchema = closedObject({
+  /** A URL or `host:port`. `$(NAME)` stands for the container's environment variable. */
+  url: dependencyUrlSchema,
+  /**
+   * Globs (`*`, `?`) for the paths of the requests and HTTP probes that make the call, such as `['/orders*', '/ready']`.
+   * Default: all HTTP requests except probes, and the connections of containers that depend on this one.
+   */
+  paths: v.exactOptional(listOf(stringOf('a path such as "/orders*"', (path) => /^[/*]/.test(path)))),
+  /**
+   * Whether the program also makes the call when it starts, and exits with 1 if that fails. Default: true in a Job or an
+   * init container, and otherwise false.
+   */
+  atStart: v.exactOptional(booleanSchema),
+  /** How long the program waits for the call, including its DNS lookup. Default 5,000. */
+  timeoutMs: v.exactOptional(wholeNumber(1)),
+})
+/** A service that a container calls. See `ImageBehaviour.dependsOn`. */
+export interface ContainerDependency extends Readonly<v.InferOutput<typeof dependencySchema>> {}
+
 const programSchema = v.pipe(
   openObject<ProgramReference>({
     name: stringOf('the name of a program from loadProgram'),
@@ -182,6 +203,14 @@ export const imageBehaviourSchema = closedObject({
    * HTTP probes cost nothing, but wait in the same queue. Default: none.
    */
   requestCpuMs: v.exactOptional(millisecondsSchema),
+  /**
+   * What the program calls, in order, before it answers: `['http://api/orders', { url: '$(DATABASE_URL)' }]`. An `http:`
+   * URL is a request that must get a status below 500. Any other URL, or `host:port`, is a connection. If a call fails,
+   * the container answers with 503. `[]` says that it calls nothing. A profile cannot have both this and `program`.
+   */
+  dependsOn: v.exactOptional(
+    listOf(v.lazy((input) => (typeof input === 'string' ? dependencyUrlSchema : dependencySchema))),
+  ),
   /** Objects that the program creates when it starts, unless they exist. The default namespace is the pod's. */
   creates: v.exactOptional(listOf(createdObjectSchema)),
   /** Labels that the program sets on its own pod when it starts, such as `{ role: 'leader' }`. Every replica does. */

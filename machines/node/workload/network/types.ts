@@ -3,6 +3,7 @@ import type { ApiRequest, ApiServerAddress } from '#protocol/api'
 import type { KubectlFinished, KubectlInput } from '#protocol/kubectl'
 import type { DnsRecord, DnsRecordType, ResolverConfig } from '#protocol/network'
 import type {
+  DependencyFailure,
   HttpMessage,
   NetworkHop,
   NetworkHopKind,
@@ -53,6 +54,16 @@ export interface RequestFailure {
   readonly error: 'unknown-host' | 'refused' | 'unreachable' | 'reset' | 'timeout' | 'status'
   /** The cause, which a real client would not see. */
   readonly reason: string
+  /**
+   * The pod, node or Service at which the request ended, through any dependencies, such as `Service/default/db`.
+   * Undefined if it ended at none of them, or on a real cluster.
+   */
+  readonly object?: string
+  /**
+   * Set if the server has failed, or was still waiting, because of a call from its `dependsOn`. `hop` is then
+   * `container`, and `reason` starts with the calls, as in `web → api → db:5432: …`.
+   */
+  readonly dependency?: DependencyFailure
   /** The NetworkPolicies that denied it, as `namespace/name`. */
   readonly policies?: readonly string[]
   /** The injected fault that caused the failure. */
