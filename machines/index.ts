@@ -80,6 +80,7 @@ export {
   type ResolvedClusterOptions,
 } from './simulator/cluster-core/options/options.ts'
 export type { ActorFilter } from './simulator/cluster-core/queries/actors.ts'
+export type { WorkloadsView } from './simulator/cluster-core/queries/all-workloads-view.ts'
 export { UnmodelledFeatureError } from './simulator/cluster-core/queries/assumptions.ts'
 export type { EtcdMemberStatus } from './simulator/cluster-core/queries/etcd-status.ts'
 export type { PodSchedulingAttempt } from './simulator/cluster-core/queries/explain-scheduling.ts'

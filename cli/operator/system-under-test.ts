@@ -204,7 +204,9 @@ class OperatorRunner implements ExternalOperator {
         ...(options.faults?.length ? questionRestartedReference(failure, pacing) : formatLog()),
       ],
     })
-    const assumptions = finished.result.assumptions.filter(({ feature }) => feature !== 'operator')
+    const assumptions = finished.result.assumptions.filter(
+      ({ feature }) => feature !== 'operator' && feature !== 'workload-operator',
+    )
     const result = { ...finished.result, failures: finished.result.failures.map(withLog), assumptions }
     const behaviour: OperatorBehaviour = {
       longestSleepMs: session?.idleness.longestSleepMs ?? 0,

@@ -10,16 +10,11 @@ import { describeEtcdProblems } from '#cluster-core/queries/etcd-status'
 import { addLabel, type ReadLog } from '#cluster-core/queries/read-log'
 import { getObjectCondition, hasTrueCondition } from '#cluster-core/queries/views'
 import {
+  assessClusterWorkloads,
   findUncheckedWorkloads,
-  listRemovedWorkloads,
   type WorkloadSource,
 } from '#cluster-core/queries/workload-coverage'
-import {
-  assessWorkloadReadiness,
-  getContainerStatuses,
-  WORKLOAD_RESOURCES,
-  type Workload,
-} from '#cluster-core/queries/workloads'
+import { getContainerStatuses, WORKLOAD_RESOURCES, type Workload } from '#cluster-core/queries/workloads'
 import { type ApiObject, type Event, type Pod, toNamespacedKey } from '#protocol/objects'
 import { Deadline } from './default-limits.ts'
 import {
@@ -237,12 +232,7 @@ export function listWorkloads(
   cluster: WorkloadSource & Pick<ObservedCluster, 'now' | 'options'>,
   only?: string,
 ): readonly Workload[] {
-  const stored = WORKLOAD_RESOURCES.flatMap((resource) => cluster.get(resource))
-  const objects = [...stored, ...listRemovedWorkloads(cluster, stored)]
-  const workloads = assessWorkloadReadiness(objects, cluster.options.epochMs + cluster.now)
-  return workloads.filter(({ id, object, topLevel }) =>
-    only === undefined ? topLevel && !isSystemWorkload(object) : id === only,
-  )
+  return assessClusterWorkloads(cluster, cluster.options.epochMs + cluster.now, only)
 }
 
 function observe(workload: Workload, previous: Observation | undefined, nowMs: number, windowMs?: number): Observation {

@@ -5,6 +5,7 @@ import type { ApiObject, core } from '#protocol/objects'
 import type { CrdVersion } from '../crd/crd.ts'
 import { formatObjectId, type SimulationGapOccurrence } from './assumption.ts'
 import type { SimulationGapId } from './features.ts'
+import { OPERATED_KINDS } from './operated-kinds.ts'
 import { isCreatedFromTemplate, POD_SPEC_PATHS } from './origin.ts'
 
 interface Rule {
@@ -268,6 +269,7 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
     'ipaddresses.networking.k8s.io': [rule('service-cidr', 'spec')],
     'kustomizations.kustomize.toolkit.fluxcd.io': [UNKNOWN_VALUES_RULE, WORKING_TREE_RULE],
     'helmreleases.helm.toolkit.fluxcd.io': [UNKNOWN_VALUES_RULE, WORKING_TREE_RULE],
+    ...Object.fromEntries(OPERATED_KINDS.map(({ resource }) => [resource, [rule('workload-operator', 'spec')]])),
     'applications.argoproj.io': [WORKING_TREE_RULE],
     'horizontalpodautoscalers.autoscaling': [
       rule('resource-metrics', 'spec.metrics.*.resource'),

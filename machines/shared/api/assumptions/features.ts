@@ -383,6 +383,13 @@ export const SIMULATION_GAPS = {
       'Only the controllers and programs that you supply reconcile custom resources: other operators do not run.',
     override: 'Use the `controllers` option, or run the real operator with `orrery test --operator`.',
   },
+  'workload-operator': {
+    category: 'unmodelled',
+    assumed:
+      'The operator that would run, scale or fail over these pods does not run, so a test that relies on it cannot be decided.',
+    override:
+      'Replace the object with a built-in workload or a fixed number of replicas, or test on a real cluster with `--context`.',
+  },
   ...ACTOR_GAPS,
 } as const satisfies Readonly<Record<string, SimulationGap>>
 

@@ -6,6 +6,14 @@
 import { isRecord } from '#base/collections/records'
 import type { RequestOptions } from '#cluster/traffic'
 import { listConfiguration } from '#cluster-core/queries/configuration'
+import {
+  type Dependency,
+  findAddresses,
+  findDependencies,
+  findServiceByHost,
+  losesHost,
+  mentionsHost,
+} from '#cluster-core/queries/dependencies'
 import { getId, getNamespace, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import { listDeclaredWorkloads } from '#cluster-core/queries/settings'
 import { getNotRenderedReason } from '#manifests/applications'
@@ -14,14 +22,6 @@ import type { DeployedApplication } from '../deployed-application.ts'
 import { getClientOptions, tryRequest } from '../observation/connectivity.ts'
 import { type BadReference, describeFailure, listFacts } from '../observation/facts.ts'
 import type { Observation } from '../observation/observation.ts'
-import {
-  type Dependency,
-  findAddresses,
-  findDependencies,
-  findServiceByHost,
-  losesHost,
-  mentionsHost,
-} from '../queries/dependencies.ts'
 import { findDenyingPolicy, findStored } from '../queries/objects.ts'
 import { listCustomObjects, listCustomResources } from '../queries/operators.ts'
 import { listSelectedWorkloads } from '../queries/selectors.ts'

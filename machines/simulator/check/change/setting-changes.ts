@@ -1,6 +1,7 @@
 /** Compares what each container receives in the base and in the input. */
 
 import { distance } from 'fastest-levenshtein'
+import { MAX_TYPO_EDITS } from '#cluster-core/queries/misspelt-hosts'
 import { getId, getTemplatePod } from '#cluster-core/queries/pod-templates'
 import {
   type ContainerSettings,
@@ -12,7 +13,7 @@ import { type FieldChange, listFieldChanges } from '#inspection/field-changes'
 import { SecretRedactor } from '#inspection/redact'
 import type { core, PersistentVolumeClaim, StatefulSet } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
-import { type ClusterView, MAX_TYPO_EDITS } from '../queries/objects.ts'
+import type { ClusterView } from '../queries/objects.ts'
 
 interface ContainerPair {
   readonly before: ContainerSettings

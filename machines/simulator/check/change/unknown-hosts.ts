@@ -2,9 +2,9 @@
 
 import { diagnose } from '#cluster-core/diagnosis/diagnose'
 import { createLiveReader } from '#cluster-core/diagnosis/live-reader'
+import { findServiceByHost } from '#cluster-core/queries/dependencies'
 import type { LocatedManifest } from '#manifests/problems'
 import type { ShouldStopWaiting } from '../deployed-application.ts'
-import { findServiceByHost } from '../queries/dependencies.ts'
 
 /** Limits the retries: each attempt reveals one host per pod, and a script can generate any number of hosts. */
 const MAX_INSTALL_ATTEMPTS = 8

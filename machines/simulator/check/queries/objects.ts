@@ -42,8 +42,6 @@ export type ClusterView = Pick<
 }
 
 export const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job', 'CronJob', 'Pod']
-/** The largest edit distance that counts as a typo. Swapping two letters takes two edits. */
-export const MAX_TYPO_EDITS = 2
 
 /** Returns the object's controlling owner as `Kind/namespace/name`, if it has one. */
 export function getControllerId(object: ApiObject): string | undefined {

@@ -1,12 +1,14 @@
 /** Finds custom resources for which an operator might create pods. The check does not run operators. */
+
 import { distance } from 'fastest-levenshtein'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
 import { listWorkloads } from '#cluster/readiness'
+import { MAX_TYPO_EDITS } from '#cluster-core/queries/misspelt-hosts'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { getNotRenderedReason } from '#manifests/applications'
 import type { ApiObject } from '#protocol/objects'
-import { type ClusterView, MAX_TYPO_EDITS } from './objects.ts'
+import type { ClusterView } from './objects.ts'
 
 /** API groups whose objects create no pods, or whose output is already rendered when the input is loaded. */
 const GROUPS_WITHOUT_PODS = `toolkit.fluxcd.io source.extensions.fluxcd.io external-secrets.io bitnami.com

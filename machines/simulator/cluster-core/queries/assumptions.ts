@@ -7,6 +7,7 @@ import {
 } from '#api/assumptions/assumption'
 import { CPU_AUTOSCALER_TOPIC } from '#api/assumptions/cpu-autoscalers'
 import { SIMULATION_GAPS } from '#api/assumptions/features'
+import { OPERATED_KINDS } from '#api/assumptions/operated-kinds'
 import { findGateSpec, isEnabledByDefault, resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
 import { DEFAULT_KUBERNETES_VERSION, isAtLeast } from '#api/versions/releases'
@@ -87,12 +88,19 @@ export const hasControllerForCrd = (controllers: ResolvedClusterOptions['control
     ({ descriptor }) => 'resource' in descriptor && crdId === `CustomResourceDefinition/${String(descriptor.resource)}`,
   )
 
+const hasControllerForOperatedObject = (controllers: ResolvedClusterOptions['controllers'], id: string): boolean =>
+  OPERATED_KINDS.some(
+    ({ kind, resource }) =>
+      id.startsWith(`${kind}/`) && hasControllerForCrd(controllers, `CustomResourceDefinition/${resource}`),
+  )
+
 /** The API server records these features without knowing that an option installs the component for them. */
 export const isModelledWithOptions = (
   { feature, object }: SimulationGapOccurrence,
   { ingress, cloud, cni, metricsServer, controllers, systemPods }: ResolvedClusterOptions,
 ): boolean =>
   (feature === 'operator' && hasControllerForCrd(controllers, object)) ||
+  (feature === 'workload-operator' && hasControllerForOperatedObject(controllers, object)) ||
   (feature === 'resource-metrics' && metricsServer) ||
   // Without metrics-server, `resource-metrics` covers it.
   (feature === 'request-cpu' && !metricsServer) ||

@@ -16,6 +16,7 @@ import {
   type ObjectReadListener,
   RELEASE_RESOURCE,
   reportObjectRead,
+  WORKLOADS_RESOURCE,
 } from './reads.ts'
 
 /** What a failed condition has read. Objects are given as `Kind/namespace/name` or `Kind/name`. */
@@ -102,6 +103,7 @@ export function formatTarget(
   { resource, namespace, name }: Omit<ObjectRead, 'field' | 'value'>,
 ): string {
   if (name === undefined) return `the whole list of ${resource}${namespace === undefined ? '' : ` in ${namespace}`}`
+  if (resource === WORKLOADS_RESOURCE) return `the workloads in ${namespace ?? 'all namespaces'}`
   const kind = resource === RELEASE_RESOURCE ? resource : reader.resolve(resource).kind
   return `${kind} ${toNamespacedKey(namespace, name)}`
 }

@@ -4,6 +4,8 @@ import { findListener, getEvaluation, isEvaluatingCondition, type ReadListener }
 
 /** The `resource` with which the view of a Helm release reports its reads. The API does not serve it. */
 export const RELEASE_RESOURCE = 'Helm release'
+/** The same for the view of all workloads, whose `name` is empty. */
+export const WORKLOADS_RESOURCE = 'workloads'
 
 /** The present value of a field, which was read from the view of one object. */
 export interface FieldRead {

@@ -1,4 +1,5 @@
 /** The view of a Helm release, from the labels of Helm's Secrets and the annotations of the release's objects. */
+
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByKind } from '#api/schema/schema'
 import type { ManifestObject } from '#protocol/kubectl'
@@ -6,6 +7,7 @@ import { type ApiObject, type Pod, toNamespacedKey } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import { withoutReportingReads } from '#runtime/reads'
 import { createCheckedView, type ViewSource } from './checked-view.ts'
+import { memoizeReadiness } from './memoize-readiness.ts'
 import type { ObjectReader } from './object-reader.ts'
 import { findRemovedObject } from './objects.ts'
 import { RELEASE_RESOURCE, reportFieldRead } from './reads.ts'
@@ -149,26 +151,7 @@ function findReleaseObjects(source: ViewSource, name: string, namespace: string)
   }
 }
 
-/** A condition is evaluated many times between two writes, so each reader's last result is kept with its inputs. */
-const lastResults = new WeakMap<
-  ObjectReader,
-  { readonly inputs: readonly unknown[]; readonly objects: ReleaseObjects }
->()
-
-function getReleaseObjects(source: ViewSource, name: string, namespace: string): ReleaseObjects {
-  const { reader, system } = source
-  // A mirror must learn of every read.
-  if (reader.mirror !== undefined) return findReleaseObjects(source, name, namespace)
-  const inputs = [name, namespace, reader.store, reader.readRevision, reader.profile, system.notes]
-  const last = lastResults.get(reader)
-  // Only the readiness of a Job depends on the time.
-  const isReusable = last?.inputs.every((input, i) => input === inputs[i]) && !last.objects.workloads.some(isJob)
-  const objects = last && isReusable ? last.objects : findReleaseObjects(source, name, namespace)
-  lastResults.set(reader, { inputs, objects })
-  return objects
-}
-
-const isJob = ({ kind }: ApiObject): boolean => kind === 'Job'
+const getReleaseObjects = memoizeReadiness(findReleaseObjects)
 
 const objectsByView = new WeakMap<ReleaseView, ReleaseObjects>()
 

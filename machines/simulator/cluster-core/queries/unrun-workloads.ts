@@ -1,4 +1,5 @@
 /** Finds the custom resources that ask for pods, such as Argo's Rollout, and that no controller has acted on. */
+import { findOperatedKind } from '#api/assumptions/operated-kinds'
 import type { ApiObject, core } from '#protocol/objects'
 import type { ResolvedClusterOptions } from '../options/options.ts'
 import { hasControllerForCrd } from './assumptions.ts'
@@ -15,11 +16,12 @@ interface CustomWorkload extends ApiObject {
   readonly status?: object
 }
 
-/** Whether a custom resource has a pod template or refers to one, wants pods, and has no status. */
+/** Whether a custom resource describes pods, by a template or as a well-known kind, wants some, and has no status. */
 export function isAwaitingPods(object: ApiObject): boolean {
   const { spec, status } = object as CustomWorkload
   const hasTemplate = Array.isArray(spec?.template?.spec?.containers) || Boolean(spec?.workloadRef)
-  return hasTemplate && spec?.replicas !== 0 && Object.keys(status ?? {}).length === 0
+  const describesPods = hasTemplate || findOperatedKind(object)?.role === 'workload'
+  return describesPods && spec?.replicas !== 0 && Object.keys(status ?? {}).length === 0
 }
 
 export function listUnrunWorkloads(cluster: {

@@ -1,4 +1,5 @@
 /** Finds the workloads that were removed or never ran, which a list of the stored workloads does not reveal. */
+import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { formatObjectId } from '#api/assumptions/assumption'
 import { REMOVAL_TOPICS, recordRemoval } from '#api/meta/removed-workloads'
 import { type ApiObject, type Job, objectKey, type Pod } from '#protocol/objects'
@@ -6,7 +7,7 @@ import type { ActorSystem } from '#runtime/actor-system'
 import type { ObjectReader } from './object-reader.ts'
 import { findRemovedObject } from './objects.ts'
 import { compareByCreationTime, hasTrueCondition } from './views.ts'
-import { getController, type Workload } from './workloads.ts'
+import { assessWorkloadReadiness, getController, WORKLOAD_RESOURCES, type Workload } from './workloads.ts'
 
 export interface WorkloadSource {
   readonly system: Pick<ActorSystem, 'notes'>
@@ -45,6 +46,20 @@ export function listRemovedWorkloads(cluster: WorkloadSource, stored: readonly A
     if (owner === undefined || cronJobs.has(owner)) latest.set(owner ?? getId(object), object)
   }
   return [...latest.values()].filter((object) => !storedIds.has(getId(object)))
+}
+
+/**
+ * Assesses the workloads that must be ready for the cluster to be: the user's top-level ones, stored or removed.
+ *
+ * @param clockMs The cluster's clock in milliseconds since the epoch.
+ * @param only Selects this `Kind/namespace/name` instead.
+ */
+export function assessClusterWorkloads(cluster: WorkloadSource, clockMs: number, only?: string): readonly Workload[] {
+  const stored = WORKLOAD_RESOURCES.flatMap((resource) => cluster.get(resource))
+  const workloads = assessWorkloadReadiness([...stored, ...listRemovedWorkloads(cluster, stored)], clockMs)
+  return workloads.filter(({ id, object, topLevel }) =>
+    only === undefined ? topLevel && !isSystemWorkload(object) : id === only,
+  )
 }
 
 /** Why a verdict on `workloads` says nothing about an object's containers, by `Kind/namespace/name`. */

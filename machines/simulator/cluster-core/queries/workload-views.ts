@@ -21,12 +21,13 @@ import type {
 import { ActorHandle } from '#runtime/actor-handle'
 import type { ActorSystem } from '#runtime/actor-system'
 import { followObjectActor } from './actors.ts'
+import { createWorkloadsView } from './all-workloads-view.ts'
 import { createCheckedView, type ViewSource } from './checked-view.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import { ObjectReader } from './object-reader.ts'
 import { findRemovedObject } from './objects.ts'
 import { findProgramActor, type ProgramActorSnapshot } from './programs.ts'
-import { RELEASE_RESOURCE, reportFieldRead, type ViewTarget } from './reads.ts'
+import { RELEASE_RESOURCE, reportFieldRead, type ViewTarget, WORKLOADS_RESOURCE } from './reads.ts'
 import { createReleaseView } from './release-view.ts'
 import { hasTrueCondition, isDeploymentAvailable, isDeploymentRolledOut, isReady } from './views.ts'
 import { findExpiredJob } from './workload-coverage.ts'
@@ -316,7 +317,9 @@ export const createNodeView = (source: ViewSource, name: string): NodeView =>
   createObjectView(source, { resource: 'nodes', namespace: undefined, name }, (tested) => readNode(tested, name))
 
 /** Creates a view by the `resource` with which it reports its reads. */
-export function createView(source: ViewSource, resource: string, name: string, namespace = 'default'): object {
+export function createView(source: ViewSource, resource: string, name: string, scope?: string): object {
+  if (resource === WORKLOADS_RESOURCE) return createWorkloadsView(source, scope)
+  const namespace = scope ?? 'default'
   if (resource === RELEASE_RESOURCE) return createReleaseView(source, name, namespace)
   if (resource === 'nodes') return createNodeView(source, name)
   if (resource === 'pods') return createPodView(source, name, namespace)

@@ -115,6 +115,13 @@ export const WARNINGS = {
     cure: 'Correct the `targetPort` or the probe, or declare the port as a `containerPort`.',
     subject: 'the Service, or the workload of the probe, such as `Service/default/web`',
   },
+  'undeclared-dependency': {
+    group: 'Setup',
+    meaning:
+      'A container without `dependsOn` answered a request of the test, or completed a Job, while a Service that its settings name was absent or had no ready endpoint.',
+    cure: 'Add the profile that the warning prints. If the program needs no Service, give it `dependsOn: []`.',
+    subject: 'the workload, such as `Deployment/default/api`',
+  },
   'unused-code': {
     group: 'Setup',
     meaning: 'A controller, a webhook function or an external system of yours was never called.',

@@ -56,6 +56,7 @@ const MEMBER_SUPPORT: Readonly<Record<keyof Cluster, 'works' | 'refused'>> = {
   job: 'works',
   cronJob: 'works',
   release: 'works',
+  workloads: 'works',
   pod: 'works',
   node: 'works',
   events: 'works',

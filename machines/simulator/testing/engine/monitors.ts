@@ -1,4 +1,5 @@
 /** The checks that every run makes besides its conditions. To add a rule for all tests, add a monitor to the list. */
+
 import { REPEATED_HOOK_TOPIC } from '#cluster/helm/session'
 import { createRefusal } from '#cluster/real/support'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
@@ -8,6 +9,7 @@ import { RunEndedError } from './errors.ts'
 import type { CoverageCheck } from './names.ts'
 import type { Monitor, RunContext } from './run-context.ts'
 import { listTrafficRequirements } from './traffic.ts'
+import { monitorUndeclaredDependencies } from './undeclared-dependencies.ts'
 import { monitorUndeclaredPorts } from './undeclared-ports.ts'
 import { UserCodeMonitor } from './user-code.ts'
 
@@ -19,6 +21,7 @@ export const startMonitors = (run: RunContext): Monitor[] =>
     monitorApiWarnings,
     monitorRepeatedHooks,
     monitorUndeclaredPorts,
+    monitorUndeclaredDependencies,
     monitorEtcdHistory,
     monitorInvariants,
   ].flatMap((start) => start(run) ?? [])

@@ -301,7 +301,7 @@ export class NameTracker implements QueryListener<Cluster> {
   }
 
   /** Lists every stored version of the objects of a resource. With an external etcd, only the present ones are known. */
-  private listVersions(resource: ResourceInfo): ApiObject[] {
+  listVersions(resource: ResourceInfo): ApiObject[] {
     const prefix = toEtcdKey(resource, '')
     const { stores } = this
     if (stores.length === 0) return this.cluster.revision === 0 ? [] : this.cluster.reader.list(resource)

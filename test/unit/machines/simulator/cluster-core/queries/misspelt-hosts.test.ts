@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isMisspeltHost } from '#check/queries/misspelt-hosts'
+import { isMisspeltHost } from '#cluster-core/queries/misspelt-hosts'
 import type { ApiObject } from '#protocol/objects'
 
 const service = (name: string) => ({ metadata: { name, namespace: 'shop' } }) as ApiObject

@@ -2,8 +2,9 @@
 
 import { distance } from 'fastest-levenshtein'
 import type { ApiObject } from '#protocol/objects'
-import { MAX_TYPO_EDITS } from './objects.ts'
 
+/** The largest edit distance that counts as a typo. Swapping two letters takes two edits. */
+export const MAX_TYPO_EDITS = 2
 /** In a shorter word, two edits can give an unrelated one, as from `east` to `west`, or from `mysql` to `pgsql`. */
 const MIN_LENGTH_FOR_TWO_EDITS = 6
 /** The numbers and short suffixes by which related Services differ, as in `db2`, `api-v2` and `db-ro`. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { findAddresses, findDependencies, losesHost } from '#check/queries/dependencies'
 import { createCluster } from '#cluster/create'
 import { mentionsPort } from '#cluster-core/queries/configuration'
+import { findAddresses, findDependencies, losesHost } from '#cluster-core/queries/dependencies'
 import { listMountedFiles } from '#cluster-core/queries/settings'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { Service } from '#protocol/objects'

@@ -1,0 +1,84 @@
+/** The view of all workloads of a namespace or a cluster. */
+import type { ApiObject } from '#protocol/objects'
+import { withoutReportingReads } from '#runtime/reads'
+import { createCheckedView, type ViewSource } from './checked-view.ts'
+import { memoizeReadiness } from './memoize-readiness.ts'
+import { getId } from './pod-templates.ts'
+import { reportFieldRead, WORKLOADS_RESOURCE } from './reads.ts'
+import { listUnrunWorkloads } from './unrun-workloads.ts'
+import { assessClusterWorkloads } from './workload-coverage.ts'
+
+/**
+ * A summary of all workloads, apart from the cluster's own components. Like the other views, it does not update: reading
+ * a field whose value has changed since the view was made throws a `UsageError`.
+ */
+export interface WorkloadsView {
+  /**
+   * Whether there is a workload or a CronJob, and every workload is ready, as for `Cluster.waitForReady`. A workload that
+   * is scaled to 0 is ready, and one that has been deleted does not count.
+   */
+  readonly ready: boolean
+}
+
+interface Assessment {
+  /** The stored workloads and CronJobs, with the unready ones last. */
+  readonly workloads: readonly ApiObject[]
+  readonly unready: readonly ApiObject[]
+  readonly isEmpty: boolean
+}
+
+const MAX_NAMED_WORKLOADS = 5
+
+const assess = memoizeReadiness((source, namespace: string | undefined): Assessment => {
+  const { reader, system, options } = source
+  const get = <T extends ApiObject>(resource: string) => reader.list(resource, namespace) as T[]
+  const isInScope = ({ metadata }: ApiObject): boolean => namespace === undefined || metadata.namespace === namespace
+  const isStored = ({ kind, metadata }: ApiObject) => reader.find(kind, metadata.name, metadata.namespace) !== undefined
+  const all = assessClusterWorkloads({ system, get }, options.epochMs + reader.nowMs).filter(({ object }) =>
+    isInScope(object),
+  )
+  const ready = all.filter(({ problem }) => problem === undefined).map(({ object }) => object)
+  const unready = all.filter(({ problem }) => problem !== undefined).map(({ object }) => object)
+  const unrun = listUnrunWorkloads(source).filter(isInScope)
+  const workloads = [...get('cronjobs.batch'), ...ready, ...unready.toReversed()]
+  return {
+    workloads: workloads.filter(isStored),
+    unready: [...unready, ...unrun],
+    isEmpty: workloads.length === 0 && unrun.length === 0,
+  }
+})
+
+const assessmentsByView = new WeakMap<WorkloadsView, Assessment>()
+
+function readWorkloads(source: ViewSource, namespace: string | undefined): WorkloadsView {
+  const assessment = assess(source, namespace)
+  // These queries tell the test whether the namespace exists, and which statuses it depends on. A report names the last.
+  withoutReportingReads(() => {
+    if (namespace !== undefined) source.queries.find('namespaces', namespace, 'default')
+    for (const { kind, metadata } of assessment.workloads)
+      source.queries.find(kind, metadata.name, metadata.namespace ?? 'default')
+  })
+  const view = { ready: !assessment.isEmpty && assessment.unready.length === 0 }
+  assessmentsByView.set(view, assessment)
+  return view
+}
+
+export function createWorkloadsView(source: ViewSource, namespace: string | undefined): WorkloadsView {
+  return createCheckedView(source, {
+    formatQuery: () => (namespace === undefined ? 'cluster.workloads()' : `cluster.workloads('${namespace}')`),
+    read: (tested) => readWorkloads(tested, namespace),
+    report(system, view, field, value) {
+      const { unready, isEmpty } = assessmentsByView.get(view) as Assessment
+      const target = { resource: WORKLOADS_RESOURCE, namespace, name: '', isKnown: true, sources: unready }
+      if (isEmpty) reportFieldRead(system, { target, field: 'found', value: 'none' })
+      if (unready.length > 0) reportFieldRead(system, { target, field: 'unready', value: formatIds(unready) })
+      return reportFieldRead(system, { target, field, value })
+    },
+  })
+}
+
+function formatIds(objects: readonly ApiObject[]): string {
+  const named = objects.slice(0, MAX_NAMED_WORKLOADS).map(getId).join(', ')
+  const omittedCount = objects.length - MAX_NAMED_WORKLOADS
+  return omittedCount > 0 ? `${named} and ${omittedCount} more` : named
+}

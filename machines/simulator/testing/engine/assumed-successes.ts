@@ -1,0 +1,59 @@
+/** Recognizes the steps in which a container succeeds only because its program is assumed to need nothing. */
+import { readContext } from '#cluster-core/queries/actor-context'
+import { isRunningUnsimulatedProgram } from '#node/shell/unknown'
+import type { ContainerContext } from '#node/workload/container-context'
+import type { NetworkClientContext } from '#node/workload/network/client-context'
+import { getClientAddress } from '#node/workload/network/container-requests'
+import type { Packet, PacketReply } from '#protocol/packet'
+import type { ContainerExited } from '#protocol/workload'
+import type { ActorSystem } from '#runtime/actor-system'
+import type { Effect } from '#runtime/contract'
+
+export type AssumedSuccess = 'answered a request' | 'completed'
+
+/** @param container The context before the step that has had `effects`. */
+export function findAssumedSuccess(
+  system: ActorSystem,
+  container: ContainerContext,
+  effects: readonly Effect[],
+): AssumedSuccess | undefined {
+  if (!hasUnknownCalls(container)) return undefined
+  for (const effect of effects) {
+    if (effect.do !== 'send') continue
+    const event = effect.event as PacketReply | ContainerExited
+    if (event.type === 'container.exited' && event.exitCode === 0 && isTask(container)) return 'completed'
+    if (event.type !== 'packet.reply' || event.outcome.kind !== 'response') continue
+    if ((event.outcome.status ?? 0) < 500 && isTestRequest(system, event.packet)) return 'answered a request'
+  }
+  return undefined
+}
+
+/** A script makes its own calls, but the program that it starts, as in `sh -c 'exec server'`, does not. */
+function hasUnknownCalls({ program: { runs, role, behaviour }, shell }: ContainerContext): boolean {
+  if ((behaviour.dependsOn ?? behaviour.program ?? behaviour.actor ?? role) !== undefined) return false
+  return runs === 'behaviour' || shell.processes.some(isRunningUnsimulatedProgram)
+}
+
+/** Whether this is a regular container of a Job or of a pod that runs once, and has not been told to stop. */
+const isTask = ({ config: { origin }, graceMs }: ContainerContext): boolean =>
+  origin?.runsToCompletion === true && origin.field.includes('.containers[') && graceMs === 0
+
+/** Leaves out probes, health checks, and the requests that scripts in the cluster make in the background. */
+function isTestRequest(system: ActorSystem, { payload, client }: Packet): boolean {
+  // A mere connection would not make the container call its dependencies, unless it comes from a dependent.
+  const isFromDependent = 'callChain' in payload
+  if (payload.kind === 'http' ? payload.isProbe : !isFromDependent) return false
+  const machine = system.machineId(client)
+  if (machine !== 'network-client') return machine !== undefined && machine !== 'cloud-load-balancer'
+  const { owner } = system.snapshot(client)?.context as NetworkClientContext
+  const sender = system.machineId(owner) === 'container' ? readContext<'container'>(system, owner as string) : undefined
+  if (sender === undefined || isTask(sender)) return true
+  if (isFromDependent) {
+    const request = sender.dependencies?.sequences.get(client)?.waiting?.incoming.request
+    return request?.type === 'packet' ? isTestRequest(system, request) : request?.type === 'http.request'
+  }
+  const process = sender.shell.processes.find(
+    ({ blocked }) => blocked?.on === 'network' && getClientAddress(sender, blocked.id) === client,
+  )
+  return process === undefined || process.isUserCommand === true
+}

@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import type { ScenarioBody } from '#testing/scenario/scenario'
+import { deployed, runBody } from './fixtures.ts'
+
+const play = (body: ScenarioBody) => runBody(body, { within: '30s', stableFor: '2s', lookAhead: 0 })
+const BREAK = 'create deployment api --image=registry.invalid/api'
+
+test('the view follows the workloads of its namespace', () => {
+  const verdict = play((s) => {
+    s.always('default is ready', (c) => c.workloads('default').ready)
+    s.assert.ok(s.workloads().ready)
+    s.kubectl('create namespace shop')
+    s.kubectl('create deployment api --image=nginx -n shop')
+    s.assert.ok(!s.workloads().ready && !s.workloads('shop').ready)
+    s.eventually('all are ready', (c) => c.workloads().ready && c.workloads('shop').ready)
+  })
+  expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
+})
+
+test.each<[string, ScenarioBody]>([
+  ['eventually', (s) => s.eventually('ready', (c) => c.workloads().ready)],
+  ['always', (s) => void s.always('ready', (c) => c.workloads('default').ready)],
+  ['runUntil', (s) => s.runUntil((c) => c.workloads().ready, { within: '1s' })],
+  ['assertion', (s) => s.assert.ok(s.workloads().ready)],
+])('a failed %s names the workload and its blocker', (_, check) => {
+  const verdict = play((s) => {
+    s.kubectl(BREAK)
+    s.run('20s')
+    check(s)
+  })
+  expect(verdict.status).toBe('failed')
+  expect(formatDiagnostics(verdict)).toMatch(/unready = Deployment\/default\/api, ready = false.*registry.invalid/s)
+  expect(formatDiagnostics(verdict)).not.toContain('web')
+})
+
+test('an empty namespace is not ready, unlike one with only a CronJob', () => {
+  const verdict = play((s) => s.eventually('ready', (c) => c.workloads('kube-public').ready))
+  expect(formatDiagnostics(verdict)).toContain('the workloads in kube-public: found = none, ready = false')
+  const cluster = deployed.fork()
+  cluster.kubectl('create cronjob report --image=report --schedule=@yearly -n kube-public')
+  expect(cluster.workloads('kube-public').ready).toBe(true)
+})
+
+test.each([true, false])('a misspelled namespace does not pass for ready = %s', (expected) => {
+  const verdict = play((s) => s.eventually('as expected', (c) => c.workloads('defualt').ready === expected))
+  expect(verdict.status).not.toBe('passed')
+  expect(formatDiagnostics(verdict)).toContain('Did you mean Namespace/default?')
+})
+
+test('a failed Job counts in its namespace after it has expired', () => {
+  const cluster = deployed.fork()
+  const view = cluster.workloads()
+  cluster.apply(`{apiVersion: batch/v1, kind: Job, metadata: {name: task, namespace: kube-public}, spec: {backoffLimit: 0, ttlSecondsAfterFinished: 0,
+    template: {spec: {restartPolicy: Never, containers: [{name: main, image: busybox, command: ['false']}]}}}}`)
+  cluster.run('1m')
+  expect(cluster.get('jobs')).toEqual([])
+  expect(cluster.workloads('default').ready).toBe(true)
+  expect(() => view.ready).toThrow(/from true to false.*cluster.workloads\(\).ready/)
+  expect(() => cluster.runUntil((c) => c.workloads().ready, { within: '1s' })).toThrow('Job/kube-public/task')
+})
