@@ -80,6 +80,15 @@ export const listOf = <Input, Output>(
   item: v.GenericSchema<Input, Output>,
 ): v.GenericSchema<readonly Input[], readonly Output[]> => v.array(item, expecting('a list'))
 
+/** A string, or its longer form. Unlike a plain union, it reports the error of the form that the user has chosen. */
+export function stringOr<Input, Output>(
+  short: v.GenericSchema<string>,
+  long: v.GenericSchema<Input, Output>,
+): v.GenericSchema<string | Input, string | Output> {
+  const chosen = v.lazy((input) => (typeof input === 'string' ? short : long))
+  return { ...v.union([short, long]), '~run': (dataset, config) => chosen['~run'](dataset, config) }
+}
+
 export const oneOf = <const T extends string | number>(values: readonly T[]): v.GenericSchema<T> =>
   v.picklist(values, (issue) =>
     typeof issue.input === 'string' && typeof values[0] === 'string'

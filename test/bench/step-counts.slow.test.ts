@@ -12,6 +12,7 @@ import type { ClusterOptions } from '#cluster-core/options/options'
 import { SHOP_MANIFESTS } from '#test/integration/determinism/digest'
 import { countComputedSteps } from '#test/support/step-count'
 import { runScenario, scenario } from '#testing/scenario/scenario'
+import { createCallChain, createDependentProbes, sendThroughChain } from './dependencies.ts'
 import { measureFaultRuns } from './fault-search.ts'
 import { generateApplication } from './manifest-check.ts'
 import { measureRandomPaths } from './models.ts'
@@ -61,6 +62,8 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
   'idle-day': () => createProbedCluster({}).run('20m'),
   'idle-day-always': () => runWithAlways(createProbedCluster({}), '24h'),
   'idle-day-ha': () => createProbedCluster({ controlPlanes: 3 }).run('24h'),
+  'idle-day-dependencies': () => createDependentProbes().run('24h'),
+  'dependency-calls-8': () => sendThroughChain(createCallChain(8), 50),
   'cronjob-year': () => measureDailyCronJob('3d'),
   'cronjob-year-always': () => measureDailyCronJob('3d', runWithAlways),
   fork: () => createLargeCluster({ nodes: 1 }).fork(),
@@ -85,6 +88,7 @@ const UNCOUNTED = [
   'check-repository-50',
   'model-200-threads-1',
   'model-200-threads-2',
+  'dependency-calls-2',
   'model-readme',
   'model-helm',
   'model-shipped',

@@ -10,6 +10,7 @@ import type { ApiObject, Pod } from '#protocol/objects'
 import type { Duration } from '#runtime/options/duration'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, scenario } from '#testing/scenario/scenario'
+import { createCallChain, createDependentProbes, sendThroughChain } from './dependencies.ts'
 import { measureFaultRuns } from './fault-search.ts'
 import {
   generateApplication,
@@ -65,6 +66,9 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['idle-day', () => measureIdleDay({})],
   ['idle-day-always', () => measureIdleDay({}, runWithAlways)],
   ['idle-day-ha', () => measureIdleDay({ controlPlanes: 3 })],
+  ['idle-day-dependencies', measureDependentProbes],
+  ['dependency-calls-2', () => measureCallChain(2)],
+  ['dependency-calls-8', () => measureCallChain(8)],
   ['cronjob-year', () => measureDailyCronJob('365d')],
   ['cronjob-year-always', () => measureDailyCronJob('365d', runWithAlways)],
   ['fork', measureForks],
@@ -252,6 +256,16 @@ export function measureDailyCronJob(duration: Duration, run = runUnchecked): num
     },
   })
   return measureCpu(() => run(cluster, duration))
+}
+
+function measureDependentProbes(): number {
+  const cluster = createDependentProbes()
+  return measureCpu(() => cluster.run('24h'))
+}
+
+function measureCallChain(calls: number): number {
+  const cluster = createCallChain(calls)
+  return measureCpu(() => sendThroughChain(cluster, 2_000))
 }
 
 function measureForks(): number {

@@ -30,10 +30,9 @@ export function translatePacket(
   const { frontend, endpoint, sourceIp, change } = route
   const masquerade = sourceIp === packet.sourceIp ? '' : `, masqueraded as ${sourceIp}`
   const detail = `${original} → ${formatEndpoint(endpoint)} (${frontend.service.name}${masquerade})`
-  return [
-    addPacketHop({ ...packet, sourceIp, destinationIp: endpoint.ip, port: endpoint.port }, 'service', detail),
-    change,
-  ]
+  const choice = 'callChain' in packet.payload && { endpointCount: frontend.service.cluster.length }
+  const translated = { ...packet, sourceIp, destinationIp: endpoint.ip, port: endpoint.port, ...choice }
+  return [addPacketHop(translated, 'service', detail), change]
 }
 
 /** Applies the NetworkPolicies of the local pod that sends (`egress`) or receives (`ingress`) a new connection. */

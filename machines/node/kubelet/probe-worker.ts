@@ -33,6 +33,7 @@ import {
   getDelayToLastSteadyTickMs,
   getDelayToNextProbeMs,
   getLastProbeTickTime,
+  getProbeRoundMs,
   getProbeSpec,
   hasProbedContainerExited,
   INITIAL_PROBE_RESULTS,
@@ -118,7 +119,7 @@ export const probeWorkerMachine = setup({
     ),
     'next probe tick': periodic(
       delay((context, _, clock) => getDelayToNextProbeMs(context, getProbeSpec(context), clock)),
-      { idleForMs: (context) => (isProbeSettled(context) ? Infinity : 0) },
+      { idleForMs: (context) => (isProbeSettled(context) ? Infinity : 0), roundMs: getProbeRoundMs },
     ),
     'probe timeout': delay((context) => getProbeTimeoutMs(getProbeSpec(context))),
   },
@@ -210,7 +211,8 @@ export const probeWorkerMachine = setup({
       ]
     }),
     'stop sleeping': updateWithEffects(() => [{ steadyUntil: 0 }, [cancelTimer('steady'), closeChannel('exit')]]),
-    'store steady time': update('probe.response', (_, { steadyForMs = 0, rootRevision }, clock) => ({
+    'store steady time': update('probe.response', (_, { steadyForMs = 0, rootRevision, endpointCount }, clock) => ({
+      endpointCount,
       rootRevision,
       steadyUntil: getMonotonicTime(clock) + steadyForMs,
     })),

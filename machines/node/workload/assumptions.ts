@@ -48,6 +48,8 @@ export function listStartupGaps(container: Container): readonly ContainerSimulat
   const { assumption, behaviour, profile } = container.program
   const errors = listBehaviourAnnotationErrors(getBehaviourAnnotation(annotations, metadata.name))
   const gaps = errors.map((detail): ContainerSimulationGap => ({ feature: 'invalid-profile', detail }))
+  if (behaviour.program !== undefined && behaviour.dependsOn?.length)
+    gaps.push({ feature: 'invalid-profile', detail: 'dependsOn, because a program makes its own calls' })
   if (assumption !== undefined) gaps.push(assumption)
   const uncounted = listUncountedUsage(image, [...command, ...args].join(' '))
     .filter((field) => profile[field] === undefined)

@@ -12,6 +12,8 @@ import {
   getContainerAgeMs,
   getCurrentShellState,
 } from './container-context.ts'
+import { isCallingAtStart } from './dependencies/start.ts'
+import type { ContainerResponse } from './dependencies/types.ts'
 import { appendToAccessLog, appendToLog } from './log.ts'
 import { listKnownPorts } from './network/container-ports.ts'
 import { FAULT_BODY } from './responses.ts'
@@ -20,7 +22,7 @@ import { serveStaticFile, type WebRequest, type WebResponse } from './web/static
 import { formatBindError } from './web/stock-servers.ts'
 
 /** The outcome of a connection. `no-response` means that it was accepted but no data was sent back. */
-export type ConnectionOutcome = (WebResponse & { readonly isHealthy: boolean }) | 'no-response' | 'refused'
+export type ConnectionOutcome = ContainerResponse | 'no-response' | 'refused'
 
 export const isServedByProfile = ({ runs, profile }: ContainerContext['program']): boolean =>
   runs !== 'script' || profile.serves !== undefined
@@ -65,12 +67,11 @@ export function handleConnection(
   if (typeof outcome === 'string') return [change, outcome, effects]
   const response = request?.method === 'HEAD' ? { ...outcome, body: '' } : outcome
   const notes = recordContainerSimulationGap(context.config, listResponseGaps(context, port, request, response))
-  const [logChange, logEffects] = logRequest(context, request, response, clock)
-  return [{ ...change, ...logChange }, response, [...effects, ...notes, ...logEffects]]
+  return [change, response, [...effects, ...notes]]
 }
 
 /** Probes are left out, because the log would otherwise depend on which of them were skipped as idle time. */
-function logRequest(
+export function logRequest(
   context: ContainerContext,
   request: LoggedRequest | undefined,
   response: WebResponse,
@@ -90,7 +91,7 @@ function connectToProgram(
   request: WebRequest | undefined,
   clock: HostClock,
 ): ConnectionResult {
-  if (context.isListenerClosed) return [{}, 'refused', []]
+  if (context.isListenerClosed || isCallingAtStart(context)) return [{}, 'refused', []]
   if (runsOnlyNodeProcesses(context.shell)) return [{}, 'refused', []]
   if (context.faults.isPaused) {
     // The kernel accepts connections on the ports that the program listens on.

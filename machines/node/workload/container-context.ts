@@ -19,12 +19,9 @@ import {
   startShell,
 } from '#node/shell/shell'
 import { resolveUser, toProcessSettings } from '#node/shell/user'
-import type { CriErrorResponse, CriResponse, ExecResult } from '#protocol/cri'
-import type { ProbeRequest, ProbeResponse } from '#protocol/cri/commands'
+import type { ExecResult } from '#protocol/cri'
 import { evictionManagerActor } from '#protocol/kubelet'
-import type { HttpRequest, HttpResponse } from '#protocol/network'
 import { type ContainerUsage, type ContainerUsageChanged, NO_MEMORY_OR_DISK_USAGE } from '#protocol/node-pressure'
-import type { Packet } from '#protocol/packet'
 import type { ProgramCrash } from '#protocol/program'
 import type {
   ContainerExitStatus,
@@ -51,8 +48,10 @@ import {
   send,
   setTimer,
 } from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/sorted-map'
 import { listStartupGaps, listVolumeWriteGaps, recordContainerSimulationGap } from './assumptions.ts'
+import { resolveDependency } from './dependencies/rules.ts'
+import type { DependencyState, IncomingRequest } from './dependencies/types.ts'
 import { markContentUnknown, withVolumeFile } from './files.ts'
 import { type AccessLog, getContainerLog, markIncompleteLog, rotateLog } from './log.ts'
 import { pushLogLines } from './log-follow.ts'
@@ -73,18 +72,12 @@ import {
   resolveContainerProgram,
   toMountedVolume,
 } from './program.ts'
-import type { QueuedResponse, ResponseDue } from './responses.ts'
+import type { PendingContainerCaller, QueuedResponse, ResponseDue } from './responses.ts'
 import { isUsageZero, measureContainerUsage, withVolumeSource } from './usage.ts'
 import { mayRootDiffer } from './web/stock-servers.ts'
 
-export interface PendingContainerCaller {
-  readonly from: Address
-  readonly call: CallId<CriResponse | CriErrorResponse | ProbeResponse | HttpResponse>
-}
 /** A request that a paused program has not answered yet. */
-export type HeldRequest =
-  | { readonly request: Packet | ResponseDue }
-  | { readonly request: ProbeRequest | HttpRequest; readonly caller: PendingContainerCaller }
+export type HeldRequest = IncomingRequest | { readonly request: ResponseDue }
 export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'volumes'>, ActiveFaults {
   readonly program: ContainerProgram
   readonly shell: ShellState
@@ -104,6 +97,8 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   readonly execs: Readonly<Record<string, PendingContainerCaller>>
   /** The probes and proxied requests that are on the data path, by the address of their network client. */
   readonly probes: Readonly<Record<Address, PendingContainerCaller & { readonly isProxy?: true }>>
+  /** Absent unless the profile declares a dependency. */
+  readonly dependencies?: DependencyState
   readonly heldRequests?: readonly HeldRequest[] | undefined
   /** The responses that wait for the CPU scheduler, by the ID of their work. */
   readonly cpuQueue?: { readonly nextId: number; readonly responses: SortedMap<QueuedResponse> } | undefined
@@ -154,11 +149,16 @@ export function createContainerContext(containerInput: ContainerInput, clock: Ho
   const initialFiles = createContainerFileSystem(containerInput)
   const program = resolveContainerProgram(containerInput, initialFiles)
   const files = addImageFiles(initialFiles, program)
+  const environment = getProcessEnvironment({ program, ...input })
+  const runsToCompletion = input.config.origin?.runsToCompletion === true
+  const { dependsOn = [] } = program.profile
+  const declared = dependsOn.map((entry) => resolveDependency(entry, environment.variables, runsToCompletion))
+  const startCalls = declared.some(({ atStart }) => atStart) ? 'notMade' : 'done'
   return {
     program,
     faults: {},
     faultOrigins: {},
-    shell: createShellState({ files, now: getMonotonicTime(clock), ...getProcessEnvironment({ program, ...input }) }),
+    shell: createShellState({ files, now: getMonotonicTime(clock), ...environment }),
     loopDetector: INITIAL_IDLE_LOOP_DETECTOR,
     idleLoopMs: undefined,
     startedAt: 0,
@@ -171,6 +171,7 @@ export function createContainerContext(containerInput: ContainerInput, clock: Ho
     log: [],
     exit: undefined,
     ...input,
+    ...(declared.length > 0 && { dependencies: { declared, sequences: SortedMap.of(), callCount: 0, startCalls } }),
   }
 }
 

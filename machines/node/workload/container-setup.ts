@@ -26,8 +26,8 @@ import {
   type ContainerContext,
   createExitStatus,
   createInspectResponse,
+  getContainerAgeMs,
   isMainProcessRunning,
-  type PendingContainerCaller,
   refreshContainerMounts,
   reportContainerUsage,
   respondToWaiters,
@@ -38,6 +38,8 @@ import {
 } from './container-context.ts'
 import { configureCpuQueue, removeCpuQueue } from './cpu/container-side.ts'
 import type { CpuDone, CpuOverloadChanged } from './cpu/types.ts'
+import { reportStalledCall } from './dependencies/calls.ts'
+import { areStartCallsDue, holdExit, isCallingAtStart, makeStartCalls } from './dependencies/start.ts'
 import { createCriError, execInContainer, handleExecTimeout, handleTerminalInput } from './exec.ts'
 import { causesOomKill, isOverMemoryLimit, storeFault, updatePause } from './faults.ts'
 import { getContainerLog, markIncompleteLog } from './log.ts'
@@ -46,14 +48,15 @@ import { reportMemoryPeak } from './memory/container-side.ts'
 import { bindContainerPorts } from './network/container-ports.ts'
 import { stopKubectlCommands } from './network/container-requests.ts'
 import { readResolverConfig } from './network/resolver.ts'
-import type { RequestFinished } from './network/types.ts'
+import type { RequestFinished, RequestStalled } from './network/types.ts'
 import { listNodeProcesses } from './node-process/container-side.ts'
 import { type ProgramActorStepped, storeActorStep } from './node-process/observation.ts'
 import type { ProcessReport } from './node-process/types.ts'
 import { createStartErrorStatus, getProgramExit, getStopSignal } from './program.ts'
 import { spawnProgramActors } from './program-actors.ts'
-import type { ResponseDue } from './responses.ts'
+import type { PendingContainerCaller, ResponseDue } from './responses.ts'
 import {
+  abandonCalls,
   answerHeldRequests,
   handleContainerHttpRequest,
   handleContainerPacket,
@@ -61,6 +64,7 @@ import {
   handleRequestResult,
   PROBE_CONNECTION_REFUSED,
   recordConnection,
+  resumeHeldCalls,
   sendDueResponse,
   sendQueuedResponse,
 } from './serving.ts'
@@ -78,6 +82,7 @@ type ContainerEvent =
   | UnitProcessEvent
   | PeerLostEvent
   | RequestFinished
+  | RequestStalled
   | ProcessReport
   | ProgramActorStepped
   | ResponseDue
@@ -104,7 +109,9 @@ export const containerSetup = setup({
   types: { context: {} as ContainerContext, events: {} as ContainerEvent, input: {} as ContainerInput },
   delays: {
     'start delay': delay(({ program }) => RUNC_START_MS + program.behaviour.startMs),
-    'time until ready': delay(({ program }) => program.behaviour.readyAfterMs),
+    'time until ready': delay((context, _, clock) =>
+      Math.max(0, context.program.behaviour.readyAfterMs - getContainerAgeMs(context, clock)),
+    ),
     'shutdown time': delay(({ program: { behaviour } }) =>
       behaviour.onTerm === 'ignored' ? 0 : behaviour.onTerm.afterMs,
     ),
@@ -117,6 +124,11 @@ export const containerSetup = setup({
     'program is a script': when(({ program }) => program.runs === 'script'),
     'script handles SIGTERM': when(({ program }) => program.runs === 'script' && program.profile.onTerm === undefined),
     'program is ready immediately': when(({ program }) => program.behaviour.readyAfterMs === 0),
+    'program needs its dependencies to start': when(
+      (context) => areStartCallsDue(context) || isCallingAtStart(context),
+    ),
+    'calls at start have finished': when((context) => !isCallingAtStart(context)),
+    'program has completed': when(({ exit }) => exit?.exitCode === 0),
     'main process is running': when(isMainProcessRunning),
     'container is as last probed': when(
       'container.wait',
@@ -230,6 +242,13 @@ export const containerSetup = setup({
     'send queued response': updateWithEffects('cpu.done', sendQueuedResponse),
     'store overload': update('cpu.overloadChanged', (_, { reason }) => ({ overload: reason })),
     'answer held requests': updateWithEffects((context, _, delivery) => answerHeldRequests(context, delivery)),
+    'call dependencies at start': updateWithEffects((context, _, clock) => makeStartCalls(context, clock)),
+    'hold exit until calls finish': update(holdExit),
+    'report stalled call': updateWithEffects('request.stalled', (context, event, { from }) =>
+      reportStalledCall(context, event, from),
+    ),
+    'resume held calls': updateWithEffects((context, _, clock) => resumeHeldCalls(context, clock)),
+    'abandon calls': updateWithEffects(abandonCalls),
     'record connection': update('request.finished', recordConnection),
     'handle request result': updateWithEffects('request.finished', handleRequestResult),
     'apply volume change': updateWithEffects('volume.changed', (context, event, clock) =>

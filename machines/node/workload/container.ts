@@ -32,6 +32,7 @@ export const containerMachine = containerSetup.createMachine({
           'pause or continue processes',
           'configure CPU queue',
           'answer held requests',
+          'resume held calls',
         ],
       },
       { actions: 'store fault' },
@@ -53,6 +54,7 @@ export const containerMachine = containerSetup.createMachine({
     'cpu.overloadChanged': { actions: 'store overload' },
     'response.due': { actions: 'send delayed response' },
     'request.finished': { guard: 'main process is running', actions: ['record connection', 'handle request result'] },
+    'request.stalled': { actions: 'report stalled call' },
     'process.report': { guard: 'main process is running', actions: 'apply process report' },
     'embedded.step': { actions: 'store step of program actor' },
     'container.execute': { actions: 'reject exec' },
@@ -119,6 +121,7 @@ export const containerMachine = containerSetup.createMachine({
         checkingProgram: {
           always: [
             { guard: 'memory usage exceeds limit', target: 'exhaustingMemory' },
+            { guard: 'program needs its dependencies to start', target: 'callingDependencies' },
             { guard: 'program is a script', target: 'runningScript' },
             { guard: 'program is a cluster component', target: 'startingComponent' },
             { guard: 'program is ready immediately', target: 'serving' },
@@ -129,7 +132,19 @@ export const containerMachine = containerSetup.createMachine({
           description: 'The program allocates more than its memory limit, and the kernel kills it.',
           after: { 'memory allocation time': { actions: 'record OOM kill' } },
         },
-        runningScript: { description: 'The simulated shell runs the script. A timer resumes sleeping processes.' },
+        callingDependencies: {
+          description:
+            'The program neither listens nor completes until its calls have succeeded. A failure exits with 1.',
+          entry: 'call dependencies at start',
+          always: [
+            { guard: 'calls at start have finished', target: 'checkingProgram' },
+            { guard: 'program has completed', target: 'checkingProgram', actions: 'hold exit until calls finish' },
+          ],
+        },
+        runningScript: {
+          description: 'The simulated shell runs the script. A timer resumes sleeping processes.',
+          always: { guard: 'program needs its dependencies to start', target: 'callingDependencies' },
+        },
         startingComponent: {
           description: "A system pod's container fails its probes until the component's actor runs.",
           entry: 'start component',
@@ -217,6 +232,7 @@ export const containerMachine = containerSetup.createMachine({
       entry: [
         'cancel program timers',
         'remove CPU queue',
+        'abandon calls',
         'kill Node.js processes',
         'stop kubectl commands',
         'stop component',

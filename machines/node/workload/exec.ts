@@ -22,10 +22,11 @@ import {
   getContainerAgeMs,
   getCurrentShellState,
   getProcessEnvironment,
-  type PendingContainerCaller,
 } from './container-context.ts'
+import { isCallingAtStart } from './dependencies/start.ts'
 import { findServerProgram } from './images.ts'
 import { formatRuncExecError, runsInShell } from './program.ts'
+import { KEEP_PROBING, type PendingContainerCaller } from './responses.ts'
 
 export function execInContainer(
   context: ContainerContext,
@@ -76,9 +77,6 @@ const FAILED_PROBE_RESPONSE: CriResponse = {
   type: 'cri.response',
   reply: { exitCode: 1, stdout: '', stderr: 'injected fault' },
 }
-
-/** This ordinary timer only keeps the next run of an exec probe from being skipped as idle time. */
-const KEEP_PROBING = setTimer('exec may differ', 0, { type: 'exec.mayDiffer' })
 
 /**
  * Passes input, end of input or Ctrl-C to an interactive shell. The response to input is sent at the next prompt or
@@ -155,5 +153,6 @@ function createExecError(runcError: string, seed: number): CriErrorResponse {
 /** Only a probe is known to test the container's health. A postStart hook, for one, runs before the container is healthy. */
 function getAssumedExitCode(context: ContainerContext, probe: ContainerExecRequest['probe'], clock: HostClock): number {
   if (probe === undefined) return 0
+  if (isCallingAtStart(context)) return 1
   return getContainerHealth(context.program.behaviour, getContainerAgeMs(context, clock)) === 'healthy' ? 0 : 1
 }

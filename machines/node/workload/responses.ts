@@ -1,9 +1,16 @@
 /** The delayed responses of a container, and how injected faults show in its responses, whatever runs in it. */
+
+import type { CriErrorResponse, CriResponse, ProbeResponse } from '#protocol/cri'
+import type { HttpResponse } from '#protocol/network'
 import type { FailureCause, Packet, PacketOutcome } from '#protocol/packet'
-import type { ContainerFaults } from '#protocol/workload'
-import type { Effect } from '#runtime/contract'
+import type { ContainerFaults, ContainerInput } from '#protocol/workload'
+import { type Address, type CallId, type Effect, setTimer } from '#runtime/contract'
 import type { ActiveFaults } from './node-process/types.ts'
 
+export interface PendingContainerCaller {
+  readonly from: Address
+  readonly call: CallId<CriResponse | CriErrorResponse | ProbeResponse | HttpResponse>
+}
 /** The request time of a packet has passed. */
 export interface ResponseDue {
   readonly type: 'response.due'
@@ -20,6 +27,12 @@ export type QueuedResponse =
   | CallResponse
   /** `dueAt` is the monotonic time at which `requestMs` has passed. */
   | { readonly due: ResponseDue; readonly dueAt: number; readonly delayReason: string }
+
+export const describeServer = ({ network, config }: Pick<ContainerInput, 'network' | 'config'>): string =>
+  `${network?.pod ?? ''} (${config.metadata.name})`
+
+/** This ordinary timer only keeps the next run of a probe from being skipped as idle time. */
+export const KEEP_PROBING = setTimer('probe may differ', 0, { type: 'probe.mayDiffer' })
 
 export const FAULT_BODY = 'injected fault'
 

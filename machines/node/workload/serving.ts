@@ -29,9 +29,10 @@ import {
   send,
   setTimer,
 } from '#runtime/contract'
+import { SortedMap } from '#runtime/sorted-map'
 import { recordContainerSimulationGap } from './assumptions.ts'
 import { getTimeToHealthChangeMs } from './behaviour.ts'
-import { type ConnectionOutcome, handleConnection, isServedByProfile, ownsPort } from './connections.ts'
+import { type ConnectionOutcome, handleConnection, isServedByProfile, logRequest, ownsPort } from './connections.ts'
 import {
   applyShellResult,
   type ContainerContext,
@@ -39,7 +40,6 @@ import {
   getContainerAgeMs,
   getCurrentShellState,
   type HeldRequest,
-  type PendingContainerCaller,
 } from './container-context.ts'
 import {
   describeNextCpuWait,
@@ -49,13 +49,32 @@ import {
   respondAfterWork,
 } from './cpu/container-side.ts'
 import type { CpuDone } from './cpu/types.ts'
+import {
+  type CallStep,
+  finishCall,
+  getCallChain,
+  hasDependencies,
+  makeNextCall,
+  updateDependencies,
+} from './dependencies/calls.ts'
+import { isCalledFor } from './dependencies/rules.ts'
+import { finishStartCalls } from './dependencies/start.ts'
+import type { IncomingRequest, WaitingRequest } from './dependencies/types.ts'
 import { findConsequence, findForegroundWait } from './network/blocking.ts'
 import { formatDestination } from './network/client-context.ts'
 import { getClientAddress, listNetworkWaits, spawnNetworkClient } from './network/container-requests.ts'
 import { createClusterResolverConfig, isLoopback } from './network/resolver.ts'
 import type { RequestFinished, RequestResult } from './network/types.ts'
 import { listNodeProcesses } from './node-process/container-side.ts'
-import { createFaultResponse, explainByFault, FAULT_BODY, type ResponseDue } from './responses.ts'
+import {
+  createFaultResponse,
+  describeServer,
+  explainByFault,
+  FAULT_BODY,
+  KEEP_PROBING,
+  type PendingContainerCaller,
+  type ResponseDue,
+} from './responses.ts'
 import { assumeNoRequestCpu } from './usage.ts'
 import type { LoggedRequest } from './web/access-log.ts'
 
@@ -84,17 +103,124 @@ export function handleContainerProbe(
     const [pending, request] = forwardProbe(context, caller, probe)
     return [{ ...change, ...pending }, [effects, request].flat()]
   }
+  const [answered, replies] = serve(context, { request: probe, caller }, webRequest, [change, response], clock)
+  return [answered, [...effects, ...replies]]
+}
+
+function respondToProbe(
+  context: ContainerContext,
+  caller: PendingContainerCaller,
+  probe: ProbeRequest,
+  response: ConnectionOutcome,
+  clock: HostClock,
+): ContainerUpdate {
   const reply = toProbeResponse(probe.kind, response)
-  if (reply === undefined) return [{ ...change, ...holdIfPaused(context, { request: probe, caller }) }, effects]
-  // The kernel accepts or refuses a connection without the program. Any other probe depends on the load, so it cannot sleep.
-  if (getRequestCpuMs(context) > 0 && probe.kind !== 'tcp' && response !== 'refused') {
-    const [queued, replies] = respondAfterWork(context, 0, {
-      effects: [respond(caller.from, caller.call, reply)],
-      effectsOnExit: [respond(caller.from, caller.call, PROBE_CONNECTION_CLOSED)],
-    })
-    return [{ ...change, ...queued }, [...effects, ...replies]]
+  if (reply === undefined) return [holdIfPaused(context, { request: probe, caller }), []]
+  const calls = typeof response === 'object' ? response.calls : undefined
+  // The kernel accepts or refuses a connection without the program.
+  const dependsOnLoad = getRequestCpuMs(context) > 0 && probe.kind !== 'tcp' && response !== 'refused'
+  const canSleep = !dependsOnLoad && calls === undefined
+  if (canSleep) return [{}, [respond(caller.from, caller.call, withSteadyTime(context, reply, clock))]]
+  const answer = respond(caller.from, caller.call, { ...reply, ...(calls && { endpointCount: calls.endpointCount }) })
+  return respondAfterWork(context, 0, {
+    effects: calls?.isStateful ? [answer, KEEP_PROBING] : [answer],
+    effectsOnExit: [respond(caller.from, caller.call, PROBE_CONNECTION_CLOSED)],
+  })
+}
+
+/** Answers a request, after calling the dependencies that it needs. `change` is what its connection has changed. */
+function serve(
+  context: ContainerContext,
+  incoming: IncomingRequest,
+  webRequest: LoggedRequest | undefined,
+  [change, response]: readonly [Partial<ContainerContext>, ConnectionOutcome],
+  clock: HostClock,
+): ContainerUpdate {
+  if (hasDependencies(context) && typeof response === 'object' && change.exit === undefined) {
+    const { request } = incoming
+    const isFromDependent = request.type === 'packet' && getCallChain(request) !== undefined
+    const remaining = context.dependencies.declared.filter((each) => isCalledFor(each, webRequest, isFromDependent))
+    const sequence = { waiting: { incoming, webRequest, response }, remaining, summary: {} }
+    if (remaining.length > 0) return applyCallStep(makeNextCall({ ...context, ...change }, sequence), clock)
   }
-  return [change, [...effects, respond(caller.from, caller.call, withSteadyTime(context, reply, clock))]]
+  const [answered, effects] = answerRequest(context, incoming, webRequest, response, clock)
+  return [{ ...change, ...answered }, effects]
+}
+
+function answerRequest(
+  context: ContainerContext,
+  incoming: IncomingRequest,
+  webRequest: LoggedRequest | undefined,
+  response: ConnectionOutcome,
+  clock: HostClock,
+): ContainerUpdate {
+  const [change, replies] = sendResponse(context, incoming, response, clock)
+  if (typeof response === 'string') return [change, replies]
+  const [logged, logEffects] = logRequest(context, webRequest, response, clock)
+  return [{ ...logged, ...change }, [...logEffects, ...replies]]
+}
+
+function sendResponse(
+  context: ContainerContext,
+  incoming: IncomingRequest,
+  response: ConnectionOutcome,
+  clock: HostClock,
+): ContainerUpdate {
+  if (!('caller' in incoming)) return respondToPacket(context, incoming.request, response, clock)
+  const { request, caller } = incoming
+  if (request.type === 'probe.request') return respondToProbe(context, caller, request, response, clock)
+  return respondToHttpRequest(context, caller, request, response)
+}
+
+/** Goes on with the request or the start whose calls have finished, if they have. */
+function applyCallStep({ context, effects, finished }: CallStep, clock: HostClock): ContainerUpdate {
+  if (finished === undefined) return [context, effects]
+  const { waiting, summary: calls } = finished
+  if (waiting === undefined) {
+    const [started, logEffects] = finishStartCalls(context, calls, clock)
+    return [started, [...effects, ...logEffects]]
+  }
+  const response = calls.cause ? { status: 503, body: `${calls.cause.reason}\n`, isHealthy: false } : waiting.response
+  const [change, replies] = answerRequest(context, waiting.incoming, waiting.webRequest, { ...response, calls }, clock)
+  return [{ ...context, ...change }, [...effects, ...replies]]
+}
+
+/** Goes on with the calls whose results have arrived during a pause, once that has ended. */
+export function resumeHeldCalls(context: ContainerContext, clock: HostClock): ContainerUpdate {
+  if (!hasDependencies(context) || context.faults.isPaused) return [{}, []]
+  let current = context
+  const effects: Effect[] = []
+  for (const [client, { heldResult }] of context.dependencies.sequences.entries()) {
+    if (heldResult === undefined) continue
+    const [change, added] = applyCallStep(finishCall(current, heldResult, client), clock)
+    current = { ...current, ...change }
+    effects.push(...added)
+  }
+  return [current, effects]
+}
+
+/** Ends the calls of a container that has exited, and resets the connections that have waited for them. */
+export function abandonCalls(context: ContainerContext): ContainerUpdate {
+  if (!hasDependencies(context)) return [{}, []]
+  const effects: Effect[] = []
+  for (const [client, { waiting }] of context.dependencies.sequences.entries()) {
+    effects.push(send(client, { type: 'client.close' }))
+    if (waiting !== undefined) effects.push(...resetConnection(context, waiting))
+  }
+  return [updateDependencies(context, { sequences: SortedMap.of() }), effects]
+}
+
+function resetConnection(context: ContainerContext, { incoming }: WaitingRequest): readonly Effect[] {
+  if ('caller' in incoming) {
+    const { caller, request } = incoming
+    if (request.type === 'http.request') return respondToProxy(context, caller, NO_CONNECTION)
+    return [respond(caller.from, caller.call, PROBE_CONNECTION_CLOSED)]
+  }
+  const name = describeServer(context)
+  const cause = { reason: `${name} exited before it responded`, object: `Pod/${context.network?.pod}` }
+  return [
+    replyToPacket(addPacketHop(incoming.request, 'container', name), { kind: 'reset', hop: 'container', ...cause }),
+  ]
 }
 
 /** A profile's response depends only on the container's age and document root. A script's may change at any time. */
@@ -180,13 +306,16 @@ function respondToProxy(
 /** The kubelet's default `streamingConnectionIdleTimeout`. */
 const PROXY_TIMEOUT_MS = 4 * 3_600_000
 
-/** Passes the result of a request to the process or the probe that waits for it. */
+/** Passes the result of a request to the process, the probe or the request that waits for it. */
 export function handleRequestResult(
   context: ContainerContext,
-  { result }: RequestFinished,
+  event: RequestFinished,
   delivery: EventDeliveryMetadata,
 ): ActionResult<ContainerContext> {
+  const { result } = event
   const { from } = delivery
+  if (hasDependencies(context) && context.dependencies.sequences.has(from))
+    return applyCallStep(finishCall(context, event, from), delivery)
   const wait = listNetworkWaits(context.shell).find(({ id }) => getClientAddress(context, id) === from)
   if (wait !== undefined) {
     const shell = getCurrentShellState(context, delivery)
@@ -253,7 +382,15 @@ export function findAwaitedClient(context: ContainerContext | undefined): string
   return context && wait && getClientAddress(context, wait.id)
 }
 
-function toWebRequest(packet: Packet): LoggedRequest | undefined {
+/** Whether the packet comes from a command such as `curl localhost` in an exec probe or a hook of this container. */
+function isFromExecProbe(context: ContainerContext, { client }: Packet): boolean {
+  return context.shell.processes.some(
+    ({ blocked, isExec, isUserCommand }) =>
+      isExec && !isUserCommand && blocked?.on === 'network' && getClientAddress(context, blocked.id) === client,
+  )
+}
+
+function toWebRequest(context: ContainerContext, packet: Packet): LoggedRequest | undefined {
   const { payload, port } = packet
   if (payload.kind !== 'http') return undefined
   const { method = 'GET', host, path, query = '', headers, isProbe = false } = payload
@@ -263,7 +400,7 @@ function toWebRequest(packet: Packet): LoggedRequest | undefined {
     target: path + query,
     authority,
     headers,
-    isProbe,
+    isProbe: isProbe || (hasDependencies(context) && isFromExecProbe(context, packet)),
     clientIp: packet.isLoopback ? '127.0.0.1' : packet.sourceIp,
   }
 }
@@ -281,18 +418,17 @@ export function handleContainerPacket(
     return [{}, send(corednsActor.at(getAddressHost(delivery.self)), received)]
   if (payload.kind === 'dns' && context.program.role === 'coredns') return [{}, []]
   if (payload.kind === 'dns') return [{}, offerPacketToNextListener(received)]
-  const [change, response, effects] = handleConnection(context, port, toWebRequest(received), delivery)
+  const webRequest = toWebRequest(context, received)
+  const [change, response, effects] = handleConnection(context, port, webRequest, delivery)
   const isUnanswered = response === 'no-response' && payload.kind === 'http'
   const held = isUnanswered ? holdIfPaused(context, { request: received }) : {}
   const isCpuAssumed =
     typeof response === 'object' && costsCpu(received) && context.program.behaviour.requestCpuMs === undefined
   const notes = isCpuAssumed ? assumeNoRequestCpu(context.config.origin) : []
-  const [queued, replies] = respondToPacket(context, received, response, delivery)
-  return [{ ...change, ...held, ...queued }, [...effects, ...notes, ...replies]]
+  const [answered, replies] = serve(context, { request: received }, webRequest, [change, response], delivery)
+  return [{ ...answered, ...held }, [...effects, ...notes, ...replies]]
 }
 
-const describeServer = ({ network, config }: ContainerContext): string =>
-  `${network?.pod ?? ''} (${config.metadata.name})`
 const getRequestMs = ({ program, faults }: ContainerContext): number =>
   program.behaviour.requestMs + (faults.requestMs ?? 0)
 const acceptPacket = (packet: Packet, cause: FailureCause): Effect =>
@@ -316,8 +452,11 @@ function respondToPacket(
   const name = describeServer(context)
   const packet = addPacketHop(received, 'container', name)
   const body = response === 'no-response' ? undefined : response.body
-  if (packet.payload.kind === 'connect')
-    return [{}, [replyToPacket(packet, { kind: 'response', status: undefined, body, server })]]
+  const calls = response === 'no-response' ? undefined : response.calls
+  if (packet.payload.kind === 'connect') {
+    if (calls?.cause !== undefined) return [{}, [replyToPacket(packet, { kind: 'reset', ...calls.cause })]]
+    return [{}, [replyToPacket(packet, { kind: 'response', status: undefined, body, server, ...calls })]]
+  }
   if (response === 'no-response') {
     const cause = explainByFault(context, `${name} accepted the connection but does not respond`, 'isPaused')
     return [{}, [acceptPacket(packet, cause)]]
@@ -330,7 +469,10 @@ function respondToPacket(
     ...(response.headers && { headers: response.headers }),
     server,
     ...(cpuMs > 0 && { isStateful: true }),
+    ...calls,
   }
+  // A request whose call has failed does none of its own work.
+  if (calls?.cause !== undefined) return [{}, [replyToPacket(packet, outcome)]]
   const requestMs = getRequestMs(context)
   const due: ResponseDue = { type: 'response.due', packet, outcome }
   if (mustWaitForCpu(context, cpuMs)) {
@@ -415,15 +557,24 @@ export function handleContainerHttpRequest(
   const { method = 'GET', headers, isLoopback: isForwardedPort } = request.message ?? {}
   const webRequest = { method, target: request.path, headers, clientIp: isForwardedPort && '127.0.0.1' }
   const [change, response, effects] = handleConnection(context, request.port, webRequest, clock)
-  if (response === 'no-response') return [{ ...change, ...holdIfPaused(context, { request, caller }) }, effects]
+  const [answered, replies] = serve(context, { request, caller }, webRequest, [change, response], clock)
+  return [answered, [...effects, ...replies]]
+}
+
+function respondToHttpRequest(
+  context: ContainerContext,
+  caller: PendingContainerCaller,
+  request: HttpRequest,
+  response: ConnectionOutcome,
+): ContainerUpdate {
+  if (response === 'no-response') return [holdIfPaused(context, { request, caller }), []]
   const { httpStatus } = context.faults
   const failure = httpStatus === undefined ? {} : { status: httpStatus, body: FAULT_BODY }
-  if (response === 'refused') return [change, [...effects, ...respondToProxy(context, caller, NO_CONNECTION)]]
-  const [queued, replies] = respondAfterWork(context, getRequestCpuMs(context), {
+  if (response === 'refused') return [{}, respondToProxy(context, caller, NO_CONNECTION)]
+  return respondAfterWork(context, getRequestCpuMs(context), {
     effects: respondToProxy(context, caller, { ...response, ...failure }),
     effectsOnExit: respondToProxy(context, caller, NO_CONNECTION),
   })
-  return [{ ...change, ...queued }, [...effects, ...replies]]
 }
 
 /** The probe response when the container is not running or not listening. */

@@ -64,10 +64,13 @@ export interface ProgramCall {
   readonly callClass: CallClass
 }
 
+/** Marks a call from a `dependsOn`. It identifies the URLs of the calls that have led to this one, and then its own. */
+type CallChain = readonly string[]
+
 /** What the client sends. `connect` only opens a connection, as `nc -z` does. */
 export type PacketPayload =
   /** A program gives its socket as `peer`. */
-  | { readonly kind: 'connect'; readonly peer?: SocketPeer }
+  | { readonly kind: 'connect'; readonly peer?: SocketPeer; readonly callChain?: CallChain }
   /** With `peer`, another program may turn the connection into a stream, as for a WebSocket. */
   | ({
       readonly kind: 'http'
@@ -76,6 +79,7 @@ export type PacketPayload =
       /** A request of the manifest check. Like a probe, it costs no CPU time. */
       readonly isMeasurement?: true
       readonly peer?: SocketPeer
+      readonly callChain?: CallChain
     } & HttpRequestMessage)
   /** A message on an open connection between two programs. It goes directly to the process `to`. */
   | {
@@ -104,6 +108,8 @@ export interface Packet extends Connection, LossTracking {
   /** The client has addressed the loopback interface, which `destinationIp` gives as the pod's own address. */
   readonly isLoopback?: true
   readonly payload: PacketPayload
+  /** For a call from a `dependsOn`, the number of endpoints among which a Service has chosen. */
+  readonly endpointCount?: number
   /** The hops passed so far. */
   readonly hops: readonly NetworkHop[]
   /** The actors that the client sends `connection.closed` to. A hop that keeps connection state adds itself. */
@@ -183,7 +189,9 @@ export type PacketOutcome =
       readonly isStateful?: true
       /** Describes the wait for CPU, if that decided when the response was sent. */
       readonly delayReason?: string
-      /** Why a proxy, or a container with a fault, responded with an error status. */
+      /** The most endpoints among which a call of the server was balanced. A repetition may reach another of them. */
+      readonly endpointCount?: number
+      /** Why a proxy, or a container with a fault or a failed dependency, responded with an error status. */
       readonly cause?: FailureCause
     }
   | { readonly kind: 'dns'; readonly response: DnsResponse; readonly cause?: FailureCause }

@@ -4,6 +4,7 @@
  */
 
 import * as v from 'valibot'
+import { parseServiceUrl } from '#base/net/service-url'
 import {
   amountOf,
   booleanSchema,
@@ -15,6 +16,7 @@ import {
   oneOf,
   openObject,
   stringOf,
+  stringOr,
   stringSchema,
   wholeNumber,
 } from '#base/schema'
@@ -87,7 +89,24 @@ const createdObjectSchema = openObject<ApiObject & Readonly<Record<string, unkno
   metadata: openObject({ name: stringOf('a name'), namespace: v.optional(stringSchema) }),
 })
 
-const dependencyUrlSchema = stringOf('a URL such as "http://api/orders"')
+/** A reference to an environment variable in the URL of a dependency. */
+export const DEPENDENCY_VARIABLE = /\$\(([^()]+)\)/g
+
+/** A URL with variables can be parsed only in its container. The message does not quote it, for it may hold a password. */
+function findUrlProblem(url: string): string | undefined {
+  if (url.match(DEPENDENCY_VARIABLE) !== null) return undefined
+  const parsed = parseServiceUrl(url)
+  if ('host' in parsed) return undefined
+  return `the address ${parsed.problem}. Valid ones are "http://api/orders", "db:5432" and "$(DATABASE_URL)"`
+}
+
+const dependencyUrlSchema = v.pipe(
+  stringSchema,
+  v.check(
+    (url) => findUrlProblem(url) === undefined,
+    ({ input }) => findUrlProblem(input) as string,
+  ),
+)
 
 const dependencySchema = closedObject({
   /** A URL or `host:port`. `$(NAME)` stands for the container's environment variable. */
@@ -208,9 +227,7 @@ export const imageBehaviourSchema = closedObject({
    * URL is a request that must get a status below 500. Any other URL, or `host:port`, is a connection. If a call fails,
    * the container answers with 503. `[]` says that it calls nothing. A profile cannot have both this and `program`.
    */
-  dependsOn: v.exactOptional(
-    listOf(v.lazy((input) => (typeof input === 'string' ? dependencyUrlSchema : dependencySchema))),
-  ),
+  dependsOn: v.exactOptional(listOf(stringOr(dependencyUrlSchema, dependencySchema))),
   /** Objects that the program creates when it starts, unless they exist. The default namespace is the pod's. */
   creates: v.exactOptional(listOf(createdObjectSchema)),
   /** Labels that the program sets on its own pod when it starts, such as `{ role: 'leader' }`. Every replica does. */
@@ -226,6 +243,7 @@ export const imageBehaviourSchema = closedObject({
  * { image: 'shop/api:v2', exits: { afterMs: 3_000, code: 1 } } // crashes after three seconds
  * { image: '*', command: '*migrate*', exits: { afterMs: 9_000, code: 0 } } // matches by command
  * { image: 'shop/web:*', onTerm: 'ignored', health: [{ afterMs: 60_000, is: 'failing' }] }
+ * { image: 'shop/web:*', dependsOn: ['http://api/orders'] } // answers with 503 while the API is down
  * { image: 'shop/typo:*', pull: 'missing' }
  * ```
  */

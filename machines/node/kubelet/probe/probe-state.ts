@@ -25,6 +25,8 @@ export interface ProbeState {
   readonly steadyUntil: number
   /** The revision of the container's document root for which `steadyUntil` holds. */
   readonly rootRevision?: number | undefined
+  /** From the last successful response. */
+  readonly endpointCount?: number | undefined
 }
 export const INITIAL_PROBE_STATE: Omit<ProbeState, 'tickedAt'> = {
   containerStatus: undefined,
@@ -94,6 +96,15 @@ export function isProbeSettled(state: ProbeState & ProbeSelector): boolean {
   const staysUnready =
     state.kind === 'readiness' && state.reportedResult === 'failure' && state.lastResult === 'failure'
   return staysUnready || isProbePassing(state, getProbeSpec(state))
+}
+
+/** With this many probes for each further endpoint, the chance that one endpoint gets no call is about 1 in 10,000. */
+const PROBES_PER_ENDPOINT = 12
+
+/** Returns how long the probe must run before idle time is skipped: long enough to meet a dependency's one bad pod. */
+export function getProbeRoundMs(state: ProbeState & ProbeSelector): number {
+  const { endpointCount = 1 } = state
+  return (1 + PROBES_PER_ENDPOINT * (endpointCount - 1)) * getProbePeriodMs(getProbeSpec(state))
 }
 
 /** Whether the probe is passing, and at least one probe could be skipped. */

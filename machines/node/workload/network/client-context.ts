@@ -13,6 +13,7 @@ import {
   monitor,
   type Recipient,
   send,
+  setTimer,
 } from '#runtime/contract'
 import { isLoopback, listDnsSearchNames, resolveLocally } from './resolver.ts'
 import type {
@@ -21,11 +22,12 @@ import type {
   RequestFailure,
   RequestFinished,
   RequestResult,
+  RequestStalled,
   RequestStarted,
 } from './types.ts'
 
 export interface NetworkClientContext {
-  readonly owner: Recipient<RequestFinished>
+  readonly owner: Recipient<RequestFinished | RequestStalled>
   readonly current: RequestStarted
   readonly startedAt: number
   /** The resolved address, or `''`. */
@@ -220,7 +222,9 @@ function describeFailure(context: Context): RequestFailure | undefined {
   const error = kind === 'pending' || kind === 'dropped' ? 'timeout' : kind
   const denial = { ...('policies' in outcome && { policies: outcome.policies }), ...(faultId && { faultId }) }
   const isResent = packet.id !== context.packetId && kind === 'dropped'
-  if (ip !== '') return { hop, error, reason, ...denial, ...(isResent && { isResent }) }
+  const { dependency } = outcome
+  if (ip !== '')
+    return { hop, error, reason, ...denial, ...(dependency && { dependency }), ...(isResent && { isResent }) }
   return {
     hop: 'dns',
     error,
@@ -238,6 +242,20 @@ export function describePendingConnection(context: Context): PendingConnection |
   const isOpen = reply?.outcome.kind === 'pending' || reply?.outcome.kind === 'dropped'
   const failure = isOpen ? describeFailure(context) : undefined
   return failure && { destination: formatDestination(current.request), ip, failure, startedAt }
+}
+
+/**
+ * How long a call must go without a reply before its owner is told what it waits for. Passing on every notice at once
+ * would make the cost of a chain of calls grow with the square of its length.
+ */
+const STALL_MS = 10
+
+export const startStallTimer = ({ current }: Context): Effect[] =>
+  current.request.isDependencyCall ? [setTimer('stall', STALL_MS, { type: 'stall.due' })] : []
+
+export function reportStall(context: Context): Effect[] {
+  const pending = describePendingConnection(context)
+  return pending === undefined ? [] : [send(context.owner, { type: 'request.stalled', ...pending })]
 }
 
 function describeEndpoint(
@@ -271,6 +289,7 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
     ...(context.kubectl && { kubectl: context.kubectl }),
     ...(context.apiStatus !== undefined && { status: context.apiStatus }),
   }
+  const endpointCount = Math.max(reply?.packet.endpointCount ?? 1, response?.endpointCount ?? 1)
   const report = send(context.owner, {
     type: 'request.finished',
     id: current.id,
@@ -278,6 +297,7 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
     result,
     ...(response?.isStateful && { isStateful: true }),
     ...(response?.delayReason && { delayReason: response.delayReason }),
+    ...(endpointCount > 1 && { endpointCount }),
     ...(reply && describeEndpoint(reply.packet, from)),
   })
   if (current.request.keepAlive === true && response !== undefined)

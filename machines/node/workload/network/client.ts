@@ -28,16 +28,24 @@ import {
   listSearchNames,
   type NetworkClientContext,
   readAccessReview,
+  reportStall,
   sendDnsQuery,
   sendRequestPacket,
   startRequest,
+  startStallTimer,
   storeDnsAnswer,
   storeSoftError,
   tryNextSearchName,
 } from './client-context.ts'
 import type { NetworkClientProtocol, RequestStarted } from './types.ts'
 
-type Events = ProtocolEvent<NetworkClientProtocol> | PeerLostEvent | ApiResponse | CallLostEvent | MessageLostEvent
+type Events =
+  | ProtocolEvent<NetworkClientProtocol>
+  | PeerLostEvent
+  | ApiResponse
+  | CallLostEvent
+  | MessageLostEvent
+  | { readonly type: 'stall.due' }
 const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
   NetworkClientContext,
   Events,
@@ -65,6 +73,7 @@ export const networkClientMachine = setup({
   },
   guards: {
     'request is an access review': when(({ current }) => current.request.review !== undefined),
+    'request is a call of a dependency': when(({ current }) => current.request.isDependencyCall === true),
     'host is unresolved': when(({ ip, records }) => ip === '' && records.length === 0),
     'request is a lookup': when(({ current }) => current.request.payload === undefined),
     'DNS attempts remain': when(hasDnsAttempts),
@@ -134,6 +143,8 @@ export const networkClientMachine = setup({
       const reason = `${reply?.packet.hops.at(-1)?.detail} exited before it responded`
       return { reply: reply && { ...reply, outcome: { kind: 'reset', hop: 'container', reason } } }
     }),
+    'start stall timer': effect(startStallTimer),
+    'report stall': effect(reportStall),
     'report result': updateWithEffects(finishRequest),
     'close connection': updateWithEffects(({ connection, reply }) => [
       { connection: 0, peer: '' },
@@ -151,6 +162,8 @@ export const networkClientMachine = setup({
   states: {
     scheduled: {
       description: 'A retry, as with `curl --retry`, starts after a delay.',
+      // The timer counts as activity, so a probe with dependencies would keep idle time from being skipped.
+      always: { guard: 'request is a call of a dependency', target: 'requesting' },
       after: { 'start delay': 'requesting' },
     },
     requesting: {
@@ -159,9 +172,10 @@ export const networkClientMachine = setup({
       after: { 'request timeout': 'idle' },
       on: {
         'request.abort': 'idle',
+        'stall.due': { actions: 'report stall' },
         'packet.reply': [
           { guard: 'reply is final', target: 'idle', actions: 'store reply' },
-          { guard: 'reply is for this request', actions: 'store reply' },
+          { guard: 'reply is for this request', actions: ['store reply', 'start stall timer'] },
         ],
       },
       states: {
@@ -218,15 +232,19 @@ export const networkClientMachine = setup({
               {
                 guard: 'server accepted the connection',
                 target: 'awaitingResponse',
-                actions: ['store reply', 'monitor server'],
+                actions: ['store reply', 'monitor server', 'start stall timer'],
               },
               { guard: 'connection for kubectl is open', target: 'runningKubectl', actions: 'store reply' },
-              { guard: 'packet was dropped', target: '.backingOff', actions: ['store reply', 'back off after drop'] },
+              {
+                guard: 'packet was dropped',
+                target: '.backingOff',
+                actions: ['store reply', 'back off after drop', 'start stall timer'],
+              },
               { guard: 'reused connection was closed', target: '.sent', actions: ['store reply', 'close connection'] },
               {
                 guard: 'own node rejected the first SYN',
                 target: '.backingOff',
-                actions: ['store soft error', 'back off after drop'],
+                actions: ['store soft error', 'back off after drop', 'start stall timer'],
                 description: 'Linux reports the refusal of a Service without endpoints only for the second SYN.',
               },
             ],

@@ -37,6 +37,8 @@ export interface NetworkRequest {
   /** The pause before the request starts. */
   readonly delayMs?: number
   readonly keepAlive?: boolean
+  /** A call from a `dependsOn` starts without a timer, and its owner gets `request.stalled`. */
+  readonly isDependencyCall?: true
   /** A SelfSubjectAccessReview to send instead. It goes directly to the API server, which is not on the data path. */
   readonly review?: ApiRequest
   /** A command to run once the connection is open. */
@@ -141,8 +143,15 @@ export interface RequestFinished {
   readonly isStateful?: true
   /** See `delayReason` in `PacketOutcome`. */
   readonly delayReason?: string
+  /** See `endpointCount` in `PacketOutcome`. It also counts the endpoints of this request. */
+  readonly endpointCount?: number
   /** Where a program's new connection ends, after NAT. */
   readonly endpoint?: { readonly server: Address; readonly ip: string; readonly port: number }
+}
+
+/** A call from a `dependsOn` makes no progress. */
+export interface RequestStalled extends PendingConnection {
+  readonly type: 'request.stalled'
 }
 
 /** A pod from which traffic is sent. */

@@ -1,7 +1,9 @@
 /** The `orrery.dev/behaviour` annotation. `docs/reference/container-behaviour.md` describes its keys. */
 import * as v from 'valibot'
+import { hasCredentials } from '#base/credentials'
 import {
   ASSUMED_RUN_MS,
+  type ContainerDependency,
   type ContainerHealth,
   type ContainerServedPort,
   type ImageBehaviour,
@@ -23,6 +25,7 @@ const isListOf = (item: RegExp) => (value: string) => value.split(/\s+/).every((
 const DURATION: ValueFormat = ['5s', isDuration]
 const EXIT_CODE: ValueFormat = ['1', (value) => /^\d{1,3}$/.test(value)]
 const BOOLEAN: ValueFormat = ['true', (value) => value === 'true' || value === 'false']
+const DEPENDENCIES_EXAMPLE = 'http://api/orders db:5432 paths=/orders*|/ready atStart=true timeout=2s'
 const isQuantity = (value: string): boolean => parseQuantity(value) !== undefined
 
 const FORMATS: ReadonlyMap<string, ValueFormat> = new Map(
@@ -49,6 +52,7 @@ const FORMATS: ReadonlyMap<string, ValueFormat> = new Map(
     user: ['1000', (value) => /^[\w.-]+$/.test(value)],
     creates: ['secret/NAME or configmap/NAME/KEY', isListOf(CREATED_OBJECT)],
     labels: ['role=leader', isListOf(/^[\w./-]+=[\w.-]*$/)],
+    dependsOn: [DEPENDENCIES_EXAMPLE, (value) => parseDependencies(value) !== undefined],
     log: ['listening', () => true],
   }),
 )
@@ -66,7 +70,8 @@ const splitEntries = (annotation: string): (readonly [key: string, value: string
 function findEntryError([key, value]: readonly [string, string]): string | undefined {
   const [example, isValid] = FORMATS.get(key) ?? []
   if (isValid === undefined) return `unknown key "${key}"`
-  if (!isValid(value)) return `${key}: "${value}" is not valid; use for example ${example}`
+  const shown = key === 'dependsOn' && hasCredentials(value) ? 'the value' : `"${value}"`
+  if (!isValid(value)) return `${key}: ${shown} is not valid; use for example ${example}`
   const { issues } = v.safeParse(imageBehaviourSchema, { image: '*', ...toProfile(new Map([[key, value]])) })
   return issues && `${key}: ${issues[0].message}`
 }
@@ -76,10 +81,15 @@ export const listBehaviourAnnotationErrors = (annotation: string): readonly stri
   splitEntries(annotation).flatMap((entry) => findEntryError(entry) ?? [])
 
 /** Parses an `orrery.dev/behaviour` annotation, ignoring invalid entries. */
-export const parseBehaviourAnnotation = (annotation: string): Partial<ImageBehaviour> =>
-  annotation === ''
-    ? {}
-    : toProfile(new Map(splitEntries(annotation).filter((entry) => findEntryError(entry) === undefined)))
+export function parseBehaviourAnnotation(annotation: string): Partial<ImageBehaviour> {
+  if (annotation === '') return {}
+  const entries = splitEntries(annotation).filter((entry) => findEntryError(entry) === undefined)
+  const profile = toProfile(new Map(entries))
+  if (profile.dependsOn === undefined) return profile
+  // Each dependency may have a line of its own.
+  const lists = entries.filter(([key]) => key === 'dependsOn')
+  return { ...profile, dependsOn: lists.flatMap(([, value]) => parseDependencies(value) ?? []) }
+}
 
 function toProfile(values: ReadonlyMap<string, string>): Partial<ImageBehaviour> {
   const ms = (key: string): number | undefined =>
@@ -95,6 +105,7 @@ function toProfile(values: ReadonlyMap<string, string>): Partial<ImageBehaviour>
     ...optionalField('user', values.get('user')),
     ...optionalField('creates', parseCreatedObjects(values.get('creates'))),
     ...optionalField('labels', parseLabels(values.get('labels'))),
+    ...optionalField('dependsOn', parseDependencies(values.get('dependsOn'))),
     ...toExitBehaviour(values.get('exitAfter'), values.get('exitCode'), ms('oomAfter')),
     ...toSigtermBehaviour(ms('termAfter'), values.get('termCode'), values.get('ignoresTerm')),
     ...optionalField('closesOnTerm', values.has('closesOnTerm') ? values.get('closesOnTerm') === 'true' : undefined),
@@ -154,6 +165,32 @@ function parseServedPort(text: string): ContainerServedPort {
   return path === undefined
     ? { port: Number(port), status: Number(status) }
     : { port: Number(port), paths: { [path]: Number(status) } }
+}
+
+/** Parses URLs, each followed by its options, as in `DEPENDENCIES_EXAMPLE`. Returns undefined for an invalid option. */
+function parseDependencies(text: string | undefined): ContainerDependency[] | undefined {
+  if (text === undefined) return undefined
+  if (text === '[]') return []
+  const dependencies: ContainerDependency[] = []
+  for (const word of text.split(/\s+/)) {
+    const [, name, value = ''] = /^(\w+)=(.*)/.exec(word) ?? []
+    if (name === undefined) {
+      dependencies.push({ url: word })
+      continue
+    }
+    const dependency = dependencies.pop()
+    const option = parseDependencyOption(name, value)
+    if (dependency === undefined || option === undefined) return undefined
+    dependencies.push({ ...dependency, ...option })
+  }
+  return dependencies
+}
+
+function parseDependencyOption(name: string, value: string): Omit<ContainerDependency, 'url'> | undefined {
+  if (name === 'paths') return { paths: value === '' ? [] : value.split('|') }
+  if (name === 'atStart' && (value === 'true' || value === 'false')) return { atStart: value === 'true' }
+  if (name === 'timeout' && isDuration(value)) return { timeoutMs: toMilliseconds(value) }
+  return undefined
 }
 
 const parseLabels = (text: string | undefined): ImageBehaviour['labels'] =>

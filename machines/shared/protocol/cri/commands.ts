@@ -73,6 +73,8 @@ export interface ProbeResponse {
   readonly steadyForMs?: number
   /** How often the document root of a web server has changed. The next change ends `steadyForMs`. */
   readonly rootRevision?: number | undefined
+  /** See `endpointCount` in `PacketOutcome`. */
+  readonly endpointCount?: number | undefined
   /** The connection error, such as `connection refused`, `connection reset by peer` or `EOF`. */
   readonly error?: string
 }

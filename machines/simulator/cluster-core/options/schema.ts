@@ -49,6 +49,14 @@ import {
 } from './node-options.ts'
 import { featureGatesSchema, kubernetesVersionSchema } from './version-options.ts'
 
+const profileSchema = v.pipe(
+  imageBehaviourSchema,
+  v.check(
+    ({ program, dependsOn }) => program === undefined || dependsOn === undefined,
+    'has both a program and dependsOn. A program makes its own calls, so remove dependsOn',
+  ),
+)
+
 const LAST_RFC_3339_TIME_MS = 253_402_300_799_000
 
 const capacityWithDefaults = (defaults: Readonly<Record<string, string>>) =>
@@ -224,7 +232,7 @@ export const clusterOptionsSchema = closedObject({
   /** The container runtime of every node. Its process is named after it, as in `cri-o/node-1`. Default `'containerd'`. */
   runtime: v.optional(oneOf(CONTAINER_RUNTIME_NAMES), 'containerd'),
   /** Describes how containers behave, by image. Other images use a built-in profile or behave as their pod spec implies. */
-  images: v.optional(listOf<ImageBehaviour, ImageBehaviour>(imageBehaviourSchema), []),
+  images: v.optional(listOf<ImageBehaviour, ImageBehaviour>(profileSchema), []),
 
   /** The pod network. Only Calico enforces NetworkPolicies. Default `'flannel'`. */
   cni: v.optional(oneOf(['flannel', 'calico']), 'flannel'),

@@ -607,4 +607,51 @@ test("a container keeps the latest step of a program's actor, with the configura
   expect(findActorStep(context.programActors, 'order')?.change).toMatchObject({ value: 'b', config: { id: 'order' } })
 })
 
+describe('a container with a dependency', () => {
+  const fromCall = { from: 'network-client/node-1/c1/call-1' }
+  const failure = { hop: 'service', error: 'timeout', reason: 'no endpoints' }
+  const finished = (fields = {}) => ({ type: 'request.finished', result: { ip: '', hops: [], records: [], ...fields } })
+  const pause = (value?: true) => ({ type: 'container.fault', name: 'isPaused', value, faultId: 1, description: '' })
+  const startServer = () => startContainer({}, [{ image: 'app', dependsOn: [{ url: 'db:5432', paths: ['/'] }] }])
+  const atStart = { image: '*', dependsOn: [{ url: 'db:5432', atStart: true }] }
+
+  test('tells the client what its call waits for', () => {
+    const stalled = startServer().on(createTestPacket('')).on({ type: 'request.stalled', failure }, fromCall)
+    expect(getPacketOutcome(stalled)).toMatchObject({ kind: 'pending', dependency: { reason: 'no endpoints' } })
+  })
+  test('answers after a pause during its call', () => {
+    const paused = startServer().on(createTestPacket('')).on(pause(true)).on(finished(), fromCall)
+    expect(getPacketOutcome(paused)).toBeUndefined()
+    expect(getPacketOutcome(paused.on(pause()))).toMatchObject({ status: 200 })
+  })
+  test.each([
+    [probe, { statusCode: 503 }, { error: 'EOF' }],
+    [{ type: 'http.request', port: 80, path: '/' }, { status: 503 }, { status: 0 }],
+  ])('fails $type after a failed call, and at its own exit', (request, failed, closed) => {
+    const waiting = startServer().on(request, fromKubelet)
+    expect(waiting.on(finished({ failure }), fromCall).effectsOfType('respond')[0]?.event).toMatchObject(failed)
+    expect(waiting.on(stop(0)).effectsOfType('respond')[0]?.event).toMatchObject(closed)
+  })
+  test('listens only after its call at the start', () => {
+    const calling = startContainer({}, [atStart])
+    expect(getPacketOutcome(calling.on(createTestPacket('')))).toMatchObject({ kind: 'refused' })
+    expect(calling.on(finished(), fromCall).state).toBe('running.serving')
+  })
+  test('completes only after that call', () => {
+    const waiting = startContainer({}, [atStart]).on({ type: 'program.exited' })
+    expect(waiting.state).toBe('running.callingDependencies')
+    expect(waiting.on(finished(), fromCall).context.exit?.exitCode).toBe(0)
+    expect(waiting.on(finished({ failure }), fromCall).context.exit?.exitCode).toBe(1)
+  })
+  test('makes that call when its script starts the program, or at once if the script is the server', () => {
+    const command = ['sh', '-c', 'sleep 1; ./server']
+    const sleeping = startContainer({ command }, [atStart])
+    expect(sleeping.state).toBe('running.runningScript')
+    expect(sleeping.on({ type: 'script.due' }, { at: at + 1_000 }).state).toBe('running.callingDependencies')
+    expect(startContainer({ command }, [atStart], 'docker.io/library/busybox:1').state).toBe(
+      'running.callingDependencies',
+    )
+  })
+})
+
 expectFullCoverage(containerMachine)

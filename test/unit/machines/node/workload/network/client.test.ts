@@ -148,4 +148,13 @@ test('an access review ends with the decision of the API server, or with none', 
   ]
   expect(events.map((event) => getResult(actor.on(event)).status)).toEqual([200, 403, undefined, undefined])
 })
+test('a call of a dependency starts at once, and tells its owner what it waits for', () => {
+  const started = startMachine(networkClientMachine, request({ host: '10.96.0.9', isDependencyCall: true }))
+  expect(started.on({ type: 'stall.due' }).effectsOfType('send')).toEqual([])
+  const dropped = reply(started, { kind: 'dropped', hop: 'network-policy', reason: 'denied' })
+  expect(findSentEvent(dropped.on({ type: 'stall.due' }), 'request.stalled')).toMatchObject({
+    failure: { error: 'timeout', reason: 'denied' },
+  })
+})
+
 expectFullCoverage(networkClientMachine)

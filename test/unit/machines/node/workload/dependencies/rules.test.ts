@@ -1,0 +1,100 @@
+import { expect, test } from 'vitest'
+import { listBehaviourAnnotationErrors, parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
+import {
+  addToSummary,
+  findCallFailure,
+  isCalledFor,
+  resolveDependency,
+  toDependencyCause,
+} from '#node/workload/dependencies/rules'
+import type { RequestFinished, RequestResult } from '#node/workload/network/types'
+
+test('a dependency gets its variables and defaults', () => {
+  expect(resolveDependency('$(HOST):$(PORT)', { HOST: 'db', PORT: '5432' }, true)).toEqual({
+    destination: 'db:5432',
+    target: { host: 'db', port: 5432 },
+    atStart: true,
+    timeoutMs: 5_000,
+  })
+  const options = { paths: ['/'], atStart: false, timeoutMs: 1 }
+  expect(resolveDependency({ url: 'db:1', ...options }, {}, true)).toMatchObject(options)
+})
+
+test.each([
+  [{ HOST: 'db' }, '$(PORT)', 'the container has no variable PORT'],
+  [{ HOST: '', PORT: '1' }, '$(HOST), $(PORT)', 'the address is neither a URL nor host:port'],
+])('with %j, the call is named %s', (variables, destination, problem) => {
+  expect(resolveDependency('me:secret@$(HOST):$(PORT)', variables, false)).toMatchObject({
+    destination,
+    target: { problem },
+  })
+})
+
+test.each([
+  [undefined, { target: '/' }, false, true],
+  [undefined, { target: '/', isProbe: true }, false, false],
+  [undefined, undefined, false, false],
+  [undefined, undefined, true, true],
+  [['*'], undefined, true, false],
+  [['/a', '/is/ready'], { target: 'is/ready?full=1', isProbe: true }, false, true],
+  [['/ready'], { target: '/ready' }, false, true],
+  [['/ready'], { target: '/readyz' }, true, false],
+])('paths %j, request %j, from a dependent %s: called is %s', (paths, request, isFromDependent, expected) => {
+  expect(isCalledFor({ paths }, request, isFromDependent)).toBe(expected)
+})
+
+const DENIED = { hop: 'network-policy', error: 'timeout', reason: 'denied', policies: ['a/deny'] } as const
+
+test.each([
+  [499, undefined],
+  [500, DENIED],
+  [undefined, DENIED],
+])('the status %s gives the failure %j', (status, expected) => {
+  expect(findCallFailure({ status, failure: DENIED } as unknown as RequestResult)).toBe(expected)
+})
+
+test('a cause keeps the end of the last call', () => {
+  const api = { workload: 'Deployment/a/api', pod: 'a/api-1', destination: 'db:5432' }
+  const web = { workload: 'Deployment/a/web', pod: 'a/web-1', destination: 'api:80' }
+  const inner = toDependencyCause(api, { ...DENIED, object: 'Pod/a/db-0', faultId: 3 })
+  expect(toDependencyCause(web, { ...inner, error: 'status' })).toEqual({
+    hop: 'container',
+    reason: 'web → api → db:5432: denied',
+    object: 'Pod/a/db-0',
+    faultId: 3,
+    dependency: { calls: [web, api], hop: 'network-policy', reason: 'denied', policies: ['a/deny'] },
+  })
+  expect(Object.keys(toDependencyCause(api, DENIED))).toEqual(['hop', 'reason', 'dependency'])
+})
+
+test('a summary keeps what any of its calls has reported', () => {
+  const finish = (records: number, fields = {}) =>
+    ({ result: { records: Array.from({ length: records }) }, ...fields }) as unknown as RequestFinished
+  const reported = { isStateful: true, delayReason: 'CPU', endpointCount: 3 }
+  expect(addToSummary(addToSummary({}, finish(1, reported)), finish(2))).toEqual(reported)
+  expect(addToSummary({}, finish(2))).toEqual({ endpointCount: 2 })
+})
+
+test.each([
+  ['dependsOn: []', []],
+  [
+    'dependsOn: http://api?a=b $(DB) paths=/a*|/b atStart=true timeout=2s',
+    [{ url: 'http://api?a=b' }, { url: '$(DB)', paths: ['/a*', '/b'], atStart: true, timeoutMs: 2_000 }],
+  ],
+  [
+    'dependsOn: a:1 atStart=false\ncpu: 1\ndependsOn: b:2 paths=',
+    [
+      { url: 'a:1', atStart: false },
+      { url: 'b:2', paths: [] },
+    ],
+  ],
+])('the annotation %j declares dependencies', (annotation, expected) => {
+  expect(parseBehaviourAnnotation(annotation).dependsOn).toEqual(expected)
+})
+
+test.each(['api', 'paths=/ a:1', 'a:1 atStart=yes', 'a:1 timeout=soon', 'me:hunter2@a:1 retries=1'])(
+  'the annotation dependsOn: %s is invalid',
+  (value) => {
+    expect(listBehaviourAnnotationErrors(`dependsOn: ${value}`)).toEqual([expect.not.stringContaining('hunter2')])
+  },
+)
