@@ -14,6 +14,9 @@ spec:
   template:
     metadata:
       labels: { app: api }
+      annotations:
+        # Images do not run in the simulator, so this says what the program calls for each request.
+        orrery.dev/behaviour.api: "dependsOn: $(CART_ADDRESS)"
     spec:
       serviceAccountName: shop
       terminationGracePeriodSeconds: 20

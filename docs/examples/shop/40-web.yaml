@@ -11,6 +11,9 @@ spec:
   template:
     metadata:
       labels: { app: web }
+      annotations:
+        # This tells the simulator about the proxy_pass in web-config.
+        orrery.dev/behaviour: "dependsOn: http://api.shop.svc.cluster.local/ paths=/api/*"
     spec:
       serviceAccountName: shop
       containers:

@@ -3,6 +3,7 @@
  * fields of custom resources, and the workloads behind Services. See docs/reference/manifest-check.md#references.
  */
 
+import { groupBy } from '#base/collections/group-by'
 import { isRecord } from '#base/collections/records'
 import type { RequestOptions } from '#cluster/traffic'
 import { listConfiguration } from '#cluster-core/queries/configuration'
@@ -16,7 +17,9 @@ import {
 } from '#cluster-core/queries/dependencies'
 import { getId, getNamespace, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import { listDeclaredWorkloads } from '#cluster-core/queries/settings'
+import type { Workload } from '#cluster-core/queries/workloads'
 import { getNotRenderedReason } from '#manifests/applications'
+import { getPlaceholderReason, listPodReferences } from '#manifests/placeholders'
 import type { ApiObject, Service } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
 import { getClientOptions, tryRequest } from '../observation/connectivity.ts'
@@ -24,6 +27,7 @@ import { type BadReference, describeFailure, listFacts } from '../observation/fa
 import type { Observation } from '../observation/observation.ts'
 import { findDenyingPolicy, findStored } from '../queries/objects.ts'
 import { listCustomObjects, listCustomResources } from '../queries/operators.ts'
+import { listDeclaredDependencies } from '../queries/programs.ts'
 import { listSelectedWorkloads } from '../queries/selectors.ts'
 import { pairContainers } from './setting-changes.ts'
 
@@ -134,10 +138,7 @@ function compareAddresses(input: DeployedApplication, after: ApiObject, before?:
     const isLost = provider !== undefined && service === undefined
     const hasMoved = before?.metadata.namespace !== after.metadata.namespace
     const isUnpruned = isLost && !hasMoved && isKept(input, provider)
-    // The clients of a headless Service connect to the ports of its pods, and not to its own.
-    const port = service?.spec.clusterIP === 'None' ? undefined : Number(address.split(':')[1])
-    // The server behind a Service without a selector, such as an ExternalName, is not simulated.
-    if (isUnpruned || (service && (!service.spec.selector || hasKnownFailure(input, service, port)))) return []
+    if (isUnpruned || (service && !isServed(input, service, Number(address.split(':')[1])))) return []
     const failures = connect(input, after, address)
     const failed = failures?.[0]
     // A host alias or a search domain may take over a short name. One with a dot might pass for an external host.
@@ -173,6 +174,42 @@ function compareAddresses(input: DeployedApplication, after: ApiObject, before?:
     }
   })
 }
+
+/** Lists the entries of a running workload's `dependsOn` that cannot be called. */
+function listBadDeclaredCalls(input: DeployedApplication, client: Workload): BadReference[] {
+  const { cluster } = input
+  const { id: workload, object } = client
+  return listDeclaredDependencies(cluster, client).flatMap(({ destination, target }): BadReference | [] => {
+    const message = `${workload} cannot reach ${destination}, which its dependsOn names`
+    const row = { cause: 'dependency', object: workload, workload, detail: destination, message }
+    if ('problem' in target) {
+      const assumption = usesPlaceholder(input, object) ? 'The address does not come from a placeholder.' : undefined
+      const fix = 'Correct the variable, or the entry of dependsOn.'
+      return { ...row, evidence: [`The call fails because ${target.problem}`], assumption, fix }
+    }
+    const service = findServiceByHost(target.host, object.metadata.namespace, cluster.get('services'))
+    if (service && !isServed(input, service, target.port)) return []
+    const [failed] = connect(input, object, destination) ?? []
+    if (failed === undefined) return []
+    const policy = findDenyingPolicy(cluster, failed.failure)
+    const evidence = [describeFailure(failed)]
+    if (policy) return { ...row, object: getId(policy), evidence, fix: 'Allow this connection in a NetworkPolicy.' }
+    return { ...row, evidence, assumption: service ? undefined : 'No Service outside the input provides the address.' }
+  })
+}
+
+/** Whether simulated pods stand behind the Service, and no other finding says that it fails for every client. */
+function isServed(input: DeployedApplication, service: Service, port: number): boolean {
+  // The server behind a Service without a selector, such as an ExternalName, is not simulated.
+  if (!service.spec.selector) return false
+  // The clients of a headless Service connect to the ports of its pods, and not to its own.
+  return !hasKnownFailure(input, service, service.spec.clusterIP === 'None' ? undefined : port)
+}
+
+const usesPlaceholder = ({ cluster }: DeployedApplication, object: ApiObject): boolean =>
+  listPodReferences(getTemplatePod(object))
+    .filter(({ kind }) => kind === 'Secret' || kind === 'ConfigMap')
+    .some(({ kind, name }) => getPlaceholderReason(cluster.reader.find(kind, name, object.metadata.namespace)))
 
 function findLostHosts(base: DeployedApplication, input: DeployedApplication, after: ApiObject, before: ApiObject) {
   const old = listConfiguration(base.cluster, { object: before })
@@ -279,10 +316,16 @@ export function listBadReferences(input: DeployedApplication): BadReference[] {
   const cronJobs = listDeclaredWorkloads(input).filter(({ kind }) => kind === 'CronJob')
   const clients = [...running.map(({ object }) => object), ...cronJobs]
   const unpaired = clients.filter((each) => ![...pairs.keys()].map(getId).includes(getId(each)))
-  const addresses = [
+  const named = [
     ...[...pairs].flatMap(([after, before]) => compareAddresses(input, after, before)),
     ...unpaired.flatMap((object) => compareAddresses(input, object)),
   ]
+  const declared = running.flatMap((workload) => listBadDeclaredCalls(input, workload))
+  // Of two rows for one address, the certain one is kept, or else the one that names the setting.
+  const addresses = groupBy(
+    [...named, ...declared],
+    ({ cause, workload, detail }) => `${cause} ${workload} ${detail}`,
+  ).map((rows) => rows.find(({ assumption }) => assumption === undefined) ?? rows[0])
   if (change?.base === undefined) return addresses
   const { base } = change
   // The rule `backend` resolves the references of an HTTPRoute in full.

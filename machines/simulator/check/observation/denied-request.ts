@@ -1,14 +1,16 @@
-/** Finds out whether a NetworkPolicy keeps a workload from starting. */
+/** Finds out whether a NetworkPolicy or a declared dependency keeps a workload from starting. */
 
 import type { Cluster } from '#cluster/cluster'
 import { toDeleteCommand } from '#cluster/kubectl-line'
 import { awaitReadiness } from '#cluster/readiness'
 import { createLiveReader } from '#cluster-core/diagnosis/live-reader'
-import { getContainerStatuses, type Workload } from '#cluster-core/queries/workloads'
+import { readContext } from '#cluster-core/queries/actor-context'
+import type { Workload } from '#cluster-core/queries/workloads'
+import type { ContainerContext } from '#node/workload/container-context'
 import type { FailedConnection } from '#node/workload/network/types'
 import { objectKey, type Pod } from '#protocol/objects'
-import { containerActor } from '#protocol/workload'
 import { countRestarts } from '../queries/objects.ts'
+import { hasExitedOnCall, listContainerAddresses } from '../queries/programs.ts'
 
 /** The kubelet's longest back-off, and a margin. */
 const RESTART_TIMEOUT_MS = 360_000
@@ -16,9 +18,7 @@ const POLL_INTERVAL_MS = 500
 
 function findDenial(cluster: Cluster, pod: Pod): FailedConnection | undefined {
   const reader = createLiveReader(cluster)
-  return getContainerStatuses(pod)
-    .flatMap(({ containerID }) => containerID?.replace(/^.*:\/\//, '') ?? [])
-    .map((id) => containerActor.at(pod.spec.nodeName ?? '', id))
+  return listContainerAddresses(pod)
     .flatMap((container) => [reader.findPendingConnection(container), reader.findFailedConnection(container)])
     .find((connection) => connection?.failure.policies !== undefined)
 }
@@ -43,4 +43,25 @@ export function findDeniedRequest(original: Cluster, { id }: Workload, pod: Pod)
     cluster.kubectl.runner.attempt(toDeleteCommand('networkpolicies', policy, '--wait=false'))
   const { workloads } = awaitReadiness(cluster, { within: 2 * RESTART_TIMEOUT_MS, selects: (each) => each.id === id })
   return workloads.some(({ object, ready }) => object === id && ready) ? denial : undefined
+}
+
+function getFailedCall(container: ContainerContext | undefined): FailedConnection | undefined {
+  const { dependencies, failedConnection } = container ?? {}
+  const isDeclared = dependencies?.declared.some(({ destination }) => destination === failedConnection?.destination)
+  return isDeclared ? failedConnection : undefined
+}
+
+/** Finds a call of `dependsOn` that fails a probe or the start of one of the pod's containers. */
+export function findFailedCall(original: Cluster, pod: Pod): FailedConnection | undefined {
+  let [call] = listContainerAddresses(pod).flatMap((each) => getFailedCall(readContext(original.system, each)) ?? [])
+  if (call !== undefined || !hasExitedOnCall(original, pod)) return call
+  // The next attempt may be over before the status of the pod names its container.
+  const cluster = original.fork()
+  cluster.system.observers.trace.subscribe(({ machine }, { after }) => {
+    const container = machine === 'container' ? (after?.context as ContainerContext | undefined) : undefined
+    if (container?.exit !== undefined && container.podUid === pod.metadata.uid) call ??= getFailedCall(container)
+  })
+  const endMs = cluster.now + RESTART_TIMEOUT_MS
+  cluster.clock.advance(() => call !== undefined || cluster.now >= endMs, { every: POLL_INTERVAL_MS })
+  return call
 }

@@ -10,6 +10,7 @@ import {
   type Disturbance,
   type FailedRequests,
   formatChanges,
+  isDependencyDown,
   isDown,
   measureDowntimeMs,
   type RequestSummary,
@@ -227,7 +228,10 @@ function listFailedRequests({ requests, description, before }: Observation): Har
   const { maxFailedRequests = 0 } = before.settings
   return requests.flatMap(({ request, sent, failed, outages }) => {
     if (isInformational(request) || failed <= maxFailedRequests) return []
-    const judged = outages.filter(({ workload }) => !request.backendsWithoutPort.includes(workload?.id ?? ''))
+    // The Service of a dependency gets requests of its own, which blame the workload that has failed.
+    const judged = outages
+      .filter((outage) => !isDependencyDown(outage))
+      .filter(({ workload }) => !request.backendsWithoutPort.includes(workload?.id ?? ''))
     return groupBy(judged, ({ workload, change }) => `${workload?.id} ${change?.isStart}`).map((group): Harm => {
       const [first] = group
       const count = group.reduce((sum, each) => sum + each.failed, 0)

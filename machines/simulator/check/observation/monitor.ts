@@ -1,4 +1,5 @@
 /** Sends requests during an experiment, and records what happens to each workload's pods. */
+
 import type { Cluster } from '#cluster/cluster'
 import { asMeasurement, startTraffic, type Traffic, type TrafficOptions } from '#cluster/traffic'
 import { getId, getPodSpec, selectsPod } from '#cluster-core/queries/pod-templates'
@@ -6,6 +7,7 @@ import { getObjectCondition } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { PROXY_MIN_SYNC_PERIOD_MS } from '#node/kube-proxy/runner'
 import type { TrafficOutage } from '#node/workload/network/outages'
+import type { RequestFailure } from '#node/workload/network/types'
 import { isTerminating, type Pod } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { countRestarts, getControllerId, getEndpoint, isServing } from '../queries/objects.ts'
@@ -192,7 +194,9 @@ export class Monitor {
     const cluster = this.cluster.fork()
     for (let i = 0; i < RECOVERY_CHECK_REQUESTS; i++) {
       const { failure } = cluster.request(request.url, asMeasurement(request.options))
-      if (failure !== undefined && failure.hop !== 'client') return true
+      if (failure === undefined || failure.hop === 'client') continue
+      // The downtime of a dependency is reported for its own workload.
+      if (!isDependencyDown(failure) || !this.histories.some(isDown)) return true
     }
     return false
   }
@@ -358,6 +362,10 @@ export class Monitor {
 /** The total time for which a workload had no serving pod. */
 export const measureDowntimeMs = ({ ready }: WorkloadHistory, nowMs: number): number =>
   ready.reduce((sum, [atMs, count], i) => (count > 0 ? sum : sum + (ready[i + 1]?.[0] ?? nowMs) - atMs), 0)
+
+/** Whether a request has failed in a call of its server's `dependsOn`, which no NetworkPolicy has denied. */
+export const isDependencyDown = ({ dependency }: RequestFailure): boolean =>
+  dependency !== undefined && dependency.policies === undefined
 
 export const isDown = ({ ready }: WorkloadHistory): boolean => ready.at(-1)?.[1] === 0
 

@@ -14,7 +14,7 @@ import type { FailedConnection } from '#node/workload/network/types'
 import { type Event, isTerminating, type Pod } from '#protocol/objects'
 import { type ClusterView, countRestarts } from '../queries/objects.ts'
 import { EXCLUSIVE_ACCESS_MODES } from '../queries/volumes.ts'
-import { findDeniedRequest } from './denied-request.ts'
+import { findDeniedRequest, findFailedCall } from './denied-request.ts'
 
 /** The reasons why a pod cannot be placed, most specific first, each with the scheduler plugins that report it. */
 const PLUGINS_BY_SHORTAGE = {
@@ -43,6 +43,8 @@ export interface Symptoms {
   readonly lastLog: { readonly container: string; readonly line: string } | undefined
   /** A request that NetworkPolicies deny, if the workload becomes ready without them. */
   readonly deniedRequest?: FailedConnection | undefined
+  /** A call of `dependsOn` that fails a probe or the start of a container. */
+  readonly failedCall?: FailedConnection | undefined
   readonly evidence: readonly string[]
 }
 
@@ -225,6 +227,7 @@ export function observeSymptoms(
     shortage: findShortage(cluster, workload),
     lastLog: readLastLog(cluster, workload),
     deniedRequest: pod && findDeniedRequest(cluster, workload, pod),
+    failedCall: pod && findFailedCall(cluster, pod),
     evidence: listEvidence(cluster, workload, afterRevision),
   }
 }

@@ -1,13 +1,20 @@
 /** What is known about the programs in a workload's containers, and which results rest on an assumption about them. */
+
 import { getBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { parseImageName } from '#api/meta/image-name'
+import type { Cluster } from '#cluster/cluster'
+import { readContext } from '#cluster-core/queries/actor-context'
 import { listConfiguration, listPortMentions } from '#cluster-core/queries/configuration'
-import { getArguments, getTemplatePod } from '#cluster-core/queries/pod-templates'
-import type { Workload } from '#cluster-core/queries/workloads'
+import { getArguments, getTemplatePod, listContainers } from '#cluster-core/queries/pod-templates'
+import { getContainerStatuses, type Workload } from '#cluster-core/queries/workloads'
 import { describePortAssumption } from '#node/workload/assumptions'
 import { resolveUserProfile } from '#node/workload/behaviour'
+import { FAILED_START_CODE } from '#node/workload/dependencies/calls'
+import { isCalledFor } from '#node/workload/dependencies/rules'
+import type { ResolvedDependency } from '#node/workload/dependencies/types'
 import { findBuiltInImageBehaviour, startsBuiltInServer } from '#node/workload/images'
 import type { ApiObject, core, Pod } from '#protocol/objects'
+import { containerActor } from '#protocol/workload'
 import type { ClusterView } from './objects.ts'
 
 /** The kinds of assumption that are recorded when a container's program is not simulated. */
@@ -69,3 +76,37 @@ export const findProgramAssumption = (cluster: ClusterView, workload: Workload):
   findPortAssumption(cluster, workload) ??
   cluster.assumptions.find(({ object, feature }) => object === workload.id && SCRIPT_ASSUMPTIONS.includes(feature))
     ?.assumed
+
+/** Lists the `dependsOn` of the workload's running containers, as they have resolved it, with each destination once. */
+export function listDeclaredDependencies(
+  { system }: Pick<Cluster, 'system'>,
+  { pods }: Workload,
+): ResolvedDependency[] {
+  const declared = pods
+    .flatMap(listContainerAddresses)
+    .flatMap((each) => readContext(system, each)?.dependencies?.declared ?? [])
+  return [...new Map(declared.map((each) => [each.destination, each])).values()]
+}
+
+export const listContainerAddresses = (pod: Pod) =>
+  getContainerStatuses(pod)
+    .flatMap(({ containerID }) => containerID?.replace(/^.*:\/\//, '') ?? [])
+    .map((id) => containerActor.at(pod.spec.nodeName ?? '', id))
+
+/** Whether the container's readiness probe may call another service: as a command, in a program, or by `dependsOn`. */
+export function mayProbeCallOut(cluster: ClusterView, pod: Pod, container: core.Container): boolean {
+  const { exec, httpGet } = container.readinessProbe ?? {}
+  const { program, dependsOn = [] } = getUserProfile(cluster, pod, container)
+  if (exec !== undefined || program !== undefined) return true
+  const request = httpGet && { target: httpGet.path ?? '/', isProbe: true }
+  return dependsOn.some((each) => typeof each !== 'string' && isCalledFor({ paths: each.paths }, request, false))
+}
+
+/** Whether a container of the pod has restarted after the exit that a failed call of `dependsOn` causes at its start. */
+export const hasExitedOnCall = (cluster: ClusterView, pod: Pod): boolean =>
+  listContainers(pod.spec).some((container) => {
+    const { dependsOn = [], exits } = getUserProfile(cluster, pod, container)
+    const status = getContainerStatuses(pod).find(({ name }) => name === container.name)
+    const failsAnyway = typeof exits === 'object' && exits.code !== 0
+    return dependsOn.length > 0 && !failsAnyway && status?.lastState?.terminated?.exitCode === FAILED_START_CODE
+  })

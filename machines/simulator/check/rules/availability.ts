@@ -25,7 +25,7 @@ import {
   listDisruptionBudgets,
   spansNodes,
 } from '../queries/objects.ts'
-import { getUserProfile } from '../queries/programs.ts'
+import { getUserProfile, mayProbeCallOut } from '../queries/programs.ts'
 import { hasDependents } from '../queries/selectors.ts'
 import { listExclusiveVolumes } from '../queries/volumes.ts'
 import {
@@ -190,10 +190,7 @@ export const probeDependsOnOtherService = defineRule({
   detect: (observation) =>
     findDowntimes(observation, 'unready').flatMap(({ harm, pod, target }) => {
       const { before, after } = observation
-      // Only an exec probe, or a program that the user has modelled, can call another service.
-      const mayCallOut = listUnreadyContainers(pod).some(
-        (container) => container.readinessProbe?.exec ?? (pod && getUserProfile(after, pod, container).program),
-      )
+      const mayCallOut = listUnreadyContainers(pod).some((container) => pod && mayProbeCallOut(after, pod, container))
       const events = listWarningEvents(after, target, before.cluster.revision)
       return mayCallOut ? { harm, evidence: [...formatChanges(harm.history.log, 2), ...events] } : []
     }),

@@ -2,8 +2,8 @@
 
 import { matchesLabelSet } from '#api/selectors/selector'
 import { isEnabled } from '#api/versions/features'
-import { findDependencies } from '#cluster-core/queries/dependencies'
-import { getId, getPodSpec, getTemplatePod } from '#cluster-core/queries/pod-templates'
+import { findDependencies, findServiceByHost } from '#cluster-core/queries/dependencies'
+import { getId, getPodSpec, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import { describePorts, listUndeclaredPorts } from '#cluster-core/queries/undeclared-ports'
 import type { core } from '#protocol/objects'
 import { mayBeProvided } from '../change/references.ts'
@@ -234,13 +234,40 @@ export const dnsFailure = defineRule({
   },
 })
 
+/** Detects the workloads that do not start because a call of their `dependsOn` fails, although no policy denies it. */
+const findFailedStartCalls = (observation: ObservationWithHarms): Detection[] =>
+  findStuckWorkloads(observation, ({ deniedRequest }) => deniedRequest === undefined).flatMap(({ harm }) => {
+    const { id, cluster, workload, failedCall } = harm.stuck
+    if (failedCall === undefined) return []
+    const { destination: url, failure } = failedCall
+    const service = findServiceByHost(
+      url.replace(/:.*/, ''),
+      workload.object.metadata.namespace,
+      cluster.get('services'),
+    )
+    const provider = listFacts(observation, 'stuck').find(
+      (each) => service && selectsPod(service, getTemplatePod(each.workload.object)),
+    )
+    const detection = {
+      harm,
+      detail: url,
+      message: `${id} does not start, because it cannot reach ${url}`,
+      evidence: [describeFailure({ url, failure })],
+    }
+    if (provider === undefined) return detection
+    // The error belongs to the workload that fails by itself. In a cycle, there is none.
+    const hasOtherCause = listFacts(observation, 'stuck').some((each) => !each.failedCall || each.deniedRequest)
+    return { ...detection, severity: hasOtherCause ? 'warning' : 'error', fix: `First make ${provider.id} ready.` }
+  })
+
 export const unreachableDependency = defineRule({
   id: 'dependency',
-  summary: 'A workload cannot reach an address that its variables, arguments or files name.',
+  summary: 'A workload cannot reach an address that its `dependsOn`, variables, arguments or files name.',
   severity: 'error',
   supersedes: GENERIC_STARTUP_RULE_IDS,
   detect: (observation): Detection[] => [
     ...findBlockedStarts(observation, 'connection'),
+    ...findFailedStartCalls(observation),
     ...findBadReferences(observation, 'dependency'),
   ],
   fix: 'Correct the name, namespace or port, or add the Service to the input.',

@@ -6,10 +6,12 @@ import { API_SERVICE_KEY, toServiceEnvVars } from '#node/kubelet/pod/service-env
 import { getDisabledVolumeError } from '#node/kubelet/pod/sync-pod'
 import { objectKey, type Pod, type StatefulSet } from '#protocol/objects'
 import { listFacts, type StuckWorkload } from '../observation/facts.ts'
+import type { Harm } from '../observation/harm.ts'
 import { isInitialDeployment } from '../observation/observation.ts'
 import { IMAGE_PULL_REASONS, listEvidence } from '../observation/symptoms.ts'
 import { findUnpublishedPeerService, listMissingConfiguration } from '../queries/dependencies.ts'
 import { type ClusterView, countRestarts, supportsRollouts } from '../queries/objects.ts'
+import { hasExitedOnCall } from '../queries/programs.ts'
 import { addStartupProbe, patchPodSpec } from './patches.ts'
 import { type Detection, defineRule, type ObservationWithHarms } from './rule.ts'
 import {
@@ -197,13 +199,24 @@ const hasServerExited = (stuck: StuckWorkload): boolean =>
   ['look-ahead', 'control-run'].includes(stuck.stage) &&
   stuck.workload.object.kind !== 'Job'
 
+/** New pods that exit until a declared dependency is back get a warning, as they do in the first deployment. */
+function describeRestarts(observation: ObservationWithHarms, harm: Harm<'disturbance'>): Detection {
+  const { histories, after } = observation
+  const isStuck = listFacts(observation, 'stuck').some(({ id }) => id === harm.object)
+  const { workload, disturbances = [] } = histories.find((each) => each.workload.id === harm.object) ?? {}
+  const isNew = ({ metadata }: Pod) => !workload?.pods.some((each) => each.metadata.uid === metadata.uid)
+  const restarted = disturbances.filter(({ reason }) => reason === 'Restarted').map(({ pod }) => pod)
+  if (isStuck || !restarted.every((pod) => isNew(pod) && hasExitedOnCall(after, pod))) return { harm }
+  return { harm, severity: 'warning', fix: 'Wait for the services of dependsOn in an init container.' }
+}
+
 export const containerRestarts = defineRule({
   id: 'restarts',
   summary: 'Containers restart before they become ready, or when something else is disrupted.',
   severity: 'error',
   dependsOnProgram: true,
   detect: (observation) => [
-    ...findRestartsOrEvictions(observation, 'Restarted').map((harm) => ({ harm })),
+    ...findRestartsOrEvictions(observation, 'Restarted').map((harm) => describeRestarts(observation, harm)),
     ...findStuckWorkloads(observation, hasServerExited).map(({ harm }) => ({
       harm,
       fix: 'Keep the main process running.',

@@ -20,7 +20,6 @@ test('the view follows the workloads of its namespace', () => {
 
 test.each<[string, ScenarioBody]>([
   ['eventually', (s) => s.eventually('ready', (c) => c.workloads().ready)],
-  ['always', (s) => void s.always('ready', (c) => c.workloads('default').ready)],
   ['runUntil', (s) => s.runUntil((c) => c.workloads().ready, { within: '1s' })],
   ['assertion', (s) => s.assert.ok(s.workloads().ready)],
 ])('a failed %s names the workload and its blocker', (_, check) => {
@@ -32,6 +31,15 @@ test.each<[string, ScenarioBody]>([
   expect(verdict.status).toBe('failed')
   expect(formatDiagnostics(verdict)).toMatch(/unready = Deployment\/default\/api, ready = false.*registry.invalid/s)
   expect(formatDiagnostics(verdict)).not.toContain('web')
+})
+
+test('a failed always names the write that has made a workload unready', () => {
+  const verdict = play((s) => {
+    s.always('ready', (c) => c.workloads('default').ready)
+    s.kubectl(BREAK)
+  })
+  const object = 'Deployment/default/api'
+  expect(verdict.failures).toMatchObject([{ object, reads: { write: { object, madeFalse: true } } }])
 })
 
 test('an empty namespace is not ready, unlike one with only a CronJob', () => {
