@@ -95,7 +95,7 @@ test('a profile in the config file shows that a policy blocks the database', asy
   const config = join(directory, 'orrery.config.yaml')
   writeFileSync(manifests, [...createShop(''), DENY_DB].map((each) => JSON.stringify(each)).join('\n---\n'))
   writeFileSync(config, 'images: [{ image: example/api, dependsOn: ["db:80"] }]')
-  const flags = [`--config=${config}`, `--out=${directory}`, '--experiment=deploy', '--no-verify', '--jobs=1']
+  const flags = [`--config=${config}`, '--experiment=deploy', '--no-verify']
   const { code, out, err } = await runCliCommand(checkCommand(), manifests, ...flags)
   expect(out + err).toMatch(/NetworkPolicy\/default\/db.*\[dependency\]\s+Deployment\/default\/api cannot reach db:80/)
   expect(code).toBe(1)

@@ -6,13 +6,13 @@ import type { ClusterOptions } from '#cluster-core/options/options'
 export const IN_SHOP = { namespace: 'shop' }
 const deployed = new Map<string, Cluster>()
 
-/** Returns a fork of a cluster on which the shop is ready. */
+/** Returns a fork of a cluster on which the shop is ready. It has no dependencies, so that a request tests one path. */
 export function deployShop(options: ClusterOptions = {}): Cluster {
   const key = JSON.stringify(options)
   const cluster = deployed.get(key) ?? createCluster(options)
   if (!deployed.has(key)) {
     for (const file of readdirSync('docs/examples/shop'))
-      cluster.apply(readFileSync(`docs/examples/shop/${file}`, 'utf8'))
+      cluster.apply(readFileSync(`docs/examples/shop/${file}`, 'utf8').replace(/dependsOn: [^"]*/, ''))
     cluster.waitForReady({ stableFor: 0 })
     cluster.run('5s')
     deployed.set(key, cluster)

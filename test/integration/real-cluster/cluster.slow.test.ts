@@ -104,6 +104,15 @@ describe('queries', () => {
     expect(cluster.job('once').finished).toBe(true)
   })
 
+  test.each([undefined, 'default'])('give the readiness of all workloads (namespace: %s)', (namespace) => {
+    const wait = () => play((s) => s.eventually('ready', (c) => c.workloads(namespace).ready))
+    server.write({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } })
+    server.write(pod('False'))
+    writeAt(25_000, pod('True'))
+    expect(wait()).toMatch(/^failed.*unready = Pod.default.web/)
+    expect(wait()).toBe('passed')
+  })
+
   test('tell the output filter of a Secret that the test has not read', () => {
     const kinds: unknown[] = []
     addStorageWriteListener((object) => kinds.push((object as ApiObject).kind))
@@ -382,6 +391,7 @@ describe('refusals', () => {
     ['pod().machine', (s) => s.pod('web').machine('a')],
     ['the namespace "shop"', (s) => s.exists('pod', 'web', 'shop')],
     ['the namespace "kube-system"', (s) => s.exists('namespace', 'kube-system')],
+    ['the namespace "other"', (s) => s.workloads('other')],
     ['componentstatuses cannot be queried', (s) => s.get('componentstatuses')],
     ['cluster.state', (s) => s.eventually('runs', (c) => c.state('kubelet/node-1') === 'running')],
     [

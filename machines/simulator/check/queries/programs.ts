@@ -6,6 +6,7 @@ import type { Cluster } from '#cluster/cluster'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { listConfiguration, listPortMentions } from '#cluster-core/queries/configuration'
 import { getArguments, getTemplatePod, listContainers } from '#cluster-core/queries/pod-templates'
+import { toContainerAddress } from '#cluster-core/queries/programs'
 import { getContainerStatuses, type Workload } from '#cluster-core/queries/workloads'
 import { describePortAssumption } from '#node/workload/assumptions'
 import { resolveUserProfile } from '#node/workload/behaviour'
@@ -14,7 +15,6 @@ import { isCalledFor } from '#node/workload/dependencies/rules'
 import type { ResolvedDependency } from '#node/workload/dependencies/types'
 import { findBuiltInImageBehaviour, startsBuiltInServer } from '#node/workload/images'
 import type { ApiObject, core, Pod } from '#protocol/objects'
-import { containerActor } from '#protocol/workload'
 import type { ClusterView } from './objects.ts'
 
 /** The kinds of assumption that are recorded when a container's program is not simulated. */
@@ -89,9 +89,7 @@ export function listDeclaredDependencies(
 }
 
 export const listContainerAddresses = (pod: Pod) =>
-  getContainerStatuses(pod)
-    .flatMap(({ containerID }) => containerID?.replace(/^.*:\/\//, '') ?? [])
-    .map((id) => containerActor.at(pod.spec.nodeName ?? '', id))
+  getContainerStatuses(pod).flatMap(({ containerID }) => (containerID ? toContainerAddress(pod, containerID) : []))
 
 /** Whether the container's readiness probe may call another service: as a command, in a program, or by `dependsOn`. */
 export function mayProbeCallOut(cluster: ClusterView, pod: Pod, container: core.Container): boolean {

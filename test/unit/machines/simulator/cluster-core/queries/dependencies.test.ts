@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import { mentionsPort } from '#cluster-core/queries/configuration'
-import { findAddresses, findDependencies, losesHost } from '#cluster-core/queries/dependencies'
+import { findAddresses, findDependencies, losesHost, toDependencyUrl } from '#cluster-core/queries/dependencies'
 import { listMountedFiles } from '#cluster-core/queries/settings'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { Service } from '#protocol/objects'
@@ -157,4 +157,17 @@ test.each([
   ['http://:80 http://a', 'http://:80 http://b', false],
 ])('whether a change from %s to %s loses a host is %s', (before, after, expected) => {
   expect(losesHost(before, after)).toBe(expected)
+})
+
+test.each([
+  ['variable', 'DSN', 'jdbc:postgresql://db/app?password=a', '$(DSN)'],
+  ['variable', 'DSN', 'postgres://db:6432', 'db:5432'],
+  ['variable', 'PEERS', 'db:5432,db2:5432', 'db:5432'],
+  ['variable', 'PGHOST', 'db', '$(PGHOST):5432'],
+  ['variable', 'PGHOST', 'other', 'db:5432'],
+  ['variable', 'PGUSER', 'db', 'db:5432'],
+  ['file', '/etc/dsn', 'postgres://db', 'db:5432'],
+] as const)('beside the %s %s with %s, the entry of dependsOn is %s', (kind, name, text, expected) => {
+  const dependency = { scheme: undefined, host: 'db', address: 'db:5432' }
+  expect(toDependencyUrl(dependency, [{ kind, name, text, origin: '' }])).toBe(expected)
 })

@@ -1,7 +1,11 @@
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { createCluster } from '#cluster/create'
 import { runModel } from '#machines/testing'
+import { useHelm } from '#test/support/helm'
+import { createTempDirectory } from '#test/unit/cli/helpers'
 import type { Verdict } from '#testing/engine/verdict'
 import type { RunScenarioOptions, ScenarioBody } from '#testing/scenario/scenario'
 import { createApp, setVariable } from './dependency-fixtures.ts'
@@ -191,4 +195,35 @@ test('a model gets the warning once for all of its paths', async () => {
     lookAhead: 0,
   })
   expect(listIds(verdict)).toEqual([WARNING])
+})
+
+test('a Service that was up is only mentioned', () => {
+  const api = createApp('api', { container: `${VARIABLE}, args: ['--cache=cache:80']` })
+  const [warning] = listWarnings(play(api + createApp('cache'), [stopDatabase, request]))
+  expect(warning?.message).toContain("dependsOn: ['$(DATABASE_URL)'] }. Its settings also name cache:80.")
+})
+
+const directory = createTempDirectory()
+
+test('a hook of the real Helm gets the warning', (context) => {
+  useHelm(context, 4)
+  mkdirSync(join(directory, 'templates'))
+  writeFileSync(join(directory, 'Chart.yaml'), 'apiVersion: v2\nname: app\nversion: 1.0.0')
+  // Helm reads a document that starts with a brace as JSON.
+  const templates = (createApp('pg', { port: 5432 }) + createHook('pg', '')).replace(/^\{/gm, '# YAML\n{')
+  writeFileSync(join(directory, 'templates/all.yaml'), templates)
+  const verdict = play(API, [(s) => void s.helm(['install', 'app', directory, '--wait'])])
+  expect(listIds(verdict)).toEqual(['undeclared-dependency:Job/default/migrate'])
+})
+
+test('the example shop declares its dependencies', () => {
+  const folder = 'docs/examples/shop'
+  const shop = readdirSync(folder).map((file) => readFileSync(join(folder, file), 'utf8'))
+  const verdict = play(shop.join('---\n'), [
+    requestTo('http://web.shop/api/cart'),
+    command('scale deployment/cart -n shop --replicas=0'),
+    requestTo('http://web.shop/'),
+    (s) => expect(s.request('http://web.shop/api/cart').failure?.reason).toContain('web → api → cart.shop'),
+  ])
+  expect(listIds(verdict)).toEqual([])
 })
