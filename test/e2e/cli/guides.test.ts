@@ -177,6 +177,7 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
   ],
   'your-own-controller.md': [() => runExample('search-database.ts')],
   'networking.md': [() => runExample('outage.ts'), () => runExample('hops.ts'), () => runExample('policy.ts')],
+  'dependencies.md': [() => runCli(runCommand(), join(directory, 'database-loss.ts')), () => runExample('liveness.ts')],
   'etcd.md': [() => runExample('quota.ts'), () => runExample('restore.ts')],
   'webhooks.md': [() => runExample('inject.ts')],
   'network.md': [() => runCli(rulesCommand(), 'node-1', 'docs/examples/shop', '--proxy-mode=ipvs')],

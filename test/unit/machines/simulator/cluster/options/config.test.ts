@@ -8,6 +8,7 @@ import { InvalidOptionsError, type OptionPath } from '#runtime/options/invalid-o
 const PROFILE: Required<Omit<ImageBehaviour, 'program'>> = {
   image: 'shop/*',
   command: '*',
+  dependsOn: ['http://api', { url: '$(DB)', paths: ['/'], atStart: true, timeoutMs: 1 }],
   sizeBytes: 1,
   pullMs: 1,
   pull: 'flaky',
