@@ -78,7 +78,8 @@ export const functionSchema = <T>(): v.GenericSchema<T> =>
 
 export const listOf = <Input, Output>(
   item: v.GenericSchema<Input, Output>,
-): v.GenericSchema<readonly Input[], readonly Output[]> => v.array(item, expecting('a list'))
+  message: v.ErrorMessage<v.ArrayIssue> = expecting('a list'),
+): v.GenericSchema<readonly Input[], readonly Output[]> => v.array(item, message)
 
 /** A string, or its longer form. Unlike a plain union, it reports the error of the form that the user has chosen. */
 export function stringOr<Input, Output>(

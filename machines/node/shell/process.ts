@@ -101,10 +101,17 @@ export interface FollowedFile {
   readonly removalCount: number
 }
 
+interface UnknownProgramMarks {
+  /** The process stands for a program or a script that is not simulated. */
+  readonly isUnknownProgram?: true
+  /** That script has got as far as the condition of a loop, as in `until pg_isready; do sleep 1; done`. */
+  readonly isWaitLoop?: true
+}
+
 /** What a blocked process is waiting for. */
 export type ProcessBlockReason =
   | NodeProcessWait
-  | { readonly on: 'time'; readonly until: number; readonly status: number; readonly isUnknownProgram?: true }
+  | ({ readonly on: 'time'; readonly until: number; readonly status: number } & UnknownProgramMarks)
   /** Waiting for a foreground command. */
   | { readonly on: 'child'; readonly pid: number; readonly forwards?: SignalForwarding }
   /** In the `wait` builtin, which a trapped signal interrupts immediately. */
@@ -133,7 +140,7 @@ export type ProcessBlockReason =
   | { readonly on: 'memory'; readonly until: number }
   /** An interactive shell waiting for terminal input. */
   | { readonly on: 'input' }
-  | { readonly on: 'forever'; readonly isUnknownProgram?: true }
+  | ({ readonly on: 'forever' } & UnknownProgramMarks)
 
 /** An unfinished construct on the interpreter's stack. The last frame of a process is the innermost. */
 export type ShellStackFrame =

@@ -111,8 +111,10 @@ const isEndlessMonitor = (tool: string, argv: readonly string[]): boolean =>
   (tool === 'top' && !argv.some((arg) => /^-\w*n/.test(arg))) ||
   (tool === 'ping' && !argv.some((arg) => /^-\w*[cw]/.test(arg)))
 
-const isLoopOrBranchCondition = ({ frames }: ShellProcess): boolean =>
-  frames.some((frame) => frame.is === 'if' || (frame.is === 'loop' && frame.testing))
+const isLoopCondition = ({ frames }: ShellProcess): boolean =>
+  frames.some((frame) => frame.is === 'loop' && frame.testing)
+const isLoopOrBranchCondition = (process: ShellProcess): boolean =>
+  isLoopCondition(process) || process.frames.some((frame) => frame.is === 'if')
 
 /** Lists a process and then its ancestors, as far as each waits for the one before. */
 function listCallers(run: ShellRunContext, process: ShellProcess): ShellProcess[] {
@@ -196,6 +198,7 @@ export function abandonUnsupportedShellScript(
 ): void {
   recordAssumedResult(run, process, feature, message)
   if (isProgramStart(run, process)) recordShellSimulationGap(run, 'skipped-command', `the script from ${message} on`)
+  const isWaitLoop = listCallers(run, process).some(isLoopCondition)
   const root = findScriptRoot(run, process)
   removeDescendantProcesses(run, root.pid)
   const notice = `sh: not simulated: ${message.slice(0, 200)}\n`
@@ -216,7 +219,7 @@ export function abandonUnsupportedShellScript(
   root.unexported = {}
   root.status = root.assumedStatus
   if (!root.isExec) recordUnknownWrites(run)
-  root.blocked = root.isExec ? undefined : waitForUnknownProgram(run, message)
+  root.blocked = root.isExec ? undefined : { ...waitForUnknownProgram(run, message), ...(isWaitLoop && { isWaitLoop }) }
 }
 
 /** An orphan of an exec has the container's first process as its parent, but is no part of that script. */

@@ -39,7 +39,13 @@ import {
 import { configureCpuQueue, removeCpuQueue } from './cpu/container-side.ts'
 import type { CpuDone, CpuOverloadChanged } from './cpu/types.ts'
 import { reportStalledCall } from './dependencies/calls.ts'
-import { areStartCallsDue, holdExit, isCallingAtStart, makeStartCalls } from './dependencies/start.ts'
+import {
+  areStartCallsDue,
+  failInterruptedStart,
+  holdExit,
+  isCallingAtStart,
+  makeStartCalls,
+} from './dependencies/start.ts'
 import { createCriError, execInContainer, handleExecTimeout, handleTerminalInput } from './exec.ts'
 import { causesOomKill, isOverMemoryLimit, storeFault, updatePause } from './faults.ts'
 import { getContainerLog, markIncompleteLog } from './log.ts'
@@ -248,6 +254,7 @@ export const containerSetup = setup({
       reportStalledCall(context, event, from),
     ),
     'resume held calls': updateWithEffects((context, _, clock) => resumeHeldCalls(context, clock)),
+    'fail interrupted start': update(failInterruptedStart),
     'abandon calls': updateWithEffects(abandonCalls),
     'record connection': update('request.finished', recordConnection),
     'handle request result': updateWithEffects('request.finished', handleRequestResult),

@@ -138,7 +138,12 @@ export const containerMachine = containerSetup.createMachine({
           entry: 'call dependencies at start',
           always: [
             { guard: 'calls at start have finished', target: 'checkingProgram' },
-            { guard: 'program has completed', target: 'checkingProgram', actions: 'hold exit until calls finish' },
+            {
+              guard: 'program has completed',
+              target: 'checkingProgram',
+              actions: 'hold exit until calls finish',
+              description: 'The check leads back here, without the exit.',
+            },
           ],
         },
         runningScript: {
@@ -233,6 +238,7 @@ export const containerMachine = containerSetup.createMachine({
         'cancel program timers',
         'remove CPU queue',
         'abandon calls',
+        'fail interrupted start',
         'kill Node.js processes',
         'stop kubectl commands',
         'stop component',

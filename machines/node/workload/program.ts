@@ -79,7 +79,7 @@ export function resolveContainerProgram(
       behaviour: resolveImageBehaviour([], image, '', annotation),
     }
   const command = [...(config.command ?? []), ...(config.args ?? [])].join(' ')
-  const profile = resolveUserProfile(behaviours, image, command, annotation)
+  const profile = resolveContainerProfile({ config, image, behaviours }, command, annotation)
   const argv = resolveArguments(resolveImageBehaviour(behaviours, image, command, annotation), config)
   const builtIn = findBuiltInImageBehaviour(image) ?? {}
   const behaviour = resolveImageBehaviour(
@@ -101,6 +101,19 @@ export function resolveContainerProgram(
   const assumption = describesProgram(profile) ? undefined : (unknownProgram ?? findPasswordAssumption(config))
   const webServer = describeWebServer(program, { config, argv, files, uid: resolveUser(settings).uid })
   return { ...program, runs, assumption, writesUnknownFiles: unknownProgram !== undefined, ...webServer }
+}
+
+/** The calls in an annotation for the whole pod are those of its server, and not of an init container such as `chown`. */
+function resolveContainerProfile(
+  { config, image, behaviours }: Pick<ContainerInput, 'config' | 'image' | 'behaviours'>,
+  command: string,
+  annotation: string,
+): Partial<ImageBehaviour> {
+  const profile = resolveUserProfile(behaviours, image, command, annotation)
+  const hasOwnAnnotation = `orrery.dev/behaviour.${config.metadata.name}` in config.annotations
+  const isRegular = config.origin?.field.includes('.containers[') ?? true
+  if (profile.dependsOn === undefined || hasOwnAnnotation || isRegular) return profile
+  return { ...profile, dependsOn: resolveUserProfile(behaviours, image, command, '').dependsOn ?? [] }
 }
 
 const FAILED_START_MS = 10

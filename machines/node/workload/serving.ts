@@ -116,7 +116,7 @@ function respondToProbe(
 ): ContainerUpdate {
   const reply = toProbeResponse(probe.kind, response)
   if (reply === undefined) return [holdIfPaused(context, { request: probe, caller }), []]
-  const calls = typeof response === 'object' ? response.calls : undefined
+  const calls = typeof response === 'object' ? response.callSummary : undefined
   // The kernel accepts or refuses a connection without the program.
   const dependsOnLoad = getRequestCpuMs(context) > 0 && probe.kind !== 'tcp' && response !== 'refused'
   const canSleep = !dependsOnLoad && calls === undefined
@@ -172,7 +172,7 @@ function sendResponse(
   return respondToHttpRequest(context, caller, request, response)
 }
 
-/** Goes on with the request or the start whose calls have finished, if they have. */
+/** If the step has finished its sequence, answers the waiting request or ends the program's start. */
 function applyCallStep({ context, effects, finished }: CallStep, clock: HostClock): ContainerUpdate {
   if (finished === undefined) return [context, effects]
   const { waiting, summary: calls } = finished
@@ -181,7 +181,13 @@ function applyCallStep({ context, effects, finished }: CallStep, clock: HostCloc
     return [started, [...effects, ...logEffects]]
   }
   const response = calls.cause ? { status: 503, body: `${calls.cause.reason}\n`, isHealthy: false } : waiting.response
-  const [change, replies] = answerRequest(context, waiting.incoming, waiting.webRequest, { ...response, calls }, clock)
+  const [change, replies] = answerRequest(
+    context,
+    waiting.incoming,
+    waiting.webRequest,
+    { ...response, callSummary: calls },
+    clock,
+  )
   return [{ ...context, ...change }, [...effects, ...replies]]
 }
 
@@ -452,10 +458,20 @@ function respondToPacket(
   const name = describeServer(context)
   const packet = addPacketHop(received, 'container', name)
   const body = response === 'no-response' ? undefined : response.body
-  const calls = response === 'no-response' ? undefined : response.calls
+  const calls = response === 'no-response' ? undefined : response.callSummary
   if (packet.payload.kind === 'connect') {
     if (calls?.cause !== undefined) return [{}, [replyToPacket(packet, { kind: 'reset', ...calls.cause })]]
-    return [{}, [replyToPacket(packet, { kind: 'response', status: undefined, body, server, ...calls })]]
+    const isUnhealthy =
+      response === 'no-response' ||
+      !response.isHealthy ||
+      context.faults.httpStatus !== undefined ||
+      context.faults.requestMs !== undefined
+    const gaps =
+      isUnhealthy && getCallChain(packet)
+        ? [{ feature: 'unhealthy-dependency', detail: `port ${packet.port}` } as const]
+        : []
+    const reply = replyToPacket(packet, { kind: 'response', status: undefined, body, server, ...calls })
+    return [{}, [reply, ...recordContainerSimulationGap(context.config, gaps)]]
   }
   if (response === 'no-response') {
     const cause = explainByFault(context, `${name} accepted the connection but does not respond`, 'isPaused')
@@ -571,7 +587,8 @@ function respondToHttpRequest(
   const { httpStatus } = context.faults
   const failure = httpStatus === undefined ? {} : { status: httpStatus, body: FAULT_BODY }
   if (response === 'refused') return [{}, respondToProxy(context, caller, NO_CONNECTION)]
-  return respondAfterWork(context, getRequestCpuMs(context), {
+  const cpuMs = response.callSummary?.cause === undefined ? getRequestCpuMs(context) : 0
+  return respondAfterWork(context, cpuMs, {
     effects: respondToProxy(context, caller, { ...response, ...failure }),
     effectsOnExit: respondToProxy(context, caller, NO_CONNECTION),
   })

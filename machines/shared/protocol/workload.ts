@@ -100,12 +100,22 @@ function findUrlProblem(url: string): string | undefined {
   return `the address ${parsed.problem}. Valid ones are "http://api/orders", "db:5432" and "$(DATABASE_URL)"`
 }
 
+/** Nothing uses the credentials of a URL, so they are dropped before a trace or a recording can get them. */
+function removeCredentials(url: string): string {
+  if (url.match(DEPENDENCY_VARIABLE) !== null) return url.replace(/:[^:/@()]+@/, '@')
+  const parsed = parseServiceUrl(url)
+  if ('problem' in parsed || !/[@?;]/.test(url)) return url
+  const { host, port, path } = parsed
+  return path === undefined ? `${host}:${port}` : `http://${host}:${port}${path}`
+}
+
 const dependencyUrlSchema = v.pipe(
   stringSchema,
   v.check(
     (url) => findUrlProblem(url) === undefined,
     ({ input }) => findUrlProblem(input) as string,
   ),
+  v.transform(removeCredentials),
 )
 
 const dependencySchema = closedObject({
@@ -227,7 +237,9 @@ export const imageBehaviourSchema = closedObject({
    * URL is a request that must get a status below 500. Any other URL, or `host:port`, is a connection. If a call fails,
    * the container answers with 503. `[]` says that it calls nothing. A profile cannot have both this and `program`.
    */
-  dependsOn: v.exactOptional(listOf(stringOr(dependencyUrlSchema, dependencySchema))),
+  dependsOn: v.exactOptional(
+    listOf(stringOr(dependencyUrlSchema, dependencySchema), 'expected a list, such as ["http://api"]'),
+  ),
   /** Objects that the program creates when it starts, unless they exist. The default namespace is the pod's. */
   creates: v.exactOptional(listOf(createdObjectSchema)),
   /** Labels that the program sets on its own pod when it starts, such as `{ role: 'leader' }`. Every replica does. */

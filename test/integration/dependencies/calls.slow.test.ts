@@ -144,7 +144,7 @@ describe('a call at the start', () => {
     const spec = { restartPolicy: 'Never', containers: [{ name: 'main', image: 'shop/migrate', ...container }] }
     cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'migrate' }, spec })
     cluster.run('1m')
-    return cluster.pod('migrate').object.status?.containerStatuses?.[0]?.state?.terminated?.exitCode
+    return cluster.pod('migrate').object?.status?.containerStatuses?.[0]?.state?.terminated?.exitCode
   }
   test.each([
     ['a program', {}],
@@ -164,6 +164,42 @@ describe('a call at the start', () => {
     const script = `until nc -z -w 1 db 5432; do sleep 1; done${rest}`
     expect(runJob({ image, command: ['sh', '-c', script] }, '30s')).toBe(0)
   })
+  test.each([
+    ['until pg_isready -h db; do sleep 1; done; ./migrate', 0],
+    ['./migrate || true', 0],
+    ['./migrate && exit 7', 1],
+    ['./prepare; ./migrate', 1],
+  ])('lets the script "%s" end with %i in an outage', (script, exitCode) => {
+    expect(runJob({ command: ['sh', '-c', script] }, '30s')).toBe(exitCode)
+  })
+  test('is made by an init container only if the annotation names that container', () => {
+    const pod = { initContainers: [{ name: 'chown', image: 'busybox', command: ['true'] }] }
+    const cluster = deployServices({}, createService('api', { pod, behaviour: 'dependsOn: db:5432' }))
+    const metadata = { name: 'named', annotations: { 'orrery.dev/behaviour.chown': 'dependsOn: db:5432' } }
+    cluster.apply({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata,
+      spec: { ...pod, containers: [{ name: 'a', image: 'a' }] },
+    })
+    cluster.run('1m')
+    expect([cluster.deployment('api').readyReplicas, cluster.pod('named').ready]).toEqual([1, false])
+  })
+})
+
+test('a connection to a paused server succeeds, with an assumption', () => {
+  const cluster = deployShop(['db:5432'])
+  const isAssumed = () =>
+    request(cluster).status === 200 && cluster.assumptions.some(({ feature }) => feature === 'unhealthy-dependency')
+  expect(isAssumed()).toBe(false)
+  cluster.faults.inject({ kind: 'pause', pods: 'deployment/db' })
+  expect(isAssumed()).toBe(true)
+})
+
+test('the options keep no credentials', () => {
+  const dependsOn = ['postgres://me:hunter2@db/shop', 'http://api/a?token=hunter2', 'redis://me:hunter2@$(HOST)']
+  const { options } = createCluster({ nodes: 1, images: [{ image: 'a', dependsOn }] })
+  expect(options.images[0]?.dependsOn).toEqual(['db:5432', 'http://api:80/a', 'redis://me@$(HOST)'])
 })
 
 test.each([

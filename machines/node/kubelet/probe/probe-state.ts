@@ -25,7 +25,7 @@ export interface ProbeState {
   readonly steadyUntil: number
   /** The revision of the container's document root for which `steadyUntil` holds. */
   readonly rootRevision?: number | undefined
-  /** From the last successful response. */
+  /** The most endpoints among which a call of the last successful probe was balanced. */
   readonly endpointCount?: number | undefined
 }
 export const INITIAL_PROBE_STATE: Omit<ProbeState, 'tickedAt'> = {

@@ -58,19 +58,20 @@ function createPayload({ host, path }: ServiceUrl, callChain: readonly string[],
 }
 
 /** Starts the first of the remaining calls, or finishes the sequence if none is left. */
-export function makeNextCall(context: CallingContext, sequence: CallSequence): CallStep {
+export function makeNextCall(context: CallingContext, sequence: CallSequence, delayMs = 0): CallStep {
   const [dependency] = sequence.remaining
   if (dependency === undefined) return { context, effects: [], finished: sequence }
   const { target, destination, timeoutMs } = dependency
-  const own = { hop: 'container', object: `Pod/${context.network?.pod}` } as const
-  if ('problem' in target) return failSequence(context, sequence, { ...own, error: 'refused', reason: target.problem })
+  const localCause = { hop: 'container', object: `Pod/${context.network?.pod}` } as const
+  if ('problem' in target)
+    return failSequence(context, sequence, { ...localCause, error: 'refused', reason: target.problem })
 
   const packet = getWaitingPacket(sequence)
   const earlierUrls = (packet && getCallChain(packet)) ?? []
   const url = identifyUrl(context, target)
   if (earlierUrls.includes(url)) {
     const reason = `dependsOn has a cycle, which calls ${destination}${target.path ?? ''} twice for one request`
-    return failSequence(context, sequence, { ...own, error: 'refused', reason })
+    return failSequence(context, sequence, { ...localCause, error: 'refused', reason })
   }
 
   const callCount = context.dependencies.callCount + 1
@@ -81,9 +82,14 @@ export function makeNextCall(context: CallingContext, sequence: CallSequence): C
     payload: createPayload(target, [...earlierUrls, url], packet),
     resolver: readResolverConfig(context.shell.files),
     timeoutMs,
+    delayMs,
     isDependencyCall: true,
   })
-  const notice = notifyClient(context, sequence, { ...own, error: 'timeout', reason: 'the call has no answer yet' })
+  const notice = notifyClient(context, sequence, {
+    ...localCause,
+    error: 'timeout',
+    reason: 'the call has no answer yet',
+  })
   const sequences = context.dependencies.sequences.set(client, sequence)
   return { context: updateDependencies(context, { callCount, sequences }), effects: [...notice, call] }
 }
@@ -100,14 +106,14 @@ function notifyClient(context: ContainerContext, sequence: CallSequence, failure
 function failSequence(context: CallingContext, sequence: CallSequence, failure: RequestFailure, ip = ''): CallStep {
   const cause = toDependencyCause(describeCurrentCall(context, sequence), failure)
   return {
-    context: { ...context, ...recordCall(context, sequence, failure, ip) },
+    context: { ...context, ...updateFailedConnection(context, sequence, failure, ip) },
     effects: [],
     finished: { ...sequence, summary: { ...sequence.summary, cause } },
   }
 }
 
 /** Remembers the failure of a call on which the container's own health depends: that of a probe or of the start. */
-function recordCall(
+function updateFailedConnection(
   context: ContainerContext,
   sequence: CallSequence,
   failure: RequestFailure | undefined,
@@ -118,11 +124,14 @@ function recordCall(
   const { destination } = describeCurrentCall(context, sequence)
   if (failure === undefined)
     return context.failedConnection?.destination === destination ? { failedConnection: undefined } : {}
-  const failedConnection = { destination, ip, failure, ...(waiting === undefined && { exitCode: FAILED_START_CODE }) }
+  const exits = waiting === undefined && !sequence.repeats
+  const failedConnection = { destination, ip, failure, ...(exits && { exitCode: FAILED_START_CODE }) }
   return deepEqual(failedConnection, context.failedConnection) ? {} : { failedConnection }
 }
 
 export const FAILED_START_CODE = 1
+/** The assumed pause in a script's loop that waits for a dependency. */
+const WAIT_LOOP_PERIOD_MS = 2_000
 
 /** Passes on what a call is waiting for. The client or the kubelet usually gives up before the call does. */
 export function reportStalledCall(
@@ -132,30 +141,34 @@ export function reportStalledCall(
 ): ContainerUpdate {
   const sequence = context.dependencies?.sequences.get(client)
   if (sequence === undefined) return [{}, []]
-  return [recordCall(context, sequence, failure, ip), notifyClient(context, sequence, failure)]
+  return [updateFailedConnection(context, sequence, failure, ip), notifyClient(context, sequence, failure)]
 }
 
 /** Goes on with a sequence after the result of its current call. */
 export function finishCall(context: CallingContext, event: RequestFinished, client: Address): CallStep {
   const { sequences } = context.dependencies
-  const { waiting, remaining, summary } = sequences.get(client) as CallSequence
+  const { heldResult: _, ...current } = sequences.get(client) as CallSequence
   if (context.faults.isPaused) {
-    const held = sequences.set(client, { waiting, remaining, summary, heldResult: event })
+    const held = sequences.set(client, { ...current, heldResult: event })
     return { context: updateDependencies(context, { sequences: held }), effects: [] }
   }
 
   const { result } = event
   const released = updateDependencies(context, { sequences: sequences.delete(client) })
-  const sequence = { waiting, remaining, summary: addToSummary(summary, event) }
+  const sequence = { ...current, summary: addToSummary(current.summary, event) }
   const effects: Effect[] = [send(client, { type: 'client.close' })]
   const failure = findCallFailure(result)
-  if (failure !== undefined) return { ...failSequence(released, sequence, failure, result.ip), effects }
+  if (failure !== undefined) {
+    const failed = failSequence(released, sequence, failure, result.ip)
+    const step = sequence.repeats ? makeNextCall(failed.context, sequence, WAIT_LOOP_PERIOD_MS) : failed
+    return { ...step, effects: [...effects, ...step.effects] }
+  }
 
   if (result.hops.at(-1)?.hop === 'external') {
     const detail = describeCurrentCall(context, sequence).destination
     effects.push(...recordContainerSimulationGap(context.config, [{ feature: 'external-host', detail }]))
   }
-  const recorded = { ...released, ...recordCall(context, sequence, undefined, result.ip) }
-  const next = makeNextCall(recorded, { ...sequence, remaining: remaining.slice(1) })
+  const recorded = { ...released, ...updateFailedConnection(context, sequence, undefined, result.ip) }
+  const next = makeNextCall(recorded, { ...sequence, remaining: current.remaining.slice(1) })
   return { ...next, effects: [...effects, ...next.effects] }
 }

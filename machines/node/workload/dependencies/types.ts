@@ -1,5 +1,6 @@
 /** The state of the calls that a container makes because of the `dependsOn` of its profile. */
 import type { ServiceUrl } from '#base/net/service-url'
+import type { ShellProcess } from '#node/shell/process'
 import type { ProbeRequest } from '#protocol/cri'
 import type { HttpRequest } from '#protocol/network'
 import type { FailureCause, Packet } from '#protocol/packet'
@@ -33,7 +34,7 @@ export interface CallSummary {
 export interface ContainerResponse extends WebResponse {
   readonly isHealthy: boolean
   /** Set if the container has called its dependencies for this response. */
-  readonly calls?: CallSummary
+  readonly callSummary?: CallSummary
 }
 
 /** A request in the form in which it has reached the container. */
@@ -57,6 +58,8 @@ export interface CallSequence {
   /** The calls that have not finished, from the one in progress on. */
   readonly remaining: readonly ResolvedDependency[]
   readonly summary: CallSummary
+  /** Set if a script waits in a loop, so that a failed call is made again. */
+  readonly repeats?: boolean
   /** The result of the call in progress, if it has arrived while the program was paused. */
   readonly heldResult?: RequestFinished
 }
@@ -66,6 +69,11 @@ export interface DependencyState {
   /** The sequences in progress, by the address of the network client of their current call. */
   readonly sequences: SortedMap<CallSequence>
   readonly callCount: number
-  /** `holdingExit` means that the program's own work is done, so it exits when the calls are. */
-  readonly startCalls: 'notMade' | 'inProgress' | 'holdingExit' | 'done'
+  /**
+   * `holdingExit` means that the program's own work is done, so it exits when the calls are. `failed` means that a
+   * script has outlived the program whose calls have failed.
+   */
+  readonly startCalls: 'notMade' | 'inProgress' | 'holdingExit' | 'failed' | 'done'
+  /** The program in a script that makes the calls at the start, and what it waits for after them. */
+  readonly starter?: Pick<ShellProcess, 'pid' | 'blocked'> | undefined
 }

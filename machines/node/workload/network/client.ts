@@ -73,7 +73,9 @@ export const networkClientMachine = setup({
   },
   guards: {
     'request is an access review': when(({ current }) => current.request.review !== undefined),
-    'request is a call of a dependency': when(({ current }) => current.request.isDependencyCall === true),
+    'call of a dependency has no delay': when(
+      ({ current: { request } }) => request.isDependencyCall === true && !request.delayMs,
+    ),
     'host is unresolved': when(({ ip, records }) => ip === '' && records.length === 0),
     'request is a lookup': when(({ current }) => current.request.payload === undefined),
     'DNS attempts remain': when(hasDnsAttempts),
@@ -163,7 +165,7 @@ export const networkClientMachine = setup({
     scheduled: {
       description: 'A retry, as with `curl --retry`, starts after a delay.',
       // The timer counts as activity, so a probe with dependencies would keep idle time from being skipped.
-      always: { guard: 'request is a call of a dependency', target: 'requesting' },
+      always: { guard: 'call of a dependency has no delay', target: 'requesting' },
       after: { 'start delay': 'requesting' },
     },
     requesting: {

@@ -309,6 +309,12 @@ export const SIMULATION_GAPS = {
     assumed: 'An invalid part of a container profile has no effect.',
     override: 'Correct it; docs/reference/container-behaviour.md lists the keys.',
   },
+  'unhealthy-dependency': {
+    category: 'unmodelled',
+    assumed:
+      'A call from `dependsOn` that only connects succeeds at once, although its server is paused, slow or failing.',
+    override: 'To make the call wait for an answer, declare it as a request, such as `http://db:5432`.',
+  },
   'late-profile': {
     category: 'unmodelled',
     assumed:

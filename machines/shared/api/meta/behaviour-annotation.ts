@@ -70,15 +70,19 @@ const splitEntries = (annotation: string): (readonly [key: string, value: string
 function findEntryError([key, value]: readonly [string, string]): string | undefined {
   const [example, isValid] = FORMATS.get(key) ?? []
   if (isValid === undefined) return `unknown key "${key}"`
-  const shown = key === 'dependsOn' && hasCredentials(value) ? 'the value' : `"${value}"`
-  if (!isValid(value)) return `${key}: ${shown} is not valid; use for example ${example}`
+  if (!isValid(value)) return `${key}: "${value}" is not valid; use for example ${example}`
   const { issues } = v.safeParse(imageBehaviourSchema, { image: '*', ...toProfile(new Map([[key, value]])) })
   return issues && `${key}: ${issues[0].message}`
 }
 
 /** Describes the entries that `parseBehaviourAnnotation` ignores. */
-export const listBehaviourAnnotationErrors = (annotation: string): readonly string[] =>
-  splitEntries(annotation).flatMap((entry) => findEntryError(entry) ?? [])
+export function listBehaviourAnnotationErrors(annotation: string): readonly string[] {
+  const errors = splitEntries(annotation).flatMap((entry) => findEntryError(entry) ?? [])
+  if (errors.length === 0 || !annotation.includes('dependsOn')) return errors
+  // A comma or a semicolon in a URL splits it, so any entry may be a part of a password.
+  const shown = hasCredentials(annotation) ? ['an entry that may hold a password'] : errors
+  return shown.map((error) => `${error} (the URLs of dependsOn are separated by spaces)`)
+}
 
 /** Parses an `orrery.dev/behaviour` annotation, ignoring invalid entries. */
 export function parseBehaviourAnnotation(annotation: string): Partial<ImageBehaviour> {

@@ -46,6 +46,7 @@ const HTTP_CREDENTIALS = /^[^/?#]*@/
 /** Database drivers accept unescaped passwords, so these end at the last `@` before the first parameter. */
 const DRIVER_CREDENTIALS = /^(?:(?![?;]\w+=).)*@/
 const HOST_PORT_AND_PATH = /^([\w.-]+|\[::1\])(?::(\d+))?(\/[^?#]*)?(?:[?#;].*)?$/
+const GO_MYSQL_ADDRESS = /^tcp\(([^)]*)\)/
 const HOST_LIST = /^[\w.:-]+,/
 
 /** @returns The address, or the end of a sentence that says what is wrong with it. Neither shows credentials. */
@@ -53,7 +54,7 @@ export function parseServiceUrl(url: string): ServiceUrl | { readonly problem: s
   const trimmed = url.trim()
   const scheme = SCHEME.exec(trimmed)?.[1]?.toLowerCase() ?? ''
   const credentials = scheme.startsWith('http') ? HTTP_CREDENTIALS : DRIVER_CREDENTIALS
-  const address = trimmed.replace(SCHEME, '').replace(credentials, '')
+  const address = trimmed.replace(SCHEME, '').replace(credentials, '').replace(GO_MYSQL_ADDRESS, '$1')
   if (HOST_LIST.test(address)) return { problem: 'names several hosts; name one of them, or their Service' }
   const [, host, digits, path = '/'] = HOST_PORT_AND_PATH.exec(address) ?? []
   if (host === undefined) return { problem: 'is neither a URL nor host:port' }

@@ -641,6 +641,7 @@ describe('a container with a dependency', () => {
     const waiting = startContainer({}, [atStart]).on({ type: 'program.exited' })
     expect(waiting.state).toBe('running.callingDependencies')
     expect(waiting.on(finished(), fromCall).context.exit?.exitCode).toBe(0)
+    expect(waiting.on(stop()).after('shutdown time').context.exit?.exitCode).toBe(143)
     expect(waiting.on(finished({ failure }), fromCall).context.exit?.exitCode).toBe(1)
   })
   test('makes that call when its script starts the program, or at once if the script is the server', () => {

@@ -92,9 +92,13 @@ test.each([
   expect(parseBehaviourAnnotation(annotation).dependsOn).toEqual(expected)
 })
 
-test.each(['api', 'paths=/ a:1', 'a:1 atStart=yes', 'a:1 timeout=soon', 'me:hunter2@a:1 retries=1'])(
-  'the annotation dependsOn: %s is invalid',
-  (value) => {
-    expect(listBehaviourAnnotationErrors(`dependsOn: ${value}`)).toEqual([expect.not.stringContaining('hunter2')])
-  },
-)
+test.each([
+  'api',
+  'paths=/ a:1',
+  'a:1 atStart=yes',
+  'a:1 timeout=soon',
+  'postgres://u:a,hunter2@db',
+  'me:hunter2@a:1 retries=1',
+])('the annotation dependsOn: %s is invalid', (value) => {
+  expect(listBehaviourAnnotationErrors(`dependsOn: ${value}`)).toEqual([expect.not.stringContaining('hunter2')])
+})

@@ -11,6 +11,7 @@ test.each([
   ['postgresql+asyncpg://me:12/3#4@5?@db/shop?user=a@b', 'db', 5432, undefined],
   ['redis://:secret@cache/0,1', 'cache', 6379, undefined],
   ['jdbc:sqlserver://db;password=a@b', 'db', 1433, undefined],
+  ['me:secret@tcp(db:3306)/shop', 'db', 3306, undefined],
   ['dns:///cart:7070', 'cart', 7070, undefined],
   ['proxy:3128/http://api', 'proxy', 3128, undefined],
 ])('%j is %s:%i', (url, host, port, path) => {
