@@ -155,6 +155,7 @@ import { leadingProcessMachine } from './shared/client/leader-election/leader-el
 import { leaderElectorMachine } from './shared/client/leader-election/leader-elector.ts'
 
 export { type MachineCatalogEntry, machineCatalog } from './catalogue.ts'
+export { helmReleaseLifecycleMachine } from './simulator/inspection/lifecycle/helm-release.ts'
 export {
   claimLifecycleMachine,
   containerLifecycleMachine,

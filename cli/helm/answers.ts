@@ -11,16 +11,12 @@ import type { ViewRequest } from './protocol.ts'
 export interface Fingerprint {
   /** Covers everything but the incidental values. */
   readonly digest: string
-  /** The UIDs, resource versions, managed fields and times, in the order of the response. */
-  readonly incidental: readonly string[]
+  /** The digest of the UIDs, resource versions, managed fields and times, if a template can have seen any. */
+  readonly incidental?: string | undefined
 }
 
-/** What an output depends on in one response. */
-export interface Answer extends ViewRequest {
-  readonly digest: string
-  /** The incidental values that the output contains, each with its position. */
-  readonly used: readonly (readonly [index: number, value: string])[]
-}
+/** What an output depends on in one response. It has `incidental` only if those values matter to the output. */
+export interface Answer extends ViewRequest, Fingerprint {}
 
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/
 const IDENTITY_FIELDS = new Set(['uid', 'resourceVersion', 'managedFields'])
@@ -28,6 +24,9 @@ const IDENTITY_FIELDS = new Set(['uid', 'resourceVersion', 'managedFields'])
 const TIME_LABELS = new Set(['createdAt', 'modifiedAt'])
 /** The data of ConfigMaps and Secrets and the values of releases, in which nothing is incidental. */
 const USER_FIELDS = new Set(['data', 'config', 'values'])
+
+/** Takes the place of an incidental value. It is no string, so a template that parses or compares it fails. */
+const MASK = { masked: true }
 
 /** A recording is untrusted, and may hold an archive that expands without bounds. */
 const MAX_RELEASE_BYTES = 64 * 2 ** 20
@@ -42,31 +41,41 @@ const releaseDigests = new LRUCache<string, string, string>({
 export function fingerprintResponse(request: ViewRequest, response: HttpResponse, ignoresTimes: boolean): Fingerprint {
   const { code, headers, body, bytes } = response
   const hasObjects = headers['content-type'] === 'application/json' && body.includes('"resourceVersion"')
-  if (!hasObjects) return { digest: `${code} ${hash('sha256', bytes ?? body)}`, incidental: [] }
-  const incidental: string[] = []
-  const essential = JSON.stringify(removeIncidental(JSON.parse(body), incidental, ignoresTimes))
-  // `lookup` has no selectors, so no template has seen this response, and a port that equals a version means nothing.
-  const isHelmsOwn = request.path.includes('labelSelector=')
-  return { digest: `${code} ${hash('sha256', essential)}`, incidental: isHelmsOwn ? [] : incidental }
+  if (!hasObjects) return { digest: `${code} ${hash('sha256', bytes ?? body)}` }
+  const masked: unknown[] = []
+  const essential = maskIncidental(JSON.parse(body), masked, ignoresTimes)
+  const digest = `${code} ${hash('sha256', JSON.stringify(essential, ignoresTimes ? replaceRelease : undefined))}`
+  // `lookup` has no selectors, so no template has seen this response.
+  if (request.path.includes('labelSelector=')) return { digest }
+  return { digest, incidental: hash('sha256', JSON.stringify(masked)) }
 }
 
-/** Returns a copy of `value` without its incidental values, and adds those to `removed`. */
-function removeIncidental(value: unknown, removed: string[], ignoresTimes: boolean): unknown {
-  if (Array.isArray(value)) return value.map((item) => removeIncidental(item, removed, ignoresTimes))
+/** Masks the values of a response that its fingerprint has as `incidental`. */
+export const maskResponse = (response: HttpResponse): HttpResponse => ({
+  ...response,
+  body: JSON.stringify(maskIncidental(JSON.parse(response.body), [], true)),
+})
+
+/** Returns a copy of `value` without its incidental values, and adds those to `masked`. */
+function maskIncidental(value: unknown, masked: unknown[], ignoresTimes: boolean): unknown {
+  if (Array.isArray(value)) return value.map((item) => maskIncidental(item, masked, ignoresTimes))
   if (!isRecord(value)) return value
-  return Object.entries(value).map(([key, field]) => {
+  const entries = Object.entries(value).map(([key, field]) => {
     const isTime = TIME_LABELS.has(key) || (typeof field === 'string' && TIME.test(field))
     if (IDENTITY_FIELDS.has(key) || (ignoresTimes && isTime)) {
-      removed.push(typeof field === 'string' ? field : JSON.stringify(field))
-      return [key]
+      masked.push(field)
+      return [key, MASK]
     }
-    const isRelease = key === 'data' && value['type'] === RELEASE_SECRET_TYPE && isRecord(field)
-    if (isRelease && ignoresTimes) {
-      const encoded = String(field['release'])
-      return [key, releaseDigests.memo(hash('sha256', encoded), { context: encoded })]
-    }
-    return [key, USER_FIELDS.has(key) ? field : removeIncidental(field, removed, ignoresTimes)]
+    return [key, USER_FIELDS.has(key) ? field : maskIncidental(field, masked, ignoresTimes)]
   })
+  return Object.fromEntries(entries)
+}
+
+/** A replacer for `JSON.stringify`, which gives a release's Secret the digest of the release as its data. */
+function replaceRelease(_: string, value: unknown): unknown {
+  if (!isRecord(value) || value['type'] !== RELEASE_SECRET_TYPE || !isRecord(value['data'])) return value
+  const encoded = String(value['data']['release'])
+  return { ...value, data: releaseDigests.memo(hash('sha256', encoded), { context: encoded }) }
 }
 
 /** Digests the value of a release's Secret without its times, and whichever version of zlib has compressed it. */
@@ -74,26 +83,31 @@ export function digestRelease(encoded: string): string {
   try {
     const archive = Buffer.from(atob(encoded), 'base64')
     const release: unknown = JSON.parse(gunzipSync(archive, { maxOutputLength: MAX_RELEASE_BYTES }).toString())
-    return hash('sha256', JSON.stringify(removeIncidental(release, [], true)))
+    return hash('sha256', JSON.stringify(maskIncidental(release, [], true)))
   } catch {
     // Helm reports a damaged release itself.
     return hash('sha256', encoded)
   }
 }
 
-export function toAnswer(request: ViewRequest, { digest, incidental }: Fingerprint, output: HelmOutput): Answer {
-  const text = `${output.stdout}\n${output.stderr}`
-  const used = [...incidental.entries()].filter(([, value]) => containsValue(text, value))
-  return { ...request, digest, used }
+/**
+ * Whether masking the incidental values has changed more of an output than its random words.
+ *
+ * @param repeat Renders again without the mask. The words that then differ from `output` are the random ones.
+ */
+export function isChangedByMask(output: HelmOutput, masked: HelmOutput, repeat: () => HelmOutput): boolean {
+  const words = splitOutput(output)
+  const maskedWords = splitOutput(masked)
+  if (maskedWords.length !== words.length) return true
+  const changed = [...words.keys()].filter((i) => maskedWords[i] !== words[i])
+  if (changed.length === 0) return false
+  const repeatedWords = splitOutput(repeat())
+  // Words that cannot be aligned prove nothing, and a plan that is not reused is never wrong.
+  return repeatedWords.length !== words.length || changed.some((i) => repeatedWords[i] === words[i])
 }
 
-function containsValue(text: string, value: string): boolean {
-  // A resource version is short enough to be a part of many other numbers.
-  if (/^\d+$/.test(value)) return new RegExp(`(?<!\\d)${value}(?!\\d)`).test(text)
-  // Managed fields are a list, which a template would print in its own format.
-  if (value.startsWith('[')) return text.includes('fieldsV1')
-  return text.includes(value) || text.includes(Buffer.from(value).toString('base64'))
-}
+/** Returns the words and what separates them. A value in base64, or a hash of bcrypt, is one word. */
+const splitOutput = ({ stdout, stderr }: HelmOutput): string[] => `${stdout}\n${stderr}`.split(/([\w+/=.]+)/)
 
-export const matchesAnswer = ({ digest, used }: Answer, actual: Fingerprint): boolean =>
-  digest === actual.digest && used.every(([index, value]) => actual.incidental[index] === value)
+export const matchesAnswer = ({ digest, incidental }: Answer, actual: Fingerprint): boolean =>
+  digest === actual.digest && (incidental === undefined || incidental === actual.incidental)

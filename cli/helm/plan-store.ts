@@ -34,7 +34,7 @@ const planSchema = v.object({
       path: v.string(),
       accept: v.string(),
       digest: v.string(),
-      used: v.array(v.tuple([v.number(), v.string()])),
+      incidental: v.optional(v.string()),
     }),
   ),
   output: v.object({ exitCode: v.number(), stdout: v.string(), stderr: v.string() }),

@@ -11,7 +11,14 @@ import { withSafeChart } from '../input/helm.ts'
 import { reportReleaseCapabilities } from '../input/helm-capabilities.ts'
 import { readIgnoreRules } from '../input/helm-ignore.ts'
 import { noteInputFiles } from '../input/input-files.ts'
-import { type Fingerprint, fingerprintResponse, matchesAnswer, toAnswer } from './answers.ts'
+import {
+  type Answer,
+  type Fingerprint,
+  fingerprintResponse,
+  isChangedByMask,
+  maskResponse,
+  matchesAnswer,
+} from './answers.ts'
 import { type HelmCommand, parseHelmCommand } from './command.ts'
 import { openPlanFolder } from './plan-folder.ts'
 import { findOrCreatePlan, listRecordedPlans, type Plan, toPlanOperation } from './plan-store.ts'
@@ -51,19 +58,40 @@ function read(cluster: HelmCluster, args: readonly string[]): HelmOutput {
     return fingerprint
   }
   const matches = ({ answers }: Plan) => answers.every((answer) => matchesAnswer(answer, getFingerprint(answer)))
-  const plan = findOrCreatePlan(key, matches, () => {
-    const requests = new Map<string, ViewRequest>()
-    const output = execute(command, listing, (request) => {
-      // The OpenAPI documents are large, and tell Helm that the server validates fields. No template sees them.
-      if (!request.path.startsWith('/openapi/')) requests.set(toRequestId(request), request)
-      return answerViewRequest(cluster, request)
-    })
-    const answers = [...requests.values()].map((request) => toAnswer(request, getFingerprint(request), output))
-    return { ...key, answers, output }
-  })
+  const plan = findOrCreatePlan(key, matches, () => ({
+    ...key,
+    ...createPlan(cluster, command, listing, getFingerprint),
+  }))
   // The other verbs have no random output, and a condition may call them any number of times.
   if (isRendering) system.operate(toPlanOperation(plan))
   return plan.output
+}
+
+/** Runs Helm, and finds out what its output depends on. */
+function createPlan(
+  cluster: HelmCluster,
+  command: HelmCommand,
+  listing: FolderListing,
+  getFingerprint: (request: ViewRequest) => Fingerprint,
+): Pick<Plan, 'answers' | 'output'> {
+  const answersById = new Map<string, Answer>()
+  const run = () =>
+    execute(command, listing, (request) => {
+      // The OpenAPI documents are large, and tell Helm that the server validates fields. No template sees them.
+      if (!request.path.startsWith('/openapi/'))
+        answersById.set(toRequestId(request), { ...request, ...getFingerprint(request) })
+      return answerViewRequest(cluster, request)
+    })
+  const output = run()
+  const answers = [...answersById.values()]
+  if (!command.isRendering || answers.every(({ incidental }) => incidental === undefined)) return { answers, output }
+  // A template can hash or compare a UID or a time, so only another rendering shows whether it uses one.
+  const masked = execute(command, listing, (request) => {
+    const response = answerViewRequest(cluster, request)
+    return answersById.get(toRequestId(request))?.incidental === undefined ? response : maskResponse(response)
+  })
+  if (isChangedByMask(output, masked, run)) return { answers, output }
+  return { answers: answers.map(({ incidental: _, ...answer }) => answer), output }
 }
 
 const toRequestId = ({ path, accept }: ViewRequest): string => `${path} ${accept}`

@@ -107,13 +107,15 @@ function mergeCalls(calls: readonly Call[]): (Call & SourceLine)[] {
   return merged
 }
 
-/** Recognizes a kubectl command or an API request with the content of a Secret. */
+/** Recognizes a command or an API request with the content of a Secret. */
 function containsSecret(argument: unknown): boolean {
   const command = Object(argument) as Partial<ApiRequest> & { readonly objects?: readonly ManifestObject[] }
   if (Reflect.get(command, 'command') === 'line') {
     const line = argument as KubectlCommandLine
     return redactCommandLine(line) !== line.text || SECRET_MANIFEST.test(line.stdin ?? '')
   }
+  // Every Helm command writes the release's Secret, and the output filter learns a chart's Secrets from the plan.
+  if (command.helmCommand !== undefined) return command.helmCommand.hasCredentials
   if (command.resource === 'secrets') return command.body !== undefined
   return command.objects?.some(({ object }) => object.kind === 'Secret') === true
 }

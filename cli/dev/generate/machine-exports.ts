@@ -58,6 +58,7 @@ import { builtInMachines } from './catalogue.ts'
 ${[...imports].join('\n')}
 
 export { type MachineCatalogEntry, machineCatalog } from './catalogue.ts'
+export { helmReleaseLifecycleMachine } from './simulator/inspection/lifecycle/helm-release.ts'
 export {
   claimLifecycleMachine,
   containerLifecycleMachine,

@@ -56,8 +56,14 @@ export interface ApiRequest {
   readonly options?: RequestOptions
   /** The User-Agent header. It is set, if only to `''`, exactly for clients outside the simulation. */
   readonly userAgent?: string
-  /** The Helm command of the script that sends the request. `line` is redacted, and its first request `isStart`. */
-  readonly helmCommand?: { readonly line: string; readonly isStart: boolean }
+  /** The Helm command of the script that sends the request. */
+  readonly helmCommand?: {
+    /** The command line, which is redacted if it `hasCredentials`. */
+    readonly line: string
+    readonly hasCredentials: boolean
+    /** Whether this is the command's first request. */
+    readonly isStart: boolean
+  }
   /** Set on a watch of the user's own program in a pod. */
   readonly isFromProgram?: true
   /** Requests API warnings in the response. In-cluster clients ignore warnings, so they are opt-in. */

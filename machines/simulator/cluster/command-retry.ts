@@ -127,9 +127,9 @@ const isUnmetPrecondition = (error: unknown): error is Error =>
 const isOutage = (error: KubectlError): boolean =>
   isUnavailable(error) && !error.status?.details?.causes?.some(({ reason }) => reason === 'DisruptionBudget')
 
-/** Whether the cluster may have suffered from a random fault at any time since `sinceMs`. */
-export const hasRecentRandomFault = (cluster: ObservedControlPlane, sinceMs = cluster.system.now): boolean =>
-  listFiredGeneratedFaults(cluster.system).some(({ endsAtMs = Infinity }) => sinceMs < endsAtMs + RECOVERY_MS)
+/** Whether the cluster may still suffer from a random fault. */
+const hasRecentRandomFault = ({ system }: ObservedControlPlane): boolean =>
+  listFiredGeneratedFaults(system).some(({ endsAtMs = Infinity }) => system.now < endsAtMs + RECOVERY_MS)
 
 /** Returns a function that tells whether one of the script's own faults explains the failure of a command begun now. */
 function watchScriptFaults({ system, clock, options }: ObservedControlPlane): () => boolean {

@@ -23,6 +23,8 @@ const SEEDS = process.env['ORRERY_HELM_SEEDS']?.split(',').map(Number) ?? sample
 const OPTIONS = { nodes: 1 }
 /** Lets pods and Jobs end, so that the next command finds the same state although the real Helm was slower. */
 const SETTLE_TIME = '1m'
+/** Helm writes the objects of one kind concurrently, so only the hooks and one Deployment have a fixed place. */
+const ORDERED_KEY = /\/(?:configmaps|jobs|deployments)[^/]*\/default\/(hook-.*|web)$/
 
 function describeObject(object: ApiObject): unknown {
   const { metadata, spec, data } = object as ApiObject & { spec?: object; data?: object }
@@ -44,24 +46,28 @@ function describeRevision({ data }: Secret): string {
 
 /** Returns a function that lets the cluster settle, and describes it and what has happened since the last call. */
 function observe(cluster: Cluster) {
-  // A served cluster reports the changes of each resource in batches, so only their revisions give the order.
-  const changes: { readonly revision: number; readonly text: string }[] = []
-  for (const resource of ['configmaps', 'jobs', 'deployments'])
-    cluster.watch$(resource, 'default').subscribe(({ type, object: { metadata } }) => {
-      // Helm writes the objects of one kind concurrently, so only one Deployment has a fixed place.
-      const isOrdered = metadata.name.startsWith('hook-') || metadata.name === 'web'
-      if (!isOrdered || type === 'MODIFIED') return
-      changes.push({ revision: Number(metadata.resourceVersion), text: `${type} ${metadata.name}` })
-    })
+  const order: string[] = []
+  let { revision } = cluster.reader
+  const collectChanges = (): void => {
+    for (const { kv, prev } of cluster.reader.listChangesAfter(revision)) {
+      const name = ORDERED_KEY.exec(kv.key)?.[1]
+      if (name === undefined) continue
+      if (prev === undefined) order.push(`ADDED ${name}`)
+      else if (kv.version === 0) order.push(`DELETED ${name}`)
+    }
+    revision = cluster.reader.revision
+  }
+  // A minute of the real Helm is half an hour here, in which etcd compacts its history. So read it at every request.
+  cluster.system.observers.operations.subscribe(collectChanges)
   return (hasSucceeded: boolean) => {
     cluster.run(SETTLE_TIME)
     const resources = ['configmaps', 'services', 'deployments', 'statefulsets', 'daemonsets', 'jobs']
     if (cluster.exists('crd', 'widgets.example.com')) resources.push('widgets.example.com')
     const objects = resources.flatMap((resource) => cluster.get(resource, 'default'))
-    const ordered = changes.splice(0).sort((a, b) => a.revision - b.revision)
+    collectChanges()
     return {
       hasSucceeded,
-      order: ordered.map(({ text }) => text),
+      order: order.splice(0),
       history: cluster.get('secrets', 'default').map(describeRevision),
       objects: objects.filter(({ metadata }) => !metadata.name.startsWith('kube')).map(describeObject),
     }
@@ -117,6 +123,24 @@ async function expectAgreement(lines: readonly string[]): Promise<void> {
   if (difference?.hasTimedOut) difference = await findDifference(lines, '20s')
   expect(difference?.simulated, difference?.message).toEqual(difference?.real)
 }
+
+test('the order of hooks outlasts the compaction of etcd', (context) => {
+  useHelm(context, 4)
+  const cluster = createCluster(OPTIONS)
+  const describeCluster = observe(cluster)
+  cluster.helm('install app test/e2e/helm/oracle-chart')
+  cluster.system.run(cluster.now + 660_000)
+  expect(describeCluster(true).order).toEqual([
+    'ADDED hook-b',
+    'ADDED hook-a',
+    'ADDED web',
+    'DELETED hook-b',
+    'ADDED hook-b',
+    'ADDED hook-pass',
+    'DELETED hook-a',
+    'ADDED hook-a',
+  ])
+})
 
 describe.for([3, 4] as const)('Helm %i', (major) => {
   test.for(SEEDS)('agrees with the real one on sequence %i', { timeout: 600_000 }, async (seed, context) => {

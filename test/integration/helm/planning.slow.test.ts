@@ -201,6 +201,20 @@ describe('with the real Helm', () => {
     },
   )
 
+  test.each([
+    ['hashes a UID', `${SETTINGS}.metadata.uid | sha256sum`],
+    ['hashes a whole object', `${SETTINGS} | toYaml | sha256sum`],
+    ['compares times', `eq ${SETTINGS}.metadata.creationTimestamp .Values.time`],
+  ])('a plan that only %s depends on it, even beside a random value', (_, expression) => {
+    const chart = writeChart(`{{ ${expression} }} ${RANDOM}`)
+    const time = withSettings('fast').object('configmaps', 'settings')?.metadata.creationTimestamp
+    const [first, later, again] = [0, 5_000, 0].map((delay) =>
+      planValue(withSettings('fast', delay), chart, '--set', `time=${time}`),
+    )
+    expect(later?.split(' ')[0]).not.toBe(first?.split(' ')[0])
+    expect(again).toBe(first)
+  })
+
   test('runs that release at different times end with equal objects', () => {
     const chart = writeChart(RANDOM)
     const [early, late] = [0, 5_000].map((delay) => {

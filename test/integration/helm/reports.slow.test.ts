@@ -3,12 +3,15 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, test, vi } from 'vitest'
 import { enableHelm } from '#cli/helm/program'
+import type { ScriptStep } from '#cli/inspector/protocol'
+import { recordScript } from '#cli/inspector/script'
 import { exportFilterState, filterText } from '#cli/output/filter'
 import { createCluster } from '#cluster/create'
 import { drawSequence, drawTimeline, recordTrace } from '#machines/diagrams'
 import { formatExplanation } from '#machines/index'
 import { isHelmInstalled } from '#test/support/helm'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { executeScenario, scenario } from '#testing/scenario/scenario'
 import { createTempDirectory } from '../../unit/cli/helpers.ts'
 
 enableHelm()
@@ -29,6 +32,21 @@ test('explanations and diagrams name the command, and nothing shows a stored rel
   for (const secret of ['hunter22', encoded.slice(40, 80), atob(encoded).slice(40, 80)])
     expect(shown.includes(secret), secret).toBe(false)
   expect(exportFilterState().secrets).not.toContain(encoded)
+})
+
+test('the list of steps shows each command once, and in full unless it has a credential', () => {
+  const released = scenario('released', { nodes: 1 }, ({ helm }) => {
+    helm('install web docs/examples/chart --wait')
+    helm.attempt('install web docs/examples/chart --set password=abc')
+    helm('uninstall web')
+  })
+  let listSteps = (): ScriptStep[] => []
+  executeScenario(released, { before: (run) => (listSteps = recordScript(run)) })
+  expect(listSteps()).toMatchObject([
+    { kind: 'command', source: "helm('install web docs/examples/chart --wait')" },
+    { kind: 'command', source: 'helm.attempt(…' },
+    { kind: 'command', source: "helm('uninstall web')" },
+  ])
 })
 
 test('a chart that needs an add-on gets one notice, and with the CRD its ExternalSecret becomes Ready', () => {

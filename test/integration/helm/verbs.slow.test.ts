@@ -5,6 +5,7 @@ import { beforeEach, describe, expect, test } from 'vitest'
 import { filterText } from '#cli/output/filter'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import type { Fault } from '#faults/kinds'
 import { listChanges } from '#inspection/changes/changes'
 import { useHelm } from '#test/support/helm'
 import { sampleRows } from '#test/support/soak'
@@ -213,6 +214,23 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     expect(booted.fork().helm.attempt(line).reason).toBe('WaitTimeout')
   })
 
+  test.for([
+    ['watcher', 0],
+    ['legacy', 60],
+  ] as const)('--wait=%s gives up %i s after a Job has failed', ([strategy, seconds]) => {
+    const cluster = booted.fork()
+    let failedAtMs = NaN
+    when(
+      cluster,
+      () => cluster.get('jobs', 'default').some(({ status }) => status?.failed),
+      () => (failedAtMs = cluster.now),
+    )
+    const line = `install app test/e2e/helm/oracle-chart --set job=test --no-hooks --wait=${strategy} --wait-for-jobs`
+    expect(cluster.helm.attempt(line).reason).toBe('CommandFailed')
+    // Helm 3 polls every two seconds.
+    expect(Math.floor((cluster.now - failedAtMs) / 2_000) * 2).toBe(seconds)
+  })
+
   test('a warning of the API server becomes a warning of the test', () => {
     const chart = writeChart({
       'templates/a.yaml': `# YAML\n{ apiVersion: v1, kind: Pod, metadata: { name: a },
@@ -225,16 +243,32 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     ])
   })
 
-  test('a hook that succeeds only when it runs again gives a warning, and a broken one still fails', () => {
-    const run = (migration: string) => {
+  describe('a hook that fails under a generated fault', () => {
+    const install = (fault: Fault, migration: string) => {
       const cluster = booted.fork()
       const isRunning = () => cluster.get('pods', 'default').some(({ status }) => status?.phase === 'Running')
-      const crash = () => cluster.faults.inject({ kind: 'crash', pods: 'job/web-migrate' }, { owner: 'generated' })
-      when(cluster, isRunning, crash)
-      return runTest(cluster, () => cluster.helm(`install web ${CHART} --wait --set "migration=${migration}"`)).result
+      when(cluster, isRunning, () => cluster.faults.inject(fault, { owner: 'generated' }))
+      return cluster.helm.attempt(`install web ${CHART} --set "migration=sleep 20; ${migration}"`)
     }
-    expect(run('sleep 20').warnings.map(({ id }) => id)).toEqual(['repeated-hook:Job/default/web-migrate'])
-    expect(run('sleep 20; exit 1').failures[0]?.message).toMatch(/web-migrate ran [2-8] times/)
+
+    test.for<[Fault, number]>([
+      [{ kind: 'crash', pods: 'job/web-migrate' }, 1],
+      [{ kind: 'delete', pods: 'job/web-migrate', force: true }, 1],
+      [{ kind: 'power', host: 'node-1', duration: '10s' }, 1],
+      [{ kind: 'crash', process: 'kube-scheduler/cp-1' }, 0],
+      [{ kind: 'partition', from: 'node-1', duration: '10s' }, 0],
+    ])('is repeated only for the runs that were hit: %j', ([fault, repeats]) => {
+      const { reason, details } = install(fault, 'exit 1')
+      expect(reason).toBe('HookFailed')
+      expect(details?.filter((line) => line.startsWith('An earlier run failed'))).toHaveLength(repeats)
+    })
+
+    test.for<Fault>([
+      { kind: 'fail-dns', duration: '1m' },
+      { kind: 'partition', from: 'node-1', duration: '1m' },
+    ])('succeeds once $kind no longer cuts its connection', (fault) => {
+      expect(install(fault, 'nc -z -w 2 kubernetes 443').stderr).toBe('')
+    })
   })
 
   describe.for([

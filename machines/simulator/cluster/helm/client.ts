@@ -12,6 +12,7 @@ import type { ApiObject } from '#protocol/objects'
 import type { AdminRequest } from '../command-effects.ts'
 import { getQualifiedId, type InstallTarget, isKeptByHelm, listRemovedManifests } from '../install.ts'
 import { KubectlError } from '../kubectl-result.ts'
+import type { RedactedLine } from './command-line.ts'
 
 /** Ends a Helm command. The message is what Helm prints after `Error:`. */
 export class ReleaseError extends Error {
@@ -59,12 +60,12 @@ export class HelmClient {
   /** The warnings of the API server. */
   readonly warnings = new Set<string>()
   private readonly cluster: InstallTarget
-  private readonly line: string
+  private readonly line: RedactedLine
   private readonly major: 3 | 4
   private hasStarted = false
 
   /** @param line The redacted command line, which reports name as the cause of each request. */
-  constructor(cluster: InstallTarget, line: string, major: 3 | 4) {
+  constructor(cluster: InstallTarget, line: RedactedLine, major: 3 | 4) {
     this.cluster = cluster
     this.line = line
     this.major = major
@@ -72,7 +73,8 @@ export class HelmClient {
 
   /** @throws {ReleaseError} When the response is an error, or none arrives. */
   request(request: AdminRequest): ApiResponse {
-    const helmCommand = { line: this.line, isStart: !this.hasStarted }
+    const { title, credentials } = this.line
+    const helmCommand = { line: title, hasCredentials: credentials.length > 0, isStart: !this.hasStarted }
     this.hasStarted = true
     const isWrite = ['create', 'update', 'patch'].includes(request.verb)
     const options = { ...(isWrite && { fieldManager: 'helm' }), ...request.options }

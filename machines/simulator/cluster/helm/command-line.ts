@@ -243,8 +243,14 @@ function parseTimeout(text: string | undefined): number | undefined {
 /** @param key The path of a chart's value, such as `db.password`. */
 export const isCredentialValue = (key: string, value: string): boolean => isCredentialName(key) || hasCredentials(value)
 
+export interface RedactedLine {
+  readonly title: string
+  /** The `key=value` pairs that `title` hides. */
+  readonly credentials: readonly string[]
+}
+
 /** Returns the command line for reports, and each `KEY=VALUE` of `--set` and its variants whose value it hides. */
-export function redactHelmLine(argv: readonly string[]): { readonly title: string; readonly credentials: string[] } {
+export function redactHelmLine(argv: readonly string[]): RedactedLine {
   const credentials: string[] = []
   const redactPair = (pair: string): string => {
     const key = /^[\w.[\]\\/-]+(?==)/.exec(pair)?.[0]

@@ -9,7 +9,7 @@ import type { HelmCommand } from './command-line.ts'
 import { formatStatus } from './format-status.ts'
 import { planRelease, readCrds } from './plan.ts'
 import type { HelmSession } from './session.ts'
-import { type Release, type Revision, setStatus } from './storage.ts'
+import { type Release, type Revision, transition } from './storage.ts'
 import { uninstall } from './uninstall.ts'
 
 /** Whether the command installs the release, given its last revision. */
@@ -26,14 +26,14 @@ export function install(session: HelmSession, history: readonly Revision[]): str
   createMissing(session, readCrds(session))
   // The dry run of an installation always counts from 1, even after `uninstall --keep-history`.
   const plan = { ...planRelease(session, 'install'), version: (last?.version ?? 0) + 1 }
-  const release = startRevision(session, plan, 'pending-install', 'Initial install underway')
+  const release = startRevision(session, plan, 'install', 'Initial install underway')
   const objects = listOwnedObjects(session, release)
   const adopted = objects.filter((each) => exists(session, each))
   if (command.createNamespace) {
     const metadata = { name: command.namespace, labels: { name: command.namespace } }
     createMissing(session, [{ resource: 'namespaces', object: { apiVersion: 'v1', kind: 'Namespace', metadata } }])
   }
-  if (last !== undefined) storage.update(setStatus(last.read(), 'superseded', 'superseded by new release'))
+  if (last !== undefined) storage.update(transition(last.read(), 'supersede', 'superseded by new release'))
   storage.create(release)
   const error = catchReleaseError(() => {
     const isServerSide = session.isServerSide(release)
@@ -45,11 +45,11 @@ export function install(session: HelmSession, history: readonly Revision[]): str
     session.runHooks(release, 'post-install')
   })
   if (error === undefined) {
-    storage.tryUpdate(setStatus(release, 'deployed', 'Install complete'))
+    storage.tryUpdate(transition(release, 'succeed', 'Install complete'))
     return formatStatus(release, session.major)
   }
   if (command.rollbackOnFailure) undo(error, 'uninstalled', () => uninstall(session, storage.list()))
-  storage.tryUpdate(setStatus(release, 'failed', `Release "${release.name}" failed: ${error.message}`))
+  storage.tryUpdate(transition(release, 'fail', `Release "${release.name}" failed: ${error.message}`))
   throw error
 }
 
@@ -61,7 +61,7 @@ export function upgrade(session: HelmSession, history: readonly Revision[]): str
   // The dry run refuses a release that is missing or pending, and objects that belong to someone else.
   const plan = planRelease(session, 'upgrade')
   const current = (history.findLast(({ status }) => status === 'deployed') ?? (last as Revision)).read()
-  const release = startRevision(session, plan, 'pending-upgrade', 'Preparing upgrade', current)
+  const release = startRevision(session, plan, 'upgrade', 'Preparing upgrade', current)
   const originals = session.listObjects(current)
   const objects = listOwnedObjects(session, release)
   const adopted = listRemovedManifests(objects, originals).filter((each) => exists(session, each))
@@ -75,11 +75,11 @@ export function upgrade(session: HelmSession, history: readonly Revision[]): str
     session.runHooks(release, 'post-upgrade')
   })
   if (error === undefined) {
-    storage.tryUpdate(setStatus(current, 'superseded'))
-    storage.update(setStatus(release, 'deployed', 'Upgrade complete'))
+    storage.tryUpdate(transition(current, 'supersede'))
+    storage.update(transition(release, 'succeed', 'Upgrade complete'))
     return `Release "${release.name}" has been upgraded. Happy Helming!\n${formatStatus(release, session.major)}`
   }
-  storage.tryUpdate(setStatus(release, 'failed', `Upgrade "${release.name}" failed: ${error.message}`))
+  storage.tryUpdate(transition(release, 'fail', `Upgrade "${release.name}" failed: ${error.message}`))
   if (command.rollbackOnFailure) undo(error, 'rolled back', () => rollBackToLastSuccess(session))
   throw error
 }
@@ -106,15 +106,15 @@ function rollBackToLastSuccess(session: HelmSession): void {
 function restoreRevision(session: HelmSession, current: Release, target: Release): void {
   const { storage } = session
   const plan = { ...target, version: current.version + 1 }
-  const release = startRevision(session, plan, 'pending-rollback', `Rollback to ${target.version}`, current)
+  const release = startRevision(session, plan, 'rollback', `Rollback to ${target.version}`, current)
   storage.create(release)
   const originals = session.listObjects(current)
   const objects = listOwnedObjects(session, release)
   session.runHooks(release, 'pre-rollback')
   const updateError = catchReleaseError(() => update(session, release, originals, objects))
   if (updateError !== undefined) {
-    storage.tryUpdate(setStatus(current, 'superseded'))
-    storage.tryUpdate(setStatus(release, 'failed', `Rollback "${release.name}" failed: ${updateError.message}`))
+    storage.tryUpdate(transition(current, 'supersede'))
+    storage.tryUpdate(transition(release, 'fail', `Rollback "${release.name}" failed: ${updateError.message}`))
     throw updateError
   }
   const waitError = catchReleaseError(() => {
@@ -122,12 +122,12 @@ function restoreRevision(session: HelmSession, current: Release, target: Release
     session.awaitReady(release, objects)
   })
   if (waitError !== undefined) {
-    storage.tryUpdate(setStatus(release, 'failed', `Release "${release.name}" failed: ${waitError.message}`))
+    storage.tryUpdate(transition(release, 'fail', `Release "${release.name}" failed: ${waitError.message}`))
     throw waitError
   }
   session.runHooks(release, 'post-rollback')
   storage.supersedeDeployed()
-  storage.update(setStatus(release, 'deployed'))
+  storage.update(transition(release, 'succeed'))
 }
 
 /** Undoes a failed command for `--rollback-on-failure`. The command fails all the same. */
@@ -144,12 +144,12 @@ function undo(error: ReleaseError, outcome: 'uninstalled' | 'rolled back', actio
 function startRevision(
   { timestamp }: HelmSession,
   plan: Release,
-  status: Release['info']['status'],
+  verb: 'install' | 'upgrade' | 'rollback',
   description: string,
   previous?: Release,
 ): Release {
   const times = { first_deployed: previous?.info.first_deployed ?? timestamp, last_deployed: timestamp }
-  return { ...plan, info: { ...times, status, description, notes: plan.info.notes } }
+  return transition({ ...plan, info: { ...times, status: 'unknown', description, notes: plan.info.notes } }, verb)
 }
 
 function update(

@@ -78,7 +78,7 @@ function execute(cluster: HelmTarget, line: CommandLine): Execution {
     const failures = [{ reason: 'CommandFailed', message: output.stderr.trimEnd() }]
     return { title, secrets, result: toResult({ ...output, warnings: [], failures }) }
   }
-  const session = new HelmSession(cluster, program, command, title)
+  const session = new HelmSession(cluster, program, command, { title, credentials })
   const resumeReads = pauseScriptReads()
   let result: KubectlResult
   try {

@@ -5,6 +5,8 @@ import { describeLastLogs } from '#cluster-core/queries/last-logs'
 import { noteReleaseWorkloads } from '#cluster-core/queries/release-view'
 import { listUnrunWorkloads } from '#cluster-core/queries/unrun-workloads'
 import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
+import { describeFault } from '#faults/kinds'
+import type { FaultState } from '#faults/schedule'
 import { SecretRedactor } from '#inspection/redact'
 import type { HookEvent } from '#manifests/hooks'
 import { readUnvalidatedManifests } from '#manifests/manifests'
@@ -16,7 +18,7 @@ import type { ApiObject } from '#protocol/objects'
 import { type Duration, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { rejectUnrunWorkloads, type WaitTarget } from '../checked-waits.ts'
-import { hasRecentRandomFault, RETRY_INTERVAL_MS } from '../command-retry.ts'
+import { RETRY_INTERVAL_MS } from '../command-retry.ts'
 import { Deadline } from '../default-limits.ts'
 import {
   awaitUsable,
@@ -33,7 +35,8 @@ import {
 import { describeBlockers } from '../readiness.ts'
 import { MIN_WINDOW_MS } from '../waiting.ts'
 import { catchReleaseError, HelmClient, ReleaseError } from './client.ts'
-import type { HelmCommand } from './command-line.ts'
+import type { HelmCommand, RedactedLine } from './command-line.ts'
+import { watchHookFaults } from './hook-faults.ts'
 import type { HelmCluster, HelmProgram } from './program.ts'
 import { createStatusReader, type ObjectStatus } from './readiness.ts'
 import { type Release, type ReleaseHook, ReleaseStorage } from './storage.ts'
@@ -43,11 +46,11 @@ export type HelmTarget = WaitTarget & InstallTarget & HelmCluster
 
 /** Helm 3 polls, and Helm 4 watches. */
 const WAIT_INTERVALS = { legacy: 2_000, watcher: 'observation' } as const
+/** Helm 3 takes a failed Job for an error that may pass, and so polls this many more times. */
+const LEGACY_WAIT_RETRIES = 30
 
 /** A fault without an end would otherwise make a hook repeat forever. */
 const MAX_HOOK_REPEATS = 7
-/** The topic of the notes on hooks that have succeeded only when they ran again. Each has the hook's ID, and a `message`. */
-export const REPEATED_HOOK_TOPIC = 'repeated-hook'
 
 /** What a hook was before `toHookAnnotations` replaced its annotations. */
 interface HookOrigin {
@@ -68,13 +71,12 @@ export class HelmSession {
   /** The objects that `--wait` has waited for. */
   private awaited: readonly ManifestObject[] = []
 
-  /** @param title The redacted command line. */
-  constructor(cluster: HelmTarget, program: HelmProgram, command: HelmCommand, title: string) {
+  constructor(cluster: HelmTarget, program: HelmProgram, command: HelmCommand, line: RedactedLine) {
     this.cluster = cluster
     this.program = program
     this.command = command
     this.major = program.getMajorVersion()
-    this.client = new HelmClient(cluster, title, this.major)
+    this.client = new HelmClient(cluster, line, this.major)
     this.storage = new ReleaseStorage(this.client, program, command.release, command.namespace)
     this.timeout = HELM_TIMEOUT
     if (command.timeoutMs !== undefined) this.timeout = formatDuration(command.timeoutMs) as Duration
@@ -186,13 +188,17 @@ export class HelmSession {
     }
     let unready: readonly { readonly manifest: ManifestObject; readonly status: ObjectStatus }[] = []
     let revision: number | undefined
+    let failedPolls = 0
     const isDecided = (): boolean => {
       if (revision !== reader.revision) {
         revision = reader.revision
         const statuses = manifests.map((manifest) => ({ manifest, status: getStatus(manifest) }))
         unready = statuses.filter(({ status }) => status !== 'Current')
       }
-      return unready.every(({ status }) => status === 'Failed')
+      if (wait === 'watcher') return unready.every(({ status }) => status === 'Failed')
+      // Each poll ends at the first object that is not ready.
+      if (unready[0]?.status === 'Failed') failedPolls++
+      return unready.length === 0 || failedPolls > LEGACY_WAIT_RETRIES
     }
     const isInTime = this.createDeadline().advance(isDecided, { every: WAIT_INTERVALS[wait] })
     if (unready.length === 0) return
@@ -252,8 +258,8 @@ class ReleaseHookRunner implements HookRunner {
   private readonly release: Release
   private readonly origins: ReadonlyMap<LocatedManifest['source'], HookOrigin>
   private readonly isServerSide: boolean
-  private startMs = 0
-  /** When and how the earlier runs of the current hook have failed. */
+  private findFault: (() => FaultState | undefined) | undefined
+  /** A line for each earlier run of the current hook. */
   private earlierFailures: string[] = []
 
   constructor(session: HelmSession, release: Release, origins: ReleaseHookRunner['origins'], isServerSide: boolean) {
@@ -266,7 +272,7 @@ class ReleaseHookRunner implements HookRunner {
   create(hook: LocatedManifest): Iterable<InstallStep> {
     const { session } = this
     const { record, annotations } = this.origins.get(hook.source) as HookOrigin
-    this.startMs = session.cluster.clock.now
+    this.findFault = watchHookFaults(session.cluster, hook.object)
     record.last_run = { started_at: session.timestamp, phase: 'Running' }
     session.storage.tryUpdate(this.release)
     const error = catchReleaseError(() => {
@@ -287,17 +293,15 @@ class ReleaseHookRunner implements HookRunner {
     return []
   }
 
-  /**
-   * A hook that fails during or soon after a generated fault runs again, at growing intervals. Nothing proves that the
-   * fault was the cause, so the test is told of every repetition.
-   */
+  /** A hook that fails after a generated fault has hit it runs again, at growing intervals. */
   onEnd(hook: LocatedManifest, failure: KubectlFailure | undefined): boolean {
     const { session, earlierFailures } = this
-    const { clock, system } = session.cluster
-    const mayBeDisrupted = failure?.reason === 'HookFailed' && hasRecentRandomFault(session.cluster, this.startMs)
-    if (mayBeDisrupted && earlierFailures.length < MAX_HOOK_REPEATS) {
+    const { clock } = session.cluster
+    const hit = failure?.reason === 'HookFailed' ? this.findFault?.() : undefined
+    if (hit !== undefined && earlierFailures.length < MAX_HOOK_REPEATS) {
       const delayMs = RETRY_INTERVAL_MS * 2 ** earlierFailures.length
-      earlierFailures.push(`at ${formatVirtualTime(clock.now)}, ${failure.message}`)
+      const time = formatVirtualTime(clock.now)
+      earlierFailures.push(`An earlier run failed at ${time}, after a generated fault: ${describeFault(hit.fault)}`)
       session.client.delete(hook)
       session.awaitDeletion([hook])
       clock.run(delayMs)
@@ -305,13 +309,8 @@ class ReleaseHookRunner implements HookRunner {
     }
     this.earlierFailures = []
     this.recordEnd(hook, failure === undefined ? 'Succeeded' : 'Failed')
-    if (failure !== undefined) this.details = [...session.describeBlockers([hook]), ...session.describeLogs(hook)]
-    if (earlierFailures.length === 0) return false
-    const key = getManifestId(hook)
-    const runs = earlierFailures.length + 1
-    const message = `${key} ran ${runs} times, because a generated fault may have made it fail. First, ${earlierFailures[0]}.`
-    if (failure !== undefined) this.details = [...this.details, message]
-    else system.operate({ op: 'diagnose', note: { do: 'note', topic: REPEATED_HOOK_TOPIC, key, value: { message } } })
+    if (failure !== undefined)
+      this.details = [...session.describeBlockers([hook]), ...session.describeLogs(hook), ...earlierFailures]
     return false
   }
 

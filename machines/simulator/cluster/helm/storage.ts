@@ -2,19 +2,10 @@
 
 import { decodeBase64, encodeBase64 } from '#base/encoding/base64'
 import { RELEASE_SECRET_TYPE, toReleaseSecretName } from '#cluster-core/queries/release-view'
+import { getNextStatus, type ReleaseEvent, type ReleaseStatus } from '#inspection/lifecycle/helm-release'
 import type { ApiObject, Secret } from '#protocol/objects'
 import { catchReleaseError, type HelmClient } from './client.ts'
 import type { HelmProgram } from './program.ts'
-
-type ReleaseStatus =
-  | 'pending-install'
-  | 'pending-upgrade'
-  | 'pending-rollback'
-  | 'deployed'
-  | 'failed'
-  | 'superseded'
-  | 'uninstalling'
-  | 'uninstalled'
 
 export interface ReleaseHook {
   readonly name?: string
@@ -58,9 +49,9 @@ export interface Revision {
 const MAX_HISTORY = 10
 const DECODER = new TextDecoder()
 
-/** Changes the status of `release` itself, and returns it. */
-export function setStatus(release: Release, status: ReleaseStatus, description = release.info.description): Release {
-  release.info = { ...release.info, status, description }
+/** Gives `release` itself the status to which the event leads in `helmReleaseLifecycleMachine`, and returns it. */
+export function transition(release: Release, event: ReleaseEvent, description = release.info.description): Release {
+  release.info = { ...release.info, status: getNextStatus(release.info.status, event), description }
   return release
 }
 
@@ -112,7 +103,7 @@ export class ReleaseStorage {
 
   supersedeDeployed(): void {
     const deployed = this.list().filter(({ status }) => status === 'deployed')
-    for (const revision of deployed) this.tryUpdate(setStatus(revision.read(), 'superseded'))
+    for (const revision of deployed) this.tryUpdate(transition(revision.read(), 'supersede'))
   }
 
   /** Makes room for one more revision. The one that is deployed stays, however old it is. */

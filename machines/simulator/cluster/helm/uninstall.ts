@@ -3,7 +3,7 @@ import type { ManifestObject } from '#protocol/kubectl'
 import { isKeptByHelm, RESOURCE_POLICY_ANNOTATION } from '../install.ts'
 import { ReleaseError, runAll } from './client.ts'
 import type { HelmSession } from './session.ts'
-import { type Revision, setStatus } from './storage.ts'
+import { type Revision, transition } from './storage.ts'
 
 /** Other kinds follow in alphabetical order. Helm 3 does not know the first two. */
 const UNINSTALL_ORDER =
@@ -24,7 +24,7 @@ export function uninstall(session: HelmSession, history: readonly Revision[]): s
     purge()
     return confirmation
   }
-  const release = setStatus(last.read(), 'uninstalling', 'Deletion in progress (or silently failed)')
+  const release = transition(last.read(), 'uninstall', 'Deletion in progress (or silently failed)')
   release.info = { ...release.info, deleted: session.timestamp }
   session.runHooks(release, 'pre-delete', major === 4)
   storage.tryUpdate(release)
@@ -41,7 +41,7 @@ export function uninstall(session: HelmSession, history: readonly Revision[]): s
     () => session.runHooks(release, 'post-delete', major === 4),
     () => {
       if (!command.keepHistory) return purge()
-      storage.tryUpdate(setStatus(release, 'uninstalled', 'Uninstallation complete'))
+      storage.tryUpdate(transition(release, 'succeed', 'Uninstallation complete'))
       if (major === 4) storage.supersedeDeployed()
     },
   ])

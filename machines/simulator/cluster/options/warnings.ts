@@ -144,13 +144,6 @@ export const WARNINGS = {
     cure: 'Correct the command or the manifest.',
     subject: 'the verb, such as `apply` or `install`',
   },
-  'repeated-hook': {
-    group: 'Setup',
-    meaning:
-      'A hook of `helm` failed during or soon after a generated fault, and succeeded only when the simulator ran it again.',
-    cure: 'Let the hook retry by itself, as with a higher `backoffLimit`, because the real Helm fails the release.',
-    subject: 'the hook, such as `Job/default/migrate`',
-  },
   program: {
     group: 'Setup',
     meaning: 'A Node.js program emitted a warning, or used a stand-in where that differs from the real server.',

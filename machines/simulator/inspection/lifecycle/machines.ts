@@ -3,6 +3,7 @@
  * store, also under faults. They are specifications for `conformsTo`, and run in no component.
  */
 import { type AnyStateMachine, createMachine } from 'xstate'
+import { helmReleaseLifecycleMachine } from './helm-release.ts'
 
 /**
  * A pod is bound once, and neither a terminal phase nor a deletion is undone.
@@ -206,6 +207,7 @@ const kinds = new Map<AnyStateMachine, string>([
   [jobLifecycleMachine, 'Job'],
   [claimLifecycleMachine, 'PersistentVolumeClaim'],
   [containerLifecycleMachine, 'container'],
+  [helmReleaseLifecycleMachine, 'Helm release'],
 ])
 
 export const lifecycleMachines: readonly AnyStateMachine[] = [...kinds.keys()]

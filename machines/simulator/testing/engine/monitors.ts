@@ -1,5 +1,4 @@
 /** The checks that every run makes besides its conditions. To add a rule for all tests, add a monitor to the list. */
-import { REPEATED_HOOK_TOPIC } from '#cluster/helm/session'
 import { createRefusal } from '#cluster/real/support'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
 import { judgeEtcdHistory, recordEtcdHistories } from '../etcd/consistency.ts'
@@ -17,7 +16,6 @@ export const startMonitors = (run: RunContext): Monitor[] =>
     monitorNames,
     monitorTraffic,
     monitorApiWarnings,
-    monitorRepeatedHooks,
     monitorUndeclaredPorts,
     monitorEtcdHistory,
     monitorInvariants,
@@ -69,17 +67,6 @@ function monitorApiWarnings({ cluster, options, diagnostics }: RunContext): Moni
         diagnostics.warn({ id: `kubectl:${verb}`, kind: 'command', property: warning, message })
       }
       warnings.clear()
-    },
-  }
-}
-
-function monitorRepeatedHooks({ cluster, diagnostics }: RunContext): Monitor {
-  return {
-    finish() {
-      for (const [hook, note] of cluster.system.notes.get(REPEATED_HOOK_TOPIC)?.entries() ?? []) {
-        const message = `${(note as { readonly message: string }).message} The real Helm would have failed then.`
-        diagnostics.warn({ id: `repeated-hook:${hook}`, kind: 'command', property: hook, message })
-      }
     },
   }
 }
