@@ -231,6 +231,30 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     expect(Math.floor((cluster.now - failedAtMs) / 2_000) * 2).toBe(seconds)
   })
 
+  test('a history that was kept is superseded by an installation, and purged by a second uninstallation', () => {
+    const cluster = booted.fork()
+    for (let round = 0; round < 2; round++) {
+      cluster.helm(`upgrade --install web ${CHART} --no-hooks`)
+      cluster.helm('uninstall web --keep-history')
+    }
+    expect(listHistory(cluster)).toEqual(['1 superseded', '2 uninstalled'])
+    expect(cluster.helm.attempt('uninstall web --keep-history').stderr).toContain('already deleted')
+    cluster.helm('uninstall web')
+    expect(cluster.release('web').status).toBeUndefined()
+  })
+
+  test('a rollback that fails supersedes the last revision only if a write has failed', () => {
+    const cluster = booted.fork()
+    const deploy = 'upgrade --install web test/e2e/helm/oracle-chart --no-hooks'
+    cluster.helm(`${deploy} --set image=registry.invalid/web`)
+    cluster.helm(deploy)
+    expect(cluster.helm.attempt('rollback web 1 --wait --timeout 10s').reason).toBe('WaitTimeout')
+    expect(listHistory(cluster)).toEqual(['1 superseded', '2 deployed', '3 failed'])
+    cluster.kubectl('scale deployment/web --replicas=3')
+    expect(cluster.helm.attempt('rollback web 2').reason).toBe('Conflict')
+    expect(listHistory(cluster)).toEqual(['1 superseded', '2 deployed', '3 superseded', '4 failed'])
+  })
+
   test('a warning of the API server becomes a warning of the test', () => {
     const chart = writeChart({
       'templates/a.yaml': `# YAML\n{ apiVersion: v1, kind: Pod, metadata: { name: a },

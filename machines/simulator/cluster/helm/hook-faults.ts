@@ -3,7 +3,8 @@ import { readContext } from '#cluster-core/queries/actor-context'
 import { toContainerAddress } from '#cluster-core/queries/programs'
 import { getContainerStatuses, getController } from '#cluster-core/queries/workloads'
 import type { FaultState } from '#faults/schedule'
-import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
+import type { ManifestObject } from '#protocol/kubectl'
+import { objectKey, type Pod } from '#protocol/objects'
 import { listFiredGeneratedFaults } from '../default-limits.ts'
 import type { HelmCluster } from './program.ts'
 
@@ -44,27 +45,34 @@ export function hasHitPod({ id, fault, pods }: Pick<FaultState, 'id' | 'fault' |
   }
 }
 
-/** Call this before the hook, a Job or Pod, is created. The result finds the generated fault that has hit it since. */
-export function watchHookFaults(cluster: HelmCluster, hook: ApiObject): () => FaultState | undefined {
+/**
+ * Returns a function that finds the first generated fault to hit a hook that is created now. Call it after every step,
+ * because a pod that is deleted, or a container that exits, takes the evidence with it.
+ */
+export function watchHookFaults(cluster: HelmCluster, hook: ManifestObject): () => FaultState | undefined {
   const { system, reader } = cluster
-  const { revision } = reader
   const ended = listFiredGeneratedFaults(system).filter(({ status }) => status === 'ended')
+  let hit: FaultState | undefined
+  let pods: readonly Pod[] = []
+  let revision: number | undefined
   return () => {
     const faults = listFiredGeneratedFaults(system).filter(({ id }) => !ended.some((each) => each.id === id))
-    if (faults.length === 0) return undefined
-    const pods = listHookPods(cluster, hook, revision).map((pod) => toHookPod(cluster, pod))
-    return faults.find((fault) => pods.some((pod) => hasHitPod(fault, pod)))
+    if (hit !== undefined || faults.length === 0) return hit
+    if (revision !== reader.revision) pods = listHookPods(cluster, hook)
+    revision = reader.revision
+    hit = faults.find((fault) => pods.some((pod) => hasHitPod(fault, toHookPod(cluster, pod))))
+    return hit
   }
 }
 
-/** Lists the pods of the hook's latest run. A fault may have deleted them, so the writes since `revision` count too. */
-function listHookPods({ reader }: HelmCluster, { kind, metadata }: ApiObject, revision: number): Pod[] {
-  const written = reader.listChangesAfter(revision).flatMap(({ kv }) => (kv.value as ApiObject | undefined) ?? [])
-  const objects = [...written, ...reader.list('pods', metadata.namespace)]
-  const isHook = (each: ApiObject): boolean => each.kind === kind && objectKey(each) === objectKey({ metadata })
-  const uid = objects.findLast(isHook)?.metadata.uid
-  const isOwn = (pod: ApiObject): boolean => (getController(pod) ?? pod.metadata).uid === uid
-  return objects.filter((each): each is Pod => each.kind === 'Pod' && isOwn(each))
+/** Lists the pods of a Job, or the hook itself if it is a Pod, unless they have ended. */
+function listHookPods({ reader }: HelmCluster, { resource, object }: ManifestObject): Pod[] {
+  if (resource !== 'pods' && resource !== 'jobs.batch') return []
+  const { name, namespace } = object.metadata
+  const uid = reader.find(resource, name, namespace)?.metadata.uid
+  return (reader.list('pods', namespace) as Pod[])
+    .filter((pod) => (getController(pod) ?? pod.metadata).uid === uid)
+    .filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed')
 }
 
 function toHookPod({ system, reader }: HelmCluster, pod: Pod): HookPod {

@@ -121,8 +121,15 @@ export class HelmSession {
     return manifests
   }
 
-  runSteps(steps: Iterable<InstallStep>): void {
-    for (const { until, withinMs } of steps) this.createDeadline(withinMs).advance(until, { every: 'step' })
+  /** @param observe Is called after each step of the simulation. */
+  runSteps(steps: Iterable<InstallStep>, observe?: () => void): void {
+    for (const { until, withinMs } of steps) {
+      const isDone = (): boolean => {
+        observe?.()
+        return until()
+      }
+      this.createDeadline(withinMs).advance(isDone, { every: 'step' })
+    }
   }
 
   /** Runs the hooks of an event, and notes in `release` how each has ended. */
@@ -140,7 +147,7 @@ export class HelmSession {
       )
     const runner = new ReleaseHookRunner(this, release, origins, isServerSide)
     try {
-      this.runSteps(planHooks(this.cluster, hooks, event, this.timeout, runner))
+      this.runSteps(planHooks(this.cluster, hooks, event, this.timeout, runner), () => runner.findFault?.())
     } catch (error) {
       if (!(error instanceof HookFailedError)) throw error
       throw new ReleaseError(`${error.object}: ${error.summary}`, { reason: error.reason, details: runner.details })
@@ -254,11 +261,12 @@ class ReleaseHookRunner implements HookRunner {
   readonly cleansUpAfterFailure = true
   /** What held up the hook that has failed, and its earlier runs. A delete policy may have removed it since. */
   details: readonly string[] = []
+  /** Finds the generated fault that has hit the current run of the current hook. */
+  findFault: (() => FaultState | undefined) | undefined
   private readonly session: HelmSession
   private readonly release: Release
   private readonly origins: ReadonlyMap<LocatedManifest['source'], HookOrigin>
   private readonly isServerSide: boolean
-  private findFault: (() => FaultState | undefined) | undefined
   /** A line for each earlier run of the current hook. */
   private earlierFailures: string[] = []
 
@@ -272,7 +280,7 @@ class ReleaseHookRunner implements HookRunner {
   create(hook: LocatedManifest): Iterable<InstallStep> {
     const { session } = this
     const { record, annotations } = this.origins.get(hook.source) as HookOrigin
-    this.findFault = watchHookFaults(session.cluster, hook.object)
+    this.findFault = watchHookFaults(session.cluster, hook)
     record.last_run = { started_at: session.timestamp, phase: 'Running' }
     session.storage.tryUpdate(this.release)
     const error = catchReleaseError(() => {
