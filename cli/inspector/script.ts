@@ -29,6 +29,8 @@ interface Call {
   readonly origin: Error
   /** Whether the call sends Secret values. If they are never stored, the output filter does not know them. */
   sendsSecret?: boolean
+  /** The redacted command line, if the call is a request of Helm. */
+  helmLine?: string | undefined
 }
 
 interface SourceLine {
@@ -63,7 +65,10 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
       if (depth === 0) outer = begin(kind)
       // A scenario's command is retried inside a wait, which is therefore shown as a command.
       else if (kind === 'command' && outer?.kind === 'wait') outer.kind = kind
-      if (outer !== undefined && kind === 'command') outer.sendsSecret ||= args.some(containsSecret)
+      if (outer !== undefined && kind === 'command') {
+        outer.sendsSecret ||= args.some(containsSecret)
+        outer.helmLine ??= (args[0] as Partial<ApiRequest> | undefined)?.helmCommand?.line
+      }
       depth++
       try {
         return invoke()
@@ -82,10 +87,10 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
   observe(cluster.clock, 'wait', ['run', 'advance'])
   observe(run.conditions, 'condition', ['always', 'eventually', 'sometimes', 'checkAtEnd'])
   return () =>
-    mergeCalls(calls).map(({ origin, beganAsWait, file, line, sendsSecret = false, ...call }) => ({
+    mergeCalls(calls).map(({ origin, beganAsWait, file, line, sendsSecret = false, helmLine, ...call }) => ({
       ...call,
       location: `${relative(process.cwd(), file)}:${line}`,
-      source: readLine(file, line, sendsSecret),
+      source: sendsSecret && helmLine !== undefined ? filterText(helmLine) : readLine(file, line, sendsSecret),
     }))
 }
 

@@ -34,7 +34,7 @@ test('explanations and diagrams name the command, and nothing shows a stored rel
   expect(exportFilterState().secrets).not.toContain(encoded)
 })
 
-test('the list of steps shows each command once, and in full unless it has a credential', () => {
+test('the list of steps shows each command once, and hides only its credentials', () => {
   const released = scenario('released', { nodes: 1 }, ({ helm }) => {
     helm('install web docs/examples/chart --wait')
     helm.attempt('install web docs/examples/chart --set password=abc')
@@ -44,7 +44,7 @@ test('the list of steps shows each command once, and in full unless it has a cre
   executeScenario(released, { before: (run) => (listSteps = recordScript(run)) })
   expect(listSteps()).toMatchObject([
     { kind: 'command', source: "helm('install web docs/examples/chart --wait')" },
-    { kind: 'command', source: 'helm.attempt(…' },
+    { kind: 'command', source: "helm install web docs/examples/chart --set 'password=<redacted>'" },
     { kind: 'command', source: "helm('uninstall web')" },
   ])
 })
