@@ -153,7 +153,9 @@ function finishTrace(
     const status = (outcome ?? model?.steps.at(-1))?.status === 'inconclusive' ? 'inconclusive' : 'failed'
     // A finding of `orrery check` is explained like a failed wait: a workload was unready, even if it has recovered.
     const kind = test?.kind === 'experiment' ? 'wait' : failure.kind
-    const check = hasObjects ? { kind, object: failure.object, reads: failure.reads } : undefined
+    const check = hasObjects
+      ? { kind, object: failure.object, objectAtMs: failure.objectAtMs, reads: failure.reads }
+      : undefined
     recorder.mark('failure', failure.messages.join('\n'), {
       status,
       name: failure.name,

@@ -89,7 +89,7 @@ export interface RequestOptions {
   readonly dryRun?: boolean
   readonly fieldManager?: string
   readonly force?: boolean
-  /** Rejects or warns about unknown fields in the result of a patch. Decoding detects those in whole objects. */
+  /** Rejects or warns about unknown fields in the result of a patch. `Warn` also applies to a creation. */
   readonly fieldValidation?: 'Strict' | 'Warn'
   readonly gracePeriodSeconds?: number
   readonly propagationPolicy?: 'Orphan' | 'Background' | 'Foreground'

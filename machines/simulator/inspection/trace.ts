@@ -94,6 +94,8 @@ export interface FailedCheck {
   readonly kind: DiagnosticKind
   /** The object that the failure names. */
   readonly object?: string | null | undefined
+  /** The virtual time at which a command gave up on `object`, which it may have deleted or rolled back since. */
+  readonly objectAtMs?: number | undefined
   readonly reads?: ConditionReads | undefined
 }
 

@@ -55,16 +55,23 @@ export function preparePatchForAdmission(
   return checkUpdatePreconditions(attempt, result, current) ?? toPreAdmissionObject(result)
 }
 
-/** Returns a warning for each unknown field that a patch adds. A request over HTTP gets these as it is decoded. */
-export function getUnknownFieldWarnings(resourceInfo: ResourceInfo, request: ApiRequest, current: ApiObject): string[] {
-  const { options, subresource, patchType = 'strategic', body } = request
-  if (options?.fieldValidation !== 'Warn' || subresource === 'scale' || patchType === 'apply') return []
+/** Returns a warning for each unknown field that a write adds. A request over HTTP gets these as it is decoded. */
+export function getUnknownFieldWarnings(
+  resourceInfo: ResourceInfo,
+  request: ApiRequest,
+  current: ApiObject | undefined,
+): string[] {
+  const { subresource, patchType = 'strategic', body } = request
+  if (subresource === 'scale' || patchType === 'apply') return []
   const listUnknown = (object: unknown) => decodeObject(resourceInfo.schema, object ?? {}, resourceInfo.custom).unknown
+  const toWarning = (path: string) => `unknown field ${JSON.stringify(path)}`
+  if (request.verb === 'create') return listUnknown(body).map(toWarning)
+  if (current === undefined) return []
   const stored = convertToRequestedVersion(resourceInfo, current)
   const { value } = applyPatchByType(patchType, stored, body, resourceInfo)
   // The stored object may have fields of an older schema, which are no mistake of this patch.
   const added = listUnknown(value).filter((path) => !listUnknown(stored).includes(path))
-  return added.map((path) => `unknown field ${JSON.stringify(path)}`)
+  return added.map(toWarning)
 }
 
 /** Restores the namespace, or its absence (`rest.EnsureObjectNamespaceMatchesRequestNamespace`). */

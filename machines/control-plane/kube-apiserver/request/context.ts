@@ -191,8 +191,10 @@ export function buildDryRunResponse(context: WriteRequestContext): ApiResponse {
 export function withResponseWarnings(context: WriteRequestContext, response: ApiResponse): ApiResponse {
   if (context.request.wantsWarnings !== true) return response
   const { request, current } = context
+  const hasObject = current !== undefined || (request.verb === 'create' && response.object !== undefined)
+  const validatesFields = hasObject && request.options?.fieldValidation === 'Warn'
   const warnings = [
-    ...(current === undefined ? [] : getUnknownFieldWarnings(getRequestedResourceOrThrow(context), request, current)),
+    ...(validatesFields ? getUnknownFieldWarnings(getRequestedResourceOrThrow(context), request, current) : []),
     ...getObjectWarnings(context),
     ...getPolicyWarnings(context.step),
     ...new Set(context.webhookWarnings),

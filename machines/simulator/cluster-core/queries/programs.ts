@@ -58,7 +58,7 @@ export function findProgramActor(system: ActorSystem, pod: Pod, id: string): Pro
 }
 
 /** A program starts before the pod's status names its container, so the containers are found on the node. */
-const listContainers = (system: ActorSystem, { metadata, spec }: Pod) => {
+export const listContainers = (system: ActorSystem, { metadata, spec }: Pod): ContainerContext[] => {
   const prefix = containerActor.at(spec.nodeName ?? '', '')
   return system.addresses
     .filter((address) => address.startsWith(prefix))

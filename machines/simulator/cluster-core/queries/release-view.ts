@@ -38,7 +38,8 @@ export interface ReleaseView {
   readonly revision: number
   /**
    * Whether the latest revision is deployed, and each of its workloads exists and is ready, as for
-   * `Cluster.waitForReady`. Hooks do not count, nor does a Job or Pod that someone has deleted.
+   * `Cluster.waitForReady`. Hooks do not count, nor does a Job or Pod that someone has deleted. A revision without any
+   * objects is never ready.
    */
   readonly ready: boolean
   /** The pods of its workloads, including terminating ones, and without those of hooks. */
@@ -54,8 +55,15 @@ export function findReleaseOfSecretId(id: string): string | undefined {
   return name && toNamespacedKey(namespace, name)
 }
 
-/** Each note has the UID of a revision's Secret as its key, and the `ids` of the workloads that must exist. */
+/** Each note has the UID of a revision's Secret as its key. */
 const WORKLOADS_TOPIC = 'release-workloads'
+
+interface WorkloadsNote {
+  /** The workloads that must exist. */
+  readonly ids: readonly string[]
+  /** Whether the revision has no objects of any kind. */
+  readonly isEmpty: boolean
+}
 
 const toId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)
 
@@ -70,8 +78,9 @@ export function noteReleaseWorkloads(
     .filter(({ resource }) => WORKLOAD_RESOURCES.includes(resource))
     .filter(({ object }) => object.metadata.name && object.kind !== 'Job' && object.kind !== 'Pod')
     .map(({ object }) => toId(object))
-  if (key === undefined || ids.length === 0) return
-  system.operate({ op: 'diagnose', note: { do: 'note', topic: WORKLOADS_TOPIC, key, value: { ids } } })
+  const isEmpty = manifests.length === 0
+  if (key === undefined || (ids.length === 0 && !isEmpty)) return
+  system.operate({ op: 'diagnose', note: { do: 'note', topic: WORKLOADS_TOPIC, key, value: { ids, isEmpty } } })
 }
 
 const getRevision = (secret: ApiObject | undefined): number => Number(secret?.metadata.labels?.['version'] ?? 0)
@@ -119,6 +128,7 @@ interface ReleaseObjects {
   readonly unready: readonly ApiObject[]
   /** The IDs of the latest revision's workloads that no longer exist. */
   readonly missing: readonly string[]
+  readonly isEmpty: boolean
   readonly pods: readonly Pod[]
 }
 
@@ -133,12 +143,11 @@ function findReleaseObjects(source: ViewSource, name: string, namespace: string)
   const all = assessWorkloadReadiness([...stored, ...removed], options.epochMs + reader.nowMs)
   const workloads = all.filter(({ topLevel }) => topLevel)
   const secret = findLatestSecret(reader, name, namespace)
-  const note = system.notes.get(WORKLOADS_TOPIC)?.get(secret?.metadata.uid ?? '') as
-    | { readonly ids: readonly string[] }
-    | undefined
+  const note = system.notes.get(WORKLOADS_TOPIC)?.get(secret?.metadata.uid ?? '') as WorkloadsNote | undefined
   const storedIds = new Set(stored.map(toId))
   return {
     secret,
+    isEmpty: note?.isEmpty ?? false,
     missing: (note?.ids ?? []).filter((id) => !storedIds.has(id)),
     workloads: workloads.map(({ object }) => object).filter((object) => !removed.includes(object)),
     unready: [
@@ -182,7 +191,7 @@ function readRelease(source: ViewSource, name: string, namespace: string): Relea
     source.queries.find('secrets', secret?.metadata.name ?? toReleaseSecretName(name, 1), namespace)
   })
   const status = secret?.metadata.labels?.['status'] as ReleaseView['status']
-  const ready = status === 'deployed' && unready.length === 0 && missing.length === 0
+  const ready = status === 'deployed' && unready.length === 0 && missing.length === 0 && !objects.isEmpty
   const view = { status, revision: getRevision(secret), ready, pods: [...pods] }
   objectsByView.set(view, objects)
   return view
@@ -193,7 +202,7 @@ export function createReleaseView(source: ViewSource, name: string, namespace: s
     formatQuery: () => `cluster.release('${name}'${namespace === 'default' ? '' : `, '${namespace}'`})`,
     read: (tested) => readRelease(tested, name, namespace),
     report(system, view, field, value) {
-      const { secret, unready = [], missing = [] } = objectsByView.get(view) ?? {}
+      const { secret, unready = [], missing = [], isEmpty } = objectsByView.get(view) ?? {}
       const secrets = secret === undefined ? [] : [secret]
       const sources = field === 'ready' ? [...unready, ...secrets] : secrets
       const target = { resource: RELEASE_RESOURCE, namespace, name, isKnown: view.status !== undefined, sources }
@@ -202,6 +211,7 @@ export function createReleaseView(source: ViewSource, name: string, namespace: s
         reportFieldRead(system, { target, field: 'status', value: view.status })
       else if (field === 'ready' && missing.length > 0)
         reportFieldRead(system, { target, field: 'missing workloads', value: missing.join(', ') })
+      else if (field === 'ready' && isEmpty) reportFieldRead(system, { target, field: 'rendered objects', value: 0 })
       return reportFieldRead(system, { target, field, value })
     },
   })

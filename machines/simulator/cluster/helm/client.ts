@@ -14,6 +14,14 @@ import { getQualifiedId, type InstallTarget, isKeptByHelm, listRemovedManifests 
 import { KubectlError } from '../kubectl-result.ts'
 import type { RedactedLine } from './command-line.ts'
 
+/** The hook or object that a wait has given up on. The command may delete it or roll it back afterwards. */
+export interface Blocker {
+  /** `Kind/namespace/name`. */
+  readonly object: string
+  /** The virtual time at which the wait ended. */
+  readonly objectAtMs: number
+}
+
 /** Ends a Helm command. The message is what Helm prints after `Error:`. */
 export class ReleaseError extends Error {
   override name = 'ReleaseError'
@@ -21,13 +29,15 @@ export class ReleaseError extends Error {
   readonly status: KubectlFailure['status']
   /** What a wait was blocked by, one per line. */
   readonly details: readonly string[]
+  readonly blocker: Blocker | undefined
 
   /** @param cause The error that this one wraps, or the fields that it would have. */
-  constructor(message: string, cause: Partial<Pick<ReleaseError, 'reason' | 'status' | 'details'>> = {}) {
+  constructor(message: string, cause: Partial<Pick<ReleaseError, 'reason' | 'status' | 'details' | 'blocker'>> = {}) {
     super(message)
     this.reason = cause.reason ?? 'CommandFailed'
     this.status = cause.status
     this.details = cause.details ?? []
+    this.blocker = cause.blocker
   }
 }
 
@@ -97,7 +107,7 @@ export class HelmClient {
 
   create({ object }: ManifestObject, options: WriteOptions): void {
     if (options.isServerSide) this.apply(object, options)
-    else this.request({ verb: 'create', ...this.toTarget(object), body: object })
+    else this.request({ verb: 'create', ...this.toTarget(object), body: object, options: { fieldValidation: 'Warn' } })
   }
 
   /** Does nothing if the object's kind lacks the subresource. */

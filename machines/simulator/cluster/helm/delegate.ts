@@ -8,6 +8,8 @@ import { isInstallation } from './deploy.ts'
 import { listTests } from './format-status.ts'
 import { planRelease, readCrds } from './plan.ts'
 import type { HelmSession } from './session.ts'
+import type { Revision } from './storage.ts'
+import { NO_TESTS_WARNING } from './test.ts'
 
 /** @throws {ReleaseError} When the plan fails. */
 export function delegateCommand(session: HelmSession, remote: RemoteKubectl): KubectlResult {
@@ -23,9 +25,21 @@ export function delegateCommand(session: HelmSession, remote: RemoteKubectl): Ku
     checkPlan(session, 'install')
   } else if (verb === 'upgrade') checkPlan(session, 'upgrade')
   const result = remote.runHelm(listArguments(session), command.timeoutMs)
-  const runsTests = verb === 'test' && last !== undefined && listTests(last.read()).length > 0
-  if (result.exitCode === 0 && (command.wait !== undefined || runsTests)) cluster.clock.checkedWaits++
-  return result
+  if (result.exitCode === 0) countChecks(session, last)
+  return { ...result, warnings: [...result.warnings, ...session.warnings] }
+}
+
+/** @param last The latest revision before the command. */
+function countChecks(session: HelmSession, last: Revision | undefined): void {
+  const { verb, wait } = session.command
+  if (verb === 'test') {
+    if (last !== undefined && listTests(last.read()).length > 0) session.cluster.clock.checkedWaits++
+    else session.warnings.add(NO_TESTS_WARNING)
+  }
+  if (wait === undefined) return
+  const awaited = verb === 'uninstall' ? last : session.storage.list().at(-1)
+  session.hasObjects = session.parse(awaited?.read().manifest ?? '').length > 0
+  session.countWait()
 }
 
 /** The test cannot create a CRD, and the server says so even if the CRD exists. Helm therefore skips them. */

@@ -5,15 +5,14 @@ import type { ApiObject } from '#protocol/objects'
 import { pauseScriptReads } from '#runtime/reads'
 import { rejectUnmodelled } from '../checked-waits.ts'
 import type { CommandLine } from '../kubectl-line.ts'
-import { KubectlError, type KubectlResult, toResult } from '../kubectl-result.ts'
-import { catchReleaseError, ReleaseError } from './client.ts'
+import { createRedactor, KubectlError, type KubectlResult, toResult } from '../kubectl-result.ts'
+import { type Blocker, catchReleaseError, ReleaseError } from './client.ts'
 import { parseHelmCommand, redactHelmLine, splitHelmLine, toReadArguments } from './command-line.ts'
 import { delegateCommand } from './delegate.ts'
 import { install, rollback, upgrade } from './deploy.ts'
-import { formatStatus, listTests } from './format-status.ts'
 import { getHelmProgram, type HelmProgram } from './program.ts'
 import { HelmSession, type HelmTarget } from './session.ts'
-import type { Revision } from './storage.ts'
+import { test } from './test.ts'
 import { uninstall } from './uninstall.ts'
 
 /**
@@ -41,15 +40,26 @@ export interface Helm {
 /** Thrown when a Helm command fails. Reports tell it from a failure of kubectl. */
 export class HelmError extends KubectlError {
   override name = 'HelmError'
+  readonly blocker: Blocker | undefined
+
+  constructor({ title, result, secrets, blocker }: Execution) {
+    super(title, result, secrets)
+    this.blocker = blocker
+  }
 }
 
-interface Execution {
-  readonly title: string
+interface Outcome {
   readonly result: KubectlResult
+  readonly blocker?: Blocker | undefined
+}
+
+interface Execution extends Outcome {
+  readonly title: string
   /** The Secrets whose values an error must not show. */
   readonly secrets: readonly ApiObject[]
 }
 
+const MAX_NAME_LENGTH = 53
 const VERBS = { install, upgrade, rollback, uninstall, test }
 const ERROR_PREFIXES: Readonly<Record<string, string>> = {
   install: 'INSTALLATION FAILED: ',
@@ -58,9 +68,9 @@ const ERROR_PREFIXES: Readonly<Record<string, string>> = {
 
 export function createHelm(cluster: HelmTarget): Helm {
   const helm = (line: CommandLine): string => {
-    const { title, result, secrets } = execute(cluster, line)
-    if (result.exitCode !== 0) throw new HelmError(title, result, secrets)
-    return result.stdout
+    const execution = execute(cluster, line)
+    if (execution.result.exitCode !== 0) throw new HelmError(execution)
+    return execution.result.stdout
   }
   return Object.assign(helm, { attempt: (line: CommandLine) => execute(cluster, line).result })
 }
@@ -80,16 +90,19 @@ function execute(cluster: HelmTarget, line: CommandLine): Execution {
   }
   const session = new HelmSession(cluster, program, command, { title, credentials })
   const resumeReads = pauseScriptReads()
-  let result: KubectlResult
+  let outcome: Outcome
   try {
-    result = act(session)
+    outcome = act(session)
   } finally {
     resumeReads()
   }
-  for (const warning of result.warnings)
-    cluster.kubectl.runner.warnings.set(warning, { program: 'helm', verb: command.verb })
+  const allSecrets = [...secrets, ...session.secrets]
+  // Helm quotes the values that it cannot merge.
+  const redactor = createRedactor(outcome.result, allSecrets)
+  for (const warning of outcome.result.warnings)
+    cluster.kubectl.runner.warnings.set(redactor.redactText(warning), { program: 'helm', verb: command.verb })
   rejectUnmodelled(cluster)
-  return { title, result, secrets: [...secrets, ...session.secrets] }
+  return { ...outcome, title, secrets: allSecrets }
 }
 
 /** On a real cluster, Helm reads from the API server, and its output is never reused. */
@@ -100,37 +113,37 @@ function selectProgram(cluster: HelmTarget): HelmProgram {
   return { ...program, read: (_, args) => remote.runHelm(args) }
 }
 
-function act(session: HelmSession): KubectlResult {
+function act(session: HelmSession): Outcome {
   const { command, cluster } = session
   const { remote } = cluster.kubectl.runner
   let stdout = ''
   let remoteResult: KubectlResult | undefined
   const error = catchReleaseError(() => {
+    validateReleaseName(command.release)
     if (remote === undefined) stdout = VERBS[command.verb](session, session.storage.list())
     else remoteResult = delegateCommand(session, remote)
   })
-  if (remoteResult !== undefined) return remoteResult
-  const warnings = [...session.client.warnings]
-  const stderr = warnings.map((warning) => `Warning: ${warning}\n`).join('')
+  if (remoteResult !== undefined) return { result: remoteResult }
   if (error === undefined) {
     session.requireControllers()
-    if (command.wait !== undefined) cluster.clock.checkedWaits++
-    return { exitCode: 0, stdout, stderr, warnings }
+    session.countWait()
   }
-  const { reason, status, details } = error
+  const serverWarnings = [...session.client.warnings]
+  const warnings = [...session.warnings, ...serverWarnings]
+  const stderr = session.planLog + serverWarnings.map((warning) => `Warning: ${warning}\n`).join('')
+  if (error === undefined) return { result: { exitCode: 0, stdout, stderr, warnings } }
+  const { reason, status, details, blocker } = error
   const message = `Error: ${ERROR_PREFIXES[command.verb] ?? ''}${error.message}`
   const failures = [{ reason, message, ...(status && { status }) }]
   const result = toResult({ exitCode: 1, stdout, stderr: `${stderr}${message}\n`, warnings, failures })
-  return details.length === 0 ? result : { ...result, details }
+  return { result: details.length === 0 ? result : { ...result, details }, blocker }
 }
 
-function test(session: HelmSession, history: readonly Revision[]): string {
-  const release = history.at(-1)?.read()
-  if (release === undefined) throw new ReleaseError('release: not found')
-  const error = catchReleaseError(() => session.runHooks(release, 'test'))
-  session.storage.tryUpdate(release)
-  if (error !== undefined) throw error
-  // A chart without tests passes, but nothing has been checked.
-  if (listTests(release).length > 0) session.cluster.clock.checkedWaits++
-  return formatStatus(release, session.major, session.major === 3)
+/** Upstream: `ValidateReleaseName` in Helm's chartutil. */
+function validateReleaseName(name: string): void {
+  const hasValidLabels = name.split('.').every((label) => /^[a-z\d](?:[-a-z\d]*[a-z\d])?$/.test(label))
+  if (hasValidLabels && name.length <= MAX_NAME_LENGTH) return
+  throw new ReleaseError(
+    `invalid release name ${JSON.stringify(name)}; use at most ${MAX_NAME_LENGTH} lowercase letters, digits, "-" and ".", and start and end each part with a letter or digit`,
+  )
 }

@@ -66,7 +66,7 @@ export function watchHookFaults(cluster: HelmCluster, hook: ManifestObject): () 
 }
 
 /** Lists the pods of a Job, or the hook itself if it is a Pod, unless they have ended. */
-function listHookPods({ reader }: HelmCluster, { resource, object }: ManifestObject): Pod[] {
+export function listHookPods({ reader }: HelmCluster, { resource, object }: ManifestObject): Pod[] {
   if (resource !== 'pods' && resource !== 'jobs.batch') return []
   const { name, namespace } = object.metadata
   const uid = reader.find(resource, name, namespace)?.metadata.uid

@@ -5,6 +5,7 @@ import { pairToSecret } from '#machines/kubectl/secret-data'
 import type { ManifestObject } from '#protocol/kubectl'
 import { ReleaseError } from './client.ts'
 import { isCredentialValue } from './command-line.ts'
+import { listChartWarnings } from './log.ts'
 import type { HelmOutput } from './program.ts'
 import type { HelmSession } from './session.ts'
 import type { Release } from './storage.ts'
@@ -17,7 +18,10 @@ export function planRelease(session: HelmSession, verb: 'install' | 'upgrade'): 
   const { release, operand, renderingFlags, reuseFlags } = session.command
   const flags = verb === 'upgrade' ? [...renderingFlags, ...reuseFlags] : renderingFlags
   const dryRun = ['--dry-run=server', '--output', 'json']
-  const plan: Release = JSON.parse(requireSuccess(read(session, [verb, release, operand, ...flags, ...dryRun])))
+  const output = read(session, [verb, release, operand, ...flags, ...dryRun])
+  const plan: Release = JSON.parse(requireSuccess(output))
+  session.planLog = output.stderr
+  for (const warning of listChartWarnings(output.stderr)) session.warnings.add(warning)
   for (const value of listCredentials(plan.config)) session.addSecret(pairToSecret(`value=${value}`))
   return plan
 }

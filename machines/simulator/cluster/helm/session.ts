@@ -34,7 +34,7 @@ import {
 } from '../install.ts'
 import { describeBlockers } from '../readiness.ts'
 import { MIN_WINDOW_MS } from '../waiting.ts'
-import { catchReleaseError, HelmClient, ReleaseError } from './client.ts'
+import { type Blocker, catchReleaseError, HelmClient, ReleaseError } from './client.ts'
 import type { HelmCommand, RedactedLine } from './command-line.ts'
 import { watchHookFaults } from './hook-faults.ts'
 import type { HelmCluster, HelmProgram } from './program.ts'
@@ -67,6 +67,12 @@ export class HelmSession {
   readonly storage: ReleaseStorage
   /** The Secrets of the manifests and values so far, whose values an error must not show. */
   readonly secrets: ApiObject[] = []
+  /** The warnings about the chart, and about what the command could not check. The client has those of the server. */
+  readonly warnings = new Set<string>()
+  /** What the real Helm has written to stderr while it made the plan. */
+  planLog = ''
+  /** Whether the revision that the command deploys or removes has any objects besides hooks. */
+  hasObjects = false
   private readonly timeout: Duration
   /** The objects that `--wait` has waited for. */
   private awaited: readonly ManifestObject[] = []
@@ -132,8 +138,17 @@ export class HelmSession {
     }
   }
 
-  /** Runs the hooks of an event, and notes in `release` how each has ended. */
-  runHooks(release: Release, event: HookEvent, isServerSide = this.isServerSide(release)): void {
+  /**
+   * Runs the hooks of an event, and notes in `release` how each has ended.
+   *
+   * @param observe Is called with the current hook after each step of the simulation.
+   */
+  runHooks(
+    release: Release,
+    event: HookEvent,
+    isServerSide = this.isServerSide(release),
+    observe?: (hook: ManifestObject) => void,
+  ): void {
     if (this.command.noHooks) return
     const origins = new Map<LocatedManifest['source'], HookOrigin>()
     const hooks = (release.hooks ?? [])
@@ -147,10 +162,14 @@ export class HelmSession {
       )
     const runner = new ReleaseHookRunner(this, release, origins, isServerSide)
     try {
-      this.runSteps(planHooks(this.cluster, hooks, event, this.timeout, runner), () => runner.findFault?.())
+      this.runSteps(planHooks(this.cluster, hooks, event, this.timeout, runner), () => {
+        runner.findFault?.()
+        if (runner.current !== undefined) observe?.(runner.current)
+      })
     } catch (error) {
       if (!(error instanceof HookFailedError)) throw error
-      throw new ReleaseError(`${error.object}: ${error.summary}`, { reason: error.reason, details: runner.details })
+      const { details, blocker } = runner
+      throw new ReleaseError(`${error.object}: ${error.summary}`, { reason: error.reason, details, blocker })
     }
   }
 
@@ -182,6 +201,7 @@ export class HelmSession {
   /** Notes which workloads the revision needs, and waits for its objects if the command has `--wait`. */
   awaitReady(release: Release, manifests: readonly ManifestObject[]): void {
     noteReleaseWorkloads(this.cluster, release, manifests)
+    this.hasObjects = manifests.length > 0
     const { wait } = this.command
     if (wait === undefined) return
     this.awaited = manifests
@@ -212,8 +232,13 @@ export class HelmSession {
     const objects = unready.map(({ manifest }) => manifest)
     const names = objects.map(getManifestId).join(', ')
     const details = this.describeBlockers(objects)
-    if (isInTime) throw new ReleaseError(`${names} failed to become ready`, { details })
-    throw new ReleaseError(`${names} did not become ready within ${this.timeout}`, { reason: 'WaitTimeout', details })
+    const blocker = this.toBlocker(objects[0] as ManifestObject)
+    if (isInTime) throw new ReleaseError(`${names} failed to become ready`, { details, blocker })
+    throw new ReleaseError(`${names} did not become ready within ${this.timeout}`, {
+      reason: 'WaitTimeout',
+      details,
+      blocker,
+    })
   }
 
   /**
@@ -236,7 +261,20 @@ export class HelmSession {
     if (this.createDeadline().advance(() => listRemaining().length === 0)) return
     const remaining = listRemaining()
     const message = `${remaining.map(getManifestId).join(', ')} did not disappear within ${this.timeout}`
-    throw new ReleaseError(message, { reason: 'WaitTimeout', details: this.describeBlockers(remaining) })
+    const blocker = this.toBlocker(remaining[0] as ManifestObject)
+    throw new ReleaseError(message, { reason: 'WaitTimeout', details: this.describeBlockers(remaining), blocker })
+  }
+
+  toBlocker(manifest: ManifestObject): Blocker {
+    return { object: getManifestId(manifest), objectAtMs: this.cluster.clock.now }
+  }
+
+  /** Counts the `--wait` of a command that has succeeded as a check, unless the revision has no objects. */
+  countWait(): void {
+    if (this.command.wait === undefined) return
+    if (this.hasObjects) this.cluster.clock.checkedWaits++
+    else
+      this.warnings.add('the release has no objects, so --wait has checked nothing. Check the values that enable them')
   }
 
   describeBlockers(manifests: readonly ManifestObject[]): string[] {
@@ -261,6 +299,9 @@ class ReleaseHookRunner implements HookRunner {
   readonly cleansUpAfterFailure = true
   /** What held up the hook that has failed, and its earlier runs. A delete policy may have removed it since. */
   details: readonly string[] = []
+  blocker: Blocker | undefined
+  /** The hook that was created last. */
+  current: ManifestObject | undefined
   /** Finds the generated fault that has hit the current run of the current hook. */
   findFault: (() => FaultState | undefined) | undefined
   private readonly session: HelmSession
@@ -280,6 +321,7 @@ class ReleaseHookRunner implements HookRunner {
   create(hook: LocatedManifest): Iterable<InstallStep> {
     const { session } = this
     const { record, annotations } = this.origins.get(hook.source) as HookOrigin
+    this.current = hook
     this.findFault = watchHookFaults(session.cluster, hook)
     record.last_run = { started_at: session.timestamp, phase: 'Running' }
     session.storage.tryUpdate(this.release)
@@ -317,8 +359,9 @@ class ReleaseHookRunner implements HookRunner {
     }
     this.earlierFailures = []
     this.recordEnd(hook, failure === undefined ? 'Succeeded' : 'Failed')
-    if (failure !== undefined)
-      this.details = [...session.describeBlockers([hook]), ...session.describeLogs(hook), ...earlierFailures]
+    if (failure === undefined) return false
+    this.blocker = session.toBlocker(hook)
+    this.details = [...session.describeBlockers([hook]), ...session.describeLogs(hook), ...earlierFailures]
     return false
   }
 

@@ -29,6 +29,7 @@ export function uninstall(session: HelmSession, history: readonly Revision[]): s
   session.runHooks(release, 'pre-delete', major === 4)
   storage.tryUpdate(release)
   const objects = sortForUninstall(session.listObjects(release), major)
+  session.hasObjects = objects.length > 0
   // Unlike an upgrade, this spares an object with any resource policy, although only `keep` is reported.
   const deleted = objects.filter(
     ({ object }) => object.metadata.annotations?.[RESOURCE_POLICY_ANNOTATION] === undefined,

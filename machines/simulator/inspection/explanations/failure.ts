@@ -15,14 +15,16 @@ export function isExplainable({ kind, object, reads }: FailedCheck): boolean {
 /** Explains what a condition has read, or else the object of the failure or the target of the failed command. */
 export function explainFailedCheck(trace: ClusterTrace, check: FailedCheck): Explanation | undefined {
   if (!isExplainable(check)) return undefined
-  const { kind, object, reads } = check
+  const { kind, object, objectAtMs, reads } = check
   if (reads !== undefined) {
     const keys = reads.objects.flatMap((id) => findKeyOfObjectId(trace, id) ?? [])
     if (reads.write?.madeFalse) return explainWrite(trace, reads, kind)
     return explainBlockers(trace, keys) ?? explainEtcdProblem(trace, keys) ?? explainWrite(trace, reads, kind)
   }
-  const key = kind === 'command' ? findCommandTarget(trace) : findKeyOfObjectId(trace, object ?? '')
+  const key =
+    kind === 'command' && objectAtMs === undefined ? findCommandTarget(trace) : findKeyOfObjectId(trace, object ?? '')
   if (key === undefined) return explainEtcdProblem(trace, [])
+  if (objectAtMs !== undefined) return explainObject(trace, key, trace.findStepAt(objectAtMs))
   return (
     explainProblem(trace, [key]) ?? (kind === 'command' ? explainEtcdProblem(trace, [key]) : explainObject(trace, key))
   )
@@ -58,5 +60,7 @@ function explainWrite(
 function findCommandTarget(trace: ClusterTrace): string | undefined {
   const changes = listChanges(trace)
   const command = changes.findLast(({ kind }) => kind === 'command')
-  return changes.find(({ cause, kind }) => kind === 'write' && cause === command?.id)?.key
+  const key = changes.find(({ cause, kind }) => kind === 'write' && cause === command?.id)?.key
+  // Helm first stores the revision, whose fate is only a result of the failure.
+  return key?.includes('/sh.helm.release.v1.') ? undefined : key
 }

@@ -77,6 +77,8 @@ export interface Harm extends Pick<DiagnosticFields, 'property' | 'object' | 'me
 export interface Diagnostic extends DiagnosticFields {
   /** Set for a warning, also if the option `warnings` has made it a failure. */
   readonly id?: WarningId
+  /** The virtual time at which a command gave up on `object`, which it may have deleted or rolled back since. */
+  readonly objectAtMs?: number
   /** For a failed condition, the objects that it read and the write that changed them. */
   readonly reads?: ConditionReads
   /** For a failure of `linearizable`, the few operations that show it, in the order of sending. */

@@ -1,0 +1,56 @@
+/** `helm test`, which is a check only if the result of a test was simulated and not assumed. */
+import type { SimulationGapId } from '#api/assumptions/features'
+import { listContainers } from '#cluster-core/queries/programs'
+import { getManifestId } from '#manifests/source-position'
+import type { ContainerContext } from '#node/workload/container-context'
+import type { ManifestObject } from '#protocol/kubectl'
+import { catchReleaseError, ReleaseError } from './client.ts'
+import { formatStatus } from './format-status.ts'
+import { listHookPods } from './hook-faults.ts'
+import type { HelmSession, HelmTarget } from './session.ts'
+import type { Revision } from './storage.ts'
+
+export const NO_TESTS_WARNING =
+  'no test has run, so nothing was checked. A test is a Pod or Job with the annotation helm.sh/hook: test'
+
+/** The assumptions under which a script succeeds without having done all its work. */
+const SCRIPT_GAPS: readonly SimulationGapId[] = ['unknown-program', 'network-client', 'shell-syntax', 'shell-limit']
+
+export function test(session: HelmSession, history: readonly Revision[]): string {
+  const { cluster, warnings } = session
+  const release = history.at(-1)?.read()
+  if (release === undefined) throw new ReleaseError('release: not found')
+  // The containers are gone by the time that their hook has ended.
+  const containers = new Map<string, ContainerContext>()
+  const collectContainers = (hook: ManifestObject): void => {
+    for (const pod of listHookPods(cluster, hook))
+      for (const container of listContainers(cluster.system, pod)) {
+        const { name } = container.config.metadata
+        const isRegular = pod.spec.containers.some((each) => each.name === name)
+        if (isRegular) containers.set(`container ${name} of ${getManifestId(hook)}`, container)
+      }
+  }
+  const error = catchReleaseError(() =>
+    session.runHooks(release, 'test', session.isServerSide(release), collectContainers),
+  )
+  session.storage.tryUpdate(release)
+  if (error !== undefined) throw error
+  const assumed = [...containers].filter(([, container]) => isSuccessAssumed(cluster, container))
+  for (const [name] of assumed)
+    warnings.add(
+      `${name} runs a program that is only assumed to succeed, so it is no check. Give it a profile with dependsOn or exits`,
+    )
+  if (containers.size === 0) warnings.add(NO_TESTS_WARNING)
+  if (assumed.length < containers.size) cluster.clock.checkedWaits++
+  return formatStatus(release, session.major, session.major === 3)
+}
+
+function isSuccessAssumed({ assumptions }: HelmTarget, { program, config: { origin } }: ContainerContext): boolean {
+  const { exits, dependsOn = [] } = program.profile
+  if (exits !== undefined || dependsOn.length > 0) return false
+  if (program.runs !== 'script') return true
+  return assumptions.some(
+    ({ feature, object, field }) =>
+      object === origin?.object && field === origin.field && SCRIPT_GAPS.includes(feature),
+  )
+}
