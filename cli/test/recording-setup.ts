@@ -123,6 +123,7 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
     readonly messages: readonly string[]
     readonly kind: Diagnostic['kind']
     readonly object?: string
+    readonly objectAtMs?: number
     readonly reads?: Diagnostic['reads']
     readonly conflict?: Diagnostic['conflict']
   }
@@ -135,12 +136,13 @@ export type RecordedModelRun = Pick<RunRecording, 'failure'> & Required<Pick<Run
 
 export const toRecordedFailure = (
   name: string,
-  { kind, property, object, message, details, reads, conflict }: Diagnostic,
+  { kind, property, object, objectAtMs, message, details, reads, conflict }: Diagnostic,
 ) => ({
   name,
   messages: [message, ...(kind === 'assertion' ? [`Failed ${property}`] : []), ...details],
   kind,
   ...(object !== null && { object }),
+  ...(objectAtMs !== undefined && { objectAtMs }),
   ...(reads && { reads }),
   ...(conflict && { conflict }),
 })

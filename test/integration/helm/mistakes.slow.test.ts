@@ -62,6 +62,7 @@ describe('with Helm 4', () => {
     [['sh', '-c', 'pg_isready -h nope'], '', 0],
     [['pg_isready'], 'readyAfter: 1s', 0],
     [['pg_isready'], 'dependsOn: kubernetes:443', 1],
+    [['pg_isready'], 'dependsOn: nope:1 atStart=false', 0],
     [['pg_isready'], 'exitCode: 0', 1],
     [['sh', '-c', 'true'], '', 1],
   ])('a test that runs %j with the profile %j makes %i checks', ([command, profile, expected]) => {

@@ -38,16 +38,17 @@ export function test(session: HelmSession, history: readonly Revision[]): string
   const assumed = [...containers].filter(([, container]) => isSuccessAssumed(cluster, container))
   for (const [name] of assumed)
     warnings.add(
-      `${name} runs a program that is only assumed to succeed, so it is no check. Give it a profile with dependsOn or exits`,
+      `${name} runs a program that is only assumed to succeed, so it is no check. Give it a profile with dependsOn or an exit code`,
     )
   if (containers.size === 0) warnings.add(NO_TESTS_WARNING)
   if (assumed.length < containers.size) cluster.clock.checkedWaits++
   return formatStatus(release, session.major, session.major === 3)
 }
 
-function isSuccessAssumed({ assumptions }: HelmTarget, { program, config: { origin } }: ContainerContext): boolean {
-  const { exits, dependsOn = [] } = program.profile
-  if (exits !== undefined || dependsOn.length > 0) return false
+function isSuccessAssumed({ assumptions }: HelmTarget, container: ContainerContext): boolean {
+  const { program, dependencies } = container
+  const { origin } = container.config
+  if (program.profile.exits !== undefined || dependencies.declared.some(({ atStart }) => atStart)) return false
   if (program.runs !== 'script') return true
   return assumptions.some(
     ({ feature, object, field }) =>
