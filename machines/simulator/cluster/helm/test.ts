@@ -48,7 +48,7 @@ export function test(session: HelmSession, history: readonly Revision[]): string
 function isSuccessAssumed({ assumptions }: HelmTarget, container: ContainerContext): boolean {
   const { program, dependencies } = container
   const { origin } = container.config
-  if (program.profile.exits !== undefined || dependencies.declared.some(({ atStart }) => atStart)) return false
+  if (program.profile.exits !== undefined || dependencies?.declared.some(({ atStart }) => atStart)) return false
   if (program.runs !== 'script') return true
   return assumptions.some(
     ({ feature, object, field }) =>
