@@ -77,6 +77,7 @@ describeResource('widgets.example.com', {}, [
   [{ status: { observedGeneration: undefined } }, READY, READY],
   [{ status: having('Ready', 'False') }, READY, WAITS],
   [{ status: having('Reconciling') }, READY, WAITS],
+  [{ spec: { paused: true }, status: having('Reconciling') }, READY, WAITS],
   [{ status: having('Stalled') }, READY, FAILS],
 ])
 
@@ -85,6 +86,7 @@ describeResource('pods', { status: { phase: 'Running', ...having('Ready') } }, [
   [{ status: { phase: 'Succeeded', conditions: [] } }, WAITS, READY],
   [{ status: { phase: 'Failed', conditions: [] } }, WAITS, READY],
   [{ status: CRASHING }, WAITS, FAILS],
+  [{ isMissing: true }, WAITS, WAITS],
   [{ status: { ...CRASHING, phase: 'Pending' } }, WAITS, WAITS],
   [{ status: UNSCHEDULABLE, ageMs: 15_000 }, WAITS, WAITS],
   [{ status: UNSCHEDULABLE, ageMs: 15_001 }, WAITS, FAILS],
