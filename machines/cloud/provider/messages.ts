@@ -24,6 +24,7 @@ export function formatCloudCommand(event: { readonly type: string }): string | u
   const command = event as CloudCommand
   switch (command.type) {
     case 'cloud.controlInstance':
+      if (command.command === 'instance.interrupt') return `interrupt spot instance ${command.name}`
       return `${command.command.replace('instance.', '')} instance ${command.name}`
     case 'cloud.failZone':
       return `zone outage ${command.zone}`

@@ -109,6 +109,8 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   readonly cpuQueue?: { readonly nextId: number; readonly responses: SortedMap<QueuedResponse> } | undefined
   /** Why the container is overloaded, if it is. */
   readonly overload?: string | undefined
+  /** What has slowed the latest request, such as `its CPU limit of 150m`. */
+  readonly slowdown?: string | undefined
   /** Why the node's OOM killer has killed the container, if it has. Only explanations read it. */
   readonly killReason?: string | undefined
   /** The pending `container.wait` calls, by caller. */

@@ -36,8 +36,8 @@ import {
   startMainProcess,
   updateContainerUsage,
 } from './container-context.ts'
-import { configureCpuQueue, removeCpuQueue } from './cpu/container-side.ts'
-import type { CpuDone, CpuOverloadChanged } from './cpu/types.ts'
+import { configureCpuQueue, removeCpuQueue, storeSlowdown } from './cpu/container-side.ts'
+import type { CpuDone, CpuOverloadChanged, CpuSlowdownChanged } from './cpu/types.ts'
 import { createCriError, execInContainer, handleExecTimeout, handleTerminalInput } from './exec.ts'
 import { causesOomKill, isOverMemoryLimit, storeFault, updatePause } from './faults.ts'
 import { getContainerLog, markIncompleteLog } from './log.ts'
@@ -75,6 +75,7 @@ type ContainerEvent =
   | LogDue
   | CpuDone
   | CpuOverloadChanged
+  | CpuSlowdownChanged
   | UnitProcessEvent
   | PeerLostEvent
   | RequestFinished
@@ -228,6 +229,7 @@ export const containerSetup = setup({
     'configure CPU queue': effect(configureCpuQueue),
     'remove CPU queue': updateWithEffects(removeCpuQueue),
     'send queued response': updateWithEffects('cpu.done', sendQueuedResponse),
+    'store slowdown': updateWithEffects('cpu.slowdownChanged', storeSlowdown),
     'store overload': update('cpu.overloadChanged', (_, { reason }) => ({ overload: reason })),
     'answer held requests': updateWithEffects((context, _, delivery) => answerHeldRequests(context, delivery)),
     'record connection': update('request.finished', recordConnection),

@@ -50,6 +50,7 @@ export const containerMachine = containerSetup.createMachine({
     'http.request': { actions: 'refuse HTTP connection' },
     packet: [{ guard: 'main process is running', actions: 'serve packet' }, { actions: 'pass packet on' }],
     'cpu.done': { actions: 'send queued response' },
+    'cpu.slowdownChanged': { actions: 'store slowdown' },
     'cpu.overloadChanged': { actions: 'store overload' },
     'response.due': { actions: 'send delayed response' },
     'request.finished': { guard: 'main process is running', actions: ['record connection', 'handle request result'] },

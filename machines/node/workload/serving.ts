@@ -48,6 +48,7 @@ import {
   queueResponse,
   respondAfterWork,
 } from './cpu/container-side.ts'
+import { addSlowdown } from './cpu/overload.ts'
 import type { CpuDone } from './cpu/types.ts'
 import { findConsequence, findForegroundWait } from './network/blocking.ts'
 import { formatDestination } from './network/client-context.ts'
@@ -340,7 +341,8 @@ function respondToPacket(
       dueAt: getMonotonicTime(clock) + requestMs,
       delayReason,
     })
-    return [queued, [acceptPacket(packet, { hop: 'container', reason: delayReason }), ...effects]]
+    const reason = addSlowdown(delayReason, context.slowdown)
+    return [queued, [acceptPacket(packet, { hop: 'container', reason }), ...effects]]
   }
   if (requestMs <= NEGLIGIBLE_REQUEST_MS) return [{}, [replyToPacket(packet, outcome)]]
   return [{}, delayResponse(context, due, requestMs)]
@@ -368,7 +370,7 @@ export function sendQueuedResponse(
   const { due, dueAt, delayReason } = queued
   const remainingMs = dueAt - getMonotonicTime(clock)
   if (remainingMs > 0) return [{ cpuQueue }, delayResponse(context, due, remainingMs)]
-  const outcome = { ...due.outcome, delayReason }
+  const outcome = { ...due.outcome, delayReason: addSlowdown(delayReason, context.slowdown) }
   const [held, effects] = sendDueResponse(context, { ...due, outcome })
   return [{ ...held, cpuQueue }, effects]
 }

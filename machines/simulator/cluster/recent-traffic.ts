@@ -81,7 +81,9 @@ export function measureRecentTraffic(
     const subject = `the last ${formatElapsedTime(periodMs)} of the traffic to ${input.request.host}:${input.request.port}`
     if (!hasData) return `${subject}: no request finished`
     const { p50, p99, max } = measureLatency()
-    return `${subject}: ${failed} of ${succeeded + failed} requests failed; p50 ${p50}ms, p99 ${p99}ms, max ${max}ms`
+    const [, , , reason] = listResultsSince(recent, sinceMs).findLast(([durationMs]) => durationMs === max) ?? []
+    const cause = reason === undefined ? '' : `; the slowest request: ${reason}`
+    return `${subject}: ${failed} of ${succeeded + failed} requests failed; p50 ${p50}ms, p99 ${p99}ms, max ${max}ms${cause}`
   })
   const madeIn = getEvaluation()
   const noteRead = (field: keyof RecentTraffic): void => {

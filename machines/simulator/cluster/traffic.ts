@@ -257,12 +257,13 @@ function describeLatency({ input: { request }, latency }: TrafficContext, { p50,
 }
 
 /** Describes the result of `cluster.request` in one line. The query and the body are left out, as they may be secret. */
-export function describeRequest(url: string, { failure, status, server, ip }: RequestResult): string {
+export function describeRequest(url: string, { failure, status, server, ip, delayReason }: RequestResult): string {
   const { host, port, path } = parseUrl(url) as ParsedUrl
   const subject = `the request to ${host}:${port}${path}`
   if (failure !== undefined) return `${subject} failed: ${failure.reason}`
   if (status === undefined) return `${subject} connected to ${server ?? ip}`
-  return `${subject} got the status ${status} from ${server ?? ip}`
+  const delay = delayReason === undefined ? '' : `; ${delayReason}`
+  return `${subject} got the status ${status} from ${server ?? ip}${delay}`
 }
 
 function rejectUnknownOptions(options: object, names: readonly string[]): void {

@@ -1,4 +1,5 @@
 /** Which hosts, links and processes a fault takes out of service. */
+import type { CloudCommand } from '#cloud/provider/messages'
 import { RESTORE_DISK_KEY, type RestoreSettings } from '#control-plane/etcd/maintenance/restore'
 import type { ExternalOperation } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'
@@ -12,6 +13,8 @@ export interface Outage {
   readonly process?: string
   /** Whether this ends the outage. Always true for a crash, after which the process restarts. */
   readonly isOver: boolean
+  /** For a loss of power, what has happened to the host's instance, if anything. */
+  readonly instance?: 'stopped' | 'deleted' | 'reclaimed'
   /** For a restore that caches do not notice, the revision up to which they ignore writes. */
   readonly cachedRevision?: number
 }
@@ -29,8 +32,9 @@ const toProcessOutage = (kind: Outage['kind'], process: string, isOver: boolean)
 /** Returns undefined for an operation that neither starts nor ends an outage. */
 export function toOutage(operation: ExternalOperation): Outage | undefined {
   switch (operation.op) {
-    case 'powerOff':
     case 'removeHost':
+      return { kind: 'power', hosts: [operation.host], isOver: false, instance: 'deleted' }
+    case 'powerOff':
     case 'powerOn':
       return { kind: 'power', hosts: [operation.host], isOver: operation.op === 'powerOn' }
     case 'partition':
@@ -61,14 +65,22 @@ export function toOutage(operation: ExternalOperation): Outage | undefined {
   }
 }
 
+export function findFailedZone(operation: ExternalOperation): { readonly failedZone: string } | undefined {
+  if (operation.op !== 'send') return undefined
+  const command = operation.event as CloudCommand
+  return command.type === 'cloud.failZone' ? { failedZone: command.zone } : undefined
+}
+
 /** For example `node-2 lost power`. */
-export function formatOutage({ kind, hosts: [host, peer], process, isOver }: Outage): string {
+export function formatOutage({ kind, hosts: [host, peer], process, isOver, instance }: Outage): string {
   switch (kind) {
     case 'alarm':
       return isOver ? "etcd's alarm NOSPACE was cleared" : 'etcd reached its quota and raised the alarm NOSPACE'
     case 'restore':
       return 'etcd was restored from a snapshot'
     case 'power':
+      if (instance === 'reclaimed') return `the cloud reclaimed the spot instance of ${host}`
+      if (instance !== undefined) return `the instance of ${host} was ${instance}`
       return isOver ? `${host} was powered on` : `${host} lost power`
     case 'partition':
       return isOver ? `the partition between ${host} and ${peer} healed` : `${host} was partitioned from ${peer}`

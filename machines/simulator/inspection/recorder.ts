@@ -34,6 +34,7 @@ import { createChunkLists } from './chunk-lists.ts'
 import { findComponentOfActor } from './components.ts'
 import { EtcdMarkerFinder } from './etcd-markers.ts'
 import { filterMarkerText } from './filter-marker.ts'
+import { InstanceMarkerFinder } from './instance-markers.ts'
 import {
   findHelmCommand,
   findRequestOutcome,
@@ -44,12 +45,12 @@ import {
   isBackgroundMessage,
 } from './labels.ts'
 import { type ClusterWithProfile, ObjectRecorder } from './object-recorder.ts'
-import { toOutage } from './outages.ts'
+import { findFailedZone, toOutage } from './outages.ts'
 import { ProgramActorRecorder } from './program-actors.ts'
 import { RequestTracker } from './program-requests.ts'
 import { SecretRedactor } from './redact.ts'
 import { learnCommandLine } from './redact-command-line.ts'
-import { toRequestDetails, toStepDetails } from './step-details.ts'
+import { findSlowdownChange, toRequestDetails, toStepDetails } from './step-details.ts'
 import { readSystemTopology, readTopology } from './topology.ts'
 import {
   ClusterTrace,
@@ -110,6 +111,7 @@ export class TraceRecorder {
   /** The step of each delivery by its number, and of each fault by the ID of its operation. */
   private readonly stepsByDelivery = new Map<number, number>()
   private readonly backgroundSteps: boolean[] = []
+  private readonly instanceMarkers = new InstanceMarkerFinder()
   private readonly etcdMarkers = new EtcdMarkerFinder()
   private pending = createChunkLists()
   private readonly assumptions = new Set<string>()
@@ -245,6 +247,7 @@ export class TraceRecorder {
       {
         ...details,
         ...(machine === 'container' && { ...findConnectionChange(snapshots), ...findCrashDetails(record) }),
+        ...findSlowdownChange(record),
         ...(machine === 'network-client' && findRequestChange(snapshots)),
         ...(reason && { reason }),
         ...(from === OPERATOR_ADDRESS && { client: OPERATOR_CONTROLLER }),
@@ -263,6 +266,7 @@ export class TraceRecorder {
       this.recordTrafficResult(record, snapshots, step)
       if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
       for (const marker of this.etcdMarkers.list(record, after?.context)) this.addMarker({ ...marker, step })
+      for (const marker of this.instanceMarkers.list(record)) this.addMarker({ ...marker, step })
       for (const marker of listCommandMarkers(record)) this.addMarker({ ...marker, step })
     }
     if (record.crash !== undefined)
@@ -365,7 +369,14 @@ export class TraceRecorder {
     if (operation.op === 'fault') this.lastAnnouncement = step
     const { faultId } = (operation.op === 'fault' && getAnnouncement(operation.event)) || {}
     const outage = toOutage(operation)
-    this.addMarker({ step, kind: 'fault', text, ...(outage && { outage }), ...(faultId && { faultId }) })
+    this.addMarker({
+      step,
+      kind: 'fault',
+      text,
+      ...findFailedZone(operation),
+      ...(outage && { outage }),
+      ...(faultId && { faultId }),
+    })
     this.recordTopology(step)
     this.catchUp()
     return step

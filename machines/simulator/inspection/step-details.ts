@@ -1,4 +1,5 @@
 /** The payloads that a trace keeps of a delivery. */
+import type { CpuSlowdownChanged } from '#node/workload/cpu/types'
 import type { PacketReply } from '#protocol/packet'
 import type { Effect } from '#runtime/contract'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
@@ -17,6 +18,10 @@ export const toStepDetails = ({ event, effects, at }: TraceRecord, { before, aft
 
 export const toRequestDetails = ({ event }: TraceRecord): TraceStepDetails =>
   event.type === 'api.request' ? { event: abbreviateValue(event, 1) } : {}
+
+export function findSlowdownChange({ event }: TraceRecord): TraceStepDetails | undefined {
+  return event.type === 'cpu.slowdownChanged' ? { slowdown: (event as CpuSlowdownChanged).slowdown ?? null } : undefined
+}
 
 const listTimerChanges = (effects: readonly Effect[], nowMs: number) =>
   effects.flatMap((effect): NonNullable<TraceStepDetails['timers']> => {

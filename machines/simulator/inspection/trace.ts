@@ -56,6 +56,8 @@ export type ActorContextPatch = readonly [path: readonly string[], value?: unkno
 
 /** The payloads of a step. Large values are abbreviated, and Secret values are redacted. */
 export interface TraceStepDetails {
+  /** What slows a container's requests from this step on, or null if nothing does any more. */
+  readonly slowdown?: string | null
   readonly event?: unknown
   readonly patches?: readonly ActorContextPatch[]
   /** The timers that were set or, without a due time, cancelled. */
@@ -118,6 +120,8 @@ export interface TimelineMarker {
   readonly target?: NoteTarget
   /** What a fault takes out of service or restores. */
   readonly outage?: Outage
+  /** The zone whose outage begins. */
+  readonly failedZone?: string
   /** The virtual time at which a skip ends. It begins at the time of its step. */
   readonly toMs?: number
 }

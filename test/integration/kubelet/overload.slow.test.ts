@@ -62,7 +62,9 @@ describe.each(['profile', 'nginx', 'program'])('the image %s', (image) => {
     const requests = sendBurst(cluster)
     cluster.run('3s')
     expect([requests.succeeded, requests.failed, requests.latencyMs.max]).toEqual([2, 18, 1_000])
-    expect(requests.outages[0]?.reason).toMatch(/^default\/api \(app\) is overloaded: \d requests need CPU, 50ms each$/)
+    expect(requests.outages[0]?.reason).toMatch(
+      /^default\/api \(app\) is overloaded: \d requests need CPU, 50ms each, and is slowed by its CPU limit of 100m$/,
+    )
     expect(explain(cluster, 'service/api')).toContain('became overloaded: 19 requests need CPU, and its limit is 100m')
     expect(timeRequest(cluster)).toBeCloseTo(7_410, -1)
     cluster.run('3s')

@@ -7,9 +7,9 @@ import { listThrottlingGaps, recordContainerSimulationGap } from '../assumptions
 import type { ContainerContext, ContainerUpdate } from '../container-context.ts'
 import type { CallResponse, QueuedResponse } from '../responses.ts'
 import { describeContainer } from '../usage.ts'
-import { describeCpuWait } from './overload.ts'
+import { addSlowdown, describeCpuWait } from './overload.ts'
 import { getMaxCores } from './run-queues.ts'
-import { type CpuSettings, cpuSchedulerActor, REQUEST_CPU_TOPIC } from './types.ts'
+import { type CpuSettings, type CpuSlowdownChanged, cpuSchedulerActor, REQUEST_CPU_TOPIC } from './types.ts'
 
 export const getRequestCpuMs = ({ program }: ContainerContext): number => program.behaviour.requestCpuMs ?? 0
 
@@ -57,13 +57,13 @@ export function configureCpuQueue(context: ContainerContext): readonly Effect[] 
 export function removeCpuQueue(context: ContainerContext): ContainerUpdate {
   if (!usesScheduler(context) || context.startedAt === 0) return [{}, []]
   const removal = send(getScheduler(context), { type: 'cpu.remove', containerId: context.id })
-  const resets = context.cpuQueue?.responses.values().flatMap(resetConnection) ?? []
+  const resets = context.cpuQueue?.responses.values().flatMap((queued) => resetConnection(context, queued)) ?? []
   return [{ cpuQueue: undefined }, [removal, ...resets]]
 }
 
-function resetConnection(queued: QueuedResponse): readonly Effect[] {
+function resetConnection({ slowdown }: ContainerContext, queued: QueuedResponse): readonly Effect[] {
   if ('effects' in queued) return queued.effectsOnExit
-  const reason = `${queued.delayReason}; it exited before it responded`
+  const reason = `${addSlowdown(queued.delayReason, slowdown)}; it exited before it responded`
   return [replyToPacket(queued.due.packet, { kind: 'reset', hop: 'container', reason })]
 }
 
@@ -89,4 +89,15 @@ export function respondAfterWork(context: ContainerContext, cpuMs: number, respo
 export function describeNextCpuWait(context: ContainerContext, server: string): string {
   const threads = Math.ceil(getMaxCores(toCpuSettings(context), getNodeCores(context)))
   return describeCpuWait(server, getRequestCpuMs(context), countQueued(context) + 1, threads)
+}
+
+/** Tells the waiting clients when a slowdown begins, because a client that times out reports what it has last heard. */
+export function storeSlowdown(context: ContainerContext, { slowdown }: CpuSlowdownChanged): ContainerUpdate {
+  if (context.slowdown !== undefined) return [{ slowdown }, []]
+  const notices = context.cpuQueue?.responses.values().flatMap((queued) => {
+    if (!('delayReason' in queued)) return []
+    const reason = addSlowdown(queued.delayReason, slowdown)
+    return replyToPacket(queued.due.packet, { kind: 'pending', accepted: true, hop: 'container', reason })
+  })
+  return [{ slowdown }, notices ?? []]
 }

@@ -21,19 +21,28 @@ import {
   send,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
-import { detectOverload } from './overload.ts'
+import { detectOverload, detectSlowdown } from './overload.ts'
 import {
   addJob,
   CPU_PERIOD_MS,
+  type CpuJob,
   countJobs,
   createRunQueue,
   getSteadyCores,
   isRunnable,
   type NodeCpu,
   planInterval,
+  type RunQueue,
   runQueues,
 } from './run-queues.ts'
-import type { CpuConfigure, CpuDone, CpuOverloadChanged, CpuSchedulerProtocol } from './types.ts'
+import {
+  type CpuConfigure,
+  type CpuDone,
+  type CpuOverloadChanged,
+  type CpuSchedulerProtocol,
+  type CpuSlowdownChanged,
+  SLOWED_POD_TOPIC,
+} from './types.ts'
 
 export interface CpuSchedulerContext extends NodeCpu {
   /** The monotonic time up to which the queues have run. */
@@ -42,6 +51,8 @@ export interface CpuSchedulerContext extends NodeCpu {
   readonly reported: SortedMap<{ readonly usedMs: number; readonly clockMs: number }>
   /** The IDs of the containers that have been told of an overload. */
   readonly overloaded: SortedMap<true>
+  /** What each container has last been told slows its requests, by container ID. */
+  readonly slowdowns: SortedMap<string | undefined>
 }
 type Context = CpuSchedulerContext
 type Events = ProtocolEvent<CpuSchedulerProtocol> | PeerLostEvent
@@ -52,10 +63,32 @@ function runUntilNow(context: Context, _: unknown, delivery: EventDeliveryMetada
   // Virtual time has a resolution of a microsecond, and the difference of two large times has a rounding error.
   const elapsedMs = Math.round((updatedAt - context.updatedAt) * 1_000) / 1_000
   const [{ queues, periods }, finished] = runQueues(context, elapsedMs)
-  return [
-    { queues, periods, updatedAt },
-    finished.map(({ owner, id }) => send<CpuDone>(owner, { type: 'cpu.done', id })),
-  ]
+  const results = finished.map(({ owner, id }) => send<CpuDone>(owner, { type: 'cpu.done', id }))
+  if (elapsedMs === 0) return [{ queues, periods, updatedAt }, results]
+  const { slowdowns, effects } = reportSlowdowns({ ...context, queues, periods }, finished, delivery.self)
+  return [{ queues, periods, updatedAt, slowdowns }, [...effects, ...results]]
+}
+
+/** Finds the request that shows how a container fares: one that has ended, or else one that is a period old. */
+function findMeasuredJob({ containerId, running, clockMs }: RunQueue, finished: readonly CpuJob[]): CpuJob | undefined {
+  const ended = finished.find((job) => job.containerId === containerId && job.cpuMs > 0)
+  return ended ?? running.find((job) => clockMs - (job.idealEndMs - job.cpuMs) >= CPU_PERIOD_MS)
+}
+
+function reportSlowdowns(context: Context, finished: readonly CpuJob[], self: Address) {
+  let { slowdowns } = context
+  const effects: Effect[] = []
+  for (const queue of context.queues) {
+    const job = findMeasuredJob(queue, finished)
+    if (job === undefined) continue
+    const slowdown = detectSlowdown(context, queue, job)
+    if (slowdown === slowdowns.get(queue.containerId)) continue
+    slowdowns = slowdowns.set(queue.containerId, slowdown)
+    for (const address of new Set([getContainerAddress(self, queue.containerId), job.owner]))
+      effects.push(send<CpuSlowdownChanged>(address, { type: 'cpu.slowdownChanged', slowdown }))
+    effects.push({ do: 'note', topic: SLOWED_POD_TOPIC, key: queue.podUid, value: {} })
+  }
+  return { slowdowns, effects }
 }
 
 function configureQueue(
@@ -84,10 +117,11 @@ function reportFullNode(
   return [recordSimulatorAssumption({ feature: 'cpu-throttling', object: origin.object, field: origin.field, detail })]
 }
 
-const removeQueue = ({ queues, reported, overloaded }: Context, containerId: string): Partial<Context> => ({
+const removeQueue = ({ queues, reported, overloaded, slowdowns }: Context, containerId: string): Partial<Context> => ({
   queues: queues.filter((queue) => queue.containerId !== containerId),
   reported: reported.delete(containerId),
   overloaded: overloaded.delete(containerId),
+  slowdowns: slowdowns.delete(containerId),
 })
 
 /** Reports the usage of a busy container once per period, and the rest when its work ends. */
@@ -161,6 +195,7 @@ export const cpuSchedulerMachine = setup({
       updatedAt: getMonotonicTime(clock),
       reported: SortedMap.of(),
       overloaded: SortedMap.of(),
+      slowdowns: SortedMap.of(),
     }),
   ),
   initial: 'idle',

@@ -14,9 +14,20 @@ const MIN_SHARES = 2
 /** A remainder below this is a rounding error. */
 const EPSILON_MS = 1e-6
 
+/** The time that a container's work has lost to its own limit, to that of its pod, and to other work on the node. */
+export interface LostTime {
+  readonly limitMs: number
+  readonly podLimitMs: number
+  readonly nodeMs: number
+}
+
 export interface CpuJob {
+  readonly containerId: string
   readonly owner: Address
   readonly id: number
+  readonly cpuMs: number
+  /** The value of `RunQueue.lost` when the job was added. */
+  readonly lostBefore: LostTime
   readonly remainingMs: number
   /** When the job would end on a core of its own, on the scale of `RunQueue.clockMs`. */
   readonly idealEndMs: number
@@ -33,6 +44,8 @@ export interface RunQueue extends CpuSettings {
   readonly clockMs: number
   /** The CPU time that the container's jobs have used in all. */
   readonly usedMs: number
+  /** Only explanations read this. */
+  readonly lost: LostTime
 }
 
 export interface QuotaPeriod {
@@ -57,10 +70,12 @@ export const createRunQueue = (containerId: string, settings: CpuSettings): RunQ
   startedCount: 0,
   clockMs: 0,
   usedMs: 0,
+  lost: { limitMs: 0, podLimitMs: 0, nodeMs: 0 },
 })
 
 export function addJob(queue: RunQueue, owner: Address, id: number, cpuMs: number): RunQueue {
-  const job = { owner, id, remainingMs: cpuMs, idealEndMs: queue.clockMs + cpuMs }
+  const { containerId, lost: lostBefore } = queue
+  const job = { containerId, owner, id, cpuMs, lostBefore, remainingMs: cpuMs, idealEndMs: queue.clockMs + cpuMs }
   return { ...queue, waiting: queue.waiting.set(String(queue.startedCount + queue.waiting.size), job) }
 }
 
@@ -73,10 +88,14 @@ export function getMaxCores(settings: CpuSettings, nodeCores: number): number {
   return Math.min(settings.isSingleThreaded ? 1 : nodeCores, ...limits.map((millis) => millis / 1_000))
 }
 
+/** Returns the time for which a job has been without a core. */
+export const getDelayMs = ({ clockMs }: RunQueue, job: CpuJob): number => clockMs + job.remainingMs - job.idealEndMs
+
 /** Returns the longest time for which an unfinished job has been without a core. */
-export function getLongestDelayMs({ running, waiting, startedCount, clockMs }: RunQueue): number {
+export function getLongestDelayMs(queue: RunQueue): number {
+  const { running, waiting, startedCount } = queue
   const oldest = running.concat(waiting.get(String(startedCount)) ?? [])
-  return Math.max(0, ...oldest.map((job) => clockMs + job.remainingMs - job.idealEndMs))
+  return Math.max(0, ...oldest.map((job) => getDelayMs(queue, job)))
 }
 
 const sum = (queues: readonly RunQueue[], getAmount: (queue: RunQueue) => number): number =>
@@ -187,6 +206,25 @@ export function planInterval(cpu: NodeCpu): CpuInterval {
   return { durationMs: Math.min(...endsMs), speeds, speedsByQuota }
 }
 
+/** @param speed The cores that the container's jobs get, or undefined while it is throttled. */
+function addLostTime(cpu: NodeCpu, queue: RunQueue, speed: number | undefined, durationMs: number): LostTime {
+  const { lost, running } = queue
+  const add = (cause: keyof LostTime, fraction: number) => ({ ...lost, [cause]: lost[cause] + fraction * durationMs })
+  if (speed === undefined) {
+    const exhausted = listQuotas(cpu, queue).find(({ unusedMs }) => unusedMs < EPSILON_MS)
+    return add(exhausted?.key === queue.containerId && hasOwnLimit(queue) ? 'limitMs' : 'podLimitMs', 1)
+  }
+  if (speed < running.length - EPSILON_MS) return add('nodeMs', 1 - speed / running.length)
+  // A limit also caps the number of threads, so a limit of whole cores holds jobs up without ever running out.
+  const unlimitedThreads = Math.min(countJobs(queue), queue.isSingleThreaded ? 1 : cpu.cores)
+  if (running.length >= unlimitedThreads) return lost
+  return add(hasOwnLimit(queue) ? 'limitMs' : 'podLimitMs', 1 - running.length / unlimitedThreads)
+}
+
+/** A container without a limit inherits that of its pod. */
+const hasOwnLimit = ({ limitMillis, podLimitMillis }: RunQueue): boolean =>
+  limitMillis > 0 && limitMillis !== podLimitMillis
+
 function runInterval(cpu: NodeCpu, { speeds, speedsByQuota }: CpuInterval, durationMs: number): NodeCpu {
   const periods: Record<string, QuotaPeriod> = {}
   for (const key of new Set([...Object.keys(cpu.periods), ...speedsByQuota.keys()])) {
@@ -200,7 +238,8 @@ function runInterval(cpu: NodeCpu, { speeds, speedsByQuota }: CpuInterval, durat
     const usedMs = (speeds.get(queue) ?? 0) * durationMs
     const progressMs = usedMs / queue.running.length
     const running = queue.running.map((job) => ({ ...job, remainingMs: job.remainingMs - progressMs }))
-    return { ...queue, running, clockMs: queue.clockMs + durationMs, usedMs: queue.usedMs + usedMs }
+    const lost = addLostTime(cpu, queue, speeds.get(queue), durationMs)
+    return { ...queue, running, lost, clockMs: queue.clockMs + durationMs, usedMs: queue.usedMs + usedMs }
   })
   return { ...cpu, queues, periods }
 }

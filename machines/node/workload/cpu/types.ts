@@ -46,6 +46,12 @@ export interface CpuOverloadChanged {
   readonly reason: string | undefined
 }
 
+/** Tells a container and its program what slows their requests, if anything. It precedes the `cpu.done` of such a request. */
+export interface CpuSlowdownChanged {
+  readonly type: 'cpu.slowdownChanged'
+  readonly slowdown: string | undefined
+}
+
 export interface CpuSchedulerProtocol {
   readonly machine: 'cpu-scheduler'
   readonly input: { readonly cores: number }
@@ -55,3 +61,6 @@ export const cpuSchedulerActor = defineActor<CpuSchedulerProtocol>('cpu-schedule
 
 /** The topic of the notes about the nodes on which requests cost CPU, whose keys are their names. */
 export const REQUEST_CPU_TOPIC = 'cpu-queue'
+
+/** The topic of the notes about the pods in which a request has waited for CPU, whose keys are their UIDs. */
+export const SLOWED_POD_TOPIC = 'slowed-pod'

@@ -264,6 +264,7 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
     durationMs: Math.round((getMonotonicTime(delivery) - context.startedAt) * 1_000) / 1_000,
     ...(response && { status: response.status, body: response.body, server: response.server }),
     ...(pod !== undefined && { pod }),
+    ...(response?.delayReason && { delayReason: response.delayReason }),
     ...(response?.headers && { headers: response.headers }),
     ...(response?.hasBinaryBody && { hasBinaryBody: true }),
     ...(response?.peer && { peer: response.peer }),
@@ -277,7 +278,6 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
     source: current.source,
     result,
     ...(response?.isStateful && { isStateful: true }),
-    ...(response?.delayReason && { delayReason: response.delayReason }),
     ...(reply && describeEndpoint(reply.packet, from)),
   })
   if (current.request.keepAlive === true && response !== undefined)

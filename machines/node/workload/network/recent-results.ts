@@ -4,8 +4,11 @@ import type { SortedMap } from '#runtime/sorted-map'
 /** How long a result is kept, so that the memory of long traffic stays level. */
 export const RECENT_PERIOD_MS = 600_000
 
-/** A request's duration, and the traffic's counts just before it finished. A period's counts are thus a difference. */
-type RecentResult = readonly [durationMs: number, succeeded: number, failed: number]
+/**
+ * A request's duration, the traffic's counts just before it finished, and what it waited for or failed with. A period's
+ * counts are thus a difference.
+ */
+type RecentResult = readonly [durationMs: number, succeeded: number, failed: number, reason?: string | undefined]
 
 /** The keys sort by the time of finishing. */
 export type RecentResults = SortedMap<RecentResult>

@@ -245,14 +245,16 @@ function recordResult(
 /** Returns the counters that a finished request changes. The times are on the scale of `cluster.now`. */
 export function measureResult(
   context: TrafficContext,
-  { result, delayReason }: Pick<RequestFinished, 'result' | 'delayReason'>,
+  { result }: Pick<RequestFinished, 'result'>,
   sentAtMs: number,
   nowMs: number,
 ): Partial<TrafficContext> {
   const { input, servers, succeeded, failed } = context
   const { failure, server = '' } = result
-  const latency = addLatency(context.latency, result.durationMs, failure?.reason ?? delayReason)
-  const recent = context.recent && addRecentResult(context.recent, nowMs, [result.durationMs, succeeded, failed])
+  const reason = failure?.reason ?? result.delayReason
+  const latency = addLatency(context.latency, result.durationMs, reason)
+  const recent =
+    context.recent && addRecentResult(context.recent, nowMs, [result.durationMs, succeeded, failed, reason])
   const measured = { last: result, latency, ...(recent && { recent }) }
   if (failure === undefined)
     return { ...measured, succeeded: succeeded + 1, servers: { ...servers, [server]: (servers[server] ?? 0) + 1 } }

@@ -114,6 +114,8 @@ export interface RequestResult {
   readonly kubectl?: KubectlFinished
   /** What responded: a pod as `namespace/name`, `coredns`, `kube-proxy`, or the IP address of another host. */
   readonly server?: string
+  /** The CPU time that the response has waited for, and what slowed it. Undefined unless the server has `requestCpuMs`. */
+  readonly delayReason?: string
   /** The name of the pod that responded, as `cluster.pod` takes it. Undefined if no pod did. */
   readonly pod?: string
   /** The IP address that the client connected to; empty if the name was not resolved. */
@@ -139,8 +141,6 @@ export interface RequestFinished {
   readonly result: RequestResult
   /** See `isStateful` in `PacketOutcome`. */
   readonly isStateful?: true
-  /** See `delayReason` in `PacketOutcome`. */
-  readonly delayReason?: string
   /** Where a program's new connection ends, after NAT. */
   readonly endpoint?: { readonly server: Address; readonly ip: string; readonly port: number }
 }

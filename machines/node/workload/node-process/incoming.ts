@@ -10,7 +10,7 @@ import {
 } from '#protocol/packet'
 import type { SocketId, SocketMessage, SocketMode } from '#protocol/program'
 import { type Address, monitor } from '#runtime/contract'
-import { describeCpuWait } from '../cpu/overload.ts'
+import { addSlowdown, describeCpuWait } from '../cpu/overload.ts'
 import { createFaultResponse, explainByFault } from '../responses.ts'
 import { countQueuedWork, queueRequestWork } from './cpu.ts'
 import { getOwnEnd, getSocket, listSockets, removeSocket, setSocket } from './socket-table.ts'
@@ -34,6 +34,18 @@ function describeQueuedWork(step: ProcessStep): string | undefined {
   if (!requestCpuMs || faults.isPaused) return undefined
   const queued = countQueuedWork(step)
   return queued === 0 ? undefined : describeCpuWait(describeServer(step.context), requestCpuMs, queued, 1)
+}
+
+const describeDelay = ({ context }: ProcessStep, { delayReason }: IncomingHttpSocket): string | undefined =>
+  delayReason && addSlowdown(delayReason, context.slowdown)
+
+/** Tells the waiting clients when a slowdown begins, because a client that times out reports what it has last heard. */
+export function storeSlowdown(step: ProcessStep, slowdown: string | undefined): void {
+  const wasSlowed = step.context.slowdown !== undefined
+  step.context.slowdown = slowdown
+  if (wasSlowed) return
+  for (const [id, socket] of listSockets(step))
+    if (socket.kind === 'incoming' && socket.delayReason !== undefined) acknowledgeRequest(step, id)
 }
 
 function isListening({ listeners }: NodeProcessContext, { port, isLoopback, protocol }: Packet): boolean {
@@ -117,7 +129,8 @@ function trackClient({ effects, delivery }: ProcessStep, packet: Packet): Packet
 export function acknowledgeRequest(step: ProcessStep, id: SocketId): void {
   const socket = getSocket(step, id)
   if (socket?.kind !== 'incoming' || socket.isAnswered) return
-  const reason = socket.delayReason ?? `${describeServer(step.context)} accepted the connection but does not respond`
+  const reason =
+    describeDelay(step, socket) ?? `${describeServer(step.context)} accepted the connection but does not respond`
   const cause = explainByFault(step.context, reason, 'isPaused')
   step.effects.push(replyToPacket(trackClient(step, socket.packet), { kind: 'pending', accepted: true, ...cause }))
 }
@@ -143,11 +156,9 @@ function reply(step: ProcessStep, packet: Packet, outcome: PacketOutcome): void 
 }
 
 /** Handles the program's response, or its end of the connection. */
-export function writeToClient(
-  step: ProcessStep,
-  { packet, isAnswered, delayReason }: IncomingHttpSocket,
-  message: SocketMessage,
-): void {
+export function writeToClient(step: ProcessStep, incoming: IncomingHttpSocket, message: SocketMessage): void {
+  const { packet, isAnswered } = incoming
+  const delayReason = describeDelay(step, incoming)
   const { socket } = message
   if (message.type === 'socket.data') return
   if (message.type === 'http.response') {

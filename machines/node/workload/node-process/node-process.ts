@@ -19,7 +19,7 @@ import { SortedMap } from '#runtime/sorted-map'
 import { readResolverConfig } from '../network/resolver.ts'
 import { applyCallFault } from './call-faults.ts'
 import { handlePeerLoss, handleRefusedSegment, handleRetransmissionTimeout } from './dead-peers.ts'
-import { closeClientConnection } from './incoming.ts'
+import { closeClientConnection, storeSlowdown } from './incoming.ts'
 import { probeIdleSocket } from './keep-alive.ts'
 import { receiveFromServer, receiveResult } from './outgoing.ts'
 import { finishWork, releaseResources, runStep, SIGKILL_EXIT_CODE, servePacket } from './run.ts'
@@ -87,6 +87,9 @@ export const nodeProcessMachine = setup({
     'finish work of request': updateWithEffects('cpu.done', (context, { id }, delivery) =>
       runStep(context, delivery, (step) => finishWork(step, id)),
     ),
+    'store slowdown': updateWithEffects('cpu.slowdownChanged', (context, { slowdown }, delivery) =>
+      runStep(context, delivery, (step) => storeSlowdown(step, slowdown)),
+    ),
     'handle network result': updateWithEffects('request.finished', (context, finished, delivery) =>
       runStep(context, delivery, (step) => receiveResult(step, finished)),
     ),
@@ -136,6 +139,7 @@ export const nodeProcessMachine = setup({
       initial: 'running',
       always: { guard: 'program has exited', target: 'exited' },
       on: {
+        'cpu.slowdownChanged': { actions: 'store slowdown' },
         'cpu.done': { actions: 'finish work of request' },
         'timer.due': { actions: 'run timers' },
         'keepAlive.due': { actions: 'probe peer or give up' },

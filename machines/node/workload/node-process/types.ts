@@ -16,7 +16,7 @@ import type {
 import type { ContainerFaults } from '#protocol/workload'
 import { type Address, defineActor, type Effect, type EventDeliveryMetadata, type Recipient } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
-import type { CpuDone } from '../cpu/types.ts'
+import type { CpuDone, CpuSlowdownChanged } from '../cpu/types.ts'
 import type { ContainerFileSystem } from '../files.ts'
 import type { RequestFinished, RequestSource } from '../network/types.ts'
 import type { InputLog } from './input-log.ts'
@@ -180,6 +180,8 @@ export interface NodeProcessContext extends Omit<NodeProcessInput, 'start'> {
   readonly inputLog: InputLog | undefined
   /** The inputs that the program has yet to handle. They outlast a step only during a pause, or behind work. */
   readonly pendingInputs: readonly PendingInput[]
+  /** What has slowed the latest request, such as `its CPU limit of 150m`. */
+  readonly slowdown?: string | undefined
   /** The number of file writes so far. */
   readonly writeCount: number
   readonly listeners: Readonly<Record<number, { readonly isLoopbackOnly: boolean }>>
@@ -242,6 +244,7 @@ export interface NodeProcessProtocol {
     | FilesChanged
     | CallFaultEvent
     | CpuDone
+    | CpuSlowdownChanged
     | Packet
     | PacketReply
     | ConnectionClosed

@@ -1,7 +1,8 @@
 /** Rules for PodDisruptionBudgets, topology spread constraints and autoscalers that do not work as declared. */
-import { sumPodResources } from '#api/quota/pod'
+
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { listWorkloads } from '#cluster/readiness'
+import { findMissingRequest } from '#cluster-core/diagnosis/autoscalers'
 import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'
@@ -134,21 +135,6 @@ function findScaleTarget(cluster: ClusterView, { metadata, spec }: HorizontalPod
   return listWorkloads(cluster, `${kind}/${metadata.namespace}/${name}`)[0]
 }
 
-/** Whether a `Utilization` metric cannot be computed, because a pod or container lacks the resource request. */
-const lacksResourceRequests = ({ spec }: HorizontalPodAutoscaler, { pods }: Workload): boolean =>
-  (spec.metrics ?? []).some(({ resource, containerResource }) => {
-    const metric = resource ?? containerResource
-    if (metric?.target.type !== 'Utilization') return false
-    return pods.some((pod) => {
-      if (resource !== undefined && pod.spec.resources?.requests !== undefined)
-        return !sumPodResources(pod, 'requests').has(metric.name)
-      const sidecars = (pod.spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
-      return [...pod.spec.containers, ...sidecars]
-        .filter(({ name }) => name === (containerResource?.container ?? name))
-        .some(({ resources }) => !resources?.requests?.[metric.name])
-    })
-  })
-
 export const inactiveAutoscaler = defineRule({
   id: 'inactive',
   summary: 'A HorizontalPodAutoscaler cannot scale its target.',
@@ -162,7 +148,7 @@ export const inactiveAutoscaler = defineRule({
       const target = findScaleTarget(after, autoscaler)
       // Missing metrics count only if resource requests are missing too. Otherwise the simulator may be the cause.
       const reasons = ['FailedGetScale', 'AmbiguousSelector', 'ScalingDisabled']
-      if (target && lacksResourceRequests(autoscaler, target))
+      if (target && findMissingRequest(autoscaler, target.pods))
         reasons.push('FailedGetResourceMetric', 'FailedGetContainerResourceMetric')
       const failure = ['AbleToScale', 'ScalingActive']
         .map((type) => getObjectCondition(autoscaler, type))

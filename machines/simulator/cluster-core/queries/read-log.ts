@@ -6,6 +6,7 @@ import { groupBy } from '#base/collections/group-by'
 import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
 import { ActorReads } from '#runtime/actor-reads'
 import { withReadListener } from '#runtime/reads'
+import { listBlockedAutoscalers } from '../diagnosis/autoscalers.ts'
 import { FieldTrace, type TracedFields } from './field-trace.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import type { ObjectReader } from './object-reader.ts'
@@ -214,7 +215,26 @@ export class ReadLog implements ObjectReadListener {
     const hasReadData =
       this.otherReads.size > 0 || [...this.reads.values()].some(({ value }) => toObjects(value).length > 0)
     if (this.lastEvaluation !== undefined && hasReadData) this.trace = traceFields(this.reader, this.lastEvaluation)
-    return this.describeReads()
+    return [...this.describeReads(), ...addLabel('Autoscaler', this.describeBlockedAutoscalers())]
+  }
+
+  /** A workload whose autoscaler cannot work looks healthy, so no diagnosis of its status finds that. */
+  private describeBlockedAutoscalers(): string[] {
+    const { reader } = this
+    // On a real cluster, listing another resource would send requests.
+    if (reader.mirror !== undefined || !reader.isReadable) return []
+    const blocked = listBlockedAutoscalers(reader)
+    if (blocked.length === 0) return []
+    // A flag such as `ready` does not depend on the number of replicas.
+    const lastReads = this.listTargets().flatMap(({ reads }) => reads.slice(-1))
+    const dataReads = lastReads.filter(({ value }) => typeof value !== 'boolean')
+    const ids = new Set(dataReads.flatMap((read) => [...this.listIds(read), ...toObjects(read.value).map(getObjectId)]))
+    return blocked.flatMap(({ autoscaler, target, pods, message }) => {
+      if (ids.has(getObjectId(autoscaler)) || ids.has(getObjectId(target))) return message
+      const mayDependOnLoad = this.otherReads.size > 0 || pods.some((pod) => ids.has(getObjectId(pod)))
+      if (!mayDependOnLoad || !pods.some((pod) => reader.hasWaitedForCpu(pod))) return []
+      return `requests to ${formatObject(target)} have waited for CPU, and ${message}`
+    })
   }
 
   /** Describes the last evaluation, one line for each object or list. A condition decides on what it reads last. */

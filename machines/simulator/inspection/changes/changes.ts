@@ -17,6 +17,7 @@ const RELAY_MACHINES = new Set(['api-client', 'status-manager'])
 const HANDLER_MACHINES = new Set(['api-request', 'api-collection-deletion', 'api-converting-read'])
 const BACKGROUND_RESOURCES = new Set(['leases.coordination.k8s.io', 'events'])
 const READINESS_TAINTS = new Set(['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'])
+const SHUTDOWN_TAINT = 'node.cloudprovider.kubernetes.io/shutdown'
 const OUT_OF_SERVICE_TAINT = 'node.kubernetes.io/out-of-service'
 
 const builders = new WeakMap<ClusterTrace, ChangeListBuilder>()
@@ -119,6 +120,7 @@ class ChangeListBuilder {
       this.timers[step] = -1
     }
     if (change.isBackground) return
+    if (change.outage?.instance) this.lastChanges.set(`instance nodes//${change.outage.hosts[0]}`, id)
     this.lastChanges.set(`${topic} ${key}${container === undefined ? '' : ` ${container}`}`, id)
     const uid =
       (topic === 'delete' || topic === 'removal') &&
@@ -173,6 +175,10 @@ class ChangeListBuilder {
       case 'node-lifecycle-controller':
         if (key.startsWith('pods/')) return this.lastChanges.get(`readiness nodes//${getPod()?.spec.nodeName}`)
         return hasReadinessTaint(taints) ? this.findTaintCause(key, revision) : undefined
+      case 'cloud-controller-manager': {
+        const isAboutLoss = topic === 'delete' || taints?.added.includes(SHUTDOWN_TAINT)
+        return isAboutLoss ? this.lastChanges.get(`instance ${key}`) : undefined
+      }
       case 'pod-garbage-collector-controller': {
         const node = `nodes//${getPod()?.spec?.nodeName}`
         const isOutOfService = (each: Change) => each.key === node && each.taints?.added.includes(OUT_OF_SERVICE_TAINT)
@@ -238,10 +244,16 @@ function readObject(trace: ClusterTrace, revision: ObjectRevision) {
 }
 
 function toIntervention(trace: ClusterTrace, marker: TimelineMarker): UnlinkedChange[] {
-  const { kind, step, text, outage, faultId } = marker
+  const { kind, step, text, outage, faultId, failedZone } = marker
   if (kind !== 'command' && kind !== 'fault') return []
   const sentence = outage === undefined ? `${kind === 'fault' ? 'fault: ' : ''}${text}` : formatOutage(outage)
-  const fields = { key: '', objectName: '', ...(outage && { outage }), ...(faultId && { faultId }) }
+  const fields = {
+    key: '',
+    objectName: '',
+    ...(outage && { outage }),
+    ...(faultId && { faultId }),
+    ...(failedZone && { failedZone }),
+  }
   return [{ ...locate(trace, step, step), ...fields, kind, topic: kind, label: text, sentence, isBackground: false }]
 }
 

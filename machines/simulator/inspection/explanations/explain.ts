@@ -1,16 +1,17 @@
 /** Answers why something happened to an object, or why it is not happening. */
 
 import { describeUndeclaredPorts, diagnosePod } from '#cluster-core/diagnosis/workloads'
-import type { Pod, Service } from '#protocol/objects'
+import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
 import { type ClusterTrace, findLastAtMost } from '../trace.ts'
 import { diagnoseWithHistory } from './blockers.ts'
+import { describeBlockedAutoscalers, describeSlowdown } from './capacity.ts'
 import { findCauseBeforeDelay } from './delays.ts'
 import { addEtcdCauses, blameEtcdAlarm, blameStaleCaches, findRestoredVersion } from './etcd.ts'
 import { resolveObjectKey } from './object-reference.ts'
-import { findLastRestart, listOverloads } from './pods.ts'
+import { findLastRestart, findUnnoticedPowerLoss, listOverloads } from './pods.ts'
 import { findRejectedWrite } from './rejections.ts'
 import { type Diagnosis, isWatchEvent, TraceSnapshot } from './trace-snapshot.ts'
 
@@ -31,7 +32,15 @@ export function explainObject(trace: ClusterTrace, reference: string, step = Inf
   const key = resolveObjectKey(trace, reference)
   const object = snapshot.read(key)
   const diagnosis = (object && diagnoseWithHistory(snapshot, object)) ?? describeHistory(snapshot, key)
-  return render(snapshot, key, addEtcdCauses(snapshot, key, diagnosis))
+  return render(snapshot, key, addEtcdCauses(snapshot, key, addCapacityNotes(snapshot, object, diagnosis)))
+}
+
+function addCapacityNotes(snapshot: TraceSnapshot, object: ApiObject | undefined, diagnosis: Diagnosis): Diagnosis {
+  if (object === undefined) return diagnosis
+  // An overload names its own bottleneck.
+  const showsOverload = diagnosis.changes.some((change) => change?.topic === 'overload')
+  const slowdown = showsOverload ? undefined : describeSlowdown(snapshot, object)
+  return { ...diagnosis, notes: [...diagnosis.notes, slowdown, ...describeBlockedAutoscalers(snapshot, object)] }
 }
 
 /**
@@ -91,8 +100,14 @@ function describeHistory(snapshot: TraceSnapshot, key: string): Diagnosis {
   const overloads = object === undefined ? [] : listOverloads(snapshot, object)
   if (overloads.length > 0) return { question: `Why is ${name} slow?`, changes: overloads, notes: [] }
   const result = object === undefined ? findEnd(snapshot, key) : findResult(snapshot, key)
-  // A quick restart and a rejected write may leave the object's status as it was.
-  const setbacks = object ? [findLastRestart(snapshot, object, result), findRejectedWrite(snapshot, key)] : []
+  // A quick restart, a rejected write and a node that has just been lost may leave the object's status as it was.
+  const setbacks = object
+    ? [
+        findLastRestart(snapshot, object, result),
+        findRejectedWrite(snapshot, key),
+        findUnnoticedPowerLoss(snapshot, object),
+      ]
+    : []
   if (result !== undefined)
     return {
       question: askAbout({ ...result, objectName: name }),
@@ -206,6 +221,7 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
       all[change.cause],
       snapshot.findWaitingWrite(change),
       snapshot.findOutageStart(change),
+      snapshot.findZoneOutage(change),
       findLostDependency(snapshot, change),
     ]
     for (const cause of original ? [original] : causes) if (cause) chain.add(cause)

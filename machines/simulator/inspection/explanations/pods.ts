@@ -3,7 +3,7 @@
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { findEvent } from '#cluster-core/diagnosis/blocker'
 import { findUnreadyContainer, STARTING_REASONS } from '#cluster-core/diagnosis/pods'
-import { getObjectCondition } from '#cluster-core/queries/views'
+import { getObjectCondition, isReady } from '#cluster-core/queries/views'
 import { getContainerStatuses } from '#cluster-core/queries/workloads'
 import type { ApiObject, ObjectTypeByResource, Pod, Service } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
@@ -149,7 +149,7 @@ function awaitKubelet(snapshot: TraceSnapshot, pod: Pod): Partial<History> {
 }
 
 /** Whether the object is the pod, a Service that selects it, or one of its controllers. */
-function isServedBy(snapshot: TraceSnapshot, object: ApiObject, pod: Pod): boolean {
+export function isServedBy(snapshot: TraceSnapshot, object: ApiObject, pod: Pod): boolean {
   if (object.metadata.namespace !== pod.metadata.namespace) return false
   const matchLabels = snapshot.getKey(object).startsWith('services/') && (object as Service).spec.selector
   if (matchLabels) return matchesLabelSelector({ matchLabels }, pod.metadata.labels)
@@ -167,6 +167,15 @@ export function findLastRestart(snapshot: TraceSnapshot, object: ApiObject, sinc
     const isEarlierRun = (each: Change): boolean => each.container === container && each.id < id
     return snapshot.findChange(pod, isEarlierRun) !== undefined
   })
+}
+
+/** Finds the loss of power of a node on which a pod of the object is still reported as ready. */
+export function findUnnoticedPowerLoss(snapshot: TraceSnapshot, object: ApiObject): Change | undefined {
+  const pods = snapshot
+    .list('pods', object.metadata.namespace)
+    .filter((pod) => isReady(pod) && isServedBy(snapshot, object, pod))
+  const hosts = new Set(pods.map(({ spec }) => spec.nodeName))
+  return snapshot.findOutages(['kubelet']).find(({ outage }) => outage?.kind === 'power' && hosts.has(outage.hosts[0]))
 }
 
 const MAX_OVERLOADS = 3

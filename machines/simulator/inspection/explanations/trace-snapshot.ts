@@ -218,6 +218,10 @@ export class TraceSnapshot implements DiagnosisReader {
     return this.findDetail(container, 'crash')
   }
 
+  findSlowdown(container: string): string | undefined {
+    return this.findDetail(container, 'slowdown')
+  }
+
   findPendingConnection(container: string): PendingConnection | undefined {
     const connection = this.findDetail(this.findDetail(container, 'awaitedClient'), 'pendingConnection')
     return keepIfOverdue(connection, this.trace.epochMs + this.trace.getTimeMs(this.step))
@@ -243,6 +247,14 @@ export class TraceSnapshot implements DiagnosisReader {
     return this.changes.findLast(
       (each) => each.id < id && each.outage?.isOver === false && getOutageKey(each.outage) === key,
     )
+  }
+
+  /** Finds the outage of a zone with which a host has lost power. The cloud learns of it last, at the same instant. */
+  findZoneOutage({ atMs, step, outage }: Change): Change | undefined {
+    if (outage?.kind !== 'power' || outage.isOver || outage.instance !== undefined) return undefined
+    const node = new TraceSnapshot(this.trace, step).get('nodes', outage.hosts[0])
+    const zone = node?.metadata.labels?.['topology.kubernetes.io/zone']
+    return zone === undefined ? undefined : this.changes.find((each) => each.atMs === atMs && each.failedZone === zone)
   }
 
   /** Finds the partition or the loss of power that keeps one host from reaching another. */

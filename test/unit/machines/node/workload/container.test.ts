@@ -480,6 +480,7 @@ test('with a CPU cost, an HTTP probe waits behind a proxied request, and a TCP p
     .map(({ event }) => event)
   expect(responsesOnExit).toContainEqual(expect.objectContaining({ type: 'http.response', status: 0 }))
   expect(responsesOnExit).toContainEqual({ type: 'probe.response', error: 'EOF' })
+  expect(busy.on({ type: 'cpu.slowdownChanged', slowdown: 'a' }).context.slowdown).toBe('a')
   expect(busy.on({ type: 'cpu.overloadChanged', reason: 'a' }).context.overload).toBe('a')
   expect(
     busy

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { cpuSchedulerMachine } from '#node/workload/cpu/cpu-scheduler'
-import { detectOverload } from '#node/workload/cpu/overload'
+import { detectOverload, detectSlowdown } from '#node/workload/cpu/overload'
 import { addJob, createRunQueue, type NodeCpu, planInterval, runQueues } from '#node/workload/cpu/run-queues'
 import type { CpuSettings } from '#node/workload/cpu/types'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
@@ -168,6 +168,38 @@ test.each<[Container[], string | undefined]>([
     return cpu.queues.map((queue) => detectOverload(cpu, queue))[0]
   }
   expect([detect(499), detect(600)]).toEqual([undefined, reason])
+})
+
+const hog = { name: 'hog', podUid: 'hog', requestMillis: 1_900, steadyMillis: 2_000, jobsMs: [] }
+const BUSY_NODE = 'its busy node, where hog uses the most CPU'
+
+test.each<[Container[], string | undefined]>([
+  [[{ limitMillis: 150, jobsMs: [15] }], undefined],
+  [[{ limitMillis: 150, jobsMs: [16] }], 'its CPU limit of 150m'],
+  [[{ limitMillis: 890, jobsMs: [100] }], undefined],
+  [[{ limitMillis: 880, jobsMs: [100] }], 'its CPU limit of 880m'],
+  [[{ limitMillis: 1_000, jobsMs: [20, 20] }], 'its CPU limit of 1000m'],
+  [[{ podLimitMillis: 1_000, jobsMs: [20, 20] }], "its pod's CPU limit of 1000m"],
+  [[{ limitMillis: 150, podLimitMillis: 900, jobsMs: [60] }], 'its CPU limit of 150m'],
+  [[{ limitMillis: 150, podLimitMillis: 150, jobsMs: [60] }], "its pod's CPU limit of 150m"],
+  [
+    [
+      { limitMillis: 400, podLimitMillis: 500, jobsMs: [35] },
+      { podLimitMillis: 500, steadyMillis: 250, jobsMs: [] },
+    ],
+    "its pod's CPU limit of 500m",
+  ],
+  [[{ limitMillis: 500, requestMillis: 100, jobsMs: [60] }, hog], BUSY_NODE],
+  [[{ limitMillis: 50, requestMillis: 100, jobsMs: [60] }, hog], `its CPU limit of 50m and ${BUSY_NODE}`],
+  [
+    [{ limitMillis: 1_000, isSingleThreaded: true, jobsMs: [200, 20] }],
+    'earlier requests, which occupy its only thread',
+  ],
+  [[{ limitMillis: 2_000, jobsMs: [200, 200, 20] }], 'earlier requests, which occupy all cores of its node'],
+])('the last request of %j is slowed by: %s', (containers, slowdown) => {
+  const [cpu, finished] = runQueues(createNode(2, containers), 5_000)
+  const [queue] = cpu.queues
+  expect(finished.slice(-1).map((job) => queue && detectSlowdown(cpu, queue, job))).toEqual([slowdown])
 })
 
 const container = { from: 'container/node-1/a', at: 0 }

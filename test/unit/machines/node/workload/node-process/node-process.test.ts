@@ -90,6 +90,12 @@ test('a request waits for its CPU time, and later inputs wait behind it', () => 
   expect(getPacketOutcome(done)).toMatchObject({ reason: expect.stringContaining('does not respond') })
 })
 
+test('a waiting client hears of the start of a slowdown, but not of each change', () => {
+  const slowed = start(logger, 20).on(request).on({ type: 'cpu.slowdownChanged', slowdown: 'a' })
+  expect(getPacketOutcome(slowed)).toMatchObject({ kind: 'pending', reason: expect.stringMatching(/slowed by a$/) })
+  expect(slowed.on({ type: 'cpu.slowdownChanged', slowdown: 'b' }).effectsOfType('send')).toEqual([])
+})
+
 test('a request from another program costs CPU time, and other data does not', () => {
   const connected = start(logger, 20).on(createTestPacket('10.244.0.2', 80, { kind: 'connect', peer }))
   const findWork = (bytes: string) => findSentEvent(connected.on(createSegment(0, bytes)), 'cpu.enqueue')

@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest'
+import { explainObject } from '#inspection/explanations/explain'
+import { formatExplanation } from '#inspection/explanations/format'
+import { type Cluster, createCluster } from '#machines/index'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import { runScenario, scenario } from '#testing/scenario/scenario'
+
+function deploy(cloud: 'aws' | 'gcp' | 'azure'): Cluster {
+  const cluster = createCluster({ nodes: 2, cloud, zones: 2 })
+  cluster.kubectl('cordon node-1')
+  cluster.kubectl('create deployment web --image=nginx')
+  cluster.run('20s')
+  cluster.kubectl('uncordon node-1')
+  return cluster
+}
+
+const why = (cluster: Cluster, target: string): string => formatExplanation(cluster.why(target))
+
+test.each([
+  ['gcp', 'deleteInstance', 'node-2', 'the instance of node-2 was deleted'],
+  ['gcp', 'stopInstance', 'node-2', 'the instance of node-2 was stopped'],
+  ['gcp', 'interruptSpot', 'node-2', 'interrupt spot instance node-2'],
+  ['aws', 'interruptSpot', 'node-2', 'interrupt spot instance node-2'],
+  ['azure', 'interruptSpot', 'node-2', 'interrupt spot instance node-2'],
+  ['aws', 'zoneOutage', 'eu-west-1b', 'zone outage eu-west-1b'],
+] as const)('on %s, %s explains the Node, its pod and the workload', (cloud, fault, target, cause) => {
+  const cluster = deploy(cloud)
+  const [pod] = cluster.get('pods', 'default')
+  cluster.faults[fault](target)
+  const faultAtMs = cluster.now
+  cluster.run('7m')
+  const trace = cluster.history.trace()
+  const explain = (object: string, seconds: number): string =>
+    formatExplanation(explainObject(trace, object, trace.findStepAt(faultAtMs + 1_000 * seconds)))
+  for (const seconds of [35, 70, 125, 420]) {
+    for (const object of ['node/node-2', `pod/${pod?.metadata.name}`, 'deployment/web'])
+      expect(explain(object, seconds), `${object} after ${seconds}s`).toContain(cause)
+  }
+  expect(explain('node/node-1', 420)).not.toContain(cause)
+})
+
+test('an instance that has started again is not blamed for a later outage', () => {
+  const cluster = deploy('aws')
+  cluster.faults.stopInstance('node-2')
+  cluster.run('1m')
+  cluster.faults.startInstance('node-2')
+  cluster.run('2m')
+  cluster.faults.powerOff('node-2')
+  cluster.run('5s')
+  expect(why(cluster, 'node/node-2')).toMatch(/still ready\?\n.*node-2 lost power\n/)
+})
+
+test('a failed condition on the list of Nodes names the interruption', () => {
+  const story = scenario('test', {}, ({ always, cluster, run }) => {
+    always('node-2 exists', (c) => c.get('nodes').some(({ metadata }) => metadata.name === 'node-2'))
+    cluster.faults.interruptSpot('node-2')
+    run('2m')
+  })
+  const report = formatDiagnostics(runScenario(story, { cluster: deploy('gcp') }))
+  expect(report).toMatch(/Because: +fault: interrupt spot instance node-2\n +the cloud reclaimed the spot instance/)
+})
