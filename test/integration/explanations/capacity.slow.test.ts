@@ -13,6 +13,7 @@ const images = [
     program: await loadProgram('test/integration/programs/fixtures/ok-server.mjs'),
   },
   { image: 'hog', cpuMillis: 2_000 },
+  { image: 'front', requestCpuMs: 1, dependsOn: ['http://web'] },
 ]
 const booted = createCluster({ nodes: 1, metricsServer: true, capacity: { cpu: '2' }, images })
 
@@ -131,4 +132,12 @@ describe('an autoscaler', () => {
       'cannot scale',
     )
   })
+})
+
+test('the limit of a dependency is named to the clients of its dependent', () => {
+  const cluster = deploy({ resources: 'limits: {cpu: 150m}' })
+  cluster.kubectl('create deployment front --image=front --port=80')
+  cluster.kubectl('expose deployment front --port=80')
+  cluster.run('20s')
+  expect(cluster.request('http://front').delayReason).toMatch(/default\/web-.* slowed by its CPU limit of 150m/)
 })
