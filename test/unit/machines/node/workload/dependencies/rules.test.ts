@@ -68,8 +68,8 @@ test('a cause keeps the end of the last call', () => {
 })
 
 test('a summary keeps what any of its calls has reported', () => {
-  const finish = (records: number, fields = {}) =>
-    ({ result: { records: Array.from({ length: records }) }, ...fields }) as unknown as RequestFinished
+  const finish = (records: number, { delayReason, ...fields }: { delayReason?: string } = {}) =>
+    ({ result: { records: Array.from({ length: records }), delayReason }, ...fields }) as unknown as RequestFinished
   const reported = { isStateful: true, delayReason: 'CPU', endpointCount: 3 }
   expect(addToSummary(addToSummary({}, finish(1, reported)), finish(2))).toEqual(reported)
   expect(addToSummary({}, finish(2))).toEqual({ endpointCount: 2 })
