@@ -56,6 +56,8 @@ export type ActorContextPatch = readonly [path: readonly string[], value?: unkno
 
 /** The payloads of a step. Large values are abbreviated, and Secret values are redacted. */
 export interface TraceStepDetails {
+  /** What slows a container's requests from this step on, or null if nothing does any more. */
+  readonly slowdown?: string | null
   readonly event?: unknown
   readonly patches?: readonly ActorContextPatch[]
   /** The timers that were set or, without a due time, cancelled. */
@@ -94,6 +96,8 @@ export interface FailedCheck {
   readonly kind: DiagnosticKind
   /** The object that the failure names. */
   readonly object?: string | null | undefined
+  /** The virtual time at which a command gave up on `object`, which it may have deleted or rolled back since. */
+  readonly objectAtMs?: number | undefined
   readonly reads?: ConditionReads | undefined
 }
 
@@ -118,6 +122,8 @@ export interface TimelineMarker {
   readonly target?: NoteTarget
   /** What a fault takes out of service or restores. */
   readonly outage?: Outage
+  /** The zone whose outage begins. */
+  readonly failedZone?: string
   /** The virtual time at which a skip ends. It begins at the time of its step. */
   readonly toMs?: number
 }

@@ -12,6 +12,15 @@ import type { ApiObject } from '#protocol/objects'
 import type { AdminRequest } from '../command-effects.ts'
 import { getQualifiedId, type InstallTarget, isKeptByHelm, listRemovedManifests } from '../install.ts'
 import { KubectlError } from '../kubectl-result.ts'
+import type { RedactedLine } from './command-line.ts'
+
+/** The hook or object that a wait has given up on. The command may delete it or roll it back afterwards. */
+export interface Blocker {
+  /** `Kind/namespace/name`. */
+  readonly object: string
+  /** The virtual time at which the wait ended. */
+  readonly objectAtMs: number
+}
 
 /** Ends a Helm command. The message is what Helm prints after `Error:`. */
 export class ReleaseError extends Error {
@@ -20,13 +29,15 @@ export class ReleaseError extends Error {
   readonly status: KubectlFailure['status']
   /** What a wait was blocked by, one per line. */
   readonly details: readonly string[]
+  readonly blocker: Blocker | undefined
 
   /** @param cause The error that this one wraps, or the fields that it would have. */
-  constructor(message: string, cause: Partial<Pick<ReleaseError, 'reason' | 'status' | 'details'>> = {}) {
+  constructor(message: string, cause: Partial<Pick<ReleaseError, 'reason' | 'status' | 'details' | 'blocker'>> = {}) {
     super(message)
     this.reason = cause.reason ?? 'CommandFailed'
     this.status = cause.status
     this.details = cause.details ?? []
+    this.blocker = cause.blocker
   }
 }
 
@@ -59,12 +70,12 @@ export class HelmClient {
   /** The warnings of the API server. */
   readonly warnings = new Set<string>()
   private readonly cluster: InstallTarget
-  private readonly line: string
+  private readonly line: RedactedLine
   private readonly major: 3 | 4
   private hasStarted = false
 
   /** @param line The redacted command line, which reports name as the cause of each request. */
-  constructor(cluster: InstallTarget, line: string, major: 3 | 4) {
+  constructor(cluster: InstallTarget, line: RedactedLine, major: 3 | 4) {
     this.cluster = cluster
     this.line = line
     this.major = major
@@ -72,7 +83,8 @@ export class HelmClient {
 
   /** @throws {ReleaseError} When the response is an error, or none arrives. */
   request(request: AdminRequest): ApiResponse {
-    const helmCommand = { line: this.line, isStart: !this.hasStarted }
+    const { title, credentials } = this.line
+    const helmCommand = { line: title, hasCredentials: credentials.length > 0, isStart: !this.hasStarted }
     this.hasStarted = true
     const isWrite = ['create', 'update', 'patch'].includes(request.verb)
     const options = { ...(isWrite && { fieldManager: 'helm' }), ...request.options }
@@ -95,7 +107,7 @@ export class HelmClient {
 
   create({ object }: ManifestObject, options: WriteOptions): void {
     if (options.isServerSide) this.apply(object, options)
-    else this.request({ verb: 'create', ...this.toTarget(object), body: object })
+    else this.request({ verb: 'create', ...this.toTarget(object), body: object, options: { fieldValidation: 'Warn' } })
   }
 
   /** Does nothing if the object's kind lacks the subresource. */

@@ -147,16 +147,9 @@ export const WARNINGS = {
   kubectl: {
     group: 'Setup',
     meaning:
-      'A kubectl or Helm command printed a warning, as for a deprecated API, or the selector of a kubectl command matched no object.',
+      'A kubectl or Helm command printed a warning, as for a deprecated API. Or the selector of a kubectl command matched no object, or a wait or test of Helm checked nothing.',
     cure: 'Correct the command or the manifest.',
     subject: 'the verb, such as `apply` or `install`',
-  },
-  'repeated-hook': {
-    group: 'Setup',
-    meaning:
-      'A hook of `helm` failed during or soon after a generated fault, and succeeded only when the simulator ran it again.',
-    cure: 'Let the hook retry by itself, as with a higher `backoffLimit`, because the real Helm fails the release.',
-    subject: 'the hook, such as `Job/default/migrate`',
   },
   program: {
     group: 'Setup',
