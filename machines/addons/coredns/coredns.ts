@@ -19,7 +19,7 @@ import {
   type ProtocolEvent,
   spawn,
 } from '#runtime/contract'
-import { createEmptyDnsZone, type DnsZone, resolveRecursively } from './resolve.ts'
+import { createEmptyDnsZone, type DnsZone, findServiceOfName, resolveRecursively } from './resolve.ts'
 import { applyDnsZoneChanges } from './zone.ts'
 
 export interface CorednsContext extends CorednsInput {
@@ -39,7 +39,9 @@ function answerPacket(packet: Packet, zone: DnsZone | undefined): Effect | reado
   if (payload.kind !== 'dns')
     return replyToPacket(packet, { kind: 'response', status: undefined, body: '', server: 'coredns' })
   const response = zone === undefined ? SERVFAIL_RESPONSE : resolveRecursively(zone, payload)
-  const reply = replyToPacket(packet, { kind: 'dns', response })
+  const alias = response.answers.findLast(({ record }) => record === 'CNAME')
+  const service = zone && findServiceOfName(zone, alias?.value ?? payload.name)
+  const reply = replyToPacket(packet, { kind: 'dns', response, ...(service && { service }) })
   if (!payload.name.startsWith('kube-dns.kube-system.svc.')) return reply
   return [
     reply,

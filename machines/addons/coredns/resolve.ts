@@ -4,7 +4,14 @@
  */
 
 import { resolvePublicName } from '#protocol/external-hosts'
-import type { DnsQuery, DnsRecord, DnsRecordType, DnsResponse } from '#protocol/network'
+import {
+  type DnsQuery,
+  type DnsRecord,
+  type DnsRecordType,
+  type DnsResponse,
+  type Endpoint,
+  toEndpointTarget,
+} from '#protocol/network'
 import type { EndpointSlice, Service } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
 
@@ -13,6 +20,8 @@ export interface DnsZone {
   readonly domain: string
   readonly externalHosts: readonly string[]
   readonly services: SortedMap<Service>
+  /** The keys of the Services that were deleted last. They only explain failures. */
+  readonly deletedServices: readonly string[]
   /** EndpointSlices by Service key, then by slice key. */
   readonly slices: SortedMap<SortedMap<EndpointSlice>>
   /** The reverse lookup table for cluster IPs and the endpoints of headless Services. */
@@ -22,6 +31,7 @@ export const createEmptyDnsZone = (domain: string, externalHosts: readonly strin
   domain,
   externalHosts,
   services: SortedMap.of<Service>(),
+  deletedServices: [],
   slices: SortedMap.of<SortedMap<EndpointSlice>>(),
   namesByIp: SortedMap.of<string>(),
 })
@@ -38,6 +48,16 @@ export function resolveRecursively(zone: DnsZone, query: DnsQuery, depth = 0): D
   if (alias?.record !== 'CNAME' || query.record !== 'A' || depth === MAX_CNAME_DEPTH) return response
   const target = resolveRecursively(zone, { name: alias.value.replace(/\.+$/, ''), record: 'A' }, depth + 1)
   return { ...response, answers: [alias, ...target.answers] }
+}
+
+/** Finds the present or deleted Service to which a name belongs, as `Service/namespace/name`. */
+export function findServiceOfName({ domain, services, deletedServices }: DnsZone, name: string): string | undefined {
+  const suffix = `.svc.${domain}`
+  const queryName = name.toLowerCase().replace(/\.+$/, '')
+  if (!queryName.endsWith(suffix)) return undefined
+  const [namespace, serviceName] = queryName.slice(0, -suffix.length).split('.').reverse()
+  const key = `${namespace}/${serviceName}`
+  return services.has(key) || deletedServices.includes(key) ? `Service/${key}` : undefined
 }
 
 function resolveDnsQuery(zone: DnsZone, { name, record }: DnsQuery): DnsResponse {
@@ -92,16 +112,20 @@ function lookUpServiceRecords(
   }
   if (prefixLabels.length === 1 && isHeadless) {
     const ips = listReadyEndpoints(zone, service).filter(({ label }) => label === first)
-    return ips.length === 0 ? undefined : ips.map(({ ip }) => createRecord(name, 'A', ip))
+    return ips.length === 0 ? undefined : ips.map((endpoint) => createEndpointRecord(name, endpoint))
   }
   if (prefixLabels.length > 0) return undefined
-  const ips = isHeadless
-    ? listReadyEndpoints(zone, service).map(({ ip }) => ip)
-    : (spec.clusterIPs ?? [spec.clusterIP ?? ''])
+  if (!isHeadless) return (spec.clusterIPs ?? [spec.clusterIP ?? '']).map((ip) => createRecord(name, 'A', ip))
+  const byIp = new Map(listReadyEndpoints(zone, service).map((endpoint) => [endpoint.ip, endpoint]))
   // A headless Service without ready endpoints resolves to NXDOMAIN.
-  if (isHeadless && ips.length === 0) return undefined
-  return [...new Set(ips)].map((ip) => createRecord(name, 'A', ip))
+  if (byIp.size === 0) return undefined
+  return [...byIp.values()].map((endpoint) => createEndpointRecord(name, endpoint))
 }
+
+const createEndpointRecord = (name: string, { ip, target }: EndpointName): DnsRecord => ({
+  ...createRecord(name, 'A', ip),
+  ...(target && { target }),
+})
 
 function lookUpSrvRecords(
   zone: DnsZone,
@@ -129,8 +153,7 @@ function lookUpSrvRecords(
     : [createRecord(name, 'SRV', `0 100 ${servicePort.port} ${serviceFqdn}.`)]
 }
 
-interface EndpointName {
-  readonly ip: string
+interface EndpointName extends Pick<Endpoint, 'ip' | 'target'> {
   /** The endpoint's hostname, or its IP with dashes instead of dots. */
   readonly label: string
   readonly ports: readonly { readonly name: string; readonly protocol: string; readonly port: number }[]
@@ -145,9 +168,10 @@ export function listReadyEndpoints(
   return (serviceSlices?.values() ?? []).flatMap(({ endpoints, ports }) =>
     (endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready ?? true)
-      .flatMap(({ addresses, hostname }) =>
+      .flatMap(({ addresses, hostname, targetRef }) =>
         addresses.map((ip) => ({
           ip,
+          ...toEndpointTarget(targetRef),
           label: hostname ?? ip.replaceAll('.', '-'),
           ports: (ports ?? []).map((entry) => ({
             name: entry.name ?? '',

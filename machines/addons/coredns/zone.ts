@@ -19,13 +19,19 @@ export function applyDnsZoneChanges(zone: DnsZone, { resource, deltas }: Informe
       )
 }
 
+const MAX_DELETED_SERVICES = 100
+
 function applyServiceChange(
   zone: DnsZone,
   key: string,
   previous: Service | undefined,
   now: Service | undefined,
 ): DnsZone {
-  return addReverseNames({ ...removeReverseNames(zone, previous), services: zone.services.update(key, () => now) }, now)
+  const services = zone.services.update(key, () => now)
+  let { deletedServices } = zone
+  if (now === undefined)
+    deletedServices = [...deletedServices.filter((each) => each !== key), key].slice(-MAX_DELETED_SERVICES)
+  return addReverseNames({ ...removeReverseNames(zone, previous), services, deletedServices }, now)
 }
 
 function applySliceChange(

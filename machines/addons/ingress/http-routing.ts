@@ -15,7 +15,7 @@ import {
 } from './gateway-api.ts'
 import { getCreationTime, type IngressRoute, listEndpoints, matchesPath } from './routing.ts'
 
-interface WeightedBackend extends Pick<IngressRoute, 'description' | 'endpoints'> {
+interface WeightedBackend extends Pick<IngressRoute, 'description' | 'service' | 'endpoints'> {
   readonly weight: number
   /** Why the reference is invalid. Its share of the requests gets a 500. */
   readonly problem: string | undefined
@@ -50,7 +50,13 @@ function toEntries(caches: InformerCaches, route: HttpRoute): HttpRouteEntry[] {
     const { name = '', port, weight = 1 } = reference
     const { namespace, problem } = resolveBackend(list, route, reference)
     const endpoints = listEndpoints(caches, namespace, name, (each) => each.port === port)
-    return { description: `${source} → Service ${name}:${port}`, endpoints, weight, problem }
+    return {
+      description: `${source} → Service ${name}:${port}`,
+      service: `Service/${namespace}/${name}`,
+      endpoints,
+      weight,
+      problem,
+    }
   }
   return listItems(route.spec?.rules).flatMap((rule, i) => {
     const redirect = findRedirect(rule)

@@ -6,6 +6,7 @@ import {
   addPacketHop,
   createPacket,
   type FailureCause,
+  getFailureCause,
   type Packet,
   type PacketOutcome,
   type PacketReply,
@@ -78,22 +79,22 @@ export function proxyPacket(proxy: IngressProxy, received: Packet): Result {
   const problem = backend ? `${backend.description}: ${backend.problem}` : `${entry.description} has no backend`
   const [change, effects] =
     backend === undefined || backend.problem !== undefined
-      ? reject(proxy, received, 500, problem)
+      ? reject(proxy, received, 500, problem, backend?.service)
       : proxyToBackend({ ...proxy, turns }, received, backend)
   return [{ turns, ...change }, effects]
 }
 
-const reject = (proxy: IngressProxy, packet: Packet, status: number, reason: string): Result => [
+const reject = (proxy: IngressProxy, packet: Packet, status: number, reason: string, object?: string): Result => [
   {},
-  respondWithError(proxy, packet, status, { hop: 'ingress', reason }),
+  respondWithError(proxy, packet, status, { hop: 'ingress', reason, ...(object && { object }) }),
 ]
 
 function proxyToBackend(
   proxy: IngressProxy,
   received: Packet,
-  { description, endpoints }: Pick<IngressRoute, 'description' | 'endpoints'>,
+  { description, service, endpoints }: Pick<IngressRoute, 'description' | 'service' | 'endpoints'>,
 ): Result {
-  if (endpoints.length === 0) return reject(proxy, received, 503, `${description} has no ready endpoints`)
+  if (endpoints.length === 0) return reject(proxy, received, 503, `${description} has no ready endpoints`, service)
   if (received.hops.length > MAX_HOPS)
     return reject(proxy, received, 502, `${description} leads back to the ingress controller`)
   const turn = (proxy.turns.get(description) ?? 0) % endpoints.length
@@ -106,18 +107,18 @@ function sendUpstream(proxy: IngressProxy, packet: Packet, endpoints: readonly E
   const { self, network, requests, lastId } = proxy
   const { payload } = packet
   const id = lastId + 1
-  const { ip, port } = endpoints[0] as Endpoint
+  const { ip, port, target } = endpoints[0] as Endpoint
   const upstream = createPacket(
     self,
     id,
     { protocol: 'TCP', sourceIp: network.ip, destinationIp: ip, port },
     payload.kind === 'http' && payload.peer ? { ...payload, peer: getProxySocket(proxy, id, port) } : payload,
   )
-  const cause = { hop: 'ingress', reason: `${ip}:${port} does not respond` } as const
+  const cause = { hop: 'ingress', reason: `${ip}:${port} does not respond`, ...(target && { object: target }) } as const
   return [
     { lastId: id, requests: requests.set(String(id), { packet, endpoints, cause }) },
     [
-      send(nodeNetworkActor.at(getAddressHost(self)), { ...upstream, hops: packet.hops }),
+      send(nodeNetworkActor.at(getAddressHost(self)), { ...upstream, target, hops: packet.hops }),
       startTimeout(id, CONNECT_TIMEOUT_MS),
     ],
   ]
@@ -125,18 +126,21 @@ function sendUpstream(proxy: IngressProxy, packet: Packet, endpoints: readonly E
 
 export function handleUpstreamReply(
   proxy: IngressProxy,
-  { packet: { id, hops }, outcome }: PacketReply,
+  { packet: upstream, outcome }: PacketReply,
   { from }: EventDeliveryMetadata,
 ): Result {
+  const { id, hops } = upstream
   const request = proxy.requests.get(String(id))
   if (request === undefined || outcome.kind === 'dns') return [{}, []]
   const packet = { ...request.packet, hops }
   if (outcome.kind === 'response') return relayResponse(proxy, id, packet, outcome)
-  const cause = { hop: outcome.hop, reason: outcome.reason, ...(outcome.faultId && { faultId: outcome.faultId }) }
+  const cause = getFailureCause(upstream, outcome)
   if (outcome.kind !== 'pending' && outcome.kind !== 'dropped')
     return tryNextUpstream(proxy, id, cause, outcome.kind === 'reset')
   const notice = replyToPacket(packet, { kind: 'pending', accepted: true, ...cause })
-  if (!('accepted' in outcome)) return [{ requests: proxy.requests.set(String(id), { ...request, cause }) }, notice]
+  // A server's further notices are no data on the connection, so they do not restart the read timeout.
+  const isNewlyAccepted = 'accepted' in outcome && request.server === undefined
+  if (!isNewlyAccepted) return [{ requests: proxy.requests.set(String(id), { ...request, cause }) }, notice]
   const requests = proxy.requests.set(String(id), { ...request, cause, server: { address: from, packetId: id } })
   return [{ requests }, [notice, startTimeout(id, READ_TIMEOUT_MS), monitor(from)]]
 }
@@ -164,9 +168,11 @@ export function handleUpstreamExit(proxy: IngressProxy, { address, reason }: Pee
   const effects: Effect[] = []
   for (const { server, endpoints } of proxy.requests.values()) {
     if (server?.address !== address || reason === 'unreachable') continue
+    const { ip, target } = endpoints[0] as Endpoint
     const [change, added] = tryNextUpstream(next, server.packetId, {
       hop: 'container',
-      reason: `${endpoints[0]?.ip} exited before it responded`,
+      reason: `${ip} exited before it responded`,
+      ...(target && { object: target }),
     })
     next = { ...next, ...change }
     effects.push(...[added].flat())

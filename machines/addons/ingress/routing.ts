@@ -1,7 +1,7 @@
 /** Matches requests to Ingress rules, as the Ingress API specifies. */
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCaches } from '#protocol/cache'
-import type { Endpoint } from '#protocol/network'
+import { type Endpoint, toEndpointTarget } from '#protocol/network'
 import type { ApiObject, core, networking } from '#protocol/objects'
 
 export const INGRESSES = 'ingresses.networking.k8s.io'
@@ -16,6 +16,8 @@ export interface IngressRoute {
   readonly pathType: string
   /** Names the Ingress and its backend. */
   readonly description: string
+  /** The backend as `Service/namespace/name`, unless it is another resource. */
+  readonly service: string | undefined
   readonly endpoints: readonly Endpoint[]
 }
 
@@ -49,7 +51,7 @@ export function listEndpoints(
       if (port === undefined) return []
       return (endpoints ?? [])
         .filter(({ conditions }) => conditions?.ready !== false)
-        .flatMap(({ addresses }) => addresses.map((ip) => ({ ip, port })))
+        .flatMap(({ addresses, targetRef }) => addresses.map((ip) => ({ ip, port, ...toEndpointTarget(targetRef) })))
     },
   )
 }
@@ -63,6 +65,7 @@ function toRoutes(caches: InformerCaches, { metadata: { namespace, name }, spec 
       path,
       pathType,
       description: `Ingress ${namespace}/${name} → ${backend.service === undefined ? 'resource' : `Service ${backend.service.name}:${backend.service.port?.name || backend.service.port?.number}`}`,
+      service: backend.service && `Service/${namespace}/${backend.service.name}`,
       endpoints: listEndpoints(caches, namespace, backend.service?.name, (port) =>
         isIngressBackendPort(port, backend.service),
       ),

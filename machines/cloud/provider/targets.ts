@@ -1,4 +1,5 @@
 /** The health of a load balancer's targets, and the choice of a target for a connection. */
+import { formatObjectId } from '#api/assumptions/assumption'
 import { isIpInCidr } from '#base/net/ranges'
 import type { LoadBalancerConfiguration, LoadBalancerHealthCheck } from '#protocol/cloud'
 import { nodeNetworkActor } from '#protocol/cni'
@@ -42,12 +43,18 @@ function chooseTarget(targets: readonly LoadBalancerTarget[], flow: string, seed
 }
 
 export function balancePacket(
-  { service: { spec }, configuration, privateIP }: LoadBalancerSpec,
+  { service: { metadata, spec }, configuration, privateIP }: LoadBalancerSpec,
   targets: readonly LoadBalancerTarget[],
   packet: Packet,
   seed: number,
 ): Effects {
-  const drop = (reason: string) => replyToPacket(packet, { kind: 'dropped', hop: 'load-balancer', reason })
+  const drop = (reason: string) =>
+    replyToPacket(packet, {
+      kind: 'dropped',
+      hop: 'load-balancer',
+      reason,
+      object: formatObjectId('Service', metadata),
+    })
   if (configuration.internal && getAddressHost(packet.client) === OUTSIDE_CLIENT_HOST)
     return drop('an internal load balancer is not reachable from outside the cluster network')
   const ranges = spec?.loadBalancerSourceRanges ?? []

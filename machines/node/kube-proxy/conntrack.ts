@@ -8,7 +8,7 @@ import { toServiceFrontendKey } from './rules.ts'
 interface ConntrackEntry {
   /** The destination before translation, such as `10.96.0.10:53/UDP`. */
   readonly destination: string
-  readonly translated: Pick<Connection, 'sourceIp' | 'destinationIp' | 'port'>
+  readonly translated: Pick<Packet, 'sourceIp' | 'destinationIp' | 'port' | 'target'>
 }
 export type ConntrackTable = SortedMap<ConntrackEntry>
 
@@ -22,11 +22,11 @@ export const findConnection = (table: ConntrackTable, packet: Packet): Conntrack
 export const addConnection = (
   table: ConntrackTable,
   original: Packet,
-  { sourceIp, destinationIp, port }: Packet,
+  { sourceIp, destinationIp, port, target }: Packet,
 ): ConntrackTable =>
   table.set(getKey(original), {
     destination: getDestinationKey(original),
-    translated: { sourceIp, destinationIp, port },
+    translated: { sourceIp, destinationIp, port, target },
   })
 
 /** Removes one connection of a client, or all of them. */

@@ -6,7 +6,7 @@
  */
 
 import { compareKeys } from '#base/collections/compare'
-import type { Endpoint, Protocol } from '#protocol/network'
+import { type Endpoint, type Protocol, toEndpointTarget } from '#protocol/network'
 import type { EndpointSlice } from '#protocol/objects'
 
 export interface ProxyNodeTopology {
@@ -71,7 +71,7 @@ function collectEndpoints(
       (entry) => (entry.name ?? '') === portName && (entry.protocol ?? 'TCP') === protocol,
     )?.port
     if (port === undefined) continue
-    for (const { addresses, conditions, nodeName, hints } of slice.endpoints ?? []) {
+    for (const { addresses, conditions, nodeName, hints, targetRef } of slice.endpoints ?? []) {
       const ip = addresses[0]
       if (ip === undefined) continue
       const serving = conditions?.serving ?? true
@@ -79,6 +79,7 @@ function collectEndpoints(
         ip,
         port,
         ...(nodeName === undefined ? {} : { node: nodeName }),
+        ...toEndpointTarget(targetRef),
         ready: conditions?.ready ?? true,
         servesTerminating: serving && conditions?.terminating === true,
         zones: hints?.forZones?.map(({ name }) => name),
@@ -105,7 +106,12 @@ function filterByHints(ready: readonly Candidate[], { node, zone }: ProxyNodeTop
   return findHinted('nodes', node) ?? findHinted('zones', zone) ?? ready
 }
 
-const toEndpoint = ({ ip, port, node }: Candidate): Endpoint => (node === undefined ? { ip, port } : { ip, port, node })
+const toEndpoint = ({ ip, port, node, target }: Candidate): Endpoint => ({
+  ip,
+  port,
+  ...(node !== undefined && { node }),
+  ...(target !== undefined && { target }),
+})
 
 export const formatEndpoint = ({ ip, port }: Endpoint): string =>
   ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`

@@ -31,7 +31,17 @@ export function translatePacket(
   const masquerade = sourceIp === packet.sourceIp ? '' : `, masqueraded as ${sourceIp}`
   const detail = `${original} → ${formatEndpoint(endpoint)} (${frontend.service.name}${masquerade})`
   return [
-    addPacketHop({ ...packet, sourceIp, destinationIp: endpoint.ip, port: endpoint.port }, 'service', detail),
+    addPacketHop(
+      {
+        ...packet,
+        sourceIp,
+        destinationIp: endpoint.ip,
+        port: endpoint.port,
+        target: endpoint.target ?? packet.target,
+      },
+      'service',
+      detail,
+    ),
     change,
   ]
 }

@@ -19,7 +19,10 @@ interface ServiceRoute {
   readonly change: Partial<BalancerState>
 }
 
-const fail = (kind: PacketFailure['kind'], reason: string): PacketFailure => ({ kind, hop: 'service', reason })
+function fail({ service }: ServiceFrontend, kind: PacketFailure['kind'], reason: string): PacketFailure {
+  const [key] = service.name.split(':')
+  return { kind, hop: 'service', reason, object: `Service/${key}` }
+}
 
 /** Returns undefined if the destination is not a Service address. */
 export function routeConnection(
@@ -32,13 +35,13 @@ export function routeConnection(
   const [{ kind, service }, { sourceIp }] = [frontend, connection]
   const ranges = kind === 'loadbalancer IP' ? service.sourceRanges : []
   if (ranges.length > 0 && !ranges.some((range) => isIpInCidr(range, sourceIp)))
-    return fail('dropped', `${sourceIp} is not in the loadBalancerSourceRanges of Service ${service.name}`)
-  if (!service.hasAnyEndpoints) return fail('refused', `Service ${service.name} has no ready endpoints`)
+    return fail(frontend, 'dropped', `${sourceIp} is not in the loadBalancerSourceRanges of Service ${service.name}`)
+  if (!service.hasAnyEndpoints) return fail(frontend, 'refused', `Service ${service.name} has no ready endpoints`)
   const endpoints = listUsableEndpoints(tables, frontend, sourceIp)
   if (endpoints.length === 0) {
     const policy = kind === 'cluster IP' ? 'internalTrafficPolicy' : 'externalTrafficPolicy'
     const reason = `Service ${service.name} has ${policy}: Local and no ready endpoint on the node ${tables.nodeIP}`
-    return fail(tables.mode === 'ipvs' && kind === 'cluster IP' ? 'refused' : 'dropped', reason)
+    return fail(frontend, tables.mode === 'ipvs' && kind === 'cluster IP' ? 'refused' : 'dropped', reason)
   }
   const [endpoint, change] = selectEndpoint(tables, service, endpoints, connection, selection)
   const isMasqueraded = endpoint.ip === sourceIp || needsMasquerade(tables, frontend, sourceIp)
@@ -57,9 +60,14 @@ function rejectUnknownServiceAddress(
 ): PacketFailure | undefined {
   if (!isIpInCidr(serviceCIDR, destinationIp)) return undefined
   const [other] = rules.byFrontend.between(`${destinationIp}:`, `${destinationIp};`).values().flat()
-  if (other === undefined) return fail('dropped', `the node ${nodeIP} has no rule for the Service IP ${destinationIp}`)
+  if (other === undefined)
+    return {
+      kind: 'dropped',
+      hop: 'service',
+      reason: `the node ${nodeIP} has no rule for the Service IP ${destinationIp}`,
+    }
   const [name] = other.service.name.split(':')
-  return fail(mode === 'iptables' ? 'dropped' : 'refused', `Service ${name} has no port ${port}/${protocol}`)
+  return fail(other, mode === 'iptables' ? 'dropped' : 'refused', `Service ${name} has no port ${port}/${protocol}`)
 }
 
 function listUsableEndpoints(

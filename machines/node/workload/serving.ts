@@ -302,7 +302,7 @@ function refusePacket(context: ContainerContext, packet: Packet): Effect {
   const otherListeners = [...listNodeProcesses(context), ...packet.otherListeners]
   if (!ownsPort(context, packet.port)) return offerPacketToNextListener({ ...packet, otherListeners })
   const reason = `${describeServer(context)} is not listening on port ${packet.port}`
-  return replyToPacket(packet, { kind: 'refused', hop: 'container', reason })
+  return replyToPacket(packet, { kind: 'refused', hop: 'container', reason, object: `Pod/${context.network?.pod}` })
 }
 
 function respondToPacket(
@@ -314,7 +314,7 @@ function respondToPacket(
   if (response === 'refused') return [{}, [refusePacket(context, received)]]
   const server = context.network?.pod ?? ''
   const name = describeServer(context)
-  const packet = addPacketHop(received, 'container', name)
+  const packet = { ...addPacketHop(received, 'container', name), target: `Pod/${server}` }
   const body = response === 'no-response' ? undefined : response.body
   if (packet.payload.kind === 'connect')
     return [{}, [replyToPacket(packet, { kind: 'response', status: undefined, body, server })]]

@@ -1,5 +1,7 @@
 /** DNS records, connection headers, and direct HTTP calls to an actor. The data path is in `packet.ts`. */
+
 import type { Callee } from '#runtime/contract'
+import type { core } from './objects.ts'
 
 export type DnsRecordType = 'A' | 'AAAA' | 'SRV' | 'CNAME' | 'PTR' | 'TXT'
 export interface DnsQuery {
@@ -12,6 +14,8 @@ export interface DnsRecord {
   readonly ttlSeconds: number
   /** An IP address, a name or text. For SRV records, `<priority> <weight> <port> <target>`. */
   readonly value: string
+  /** For an address of a headless Service, its pod as `Pod/namespace/name`. */
+  readonly target?: string
 }
 export interface DnsResponse {
   readonly type: 'dns.response'
@@ -33,7 +37,13 @@ export interface Endpoint {
   readonly port: number
   /** The endpoint's node, if the EndpointSlice names one. */
   readonly node?: string
+  /** The endpoint's pod as `Pod/namespace/name`, if the EndpointSlice names one. */
+  readonly target?: string
 }
+
+/** Converts the `targetRef` of an endpoint in an EndpointSlice. */
+export const toEndpointTarget = (reference: core.ObjectReference | undefined): Pick<Endpoint, 'target'> =>
+  reference?.kind === 'Pod' ? { target: `Pod/${reference.namespace}/${reference.name}` } : {}
 
 /** A call to `containerd/<node>` that finds the containers behind a pod IP. Returns `pod.lookupResponse`. */
 export interface PodLookupRequest {

@@ -3,7 +3,15 @@
  * client: client → `netfilter/<source node>` → `netfilter/<destination node>` → listener. A client outside the cluster
  * starts at the router. Packets are ordinary messages, so latency, partitions and power loss apply to them.
  */
-import { type Address, defineActor, type Effect, type LossTracking, type Recipient, send } from '#runtime/contract'
+import {
+  type Address,
+  defineActor,
+  type Effect,
+  getAddressHost,
+  type LossTracking,
+  type Recipient,
+  send,
+} from '#runtime/contract'
 import type { PortMapping } from './cri/sandboxes.ts'
 import type { Connection, DnsRecordType, DnsResponse } from './network.ts'
 
@@ -104,6 +112,8 @@ export interface Packet extends Connection, LossTracking {
   /** The client has addressed the loopback interface, which `destinationIp` gives as the pod's own address. */
   readonly isLoopback?: true
   readonly payload: PacketPayload
+  /** The Service or pod that has `destinationIp`, as `Kind/namespace/name`, if a hop knew it. It only explains failures. */
+  readonly target?: string | undefined
   /** The hops passed so far. */
   readonly hops: readonly NetworkHop[]
   /** The actors that the client sends `connection.closed` to. A hop that keeps connection state adds itself. */
@@ -133,8 +143,10 @@ export interface FailureCause {
   readonly reason: string
   /** The injected fault that caused the failure. */
   readonly faultId?: number
-  /** See `RequestFailure.object`. */
+  /** See `RequestFailure.object`. Default: the packet's `target`. */
   readonly object?: string
+  /** See `RequestFailure.refusedPort`. */
+  readonly refusedPort?: number
   readonly dependency?: DependencyFailure
 }
 
@@ -186,7 +198,13 @@ export type PacketOutcome =
       /** Why a proxy, or a container with a fault, responded with an error status. */
       readonly cause?: FailureCause
     }
-  | { readonly kind: 'dns'; readonly response: DnsResponse; readonly cause?: FailureCause }
+  | {
+      readonly kind: 'dns'
+      readonly response: DnsResponse
+      /** The present or deleted Service to which the name belongs, as `Service/namespace/name`. */
+      readonly service?: string
+      readonly cause?: FailureCause
+    }
   /** Not final: explains the timeout if nothing else arrives. `accepted` means that the connection is open. */
   | ({ readonly kind: 'pending'; readonly accepted?: true } & FailureCause)
 export interface PacketReply {
@@ -273,13 +291,36 @@ export const addPacketHop = (packet: Packet, hop: NetworkHopKind, detail: string
 export const replyToPacket = (packet: Packet, outcome: PacketOutcome): Effect =>
   send(packet.client, { type: 'packet.reply', packet, outcome })
 
+/** Returns the cause in a reply that is no response, completed with what its packet says about the destination. */
+export function getFailureCause(packet: Packet, outcome: Extract<PacketOutcome, FailureCause>): FailureCause {
+  const { kind, hop, reason, faultId, dependency } = outcome
+  // A dependency's failure has not ended at the server, even if it names no object.
+  const object = dependency === undefined ? (outcome.object ?? packet.target) : outcome.object
+  const refusedPort = kind === 'refused' && hop === 'container' ? packet.port : outcome.refusedPort
+  return {
+    hop,
+    reason,
+    ...(faultId && { faultId }),
+    ...(object && { object }),
+    ...(refusedPort && { refusedPort }),
+    ...(dependency && { dependency }),
+  }
+}
+
+/** Names the node of a hop that does not respond. The router and load balancers are on no node. */
+export const blameNodeOf = (hop: Address): Pick<FailureCause, 'object'> =>
+  hop.startsWith('netfilter/') ? { object: `Node/${getAddressHost(hop)}` } : {}
+
 /** Sends a packet to another host, and tells the client what to report if the packet is lost on the way. */
 export const forwardPacket = (
   packet: Packet,
   to: Recipient<Packet>,
   hop: NetworkHopKind,
   reasonIfLost: string,
-): Effect[] => [replyToPacket(packet, { kind: 'pending', hop, reason: reasonIfLost }), send(to, packet)]
+): Effect[] => [
+  replyToPacket(packet, { kind: 'pending', hop, reason: reasonIfLost, ...blameNodeOf(to) }),
+  send(to, packet),
+]
 
 /** Offers a packet to the next process in the network namespace, or refuses it if none is left. */
 export function offerPacketToNextListener(packet: Packet): Effect {

@@ -1,6 +1,7 @@
 /** `Traffic.last`: the requests that have finished in a recent period. */
+
 import { NoDataError } from '#cluster-core/condition'
-import { reportCounterRead, reportRecentTrafficRead } from '#cluster-core/queries/reads'
+import { reportCounterRead, reportRecentTrafficRead, reportRequestsRead } from '#cluster-core/queries/reads'
 import { type CounterRead, getClusterObservers } from '#faults/observers'
 import { summarizeLatency, type TrafficLatency, toHistogram } from '#node/workload/network/latency'
 import { listResultsSince } from '#node/workload/network/recent-results'
@@ -11,6 +12,7 @@ import { formatElapsedTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { getEvaluation, reportOtherRead } from '#runtime/reads'
 import { SortedMap } from '#runtime/sorted-map'
+import { listOutageRequests } from './failed-requests.ts'
 
 /**
  * The requests that have finished in a recent period. It is a snapshot, so a condition must make its own.
@@ -90,6 +92,8 @@ export function measureRecentTraffic(
     // Only successful requests are skipped as idle time, so a `failed` of 0 stays 0.
     if (field !== 'failed' || failed > 0) system.idle.noteTimeRead()
     noteCounterRead(system, address, context, field === 'latencyMs' ? 'only latency' : 'read')
+    if (field === 'failed') reportCounterRead(system, address, 'failed')
+    reportRequestsRead(system, address, () => (failed > 0 ? listOutageRequests(context) : []))
   }
   return Object.freeze({
     get sent() {
@@ -102,7 +106,6 @@ export function measureRecentTraffic(
     },
     get failed() {
       noteRead('failed')
-      reportCounterRead(system, address, 'failed')
       if (!hasData) throw createNoDataError(context, 'failed', periodMs)
       return failed
     },

@@ -3,11 +3,9 @@
 import type { AnyEventObject, EventObject } from 'xstate'
 import { formatHostWithPort, type ParsedUrl, parseUrl } from '#base/net/url'
 import { readContext } from '#cluster-core/queries/actor-context'
-import { reportCounterRead, type TrafficCounter } from '#cluster-core/queries/reads'
+import { reportCounterRead, reportRequestsRead, type TrafficCounter } from '#cluster-core/queries/reads'
 import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
-import { describeFault } from '#faults/kinds'
 import { type CounterRead, getClusterObservers } from '#faults/observers'
-import { listScheduledFaults, nameChosenPods } from '#faults/schedule'
 import type { HistoryEntry, PlannedOperation } from '#node/workload/network/history'
 import { type LatencyHistogram, summarizeLatency, type TrafficLatency } from '#node/workload/network/latency'
 import type { TrafficOutage } from '#node/workload/network/outages'
@@ -27,6 +25,7 @@ import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { isJsonData, isPlainData } from '#runtime/plain-data'
 import { reportOtherRead } from '#runtime/reads'
+import { listOutageRequests } from './failed-requests.ts'
 import { announceTrafficChange } from './load-changes.ts'
 import { createNoDataError, measureRecentTraffic, noteCounterRead, type RecentTraffic } from './recent-traffic.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
@@ -176,7 +175,11 @@ export class Traffic<Event extends EventObject = EventObject> {
   }
   /** The result of the request that finished last. */
   get lastResult(): RequestResult | undefined {
-    return deepFreeze(this.context.last)
+    const { context } = this
+    reportRequestsRead(this.#getSystem(), this.address, () =>
+      context.last?.failure ? listOutageRequests(context) : [],
+    )
+    return deepFreeze(context.last)
   }
   /**
    * Every request so far, in the order of sending.
@@ -202,14 +205,23 @@ export class Traffic<Event extends EventObject = EventObject> {
     return new Traffic(fork, this.address)
   }
   toJSON(): Pick<Traffic, 'sent' | 'succeeded' | 'failed' | 'outages' | 'servers'> {
-    const { sent, succeeded, failed, outages, servers } = this.context
+    const { context } = this
+    this.reportOutages(context)
+    const { sent, succeeded, failed, outages, servers } = context
     return deepFreeze({ sent, succeeded, failed, outages, servers })
   }
 
   private readCounter<Name extends TrafficCounter>(name: Name): TrafficContext[Name] {
     const context = this.read('read', { isCumulative: name === 'succeeded' })
     reportCounterRead(this.#getSystem(), this.address, name)
+    this.reportOutages(context)
     return context[name]
+  }
+
+  private reportOutages(context: TrafficContext): void {
+    reportRequestsRead(this.#getSystem(), this.address, (toleratedUntilMs) =>
+      listOutageRequests(context, toleratedUntilMs),
+    )
   }
 
   private get context(): TrafficContext {
@@ -225,30 +237,15 @@ export class Traffic<Event extends EventObject = EventObject> {
       )
     noteCounterRead(system, this.address, context, kind)
     const cumulativeSinceMs = isCumulative ? context.input.startMs : undefined
-    reportOtherRead(system, this.address, () => describeCounters(context, system), cumulativeSinceMs)
+    reportOtherRead(system, this.address, () => describeCounters(context), cumulativeSinceMs)
     return context
   }
 }
 
-/** A deleted pod goes on serving for its grace period, which is 30 s by default. */
-const MAX_OUTAGE_DELAY_MS = 35_000
-
-function describeCounters(
-  { input: { request }, sent, failed, outages, servers }: TrafficContext,
-  system: ActorSystem,
-): string {
+function describeCounters({ input: { request }, sent, failed, outages }: TrafficContext): string {
   const outage = outages.at(-1)
-  // A failed request cannot tell that its server was killed or deleted, so the fault is stated, but not as the cause.
-  const fault = listScheduledFaults(system).findLast(({ pods = [], startedAtMs = Infinity, endsAtMs = Infinity }) => {
-    if (outage === undefined || outage.faultId !== undefined) return false
-    // Without a response so far, any pod may be the server.
-    const hasHitServer = pods.some((pod) => Object.keys(servers).length === 0 || pod in servers)
-    const isAtOutage = startedAtMs <= outage.endMs && outage.startMs <= endsAtMs + MAX_OUTAGE_DELAY_MS
-    return hasHitServer && isAtOutage
-  })
-  const history = fault === undefined ? '' : `; an earlier fault: ${describeFault(nameChosenPods(fault))}`
   const cause = outage === undefined ? '' : `; the last outage began with: ${outage.reason}`
-  return `the traffic to ${request.host}:${request.port}: ${failed} of ${sent} requests failed${cause}${history}`
+  return `the traffic to ${request.host}:${request.port}: ${failed} of ${sent} requests failed${cause}`
 }
 
 function describeLatency({ input: { request }, latency }: TrafficContext, { p50, p99, max }: TrafficLatency): string {

@@ -2,7 +2,15 @@
 import type { ApiResponse } from '#protocol/api'
 import type { KubectlFinished } from '#protocol/kubectl'
 import type { Connection, DnsRecord } from '#protocol/network'
-import { createPacket, type Packet, type PacketFailure, type PacketOutcome, type PacketReply } from '#protocol/packet'
+import {
+  blameNodeOf,
+  createPacket,
+  getFailureCause,
+  type Packet,
+  type PacketFailure,
+  type PacketOutcome,
+  type PacketReply,
+} from '#protocol/packet'
 import {
   type ActionResult,
   type Address,
@@ -32,6 +40,8 @@ export interface NetworkClientContext {
   readonly ip: string
   readonly records: readonly DnsRecord[]
   readonly resolvedAt: number
+  /** The Service to which the host name belongs, as `Service/namespace/name`. */
+  readonly service?: string | undefined
   /** The index of the search name being queried. */
   readonly nameIndex: number
   /** An answer that a fault gave for an earlier search name. It explains the failure better than the last answer. */
@@ -67,7 +77,7 @@ function pickAddress(records: readonly DnsRecord[], requestId: number): string {
 }
 
 export function startRequest(
-  previous: Pick<Context, 'ip' | 'records' | 'resolvedAt' | 'connection' | 'peer'>,
+  previous: Pick<Context, 'ip' | 'records' | 'resolvedAt' | 'service' | 'connection' | 'peer'>,
   current: RequestStarted,
   delivery: EventDeliveryMetadata,
 ): Context {
@@ -85,6 +95,7 @@ export function startRequest(
     ip,
     records,
     resolvedAt,
+    service: records.length > 0 ? previous.service : undefined,
     nameIndex: 0,
     faultyAnswer: undefined,
     retries: 0,
@@ -115,13 +126,30 @@ export function sendDnsQuery(context: Context, self: Address): ActionResult<Cont
   return [{ packetId: packet.id }, send(source.firstHop, packet)]
 }
 
-export function tryNextSearchName({ nameIndex, faultyAnswer }: Context, { outcome }: PacketReply): Partial<Context> {
-  return { nameIndex: nameIndex + 1, faultyAnswer: 'cause' in outcome ? outcome : faultyAnswer }
+const getService = (outcome: PacketOutcome): string | undefined =>
+  outcome.kind === 'dns' ? outcome.service : undefined
+
+export function tryNextSearchName(
+  { nameIndex, faultyAnswer, service }: Context,
+  { outcome }: PacketReply,
+): Partial<Context> {
+  return {
+    nameIndex: nameIndex + 1,
+    faultyAnswer: 'cause' in outcome ? outcome : faultyAnswer,
+    service: service ?? getService(outcome),
+  }
 }
 
 export function storeDnsAnswer({ current }: Context, { outcome }: PacketReply, at: number): Partial<Context> {
   const records = outcome.kind === 'dns' ? outcome.response.answers : []
-  return { records, resolvedAt: at, ip: pickAddress(records, current.id), retries: 0, reply: undefined }
+  return {
+    records,
+    resolvedAt: at,
+    service: getService(outcome),
+    ip: pickAddress(records, current.id),
+    retries: 0,
+    reply: undefined,
+  }
 }
 
 export function sendRequestPacket(context: Context, self: Address): ActionResult<Context> {
@@ -138,6 +166,7 @@ export function sendRequestPacket(context: Context, self: Address): ActionResult
     send(source.firstHop, {
       ...first,
       ...tracking,
+      target: context.records.find(({ value }) => value === context.ip)?.target ?? context.service,
       connection,
       keepAlive,
       ...(isLoopback(context.ip) && { isLoopback: true }),
@@ -202,30 +231,46 @@ function describeFailure(context: Context): RequestFailure | undefined {
   if (context.apiStatus !== undefined) return undefined
   if (request.payload === undefined && (ip !== '' || records.length > 0)) return undefined
   if (reply === undefined)
-    return { hop: 'client', error: 'timeout', reason: `no response from ${getAddressHost(source.firstHop)}` }
+    return {
+      hop: 'client',
+      error: 'timeout',
+      reason: `no response from ${getAddressHost(source.firstHop)}`,
+      ...blameNodeOf(source.firstHop),
+    }
   const { outcome, packet } = reply
   if (outcome.kind === 'dns') {
     const { response, cause } = context.faultyAnswer?.kind === 'dns' ? context.faultyAnswer : outcome
     const isServerFailure = response.code === 'SERVFAIL'
     const reason = `${isServerFailure ? 'SERVFAIL' : 'no record'} for ${listSearchNames(context).join(', ')}`
-    return { error: 'unknown-host', reason, ...cause, hop: 'dns', ...(isServerFailure && { isServerFailure }) }
+    const object = context.service ?? outcome.service
+    return {
+      error: 'unknown-host',
+      reason,
+      ...(object && { object }),
+      ...cause,
+      hop: 'dns',
+      ...(isServerFailure && { isServerFailure }),
+    }
   }
   if (outcome.kind === 'response') {
     const { status, server } = outcome
     if (packet.payload.kind === 'connect' || (status !== undefined && status < 400)) return undefined
-    if (status === undefined) return { hop: 'container', error: 'reset', reason: `${server} sent no HTTP response` }
-    return { hop: 'container', error: 'status', reason: `${server} responded with ${status}`, ...outcome.cause }
+    const hasEndedAtPod = server.includes('/') && outcome.cause?.dependency === undefined
+    const pod = hasEndedAtPod && { object: `Pod/${server}` }
+    if (status === undefined)
+      return { hop: 'container', error: 'reset', reason: `${server} sent no HTTP response`, ...pod }
+    return { hop: 'container', error: 'status', reason: `${server} responded with ${status}`, ...pod, ...outcome.cause }
   }
   const { kind, hop, reason, faultId } = outcome
   const error = kind === 'pending' || kind === 'dropped' ? 'timeout' : kind
-  const denial = { ...('policies' in outcome && { policies: outcome.policies }), ...(faultId && { faultId }) }
+  const cause = { ...getFailureCause(packet, outcome), ...('policies' in outcome && { policies: outcome.policies }) }
   const isResent = packet.id !== context.packetId && kind === 'dropped'
-  if (ip !== '') return { hop, error, reason, ...denial, ...(isResent && { isResent }) }
+  if (ip !== '') return { ...cause, error, ...(isResent && { isResent }) }
   return {
+    ...cause,
     hop: 'dns',
     error,
     reason: `the query for ${request.host} failed${faultId ? '' : ` at ${hop}`}: ${reason}`,
-    ...denial,
   }
 }
 

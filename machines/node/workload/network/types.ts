@@ -59,6 +59,8 @@ export interface RequestFailure {
    * Undefined if it ended at none of them, or on a real cluster.
    */
   readonly object?: string
+  /** Set if the request, or the last call of `dependency`, reached a port on which nothing listened. */
+  readonly refusedPort?: number
   /**
    * Set if the server has failed, or was still waiting, because of a call from its `dependsOn`. `hop` is then
    * `container`, and `reason` starts with the calls, as in `web → api → db:5432: …`.

@@ -62,7 +62,7 @@ export function receivePacket(step: ProcessStep, received: Packet): SocketId | u
   if (established === undefined && !isListening(context, received))
     return void effects.push(offerPacketToNextListener(received))
   const name = describeServer(context)
-  const packet = addPacketHop(received, 'container', name)
+  const packet = { ...addPacketHop(received, 'container', name), target: `Pod/${context.pod}` }
   if (step.inputs.length >= MAX_PENDING_INPUTS) {
     const overload = describeQueuedWork(step)
     const reason = overload ? `${overload}, and its listen backlog is full` : `the listen backlog of ${name} is full`

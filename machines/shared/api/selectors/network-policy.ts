@@ -38,7 +38,7 @@ export function findPolicyDenial(
   table: NetworkPolicyTable,
   connection: Connection,
   direction: 'egress' | 'ingress',
-): Pick<PacketFailure, 'reason' | 'policies'> | undefined {
+): Pick<PacketFailure, 'reason' | 'policies' | 'object'> | undefined {
   const { sourceIp, destinationIp, port, protocol } = connection
   const isEgress = direction === 'egress'
   const [ownIp, peerIp] = isEgress ? [sourceIp, destinationIp] : [destinationIp, sourceIp]
@@ -63,7 +63,7 @@ export function findPolicyDenial(
   })
   const names = policies.map(formatName)
   const reason = `no ${direction} rule of NetworkPolicy ${names.join(', ')} allows ${port}/${protocol} from ${source} to ${destination}`
-  return { reason, policies: names }
+  return { reason, policies: names, object: `Pod/${formatName(pod)}` }
 }
 
 /** An absent or empty list of peers or ports matches everything. */

@@ -17,11 +17,14 @@ import {
   RELEASE_RESOURCE,
   reportObjectRead,
 } from './reads.ts'
+import { type FailedRequest, type ListFailedRequests, RequestReads } from './request-reads.ts'
 
 /** What a failed condition has read. Objects are given as `Kind/namespace/name` or `Kind/name`. */
 export interface ConditionReads {
   /** The objects that the condition requested by name in its last evaluation, most recent first. */
   readonly objects: readonly string[]
+  /** The failed requests behind the traffic or the result that it read last, oldest first. */
+  readonly requests?: readonly FailedRequest[]
   /**
    * The write that made the condition false. Otherwise, the last write to a value that it read, preferably to the value
    * that it read last.
@@ -116,6 +119,7 @@ export class ReadLog implements ObjectReadListener {
   private reads = new Map<string, LoggedRead>()
   private previousReads = this.reads
   private readonly otherReads = new Map<string, OtherRead>()
+  private readonly requestReads = new RequestReads()
   private readCount = 0
   /** Set by `describeFailure`, which sees reads that the evaluation itself does not report. */
   private trace = EMPTY_TRACE
@@ -137,6 +141,7 @@ export class ReadLog implements ObjectReadListener {
     this.previousReads = this.reads
     this.reads = new Map()
     this.otherReads.clear()
+    this.requestReads.clear()
     this.actorReads.beginEvaluation()
     this.trace = EMPTY_TRACE
     const { mirror, nowMs: startMs } = this.reader
@@ -176,10 +181,17 @@ export class ReadLog implements ObjectReadListener {
     // The condition may change the list that it has received.
     const copy = Array.isArray(value) ? [...value] : value
     this.reads.set(key, { ...read, value: copy, shown, earlier, position: this.readCount++ })
+    this.requestReads.noteOtherRead()
   }
 
   onOtherRead(id: string, describe: () => string): void {
     this.otherReads.set(id, { describe, position: this.readCount++ })
+    this.requestReads.noteOtherRead()
+  }
+
+  onRequestsRead(id: string, list: ListFailedRequests): void {
+    // A condition is evaluated all the time, so only the last outage is new to it.
+    this.requestReads.add(id, () => list(Infinity))
   }
 
   onCall({ description, describeResult = () => description }: CallRead): void {
@@ -190,7 +202,7 @@ export class ReadLog implements ObjectReadListener {
     const named = this.listLatestFirst().filter(({ name }) => name !== undefined)
     const write = this.falsifyingWrite ?? this.findLastWrite()
     const ids = named.flatMap((read) => this.listIds(read))
-    return { objects: [...new Set(ids)], ...(write && { write }) }
+    return { objects: [...new Set(ids)], ...this.requestReads.summarize(), ...(write && { write }) }
   }
 
   /**

@@ -1,6 +1,8 @@
 /** Reports the objects, lists, fields of views and calls that a test reads. Nothing in the simulation depends on it. */
+
 import type { ApiObject } from '#protocol/objects'
 import { findListener, getEvaluation, isEvaluatingCondition, type ReadListener } from '#runtime/reads'
+import type { ListFailedRequests } from './request-reads.ts'
 
 /** The `resource` with which the view of a Helm release reports its reads. The API does not serve it. */
 export const RELEASE_RESOURCE = 'Helm release'
@@ -63,6 +65,8 @@ export interface ObjectReadListener extends ReadListener {
   onObjectRead?(read: ObjectRead): void
   onCall?(call: CallRead): void
   onCounterRead?(address: string, counter: TrafficCounter): void
+  /** The outcome of requests was read, whether or not any has failed. It follows the other reports of the same read. */
+  onRequestsRead?(id: string, list: ListFailedRequests): void
   onRecentTrafficRead?(address: string): void
 }
 
@@ -70,6 +74,9 @@ const findObjectListener: (system: object) => ObjectReadListener | undefined = f
 
 export const reportCounterRead = (system: object, address: string, counter: TrafficCounter): void =>
   findObjectListener(system)?.onCounterRead?.(address, counter)
+
+export const reportRequestsRead = (system: object, id: string, list: ListFailedRequests): void =>
+  findObjectListener(system)?.onRequestsRead?.(id, list)
 
 export const reportRecentTrafficRead = (system: object, address: string): void =>
   findObjectListener(system)?.onRecentTrafficRead?.(address)

@@ -1,7 +1,7 @@
 /** Answers why something happened to an object, or why it is not happening. */
 
-import { describeUndeclaredPorts, diagnosePod } from '#cluster-core/diagnosis/workloads'
-import type { Pod, Service } from '#protocol/objects'
+import { describeUndeclaredPorts } from '#cluster-core/diagnosis/workloads'
+import type { Service } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
@@ -12,6 +12,7 @@ import { addEtcdCauses, blameEtcdAlarm, blameStaleCaches, findRestoredVersion } 
 import { resolveObjectKey } from './object-reference.ts'
 import { findLastRestart, listOverloads } from './pods.ts'
 import { findRejectedWrite } from './rejections.ts'
+import { findFailedCall } from './request-causes.ts'
 import { type Diagnosis, isWatchEvent, TraceSnapshot } from './trace-snapshot.ts'
 
 const MAX_LINES = 12
@@ -90,7 +91,7 @@ function describeHistory(snapshot: TraceSnapshot, key: string): Diagnosis {
   const object = snapshot.read(key)
   const overloads = object === undefined ? [] : listOverloads(snapshot, object)
   if (overloads.length > 0) return { question: `Why is ${name} slow?`, changes: overloads, notes: [] }
-  const result = object === undefined ? findEnd(snapshot, key) : findResult(snapshot, key)
+  const result = object === undefined ? snapshot.findEnd(key) : findResult(snapshot, key)
   // A quick restart and a rejected write may leave the object's status as it was.
   const setbacks = object ? [findLastRestart(snapshot, object, result), findRejectedWrite(snapshot, key)] : []
   if (result !== undefined)
@@ -122,9 +123,6 @@ function findLastEffect(snapshot: TraceSnapshot, change: Change): Change | undef
     .listEffects([change])
     .findLast((each) => !each.isBackground && !isWatchEvent(each) && rankLink(each, snapshot.changes) > 1)
 }
-
-const findEnd = (snapshot: TraceSnapshot, key: string): Change | undefined =>
-  snapshot.findDeletion(key) ?? snapshot.findChange(key, ({ topic }) => topic === 'removal')
 
 /** Finds the latest change that matters. What happens to a Service shows in its EndpointSlices. */
 function findResult(snapshot: TraceSnapshot, key: string): Change | undefined {
@@ -183,30 +181,25 @@ function rankLink({ kind, topic, isFailure, component, cause }: Change, all: rea
 
 interface Link {
   readonly change: Change
+  readonly reason: string | undefined
   readonly rank: number
   /** How often the same thing happened along the chain. */
   readonly count: number
 }
 
-/** Finds the deletion of the Service for lack of which a probe has failed or a container has exited. */
-function findLostDependency(snapshot: TraceSnapshot, { id, key, topic, isFailure }: Change): Change | undefined {
-  const pod = isFailure && (topic === 'probe' || topic === 'exit') ? snapshot.read(key) : undefined
-  const missingKey =
-    pod && diagnosePod(snapshot, pod as Pod).find(({ reason }) => reason === 'ServiceMissing')?.missingKey
-  const deletion = missingKey === undefined ? undefined : snapshot.findDeletion(missingKey)
-  return deletion && deletion.id < id ? deletion : undefined
-}
-
 function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutPresent: boolean): Link[] {
   const all = snapshot.changes
   const chain = new Set(results)
+  const callReasons = new Map<Change, string>()
   for (const change of chain) {
     const original = isAboutPresent ? findCauseBeforeDelay(snapshot, change) : undefined
+    const call = findFailedCall(snapshot.trace, change)
+    if (call?.failure.dependency) callReasons.set(change, call.failure.reason)
     const causes = [
       all[change.cause],
       snapshot.findWaitingWrite(change),
       snapshot.findOutageStart(change),
-      findLostDependency(snapshot, change),
+      ...(call?.causes ?? []),
     ]
     for (const cause of original ? [original] : causes) if (cause) chain.add(cause)
   }
@@ -224,7 +217,12 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
     const id = change.kind === 'action' ? change.sentence : String(change.id)
     const earlier = links.get(id)
     links.delete(id)
-    links.set(id, { change, rank: Math.max(rank, earlier?.rank ?? 0), count: (earlier?.count ?? 0) + 1 })
+    links.set(id, {
+      change,
+      reason: callReasons.get(change) ?? change.reason,
+      rank: Math.max(rank, earlier?.rank ?? 0),
+      count: (earlier?.count ?? 0) + 1,
+    })
   }
   return [...links.values()].filter(({ rank }) => rank > 0)
 }
@@ -233,7 +231,7 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
 const OPENING_LINKS = 3
 
 function shorten(links: readonly Link[], limit: number): ExplanationLine[] {
-  const toLine = ({ change: { id, atMs, step, sentence, reason }, count }: Link): ExplanationLine => ({
+  const toLine = ({ change: { id, atMs, step, sentence }, reason, count }: Link): ExplanationLine => ({
     atMs,
     step,
     change: id,
@@ -252,7 +250,7 @@ function shorten(links: readonly Link[], limit: number): ExplanationLine[] {
   })
 }
 
-function render(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosis): Explanation {
+export function render(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosis): Explanation {
   const { question, changes, notes, isAboutPresent = false } = diagnosis
   const { trace, step } = snapshot
   const present = [...new Set(notes.filter((note) => note !== undefined))]

@@ -1,14 +1,16 @@
 /** Explains a failed check by what it was about, for the terminal and for the inspector. */
+
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { listChanges } from '../changes/changes.ts'
 import type { Explanation } from '../changes/types.ts'
 import type { ClusterTrace, FailedCheck } from '../trace.ts'
 import { explainBlockers, explainChange, explainEtcdProblem, explainObject, explainProblem } from './explain.ts'
 import { findKeyOfObjectId } from './object-reference.ts'
+import { explainRequests } from './request.ts'
 
 /** Returns whether a trace could explain the failure. The other kinds are about the test or about a component. */
 export function isExplainable({ kind, object, reads }: FailedCheck): boolean {
-  if (reads !== undefined) return reads.write !== undefined || reads.objects.length > 0
+  if (reads !== undefined) return reads.write !== undefined || reads.requests !== undefined || reads.objects.length > 0
   return kind === 'command' || (['eventually', 'assertion', 'wait'].includes(kind) && Boolean(object))
 }
 
@@ -18,6 +20,8 @@ export function explainFailedCheck(trace: ClusterTrace, check: FailedCheck): Exp
   const { kind, object, reads } = check
   if (reads !== undefined) {
     const keys = reads.objects.flatMap((id) => findKeyOfObjectId(trace, id) ?? [])
+    const requests = explainRequests(trace, reads.requests ?? [])
+    if (requests !== undefined) return requests
     if (reads.write?.madeFalse) return explainWrite(trace, reads, kind)
     return explainBlockers(trace, keys) ?? explainEtcdProblem(trace, keys) ?? explainWrite(trace, reads, kind)
   }

@@ -1,10 +1,13 @@
-/** Explains one failed request of `cluster.traffic`: its hops, where it failed, and why. */
+/** Explains failed requests: where they failed, and what had happened there. */
+
+import type { FailedRequest } from '#cluster-core/queries/request-reads'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { RequestFailure, RequestResult } from '#node/workload/network/types'
 import { getActorState } from '../actor-state.ts'
-import { listChanges } from '../changes/changes.ts'
 import type { Explanation, ExplanationLine } from '../changes/types.ts'
 import type { ClusterTrace } from '../trace.ts'
+import { render } from './explain.ts'
+import { findRequestCause, type RequestCause } from './request-causes.ts'
 
 const CLIENT_ERRORS: Readonly<Record<RequestFailure['error'], string>> = {
   'unknown-host': 'an unknown host',
@@ -30,11 +33,12 @@ export function explainFailedRequest(trace: ClusterTrace, step: number): Explana
     const text = typeof hop === 'string' ? hop : `Hop ${hop.hop}: ${hop.detail}`
     return { atMs: atMs - durationMs, step: trace.findStepAt(atMs - durationMs), text, isContext: true }
   })
+  const cause = findRequestCause(trace, { failure, startMs: atMs - durationMs, endMs: atMs })
   const seen = failure.error === 'status' ? `HTTP ${status}` : CLIENT_ERRORS[failure.error]
   return {
     question: `Why did this request to ${input.request.host}:${input.request.port} fail?`,
     lines: [
-      ...listFaultLines(trace, failure),
+      ...(cause ? listCauseLines(cause) : []),
       ...passed,
       { atMs, step, text: `Failed at ${failure.hop}: ${failure.reason}` },
       { atMs, step, text: `The client saw ${seen}`, isContext: true },
@@ -42,9 +46,38 @@ export function explainFailedRequest(trace: ClusterTrace, step: number): Explana
   }
 }
 
-function listFaultLines(trace: ClusterTrace, { faultId }: RequestFailure): ExplanationLine[] {
-  if (faultId === undefined) return []
-  const fault = listChanges(trace).find((change) => change.kind === 'fault' && change.faultId === faultId)
-  if (fault === undefined) return []
-  return [{ atMs: trace.getTimeMs(fault.step), step: fault.step, change: fault.id, text: fault.sentence }]
+function listCauseLines({ snapshot, history, isProblem }: RequestCause): readonly ExplanationLine[] {
+  const { lines } = render(snapshot, '', { ...history, question: '' })
+  return isProblem ? lines : lines.map((line) => ({ ...line, isContext: true }))
+}
+
+const OUTCOMES: Readonly<Record<FailedRequest['role'], string>> = {
+  first: 'requests began to fail',
+  latest: 'requests still failed',
+  single: 'the request failed',
+}
+
+/** Explains the requests that a check has read, each after its causes. Returns undefined if no cause is known. */
+export function explainRequests(trace: ClusterTrace, requests: readonly FailedRequest[]): Explanation | undefined {
+  const lines: ExplanationLine[] = []
+  const isShown = ({ change, text }: ExplanationLine): boolean =>
+    lines.some((line) => line.change === change && line.text === text)
+  for (const request of requests) {
+    const cause = findRequestCause(trace, request)
+    if (cause === undefined) continue
+    const { role, failure, startMs } = request
+    const added = listCauseLines(cause).filter((line) => !isShown(line))
+    const hasNews = cause.isProblem && added.some(({ change }) => change !== undefined)
+    if (role === 'latest' && !hasNews) continue
+    const { step } = cause.snapshot
+    const place = failure.object === undefined ? '' : ` at ${failure.object.replace('/', ' ')}`
+    const text = `${OUTCOMES[role]}${place}: ${failure.reason}`
+    lines.push(...added, { atMs: Math.max(startMs, trace.getTimeMs(step)), step, text, isContext: true })
+  }
+  const [first] = requests
+  if (first === undefined || lines.length === 0) return undefined
+  const subject = `${first.role === 'single' ? 'the request' : 'requests'} to ${first.destination}`
+  const hasCause = lines.some(({ isContext }) => !isContext)
+  const question = hasCause ? `Why did ${subject} fail?` : `What last changed where ${subject} failed?`
+  return { question, lines: lines.sort((a, b) => a.atMs - b.atMs) }
 }

@@ -156,6 +156,11 @@ export class TraceSnapshot implements DiagnosisReader {
     return this.findChange(object, ({ topic }) => topic === 'delete')
   }
 
+  /** Finds the deletion of an object that is gone, or else its removal. */
+  findEnd(key: string): Change | undefined {
+    return this.findDeletion(key) ?? this.findChange(key, ({ topic }) => topic === 'removal')
+  }
+
   /** Lists the changes that followed from some of the given ones, oldest first. */
   listEffects(causes: readonly Change[]): Change[] {
     const ids = new Set(causes.map(({ id }) => id))
@@ -247,12 +252,16 @@ export class TraceSnapshot implements DiagnosisReader {
 
   /** Finds the partition or the loss of power that keeps one host from reaching another. */
   findLinkOutage(from: string, to: string): Change | undefined {
+    return this.listHostOutages(to).find(({ outage }) => outage?.kind !== 'partition' || outage.hosts.includes(from))
+  }
+
+  /** Lists the partitions and the loss of power that keep some other host from reaching a host. */
+  listHostOutages(host: string): Change[] {
     const outages = this.changes.flatMap((change) => (change.outage ? { ...change.outage, change } : []))
     const latest = new Map(outages.map((outage) => [getOutageKey(outage), outage]))
-    return [...latest.values()].find(
-      ({ kind, hosts, isOver }) =>
-        !isOver && hosts.includes(to) && (kind === 'power' || (kind === 'partition' && hosts.includes(from))),
-    )?.change
+    return [...latest.values()]
+      .filter(({ process, hosts, isOver }) => !isOver && process === undefined && hosts.includes(host))
+      .map(({ change }) => change)
   }
 
   /** Finds the faults that keep one of the programs from running or from being reached, on one host or on any. */

@@ -1,4 +1,5 @@
 /** Logs what a test's script has read since time last advanced, to give a failed assertion a cause. */
+
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
@@ -12,6 +13,7 @@ import {
   type ObjectReadListener,
   type TrafficCounter,
 } from '#cluster-core/queries/reads'
+import { type ListFailedRequests, RequestReads } from '#cluster-core/queries/request-reads'
 import { createView } from '#cluster-core/queries/workload-views'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ApiObject, Service } from '#protocol/objects'
@@ -53,6 +55,11 @@ export class ScriptReads implements ObjectReadListener {
   private readonly countConditions: () => number
   /** The latest read of each value, oldest first. */
   private readonly reads = new Map<string, ScriptRead>()
+  /** The requests that were read for the latest assertion. */
+  private readonly requestReads = new RequestReads()
+  /** The last two times at which the script has read each result. */
+  private readonly requestReadTimes = new Map<string, { readonly lastMs: number; readonly previousMs: number }>()
+  private lastAssertionCount = 0
   private readAtMs = -Infinity
   /** The number of assertions before the first of `reads`. */
   private firstAssertionCount = 0
@@ -87,6 +94,14 @@ export class ScriptReads implements ObjectReadListener {
     const last = readTrafficContext(this.run.cluster.system, address as Address)?.last
     if (last?.failure !== undefined) this.addService(last.ip)
     this.add(`${address}/${counter}`, { type: 'counter', address: address as Address, counter })
+  }
+
+  onRequestsRead(id: string, list: ListFailedRequests): void {
+    const { now } = this.run.cluster.clock
+    const known = this.requestReadTimes.get(id)
+    const times = known?.lastMs === now ? known : { lastMs: now, previousMs: known?.lastMs ?? -Infinity }
+    this.requestReadTimes.set(id, times)
+    this.requestReads.add(id, () => list(times.previousMs))
   }
 
   onCall({ startMs, description, targets, showsTargets, failedIp }: CallRead): void {
@@ -132,7 +147,7 @@ export class ScriptReads implements ObjectReadListener {
     const { details, reads } = describeUnmetCondition(cluster, log)
     if (reads === undefined) return { details }
     const write = 'read' in last ? findLastWrite(cluster, last.read) : undefined
-    return { details, reads: { ...reads, ...(write && { write }) } }
+    return { details, reads: { ...reads, ...this.requestReads.summarize(), ...(write && { write }) } }
   }
 
   /** A failed request knows only that a Service has no endpoints. The Service's own diagnosis says why. */
@@ -164,6 +179,10 @@ export class ScriptReads implements ObjectReadListener {
 
   private add(key: string, content: Content): void {
     const { cluster, assertionCount } = this.run
+    const isForSameAssertion = this.readAtMs === cluster.clock.now && this.lastAssertionCount === assertionCount
+    if (!isForSameAssertion) this.requestReads.clear()
+    this.requestReads.noteOtherRead()
+    this.lastAssertionCount = assertionCount
     if (this.readAtMs !== cluster.clock.now) {
       this.reads.clear()
       this.readAtMs = cluster.clock.now

@@ -1,0 +1,178 @@
+/** Finds what was wrong with the pod, node or Service at which a request ended. */
+import { matchesLabelSelector } from '#api/selectors/selector'
+import {
+  describeUndeclaredPorts,
+  diagnoseService,
+  listEndpointSlices,
+  listSelectedPods,
+} from '#cluster-core/diagnosis/workloads'
+import type { FailedRequest } from '#cluster-core/queries/request-reads'
+import type { RequestFailure } from '#node/workload/network/types'
+import { type ApiObject, type Node, type networking, objectKey, type Pod, type Service } from '#protocol/objects'
+import type { Change } from '../changes/types.ts'
+import type { ClusterTrace } from '../trace.ts'
+import { diagnoseWithHistory } from './blockers.ts'
+import { attachHistory } from './history.ts'
+import { findKeyOfObjectId } from './object-reference.ts'
+import { findCreation, listOverloads } from './pods.ts'
+import { type History, isIntent, mergeHistories, TraceSnapshot } from './trace-snapshot.ts'
+
+const POLICIES = 'networkpolicies.networking.k8s.io'
+type NetworkPolicy = ApiObject & Pick<networking.NetworkPolicy, 'spec'>
+
+/** A request may be open for minutes in a busy cluster, and each instant costs a diagnosis. */
+const MAX_EXAMINED_STEPS = 50
+
+export interface RequestCause {
+  /** The instant that `history` describes. */
+  readonly snapshot: TraceSnapshot
+  readonly history: History
+  /** False if nothing was wrong with the object, so that `history` only says how it came to be as it was. */
+  readonly isProblem: boolean
+}
+
+function toHistory(changes: History['changes']): History | undefined {
+  return changes.some((change) => change !== undefined) ? { changes, notes: [] } : undefined
+}
+
+/** Diagnoses the object of a failure at the first instant of the request at which something was wrong with it. */
+export function findRequestCause(
+  trace: ClusterTrace,
+  { failure, startMs, endMs }: Pick<FailedRequest, 'failure' | 'startMs' | 'endMs'>,
+): RequestCause | undefined {
+  const start = trace.findStepAt(startMs)
+  const end = new TraceSnapshot(trace, trace.findStepAt(endMs))
+  const later = end.changes.filter(({ step, isBackground }) => step > start && !isBackground).map(({ step }) => step)
+  for (const step of new Set([start, ...later.slice(0, MAX_EXAMINED_STEPS), end.step])) {
+    const snapshot = new TraceSnapshot(trace, step)
+    const history = traceFailure(snapshot, failure)
+    if (history !== undefined) return { snapshot, history, isProblem: true }
+  }
+  const snapshot = new TraceSnapshot(trace, start)
+  const history = traceHealthyObject(snapshot, failure)
+  return history && { snapshot, history, isProblem: false }
+}
+
+/** Returns undefined if nothing is wrong with the object of the failure. */
+function traceFailure(snapshot: TraceSnapshot, failure: RequestFailure): History | undefined {
+  if (failure.faultId !== undefined) return toHistory([snapshot.findFault(failure.faultId)])
+  const key = findKeyOfObjectId(snapshot.trace, failure.object ?? '')
+  if (key === undefined) return undefined
+  const object = snapshot.read(key)
+  if (object === undefined) return toHistory([snapshot.findEnd(key)])
+  if (object.kind === 'Service') return traceEndpointLoss(snapshot, object as Service)
+  if (object.kind === 'Node') return traceUnreachableNode(snapshot, object)
+  const { hop, policies } = failure.dependency ?? failure
+  if (hop === 'network-policy' || policies !== undefined) return traceDenial(snapshot, object as Pod, policies)
+  return traceServer(snapshot, object as Pod) ?? traceTargetPort(snapshot, object as Pod, failure)
+}
+
+const listEndpointChanges = (snapshot: TraceSnapshot, service: Service): (Change | undefined)[] =>
+  listEndpointSlices(snapshot, service).map((slice) => snapshot.findChange(slice, ({ topic }) => topic === 'readiness'))
+
+/** The blockers may be about a replacement pod, so the loss of the last endpoint is added to them. */
+function traceEndpointLoss(snapshot: TraceSnapshot, service: Service): History | undefined {
+  const blockers = diagnoseService(snapshot, service)
+  if (blockers.length === 0) return undefined
+  return mergeHistories({ changes: listEndpointChanges(snapshot, service) }, attachHistory(snapshot, blockers))
+}
+
+/** A node whose kubelet has failed still forwards packets, so only the faults of its host and its links count. */
+function traceUnreachableNode(snapshot: TraceSnapshot, node: ApiObject): History | undefined {
+  const outages = snapshot.listHostOutages(node.metadata.name ?? '')
+  if (outages.length === 0) return undefined
+  const isLost = snapshot.isNodeLost(node.metadata.name ?? '') && !(node as Node).spec?.unschedulable
+  return mergeHistories({ changes: outages }, isLost ? diagnoseWithHistory(snapshot, node) : undefined)
+}
+
+/**
+ * Finds the writes of the policies that isolate a pod, and any later write that took a policy away from it.
+ *
+ * @param names The policies that denied the request. An ingress controller does not pass them on.
+ */
+function traceDenial(snapshot: TraceSnapshot, pod: Pod, names: readonly string[] | undefined): History | undefined {
+  const { namespace, labels } = pod.metadata
+  const selectsPod = (policy: NetworkPolicy | undefined): boolean =>
+    policy !== undefined && matchesLabelSelector(policy.spec?.podSelector ?? {}, labels)
+  const writes = (snapshot.list(POLICIES, namespace) as NetworkPolicy[])
+    .filter((policy) => names?.includes(objectKey(policy)) ?? selectsPod(policy))
+    .map((policy) => snapshot.findChange(policy, isIntent))
+  const withdrawal = snapshot.changes.slice(Math.min(...writes.map((write) => write?.id ?? 0))).findLast((change) => {
+    if (!change.key.startsWith(`${POLICIES}/${namespace}/`)) return false
+    const { before, after } = snapshot.readVersions<NetworkPolicy>(change)
+    return selectsPod(before) && !selectsPod(after)
+  })
+  return toHistory([...writes, withdrawal])
+}
+
+/** A pod's status lags behind its containers, and requests fail in just that time, so the containers come first. */
+function traceServer(snapshot: TraceSnapshot, pod: Pod): History | undefined {
+  const sidecars = pod.spec.initContainers?.filter(({ restartPolicy }) => restartPolicy === 'Always') ?? []
+  const stops = [...pod.spec.containers, ...sidecars]
+    .map(({ name }) =>
+      snapshot.findChange(
+        pod,
+        ({ container, topic }) => container === name && ['start', 'kill', 'exit'].includes(topic),
+      ),
+    )
+    .filter((change) => change?.topic !== 'start')
+  const powerLosses = snapshot.listHostOutages(pod.spec.nodeName ?? '').filter(({ outage }) => outage?.kind === 'power')
+  return toHistory([...stops, ...powerLosses, ...listOverloads(snapshot, pod)]) ?? diagnoseWithHistory(snapshot, pod)
+}
+
+/** Finds the Service that forwards to the refused port, if the pod declares only other ports. */
+function traceTargetPort(snapshot: TraceSnapshot, pod: Pod, { refusedPort }: RequestFailure): History | undefined {
+  const isDeclared = pod.spec.containers.some(({ ports }) =>
+    ports?.some(({ containerPort }) => containerPort === refusedPort),
+  )
+  if (refusedPort === undefined || isDeclared) return undefined
+  const listTargetPorts = ({ spec }: Service) => spec.ports?.map(({ targetPort }) => targetPort)
+  for (const service of snapshot.list('services', pod.metadata.namespace)) {
+    const selectsPod = listSelectedPods(snapshot, service).some(({ metadata }) => metadata.uid === pod.metadata.uid)
+    if (!selectsPod || !listTargetPorts(service)?.includes(refusedPort)) continue
+    const notes = describeUndeclaredPorts(snapshot, service)
+    if (notes.length > 0)
+      return { changes: [snapshot.findEdit(service, listTargetPorts), findRollout(snapshot, pod)], notes }
+  }
+  return undefined
+}
+
+/** Finds the change of a template that has led to the creation of a pod. */
+function findRollout(snapshot: TraceSnapshot, pod: Pod): Change | undefined {
+  let change = findCreation(snapshot, pod)
+  while (change !== undefined && !change.isNewTemplate) change = snapshot.changes[change.cause]
+  return change
+}
+
+/** Finds what has last changed an object that looks healthy, such as a pod that is ready before it listens. */
+function traceHealthyObject(snapshot: TraceSnapshot, failure: RequestFailure): History | undefined {
+  const object = snapshot.read(findKeyOfObjectId(snapshot.trace, failure.object ?? '') ?? '')
+  if (object?.kind === 'Service') {
+    const losses = listEndpointChanges(snapshot, object as Service).filter((change) => change?.isFailure)
+    return toHistory([snapshot.findChange(object, isIntent), ...losses, ...snapshot.findOutages(['kube-proxy'])])
+  }
+  if (object?.kind !== 'Pod') return undefined
+  if (failure.refusedPort !== undefined)
+    return toHistory([snapshot.findChange(object, ({ topic }) => topic === 'start')])
+  return findRollout(snapshot, object as Pod) && toHistory([findCreation(snapshot, object)])
+}
+
+/** Finds the failed call for which a probe has failed or a container has exited, and its causes at that time. */
+export function findFailedCall(
+  trace: ClusterTrace,
+  change: Change,
+): { readonly failure: RequestFailure; readonly causes: History['changes'] } | undefined {
+  const { key, topic, container, isFailure, step } = change
+  if (!isFailure || (topic !== 'probe' && topic !== 'exit')) return undefined
+  const snapshot = new TraceSnapshot(trace, step)
+  const start = snapshot.findChange(key, (each) => each.topic === 'start' && each.container === container)
+  const { address = '' } = trace.actors[trace.steps[start?.step ?? -1]?.actor ?? -1] ?? {}
+  const connection = snapshot.findFailedConnection(address)
+  // A connection with an exit code explains the exit, and any other may explain a probe.
+  if (connection === undefined || (connection.exitCode !== undefined) !== (topic === 'exit')) return undefined
+  const { failure } = connection
+  const isOwnFailure =
+    findKeyOfObjectId(trace, failure.object ?? '') === key && !(failure.dependency ?? failure).policies
+  if (isOwnFailure) return undefined
+  return { failure, causes: traceFailure(snapshot, failure)?.changes ?? [] }
+}

@@ -1,0 +1,188 @@
+import { appendFileSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import type { TrafficOptions } from '#cluster/traffic'
+import { formatExplanation } from '#inspection/explanations/format'
+import { explainStep } from '#inspection/summary'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { web } from './questions.ts'
+
+const base = createCluster({
+  nodes: 3,
+  cni: 'calico',
+  cloud: 'gcp',
+  ingress: true,
+  images: [
+    { image: 'missing', pull: 'missing' },
+    { image: 'slow', readyAfterMs: 20_000 },
+  ],
+})
+base.waitForReady()
+// The server gets a node of its own, so that its faults hit neither the client nor the ingress controller.
+const proxyNodes = base.get('pods', 'ingress-nginx').map(({ spec }) => spec.nodeName)
+const node = base
+  .get('nodes')
+  .map(({ metadata }) => metadata.name)
+  .findLast((name) => !proxyNodes.includes(name)) as string
+base.apply(`${web({
+  pod: `nodeSelector: { kubernetes.io/hostname: ${node} },`,
+  container:
+    'livenessProbe: { httpGet: { port: 80 }, periodSeconds: 1, failureThreshold: 1, initialDelaySeconds: 30 },',
+})}
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: web }
+spec: { defaultBackend: { service: { name: web, port: { number: 80 } } } }`)
+base.kubectl('expose deployment web --port=80 --type=LoadBalancer')
+base.kubectl('expose deployment web --port=80 --name=headless --cluster-ip=None')
+base.run('2m')
+
+function report(body: ScenarioBody, cluster = base) {
+  const verdict = runScenario(scenario('test', {}, body), { cluster: cluster.fork() })
+  appendFileSync('/tmp/causes/out', `\n## ${expect.getState().currentTestName}\n${formatDiagnostics(verdict)}\n`)
+  expect(verdict.status, formatDiagnostics(verdict)).toBe('failed')
+  const { explanation, reads } = verdict.failures[0] ?? {}
+  return { text: explanation ? formatExplanation(explanation) : '', object: reads?.requests?.[0]?.failure.object }
+}
+
+const toPolicy = (name: string, rules: string): string =>
+  `{ apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: { name: ${name} }, spec: { podSelector: {}, ${rules} } }`
+const patchService = (spec: object) => (c: Cluster) => c.kubectl(`patch service web -p '${JSON.stringify({ spec })}'`)
+const POD = /^Pod\/default\/web-/
+const SERVICE = /^Service\/default\/web$/
+const POD_OR_SERVICE = /^(Pod|Service)\/default\/web/
+
+interface Incident {
+  readonly cause: (cluster: Cluster) => unknown
+  readonly object: RegExp
+  readonly explanation: RegExp
+  /** Whether requests go on failing. */
+  readonly lasts?: true
+}
+
+const INCIDENTS: Record<string, Incident> = {
+  'a rollout without a readiness probe': {
+    cause: (c) => c.kubectl('set image deployment/web web=slow'),
+    object: POD,
+    explanation: /kubectl set image.*web=slow/,
+  },
+  'an OOM kill': {
+    cause: (c) => c.faults.inject({ kind: 'crash', pods: 'deployment/web', oom: true }),
+    object: POD,
+    explanation: /fault: .*OOMKilled/s,
+  },
+  'a liveness restart': {
+    cause: (c) => c.faults.inject({ kind: 'fail-probe', pods: 'deployment/web', probe: 'liveness' }),
+    object: POD,
+    explanation: /fault: .*the liveness probe failed/s,
+  },
+  'a drain': {
+    cause: (c) => c.kubectl(`drain ${node} --ignore-daemonsets`),
+    object: POD_OR_SERVICE,
+    explanation: /kubectl drain.*evicted Pod default\/web/s,
+    lasts: true,
+  },
+  'node pressure': {
+    cause: (c) => c.faults.inject({ kind: 'consume-disk', host: node, quantity: '1000Gi' }),
+    object: POD_OR_SERVICE,
+    explanation: /fault: .*1000Gi/,
+    lasts: true,
+  },
+  'a lost node': {
+    cause: (c) => c.faults.inject({ kind: 'power', host: node }),
+    object: /^Node\//,
+    explanation: /lost power/,
+    lasts: true,
+  },
+  'a NetworkPolicy': {
+    cause: (c) => c.apply(toPolicy('deny', '')),
+    object: POD,
+    explanation: /kubectl apply.*created NetworkPolicy default\/deny/s,
+    lasts: true,
+  },
+  'a deleted NetworkPolicy that allowed the request': {
+    cause(c) {
+      c.apply(toPolicy('allow', 'ingress: [{}]'))
+      c.apply(toPolicy('deny', ''))
+      c.kubectl('delete networkpolicy allow')
+    },
+    object: POD,
+    explanation: /kubectl delete.*allow/,
+    lasts: true,
+  },
+  'a deleted Service': {
+    cause: (c) => c.kubectl('delete service web'),
+    object: SERVICE,
+    explanation: /kubectl delete.*deleted Service default\/web/s,
+    lasts: true,
+  },
+  'a scale to zero': {
+    cause: (c) => c.kubectl('scale deployment web --replicas=0'),
+    object: POD_OR_SERVICE,
+    explanation: /kubectl scale/,
+    lasts: true,
+  },
+  'a wrong selector': {
+    cause: patchService({ selector: { app: 'wbe' } }),
+    object: SERVICE,
+    explanation: /kubectl patch.*app=wbe .* matches no pod/s,
+    lasts: true,
+  },
+  'a wrong targetPort': {
+    cause: patchService({ ports: [{ port: 80, targetPort: 81 }] }),
+    object: POD,
+    explanation: /kubectl patch.*declare only 80/s,
+    lasts: true,
+  },
+  'a bad image': {
+    cause(c) {
+      c.kubectl(`patch deployment web -p '{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'`)
+      c.kubectl('set image deployment/web web=missing')
+    },
+    object: POD_OR_SERVICE,
+    explanation: /kubectl set image.*web=missing/,
+    lasts: true,
+  },
+}
+
+const ROUTES: [string, string, TrafficOptions][] = [
+  ['a Service', 'http://web', {}],
+  ['an Ingress', 'http://shop.example.com', { from: 'outside' }],
+  ['a load balancer', 'http://web', { from: 'outside' }],
+]
+
+describe.each(Object.entries(INCIDENTS))('%s', (_, { cause, object, explanation, lasts }) => {
+  test.each(ROUTES)('explains an always on traffic through %s', (_, url, options) => {
+    const result = report(({ cluster, traffic, always, run }) => {
+      const requests = traffic(url, { ...options, perSecond: 20 })
+      always('no request fails', () => requests.failed === 0)
+      run('1s')
+      cause(cluster)
+      run('30s')
+    })
+    expect(result.text).toMatch(explanation)
+    expect(result.object).toMatch(object)
+  })
+
+  test('explains a later assertion on the outages', () => {
+    const { text } = report(({ cluster, traffic, assert, run }) => {
+      const requests = traffic('http://web', { perSecond: 4 })
+      cause(cluster)
+      run('25s')
+      assert.equal(requests.outages.length, 0)
+    })
+    expect(text).toMatch(explanation)
+  })
+
+  if (lasts)
+    test('explains a single request a minute later', () => {
+      const { text } = report(({ cluster, request, assert, run }) => {
+        cause(cluster)
+        run('1m')
+        assert.equal(request('http://web').status, 200)
+      })
+      expect(text).toMatch(explanation)
+    })
+})
