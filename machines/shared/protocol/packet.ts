@@ -72,10 +72,13 @@ export interface ProgramCall {
   readonly callClass: CallClass
 }
 
+/** Marks a call from a `dependsOn`. It identifies the URLs of the calls that have led to this one, and then its own. */
+type CallChain = readonly string[]
+
 /** What the client sends. `connect` only opens a connection, as `nc -z` does. */
 export type PacketPayload =
   /** A program gives its socket as `peer`. */
-  | { readonly kind: 'connect'; readonly peer?: SocketPeer }
+  | { readonly kind: 'connect'; readonly peer?: SocketPeer; readonly callChain?: CallChain }
   /** With `peer`, another program may turn the connection into a stream, as for a WebSocket. */
   | ({
       readonly kind: 'http'
@@ -84,6 +87,7 @@ export type PacketPayload =
       /** A request of the manifest check. Like a probe, it costs no CPU time. */
       readonly isMeasurement?: true
       readonly peer?: SocketPeer
+      readonly callChain?: CallChain
     } & HttpRequestMessage)
   /** A message on an open connection between two programs. It goes directly to the process `to`. */
   | {
@@ -114,6 +118,8 @@ export interface Packet extends Connection, LossTracking {
   readonly payload: PacketPayload
   /** The Service or pod that has `destinationIp`, as `Kind/namespace/name`, if a hop knew it. It only explains failures. */
   readonly target?: string | undefined
+  /** For a call from a `dependsOn`, the number of endpoints among which a Service has chosen. */
+  readonly endpointCount?: number
   /** The hops passed so far. */
   readonly hops: readonly NetworkHop[]
   /** The actors that the client sends `connection.closed` to. A hop that keeps connection state adds itself. */
@@ -195,7 +201,9 @@ export type PacketOutcome =
       readonly isStateful?: true
       /** Describes the wait for CPU, if that decided when the response was sent. */
       readonly delayReason?: string
-      /** Why a proxy, or a container with a fault, responded with an error status. */
+      /** The most endpoints among which a call of the server was balanced. A repetition may reach another of them. */
+      readonly endpointCount?: number
+      /** Why a proxy, or a container with a fault or a failed dependency, responded with an error status. */
       readonly cause?: FailureCause
     }
   | {

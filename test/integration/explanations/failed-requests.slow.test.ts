@@ -4,7 +4,6 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { TrafficOptions } from '#cluster/traffic'
 import { formatExplanation } from '#inspection/explanations/format'
-import { explainStep } from '#inspection/summary'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { web } from './questions.ts'
@@ -16,6 +15,7 @@ const base = createCluster({
   ingress: true,
   images: [
     { image: 'missing', pull: 'missing' },
+{ image: 'nginx', readyAfterMs: 1_000 },
     { image: 'slow', readyAfterMs: 20_000 },
   ],
 })
@@ -39,8 +39,8 @@ base.kubectl('expose deployment web --port=80 --type=LoadBalancer')
 base.kubectl('expose deployment web --port=80 --name=headless --cluster-ip=None')
 base.run('2m')
 
-function report(body: ScenarioBody, cluster = base) {
-  const verdict = runScenario(scenario('test', {}, body), { cluster: cluster.fork() })
+function report(body: ScenarioBody) {
+  const verdict = runScenario(scenario('test', {}, body), { cluster: base.fork() })
   appendFileSync('/tmp/causes/out', `\n## ${expect.getState().currentTestName}\n${formatDiagnostics(verdict)}\n`)
   expect(verdict.status, formatDiagnostics(verdict)).toBe('failed')
   const { explanation, reads } = verdict.failures[0] ?? {}
@@ -66,7 +66,7 @@ const INCIDENTS: Record<string, Incident> = {
   'a rollout without a readiness probe': {
     cause: (c) => c.kubectl('set image deployment/web web=slow'),
     object: POD,
-    explanation: /kubectl set image.*web=slow/,
+    explanation: /kubectl set image.*web=slow.*no readiness probe/s,
   },
   'an OOM kill': {
     cause: (c) => c.faults.inject({ kind: 'crash', pods: 'deployment/web', oom: true }),
@@ -87,7 +87,7 @@ const INCIDENTS: Record<string, Incident> = {
   'node pressure': {
     cause: (c) => c.faults.inject({ kind: 'consume-disk', host: node, quantity: '1000Gi' }),
     object: POD_OR_SERVICE,
-    explanation: /fault: .*1000Gi/,
+    explanation: /fault: .*1000Gi.*low on resource/s,
     lasts: true,
   },
   'a lost node': {
@@ -156,7 +156,7 @@ const ROUTES: [string, string, TrafficOptions][] = [
 describe.each(Object.entries(INCIDENTS))('%s', (_, { cause, object, explanation, lasts }) => {
   test.each(ROUTES)('explains an always on traffic through %s', (_, url, options) => {
     const result = report(({ cluster, traffic, always, run }) => {
-      const requests = traffic(url, { ...options, perSecond: 20 })
+      const requests = traffic(url, { ...options, perSecond: 5 })
       always('no request fails', () => requests.failed === 0)
       run('1s')
       cause(cluster)
@@ -168,9 +168,9 @@ describe.each(Object.entries(INCIDENTS))('%s', (_, { cause, object, explanation,
 
   test('explains a later assertion on the outages', () => {
     const { text } = report(({ cluster, traffic, assert, run }) => {
-      const requests = traffic('http://web', { perSecond: 4 })
+      const requests = traffic('http://web', { perSecond: 2 })
       cause(cluster)
-      run('25s')
+      run('15s')
       assert.equal(requests.outages.length, 0)
     })
     expect(text).toMatch(explanation)

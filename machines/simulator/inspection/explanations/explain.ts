@@ -194,7 +194,7 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
   for (const change of chain) {
     const original = isAboutPresent ? findCauseBeforeDelay(snapshot, change) : undefined
     const call = findFailedCall(snapshot.trace, change)
-    if (call?.failure.dependency) callReasons.set(change, call.failure.reason)
+    if (call !== undefined) callReasons.set(change, call.reason)
     const causes = [
       all[change.cause],
       snapshot.findWaitingWrite(change),

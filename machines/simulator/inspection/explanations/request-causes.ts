@@ -1,5 +1,6 @@
 /** Finds what was wrong with the pod, node or Service at which a request ended. */
-import { matchesLabelSelector } from '#api/selectors/selector'
+import { traceDenial } from './policies.ts'
+import { isReady } from '#cluster-core/queries/views'
 import {
   describeUndeclaredPorts,
   diagnoseService,
@@ -8,7 +9,7 @@ import {
 } from '#cluster-core/diagnosis/workloads'
 import type { FailedRequest } from '#cluster-core/queries/request-reads'
 import type { RequestFailure } from '#node/workload/network/types'
-import { type ApiObject, type Node, type networking, objectKey, type Pod, type Service } from '#protocol/objects'
+import { type ApiObject, type Node, isTerminating, type Pod, type Service } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
 import type { ClusterTrace } from '../trace.ts'
 import { diagnoseWithHistory } from './blockers.ts'
@@ -16,9 +17,6 @@ import { attachHistory } from './history.ts'
 import { findKeyOfObjectId } from './object-reference.ts'
 import { findCreation, listOverloads } from './pods.ts'
 import { type History, isIntent, mergeHistories, TraceSnapshot } from './trace-snapshot.ts'
-
-const POLICIES = 'networkpolicies.networking.k8s.io'
-type NetworkPolicy = ApiObject & Pick<networking.NetworkPolicy, 'spec'>
 
 /** A request may be open for minutes in a busy cluster, and each instant costs a diagnosis. */
 const MAX_EXAMINED_STEPS = 50
@@ -62,9 +60,8 @@ function traceFailure(snapshot: TraceSnapshot, failure: RequestFailure): History
   if (object === undefined) return toHistory([snapshot.findEnd(key)])
   if (object.kind === 'Service') return traceEndpointLoss(snapshot, object as Service)
   if (object.kind === 'Node') return traceUnreachableNode(snapshot, object)
-  const { hop, policies } = failure.dependency ?? failure
-  if (hop === 'network-policy' || policies !== undefined) return traceDenial(snapshot, object as Pod, policies)
-  return traceServer(snapshot, object as Pod) ?? traceTargetPort(snapshot, object as Pod, failure)
+  const pod = object as Pod
+  return traceDenial(snapshot, failure) ?? traceServer(snapshot, pod) ?? traceTargetPort(snapshot, pod, failure)
 }
 
 const listEndpointChanges = (snapshot: TraceSnapshot, service: Service): (Change | undefined)[] =>
@@ -74,7 +71,10 @@ const listEndpointChanges = (snapshot: TraceSnapshot, service: Service): (Change
 function traceEndpointLoss(snapshot: TraceSnapshot, service: Service): History | undefined {
   const blockers = diagnoseService(snapshot, service)
   if (blockers.length === 0) return undefined
-  return mergeHistories({ changes: listEndpointChanges(snapshot, service) }, attachHistory(snapshot, blockers))
+  const losses = listEndpointChanges(snapshot, service)
+  // A long explanation omits the middle of its chain, but must keep what has happened to the last pod.
+  const causes = losses.map((loss) => snapshot.changes[loss?.cause ?? -1])
+  return mergeHistories({ changes: [...causes, ...losses] }, attachHistory(snapshot, blockers))
 }
 
 /** A node whose kubelet has failed still forwards packets, so only the faults of its host and its links count. */
@@ -83,26 +83,6 @@ function traceUnreachableNode(snapshot: TraceSnapshot, node: ApiObject): History
   if (outages.length === 0) return undefined
   const isLost = snapshot.isNodeLost(node.metadata.name ?? '') && !(node as Node).spec?.unschedulable
   return mergeHistories({ changes: outages }, isLost ? diagnoseWithHistory(snapshot, node) : undefined)
-}
-
-/**
- * Finds the writes of the policies that isolate a pod, and any later write that took a policy away from it.
- *
- * @param names The policies that denied the request. An ingress controller does not pass them on.
- */
-function traceDenial(snapshot: TraceSnapshot, pod: Pod, names: readonly string[] | undefined): History | undefined {
-  const { namespace, labels } = pod.metadata
-  const selectsPod = (policy: NetworkPolicy | undefined): boolean =>
-    policy !== undefined && matchesLabelSelector(policy.spec?.podSelector ?? {}, labels)
-  const writes = (snapshot.list(POLICIES, namespace) as NetworkPolicy[])
-    .filter((policy) => names?.includes(objectKey(policy)) ?? selectsPod(policy))
-    .map((policy) => snapshot.findChange(policy, isIntent))
-  const withdrawal = snapshot.changes.slice(Math.min(...writes.map((write) => write?.id ?? 0))).findLast((change) => {
-    if (!change.key.startsWith(`${POLICIES}/${namespace}/`)) return false
-    const { before, after } = snapshot.readVersions<NetworkPolicy>(change)
-    return selectsPod(before) && !selectsPod(after)
-  })
-  return toHistory([...writes, withdrawal])
 }
 
 /** A pod's status lags behind its containers, and requests fail in just that time, so the containers come first. */
@@ -117,7 +97,21 @@ function traceServer(snapshot: TraceSnapshot, pod: Pod): History | undefined {
     )
     .filter((change) => change?.topic !== 'start')
   const powerLosses = snapshot.listHostOutages(pod.spec.nodeName ?? '').filter(({ outage }) => outage?.kind === 'power')
-  return toHistory([...stops, ...powerLosses, ...listOverloads(snapshot, pod)]) ?? diagnoseWithHistory(snapshot, pod)
+  const history = toHistory([...stops, ...powerLosses, ...listOverloads(snapshot, pod)])
+  if (history === undefined) return diagnoseWithHistory(snapshot, pod)
+  return { ...history, notes: [describeMissingPreStop(snapshot, pod)] }
+}
+
+const listServicesOf = (snapshot: TraceSnapshot, pod: Pod): Service[] =>
+  snapshot.list('services', pod.metadata.namespace).filter((service) =>
+    service.spec.selector !== undefined && listSelectedPods(snapshot, service).some(({ metadata }) => metadata.uid === pod.metadata.uid))
+
+/** A hook matters only if another pod could have taken the request. */
+function describeMissingPreStop(snapshot: TraceSnapshot, pod: Pod): string | undefined {
+  if (!isTerminating(pod) || pod.spec.containers.some(({ lifecycle }) => lifecycle?.preStop)) return undefined
+  const peers = listServicesOf(snapshot, pod).flatMap((service) => listSelectedPods(snapshot, service))
+  if (!peers.some((peer) => isReady(peer) && !isTerminating(peer))) return undefined
+  return `${snapshot.getName(pod)} has no preStop hook, so it was stopped while requests were still sent to it`
 }
 
 /** Finds the Service that forwards to the refused port, if the pod declares only other ports. */
@@ -127,9 +121,8 @@ function traceTargetPort(snapshot: TraceSnapshot, pod: Pod, { refusedPort }: Req
   )
   if (refusedPort === undefined || isDeclared) return undefined
   const listTargetPorts = ({ spec }: Service) => spec.ports?.map(({ targetPort }) => targetPort)
-  for (const service of snapshot.list('services', pod.metadata.namespace)) {
-    const selectsPod = listSelectedPods(snapshot, service).some(({ metadata }) => metadata.uid === pod.metadata.uid)
-    if (!selectsPod || !listTargetPorts(service)?.includes(refusedPort)) continue
+  for (const service of listServicesOf(snapshot, pod)) {
+    if (!listTargetPorts(service)?.includes(refusedPort)) continue
     const notes = describeUndeclaredPorts(snapshot, service)
     if (notes.length > 0)
       return { changes: [snapshot.findEdit(service, listTargetPorts), findRollout(snapshot, pod)], notes }
@@ -146,33 +139,43 @@ function findRollout(snapshot: TraceSnapshot, pod: Pod): Change | undefined {
 
 /** Finds what has last changed an object that looks healthy, such as a pod that is ready before it listens. */
 function traceHealthyObject(snapshot: TraceSnapshot, failure: RequestFailure): History | undefined {
-  const object = snapshot.read(findKeyOfObjectId(snapshot.trace, failure.object ?? '') ?? '')
+  // A call to a host that has never existed ends at no object, but the settings of its caller may have changed.
+  const id = failure.object ?? `Pod/${failure.dependency?.calls.at(-1)?.pod}`
+  const object = snapshot.read(findKeyOfObjectId(snapshot.trace, id) ?? '')
   if (object?.kind === 'Service') {
     const losses = listEndpointChanges(snapshot, object as Service).filter((change) => change?.isFailure)
     return toHistory([snapshot.findChange(object, isIntent), ...losses, ...snapshot.findOutages(['kube-proxy'])])
   }
   if (object?.kind !== 'Pod') return undefined
-  if (failure.refusedPort !== undefined)
-    return toHistory([snapshot.findChange(object, ({ topic }) => topic === 'start')])
-  return findRollout(snapshot, object as Pod) && toHistory([findCreation(snapshot, object)])
+  const pod = object as Pod
+  if (failure.refusedPort === undefined) return findRollout(snapshot, pod) && toHistory([findCreation(snapshot, pod)])
+  const isProbed = pod.spec.containers.some(({ readinessProbe, startupProbe }) => readinessProbe ?? startupProbe)
+  return {
+    changes: [snapshot.findChange(pod, ({ topic }) => topic === 'start')],
+    notes: isProbed ? [] : [`${snapshot.getName(pod)} has no readiness probe, so it is ready whether or not it listens`],
+  }
 }
 
 /** Finds the failed call for which a probe has failed or a container has exited, and its causes at that time. */
 export function findFailedCall(
   trace: ClusterTrace,
   change: Change,
-): { readonly failure: RequestFailure; readonly causes: History['changes'] } | undefined {
+): { readonly reason: string; readonly causes: History['changes'] } | undefined {
   const { key, topic, container, isFailure, step } = change
   if (!isFailure || (topic !== 'probe' && topic !== 'exit')) return undefined
   const snapshot = new TraceSnapshot(trace, step)
+  const cause = snapshot.changes[change.cause]
+  const hasOtherCause = cause?.topic === 'kill' || cause?.topic === 'overload' || (cause?.faultId !== undefined && topic === 'probe')
+  if (hasOtherCause) return undefined
   const start = snapshot.findChange(key, (each) => each.topic === 'start' && each.container === container)
   const { address = '' } = trace.actors[trace.steps[start?.step ?? -1]?.actor ?? -1] ?? {}
   const connection = snapshot.findFailedConnection(address)
   // A connection with an exit code explains the exit, and any other may explain a probe.
   if (connection === undefined || (connection.exitCode !== undefined) !== (topic === 'exit')) return undefined
-  const { failure } = connection
+  const { destination, failure } = connection
   const isOwnFailure =
     findKeyOfObjectId(trace, failure.object ?? '') === key && !(failure.dependency ?? failure).policies
   if (isOwnFailure) return undefined
-  return { failure, causes: traceFailure(snapshot, failure)?.changes ?? [] }
+  const history = traceFailure(snapshot, failure)
+  return history && { reason: `its call to ${destination} failed: ${failure.reason}`, causes: history.changes }
 }
