@@ -15,7 +15,7 @@ const base = createCluster({
   ingress: true,
   images: [
     { image: 'missing', pull: 'missing' },
-{ image: 'nginx', readyAfterMs: 1_000 },
+    { image: 'nginx', readyAfterMs: 1_000 },
     { image: 'slow', readyAfterMs: 20_000 },
   ],
 })

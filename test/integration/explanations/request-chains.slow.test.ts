@@ -15,7 +15,8 @@ const base = createCluster({ nodes: 2, cni: 'calico', ingress: true })
 
 function deploy(cluster: Cluster, name: string, dependsOn: readonly unknown[], container = ''): void {
   const pod = `nodeSelector: { kubernetes.io/hostname: ${name === 'db' ? 'node-2' : 'node-1'} },`
-  cluster.apply(web({ name, pod, container, behaviour: JSON.stringify({ dependsOn, readyAfterMs: 2_000 }) }))
+  const manifest = web({ name, pod, container, behaviour: JSON.stringify({ dependsOn, readyAfterMs: 2_000 }) })
+  cluster.apply(manifest.replace('nginx:1', 'shop:1'))
   cluster.kubectl(`expose deployment ${name} --port=80`)
 }
 const toProbe = (kind: string): string => `${kind}Probe: { httpGet: { port: 80, path: /health }, periodSeconds: 2 },`
@@ -37,11 +38,14 @@ function formatCause(verdict: Verdict): string {
   const explanation = verdict.failures[0]?.explanation
   return explanation === undefined ? '' : formatExplanation(explanation)
 }
-const explain = (body: ScenarioBody): string => formatCause(runScenario(scenario('test', {}, body), { cluster: base.fork() }))
+const explain = (body: ScenarioBody): string =>
+  formatCause(runScenario(scenario('test', {}, body), { cluster: base.fork() }))
 
 const drain = (c: Cluster) => c.kubectl('drain node-2 --ignore-daemonsets')
 const deny = (c: Cluster) =>
-  c.apply('{ apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: { name: deny }, spec: { podSelector: { matchLabels: { app: db } } } }')
+  c.apply(
+    '{ apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: { name: deny }, spec: { podSelector: { matchLabels: { app: db } } } }',
+  )
 const crash = (c: Cluster) => c.faults.inject({ kind: 'crash', pods: 'deployment/db', oom: true })
 const EVICTION = /kubectl drain node-2.*evicted Pod default\/db-/s
 
@@ -49,7 +53,7 @@ test('a rollout without preStop leads back to its command', () => {
   const text = explain(({ kubectl, traffic, run, always }) => {
     const requests = traffic('http://db')
     always('no request fails', () => requests.failed === 0)
-    kubectl('set image deployment/db web=nginx:2')
+    kubectl('set image deployment/db web=shop:2')
     run('30s')
   })
   expect(text).toMatch(/kubectl set image.*deleted Pod default\/db-.*no preStop hook/s)
@@ -191,5 +195,7 @@ test("the inspector's explanation of a request starts with its causes", () => {
   const trace = cluster.history.trace()
   const { step = -1 } = trace.trafficResults.findLast(({ counter }) => counter === 'failed') ?? {}
   const lines = explainStep(trace, step)?.lines.map(({ text }) => text)
-  expect(lines?.join('\n')).toMatch(/^kubectl apply NetworkPolicy.*Hop service.*Failed at container: web → api → db:80/s)
+  expect(lines?.join('\n')).toMatch(
+    /^kubectl apply NetworkPolicy.*Hop service.*Failed at container: web → api → db:80/s,
+  )
 })

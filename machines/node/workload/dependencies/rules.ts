@@ -79,7 +79,7 @@ export function toDependencyCause(call: DependencyCall, failure: RequestFailure)
     reason: `${formatCalls(calls)}: ${last.reason}`,
     dependency: { ...last, calls },
     ...(object !== undefined && { object }),
-...(refusedPort !== undefined && { refusedPort }),
+    ...(refusedPort !== undefined && { refusedPort }),
     ...(faultId !== undefined && { faultId }),
   }
 }

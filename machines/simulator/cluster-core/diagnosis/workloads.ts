@@ -160,11 +160,17 @@ export function diagnosePod(reader: DiagnosisReader, pod: Pod, dependents: Depen
 }
 
 /** Diagnoses the Service at which a connection has ended, which may be behind the dependencies of its own server. */
-function diagnoseDestination(reader: DiagnosisReader, pod: Pod, connection: FailedConnection, path: Dependents): Blocker[] {
+function diagnoseDestination(
+  reader: DiagnosisReader,
+  pod: Pod,
+  connection: FailedConnection,
+  path: Dependents,
+): Blocker[] {
   const { failure } = connection
   if (failure.hop === 'network-policy' || failure.faultId !== undefined) return []
   const [kind, namespace = '', name = ''] = failure.object?.split('/') ?? []
-  const service = kind === 'Service' ? reader.get('services', name, namespace) : findConnectedService(reader, connection)
+  const service =
+    kind === 'Service' ? reader.get('services', name, namespace) : findConnectedService(reader, connection)
   if (service === undefined) return kind === 'Service' ? [toMissingService(pod, namespace, name)] : []
   const endpoints = diagnoseService(reader, service, path)
   return endpoints.length > 0 ? endpoints : diagnoseRefusal(service, connection)

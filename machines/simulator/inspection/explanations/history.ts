@@ -1,5 +1,5 @@
 /** Finds the changes that have led to each blocker. */
-import { traceDenial } from './policies.ts'
+
 import { matchesLabelSelector } from '#api/selectors/selector'
 import type { Blocker } from '#cluster-core/diagnosis/blocker'
 import { listEndpointSlices, listSelectedPods } from '#cluster-core/diagnosis/workloads'
@@ -25,6 +25,7 @@ import {
   tracePodTermination,
   traceScheduling,
 } from './pods.ts'
+import { traceDenial } from './policies.ts'
 import { listTemplateChanges } from './templates.ts'
 import {
   awaitControllerManager,

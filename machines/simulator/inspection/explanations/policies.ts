@@ -32,4 +32,3 @@ export function traceDenial(snapshot: TraceSnapshot, failure: RequestFailure): H
   })
   return { changes: [...writes, withdrawal], notes: [] }
 }
-

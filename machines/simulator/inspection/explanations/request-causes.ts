@@ -1,6 +1,5 @@
 /** Finds what was wrong with the pod, node or Service at which a request ended. */
-import { traceDenial } from './policies.ts'
-import { isReady } from '#cluster-core/queries/views'
+
 import {
   describeUndeclaredPorts,
   diagnoseService,
@@ -8,14 +7,16 @@ import {
   listSelectedPods,
 } from '#cluster-core/diagnosis/workloads'
 import type { FailedRequest } from '#cluster-core/queries/request-reads'
+import { isReady } from '#cluster-core/queries/views'
 import type { RequestFailure } from '#node/workload/network/types'
-import { type ApiObject, type Node, isTerminating, type Pod, type Service } from '#protocol/objects'
+import { type ApiObject, isTerminating, type Node, type Pod, type Service } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
 import type { ClusterTrace } from '../trace.ts'
 import { diagnoseWithHistory } from './blockers.ts'
 import { attachHistory } from './history.ts'
 import { findKeyOfObjectId } from './object-reference.ts'
 import { findCreation, listOverloads } from './pods.ts'
+import { traceDenial } from './policies.ts'
 import { type History, isIntent, mergeHistories, TraceSnapshot } from './trace-snapshot.ts'
 
 /** A request may be open for minutes in a busy cluster, and each instant costs a diagnosis. */
@@ -103,8 +104,13 @@ function traceServer(snapshot: TraceSnapshot, pod: Pod): History | undefined {
 }
 
 const listServicesOf = (snapshot: TraceSnapshot, pod: Pod): Service[] =>
-  snapshot.list('services', pod.metadata.namespace).filter((service) =>
-    service.spec.selector !== undefined && listSelectedPods(snapshot, service).some(({ metadata }) => metadata.uid === pod.metadata.uid))
+  snapshot
+    .list('services', pod.metadata.namespace)
+    .filter(
+      (service) =>
+        service.spec.selector !== undefined &&
+        listSelectedPods(snapshot, service).some(({ metadata }) => metadata.uid === pod.metadata.uid),
+    )
 
 /** A hook matters only if another pod could have taken the request. */
 function describeMissingPreStop(snapshot: TraceSnapshot, pod: Pod): string | undefined {
@@ -152,7 +158,9 @@ function traceHealthyObject(snapshot: TraceSnapshot, failure: RequestFailure): H
   const isProbed = pod.spec.containers.some(({ readinessProbe, startupProbe }) => readinessProbe ?? startupProbe)
   return {
     changes: [snapshot.findChange(pod, ({ topic }) => topic === 'start')],
-    notes: isProbed ? [] : [`${snapshot.getName(pod)} has no readiness probe, so it is ready whether or not it listens`],
+    notes: isProbed
+      ? []
+      : [`${snapshot.getName(pod)} has no readiness probe, so it is ready whether or not it listens`],
   }
 }
 
@@ -165,7 +173,8 @@ export function findFailedCall(
   if (!isFailure || (topic !== 'probe' && topic !== 'exit')) return undefined
   const snapshot = new TraceSnapshot(trace, step)
   const cause = snapshot.changes[change.cause]
-  const hasOtherCause = cause?.topic === 'kill' || cause?.topic === 'overload' || (cause?.faultId !== undefined && topic === 'probe')
+  const hasOtherCause =
+    cause?.topic === 'kill' || cause?.topic === 'overload' || (cause?.faultId !== undefined && topic === 'probe')
   if (hasOtherCause) return undefined
   const start = snapshot.findChange(key, (each) => each.topic === 'start' && each.container === container)
   const { address = '' } = trace.actors[trace.steps[start?.step ?? -1]?.actor ?? -1] ?? {}
