@@ -13,17 +13,17 @@ import { web } from './questions.ts'
 
 const base = createCluster({ nodes: 2, cni: 'calico', ingress: true })
 
-function deploy(cluster: Cluster, name: string, dependsOn: readonly unknown[], container = ''): void {
+function deploy(cluster: Cluster, name: string, dependsOn: string, container = ''): void {
   const pod = `nodeSelector: { kubernetes.io/hostname: ${name === 'db' ? 'node-2' : 'node-1'} },`
-  const manifest = web({ name, pod, container, behaviour: JSON.stringify({ dependsOn, readyAfterMs: 2_000 }) })
+  const manifest = web({ name, pod, container, behaviour: `readyAfter: 2s${dependsOn && `; dependsOn: ${dependsOn}`}` })
   cluster.apply(manifest.replace('nginx:1', 'shop:1'))
   cluster.kubectl(`expose deployment ${name} --port=80`)
 }
 const toProbe = (kind: string): string => `${kind}Probe: { httpGet: { port: 80, path: /health }, periodSeconds: 2 },`
 
-deploy(base, 'db', [], toProbe('readiness'))
-deploy(base, 'api', ['$(DB):80'], `env: [{ name: DB, value: db }], ${toProbe('readiness')}`)
-deploy(base, 'web', ['http://api'])
+deploy(base, 'db', '', toProbe('readiness'))
+deploy(base, 'api', '$(DB):80', `env: [{ name: DB, value: db }], ${toProbe('readiness')}`)
+deploy(base, 'web', 'http://api')
 base.kubectl('expose deployment db --port=80 --name=headless --cluster-ip=None')
 base.apply(`
 apiVersion: networking.k8s.io/v1
@@ -106,7 +106,7 @@ test.each([
   ['a readiness probe with two calls', 'http://api', toProbe('readiness')],
 ])('%s leads to what has happened to its dependency, also after the recovery', (_, url, probe) => {
   const text = explain(({ cluster, traffic, run, assert }) => {
-    deploy(cluster, 'probed', [{ url, paths: ['/health'] }], probe)
+    deploy(cluster, 'probed', `${url} paths=/health`, probe)
     run('10s')
     const requests = traffic('http://probed', { perSecond: 1 })
     drain(cluster)
@@ -119,14 +119,14 @@ test.each([
   expect(text).toMatch(/probe failed .*: its call to .*Service default\/db has no ready endpoints/)
 })
 
-test.each<[string, object, (cluster: Cluster) => unknown, RegExp]>([
-  ['a start after a drain', { url: 'db:80', atStart: true }, drain, EVICTION],
-  ['a probe with two calls after a drain', { url: 'http://api', paths: ['/health'] }, drain, EVICTION],
-  ['a probe behind a policy', { url: 'db:80', paths: ['/health'] }, deny, /created NetworkPolicy default\/deny/],
+test.each<[string, string, (cluster: Cluster) => unknown, RegExp]>([
+  ['a start without a Service', 'db:80 atStart=true', (c) => c.kubectl('delete service db'), /kubectl delete service db/],
+  ['a probe with two calls', 'http://api paths=/health', (c) => c.kubectl('scale deployment db --replicas=0'), /kubectl scale/],
+  ['a probe behind a policy', 'db:80 paths=/health', deny, /created NetworkPolicy default\/deny/],
 ])('waitForReady explains %s', (_, dependency, cause, expected) => {
   const text = explain(({ cluster }) => {
     cause(cluster)
-    deploy(cluster, 'added', [dependency], toProbe('readiness'))
+    deploy(cluster, 'added', dependency, toProbe('readiness'))
     cluster.waitForReady({ within: '30s' })
   })
   expect(text).toMatch(expected)
