@@ -1,4 +1,6 @@
 /** Which failed request a report explains, and how far it follows dependencies. */
+import { recordTrace } from '#machines/diagrams'
+import { ClusterTrace } from '#inspection/trace'
 import { appendFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
@@ -189,10 +191,13 @@ test('a model explains its failed traffic', async () => {
 
 test("the inspector's explanation of a request starts with its causes", () => {
   const cluster = base.fork()
+const trace = new ClusterTrace()
+const { chunk } = recordTrace(cluster, () => {
   deny(cluster)
   cluster.traffic('http://web', { perSecond: 1 })
   cluster.run('3s')
-  const trace = cluster.history.trace()
+})
+trace.append(chunk)
   const { step = -1 } = trace.trafficResults.findLast(({ counter }) => counter === 'failed') ?? {}
   const lines = explainStep(trace, step)?.lines.map(({ text }) => text)
   expect(lines?.join('\n')).toMatch(

@@ -66,7 +66,7 @@ export interface Change extends WriteFacts, Pick<TracedAction, 'probe' | 'isRequ
 export interface Explanation {
   /** For example `Why was Pod shop/api-575ff deleted?`. */
   readonly question: string
-  /** About twelve at most, oldest first. */
+  /** Oldest first. About twelve at most, or more if they follow failed requests. */
   readonly lines: readonly ExplanationLine[]
 }
 

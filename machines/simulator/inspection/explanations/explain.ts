@@ -168,9 +168,11 @@ function diagnoseActor(snapshot: TraceSnapshot, actor: number): Diagnosis {
   }
 }
 
+const COMMAND_RANK = 4
+
 /** Ranks a change by importance. A long explanation drops the lowest ranks first, and rank 0 is never shown. */
-function rankLink({ kind, topic, isFailure, component, cause }: Change, all: readonly Change[]): number {
-  if (kind === 'command' || kind === 'fault' || topic === 'overload') return 4
+function rankLink({ kind, topic, isFailure, isEviction, component, cause }: Change, all: readonly Change[]): number {
+  if (kind === 'command' || kind === 'fault' || topic === 'overload' || isEviction) return COMMAND_RANK
   const isFromUser = cause < 0 || all[cause]?.kind === 'command'
   if (topic === 'metadata' && isFromUser) return 2
   if (topic === 'status' || topic === 'metadata' || topic === 'routine') return isFailure ? 2 : 0
@@ -262,7 +264,13 @@ export function render(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosi
     changes.filter((change) => change !== undefined),
     isAboutPresent,
   )
-  const lines = [...shorten(links, MAX_LINES - present.length), ...present]
+  let limit = MAX_LINES - present.length
+  if (diagnosis.followsRequest) {
+    // One more line counts the omitted changes.
+    const needed = links.filter(({ rank }) => rank >= COMMAND_RANK).length + 1
+    limit = Math.max(limit, Math.min(needed, MAX_LINES))
+  }
+  const lines = [...shorten(links, limit), ...present]
   return { question, lines: lines.map((line) => ({ ...line, text: abbreviate(trace, key, line.text) })) }
 }
 

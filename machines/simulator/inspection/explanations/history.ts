@@ -86,7 +86,7 @@ function traceBlocker(snapshot: TraceSnapshot, blocker: Blocker, all: readonly B
     case 'ContainerNotReady':
       return traceContainer(snapshot, pod)
     case 'ConnectionFailed':
-      return blocker === all.at(-1) ? traceConnection(snapshot, blocker) : {}
+      return blocker === all.at(-1) ? traceConnection(snapshot, blocker) : { followsRequest: true }
     case 'DisruptionBudget':
       return blocker.awaited ? {} : awaitBudget(snapshot, object as Budget)
     case 'WorkloadNotReady':

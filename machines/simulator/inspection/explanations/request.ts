@@ -47,7 +47,7 @@ export function explainFailedRequest(trace: ClusterTrace, step: number): Explana
 }
 
 function listCauseLines({ snapshot, history, isProblem }: RequestCause): readonly ExplanationLine[] {
-  const { lines } = render(snapshot, '', { ...history, question: '' })
+  const { lines } = render(snapshot, '', { ...history, question: '', followsRequest: true })
   return isProblem ? lines : lines.map((line) => ({ ...line, isContext: true }))
 }
 

@@ -30,6 +30,8 @@ export interface History {
   /** Sentences about the present state. */
   readonly notes: readonly (string | undefined)[]
   readonly awaited?: readonly AwaitedWrites[]
+  /** Whether it follows a request to its server. Its explanation may then be longer, so as to keep the commands. */
+  readonly followsRequest?: boolean
 }
 
 export interface Diagnosis extends History {
@@ -54,6 +56,7 @@ export const mergeHistories = (...histories: readonly (Partial<History> | undefi
   changes: histories.flatMap((history) => history?.changes ?? []),
   notes: histories.flatMap((history) => history?.notes ?? []),
   awaited: histories.flatMap((history) => history?.awaited ?? []),
+  followsRequest: histories.some((history) => history?.followsRequest),
 })
 
 export const awaitControllerManager = (writes: AwaitedWrites['writes']): Partial<History> => ({
