@@ -96,8 +96,10 @@ function isComplete(recording: Partial<RunRecording>): recording is RunRecording
 }
 
 const isConditionReads = (reads: Partial<ConditionReads> | null): boolean =>
-  Array.isArray(reads?.objects) && [...reads.objects, reads.write?.object ?? ''].every((id) => typeof id === 'string') &&
- (reads.requests === undefined || (Array.isArray(reads.requests) && reads.requests.every((each) => typeof each?.failure?.reason === 'string')))
+  Array.isArray(reads?.objects) &&
+  [...reads.objects, reads.write?.object ?? ''].every((id) => typeof id === 'string') &&
+  (reads.requests === undefined ||
+    (Array.isArray(reads.requests) && reads.requests.every((each) => typeof each?.failure?.reason === 'string')))
 
 const conflictSchema = v.array(
   v.object({ label: v.string(), server: v.nullable(v.string()), startMs: v.number(), endMs: v.nullable(v.number()) }),

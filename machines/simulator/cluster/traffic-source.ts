@@ -3,6 +3,7 @@
 import { HTTP_ROUTES, type HttpRoute, matchesHostname } from '#addons/ingress/gateway-api'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '#addons/ingress/manifests'
 import { INGRESSES, type Ingress } from '#addons/ingress/routing'
+import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
 import { parseIpv4 } from '#base/net/ipv4'
 import type { ParsedUrl } from '#base/net/url'
@@ -42,6 +43,8 @@ interface TrafficSource extends Pick<TrafficInput, 'sources' | 'nodeRole' | 'sen
   readonly clientHost: string
   readonly resolver: ResolverConfig
   readonly destination?: Destination
+  /** See `NetworkRequest.service`. */
+  readonly service?: string
 }
 
 const getNodeIp = (node: Node | undefined): string | undefined =>
@@ -154,8 +157,9 @@ function resolveOutsideDestination(
     throw new UsageError(
       `"${host}" is not a node, a Service or a load balancer; for the host of an Ingress, set the cluster option ingress, and for a host outside the cluster, externalHosts`,
     )
+  const id = formatObjectId('Service', service.metadata)
   const [address] = service.status?.loadBalancer?.ingress ?? []
-  if (address !== undefined) return { destination: { host: address.ip ?? address.hostname ?? '', port } }
+  if (address !== undefined) return { destination: { host: address.ip ?? address.hostname ?? '', port }, service: id }
   if (service.spec.type === 'LoadBalancer' && cluster.system.hosts.includes(getAddressHost(CLOUD_API_ADDRESS)))
     throw new PreconditionError(
       `the load balancer of Service ${service.metadata.name} is pending; advance time until it has an address, or check the Service's Events`,
@@ -170,6 +174,7 @@ function resolveOutsideDestination(
   const others = listTrafficSources(cluster, 'node-port').filter((source) => source.nodeIp !== firstIp)
   return {
     destination: { host: firstIp, port: nodePort },
+    service: id,
     nodeRole: 'node-port',
     sources: [{ ...OUTSIDE_SOURCE, nodeIp: firstIp }, ...others],
   }

@@ -362,6 +362,7 @@ export function startTraffic<Operation extends TrafficOperation>(
     resolver,
     workload,
     destination = target,
+    service,
     ...source
   } = resolveTrafficSource(cluster, target, from, namespace)
   const input: TrafficInput = {
@@ -370,6 +371,7 @@ export function startTraffic<Operation extends TrafficOperation>(
     request: {
       host: destination.host,
       port: destination.port,
+      ...(service && { service }),
       payload,
       resolver,
       timeoutMs,

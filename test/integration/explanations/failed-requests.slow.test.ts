@@ -1,4 +1,3 @@
-import { appendFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
@@ -41,7 +40,6 @@ base.run('2m')
 
 function report(body: ScenarioBody) {
   const verdict = runScenario(scenario('test', {}, body), { cluster: base.fork() })
-  appendFileSync('/tmp/causes/out', `\n## ${expect.getState().currentTestName}\n${formatDiagnostics(verdict)}\n`)
   expect(verdict.status, formatDiagnostics(verdict)).toBe('failed')
   const { explanation, reads } = verdict.failures[0] ?? {}
   return { text: explanation ? formatExplanation(explanation) : '', object: reads?.requests?.[0]?.failure.object }
@@ -63,10 +61,10 @@ interface Incident {
 }
 
 const INCIDENTS: Record<string, Incident> = {
-  'a rollout without a readiness probe': {
+  'a rollout without a readiness probe or a preStop hook': {
     cause: (c) => c.kubectl('set image deployment/web web=slow'),
     object: POD,
-    explanation: /kubectl set image.*web=slow.*no readiness probe/s,
+    explanation: /kubectl set image.*web=slow.*has no (readiness probe|preStop hook)/s,
   },
   'an OOM kill': {
     cause: (c) => c.faults.inject({ kind: 'crash', pods: 'deployment/web', oom: true }),

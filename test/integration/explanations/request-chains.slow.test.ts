@@ -1,13 +1,13 @@
 /** Which failed request a report explains, and how far it follows dependencies. */
-import { recordTrace } from '#machines/diagrams'
-import { ClusterTrace } from '#inspection/trace'
-import { appendFileSync } from 'node:fs'
+
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { formatExplanation } from '#inspection/explanations/format'
 import { explainStep } from '#inspection/summary'
+import { ClusterTrace } from '#inspection/trace'
+import { recordTrace } from '#machines/diagrams'
 import { formatDiagnostics, type Verdict } from '#testing/engine/verdict'
 import { runModel } from '#testing/model/run-model'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
@@ -35,7 +35,6 @@ spec: { defaultBackend: { service: { name: web, port: { number: 80 } } } }`)
 base.waitForReady()
 
 function formatCause(verdict: Verdict): string {
-  appendFileSync('/tmp/causes/out', `\n## ${expect.getState().currentTestName}\n${formatDiagnostics(verdict)}\n`)
   expect(verdict.status, formatDiagnostics(verdict)).toBe('failed')
   const explanation = verdict.failures[0]?.explanation
   return explanation === undefined ? '' : formatExplanation(explanation)
@@ -122,8 +121,18 @@ test.each([
 })
 
 test.each<[string, string, (cluster: Cluster) => unknown, RegExp]>([
-  ['a start without a Service', 'db:80 atStart=true', (c) => c.kubectl('delete service db'), /kubectl delete service db/],
-  ['a probe with two calls', 'http://api paths=/health', (c) => c.kubectl('scale deployment db --replicas=0'), /kubectl scale/],
+  [
+    'a start without a Service',
+    'db:80 atStart=true',
+    (c) => c.kubectl('delete service db'),
+    /kubectl delete service db/,
+  ],
+  [
+    'a probe with two calls',
+    'http://api paths=/health',
+    (c) => c.kubectl('scale deployment db --replicas=0'),
+    /kubectl scale/,
+  ],
   ['a probe behind a policy', 'db:80 paths=/health', deny, /created NetworkPolicy default\/deny/],
 ])('waitForReady explains %s', (_, dependency, cause, expected) => {
   const text = explain(({ cluster }) => {
@@ -191,13 +200,13 @@ test('a model explains its failed traffic', async () => {
 
 test("the inspector's explanation of a request starts with its causes", () => {
   const cluster = base.fork()
-const trace = new ClusterTrace()
-const { chunk } = recordTrace(cluster, () => {
-  deny(cluster)
-  cluster.traffic('http://web', { perSecond: 1 })
-  cluster.run('3s')
-})
-trace.append(chunk)
+  const trace = new ClusterTrace()
+  const { chunk } = recordTrace(cluster, () => {
+    deny(cluster)
+    cluster.traffic('http://web', { perSecond: 1 })
+    cluster.run('3s')
+  })
+  trace.append(chunk)
   const { step = -1 } = trace.trafficResults.findLast(({ counter }) => counter === 'failed') ?? {}
   const lines = explainStep(trace, step)?.lines.map(({ text }) => text)
   expect(lines?.join('\n')).toMatch(

@@ -97,7 +97,7 @@ export function startRequest(
     ip,
     records,
     resolvedAt,
-    service: records.length > 0 ? previous.service : undefined,
+    service: records.length > 0 ? previous.service : request.service,
     nameIndex: 0,
     faultyAnswer: undefined,
     retries: 0,

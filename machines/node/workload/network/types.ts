@@ -25,6 +25,8 @@ export interface RequestSource {
 export interface NetworkRequest {
   readonly host: string
   readonly port: number
+  /** The Service whose external address `host` is, as `Service/namespace/name`. It only explains failures. */
+  readonly service?: string
   /** Without a payload, the request ends once the host name is resolved. */
   readonly payload?: PacketPayload
   /** Default `A`. */

@@ -214,7 +214,8 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
   }
   const links = new Map<string, Link>()
   for (const change of [...chain].sort((a, b) => a.id - b.id)) {
-    const rank = results.includes(change) ? 5 : rankLink(change, all)
+    const isEssential = results.includes(change) || callReasons.has(change)
+    const rank = isEssential ? 5 : rankLink(change, all)
     // A loop, such as that of a crashing container, is shown by its last round.
     const id = change.kind === 'action' ? change.sentence : String(change.id)
     const earlier = links.get(id)

@@ -49,7 +49,7 @@ export function findRequestCause(
   }
   const snapshot = new TraceSnapshot(trace, start)
   const history = traceHealthyObject(snapshot, failure)
-  return history && { snapshot, history, isProblem: false }
+  return history && { snapshot, history, isProblem: failure.refusedPort !== undefined }
 }
 
 /** Returns undefined if nothing is wrong with the object of the failure. */
@@ -150,7 +150,11 @@ function traceHealthyObject(snapshot: TraceSnapshot, failure: RequestFailure): H
   const object = snapshot.read(findKeyOfObjectId(snapshot.trace, id) ?? '')
   if (object?.kind === 'Service') {
     const losses = listEndpointChanges(snapshot, object as Service).filter((change) => change?.isFailure)
-    return toHistory([snapshot.findChange(object, isIntent), ...losses, ...snapshot.findOutages(['kube-proxy'])])
+    return toHistory([
+      snapshot.findDeletion(object) ?? snapshot.findChange(object, isIntent),
+      ...losses,
+      ...snapshot.findOutages(['kube-proxy']),
+    ])
   }
   if (object?.kind !== 'Pod') return undefined
   const pod = object as Pod
