@@ -164,6 +164,8 @@ export interface KubectlFailure {
   readonly isPodMissing?: true
   /** For `apply`: the position of the object in the command. */
   readonly objectIndex?: number
+  /** The hook that has failed a Helm command, or the first object that did not become ready, as `Kind/namespace/name`. */
+  readonly awaited?: string
 }
 
 /** One command. The machine depends on the command. */

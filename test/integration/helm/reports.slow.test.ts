@@ -1,4 +1,5 @@
 /** What reports say about Helm releases, and what stands in for the add-ons that a chart needs. */
+
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, test, vi } from 'vitest'
@@ -9,6 +10,8 @@ import { drawSequence, drawTimeline, recordTrace } from '#machines/diagrams'
 import { formatExplanation } from '#machines/index'
 import { isHelmInstalled } from '#test/support/helm'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import { runScenario, scenario } from '#testing/scenario/scenario'
 import { createTempDirectory } from '../../unit/cli/helpers.ts'
 
 enableHelm()
@@ -52,4 +55,28 @@ test('a chart that needs an add-on gets one notice, and with the CRD its Externa
   expect(notices).toEqual([expect.stringMatching(/out: external-secrets\.io\/v1\. .* apply their CRDs/)])
   expect(cluster.object('secrets', 'db')?.data).toEqual({ x: btoa('placeholder') })
   cluster.kubectl('wait externalsecret/db --for=condition=Ready --timeout=1s')
+})
+
+test('a wait that times out is explained by its workload, and by what has happened to its dependency', () => {
+  const images = [{ image: 'nginx*', dependsOn: [{ url: 'db:5432', atStart: true }] }]
+  const install = scenario('install', { nodes: 1, images }, ({ kubectl, cluster }) => {
+    kubectl('create deployment db --image=db --port=5432')
+    kubectl('expose deployment db')
+    kubectl('scale deployment db --replicas=0')
+    cluster.helm('install web docs/examples/chart --no-hooks --wait --timeout 40s')
+  })
+  const report = formatDiagnostics(runScenario(install))
+  expect(report).toMatch(/Why is Deployment default\/web not ready.*kubectl scale.*its call to db:5432 failed/s)
+})
+
+test('failed traffic leads back to the upgrade that has deleted its Service', () => {
+  const upgrade = scenario('upgrade', {}, ({ cluster, traffic, always, run }) => {
+    cluster.helm('install shop docs/examples/shop-chart --wait')
+    run('5s')
+    const requests = traffic('http://shop', { perSecond: 2 })
+    always('no request fails', () => requests.failed === 0)
+    cluster.helm('upgrade shop docs/examples/shop-chart --set serviceName=store')
+  })
+  const report = formatDiagnostics(runScenario(upgrade, { cluster: booted.fork() }))
+  expect(report).toMatch(/helm upgrade shop.*deleted Service default\/shop/s)
 })

@@ -20,13 +20,15 @@ export class ReleaseError extends Error {
   readonly status: KubectlFailure['status']
   /** What a wait was blocked by, one per line. */
   readonly details: readonly string[]
+  readonly awaited: KubectlFailure['awaited']
 
   /** @param cause The error that this one wraps, or the fields that it would have. */
-  constructor(message: string, cause: Partial<Pick<ReleaseError, 'reason' | 'status' | 'details'>> = {}) {
+  constructor(message: string, cause: Partial<Pick<ReleaseError, 'reason' | 'status' | 'details' | 'awaited'>> = {}) {
     super(message)
     this.reason = cause.reason ?? 'CommandFailed'
     this.status = cause.status
     this.details = cause.details ?? []
+    this.awaited = cause.awaited
   }
 }
 

@@ -117,9 +117,9 @@ function act(session: HelmSession): KubectlResult {
     if (command.wait !== undefined) cluster.clock.checkedWaits++
     return { exitCode: 0, stdout, stderr, warnings }
   }
-  const { reason, status, details } = error
+  const { reason, status, details, awaited } = error
   const message = `Error: ${ERROR_PREFIXES[command.verb] ?? ''}${error.message}`
-  const failures = [{ reason, message, ...(status && { status }) }]
+  const failures = [{ reason, message, ...(status && { status }), ...(awaited && { awaited }) }]
   const result = toResult({ exitCode: 1, stdout, stderr: `${stderr}${message}\n`, warnings, failures })
   return details.length === 0 ? result : { ...result, details }
 }

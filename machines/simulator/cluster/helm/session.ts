@@ -141,7 +141,11 @@ export class HelmSession {
       this.runSteps(planHooks(this.cluster, hooks, event, this.timeout, runner))
     } catch (error) {
       if (!(error instanceof HookFailedError)) throw error
-      throw new ReleaseError(`${error.object}: ${error.summary}`, { reason: error.reason, details: runner.details })
+      throw new ReleaseError(`${error.object}: ${error.summary}`, {
+        reason: error.reason,
+        details: runner.details,
+        awaited: error.object,
+      })
     }
   }
 
@@ -199,8 +203,13 @@ export class HelmSession {
     const objects = unready.map(({ manifest }) => manifest)
     const names = objects.map(getManifestId).join(', ')
     const details = this.describeBlockers(objects)
-    if (isInTime) throw new ReleaseError(`${names} failed to become ready`, { details })
-    throw new ReleaseError(`${names} did not become ready within ${this.timeout}`, { reason: 'WaitTimeout', details })
+    const [awaited] = objects.map(getManifestId)
+    if (isInTime) throw new ReleaseError(`${names} failed to become ready`, { details, awaited })
+    throw new ReleaseError(`${names} did not become ready within ${this.timeout}`, {
+      reason: 'WaitTimeout',
+      details,
+      awaited,
+    })
   }
 
   /**

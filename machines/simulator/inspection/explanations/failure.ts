@@ -25,7 +25,7 @@ export function explainFailedCheck(trace: ClusterTrace, check: FailedCheck): Exp
     if (reads.write?.madeFalse) return explainWrite(trace, reads, kind)
     return explainBlockers(trace, keys) ?? explainEtcdProblem(trace, keys) ?? explainWrite(trace, reads, kind)
   }
-  const key = kind === 'command' ? findCommandTarget(trace) : findKeyOfObjectId(trace, object ?? '')
+  const key = object ? findKeyOfObjectId(trace, object) : findCommandTarget(trace)
   if (key === undefined) return explainEtcdProblem(trace, [])
   return (
     explainProblem(trace, [key]) ?? (kind === 'command' ? explainEtcdProblem(trace, [key]) : explainObject(trace, key))

@@ -91,7 +91,12 @@ function describeError(error: unknown, cluster: Cluster): DiagnosticInput {
     return { kind: 'wait', property: summary, message: summary, details, object, ...(reads && { reads }) }
   }
   if (error instanceof HelmError)
-    return { kind: 'command', property: `helm${formatLocation(error)}`, message: error.message }
+    return {
+      kind: 'command',
+      property: `helm${formatLocation(error)}`,
+      message: error.message,
+      object: error.cause?.awaited ?? null,
+    }
   if (error instanceof KubectlError)
     return { kind: 'command', property: `kubectl${formatLocation(error)}`, message: error.message }
   const pluginError = error instanceof MachineCrashedError ? error.cause : error
