@@ -87,13 +87,13 @@ export function toDependencyCause(call: DependencyCall, failure: RequestFailure)
 /** Adds a finished call to the summary of those before it. */
 export function addToSummary(
   summary: CallSummary,
-  { result, isStateful, delayReason, endpointCount = 1 }: RequestFinished,
+  { result, isStateful, endpointCount = 1 }: RequestFinished,
 ): CallSummary {
   return {
     ...summary,
     // A headless Service has a record for each of its endpoints.
     endpointCount: Math.max(summary.endpointCount ?? 1, endpointCount, result.records.length),
     ...(isStateful && { isStateful }),
-    ...(delayReason !== undefined && { delayReason }),
+    ...(result.delayReason !== undefined && { delayReason: result.delayReason }),
   }
 }

@@ -325,6 +325,7 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
     durationMs: Math.round((getMonotonicTime(delivery) - context.startedAt) * 1_000) / 1_000,
     ...(response && { status: response.status, body: response.body, server: response.server }),
     ...(pod !== undefined && { pod }),
+    ...(response?.delayReason && { delayReason: response.delayReason }),
     ...(response?.headers && { headers: response.headers }),
     ...(response?.hasBinaryBody && { hasBinaryBody: true }),
     ...(response?.peer && { peer: response.peer }),
@@ -339,7 +340,6 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
     source: current.source,
     result,
     ...(response?.isStateful && { isStateful: true }),
-    ...(response?.delayReason && { delayReason: response.delayReason }),
     ...(endpointCount > 1 && { endpointCount }),
     ...(reply && describeEndpoint(reply.packet, from)),
   })

@@ -15,7 +15,7 @@ import type { ClusterTrace } from '../trace.ts'
 import { diagnoseWithHistory } from './blockers.ts'
 import { attachHistory } from './history.ts'
 import { findKeyOfObjectId } from './object-reference.ts'
-import { findCreation, listOverloads } from './pods.ts'
+import { findCreation, isServedBy, listOverloads } from './pods.ts'
 import { traceDenial } from './policies.ts'
 import { type History, isIntent, mergeHistories, TraceSnapshot } from './trace-snapshot.ts'
 
@@ -104,13 +104,7 @@ function traceServer(snapshot: TraceSnapshot, pod: Pod): History | undefined {
 }
 
 const listServicesOf = (snapshot: TraceSnapshot, pod: Pod): Service[] =>
-  snapshot
-    .list('services', pod.metadata.namespace)
-    .filter(
-      (service) =>
-        service.spec.selector !== undefined &&
-        listSelectedPods(snapshot, service).some(({ metadata }) => metadata.uid === pod.metadata.uid),
-    )
+  snapshot.list('services', pod.metadata.namespace).filter((service) => isServedBy(snapshot, service, pod))
 
 /** A hook matters only if another pod could have taken the request. */
 function describeMissingPreStop(snapshot: TraceSnapshot, pod: Pod): string | undefined {
