@@ -85,7 +85,8 @@ const INCIDENTS: Record<string, Incident> = {
   'node pressure': {
     cause: (c) => c.faults.inject({ kind: 'consume-disk', host: node, quantity: '1000Gi' }),
     object: POD_OR_SERVICE,
-    explanation: /fault: .*1000Gi.*low on resource/s,
+    // The first request can fail, and end the run, before the kubelet has reported the eviction.
+    explanation: /fault: .*1000Gi.*(low on resource|kubelet began to stop)/s,
     lasts: true,
   },
   'a lost node': {
