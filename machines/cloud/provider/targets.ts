@@ -43,7 +43,7 @@ function chooseTarget(targets: readonly LoadBalancerTarget[], flow: string, seed
 }
 
 export function balancePacket(
-  { service: { metadata, spec }, configuration, privateIP }: LoadBalancerSpec,
+  { service: { metadata = {}, spec }, configuration, privateIP }: LoadBalancerSpec,
   targets: readonly LoadBalancerTarget[],
   packet: Packet,
   seed: number,
