@@ -1,5 +1,4 @@
 /** The health of a load balancer's targets, and the choice of a target for a connection. */
-import { formatObjectId } from '#api/assumptions/assumption'
 import { isIpInCidr } from '#base/net/ranges'
 import type { LoadBalancerConfiguration, LoadBalancerHealthCheck } from '#protocol/cloud'
 import { nodeNetworkActor } from '#protocol/cni'
@@ -53,7 +52,7 @@ export function balancePacket(
       kind: 'dropped',
       hop: 'load-balancer',
       reason,
-      object: formatObjectId('Service', metadata),
+      object: `Service/${metadata.namespace}/${metadata.name}`,
     })
   if (configuration.internal && getAddressHost(packet.client) === OUTSIDE_CLIENT_HOST)
     return drop('an internal load balancer is not reachable from outside the cluster network')
