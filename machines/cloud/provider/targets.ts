@@ -42,12 +42,18 @@ function chooseTarget(targets: readonly LoadBalancerTarget[], flow: string, seed
 }
 
 export function balancePacket(
-  { service: { spec }, configuration, privateIP }: LoadBalancerSpec,
+  { service: { metadata = {}, spec }, configuration, privateIP }: LoadBalancerSpec,
   targets: readonly LoadBalancerTarget[],
   packet: Packet,
   seed: number,
 ): Effects {
-  const drop = (reason: string) => replyToPacket(packet, { kind: 'dropped', hop: 'load-balancer', reason })
+  const drop = (reason: string) =>
+    replyToPacket(packet, {
+      kind: 'dropped',
+      hop: 'load-balancer',
+      reason,
+      object: `Service/${metadata.namespace}/${metadata.name}`,
+    })
   if (configuration.internal && getAddressHost(packet.client) === OUTSIDE_CLIENT_HOST)
     return drop('an internal load balancer is not reachable from outside the cluster network')
   const ranges = spec?.loadBalancerSourceRanges ?? []

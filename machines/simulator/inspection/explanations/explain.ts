@@ -1,7 +1,7 @@
 /** Answers why something happened to an object, or why it is not happening. */
 
-import { describeUndeclaredPorts, diagnosePod } from '#cluster-core/diagnosis/workloads'
-import type { ApiObject, Pod, Service } from '#protocol/objects'
+import { describeUndeclaredPorts } from '#cluster-core/diagnosis/workloads'
+import type { ApiObject, Service } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
@@ -13,6 +13,7 @@ import { addEtcdCauses, blameEtcdAlarm, blameStaleCaches, findRestoredVersion } 
 import { resolveObjectKey } from './object-reference.ts'
 import { findLastRestart, findUnnoticedPowerLoss, listOverloads } from './pods.ts'
 import { findRejectedWrite } from './rejections.ts'
+import { findFailedCall } from './request-causes.ts'
 import { type Diagnosis, isWatchEvent, TraceSnapshot } from './trace-snapshot.ts'
 
 const MAX_LINES = 12
@@ -99,7 +100,7 @@ function describeHistory(snapshot: TraceSnapshot, key: string): Diagnosis {
   const object = snapshot.read(key)
   const overloads = object === undefined ? [] : listOverloads(snapshot, object)
   if (overloads.length > 0) return { question: `Why is ${name} slow?`, changes: overloads, notes: [] }
-  const result = object === undefined ? findEnd(snapshot, key) : findResult(snapshot, key)
+  const result = object === undefined ? snapshot.findEnd(key) : findResult(snapshot, key)
   // A quick restart, a rejected write and a node that has just been lost may leave the object's status as it was.
   const setbacks = object
     ? [
@@ -137,9 +138,6 @@ function findLastEffect(snapshot: TraceSnapshot, change: Change): Change | undef
     .listEffects([change])
     .findLast((each) => !each.isBackground && !isWatchEvent(each) && rankLink(each, snapshot.changes) > 1)
 }
-
-const findEnd = (snapshot: TraceSnapshot, key: string): Change | undefined =>
-  snapshot.findDeletion(key) ?? snapshot.findChange(key, ({ topic }) => topic === 'removal')
 
 /** Finds the latest change that matters. What happens to a Service shows in its EndpointSlices. */
 function findResult(snapshot: TraceSnapshot, key: string): Change | undefined {
@@ -185,9 +183,11 @@ function diagnoseActor(snapshot: TraceSnapshot, actor: number): Diagnosis {
   }
 }
 
+const COMMAND_RANK = 4
+
 /** Ranks a change by importance. A long explanation drops the lowest ranks first, and rank 0 is never shown. */
-function rankLink({ kind, topic, isFailure, component, cause }: Change, all: readonly Change[]): number {
-  if (kind === 'command' || kind === 'fault' || topic === 'overload') return 4
+function rankLink({ kind, topic, isFailure, isEviction, component, cause }: Change, all: readonly Change[]): number {
+  if (kind === 'command' || kind === 'fault' || topic === 'overload' || isEviction) return COMMAND_RANK
   const isFromUser = cause < 0 || all[cause]?.kind === 'command'
   if (topic === 'metadata' && isFromUser) return 2
   if (topic === 'status' || topic === 'metadata' || topic === 'routine') return isFailure ? 2 : 0
@@ -198,31 +198,26 @@ function rankLink({ kind, topic, isFailure, component, cause }: Change, all: rea
 
 interface Link {
   readonly change: Change
+  readonly reason: string | undefined
   readonly rank: number
   /** How often the same thing happened along the chain. */
   readonly count: number
 }
 
-/** Finds the deletion of the Service for lack of which a probe has failed or a container has exited. */
-function findLostDependency(snapshot: TraceSnapshot, { id, key, topic, isFailure }: Change): Change | undefined {
-  const pod = isFailure && (topic === 'probe' || topic === 'exit') ? snapshot.read(key) : undefined
-  const missingKey =
-    pod && diagnosePod(snapshot, pod as Pod).find(({ reason }) => reason === 'ServiceMissing')?.missingKey
-  const deletion = missingKey === undefined ? undefined : snapshot.findDeletion(missingKey)
-  return deletion && deletion.id < id ? deletion : undefined
-}
-
 function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutPresent: boolean): Link[] {
   const all = snapshot.changes
   const chain = new Set(results)
+  const callReasons = new Map<Change, string>()
   for (const change of chain) {
     const original = isAboutPresent ? findCauseBeforeDelay(snapshot, change) : undefined
+    const call = findFailedCall(snapshot.trace, change)
+    if (call !== undefined) callReasons.set(change, call.reason)
     const causes = [
       all[change.cause],
       snapshot.findWaitingWrite(change),
       snapshot.findOutageStart(change),
       snapshot.findZoneOutage(change),
-      findLostDependency(snapshot, change),
+      ...(call?.causes ?? []),
     ]
     for (const cause of original ? [original] : causes) if (cause) chain.add(cause)
   }
@@ -235,12 +230,18 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
   }
   const links = new Map<string, Link>()
   for (const change of [...chain].sort((a, b) => a.id - b.id)) {
-    const rank = results.includes(change) ? 5 : rankLink(change, all)
+    const isEssential = results.includes(change) || callReasons.has(change)
+    const rank = isEssential ? 5 : rankLink(change, all)
     // A loop, such as that of a crashing container, is shown by its last round.
     const id = change.kind === 'action' ? change.sentence : String(change.id)
     const earlier = links.get(id)
     links.delete(id)
-    links.set(id, { change, rank: Math.max(rank, earlier?.rank ?? 0), count: (earlier?.count ?? 0) + 1 })
+    links.set(id, {
+      change,
+      reason: callReasons.get(change) ?? change.reason,
+      rank: Math.max(rank, earlier?.rank ?? 0),
+      count: (earlier?.count ?? 0) + 1,
+    })
   }
   return [...links.values()].filter(({ rank }) => rank > 0)
 }
@@ -249,7 +250,7 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
 const OPENING_LINKS = 3
 
 function shorten(links: readonly Link[], limit: number): ExplanationLine[] {
-  const toLine = ({ change: { id, atMs, step, sentence, reason }, count }: Link): ExplanationLine => ({
+  const toLine = ({ change: { id, atMs, step, sentence }, reason, count }: Link): ExplanationLine => ({
     atMs,
     step,
     change: id,
@@ -268,7 +269,7 @@ function shorten(links: readonly Link[], limit: number): ExplanationLine[] {
   })
 }
 
-function render(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosis): Explanation {
+export function render(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosis): Explanation {
   const { question, changes, notes, isAboutPresent = false } = diagnosis
   const { trace, step } = snapshot
   const present = [...new Set(notes.filter((note) => note !== undefined))]
@@ -280,7 +281,13 @@ function render(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosis): Exp
     changes.filter((change) => change !== undefined),
     isAboutPresent,
   )
-  const lines = [...shorten(links, MAX_LINES - present.length), ...present]
+  let limit = MAX_LINES - present.length
+  if (diagnosis.followsRequest) {
+    // One more line counts the omitted changes.
+    const needed = links.filter(({ rank }) => rank >= COMMAND_RANK).length + 1
+    limit = Math.max(limit, Math.min(needed, MAX_LINES))
+  }
+  const lines = [...shorten(links, limit), ...present]
   return { question, lines: lines.map((line) => ({ ...line, text: abbreviate(trace, key, line.text) })) }
 }
 
