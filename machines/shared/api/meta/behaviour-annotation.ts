@@ -57,8 +57,12 @@ const FORMATS: ReadonlyMap<string, ValueFormat> = new Map(
   }),
 )
 
+/** Plain URLs may also be written as in the option, whose commas must not end the entry. */
+const URL_LIST = /(dependsOn"?:\s*)\[([^\]{]+)\](?!:)/g
+
 const splitEntries = (annotation: string): (readonly [key: string, value: string])[] =>
   annotation
+    .replace(URL_LIST, (_, key: string, urls: string) => key + urls.replaceAll(/[\s,"']+/g, ' ').trim())
     .split(/[\n;,]/)
     .filter((entry) => /\w/.test(entry))
     .map((entry) => {

@@ -77,6 +77,7 @@ test('a summary keeps what any of its calls has reported', () => {
 
 test.each([
   ['dependsOn: []', []],
+  ['{"dependsOn": ["http://api", "db:1"], "cpu": 1}', [{ url: 'http://api' }, { url: 'db:1' }]],
   [
     'dependsOn: http://api?a=b $(DB) paths=/a*|/b atStart=true timeout=2s',
     [{ url: 'http://api?a=b' }, { url: '$(DB)', paths: ['/a*', '/b'], atStart: true, timeoutMs: 2_000 }],
