@@ -22,6 +22,7 @@ import {
   type ReplayOptions,
   summarizeOutcomes,
 } from './family.ts'
+import { createFaultFamily } from './faults/family.ts'
 import { cniFamily } from './node/cni.ts'
 import { createKubeletFamily } from './node/kubelet.ts'
 import { kubeletCliFamily } from './node/kubelet-cli.ts'
@@ -75,6 +76,7 @@ const FAMILIES_BY_PATTERN: readonly (readonly [RegExp, (name: string) => Recordi
   [/^controllers\/traces\/([^/]+)\/[^/]+\.json$/, createControllerTraceFamily],
   [/^etcd\/(kv[^/]*)\.jsonl$/, createEtcdKvFamily],
   [/^etcd\/(raft[^/]*)\.jsonl$/, createRaftFamily],
+  [/^faults\/([^/]+\/[^/]+)\.json$/, createFaultFamily],
   [/^node\/kubelet\/(?!cli\.)([^/]+)\.jsonl$/, createKubeletFamily],
   [/^node\/kube-proxy\/((?:rules|variants)[^/]*)\.jsonl$/, createProxyRulesFamily],
   [SCHEDULER_DECISIONS_PATTERN, createSchedulingDecisionFamily],

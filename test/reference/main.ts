@@ -12,20 +12,25 @@ type Score = Pick<FamilyResult, 'matched' | 'firstRun' | 'total'>
 
 const command = new Command('reference')
   .description("Replays the recordings in $ORRERY_REFERENCE, by default the repository's own.")
-  .option('--only <text>', 'only families whose area/family contains the text', '')
+  .option(
+    '--only <names...>',
+    'only families whose area/family contains one of the names, from the start of a segment',
+    [''],
+  )
   .option('--skip-slow', 'leave out families that run in real time (api/kubectl, node/kubelet/cli)')
   .option('--misses', 'show how each unmatched recording differs')
+  .option('--all', 'with --misses, show every difference in full')
   .option('--json', 'print JSON')
   .option('--update', 'rewrite known-failures.json for the selected families')
   .parse()
 const options = command.opts()
 const usesBundledRecordings = getRecordingsDir() === BUNDLED_RECORDINGS_DIR
 const { families, supportingFiles } = discoverFamilies(getRecordingsDir())
-const selected = families.filter(
-  (family) => familyKey(family).includes(options.only) && !(options.skipSlow && family.isSlow),
-)
+// A name starts a segment, so that `faults` does not select `api/defaults`.
+const isRequested = (key: string): boolean => options.only.some((name) => `/${key}`.includes(`/${name}`))
+const selected = families.filter((family) => isRequested(familyKey(family)) && !(options.skipSlow && family.isSlow))
 if (selected.length === 0)
-  command.error(`No recordings in ${getRecordingsDir()} match "${options.only}".`, { exitCode: 2 })
+  command.error(`No recordings in ${getRecordingsDir()} match "${options.only.join(' ')}".`, { exitCode: 2 })
 if (options.update && !usesBundledRecordings)
   command.error("--update applies to the repository's own recordings. Unset ORRERY_REFERENCE.", { exitCode: 2 })
 
@@ -73,7 +78,8 @@ function printScore(label: string, { matched, firstRun, total }: Score): void {
 }
 
 function formatMiss({ name, differences }: UnmatchedRecording): string {
-  const lines = differences.slice(0, 5).map((text) => `    ${text.slice(0, 400)}\n`)
+  const shown = options.all ? differences : differences.slice(0, 5).map((text) => text.slice(0, 400))
+  const lines = shown.map((text) => `    ${text}\n`)
   const rest = differences.length - lines.length
   return `  ${name}\n${lines.join('')}${rest > 0 ? `    and ${rest} more\n` : ''}`
 }

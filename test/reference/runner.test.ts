@@ -103,6 +103,7 @@ describe('the search budget', () => {
   test('is frozen at the values in docs/reference/fidelity.md', () => {
     expect(SEARCH_BUDGET).toMatchObject({
       controllers: { seeds: 24, latencies: [0.02, 4, 12, 30].map((jitterMs) => ({ jitterMs })) },
+      faults: { seeds: 8 },
       kubelet: { waits: 40, drawsPerWait: 12 },
       nodeRegistration: { seeds: 4, phases: 10 },
       raft: { seeds: 200 },

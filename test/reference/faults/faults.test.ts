@@ -1,0 +1,3 @@
+import { testArea } from '../area-tests.ts'
+
+testArea('faults')
