@@ -23,7 +23,9 @@ function replayRecording(recording: FaultRecording, { skipSearch }: ReplayOption
     runs.push(replayExperiment(experiment, seed))
     if (compareObservations(real, runs).length === 0) break
   }
-  const differences = compareObservations(real, runs).filter(({ isIgnored }) => !isIgnored)
+  // A seed that has not run could make an ignored difference count.
+  const hasRunAllSeeds = runs.length === SEARCH_BUDGET.faults.seeds
+  const differences = compareObservations(real, runs).filter(({ isIgnored }) => !(isIgnored && hasRunAllSeeds))
   return { name, differences: differences.map(({ text }) => text), searched: runs.length > 1 }
 }
 

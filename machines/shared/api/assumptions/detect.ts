@@ -5,6 +5,7 @@ import type { ApiObject, core } from '#protocol/objects'
 import type { CrdVersion } from '../crd/crd.ts'
 import { formatObjectId, type SimulationGapOccurrence } from './assumption.ts'
 import type { SimulationGapId } from './features.ts'
+import { isNodeAutoscalerName, runsNodeAutoscaler } from './node-autoscalers.ts'
 import { isCreatedFromTemplate, POD_SPEC_PATHS } from './origin.ts'
 
 interface Rule {
@@ -84,6 +85,7 @@ function podRules(kind: string): readonly Rule[] {
     rule('device-allocation', `${spec}.resourceClaims.*`),
     rule('capabilities', spec, changesRootCapabilities),
     rule('component-config', `${spec}.containers.*`, configuresComponent),
+    rule('node-autoscaler', `${spec}.containers.*`, runsNodeAutoscaler),
     ...containers.map((path) => rule('bind-address', path, namesLoopbackAddress)),
     rule('runtime-handler', `${spec}.runtimeClassName`),
     rule('apparmor-profile', spec.replace(/spec$/, 'metadata.annotations'), hasAnnotation(LOCAL_APPARMOR_ANNOTATION)),
@@ -267,8 +269,19 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
     ],
     'ipaddresses.networking.k8s.io': [rule('service-cidr', 'spec')],
     'kustomizations.kustomize.toolkit.fluxcd.io': [UNKNOWN_VALUES_RULE, WORKING_TREE_RULE],
-    'helmreleases.helm.toolkit.fluxcd.io': [UNKNOWN_VALUES_RULE, WORKING_TREE_RULE],
-    'applications.argoproj.io': [WORKING_TREE_RULE],
+    'helmreleases.helm.toolkit.fluxcd.io': [
+      UNKNOWN_VALUES_RULE,
+      WORKING_TREE_RULE,
+      rule('node-autoscaler', 'spec.chart.spec.chart', isNodeAutoscalerName),
+      rule('node-autoscaler', 'spec.chartRef.name', isNodeAutoscalerName),
+    ],
+    'applications.argoproj.io': [
+      WORKING_TREE_RULE,
+      rule('node-autoscaler', 'spec.source.chart', isNodeAutoscalerName),
+      rule('node-autoscaler', 'spec.sources.*.chart', isNodeAutoscalerName),
+    ],
+    'nodepools.karpenter.sh': [rule('node-autoscaler', 'spec')],
+    'nodeclaims.karpenter.sh': [rule('node-autoscaler', 'spec')],
     'horizontalpodautoscalers.autoscaling': [
       rule('resource-metrics', 'spec.metrics.*.resource'),
       rule('resource-metrics', 'spec.metrics.*.containerResource'),

@@ -88,6 +88,11 @@ export const SIMULATION_GAPS = {
     assumed: 'No metrics-server runs: a HorizontalPodAutoscaler cannot scale on CPU or memory usage.',
     override: 'Run it with the `metricsServer` option (`--metrics-server`).',
   },
+  'node-autoscaler': {
+    category: 'unmodelled',
+    assumed: 'Cluster Autoscaler and Karpenter add and remove no nodes: a pod that fits on no node stays Pending.',
+    override: 'Describe the nodes with `nodePools` (`--node-pool`), and resize a pool with `cluster.scaleNodePool`.',
+  },
   'request-cpu': {
     category: 'assumed',
     assumed: 'Requests use no CPU, so an autoscaler that scales on CPU does not react to them.',
