@@ -121,7 +121,7 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
   'check-changes.md': [
     () => runCli(checkCommand(), 'docs/examples/upgrade/after.yaml', '--base=docs/examples/upgrade/before.yaml'),
   ],
-  'cluster.md': [() => runExample('versions.ts'), () => runExample('disk.ts')],
+  'cluster.md': [() => runExample('versions.ts'), () => runExample('disk.ts'), () => runExample('node-pool.ts')],
   'containers.md': [
     () => runExample('slow-start.ts'),
     () => runExample('page.ts'),
