@@ -6,6 +6,7 @@ import type { CrdVersion } from '../crd/crd.ts'
 import { formatObjectId, type SimulationGapOccurrence } from './assumption.ts'
 import type { SimulationGapId } from './features.ts'
 import { isNodeAutoscalerName, runsNodeAutoscaler } from './node-autoscalers.ts'
+import { OPERATED_KINDS } from './operated-kinds.ts'
 import { isCreatedFromTemplate, POD_SPEC_PATHS } from './origin.ts'
 
 interface Rule {
@@ -282,6 +283,7 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
     ],
     'nodepools.karpenter.sh': [rule('node-autoscaler', 'spec')],
     'nodeclaims.karpenter.sh': [rule('node-autoscaler', 'spec')],
+    ...Object.fromEntries(OPERATED_KINDS.map(({ resource }) => [resource, [rule('workload-operator', 'spec')]])),
     'horizontalpodautoscalers.autoscaling': [
       rule('resource-metrics', 'spec.metrics.*.resource'),
       rule('resource-metrics', 'spec.metrics.*.containerResource'),
