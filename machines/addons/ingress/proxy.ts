@@ -67,7 +67,11 @@ export function proxyPacket(proxy: IngressProxy, received: Packet): Result {
   const entry = findHttpRouteEntry(proxy.caches, payload.host, payload.path)
   // Between the two APIs, a rule for the host wins over one for any host.
   if (route !== undefined && (route.host !== '' || !entry?.host)) return proxyToBackend(proxy, received, route)
-  if (entry === undefined) return reject(proxy, received, 404, `no Ingress rule matches ${payload.host}${payload.path}`)
+  if (entry === undefined) {
+    const { host, path } = payload
+    const reason = `no Ingress rule matches ${host}${path}`
+    return [{}, respondWithError(proxy, received, 404, { hop: 'ingress', reason, unrouted: { host, path } })]
+  }
   if (entry.redirectStatus !== undefined)
     return [
       {},

@@ -43,13 +43,16 @@ export function recordContainerSimulationGap(
 type Container = Pick<ContainerInput, 'config' | 'network'> & { readonly program: ContainerProgram }
 
 /** Lists the assumptions that are known when the container starts. */
-export function listStartupGaps(container: Container): readonly ContainerSimulationGap[] {
+export function listStartupGaps(
+  container: Container & { readonly unknownAddresses?: readonly string[] },
+): readonly ContainerSimulationGap[] {
   const { origin, annotations, metadata, image, command = [], args = [] } = container.config
   const { assumption, behaviour, profile } = container.program
   const errors = listBehaviourAnnotationErrors(getBehaviourAnnotation(annotations, metadata.name))
   const gaps = errors.map((detail): ContainerSimulationGap => ({ feature: 'invalid-profile', detail }))
   if (behaviour.program !== undefined && behaviour.dependsOn?.length)
     gaps.push({ feature: 'invalid-profile', detail: 'dependsOn, because a program makes its own calls' })
+  for (const detail of container.unknownAddresses ?? []) gaps.push({ feature: 'dependency-address', detail })
   if (assumption !== undefined) gaps.push(assumption)
   const uncounted = listUncountedUsage(image, [...command, ...args].join(' '))
     .filter((field) => profile[field] === undefined)

@@ -50,7 +50,7 @@ import {
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { listStartupGaps, listVolumeWriteGaps, recordContainerSimulationGap } from './assumptions.ts'
-import { resolveDependency } from './dependencies/rules.ts'
+import { resolveDependencies } from './dependencies/rules.ts'
 import type { DependencyState, IncomingRequest } from './dependencies/types.ts'
 import { markContentUnknown, withVolumeFile } from './files.ts'
 import { type AccessLog, getContainerLog, markIncompleteLog, rotateLog } from './log.ts'
@@ -99,6 +99,8 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   readonly probes: Readonly<Record<Address, PendingContainerCaller & { readonly isProxy?: true }>>
   /** Absent unless the profile declares a dependency. */
   readonly dependencies?: DependencyState
+  /** The variables of each entry of `dependsOn` that is not called, because its address is a placeholder. */
+  readonly unknownAddresses?: readonly string[]
   readonly heldRequests?: readonly HeldRequest[] | undefined
   /** The responses that wait for the CPU scheduler, by the ID of their work. */
   readonly cpuQueue?: { readonly nextId: number; readonly responses: SortedMap<QueuedResponse> } | undefined
@@ -152,9 +154,8 @@ export function createContainerContext(containerInput: ContainerInput, clock: Ho
   const program = resolveContainerProgram(containerInput, initialFiles)
   const files = addImageFiles(initialFiles, program)
   const environment = getProcessEnvironment({ program, ...input })
-  const runsToCompletion = input.config.origin?.runsToCompletion === true
   const { dependsOn = [] } = program.profile
-  const declared = dependsOn.map((entry) => resolveDependency(entry, environment.variables, runsToCompletion))
+  const { declared, unknownAddresses } = resolveDependencies(dependsOn, environment.variables, input.config.origin)
   const startCalls = declared.some(({ atStart }) => atStart) ? 'notMade' : 'done'
   return {
     program,
@@ -173,6 +174,7 @@ export function createContainerContext(containerInput: ContainerInput, clock: Ho
     log: [],
     exit: undefined,
     ...input,
+    ...(unknownAddresses.length > 0 && { unknownAddresses }),
     ...(declared.length > 0 && { dependencies: { declared, sequences: SortedMap.of(), callCount: 0, startCalls } }),
   }
 }

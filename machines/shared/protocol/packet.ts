@@ -153,6 +153,8 @@ export interface FailureCause {
   readonly object?: string
   /** See `RequestFailure.refusedPort`. */
   readonly refusedPort?: number
+  /** See `RequestFailure.unrouted`. */
+  readonly unrouted?: { readonly host: string; readonly path: string }
   readonly dependency?: DependencyFailure
 }
 

@@ -210,3 +210,25 @@ test.each([
 ])('the profile %j is refused', (profile, error) => {
   expect(() => createCluster({ images: [{ image: 'a', ...profile } as ImageBehaviour] })).toThrow(error)
 })
+
+test.each([
+  { env: [{ name: 'URL', valueFrom: { secretKeyRef: { name: 'db', key: 'url' } } }] },
+  { envFrom: [{ secretRef: { name: 'db' } }] },
+])('an address from a placeholder is an assumption, and the other calls are made (%#)', (container) => {
+  const cluster = deployServices({}, DATABASE)
+  cluster.apply([
+    {
+      apiVersion: 'external-secrets.io/v1',
+      kind: 'ExternalSecret',
+      metadata: { name: 'db' },
+      spec: { dataFrom: [{}] },
+    },
+    ...createService('api', { container, behaviour: 'dependsOn: $(URL) atStart=true db:5432' }),
+  ])
+  cluster.waitForReady()
+  expect(request(cluster, 'http://api').status).toBe(200)
+  expect(cluster.assumptions.filter(({ feature }) => feature === 'dependency-address')).toMatchObject([
+    { object: 'Deployment/default/api', detail: '$(URL)' },
+  ])
+  expect(request(stopDatabase(cluster), 'http://api').status).toBe(503)
+})

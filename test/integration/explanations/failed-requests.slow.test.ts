@@ -185,3 +185,46 @@ describe.each(Object.entries(INCIDENTS))('%s', (_, { cause, object, explanation,
       expect(text).toMatch(explanation)
     })
 })
+
+const toIngress = (name: string, path: string): string => `
+{ apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: { name: ${name} }, spec: { rules: [{ host: shop.example.com,
+  http: { paths: [{ path: ${path}, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }] } }] } }`
+const HTTP_ROUTE = `
+{ apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: { name: shop },
+  spec: { gatewayClassName: nginx, listeners: [{ name: http, port: 80, protocol: HTTP }] } }
+---
+{ apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: { name: shop },
+  spec: { parentRefs: [{ name: shop }], hostnames: [shop.example.com], rules: [{ backendRefs: [{ name: web, port: 80 }] }] } }`
+
+test.each([
+  ['delete ingress shop', toIngress('shop', '/'), /kubectl delete.*deleted Ingress default\/shop/s],
+  [`patch ingress shop -p '{"spec":{"ingressClassName":"typo"}}'`, toIngress('shop', '/'), /kubectl patch/],
+  ['delete httproute shop', HTTP_ROUTE, /deleted HTTPRoute default\/shop/],
+  [
+    `patch gateway shop --type=json -p '[{"op":"add","path":"/spec/listeners/0/hostname","value":"a.io"}]'`,
+    HTTP_ROUTE,
+    /kubectl patch.*Gateway default\/shop/s,
+  ],
+])('a 404 leads back to kubectl %s', (command, manifests, explanation) => {
+  const { text } = report(({ apply, kubectl, request, assert, run }) => {
+    kubectl('delete ingress web')
+    apply(manifests)
+    run('5s')
+    kubectl(command)
+    apply(toIngress('unrelated', '/docs'))
+    run('5s')
+    assert.equal(request('http://shop.example.com', { from: 'outside' }).status, 200)
+  })
+  expect(text).toMatch(explanation)
+  expect(text).not.toMatch(/unrelated|Ingress default\/web/)
+})
+
+test('a 404 in traffic leads back to the deleted Ingress', () => {
+  const { text } = report(({ kubectl, traffic, always, run }) => {
+    const requests = traffic('http://shop.example.com', { from: 'outside' })
+    always('no request fails', () => requests.failed === 0)
+    kubectl('delete ingress web')
+    run('5s')
+  })
+  expect(text).toMatch(/^Why did.*deleted Ingress default\/web/s)
+})

@@ -100,3 +100,14 @@ test('a profile in the config file shows that a policy blocks the database', asy
   expect(out + err).toMatch(/NetworkPolicy\/default\/db.*\[dependency\]\s+Deployment\/default\/api cannot reach db:80/)
   expect(code).toBe(1)
 })
+
+test('an address from a placeholder is no finding', async () => {
+  const manifests = join(directory, 'incomplete.yaml')
+  const shop = createShop('$(DB_URL) atStart=true', {}, { envFrom: [{ secretRef: { name: 'db' } }] })
+  writeFileSync(manifests, shop.map((each) => JSON.stringify(each)).join('\n---\n'))
+  const flags = ['--assume-missing', '--verbose', '--experiment=deploy', '--no-verify']
+  const { code, out, err } = await runCliCommand(checkCommand(), manifests, ...flags)
+  expect(out + err).not.toContain('[dependency]')
+  expect(out + err).toContain('$(DB_URL)')
+  expect(code, out + err).toBe(0)
+})

@@ -14,6 +14,7 @@ import {
   ExpansionLimitError,
   expandEnvReferences,
   getKubeletPodAnnotations,
+  hasUnknownVariables,
   makeEnvironmentVariables,
   resolvePodFieldRef,
   resolveResourceFieldRef,
@@ -102,7 +103,10 @@ function buildContainerConfig(
   const config: ContainerConfig = {
     metadata: { name: container.name, attempt },
     image: container.image ?? '',
-    origin: getContainerManifestSource(pod, container, downward.services),
+    origin: {
+      ...getContainerManifestSource(pod, container, downward.services),
+      ...(hasUnknownVariables(container, objects) && { hasUnknownVariables: true }),
+    },
     ...(command === undefined ? {} : { command: command.map((text) => expandEnvReferences(text, variables, budget)) }),
     ...(args === undefined ? {} : { args: args.map((text) => expandEnvReferences(text, variables, budget)) }),
     ...(workingDir === undefined ? {} : { workingDir }),

@@ -5,6 +5,7 @@
 
 import { formatQuantity, parseQuantity, quantityToMilliValue, quantityToValue } from '#api/meta/quantity'
 import { getOwnProperty, setOwnProperty } from '#base/collections/own-property'
+import { getPlaceholderReason } from '#manifests/placeholders'
 import type { KeyValuePair } from '#protocol/cri'
 import type { ApiObject, core, Pod } from '#protocol/objects'
 import type { SortedMap } from '#runtime/sorted-map'
@@ -49,6 +50,13 @@ export function makeEnvironmentVariables(
   const variables = Object.keys(env).map((key) => ({ key, value: getOwnProperty(env, key) as string }))
   return { variables }
 }
+
+/** Whether `envFrom` reads a stand-in for a missing object, whose real keys are unknown. */
+export const hasUnknownVariables = ({ envFrom = [] }: core.Container, objects: ConfigMapsAndSecrets): boolean =>
+  envFrom.some(({ configMapRef, secretRef }) => {
+    const key = configMapRef === undefined ? `secrets/${secretRef?.name}` : `configmaps/${configMapRef.name}`
+    return getPlaceholderReason(objects[key]) === 'assumed'
+  })
 
 function addEnvFromSource(
   env: Record<string, string>,

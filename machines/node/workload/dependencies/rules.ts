@@ -1,7 +1,9 @@
 /** Decides which dependencies a container calls, and what their results mean. */
 import { getOwnProperty } from '#base/collections/own-property'
-import { parseServiceUrl } from '#base/net/service-url'
+import { parseServiceUrl, splitServiceUrl } from '#base/net/service-url'
 import { matchesWildcard } from '#base/wildcard'
+import { PLACEHOLDER_VALUE } from '#manifests/placeholders'
+import type { ContainerManifestSource } from '#protocol/cri'
 import type { DependencyCall, DependencyFailure, FailureCause } from '#protocol/packet'
 import { type ContainerDependency, DEPENDENCY_VARIABLE } from '#protocol/workload'
 import type { RequestFailure, RequestFinished, RequestResult } from '../network/types.ts'
@@ -9,6 +11,45 @@ import type { LoggedRequest } from '../web/access-log.ts'
 import type { CallSummary, ResolvedDependency } from './types.ts'
 
 const DEFAULT_TIMEOUT_MS = 5_000
+
+/** Resolves a container's `dependsOn`, and sets apart the entries whose host or port the simulator has made up. */
+export function resolveDependencies(
+  dependsOn: readonly (string | ContainerDependency)[],
+  variables: Readonly<Record<string, string>>,
+  { runsToCompletion = false, hasUnknownVariables = false }: Partial<ContainerManifestSource> = {},
+): { readonly declared: ResolvedDependency[]; readonly unknownAddresses: string[] } {
+  const declared: ResolvedDependency[] = []
+  const unknownAddresses: string[] = []
+  for (const entry of dependsOn) {
+    const url = typeof entry === 'string' ? entry : entry.url
+    const names = listVariables(url)
+    const values = hasUnknownVariables ? fillWithPlaceholders(names, variables) : variables
+    const isUnknown = !hasPlaceholderAddress(url) && hasPlaceholderAddress(expandVariables(url, values))
+    if (isUnknown) unknownAddresses.push(formatVariables(names))
+    else declared.push(resolveDependency(entry, values, runsToCompletion))
+  }
+  return { declared, unknownAddresses }
+}
+
+const listVariables = (url: string): string[] =>
+  Array.from(url.matchAll(DEPENDENCY_VARIABLE), (match) => match[1] as string)
+
+const formatVariables = (names: readonly string[]): string => names.map((name) => `$(${name})`).join(', ')
+
+const expandVariables = (url: string, variables: Readonly<Record<string, string>>): string =>
+  url.replace(DEPENDENCY_VARIABLE, (reference, name: string) => getOwnProperty(variables, name) ?? reference)
+
+/** Fills in the unset variables, and the references to them that the kubelet has left in other values. */
+function fillWithPlaceholders(names: readonly string[], variables: Readonly<Record<string, string>>) {
+  const fill = (value = PLACEHOLDER_VALUE): string => value.replace(DEPENDENCY_VARIABLE, PLACEHOLDER_VALUE)
+  return Object.fromEntries(names.map((name) => [name, fill(getOwnProperty(variables, name))]))
+}
+
+/** A placeholder for a password or for the name of a database leaves the address known. */
+function hasPlaceholderAddress(url: string): boolean {
+  const hostAndPort = splitServiceUrl(url).address.replace(/[/?#;].*/s, '')
+  return hostAndPort.split(/\W/).includes(PLACEHOLDER_VALUE)
+}
 
 /** @param runsToCompletion Whether the container is that of a Job, an init container, or another that runs once. */
 export function resolveDependency(
@@ -30,14 +71,13 @@ function resolveUrl(
   url: string,
   variables: Readonly<Record<string, string>>,
 ): Pick<ResolvedDependency, 'destination' | 'target'> {
-  const names = Array.from(url.matchAll(DEPENDENCY_VARIABLE), (match) => match[1] as string)
+  const names = listVariables(url)
   const unset = names.find((name) => getOwnProperty(variables, name) === undefined)
   if (unset !== undefined)
     return { destination: `$(${unset})`, target: { problem: `the container has no variable ${unset}` } }
-  const target = parseServiceUrl(url.replace(DEPENDENCY_VARIABLE, (_, name: string) => variables[name] as string))
+  const target = parseServiceUrl(expandVariables(url, variables))
   if ('host' in target) return { destination: `${target.host}:${target.port}`, target }
-  const destination = names.map((name) => `$(${name})`).join(', ')
-  return { destination, target: { problem: `the address ${target.problem}` } }
+  return { destination: formatVariables(names), target: { problem: `the address ${target.problem}` } }
 }
 
 /**

@@ -65,6 +65,8 @@ export interface RequestFailure {
   readonly object?: string
   /** Set if the request, or the last call of `dependency`, reached a port on which nothing listened. */
   readonly refusedPort?: number
+  /** The host and path of the request, if the ingress controller had no rule for them. */
+  readonly unrouted?: { readonly host: string; readonly path: string }
   /**
    * Set if the server has failed, or was still waiting, because of a call from its `dependsOn`. `hop` is then
    * `container`, and `reason` starts with the calls, as in `web → api → db:5432: …`.

@@ -309,6 +309,11 @@ export const SIMULATION_GAPS = {
     assumed: 'An invalid part of a container profile has no effect.',
     override: 'Correct it; docs/reference/container-behaviour.md lists the keys.',
   },
+  'dependency-address': {
+    category: 'unmodelled',
+    assumed: 'A call from `dependsOn` whose host or port comes from a placeholder is not made, so it never fails.',
+    override: 'Write the address in `dependsOn`, such as `db:5432`, or add the Secret or ConfigMap to the input.',
+  },
   'unhealthy-dependency': {
     category: 'unmodelled',
     assumed:

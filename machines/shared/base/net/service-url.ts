@@ -49,12 +49,17 @@ const HOST_PORT_AND_PATH = /^([\w.-]+|\[::1\])(?::(\d+))?(\/[^?#]*)?(?:[?#;].*)?
 const GO_MYSQL_ADDRESS = /^tcp\(([^)]*)\)/
 const HOST_LIST = /^[\w.:-]+,/
 
-/** @returns The address, or the end of a sentence that says what is wrong with it. Neither shows credentials. */
-export function parseServiceUrl(url: string): ServiceUrl | { readonly problem: string } {
+/** Returns the scheme, which may be empty, and all that follows the credentials. */
+export function splitServiceUrl(url: string): { readonly scheme: string; readonly address: string } {
   const trimmed = url.trim()
   const scheme = SCHEME.exec(trimmed)?.[1]?.toLowerCase() ?? ''
   const credentials = scheme.startsWith('http') ? HTTP_CREDENTIALS : DRIVER_CREDENTIALS
-  const address = trimmed.replace(SCHEME, '').replace(credentials, '').replace(GO_MYSQL_ADDRESS, '$1')
+  return { scheme, address: trimmed.replace(SCHEME, '').replace(credentials, '').replace(GO_MYSQL_ADDRESS, '$1') }
+}
+
+/** @returns The address, or the end of a sentence that says what is wrong with it. Neither shows credentials. */
+export function parseServiceUrl(url: string): ServiceUrl | { readonly problem: string } {
+  const { scheme, address } = splitServiceUrl(url)
   if (HOST_LIST.test(address)) return { problem: 'names several hosts; name one of them, or their Service' }
   const [, host, digits, path = '/'] = HOST_PORT_AND_PATH.exec(address) ?? []
   if (host === undefined) return { problem: 'is neither a URL nor host:port' }

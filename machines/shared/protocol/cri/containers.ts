@@ -199,6 +199,8 @@ export interface ContainerManifestSource {
   readonly field: string
   /** Whether the pod spec implies that the program exits, as in a Job or an init container. */
   readonly runsToCompletion: boolean
+  /** Whether `envFrom` reads a placeholder, so that the real container may have more variables. */
+  readonly hasUnknownVariables?: boolean
   /** Whether `runAsNonRoot` depends on the image's user. */
   readonly needsNonRootImage?: boolean
   /** The target ports of the pod's Services that no container declares. Only the first container has them. */

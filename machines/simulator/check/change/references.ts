@@ -19,7 +19,6 @@ import { getId, getNamespace, getTemplatePod, selectsPod } from '#cluster-core/q
 import { listDeclaredWorkloads } from '#cluster-core/queries/settings'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { getNotRenderedReason } from '#manifests/applications'
-import { getPlaceholderReason, listPodReferences } from '#manifests/placeholders'
 import type { ApiObject, Service } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
 import { getClientOptions, tryRequest } from '../observation/connectivity.ts'
@@ -183,9 +182,8 @@ function listBadDeclaredCalls(input: DeployedApplication, client: Workload): Bad
     const message = `${workload} cannot reach ${destination}, which its dependsOn names`
     const row = { cause: 'dependency', object: workload, workload, detail: destination, message }
     if ('problem' in target) {
-      const assumption = usesPlaceholder(input, object) ? 'The address does not come from a placeholder.' : undefined
       const fix = 'Correct the variable, or the entry of dependsOn.'
-      return { ...row, evidence: [`The call fails because ${target.problem}`], assumption, fix }
+      return { ...row, evidence: [`The call fails because ${target.problem}`], fix }
     }
     const service = findServiceByHost(target.host, object.metadata.namespace, cluster.get('services'))
     if (service && !isServed(input, service, target.port)) return []
@@ -205,11 +203,6 @@ function isServed(input: DeployedApplication, service: Service, port: number): b
   // The clients of a headless Service connect to the ports of its pods, and not to its own.
   return !hasKnownFailure(input, service, service.spec.clusterIP === 'None' ? undefined : port)
 }
-
-const usesPlaceholder = ({ cluster }: DeployedApplication, object: ApiObject): boolean =>
-  listPodReferences(getTemplatePod(object))
-    .filter(({ kind }) => kind === 'Secret' || kind === 'ConfigMap')
-    .some(({ kind, name }) => getPlaceholderReason(cluster.reader.find(kind, name, object.metadata.namespace)))
 
 function findLostHosts(base: DeployedApplication, input: DeployedApplication, after: ApiObject, before: ApiObject) {
   const old = listConfiguration(base.cluster, { object: before })

@@ -13,15 +13,17 @@ interface CustomWorkload extends ApiObject {
     readonly template?: core.PodTemplateSpec
     readonly workloadRef?: unknown
   }
-  readonly status?: object
 }
+
+export const hasStatus = ({ status }: ApiObject & { readonly status?: object }): boolean =>
+  Object.keys(status ?? {}).length > 0
 
 /** Whether a custom resource describes pods, by a template or as a well-known kind, wants some, and has no status. */
 export function isAwaitingPods(object: ApiObject): boolean {
-  const { spec, status } = object as CustomWorkload
+  const { spec } = object as CustomWorkload
   const hasTemplate = Array.isArray(spec?.template?.spec?.containers) || Boolean(spec?.workloadRef)
   const describesPods = hasTemplate || findOperatedKind(object)?.role === 'workload'
-  return describesPods && spec?.replicas !== 0 && Object.keys(status ?? {}).length === 0
+  return describesPods && spec?.replicas !== 0 && !hasStatus(object)
 }
 
 export function listUnrunWorkloads(cluster: {

@@ -17,6 +17,7 @@ import { attachHistory } from './history.ts'
 import { findKeyOfObjectId } from './object-reference.ts'
 import { findCreation, isServedBy, listOverloads } from './pods.ts'
 import { traceDenial } from './policies.ts'
+import { findRouteLoss } from './routes.ts'
 import { type History, isIntent, mergeHistories, TraceSnapshot } from './trace-snapshot.ts'
 
 /** A request may be open for minutes in a busy cluster, and each instant costs a diagnosis. */
@@ -55,6 +56,8 @@ export function findRequestCause(
 /** Returns undefined if nothing is wrong with the object of the failure. */
 function traceFailure(snapshot: TraceSnapshot, failure: RequestFailure): History | undefined {
   if (failure.faultId !== undefined) return toHistory([snapshot.findFault(failure.faultId)])
+  const { unrouted } = failure
+  if (unrouted !== undefined) return toHistory([findRouteLoss(snapshot, unrouted.host, unrouted.path)])
   const key = findKeyOfObjectId(snapshot.trace, failure.object ?? '')
   if (key === undefined) return undefined
   const object = snapshot.read(key)

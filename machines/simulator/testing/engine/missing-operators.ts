@@ -2,25 +2,30 @@
 
 import { SIMULATION_GAPS } from '#api/assumptions/features'
 import { findOperatedKind, OPERATED_KINDS } from '#api/assumptions/operated-kinds'
+import { inferWorkload } from '#api/assumptions/origin'
 import { findResourceByName } from '#api/schema/schema'
 import { WaitTimeoutError } from '#cluster/checked-waits'
 import type { Cluster } from '#cluster/cluster'
 import { HelmError } from '#cluster/helm/helm'
 import { ManifestRejectedError } from '#cluster/install'
+import { KubectlError } from '#cluster/kubectl-result'
 import { listWorkloads } from '#cluster/readiness'
 import { hasControllerForCrd } from '#cluster-core/queries/assumptions'
 import { listConfiguration } from '#cluster-core/queries/configuration'
-import { getId, getTemplatePod } from '#cluster-core/queries/pod-templates'
-import { listUnrunWorkloads } from '#cluster-core/queries/unrun-workloads'
+import { getId, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
+import { hasStatus, listUnrunWorkloads } from '#cluster-core/queries/unrun-workloads'
 import { getController, WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
 import { OPERATOR_ADDRESS } from '#faults/senders'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, Pod, Service } from '#protocol/objects'
+import type { RunContext } from './run-context.ts'
 import type { DiagnosticInput } from './verdict.ts'
 
 /** Nothing has validated these fields. */
 interface OperatedObject extends ApiObject {
   readonly spec?: Partial<Record<'scaleTargetRef' | 'workloadRef', { readonly name?: unknown }>>
 }
+
+type Run = Pick<RunContext, 'cluster' | 'names'>
 
 const isScaler = (object: ApiObject): boolean => findOperatedKind(object)?.role === 'scaler'
 
@@ -29,16 +34,12 @@ const isScaler = (object: ApiObject): boolean => findOperatedKind(object)?.role 
  *
  * @param error The exception that has ended the run.
  */
-export function discountFailure(
-  cluster: Cluster,
-  failure: DiagnosticInput,
-  error: unknown,
-): DiagnosticInput | undefined {
-  if (failure.kind === 'internal' || failure.kind === 'invariant' || error instanceof ManifestRejectedError)
-    return undefined
+export function blameMissingOperator(run: Run, failure: DiagnosticInput, error: unknown): DiagnosticInput | undefined {
+  const { cluster } = run
+  if (failure.kind === 'internal' || failure.kind === 'invariant' || isRejection(error)) return undefined
   const ids = listUnoperatedObjects(cluster)
     .filter((object) => !(isScaler(object) && isAboutReadiness(cluster, failure, error)))
-    .filter((object) => !isAboutOtherWorkloads(cluster, failure, object))
+    .filter((object) => !isAboutOtherWorkloads(run, failure, object))
     .map(getId)
   const [object] = ids
   if (object === undefined) return undefined
@@ -55,6 +56,13 @@ export function discountFailure(
   }
 }
 
+/** Whether a command has failed because of its input, and not because something was missing or not ready. */
+function isRejection(error: unknown): boolean {
+  if (error instanceof ManifestRejectedError) return true
+  if (error instanceof HelmError) return error.blocker === undefined
+  return error instanceof KubectlError && ['Invalid', 'Forbidden'].includes(error.cause?.status?.reason ?? '')
+}
+
 function listUnoperatedObjects(cluster: Cluster): ApiObject[] {
   const { reader, options, system, real } = cluster
   if (real !== undefined || system.internals.externalHandlers.has(OPERATOR_ADDRESS) || !reader.isReadable) return []
@@ -62,6 +70,8 @@ function listUnoperatedObjects(cluster: Cluster): ApiObject[] {
     .filter(({ resource }) => findResourceByName(reader.profile, resource) !== undefined)
     .filter(({ resource }) => !hasControllerForCrd(options.controllers, `CustomResourceDefinition/${resource}`))
     .flatMap(({ resource }) => reader.list(resource))
+    // An operator that runs as a program shows itself only through what it writes.
+    .filter((scaler) => !hasStatus(scaler))
   // The operator of any other kind may be the program under test, whose failure to act must fail the test.
   return [...scalers, ...listUnrunWorkloads(cluster).filter(findOperatedKind)]
 }
@@ -73,14 +83,30 @@ function isAboutReadiness(cluster: Cluster, failure: DiagnosticInput, error: unk
   return listWorkloads(cluster).some(({ id, problem }) => problem !== undefined && failure.reads?.objects.includes(id))
 }
 
-/** Whether the failed check has read only built-in workloads that are not linked to the custom resource. */
-function isAboutOtherWorkloads(cluster: Cluster, failure: DiagnosticInput, operated: ApiObject): boolean {
-  const subjects = [failure.object ?? [], failure.reads?.objects ?? []].flat()
-  const unlinked = WORKLOAD_RESOURCES.flatMap((resource) => cluster.reader.list(resource))
-    .filter((workload) => subjects.includes(getId(workload)) && getController(workload) === undefined)
-    .filter((workload) => !isLinked(cluster, workload, operated))
-    .map(getId)
-  return subjects.length > 0 && subjects.every((id) => unlinked.includes(id))
+/** Whether the failed check is only about built-in workloads that are not linked to the custom resource. */
+function isAboutOtherWorkloads(run: Run, { object, reads }: DiagnosticInput, operated: ApiObject): boolean {
+  const requestEnds = reads?.requests?.map(({ failure }) => failure.object ?? '')
+  const subjects = requestEnds ?? [object ?? [], reads?.objects ?? []].flat()
+  const isUnlinked = (id: string): boolean => {
+    const workloads = listWorkloadsBehind(run, id)
+    return workloads.length > 0 && !workloads.some((workload) => isLinked(run.cluster, workload, operated))
+  }
+  return subjects.length > 0 && subjects.every(isUnlinked)
+}
+
+/** Lists the workload with that ID, or those of a pod or Service, which may have been deleted. */
+function listWorkloadsBehind({ cluster: { reader }, names }: Run, id: string): ApiObject[] {
+  const findLastVersion = (resource: string) =>
+    names.listVersions(reader.resolve(resource)).findLast((each) => getId(each) === id)
+  const workloads = WORKLOAD_RESOURCES.flatMap((resource) => reader.list(resource)).filter(
+    (workload) => getController(workload) === undefined,
+  )
+  const service = findLastVersion('services') as Service | undefined
+  if (service !== undefined) return workloads.filter((workload) => selectsPod(service, getTemplatePod(workload)))
+  const pod = findLastVersion('pods') as Pod | undefined
+  if (pod === undefined) return workloads.filter((workload) => getId(workload) === id)
+  const { kind, name } = inferWorkload(pod)
+  return workloads.filter((workload) => getId(workload) === `${kind}/${pod.metadata.namespace}/${name}`)
 }
 
 function isLinked(cluster: Cluster, workload: ApiObject, operated: OperatedObject): boolean {
@@ -91,5 +117,6 @@ function isLinked(cluster: Cluster, workload: ApiObject, operated: OperatedObjec
   // An operator names its Services and Secrets after the custom resource, as in `db-rw` and `db-app`.
   const settings = listConfiguration(cluster, { object: workload }).map(({ text }) => text)
   const dependencies = cluster.options.images.map(({ dependsOn }) => dependsOn)
-  return JSON.stringify([getTemplatePod(workload), settings, dependencies]).includes(metadata.name)
+  const word = new RegExp(`\\b${metadata.name.replaceAll('.', '\\.')}\\b`)
+  return [JSON.stringify([getTemplatePod(workload), dependencies]), ...settings].some((text) => word.test(text))
 }

@@ -16,7 +16,7 @@ import { type FaultGenerator, GeneratedFaults } from './generated-faults.ts'
 import { watchForLateCrash } from './late-crashes.ts'
 import { describeLateFailure } from './late-failures.ts'
 import { awaitRequeues, canLookAhead, lookAhead, type Spending } from './look-ahead.ts'
-import { discountFailure } from './missing-operators.ts'
+import { blameMissingOperator } from './missing-operators.ts'
 import { startMonitors } from './monitors.ts'
 import { NameTracker } from './names.ts'
 import type { Monitor } from './run-context.ts'
@@ -167,7 +167,7 @@ export class TestRun {
     if (isFromScript || diagnostic.kind === 'command') details.push(...this.generatedFaults.describeRecentFault())
     const report = { ...diagnostic, ...cause, details }
     const isUserFailure = outcome === 'failed' && !this.options.isBuiltIn
-    const undecided = isUserFailure ? discountFailure(this.cluster, report, error) : undefined
+    const undecided = isUserFailure ? blameMissingOperator(this, report, error) : undefined
     if (undecided === undefined) this.diagnostics.report(outcome, report)
     else this.diagnostics.report('inconclusive', undecided)
   }

@@ -4,6 +4,7 @@ import {
   addToSummary,
   findCallFailure,
   isCalledFor,
+  resolveDependencies,
   resolveDependency,
   toDependencyCause,
 } from '#node/workload/dependencies/rules'
@@ -102,4 +103,22 @@ test.each([
   'me:hunter2@a:1 retries=1',
 ])('the annotation dependsOn: %s is invalid', (value) => {
   expect(listBehaviourAnnotationErrors(`dependsOn: ${value}`)).toEqual([expect.not.stringContaining('hunter2')])
+})
+
+test.each([
+  ['$(A)', { A: 'placeholder' }, false, undefined],
+  ['me:secret@$(A):5432', { A: 'placeholder' }, false, undefined],
+  ['db:$(A)', { A: 'placeholder' }, false, undefined],
+  ['$(A)', { A: 'postgres://me:placeholder@db/placeholder' }, false, 'db:5432'],
+  ['$(A)', { A: 'http://jsonplaceholder' }, false, 'jsonplaceholder:80'],
+  ['placeholder:$(A)', { A: '80' }, false, 'placeholder:80'],
+  ['$(A)', {}, false, '$(A)'],
+  ['$(A)', {}, true, undefined],
+  ['$(A)', { A: 'postgres://$(HOST)' }, true, undefined],
+  ['postgres://me:$(A)@db', {}, true, 'db:5432'],
+])('%s with %j (other variables: %s) calls %s', (url, variables, hasUnknownVariables, destination) => {
+  expect(resolveDependencies([url], variables, { hasUnknownVariables })).toMatchObject({
+    declared: destination === undefined ? [] : [{ destination }],
+    unknownAddresses: destination === undefined ? ['$(A)'] : [],
+  })
 })

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { runModel } from '#machines/testing'
+import { useHelm } from '#test/support/helm'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 import { createApp } from './dependency-fixtures.ts'
@@ -69,6 +70,50 @@ test.each<ScenarioBody>([
   expect(play(KEDA, (s) => void s.kubectl('set image deployment/web web=registry.invalid/web'), check).status).toBe(
     'failed',
   )
+})
+
+test.each<[Id, string]>([
+  [KEDA, 'delete service mongodb'],
+  [DATABASE, 'scale deployment mongodb --replicas=0'],
+  [ROLLOUT, `patch service mongodb -p '{"spec":{"ports":[{"port":80,"targetPort":81}]}}'`],
+])('beside %s, a request to another workload still fails after kubectl %s', (id, command) => {
+  const verdict = play(id, (s) => {
+    s.apply(createApp('mongodb', { behaviour: 'serves: 80' }))
+    s.run('15s')
+    s.kubectl(command)
+    s.run('5s')
+    s.assert.equal(s.request('http://mongodb').status, 200)
+  })
+  expect(verdict.failures).toMatchObject([{ kind: 'assertion' }])
+})
+
+test('a request to the target of a scaler cannot be decided', () => {
+  const verdict = play(KEDA, (s) => {
+    s.kubectl('expose deployment web --name=scaled --port=80')
+    s.kubectl('scale deployment web --replicas=0')
+    s.run('5s')
+    s.assert.equal(s.request('http://scaled').status, 200)
+  })
+  expect(formatDiagnostics(verdict)).toContain('Service default/scaled has no ready endpoints')
+  expect(verdict.status).toBe('inconclusive')
+})
+
+test('no operator excuses an invalid write', () => {
+  const verdict = play(ROLLOUT, (s) => void s.kubectl(`patch deployment web -p '{"spec":{"replicas":-1}}'`))
+  expect(verdict.failures).toMatchObject([{ kind: 'command' }])
+})
+
+test('no operator excuses a Helm command that has not waited', (context) => {
+  useHelm(context, 4)
+  expect(play(ROLLOUT, (s) => void s.helm('rollback shop')).failures).toMatchObject([{ kind: 'command' }])
+})
+
+test('a scaler with a status has an operator', () => {
+  const verdict = play(KEDA, (s) => {
+    s.kubectl(`patch scaledobject web --subresource=status --type=merge -p '{"status":{"hpaName":"web"}}'`)
+    s.assert.equal(s.deployment('web').replicas, 2)
+  })
+  expect(verdict.failures).toMatchObject([{ kind: 'assertion' }])
 })
 
 test('a model cannot be decided either', async () => {
