@@ -78,7 +78,7 @@ export function resolveTrafficSource(
     throw new UsageError(`invalid source ${JSON.stringify(from)}; use pod/NAME, deployment/NAME, node/NAME or outside`)
   if (isIngressHost(cluster, url) && isDeclaredHost(cluster.reader, url.host))
     throw new UsageError(
-      `cannot send requests from ${from} to ${url.host}: the way from inside the cluster to the public host of an Ingress or HTTPRoute is not simulated. Omit "from", use the Service's name, or list the host in externalHosts`,
+      `cannot send requests from ${from} to ${url.host}: the way from inside the cluster to the public host of an Ingress or HTTPRoute is not simulated. Pass from: 'outside', use the Service's name, or list the host in externalHosts`,
     )
   const object = findByName(resource === 'node' ? listNodes(cluster) : cluster.get(resource, namespace), name)
   if (object === undefined)
@@ -100,7 +100,10 @@ export function resolveTrafficSource(
  * HTTPRoute, that would hide a rule that is missing or misspelt.
  */
 function isIngressHost({ reader, options }: TrafficCluster, { scheme, host, port }: ParsedUrl): boolean {
-  if (!isPublicName(host) || !reader.isReadable) return false
+  if (!reader.isReadable) return false
+  // A private name, such as `shop.local`, counts only if a route declares it.
+  const isClusterName = !host.includes('.') || /\.(?:svc|cluster\.local)\.?$/.test(host)
+  if (isClusterName || !(isPublicName(host) || isDeclaredHost(reader, host))) return false
   if ((reader.list('services') as Service[]).some((service) => isNameOfService(service, host))) return false
   // An Ingress routes only HTTP, so a plain connection to another port, or to a host that it does not name, is meant
   // for another server.

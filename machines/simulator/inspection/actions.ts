@@ -164,12 +164,13 @@ function findContainerAction(
     const label = exit.reason === 'OOMKilled' ? 'OOMKilled' : `exit ${exit.exitCode}`
     const faultId = failedConnection?.exitCode === exit.exitCode ? failedConnection.failure.faultId : undefined
     const message = shell.exitCode === undefined ? exit.message : (shell.stoppedBy ?? exit.message)
+    const limits = exit.reason === 'OOMKilled' ? describeMemoryLimits(config) : undefined
     return {
       type: 'exit',
       key,
       container,
       label,
-      detail: killReason ?? (crash === undefined ? message : formatCrashCause(crash)),
+      detail: killReason ?? limits ?? (crash === undefined ? message : formatCrashCause(crash)),
       ...(faultId && { faultId }),
       isFailure: exit.exitCode !== 0,
     }
@@ -262,4 +263,11 @@ export function describeInterception(
   if (request.type !== 'api.request') return toAction('', `call ${(request as CloudRequest).call}`)
   const object = changes?.[0]?.object ?? (event as Partial<ApiResponse>).object
   return toAction(getRequestKey(request as ApiRequest, object), getVerb(request as ApiRequest))
+}
+
+function describeMemoryLimits({ resources }: ContainerContext['config']): string | undefined {
+  const own = resources.limits?.['memory']
+  const shared = resources.podMemoryLimit
+  const limits = [own && `its memory limit is ${own}`, shared && `its pod's memory limit is ${shared}`]
+  return limits.filter(Boolean).join(', and ') || undefined
 }

@@ -110,3 +110,27 @@ test('a Service points out a targetPort that its pods do not declare', () => {
 test('a pod that has succeeded is not a ready pod of its Service', () => {
   expect(formatExplanation(explainObject(trace, 'service/done'))).toMatch(/none of the pods .* is ready$/)
 })
+
+test('a test pod with the labels of its Service does not hide the scale-down', () => {
+  const own = forkCluster()
+  own.apply(web({ name: 'db' }) + service('db', 'db', 'ports: [{ port: 80, targetPort: http }]'))
+  own.run('5s')
+  own.kubectl.scale('deployment/db', 0)
+  own.run('40s')
+  own.apply(`{ apiVersion: v1, kind: Pod, metadata: { name: check, labels: { app: db } },
+    spec: { restartPolicy: Never, containers: [{ name: c, image: curlimages/curl, command: [sh, -c, 'curl -s db | grep ok'] }] } }`)
+  own.run('15s')
+  expect(formatExplanation(explainObject(own.history.trace(), 'pod/check'))).toMatch(
+    /kubectl scale[^]*no ready endpoints/,
+  )
+})
+
+test('an OOM kill names the memory limit', () => {
+  const own = forkCluster()
+  own.apply(`{ apiVersion: v1, kind: Pod, metadata: { name: big, annotations: { orrery.dev/behaviour: 'memory: 1Gi' } },
+    spec: { containers: [{ name: c, image: example/big, resources: { limits: { memory: 64Mi } } }] } }`)
+  own.run('15s')
+  expect(formatExplanation(explainObject(own.history.trace(), 'pod/big'))).toContain(
+    'OOMKilled: its memory limit is 64Mi',
+  )
+})

@@ -88,6 +88,20 @@ describe('with Helm 4', () => {
     },
   )
 
+  test.for([
+    ['curl -s db | grep version', 1, 'its server responds'],
+    ['curl -s db; ./check', 0, 'no check'],
+    ['curl -s example.com | grep version', 0, 'no check'],
+  ] as const)('a test that needs its server is a check: %s', ([script, checks, warning]) => {
+    const cluster = booted.fork()
+    cluster.kubectl('create deployment db --image=example/db')
+    cluster.kubectl('expose deployment db --port=80')
+    cluster.run('15s')
+    cluster.helm(`install app ${writeChart(createHook('test', 'curlimages/curl', ['sh', '-c', script]))}`)
+    expect(cluster.helm.attempt('test app').warnings).toEqual([expect.stringContaining(warning)])
+    expect(cluster.clock.checkedWaits).toBe(checks)
+  })
+
   test('a release without objects or tests checks nothing, and is not ready', () => {
     const { checks, warnings } = run(({ helm }) => {
       helm(`install app ${writeChart()} --wait`)

@@ -109,7 +109,7 @@ test('beside an Ingress without a controller, a public host is refused unless it
 })
 
 test('a named sender is refused for a declared host, and reaches any other as an external host', () => {
-  expect(() => fork().request('http://open.example.com', { from: 'pod/b' })).toThrow('Omit "from"')
+  expect(() => fork().request('http://open.example.com', { from: 'pod/b' })).toThrow("from: 'outside'")
   expect(fork().request('tcp://open.example.com:5432', { from: 'pod/b' }).failure).toBeUndefined()
   expect(fork().request('http://example.net', { from: 'pod/b' }).server).toBe('192.0.2.1')
 })

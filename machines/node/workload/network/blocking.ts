@@ -1,4 +1,4 @@
-/** Finds out whether a connection holds up a container's script. Only explanations use the answers. */
+/** Finds out whether a connection holds up a container's script. The answers never change the simulation. */
 import { deepEqual } from '#base/collections/equality'
 import type { ShellProcess, ShellState } from '#node/shell/process'
 import { completeNetworkRequest, getNextShellWakeTime, runShellUntil } from '#node/shell/shell'
@@ -13,6 +13,13 @@ type NetworkWait = ReturnType<typeof listNetworkWaits>[number]
 const LOOKAHEAD_STEPS = 8
 const ANSWER = { name: '', record: 'A', ttlSeconds: 0, value: EXTERNAL_HOST_IP } as const
 const SUCCESS: RequestResult = { ip: ANSWER.value, records: [ANSWER], hops: [], durationMs: 0, status: 200 }
+const REFUSAL: RequestResult = {
+  ip: ANSWER.value,
+  records: [],
+  hops: [],
+  durationMs: 0,
+  failure: { error: 'refused', hop: 'container', reason: 'connection refused' },
+}
 
 /** Runs a copy of the shell in which requests to one destination have the given result, and all others succeed. */
 function predict(
@@ -62,6 +69,12 @@ export function findConsequence(
     frames.some((each) => each.is === 'loop' && each.testing),
   )
   return isLoopCondition || !succeeded.isRetried ? {} : undefined
+}
+
+/** Whether the script would exit with an error because the request for which it waits was refused. */
+export function failsIfRefused(shell: ShellState, wait: NetworkWait): boolean {
+  const process = shell.processes.find(({ blocked }) => blocked === wait) as ShellProcess
+  return findConsequence(shell, shell.now, process, REFUSAL)?.exitCode !== undefined
 }
 
 /** Finds the request for which a process or its foreground command waits. */

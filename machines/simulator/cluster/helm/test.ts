@@ -3,6 +3,8 @@ import type { SimulationGapId } from '#api/assumptions/features'
 import { listContainers } from '#cluster-core/queries/programs'
 import { getManifestId } from '#manifests/source-position'
 import type { ContainerContext } from '#node/workload/container-context'
+import { failsIfRefused, findForegroundWait } from '#node/workload/network/blocking'
+import { isListedHost, isPublicName } from '#protocol/external-hosts'
 import type { ManifestObject } from '#protocol/kubectl'
 import { catchReleaseError, ReleaseError } from './client.ts'
 import { formatStatus } from './format-status.ts'
@@ -22,12 +24,16 @@ export function test(session: HelmSession, history: readonly Revision[]): string
   if (release === undefined) throw new ReleaseError('release: not found')
   // The containers are gone by the time that their hook has ended.
   const containers = new Map<string, ContainerContext>()
+  const needsServer = new Set<string>()
   const collectContainers = (hook: ManifestObject): void => {
     for (const pod of listHookPods(cluster, hook))
       for (const container of listContainers(cluster.system, pod)) {
         const { name } = container.config.metadata
         const isRegular = pod.spec.containers.some((each) => each.name === name)
-        if (isRegular) containers.set(`container ${name} of ${getManifestId(hook)}`, container)
+        const id = `container ${name} of ${getManifestId(hook)}`
+        if (!isRegular || containers.get(id) === container) continue
+        containers.set(id, container)
+        if (awaitsRequiredServer(cluster, container)) needsServer.add(id)
       }
   }
   const error = catchReleaseError(() =>
@@ -37,12 +43,25 @@ export function test(session: HelmSession, history: readonly Revision[]): string
   if (error !== undefined) throw error
   const assumed = [...containers].filter(([, container]) => isSuccessAssumed(cluster, container))
   for (const [name] of assumed)
-    warnings.add(
-      `${name} runs a program that is only assumed to succeed, so it is no check. Give it a profile with dependsOn or an exit code`,
-    )
+    if (needsServer.has(name))
+      warnings.add(
+        `${name} has checked that its server responds, but the rest of its script, such as a search in the response, is only assumed to succeed`,
+      )
+    else
+      warnings.add(
+        `${name} runs a program that is only assumed to succeed, so it is no check. Give it a profile with dependsOn or an exit code`,
+      )
   if (containers.size === 0) warnings.add(NO_TESTS_WARNING)
-  if (assumed.length < containers.size) cluster.clock.checkedWaits++
+  if (assumed.length < containers.size || needsServer.size > 0) cluster.clock.checkedWaits++
   return formatStatus(release, session.major, session.major === 3)
+}
+
+/** Whether the script waits for a server without which it fails. A server outside the cluster is only assumed to respond. */
+function awaitsRequiredServer({ options }: HelmTarget, { shell }: ContainerContext): boolean {
+  const wait = findForegroundWait(shell)
+  if (wait === undefined) return false
+  const { host } = wait.request
+  return !isPublicName(host) && !isListedHost(options.externalHosts, host) && failsIfRefused(shell, wait)
 }
 
 function isSuccessAssumed({ assumptions }: HelmTarget, container: ContainerContext): boolean {

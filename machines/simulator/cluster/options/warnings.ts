@@ -118,8 +118,8 @@ export const WARNINGS = {
   'undeclared-dependency': {
     group: 'Setup',
     meaning:
-      'A container without `dependsOn` answered a request of the test, or completed a Job, while a Service that its settings name was absent or had no ready endpoint.',
-    cure: 'Add the profile that the warning prints. If the program needs no Service, give it `dependsOn: []`.',
+      'A container without `dependsOn` answered a request of the test, or completed a Job, while a Service that its settings name was absent or had no ready endpoint. Or the `paths` of a dependency had no effect: the test requested only paths below one of them, or an exec probe passes one to a program that is not simulated.',
+    cure: 'Add the profile, or change the path or the probe, as the warning says. If the program needs no Service, give it `dependsOn: []`.',
     subject: 'the workload, such as `Deployment/default/api`',
   },
   'unused-code': {

@@ -165,6 +165,16 @@ function traceHealthyObject(snapshot: TraceSnapshot, failure: RequestFailure): H
   }
 }
 
+/** A pod that runs once, such as a chart's test, may have the labels of the Service that it calls, and hide its outage. */
+function traceBeforeJoining(snapshot: TraceSnapshot, podKey: string, failure: RequestFailure): History | undefined {
+  const pod = snapshot.read(podKey) as Pod | undefined
+  const service = snapshot.read(findKeyOfObjectId(snapshot.trace, failure.object ?? '') ?? '')
+  if (pod === undefined || pod.spec.restartPolicy === 'Always') return undefined
+  if (service?.kind !== 'Service' || !isServedBy(snapshot, service, pod)) return undefined
+  const creation = findCreation(snapshot, pod)
+  return creation && traceFailure(new TraceSnapshot(snapshot.trace, creation.step - 1), failure)
+}
+
 /** Finds the failed call for which a probe has failed or a container has exited, and its causes at that time. */
 export function findFailedCall(
   trace: ClusterTrace,
@@ -186,6 +196,6 @@ export function findFailedCall(
   const isOwnFailure =
     findKeyOfObjectId(trace, failure.object ?? '') === key && !(failure.dependency ?? failure).policies
   if (isOwnFailure) return undefined
-  const history = traceFailure(snapshot, failure)
+  const history = traceBeforeJoining(snapshot, key, failure) ?? traceFailure(snapshot, failure)
   return history && { reason: `its call to ${destination} failed: ${failure.reason}`, causes: history.changes }
 }

@@ -39,7 +39,7 @@ const isTask = ({ config: { origin }, graceMs }: ContainerContext): boolean =>
   origin?.runsToCompletion === true && origin.field.includes('.containers[') && graceMs === 0
 
 /** Leaves out probes, health checks, and the requests that scripts in the cluster make in the background. */
-function isTestRequest(system: ActorSystem, { payload, client }: Packet): boolean {
+export function isTestRequest(system: ActorSystem, { payload, client }: Packet): boolean {
   // A mere connection would not make the container call its dependencies, unless it comes from a dependent.
   const isFromDependent = 'callChain' in payload
   if (payload.kind === 'http' ? payload.isProbe : !isFromDependent) return false

@@ -277,13 +277,22 @@ export class NameTracker implements QueryListener<Cluster> {
         ({ image = '', command = [], args = [] }) => ({ metadata, image, command: [...command, ...args].join(' ') }),
       ),
     )
-    const images = containers.map(({ image }) => image)
+    const images = containers
+      .filter(
+        ({ image, command }) =>
+          !profiles.some(
+            (each) => each.image !== '*' && matchesImageBehaviour(each, parseImageName(image).full, command),
+          ),
+      )
+      .map(({ image }) => image)
+    const suggestImage = (image: string): string =>
+      images.length === 0 && containers.length > 0 ? 'Every container has another profile.' : suggestName(image, images)
     return profiles.map((profile) => {
       const pattern = [profile.image, profile.command].filter(Boolean).join(' ')
       const match = containers.find(({ image, command }) =>
         matchesImageBehaviour(profile, parseImageName(image).full, command),
       )
-      const mismatch = match ? undefined : `${pattern} matched no container. ${suggestName(profile.image, images)}`
+      const mismatch = match ? undefined : `${pattern} matched no container. ${suggestImage(profile.image)}`
       if (profile.program === undefined) {
         const check = createNameCheck(`profile ${pattern}`, mismatch && `the profile ${mismatch}`)
         return toWarningCheck(check, `unused-profile:${profile.image}`)

@@ -14,6 +14,7 @@ import { type EndpointSlice, objectKey, type Pod, type Service } from '#protocol
 import type { TraceSink } from '#runtime/trace'
 import { type AssumedSuccess, findAssumedSuccess } from './assumed-successes.ts'
 import type { Monitor, RunContext } from './run-context.ts'
+import { listUnsimulatedProbeWarnings, watchUnmatchedPaths } from './unmatched-paths.ts'
 import type { WarningInput } from './verdict.ts'
 
 /** Whether each existing Service has a ready endpoint or is an ExternalName, by `namespace/name`. */
@@ -48,10 +49,15 @@ export function monitorUndeclaredDependencies(run: RunContext): Monitor | undefi
   if (!isUserTest || cluster.real !== undefined || !run.isWarningOn('undeclared-dependency')) return undefined
   const clients = new Map<string, Client>()
   run.onFinish(cluster.system.observers.trace.subscribe(createSink(cluster, clients)))
+  const paths = watchUnmatchedPaths(cluster)
+  run.onFinish(cluster.system.observers.trace.subscribe(paths.sink))
   return {
     // Only the end of the run shows which Services were being installed while a Job ran.
     finish() {
-      if (clients.size === 0 || !cluster.reader.isReadable) return
+      for (const warning of paths.listWarnings()) diagnostics.warn(warning)
+      if (!cluster.reader.isReadable) return
+      for (const warning of listUnsimulatedProbeWarnings(cluster)) diagnostics.warn(warning)
+      if (clients.size === 0) return
       const services = names.listVersions(cluster.reader.resolve('services')) as Service[]
       for (const client of clients.values()) {
         const warning = createWarning(run, client, services)

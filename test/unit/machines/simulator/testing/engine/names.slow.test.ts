@@ -184,8 +184,11 @@ test('an unused container profile warns', () => {
   expect(runWithOptions({ images }, webDeployment('command: [serve], args: [fast]'))).toMatchObject({
     status: 'passed',
     warnings: [
-      { message: 'the profile ngnix matched no container. Did you mean nginx?' },
+      { message: 'the profile ngnix matched no container. Every container has another profile.' },
       { property: 'profile nginx other' },
     ],
   })
+  expect(runWithOptions({ images }, webDeployment('command: [serve]')).warnings).toContainEqual(
+    expect.objectContaining({ message: 'the profile ngnix matched no container. Did you mean nginx?' }),
+  )
 })

@@ -227,3 +227,44 @@ test('the example shop declares its dependencies', () => {
   ])
   expect(listIds(verdict)).toEqual([])
 })
+
+test.each([
+  ['/cache', ['/cache/a'], [WARNING]],
+  ['/cache', ['/cache/a', '/cache'], []],
+  ['/cache', ['/version', '/caches'], []],
+  ['/cache/*', ['/cache/a'], []],
+  ['/', ['/version'], []],
+])('paths of %s with requests for %j', (pattern, paths, expected) => {
+  const api = createApp('api', { behaviour: `dependsOn: db:5432 paths=${pattern}` })
+  expect(
+    listIds(
+      play(
+        api,
+        paths.map((path) => requestTo(`http://api${path}`)),
+      ),
+    ),
+  ).toEqual(expected)
+})
+
+test.each([
+  ["podcli, check, http, 'localhost:80/readyz'", [WARNING]],
+  ["sh, -c, '/bin/check http://localhost/readyz'", [WARNING]],
+  ["podcli, check, http, 'localhost:80/healthz'", []],
+  ["wget, -q, --spider, 'localhost:80/readyz'", []],
+])('paths of /readyz with the probe %s', (probe, expected) => {
+  const container = `readinessProbe: {exec: {command: [${probe}]}}`
+  expect(listIds(play(createApp('api', { container, behaviour: 'dependsOn: db:5432 paths=/readyz' }), []))).toEqual(
+    expected,
+  )
+})
+
+test('a request reaches the private host of an Ingress', () => {
+  const cluster = booted.fork()
+  cluster.apply(API)
+  cluster.apply(`{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: api}, spec: {rules: [{host: api.local,
+    http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: api, port: {number: 80}}}}]}}]}}`)
+  cluster.run('15s')
+  expect(cluster.request('http://api.local').status).toBe(200)
+  expect(cluster.request('http://other.local').failure?.hop).toBe('dns')
+  expect(() => cluster.request('http://api.local', { from: 'deployment/db' })).toThrow("from: 'outside'")
+})
