@@ -131,6 +131,6 @@ test('an OOM kill names the memory limit', () => {
     spec: { containers: [{ name: c, image: example/big, resources: { limits: { memory: 64Mi } } }] } }`)
   own.run('15s')
   expect(formatExplanation(explainObject(own.history.trace(), 'pod/big'))).toContain(
-    'OOMKilled: its memory limit is 64Mi',
+    'OOMKilled (2 times): its memory limit is 64Mi',
   )
 })
