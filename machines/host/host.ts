@@ -6,6 +6,7 @@ import { type HostInput, type HostProtocol, type HostUnitInput, unitActor } from
 import { evictionManagerActor, kubeletActor } from '#protocol/kubelet'
 import { DEFAULT_SHUTDOWN_GRACE_PERIODS, type HostUsageChanged, oomKillerActor } from '#protocol/node-pressure'
 import {
+  type Address,
   createActionHelpers,
   getAddressHost,
   initialContext,
@@ -20,6 +21,8 @@ interface HostContext extends HostInput {
   /** What processes outside pods use. */
   readonly usage: HostUsageChanged['usage'] | undefined
   readonly inhibitDelayMs: number
+  /** The processes that do not start at boot. */
+  readonly disabled: readonly Address[]
 }
 type Events = ProtocolEvent<HostProtocol> | SendRefusedEvent
 const { update, effect, updateWithEffects, when, delay } = createActionHelpers<HostContext, Events, HostProtocol>()
@@ -46,16 +49,20 @@ export const hostMachine = setup({
       send(kubeletActor.at(getAddressHost(self)), event),
     ]),
     'power off': effect((_, __, { self }) => setHostPower(getAddressHost(self), 'off')),
-    'start units': effect(({ units }, _, { self, seed }) =>
-      units.map((unit) =>
-        spawn(getUnitAddress(self, unit), unit.runsInPod === true ? 'pod-unit' : 'unit', withBootSeed(unit, seed)),
-      ),
+    'store unit enablement': update('unit.enablementChanged', ({ disabled }, { process, isEnabled }) => ({
+      disabled: isEnabled ? disabled.filter((other) => other !== process) : [...disabled, process],
+    })),
+    'start units': effect(({ units, disabled }, _, { self, seed }) =>
+      units.map((unit) => {
+        const input = { ...withBootSeed(unit, seed), ...(disabled.includes(unit.address) && { isDisabled: true }) }
+        return spawn(getUnitAddress(self, unit), unit.runsInPod === true ? 'pod-unit' : 'unit', input)
+      }),
     ),
   },
 }).createMachine({
   id: 'host',
   description: 'A host and its init system. The actor exists only while the host is powered on.',
-  context: initialContext((input: HostInput) => ({ ...input, usage: undefined, inhibitDelayMs: 0 })),
+  context: initialContext((input: HostInput) => ({ ...input, usage: undefined, inhibitDelayMs: 0, disabled: [] })),
   meta: declareCauses({
     queue: ({ event }) =>
       event.type === 'usage.hostChanged' ? Object.keys((event as HostUsageChanged).usage).map((key) => ({ key })) : [],
@@ -63,6 +70,7 @@ export const hostMachine = setup({
   initial: 'booting',
   on: {
     'usage.hostChanged': { actions: ['store usage', 'report usage'] },
+    'unit.enablementChanged': { actions: 'store unit enablement' },
     'usage.request': { actions: 'report usage' },
   },
   states: {

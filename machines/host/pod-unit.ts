@@ -54,7 +54,11 @@ export const podUnitMachine = setup({
 }).createMachine({
   id: 'pod-unit',
   description: "Runs one process for as long as its system pod's container runs.",
-  context: initialContext((input: HostUnitInput) => ({ ...input, containers: [], isDisabled: false })),
+  context: initialContext((input: HostUnitInput) => ({
+    ...input,
+    containers: [],
+    isDisabled: input.isDisabled ?? false,
+  })),
   initial: 'inactive',
   on: {
     'unit.attach': { actions: 'attach container' },

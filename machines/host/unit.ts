@@ -16,11 +16,12 @@ interface Context extends HostUnitInput {
   readonly startedAt: number
 }
 type Events = PeerLostEvent | StartUnitRequest | StopUnitRequest
-const { update, effect, delay } = createActionHelpers<Context, Events>()
+const { update, effect, when, delay } = createActionHelpers<Context, Events>()
 
 export const unitMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as HostUnitInput },
   delays: { 'restart delay': delay(({ restart, restarts }) => computeRestartDelayMs(restart, restarts)) },
+  guards: { 'unit is disabled': when(({ isDisabled }) => isDisabled === true) },
   actions: {
     'start the process': effect((unit) => [spawnFromSpec(unit, { process: true }), monitor(unit.address)]),
     'record start time': update((_, __, { at }) => ({ startedAt: at })),
@@ -34,8 +35,9 @@ export const unitMachine = setup({
   id: 'unit',
   description: 'Keeps one process running.',
   context: initialContext((input: HostUnitInput) => ({ ...input, restarts: 0, startedAt: 0 })),
-  initial: 'active',
+  initial: 'loading',
   states: {
+    loading: { always: [{ guard: 'unit is disabled', target: 'inactive' }, { target: 'active' }] },
     active: {
       description: 'The process runs.',
       entry: ['record start time', 'start the process'],

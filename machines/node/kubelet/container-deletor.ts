@@ -1,7 +1,12 @@
 /** Removes exited containers and stopped sandboxes that are no longer needed (pkg/kubelet/pod_container_deletor.go). */
 import { setup } from 'xstate'
 import type { CriErrorResponse, CriRequest, CriResponse } from '#protocol/cri'
-import type { ContainerCleanupRequest, ContainerDeletorInput, ContainerDeletorProtocol } from '#protocol/kubelet'
+import {
+  type ContainerCleanupRequest,
+  type ContainerDeletorInput,
+  type ContainerDeletorProtocol,
+  RUNTIME_REQUEST_TIMEOUT_MS,
+} from '#protocol/kubelet'
 import {
   type CallLostEvent,
   call,
@@ -20,7 +25,7 @@ const { update, effect, when } = createActionHelpers<ContainerDeletorContext, Ev
 
 export const containerDeletorMachine = setup({
   types: { context: {} as ContainerDeletorContext, events: {} as Events, input: {} as ContainerDeletorInput },
-  delays: { 'runtime request timeout': 120_000 },
+  delays: { 'runtime request timeout': RUNTIME_REQUEST_TIMEOUT_MS },
   guards: { 'removal is queued': when(({ queue }) => queue.length > 0) },
   actions: {
     'enqueue removals': update('cleanup.request', ({ queue }, event) => ({
@@ -34,7 +39,7 @@ export const containerDeletorMachine = setup({
   },
 }).createMachine({
   id: 'container-deletor',
-  description: 'Removes queued containers and sandboxes, one at a time.',
+  description: 'Removes queued containers, sandboxes and images, one at a time.',
   context: initialContext((input) => ({ ...input, queue: [] })),
   initial: 'idle',
   on: { 'cleanup.request': { actions: 'enqueue removals' } },
@@ -51,7 +56,8 @@ export const containerDeletorMachine = setup({
 })
 
 /** Builds the CRI remove requests, with containers ordered before their sandboxes. */
-const toRemoveRequests = ({ containers, sandboxes }: ContainerCleanupRequest): CriRequest[] => [
+const toRemoveRequests = ({ containers, sandboxes, images = [] }: ContainerCleanupRequest): CriRequest[] => [
   ...containers.map((containerId) => ({ type: 'cri.request', call: 'RemoveContainer', containerId }) as const),
   ...sandboxes.map((podSandboxId) => ({ type: 'cri.request', call: 'RemovePodSandbox', podSandboxId }) as const),
+  ...images.map((image) => ({ type: 'cri.request', call: 'RemoveImage', image }) as const),
 ]

@@ -6,10 +6,12 @@
 import { setup } from 'xstate'
 import { type Features, getFeatures } from '#api/versions/features'
 import { type Cause, declareCauses } from '#protocol/causes'
+import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
 import { hostActor } from '#protocol/host'
-import type { EvictionManagerInput, EvictionManagerProtocol } from '#protocol/kubelet'
+import { type EvictionManagerInput, type EvictionManagerProtocol, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
 import {
   type ContainerUsageChanged,
+  type ImageUsage,
   type KillPodRequest,
   type MemoryAndDiskUsage,
   NO_MEMORY_OR_DISK_USAGE,
@@ -19,6 +21,9 @@ import {
 import { type Pod, toObjectReference } from '#protocol/objects'
 import {
   type ActionResult,
+  type CallLostEvent,
+  call,
+  closeChannel,
   createActionHelpers,
   initialContext,
   type ProtocolEvent,
@@ -26,6 +31,7 @@ import {
   send,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
+import { addImageUsage, usesImage } from './eviction/images.ts'
 import {
   findMetThresholds,
   formatEvictionMessage,
@@ -43,11 +49,15 @@ import {
 import { findExceededStorageLimit, reportOverfullTmpfsVolumes } from './eviction/storage-limits.ts'
 import { isCriticalPod, requestPodKill } from './node/kill-pod.ts'
 import { recordNodeWarning } from './node/node-events.ts'
+import { nodeStatusActor } from './node-status.ts'
 
 interface EvictionManagerContext extends EvictionManagerInput {
   /** Keyed by pod UID. */
   readonly stats: SortedMap<PodStats>
   readonly hostUsage: MemoryAndDiskUsage
+  readonly images: readonly ImageUsage[]
+  /** Whether a pull has run out of space since images were last collected. */
+  readonly hasFilledDisk: boolean
   readonly usageChanged: boolean
   readonly pods: readonly MeasuredPod[]
   readonly thresholds: readonly MetEvictionThreshold[]
@@ -57,7 +67,7 @@ interface EvictionManagerContext extends EvictionManagerInput {
   /** The UIDs of the pods that the last check evicted. */
   readonly evicted: readonly string[]
 }
-type Events = ProtocolEvent<EvictionManagerProtocol>
+type Events = ProtocolEvent<EvictionManagerProtocol> | CriResponse | CriErrorResponse | CallLostEvent
 type Result = ActionResult<EvictionManagerContext>
 
 const MONITORING_INTERVAL_MS = 10_000
@@ -78,7 +88,7 @@ function observeSignals(context: EvictionManagerContext, activePods: readonly Po
     pod,
     stats: measureVolumesIfDue(context.stats.get(getUid(pod)) ?? EMPTY_POD_STATS, at),
   }))
-  const thresholds = findMetThresholds(pods, hostUsage, parts.capacity)
+  const thresholds = findMetThresholds(pods, addImageUsage(hostUsage, context.images), parts.capacity)
   const lastObservedAt = { ...context.lastObservedAt }
   for (const { condition } of thresholds) lastObservedAt[condition] = at
   const pressure = (['MemoryPressure', 'DiskPressure'] as const).filter(
@@ -97,6 +107,22 @@ function observeSignals(context: EvictionManagerContext, activePods: readonly Po
     [
       ...pods.flatMap(reportOverfullTmpfsVolumes),
       ...(pressure.join() === context.pressure.join() ? [] : [send(parts.kubelet, event)]),
+    ],
+  ]
+}
+
+/** Removes the images that no active pod uses, and checks the thresholds again (`reclaimNodeLevelResources`). */
+function deleteUnusedImages(context: EvictionManagerContext, containers: readonly ContainerStatus[]): Result {
+  const { parts, pods, hostUsage } = context
+  const images = context.images.filter((image) => pods.some(({ pod }) => usesImage(pod, image, containers)))
+  const unused = context.images.filter((image) => !images.includes(image)).map(({ name }) => name)
+  if (unused.length === 0) return [{ hasFilledDisk: false }, []]
+  const thresholds = findMetThresholds(pods, addImageUsage(hostUsage, images), parts.capacity)
+  return [
+    { images, thresholds, hasFilledDisk: false },
+    [
+      send(parts.containerDeletor, { type: 'cleanup.request', containers: [], sandboxes: [], images: unused }),
+      send(nodeStatusActor.at(parts.node), { type: 'images.changed' }),
     ],
   ]
 }
@@ -182,6 +208,7 @@ export const evictionManagerMachine = setup({
     ),
     'cleanup poll interval': 1_000,
     'cleanup timeout': 30_000,
+    'runtime request timeout': RUNTIME_REQUEST_TIMEOUT_MS,
   },
   guards: {
     'check is needed': when(
@@ -190,6 +217,10 @@ export const evictionManagerMachine = setup({
     ),
     'pod exceeds a storage limit': when(
       (context, _, delivery) => listStorageLimitEvictions(context, getFeatures(delivery)).length > 0,
+    ),
+    'images occupy a full disk': when(
+      ({ images, hasFilledDisk, thresholds }) =>
+        images.length > 0 && (hasFilledDisk || thresholds[0]?.condition === 'DiskPressure'),
     ),
     'eviction can relieve pressure': when((context) => listPressureEvictions(context).length > 0),
     'evicted pods have stopped': when(
@@ -206,6 +237,18 @@ export const evictionManagerMachine = setup({
       hostUsage: { ...hostUsage, ...usage },
       usageChanged: true,
     })),
+    'store image usage': update('usage.imagesChanged', (context, { images, hasFilledDisk }) => ({
+      images,
+      hasFilledDisk: context.hasFilledDisk || hasFilledDisk,
+      usageChanged: true,
+    })),
+    'list the containers': effect(({ parts }) =>
+      call(parts.runtime, { type: 'cri.request', call: 'ListContainers' }, 'list'),
+    ),
+    'delete unused images': updateWithEffects('cri.response', (context, { reply }) =>
+      deleteUnusedImages(context, (reply as { containers: readonly ContainerStatus[] }).containers),
+    ),
+    'cancel request': effect(() => closeChannel('list')),
     'record system OOM': effect('memory.systemOom', ({ parts }, { processName, pid }) => {
       const message = `System OOM encountered, victim process: ${processName}, pid: ${pid}`
       return recordNodeWarning(parts.recorder, parts.node, 'SystemOOM', message)
@@ -234,6 +277,8 @@ export const evictionManagerMachine = setup({
     parts,
     stats: SortedMap.of<PodStats>(),
     hostUsage: NO_MEMORY_OR_DISK_USAGE,
+    images: [],
+    hasFilledDisk: false,
     usageChanged: false,
     pods: [],
     thresholds: [],
@@ -245,6 +290,7 @@ export const evictionManagerMachine = setup({
   on: {
     'usage.containerChanged': { actions: 'store container usage' },
     'usage.hostChanged': { actions: 'store host usage' },
+    'usage.imagesChanged': { actions: 'store image usage' },
     'memory.systemOom': { actions: 'record system OOM' },
   },
   states: {
@@ -262,12 +308,24 @@ export const evictionManagerMachine = setup({
       description: 'Pods above their own limits go first, because that may relieve the node.',
       always: [
         { guard: 'pod exceeds a storage limit', target: 'evicting', actions: 'evict pods above storage limits' },
-        {
-          guard: 'eviction can relieve pressure',
-          target: 'evicting',
-          actions: ['record met threshold', 'evict first-ranked pod'],
-        },
-        { target: 'idle', actions: 'record met threshold' },
+        { guard: 'images occupy a full disk', target: 'collectingImages', actions: 'record met threshold' },
+        { target: 'rankingPods', actions: 'record met threshold' },
+      ],
+    },
+    collectingImages: {
+      description: 'Unused images are removed first. If that frees enough, no pod is evicted.',
+      entry: 'list the containers',
+      on: {
+        'cri.response': { target: 'rankingPods', actions: 'delete unused images' },
+        'cri.failed': 'idle',
+        'call.lost': 'idle',
+      },
+      after: { 'runtime request timeout': { target: 'idle', actions: 'cancel request' } },
+    },
+    rankingPods: {
+      always: [
+        { guard: 'eviction can relieve pressure', target: 'evicting', actions: 'evict first-ranked pod' },
+        { target: 'idle' },
       ],
     },
     evicting: {

@@ -15,6 +15,7 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { CacheDelta, InformerCache } from '#protocol/cache'
+import type { CriErrorResponse, CriResponse } from '#protocol/cri'
 import { hostActor } from '#protocol/host'
 import type { KubeletDependencies, KubeletInput, KubeletProtocol, NodeStatusOverwritten } from '#protocol/kubelet'
 import { type ActivePodsResponse, DEFAULT_SHUTDOWN_GRACE_PERIODS, type UsageRequest } from '#protocol/node-pressure'
@@ -32,6 +33,7 @@ import {
   respond,
   send,
   spawn,
+  stop,
 } from '#runtime/contract'
 import { retryPendingResizes } from './allocation.ts'
 import { createKubeletDependencies, spawnKubeletComponents, spawnKubeletReflector } from './components.ts'
@@ -54,6 +56,7 @@ import {
   handleServiceChanges,
   killOrphanedPods,
   listActivePods,
+  notifyActiveWorkers,
   releasePodResources,
   sendFullRelistToWorkers,
   storeRuntimePods,
@@ -81,13 +84,22 @@ export interface KubeletContext {
   readonly problems: readonly string[]
   readonly registrationFailures: number
   readonly isRegistered: boolean
-  /** The pod changes that wait while the Node is read again. */
+  readonly isSyncLoopSuspended: boolean
+  /** The pod changes that wait while the Node is read again, or while the sync loop is suspended. */
   readonly deferredDeltas: readonly CacheDelta[]
 }
-type Events = ProtocolEvent<KubeletProtocol> | ApiResponse | CallLostEvent | StaticPodDue
+type Events =
+  | ProtocolEvent<KubeletProtocol>
+  | ApiResponse
+  | CriResponse
+  | CriErrorResponse
+  | CallLostEvent
+  | StaticPodDue
 
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 7_000
+/** The `minConnectionTimeout` of cri-client. */
+const RUNTIME_CONNECT_TIMEOUT_MS = 5_000
 const CGROUP_V1_WARNING = 'cgroup v1 support is in maintenance mode, please migrate to cgroup v2'
 
 const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
@@ -119,12 +131,16 @@ function buildDesiredStatus(
 export const kubeletMachine = setup({
   types: { context: {} as KubeletContext, events: {} as Events, input: {} as KubeletInput },
   delays: {
+    'runtime connect timeout': RUNTIME_CONNECT_TIMEOUT_MS,
     'request timeout': REQUEST_TIMEOUT_MS,
     'registration backoff': delay(({ registrationFailures }) =>
       Math.min(INITIAL_BACKOFF_MS * 2 ** Math.min(registrationFailures, 7), MAX_BACKOFF_MS),
     ),
   },
   guards: {
+    'kubelet is long-running': when(({ parts }) => parts.isLongRunning === true),
+    'sync loop is suspended': when(({ isSyncLoopSuspended }) => isSyncLoopSuspended),
+    'sync loop has resumed': when(({ isSyncLoopSuspended }) => !isSyncLoopSuspended),
     'request succeeded': when('api.response', (_, response) => isSuccessResponse(response)),
     'node already exists': when('api.response', (_, response) => getErrorReason(response) === 'AlreadyExists'),
     'pod informer synced': when(
@@ -152,6 +168,14 @@ export const kubeletMachine = setup({
     'pods changed': when('cache.changed', (_, { resource }) => resource === 'pods'),
   },
   actions: {
+    'call the runtime': effect(({ parts }) => call(parts.runtime, { type: 'cri.request', call: 'Status' }, 'runtime')),
+    'exit the process': effect(({ parts }) => stop(parts.kubelet)),
+    'mark sync loop suspended': update(() => ({ isSyncLoopSuspended: true })),
+    'mark sync loop resumed': update(() => ({ isSyncLoopSuspended: false })),
+    'suspend pod workers': effect(({ pods, parts }) =>
+      notifyActiveWorkers(pods, parts, { type: 'syncLoop.suspended' }),
+    ),
+    'resume pod workers': effect(({ pods, parts }) => notifyActiveWorkers(pods, parts, { type: 'syncLoop.resumed' })),
     'start kubelet components': effect(({ parts }) => spawnKubeletComponents(parts)),
     'record startup events': effect(({ input, parts: { recorder, node } }) => [
       recordNodeEvent(recorder, node, 'Starting', 'Starting kubelet.'),
@@ -305,13 +329,13 @@ export const kubeletMachine = setup({
     problems: [INITIAL_NODE_NOT_READY_MESSAGE],
     registrationFailures: 0,
     isRegistered: false,
+    isSyncLoopSuspended: false,
     deferredDeltas: [],
   })),
-  entry: ['start kubelet components', 'record startup events'],
   type: 'parallel',
   states: {
     node: {
-      initial: 'registering',
+      initial: 'starting',
       on: {
         'runtime.readiness': { actions: 'store runtime errors' },
         'cache.changed': {
@@ -320,6 +344,26 @@ export const kubeletMachine = setup({
         },
       },
       states: {
+        starting: {
+          always: [
+            { guard: 'kubelet is long-running', target: 'startingComponents' },
+            { target: 'connectingToRuntime' },
+          ],
+        },
+        connectingToRuntime: {
+          description: 'Without its runtime, the kubelet exits before it does anything (validateServiceConnection).',
+          entry: 'call the runtime',
+          on: {
+            'cri.response': 'startingComponents',
+            'cri.failed': {
+              target: 'startingComponents',
+              description: 'The runtime is still starting, which the init system would have waited for.',
+            },
+            'call.lost': { actions: 'exit the process' },
+          },
+          after: { 'runtime connect timeout': { actions: 'exit the process' } },
+        },
+        startingComponents: { entry: ['start kubelet components', 'record startup events'], always: 'registering' },
         registering: {
           entry: 'create the node',
           on: {
@@ -367,6 +411,8 @@ export const kubeletMachine = setup({
       on: {
         'cache.changed': { guard: 'services changed', actions: 'store services' },
         'manifest.changed': { actions: ['store manifest', 'sync static pods'] },
+        'syncLoop.suspended': { actions: 'mark sync loop suspended' },
+        'syncLoop.resumed': { actions: 'mark sync loop resumed' },
         'staticPod.due': { actions: 'start waiting static pod' },
         'pod.stopped': { actions: ['release pod resources', 'notify shutdown manager'] },
         'pod.terminated': { actions: 'release name of terminated pod for reuse' },
@@ -395,11 +441,26 @@ export const kubeletMachine = setup({
           },
         },
         serving: {
+          always: { guard: 'sync loop is suspended', target: 'suspended' },
           on: {
             'cache.changed': [
               { guard: 'new pod may fail on stale labels', target: 'rereadingNode', actions: 'defer pod changes' },
               { guard: 'pods changed', actions: 'dispatch to pod workers' },
             ],
+            'runtime.listed': { actions: 'send full relist to workers' },
+          },
+        },
+        suspended: {
+          description: 'The runtime counts as down, so pod changes and probe results wait.',
+          entry: 'suspend pod workers',
+          always: {
+            guard: 'sync loop has resumed',
+            target: 'serving',
+            actions: ['dispatch deferred changes', 'sync static pods', 'resume pod workers'],
+          },
+          on: {
+            'cache.changed': { guard: 'pods changed', actions: 'defer pod changes' },
+            'manifest.changed': { actions: 'store manifest' },
             'runtime.listed': { actions: 'send full relist to workers' },
           },
         },

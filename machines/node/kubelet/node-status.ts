@@ -12,12 +12,13 @@ import type { EventRecorderAddress } from '#protocol/cache'
 import { declareCauses } from '#protocol/causes'
 import type { CriErrorResponse, CriResponse, Image } from '#protocol/cri'
 import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
-import type {
-  AdvertisedResources,
-  KubeletInput,
-  NodeImagesChangedEvent,
-  NodeStatusOverwritten,
-  RuntimeReadiness,
+import {
+  type AdvertisedResources,
+  type KubeletInput,
+  type NodeImagesChangedEvent,
+  type NodeStatusOverwritten,
+  RUNTIME_REQUEST_TIMEOUT_MS,
+  type RuntimeReadiness,
 } from '#protocol/kubelet'
 import type { NodePressureChanged, NodePressureCondition, NodeShutdownRequest } from '#protocol/node-pressure'
 import type { core } from '#protocol/objects'
@@ -67,6 +68,7 @@ export interface NodeStatusProtocol {
   readonly events:
     | NodeStatusOverwritten
     | RuntimeReadiness
+    | { readonly type: 'runtime.stalled' }
     | VolumeInUseChanged
     | { readonly type: 'volumes.reconstructed' }
     | NodePressureChanged
@@ -93,6 +95,9 @@ interface NodeStatusContext extends NodeStatusInput {
   readonly hasSynced: boolean
   readonly tick: NodeStatusTick
   readonly reportedAt: number
+  readonly syncStartedAt: number
+  /** The runtime's problems in the last patch. They can change before its response arrives. */
+  readonly sentProblems: readonly string[]
 }
 type Events =
   | ProtocolEvent<NodeStatusProtocol>
@@ -107,6 +112,8 @@ const STATUS_REPORT_INTERVAL_MS = 300_000
 const IMAGE_CACHE_INTERVAL_MS = 30_000
 /** How long a restarted kubelet leaves `volumesInUse` alone while it rediscovers its pods. */
 const VOLUME_RECONSTRUCTION_MS = 5_000
+/** The period of the loop starts when a sync ends. Shorter syncs count as instant, as the skipped ones do. */
+const SLOW_SYNC_MS = 1_000
 /** Upstream's `nodeStatusUpdateRetry`. */
 const MAX_UPDATE_ATTEMPTS = 5
 
@@ -150,14 +157,14 @@ export const nodeStatusMachine = setup({
       { roundMs: LONG_HEARTBEAT_ROUND_MS },
     ),
     'request timeout': NODE_HEARTBEAT_TIMEOUT_MS,
-    'runtime request timeout': 120_000,
+    'runtime request timeout': RUNTIME_REQUEST_TIMEOUT_MS,
   },
   guards: {
     'runtime is ready': when(({ problems }) => problems.length === 0),
     'node status is stale': when(({ dirty, imagesAreStale }) => dirty || imagesAreStale),
     'node status is unchanged': when(
       'cri.response',
-      ({ mustReport, images }, { reply }) => !mustReport && deepEqual(images, getListedImages(reply)),
+      ({ mustReport, dirty, images }, { reply }) => !mustReport && !dirty && deepEqual(images, getListedImages(reply)),
     ),
     'image list is stale': when(({ imagesAreStale }) => imagesAreStale),
     'request succeeded': when('api.response', (_, response) => isSuccessResponse(response)),
@@ -190,14 +197,18 @@ export const nodeStatusMachine = setup({
         type: 'images.outdated',
       } satisfies NodeImageListRefreshEvent),
     ),
-    'mark image list stale': update('images.outdated', () => ({ imagesAreStale: true })),
+    'mark image list stale': update(() => ({ imagesAreStale: true })),
     'begin status sync': update(({ tick, dirty, hasSynced, reportedAt }, _, { at, seed }) => ({
       tick: getNodeStatusTickAt(tick, at, seed),
       dirty: false,
       mustReport: dirty || !hasSynced || at - reportedAt >= STATUS_REPORT_INTERVAL_MS,
       hasSynced: true,
+      syncStartedAt: at,
       attempts: 0,
     })),
+    'restart period after slow sync': update(({ tick, syncStartedAt }, _, { at }) =>
+      at - syncStartedAt < SLOW_SYNC_MS ? {} : { tick: { ...tick, at } },
+    ),
     'list the images': effect(({ kubelet }) =>
       call(kubelet.runtime, { type: 'cri.request', call: 'ListImages' }, 'images'),
     ),
@@ -215,7 +226,7 @@ export const nodeStatusMachine = setup({
         ...(context.volumesInUse && { volumesInUse: [...new Set(context.volumesInUse.values())].sort() }),
       }
       return [
-        { attempts: attempts + 1 },
+        { attempts: attempts + 1, sentProblems: context.problems },
         call(
           kubelet.apiserver,
           buildPatchRequest(user, toNodeStatusTarget(kubelet.node), 'strategic', { status }),
@@ -224,7 +235,7 @@ export const nodeStatusMachine = setup({
       ]
     }),
     'store reported conditions': updateWithEffects((context, _, { at }) => {
-      const newConditions = computeCurrentConditions(context, at)
+      const newConditions = computeCurrentConditions({ ...context, problems: context.sentProblems }, at)
       return [
         { conditions: newConditions, reportedAt: at },
         [...recordPressureChanges(context, newConditions), ...recordReadinessChange(context, newConditions)],
@@ -247,6 +258,8 @@ export const nodeStatusMachine = setup({
     mustReport: true,
     attempts: 0,
     hasSynced: false,
+    syncStartedAt: at,
+    sentProblems: [],
     tick: { number: 0, at },
     reportedAt: at,
   })),
@@ -263,6 +276,11 @@ export const nodeStatusMachine = setup({
     'node.pressureChanged': { actions: 'store pressure' },
     'node.shutdown': { target: '.syncing', actions: ['cancel request', 'mark node shutting down'] },
     'images.changed': { actions: 'schedule image refresh' },
+    'runtime.stalled': {
+      actions: 'mark image list stale',
+      description:
+        'Upstream asks the runtime for its version in every sync, so a runtime that hangs delays each report.',
+    },
     'images.outdated': { actions: 'mark image list stale' },
   },
   states: {
@@ -272,6 +290,7 @@ export const nodeStatusMachine = setup({
       after: { 'next status sync': 'syncing' },
     },
     upToDate: {
+      entry: 'restart period after slow sync',
       always: { guard: 'node status is stale', target: 'stale' },
       after: { 'next periodic report': 'syncing' },
     },

@@ -6,7 +6,13 @@
 import { setup } from 'xstate'
 import { declareCauses } from '#protocol/causes'
 import type { ContainerStatus, CriErrorResponse, CriEvents, CriResponse, PodSandboxStatus } from '#protocol/cri'
-import type { PlegInput, PlegProtocol, PodRelisted, RuntimePodsListed } from '#protocol/kubelet'
+import {
+  type PlegInput,
+  type PlegProtocol,
+  type PodRelisted,
+  RUNTIME_REQUEST_TIMEOUT_MS,
+  type RuntimePodsListed,
+} from '#protocol/kubelet'
 import {
   type CallLostEvent,
   call,
@@ -45,7 +51,7 @@ export const plegMachine = setup({
   types: { context: {} as PlegContext, events: {} as Events, input: {} as PlegInput },
   delays: {
     'until the next relist': delay(({ since }, _, { at }) => getDelayToNextKubeletTickMs(since, at)),
-    'runtime request timeout': 120_000,
+    'runtime request timeout': RUNTIME_REQUEST_TIMEOUT_MS,
   },
   guards: { 'relist is needed': when(({ pending }) => pending.changed.size + pending.waiting.length > 0) },
   actions: {

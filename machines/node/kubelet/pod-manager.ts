@@ -19,6 +19,7 @@ import {
   podResizeActor,
   podWorkerActor,
   type RuntimePodsListed,
+  type SyncLoopChanged,
 } from '#protocol/kubelet'
 import { isTerminating, type Node, objectKey, type Pod } from '#protocol/objects'
 import { type Effect, send, spawn } from '#runtime/contract'
@@ -287,6 +288,16 @@ export function sendFullRelistToWorkers(
   })
   return effects
 }
+
+/** Sends an event to the worker of each pod that has not terminated. */
+export const notifyActiveWorkers = (
+  { byKey }: PodManagerState,
+  parts: KubeletDependencies,
+  event: SyncLoopChanged,
+): Effect[] =>
+  byKey
+    .entries()
+    .flatMap(([key, { usage }]) => (usage === undefined ? [] : [send(getWorkerAddress(parts, key), event)]))
 
 /** Passes the Service cache to the workers whose Service environment variables it changes. */
 export function handleServiceChanges(

@@ -18,10 +18,15 @@ export const podWorkerMachine = podWorkerSetup.createMachine({
     'pod.updated': { actions: 'store updated pod' },
     'pod.removed': { actions: 'mark pod removed' },
     'pod.relisted': { actions: 'update runtime state' },
-    'probe.result': { actions: 'store probe result' },
+    'probe.result': [
+      { guard: 'sync loop is suspended', actions: 'defer probe result' },
+      { actions: 'store probe result' },
+    ],
+    'syncLoop.suspended': { actions: 'suspend syncs' },
+    'syncLoop.resumed': { actions: 'resume syncs' },
     'pod.kill': { guard: 'pod can be killed', actions: 'store kill request' },
     'services.changed': { actions: 'store services' },
-    'cache.changed': { actions: 'store volume source' },
+    'cache.changed': { actions: 'cache ConfigMap or Secret' },
     'sync.due': { actions: 'request sync' },
     'deadline.passed': { actions: 'fail pod with DeadlineExceeded' },
     'volume.mounted': { actions: 'store mounted volume' },
@@ -69,7 +74,7 @@ export const podWorkerMachine = podWorkerSetup.createMachine({
     terminating: podTerminatingState,
     terminated: {
       description: 'All containers have stopped. Once a relist confirms this, the Pod object can be deleted.',
-      entry: ['unmount persistent volumes', 'stop watching volume sources'],
+      entry: ['unmount persistent volumes', 'stop watching sources'],
       initial: 'starting',
       states: {
         starting: {

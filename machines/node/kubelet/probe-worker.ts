@@ -49,8 +49,8 @@ import {
 import {
   evaluateProbeResponse,
   findProbePortError,
+  getProbeDeadlineMs,
   getProbePeriodMs,
-  getProbeTimeoutMs,
   getProbeTimeoutOutcome,
   type ProbeOutcome,
   type ProbeTarget,
@@ -121,7 +121,7 @@ export const probeWorkerMachine = setup({
       delay((context, _, clock) => getDelayToNextProbeMs(context, getProbeSpec(context), clock)),
       { idleForMs: (context) => (isProbeSettled(context) ? Infinity : 0), roundMs: getProbeRoundMs },
     ),
-    'probe timeout': delay((context) => getProbeTimeoutMs(getProbeSpec(context))),
+    'probe timeout': delay((context) => getProbeDeadlineMs(getProbeSpec(context))),
   },
   guards: {
     'the kubelet has just started': when((context, _, { at }) => {

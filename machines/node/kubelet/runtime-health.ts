@@ -1,25 +1,33 @@
 /**
  * Tracks whether the container runtime and its network are ready (`updateRuntimeUp` in kubelet.go; runtime.go). The
- * real kubelet always polls every 5 s. The simulation polls until both are ready, and resumes if the runtime process is
- * lost.
+ * real kubelet always polls every 5 s. The simulation sleeps while both are ready, until the runtime exits or a fault
+ * occurs. This machine also decides when the sync loop is suspended (`syncLoop` in kubelet.go).
  */
 import { setup } from 'xstate'
 import { declareCauses } from '#protocol/causes'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriResponse, RuntimeCondition } from '#protocol/cri'
-import type { KubeletProtocol } from '#protocol/kubelet'
+import { type KubeletProtocol, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
 import {
   type ActorAddress,
   type CallLostEvent,
   call,
+  cancelTimer,
   closeChannel,
   createActionHelpers,
   defineActor,
+  getAddressHost,
+  getMonotonicTime,
+  type HostClock,
   initialContext,
   monitor,
   type PeerLostEvent,
+  periodic,
   send,
+  setTimer,
 } from '#runtime/contract'
+import { nodeStatusActor } from './node-status.ts'
+import { getDelayToNextTickMs } from './ticks.ts'
 
 export interface RuntimeHealthInput {
   readonly kubelet: ActorAddress<KubeletProtocol>
@@ -33,16 +41,35 @@ export interface RuntimeHealthProtocol {
 export const runtimeHealthActor = defineActor<RuntimeHealthProtocol>('runtime-health')
 
 interface RuntimeHealthContext extends RuntimeHealthInput {
-  readonly lastSeenAt: number
+  /** When the polls began, in monotonic ms. */
+  readonly startedAt: number
+  readonly isMonitoring: boolean
+  readonly isDown: boolean
+  readonly syncBackoffMs: number
   readonly problems: readonly string[]
 }
-type Events = CriResponse | CriErrorResponse | CallLostEvent | PeerLostEvent
+type Events =
+  | CriResponse
+  | CriErrorResponse
+  | CallLostEvent
+  | PeerLostEvent
+  | { readonly type: 'poll.due' }
+  | { readonly type: 'runtime.overdue' }
+  | { readonly type: 'relist.overdue' }
 
 const POLL_INTERVAL_MS = 5_000
 /** The runtime is considered down after this long without a response (`maxWaitForContainerRuntime`). */
 const RUNTIME_DOWN_AFTER_MS = 30_000
 const RUNTIME_DOWN_MESSAGE = 'container runtime is down'
-const { update, effect, updateWithEffects, when } = createActionHelpers<RuntimeHealthContext, Events>()
+/** Upstream's `genericPlegRelistThreshold`. A runtime that answers no poll answers no relist either. */
+const RELIST_THRESHOLD_MS = 180_000
+const PLEG_UNHEALTHY_MESSAGE = 'PLEG is not healthy: pleg was last seen active 3m0s ago; threshold is 3m0s'
+const INITIAL_SYNC_BACKOFF_MS = 100
+const MAX_SYNC_BACKOFF_MS = 5_000
+const MAX_SLEEP_MS = 86_400_000
+/** A runtime that works answers far sooner than this. */
+const STALL_AFTER_MS = 100
+const { update, effect, updateWithEffects, when, delay } = createActionHelpers<RuntimeHealthContext, Events>()
 
 const getRuntimeConditions = ({ reply }: CriResponse) =>
   (reply as { conditions: readonly RuntimeCondition[] }).conditions
@@ -56,28 +83,67 @@ function getRuntimeErrors(event: CriResponse): readonly string[] {
 const sendReadiness = ({ kubelet }: RuntimeHealthContext, problems: readonly string[]) =>
   send(kubelet, { type: 'runtime.readiness', problems })
 
+const getDelayToNextPollMs = ({ startedAt }: RuntimeHealthContext, clock: HostClock): number =>
+  getDelayToNextTickMs(getMonotonicTime(clock) - startedAt, POLL_INTERVAL_MS)
+
+/** Sets the deadline that follows from a successful poll `agoMs` ago. */
+const setRuntimeDeadline = (agoMs: number) =>
+  setTimer('deadline', RUNTIME_DOWN_AFTER_MS - agoMs, { type: 'runtime.overdue' })
+
 export const runtimeHealthMachine = setup({
   types: { context: {} as RuntimeHealthContext, events: {} as Events, input: {} as RuntimeHealthInput },
-  delays: { 'poll interval': POLL_INTERVAL_MS, 'runtime request timeout': 120_000 },
+  delays: {
+    'poll interval': POLL_INTERVAL_MS,
+    'next poll': delay((context, _, clock) => getDelayToNextPollMs(context, clock)),
+    'stall time': STALL_AFTER_MS,
+    'runtime request timeout': RUNTIME_REQUEST_TIMEOUT_MS,
+    'sync backoff': delay(({ syncBackoffMs }) => syncBackoffMs),
+  },
   guards: {
     'runtime and network are ready': when('cri.response', (_, event) => getRuntimeErrors(event).length === 0),
-    'runtime unresponsive too long': when(({ lastSeenAt }, _, { at }) => at - lastSeenAt >= RUNTIME_DOWN_AFTER_MS),
+    'runtime is down': when(({ isDown }) => isDown),
   },
   actions: {
     'request runtime status': effect(({ runtime }) => call(runtime, { type: 'cri.request', call: 'Status' }, 'status')),
-    'report runtime readiness': updateWithEffects('cri.response', (context, event, { at }) => {
+    'report runtime readiness': updateWithEffects('cri.response', (context, event) => {
       const problems = getRuntimeErrors(event)
       return [
-        { lastSeenAt: at, problems },
+        { isDown: false, problems },
         problems.join() === context.problems.join() ? [] : sendReadiness(context, problems),
       ]
     }),
     'report runtime down': updateWithEffects((context) => {
       const problems = [RUNTIME_DOWN_MESSAGE]
-      return [{ problems }, problems.join() === context.problems.join() ? [] : sendReadiness(context, problems)]
+      const deadline = setTimer('deadline', RELIST_THRESHOLD_MS - RUNTIME_DOWN_AFTER_MS, { type: 'relist.overdue' })
+      return [{ problems, isDown: true }, [sendReadiness(context, problems), deadline]]
     }),
-    'monitor runtime process': effect(({ runtime }) => monitor(runtime)),
-    'update last seen time': update((_, __, { at }) => ({ lastSeenAt: at })),
+    'report PLEG unhealthy': updateWithEffects((context) => {
+      const problems = [RUNTIME_DOWN_MESSAGE, PLEG_UNHEALTHY_MESSAGE]
+      return [{ problems }, sendReadiness(context, problems)]
+    }),
+    'wake node status loop': effect((_, __, { self }) =>
+      send(nodeStatusActor.at(getAddressHost(self)), { type: 'runtime.stalled' }),
+    ),
+    'monitor runtime process': updateWithEffects(({ runtime, isMonitoring }) => [
+      { isMonitoring: true },
+      isMonitoring ? [] : monitor(runtime),
+    ]),
+    'forget runtime process': update(() => ({ isMonitoring: false })),
+    'sleep until a fault': effect((context, _, clock) => {
+      const timer = setTimer('sleep', getDelayToNextPollMs(context, clock) + MAX_SLEEP_MS, { type: 'poll.due' })
+      return [cancelTimer('deadline'), periodic(timer, { tickMs: POLL_INTERVAL_MS, roundMs: 0 })]
+    }),
+    'stop sleeping': effect(() => cancelTimer('sleep')),
+    'set deadline': effect(() => setRuntimeDeadline(0)),
+    'set deadline from previous poll': effect(() => setRuntimeDeadline(POLL_INTERVAL_MS)),
+    'suspend sync loop': updateWithEffects(({ kubelet }) => [
+      { syncBackoffMs: INITIAL_SYNC_BACKOFF_MS },
+      send(kubelet, { type: 'syncLoop.suspended' }),
+    ]),
+    'double sync backoff': update(({ syncBackoffMs }) => ({
+      syncBackoffMs: Math.min(2 * syncBackoffMs, MAX_SYNC_BACKOFF_MS),
+    })),
+    'resume sync loop': effect(({ kubelet }) => send(kubelet, { type: 'syncLoop.resumed' })),
     'cancel request': effect(() => closeChannel('status')),
   },
 }).createMachine({
@@ -88,32 +154,69 @@ export const runtimeHealthMachine = setup({
       return effect.do === 'send' && isAboutOutage ? { polled: runtime } : undefined
     },
   }),
-  context: initialContext((input, { at }) => ({ ...input, lastSeenAt: at, problems: [STATUS_CHECK_PENDING_MESSAGE] })),
-  initial: 'polling',
+  context: initialContext((input, clock) => ({
+    ...input,
+    startedAt: getMonotonicTime(clock),
+    isMonitoring: false,
+    isDown: false,
+    syncBackoffMs: 0,
+    problems: [STATUS_CHECK_PENDING_MESSAGE],
+  })),
+  entry: 'set deadline',
+  type: 'parallel',
   states: {
-    polling: {
-      entry: 'request runtime status',
+    runtime: {
+      initial: 'polling',
       on: {
-        'cri.response': [
-          { guard: 'runtime and network are ready', target: 'ready', actions: 'report runtime readiness' },
-          { target: 'notReady', actions: 'report runtime readiness' },
-        ],
-        'cri.failed': 'unresponsive',
-        'call.lost': 'unresponsive',
+        'runtime.overdue': { actions: 'report runtime down' },
+        'relist.overdue': { actions: 'report PLEG unhealthy' },
+        'peer.lost': { actions: 'forget runtime process' },
       },
-      after: { 'runtime request timeout': { target: 'unresponsive', actions: 'cancel request' } },
+      states: {
+        polling: {
+          entry: 'request runtime status',
+          on: {
+            'cri.response': [
+              { guard: 'runtime and network are ready', target: 'ready', actions: 'report runtime readiness' },
+              { target: 'notReady', actions: ['report runtime readiness', 'set deadline'] },
+            ],
+            'cri.failed': 'notReady',
+            'call.lost': 'notReady',
+          },
+          after: {
+            'stall time': { actions: 'wake node status loop' },
+            'runtime request timeout': { target: 'notReady', actions: 'cancel request' },
+          },
+        },
+        ready: {
+          description: 'Each poll would succeed, so none is sent until the runtime exits or a fault occurs.',
+          entry: ['monitor runtime process', 'sleep until a fault'],
+          exit: 'stop sleeping',
+          on: {
+            'poll.due': { target: 'polling', actions: 'set deadline from previous poll' },
+            'peer.lost': { target: 'exited', actions: 'forget runtime process' },
+          },
+        },
+        exited: {
+          description: 'The kubelet notices at its next poll.',
+          after: { 'next poll': { target: 'polling', actions: 'set deadline from previous poll' } },
+        },
+        notReady: { after: { 'poll interval': 'polling' } },
+      },
     },
-    ready: {
-      entry: 'monitor runtime process',
-      on: { 'peer.lost': { target: 'polling', actions: 'update last seen time' } },
-    },
-    notReady: { after: { 'poll interval': 'polling' } },
-    unresponsive: {
-      after: {
-        'poll interval': [
-          { guard: 'runtime unresponsive too long', target: 'polling', actions: 'report runtime down' },
-          { target: 'polling' },
-        ],
+    syncLoop: {
+      initial: 'running',
+      states: {
+        running: { always: { guard: 'runtime is down', target: 'suspended', actions: 'suspend sync loop' } },
+        suspended: {
+          description: 'The loop checks the runtime again after 0.1 s, then doubles that wait up to 5 s.',
+          after: {
+            'sync backoff': [
+              { guard: 'runtime is down', target: 'suspended', reenter: true, actions: 'double sync backoff' },
+              { target: 'running', actions: 'resume sync loop' },
+            ],
+          },
+        },
       },
     },
   },

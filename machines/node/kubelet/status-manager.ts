@@ -23,14 +23,18 @@ import {
   call,
   closeChannel,
   createActionHelpers,
+  getMonotonicTime,
   initialContext,
   type ProtocolEvent,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { createPodStatusPatch, mergePodStatus } from './status/merge.ts'
 import { isPodPhaseTerminal } from './status/phase.ts'
+import { getDelayToNextTickMs } from './ticks.ts'
 
 interface StatusManagerContext extends StatusManagerInput {
+  /** When the kubelet started the ticker of the periodic sync, in monotonic ms. */
+  readonly startedAt: number
   /** The latest status of each pod, written or not. Kept until the Pod object is deleted. */
   readonly latest: SortedMap<SetPodStatusRequest>
   readonly queue: readonly string[]
@@ -51,7 +55,7 @@ interface StatusManagerContext extends StatusManagerInput {
 type Events = ProtocolEvent<StatusManagerProtocol> | ApiResponse | CallLostEvent
 
 const SYNC_PERIOD_MS = 10_000
-const { update, effect, when } = createActionHelpers<StatusManagerContext, Events, StatusManagerProtocol>()
+const { update, effect, when, delay } = createActionHelpers<StatusManagerContext, Events, StatusManagerProtocol>()
 
 const canBeDeleted = ({ pod, sending }: StatusManagerContext): boolean =>
   pod?.metadata.deletionTimestamp !== undefined && sending?.finished === true && isPodPhaseTerminal(pod.status?.phase)
@@ -64,7 +68,12 @@ const computePatch = (
 
 export const statusManagerMachine = setup({
   types: { context: {} as StatusManagerContext, events: {} as Events, input: {} as StatusManagerInput },
-  delays: { 'request timeout': REQUEST_TIMEOUT_MS, 'sync period': SYNC_PERIOD_MS },
+  delays: {
+    'request timeout': REQUEST_TIMEOUT_MS,
+    'sync period': delay(({ startedAt }, _, clock) =>
+      getDelayToNextTickMs(getMonotonicTime(clock) - startedAt, SYNC_PERIOD_MS),
+    ),
+  },
   guards: {
     'pod status is cached': when('status.observed', ({ latest }, { key }) => latest.has(key)),
     'status update is queued': when(({ queue }) => queue.length > 0),
@@ -152,8 +161,9 @@ export const statusManagerMachine = setup({
       effect: (_, { after }) => ({ queued: after.key }),
     }),
   },
-  context: initialContext((input) => ({
+  context: initialContext((input, clock) => ({
     ...input,
+    startedAt: getMonotonicTime(clock),
     latest: SortedMap.of<SetPodStatusRequest>(),
     queue: [],
     failed: [],
@@ -224,7 +234,7 @@ export const statusManagerMachine = setup({
       },
     },
     periodicSync: {
-      description: 'Retries wait for the sync period, regardless of other status writes.',
+      description: 'Retries wait for the next tick of a 10 s ticker, regardless of other status writes.',
       initial: 'idle',
       states: {
         idle: { always: { guard: 'retries are pending', target: 'waiting' } },

@@ -17,3 +17,10 @@ export function getDelayToKubeletTickAtOrAfterMs(startedAt: number, dueAt: numbe
   const offsetMs = (((dueAt - startedAt) % KUBELET_TICK_MS) + KUBELET_TICK_MS) % KUBELET_TICK_MS
   return (offsetMs === 0 ? dueAt : dueAt - offsetMs + KUBELET_TICK_MS) - at
 }
+
+/** Returns the time in ms to the next tick of a ticker that started `elapsedMs` ago. */
+export function getDelayToNextTickMs(elapsedMs: number, periodMs: number): number {
+  // Timers are rounded, so one that fires just before its tick must not be set for the same tick again.
+  const pastTicks = Math.floor(Math.round(elapsedMs) / periodMs)
+  return (pastTicks + 1) * periodMs - elapsedMs
+}

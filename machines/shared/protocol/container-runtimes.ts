@@ -40,6 +40,8 @@ export interface ContainerdInput {
   readonly podCIDR?: string
   /** Image behaviours, most specific first. They take precedence over the built-in images and the default. */
   readonly images: readonly ImageBehaviour[]
+  /** The size of the disk that holds the images. Default: unlimited. */
+  readonly diskBytes?: number | undefined
   /** A number that changes with each boot of the host, which sets it. */
   readonly bootSeed?: number
 }

@@ -1,5 +1,5 @@
 /** Messages to a host's init system. */
-import { type ActorSpec, defineActor, type Exchange } from '#runtime/contract'
+import { type ActorSpec, type Address, defineActor, type Exchange } from '#runtime/contract'
 import type { HostUsageChanged, NodeShutdownAllowed, NodeShutdownRequest, UsageRequest } from './node-pressure.ts'
 
 /** A process that the host's init system keeps running, like a systemd unit. */
@@ -7,6 +7,8 @@ export interface HostUnitInput extends ActorSpec {
   readonly restart: UnitRestartPolicy
   /** A system pod runs the process, so the kubelet starts and restarts it and `restart` does not apply. */
   readonly runsInPod?: boolean
+  /** Set if the process stays down until the unit is started. */
+  readonly isDisabled?: boolean
 }
 /**
  * The delays before an exited process is restarted. systemd uses a constant delay; a kubelet restarts static pods
@@ -46,10 +48,17 @@ export type UnitProcessEvent =
   | { readonly type: 'process.started' }
   | { readonly type: 'process.exited'; readonly exitCode: number }
 
+/** Decides whether a host that is still booting will start a process, like `systemctl enable` and `disable`. */
+export interface UnitEnablementChanged {
+  readonly type: 'unit.enablementChanged'
+  readonly process: Address
+  readonly isEnabled: boolean
+}
+
 export interface HostProtocol {
   readonly machine: 'host'
   readonly input: HostInput
-  readonly events: HostUsageChanged | UsageRequest | NodeShutdownRequest | NodeShutdownAllowed
+  readonly events: UnitEnablementChanged | HostUsageChanged | UsageRequest | NodeShutdownRequest | NodeShutdownAllowed
 }
 export const hostActor = defineActor<HostProtocol>('host')
 

@@ -12,6 +12,7 @@ import type {
   ActivePodsResponse,
   ContainerUsageChanged,
   HostUsageChanged,
+  ImageUsageChanged,
   KillPodRequest,
   NodePressureChanged,
   NodeShutdownRequest,
@@ -159,6 +160,12 @@ export interface RuntimeReadiness {
   readonly problems: readonly string[]
 }
 
+/** While the runtime counts as down, `syncLoop` handles no pod update, probe result, PLEG event or retry. */
+export type SyncLoopChanged = { readonly type: 'syncLoop.suspended' } | { readonly type: 'syncLoop.resumed' }
+
+/** The kubelet's `--runtime-request-timeout`. It does not apply to image pulls. */
+export const RUNTIME_REQUEST_TIMEOUT_MS = 120_000
+
 /** The allocatable amounts of the resources that other clients have put in a Node's capacity. Null removes one. */
 export type AdvertisedResources = Readonly<Record<string, string | null>>
 
@@ -189,11 +196,12 @@ export interface ImagePullFailed {
   readonly faultId?: number
 }
 
-/** Makes the container deletor remove these exited containers and stopped sandboxes. */
+/** Makes the container deletor remove these exited containers, stopped sandboxes and unused images. */
 export interface ContainerCleanupRequest {
   readonly type: 'cleanup.request'
   readonly containers: readonly string[]
   readonly sandboxes: readonly string[]
+  readonly images?: readonly string[]
 }
 
 /** Input of the `container-killer` machine. */
@@ -300,6 +308,7 @@ export interface KubeletProtocol {
     | InformerCacheChanged
     | RuntimePodsListed
     | RuntimeReadiness
+    | SyncLoopChanged
     | PodStopped
     | PodTerminated
     | StaticPodManifestChanged
@@ -321,6 +330,7 @@ export interface PodWorkerProtocol {
     | InformerCacheChanged
     | PodRelisted
     | ProbeResultUpdate
+    | SyncLoopChanged
     | ContainerKilled
     | VolumeMounted
 }
@@ -383,7 +393,7 @@ export const containerDeletorActor = defineActor<ContainerDeletorProtocol>('cont
 export interface EvictionManagerProtocol {
   readonly machine: 'eviction-manager'
   readonly input: EvictionManagerInput
-  readonly events: ContainerUsageChanged | HostUsageChanged | ActivePodsResponse | SystemOomOccurred
+  readonly events: ContainerUsageChanged | HostUsageChanged | ImageUsageChanged | ActivePodsResponse | SystemOomOccurred
 }
 export const evictionManagerActor = defineActor<EvictionManagerProtocol>('eviction-manager')
 

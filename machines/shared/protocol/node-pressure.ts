@@ -26,6 +26,20 @@ export interface HostUsageChanged {
   readonly type: 'usage.hostChanged'
   readonly usage: Partial<MemoryAndDiskUsage>
 }
+/** A pulled image whose size was declared. */
+export interface ImageUsage {
+  /** The fully qualified reference. */
+  readonly name: string
+  readonly imageRef: string
+  readonly sizeBytes: number
+}
+/** Replaces the polling of `ImageFsInfo`: the runtime tells the eviction manager which images take disk space. */
+export interface ImageUsageChanged {
+  readonly type: 'usage.imagesChanged'
+  readonly images: readonly ImageUsage[]
+  /** Whether a pull has just run out of space. */
+  readonly hasFilledDisk: boolean
+}
 /** Makes a container or host repeat its last report for a restarted kubelet or a new OOM killer. */
 export interface UsageRequest {
   readonly type: 'usage.request'

@@ -174,7 +174,7 @@ export const imageBehaviourSchema = closedObject({
    * power its node off, but calls to it can still fail. Default false.
    */
   standIn: v.exactOptional(booleanSchema),
-  /** The image size. Unless `pullMs` is set, the pull time follows from the size and the bandwidth. */
+  /** The image size, which a pull takes from the node's disk. Unless `pullMs` is set, it also sets the pull time. */
   sizeBytes: v.exactOptional(amountOf('bytes')),
   /** How long a pull takes. */
   pullMs: v.exactOptional(millisecondsSchema),

@@ -35,6 +35,7 @@ import {
 } from './containers.ts'
 import { type ContainerdContext, failCriCall } from './context.ts'
 import type { ImagePullFinishedEvent } from './image-pull.ts'
+import { reportImageUsage } from './image-usage.ts'
 import { handleImagePullFinished, pullImage, removeImage } from './pulls.ts'
 import {
   forwardContainerResponse,
@@ -180,6 +181,7 @@ export const containerdMachine = setup({
       handleRuntimeStatusRequest(runtime, delivery),
     ),
     'add event subscriber': update('cri.request', ({ streams }, _, { call }) => ({ streams: [...streams, call] })),
+    'report image usage': effect((runtime) => reportImageUsage(runtime)),
     'remove event subscriber': update('stream.closed', ({ streams }, { stream }) => ({
       streams: streams.filter((streamId) => streamId !== stream),
     })),
@@ -289,7 +291,7 @@ export const containerdMachine = setup({
           { guard: 'call is ExecInput', actions: 'forward exec input' },
           { guard: 'call is UpdateContainerResources', actions: 'update container resources' },
           { guard: 'call is Status', actions: 'respond with runtime status' },
-          { guard: 'call is GetContainerEvents', actions: 'add event subscriber' },
+          { guard: 'call is GetContainerEvents', actions: ['add event subscriber', 'report image usage'] },
         ],
       },
       states: {

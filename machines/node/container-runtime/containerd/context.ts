@@ -40,6 +40,7 @@ export interface ContainerdContext extends ContainerdRecords {
   readonly pendingInspections: number
   /** The files of the volumes as the previous process of the runtime left them. */
   readonly volumesAtStart: ContainerdRecords['volumes']
+  readonly diskBytes: number | undefined
   readonly bootSeed: number
 }
 

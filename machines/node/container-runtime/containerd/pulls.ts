@@ -14,6 +14,7 @@ import {
   respondToCriCall,
 } from './context.ts'
 import { type ImagePullFinishedEvent, type ImagePullInput, imagePullActor } from './image-pull.ts'
+import { doImagesFitOnDisk, reportImageUsage } from './image-usage.ts'
 import { persistImageRecord, withDiskSync } from './records.ts'
 import { IMAGE_PULL_OVERHEAD_MS } from './timings.ts'
 
@@ -53,11 +54,18 @@ export function handleImagePullFinished(
   }
   let image: Image = getSimulatedImage(name, runtime.behaviours)
   if (resolveImageBehaviour(runtime.behaviours, name).pull === 'private') image = { ...image, isPrivate: true }
+  const pulled = { ...runtime, images: runtime.images.set(name, image) }
+  if (!doImagesFitOnDisk(pulled)) {
+    const error = `failed to pull and unpack image "${name}": no space left on device`
+    const failures = callers.map((caller) => failCriCall(caller, 'Unknown', error))
+    return [{ waiting }, [...failures, ...reportImageUsage(runtime, { hasFilledDisk: true })]]
+  }
   const effects = [
     ...withDiskSync(persistImageRecord(name, image)),
     ...callers.map((caller) => respondToCriCall(caller, { image })),
+    ...reportImageUsage(pulled),
   ]
-  return [{ waiting, images: runtime.images.set(name, image) }, effects]
+  return [{ waiting, images: pulled.images }, effects]
 }
 
 export function removeImage(

@@ -11,7 +11,7 @@ import { loadContainerdRecords, persistContainerRecord } from './records.ts'
 import { handleSandboxExit, handleSandboxReady } from './sandboxes.ts'
 
 export function createContainerdContext(
-  { node, nodeIP, podCIDR, images, bootSeed = 0 }: ContainerdInput,
+  { node, nodeIP, podCIDR, images, diskBytes, bootSeed = 0 }: ContainerdInput,
   { disk, self }: EventDeliveryMetadata,
 ): ContainerdContext {
   const records = loadContainerdRecords(disk)
@@ -19,6 +19,7 @@ export function createContainerdContext(
     ...records,
     volumesAtStart: records.volumes,
     bootSeed,
+    diskBytes,
     name: parseRuntimeName(self),
     node,
     nodeIP,

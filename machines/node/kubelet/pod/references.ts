@@ -36,6 +36,16 @@ export const getVolumeSourceKeys = ({ spec }: Pod): string[] =>
 export const getImagePullSecretKeys = ({ spec }: Pod): string[] =>
   unique((spec.imagePullSecrets ?? []).flatMap(({ name }) => (name ? `secrets/${name}` : [])))
 
+/** Lists the ConfigMaps and Secrets that the kubelet watches for a pod (`RegisterPod` in pkg/kubelet/util/manager). */
+export function listWatchedSourceKeys(pod: Pod): string[] {
+  const containers = [...(pod.spec.initContainers ?? []), ...pod.spec.containers]
+  return unique([
+    ...getVolumeSourceKeys(pod),
+    ...getImagePullSecretKeys(pod),
+    ...containers.flatMap(listEnvConfigMapAndSecretKeys),
+  ])
+}
+
 /** Returns a volume's ConfigMap, Secret and token files by path, or the mount error. */
 export function resolveVolumeFiles(
   volume: core.Volume,

@@ -2,7 +2,7 @@
 
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
-import type { PodWorkerInput } from '#protocol/kubelet'
+import { type PodWorkerInput, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
 import { withCreateStateConfig } from '#runtime/contract'
 import { getPostStartHook } from './start-container.ts'
 import { podWorkerActions } from './states/actions.ts'
@@ -11,8 +11,6 @@ import { podWorkerGuards } from './states/guards.ts'
 import { getMountBackoffMs } from './sync-pod.ts'
 import type { PodWorkerContext } from './worker.ts'
 
-/** The kubelet's `--runtime-request-timeout`. It does not apply to image pulls. */
-const RUNTIME_TIMEOUT_MS = 120_000
 const ERROR_BACKOFF_MS = 10_000
 /** Upstream's `podAttachAndMountRetryInterval` (pkg/kubelet/volumemanager). */
 const MOUNT_POLL_INTERVAL_MS = 300
@@ -22,7 +20,7 @@ export const podWorkerSetup = withCreateStateConfig(
   setup({
     types: { context: {} as PodWorkerContext, events: {} as PodWorkerEvent, input: {} as PodWorkerInput },
     delays: {
-      'runtime request timeout': RUNTIME_TIMEOUT_MS,
+      'runtime request timeout': RUNTIME_REQUEST_TIMEOUT_MS,
       'request timeout': REQUEST_TIMEOUT_MS,
       'mount backoff': delay(getMountBackoffMs),
       'mount poll interval': MOUNT_POLL_INTERVAL_MS,

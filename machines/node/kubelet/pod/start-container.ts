@@ -21,7 +21,7 @@ import { hasPullCredentials } from './pull-secrets.ts'
 import { listEnvConfigMapAndSecretKeys } from './references.ts'
 import { findLatestContainer, getContainerByName, isInitContainer, isSidecar } from './runtime-state.ts'
 import { callContainerRuntime, recordMissingPullSecrets } from './sync-pod.ts'
-import { type PodWorkerContext, recordPodEvent } from './worker.ts'
+import { isSourceCached, type PodWorkerContext, recordPodEvent } from './worker.ts'
 
 type Context = PodWorkerContext
 
@@ -233,7 +233,9 @@ export function handleImagePullFailure(context: Context, error: string, at: numb
 }
 
 export const queueEnvSourceFetches = (context: Context): Partial<Context> => ({
-  keysToFetch: listEnvConfigMapAndSecretKeys(getStartingContainer(context)),
+  keysToFetch: listEnvConfigMapAndSecretKeys(getStartingContainer(context)).filter(
+    (key) => !isSourceCached(context, key),
+  ),
 })
 
 export const getDownwardApiContext = ({ sandbox, parts, services, volumeFiles }: Context): DownwardApiContext => ({

@@ -49,6 +49,7 @@ import { buildTokenRequest, getTokenKey, getTokenRefreshTime, listPodTokenProjec
 import {
   calculateEffectiveGracePeriod,
   computeCurrentPodStatus,
+  isSourceCached,
   NO_POD_ACTIONS,
   type PodWorkerContext,
   recordPodEvent,
@@ -172,6 +173,18 @@ export function handleProbeResult(
       ...(kind === 'startup' && succeeded ? notifyProbeWorkers(after, self, false, name) : []),
     ],
   ]
+}
+
+/** Handles the probe results that arrived while the sync loop was suspended, in their order. */
+export function resumePodSyncs(context: Context, self: Address, at: number): ActionResult<Context> {
+  let resumed: Context = { ...context, isSyncLoopSuspended: false, deferredProbeResults: [] }
+  const effects: Effect[] = []
+  for (const result of context.deferredProbeResults) {
+    const [change, resultEffects] = handleProbeResult(resumed, result, self, at)
+    resumed = { ...resumed, ...change }
+    effects.push(...[resultEffects].flat())
+  }
+  return [resumed, effects]
 }
 
 export function planPodSync({ pod, syncSnapshot, probes, features }: Context): Partial<Context> {
@@ -314,16 +327,13 @@ export function finishPodSync({ failed, parts }: Context, seed: number, at: numb
 }
 
 /** Lists the tokens, volume sources and image pull secrets that are not cached. They are fetched one at a time. */
-export function listVolumeSourcesToFetch({ pod, objects, mounted, startErrors }: Context, at: number): string[] {
-  // Pull secrets are not watched, so a correction is found by reading them again.
-  const hasFailedPull = Object.values(startErrors).some(({ reason }) =>
-    ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull'].includes(reason),
-  )
+export function listVolumeSourcesToFetch(context: Context, at: number): string[] {
+  const { pod, objects, mounted } = context
   const tokens = listPodTokenProjections(pod).map(getTokenKey)
   return [
     ...tokens.filter((key) => (objects[key] === undefined ? !mounted : getTokenRefreshTime(objects[key]) <= at)),
     ...(mounted ? [] : getVolumeSourceKeys(pod)),
-    ...getImagePullSecretKeys(pod).filter((key) => hasFailedPull || objects[key] === undefined),
+    ...getImagePullSecretKeys(pod).filter((key) => !isSourceCached(context, key)),
   ]
 }
 export function fetchNextConfigMapOrSecret({ keysToFetch, parts, pod }: Context): Effect[] {

@@ -1,6 +1,7 @@
 /**
  * Keeps ConfigMap, Secret, downward API and projected volumes up to date. Their sources are watched, and every pod sync
- * rewrites the files. The periodic sync runs only when it has something to write.
+ * rewrites the files. The periodic sync runs only when it has something to write. The same watches supply variables
+ * and pull secrets, so a container can restart without the API server.
  */
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
@@ -12,6 +13,7 @@ import {
   type Address,
   deriveRandom,
   type Effect,
+  type EventDeliveryMetadata,
   housekeeping,
   send,
   setTimer,
@@ -19,7 +21,7 @@ import {
   stop,
 } from '#runtime/contract'
 import { buildContainerMounts, projectVolumeFiles } from './container-config.ts'
-import { getVolumeSourceKeys } from './references.ts'
+import { getVolumeSourceKeys, listWatchedSourceKeys } from './references.ts'
 import { getContainerByName } from './runtime-state.ts'
 import { getDownwardApiContext } from './start-container.ts'
 import { getVolumeMountError } from './sync-pod.ts'
@@ -33,8 +35,8 @@ const SYNC_FREQUENCY_MS = 60_000
 
 const getReflectorAddress = (self: Address, key: string) => reflectorActor.beside(self, key)
 
-const watchVolumeSources = ({ pod, parts: { apiserver, user } }: Context, self: Address): Effect[] =>
-  getVolumeSourceKeys(pod).map((key) => {
+const watchSources = ({ pod, parts: { apiserver, user } }: Context, self: Address): Effect[] =>
+  listWatchedSourceKeys(pod).map((key) => {
     const [resource, name] = key.split('/') as [string, string]
     return spawn(getReflectorAddress(self, key), 'reflector', {
       apiserver,
@@ -47,27 +49,26 @@ const watchVolumeSources = ({ pod, parts: { apiserver, user } }: Context, self: 
     })
   })
 
-export const stopWatchingVolumeSources = ({ pod, volumeFiles }: Context, self: Address): Effect[] =>
-  volumeFiles === undefined ? [] : getVolumeSourceKeys(pod).map((key) => stop(getReflectorAddress(self, key)))
+export const stopWatchingSources = ({ pod, volumeFiles }: Context, self: Address): Effect[] =>
+  volumeFiles === undefined ? [] : listWatchedSourceKeys(pod).map((key) => stop(getReflectorAddress(self, key)))
 
 /** Caches a changed ConfigMap or Secret until the next periodic sync. An immutable one is never read again. */
-export function handleVolumeSourceChange(
-  { objects, syncedAt }: Context,
-  { resource, deltas }: InformerCacheChanged,
-  seed: number,
-  at: number,
+export function handleSourceChange(
+  { pod, objects, syncedAt }: Context,
+  { deltas, isInitialList }: InformerCacheChanged,
+  { self, from, seed, at }: EventDeliveryMetadata,
 ): ActionResult<Context> {
-  const delta = deltas.at(-1)
-  if (delta === undefined) return [{}, []]
-  const key = `${resource}/${delta.key.split('/')[1]}`
+  const key = listWatchedSourceKeys(pod).find((each) => getReflectorAddress(self, each) === from)
+  if (key === undefined || (deltas.length === 0 && !isInitialList)) return [{}, []]
+  const current = deltas.at(-1)?.current
   const cached = objects[key]
   const isImmutable = cached !== undefined && 'immutable' in cached && cached.immutable === true
-  if (isImmutable || cached?.metadata.resourceVersion === delta.current?.metadata.resourceVersion) return [{}, []]
+  if (isImmutable) return [{}, []]
+  const change = { objects: { ...objects, [key]: current } }
+  const isUnchanged = cached?.metadata.resourceVersion === current?.metadata.resourceVersion
+  if (isUnchanged || !getVolumeSourceKeys(pod).includes(key)) return [change, []]
   const periodMs = SYNC_FREQUENCY_MS * (1 + deriveRandom(seed, 'sync period') / 2 ** 33)
-  return [
-    { objects: { ...objects, [key]: delta.current } },
-    setTimer('periodic sync', periodMs - ((at - syncedAt) % periodMs), { type: 'sync.due' }),
-  ]
+  return [change, setTimer('periodic sync', periodMs - ((at - syncedAt) % periodMs), { type: 'sync.due' })]
 }
 
 /** Writes the volumes' files. A volume whose source has disappeared keeps its files. */
@@ -80,14 +81,14 @@ export function updateVolumeContents(context: Context, self: Address, at: number
   const error = getVolumeMountError(context)
   const warnings = error === undefined ? [] : [recordPodEvent(context, 'Warning', 'FailedMount', error)]
   if (deepEqual(volumeFiles, context.volumeFiles)) return [{}, warnings]
-  const watches = context.volumeFiles === undefined ? watchVolumeSources(context, self) : []
+  const watches = context.volumeFiles === undefined ? watchSources(context, self) : []
   return [
     { volumeFiles },
     [...warnings, ...watches, ...scheduleTokenRefresh(context, at), ...refreshRunningContainers(context)],
   ]
 }
 
-function scheduleTokenRefresh({ pod, objects }: Context, at: number): Effect[] {
+export function scheduleTokenRefresh({ pod, objects }: Context, at: number): Effect[] {
   const due = Math.min(...listPodTokenProjections(pod).map((token) => getTokenRefreshTime(objects[getTokenKey(token)])))
   return Number.isFinite(due)
     ? [housekeeping(setTimer('token refresh', Math.max(0, due - at) + SYNC_FREQUENCY_MS, { type: 'sync.due' }))]

@@ -15,6 +15,7 @@ import type {
   PodAdmissionRejection,
   PodRuntimeState,
   PodWorkerInput,
+  ProbeResultUpdate,
   SetPodStatusRequest,
 } from '#protocol/kubelet'
 import { type core, isTerminating, objectKey, type Pod, toObjectReference } from '#protocol/objects'
@@ -26,7 +27,7 @@ import { generateApiPodStatus, type PodStatusInputs } from '../status/pod-status
 import { hasKubeletTickBetween } from '../ticks.ts'
 import type { BackoffEntry } from './backoff.ts'
 import type { ContainerToKill, PodActions } from './pod-actions.ts'
-import type { ConfigMapsAndSecrets, ProjectedVolumeFiles } from './references.ts'
+import { type ConfigMapsAndSecrets, listWatchedSourceKeys, type ProjectedVolumeFiles } from './references.ts'
 import { getContainerFieldPath } from './runtime-state.ts'
 
 export interface PodWorkerContext {
@@ -58,6 +59,9 @@ export interface PodWorkerContext {
 
   /** Whether an update has arrived that requires another sync. */
   readonly syncRequested: boolean
+  readonly isSyncLoopSuspended: boolean
+  /** The probe results that wait for the kubelet's sync loop to resume. */
+  readonly deferredProbeResults: readonly ProbeResultUpdate[]
   /** When the last sync ended; the next one needs a newer relist. */
   readonly syncedAt: number
   /** When to retry after a failed sync, in ms since the epoch. */
@@ -79,7 +83,7 @@ export interface PodWorkerContext {
   readonly keysToFetch: readonly string[]
   readonly objects: ConfigMapsAndSecrets
   readonly services: PodWorkerInput['services']
-  /** Undefined until the volumes are first written. From then on, their sources are watched. */
+  /** Undefined until the volumes are first written. From then on, the pod's ConfigMaps and Secrets are watched. */
   readonly volumeFiles: ProjectedVolumeFiles | undefined
   readonly mountAttempts: number
   /** Whether an earlier sync mounted all volumes. */
@@ -118,6 +122,8 @@ export function createPodWorkerContext(
     pullBackOffs: {},
     pullErrors: {},
     syncRequested: true,
+    isSyncLoopSuspended: false,
+    deferredProbeResults: [],
     syncedAt: 0,
     retryAt: 0,
     syncSnapshot: runtimeState,
@@ -139,6 +145,10 @@ export function createPodWorkerContext(
     mountedVolumes: undefined,
   }
 }
+
+/** Whether a watch keeps a ConfigMap or Secret, or its absence, up to date, so that reading it needs no request. */
+export const isSourceCached = ({ pod, objects, volumeFiles }: PodWorkerContext, key: string): boolean =>
+  volumeFiles !== undefined && Object.hasOwn(objects, key) && listWatchedSourceKeys(pod).includes(key)
 
 /** Returns whether the pod must terminate, in which case no further sync starts. */
 export const shouldPodTerminate = ({ pod, removedFromApi, completed, killRequest }: PodWorkerContext): boolean =>

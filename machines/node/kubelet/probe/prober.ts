@@ -3,7 +3,7 @@
 import { formatDuration } from '#base/time/duration'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriRequest, CriResponse, ExecResult, ProbeRequest, ProbeResponse } from '#protocol/cri'
-import type { ProbeKind } from '#protocol/kubelet'
+import { type ProbeKind, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
 import type { ContainerProtocol } from '#protocol/workload'
 import { type ActorAddress, call, type Effect } from '#runtime/contract'
@@ -25,6 +25,13 @@ const failure = (output: string): ProbeOutcome => ({ result: 'failure', output }
 
 export const getProbeTimeoutMs = ({ timeoutSeconds = 1 }: core.Probe): number => timeoutSeconds * 1_000
 export const getProbePeriodMs = ({ periodSeconds = 10 }: core.Probe): number => periodSeconds * 1_000
+
+/**
+ * Returns how long the kubelet waits for a response, in ms. The runtime enforces the timeout of a command, so the kubelet
+ * waits longer (`ExecSync` in cri-client), and a runtime that hangs briefly fails no probe.
+ */
+export const getProbeDeadlineMs = (probe: core.Probe): number =>
+  getProbeTimeoutMs(probe) + (probe.exec === undefined ? 0 : RUNTIME_REQUEST_TIMEOUT_MS)
 
 export function sendProbeRequest(
   { probe, container }: ProbeTarget,

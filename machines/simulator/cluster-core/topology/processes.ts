@@ -72,6 +72,10 @@ export const createProcessInputFactories = (options: ResolvedClusterOptions, pow
   containerd: (host) => ({
     node: host,
     nodeIP: getHostIp(host, options.objects),
+    diskBytes:
+      parseQuantityValue(
+        withNodePlacement(createKubeletInput(host, options, powerOnMs), options).capacity['ephemeral-storage'],
+      ) || undefined,
     images: options.ingress
       ? [createIngressControllerImage(getControlPlaneEndpoint(options)), ...options.images]
       : options.images,

@@ -1,7 +1,7 @@
 /** Faults of single processes. */
 
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import { unitActor } from '#protocol/host'
+import { hostActor, unitActor } from '#protocol/host'
 import { kubeletActor } from '#protocol/kubelet'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { PROCESS_FIELDS } from '#runtime/options/faults'
@@ -70,9 +70,28 @@ export const planStop = (process: Address): FaultEffect => ({
   target: `stop ${process}`,
   apply: sendToUnit(process, 'unit.stop'),
   revert: afterLastFault(sendToUnit(process, 'unit.start')),
-  // A new unit has already started the process, which must not run until the message arrives.
+  // A new unit that was not disabled in time has started the process, which must not run until the message arrives.
   keptBy: { address: getUnitAddress(process), restore: (context) => stopAtOnce(context, process) },
 })
+
+/** Keeps a booting host from starting a process, whose first step could already send requests. */
+function planDisable(process: Address): FaultEffect {
+  const host = hostActor.at(getAddressHost(process))
+  const setEnabled =
+    (isEnabled: boolean) =>
+    (cluster: ClusterHosts): void => {
+      // An actor's message to itself crosses no network, so no other fault can delay or drop it.
+      if (isRunning(cluster, host))
+        cluster.system.send(host, { type: 'unit.enablementChanged', process, isEnabled }, host)
+    }
+  const apply = setEnabled(false)
+  return {
+    target: `disable ${process}`,
+    apply,
+    revert: afterLastFault(setEnabled(true)),
+    keptBy: { address: host, restore: apply },
+  }
+}
 
 export const findWorkerSkipReason = (cluster: ClusterHosts): string | undefined =>
   listWorkerNames(cluster).length === 0 ? 'the cluster has no worker with a host' : undefined
@@ -115,7 +134,7 @@ export const PROCESS_FAULTS = {
     positional: ['process'],
     describe: ({ process }) => `stop ${process}`,
     check: checkUnit,
-    plan: ({ process }, context) => (isProtected(context, process) ? [] : [planStop(process)]),
+    plan: ({ process }, context) => (isProtected(context, process) ? [] : [planStop(process), planDisable(process)]),
     pickRandom: pickProcess,
   }),
 

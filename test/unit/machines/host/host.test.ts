@@ -39,4 +39,15 @@ test('a host repeats its usage for a restarted kubelet', () => {
   expect(boot().on(event).on({ type: 'usage.request' }).effects).toMatchObject([{ event }])
 })
 
+test('a host boots with the units disabled that were not enabled again', () => {
+  const change = (process: string, isEnabled: boolean) => ({ type: 'unit.enablementChanged', process, isEnabled })
+  const host = boot()
+    .on(change('kubelet/node-1', false))
+    .on(change('containerd/node-1', false))
+    .on(change('containerd/node-1', true))
+  const [containerd, kubelet] = host.after('boot time').effectsOfType('spawn')
+  expect(containerd?.input).not.toHaveProperty('isDisabled')
+  expect(kubelet?.input).toHaveProperty('isDisabled', true)
+})
+
 expectFullCoverage(hostMachine)

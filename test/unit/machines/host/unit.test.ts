@@ -58,4 +58,9 @@ describe('a unit', () => {
   })
 })
 
+test('a disabled unit starts nothing', () => {
+  const actor = startMachine(unitMachine, { ...kubelet, isDisabled: true })
+  expect([actor.state, actor.effects]).toEqual(['inactive', []])
+})
+
 expectFullCoverage(unitMachine)

@@ -62,6 +62,7 @@ import {
   requestRunPodSandbox,
   requestStopPodSandbox,
   resetContainers,
+  resumePodSyncs,
   spawnContainerKillers,
   spawnProbeWorkers,
   storeCreatedSandbox,
@@ -78,12 +79,19 @@ import {
   syncTerminatedPod,
 } from '../termination.ts'
 import {
-  handleVolumeSourceChange,
-  stopWatchingVolumeSources,
+  handleSourceChange,
+  scheduleTokenRefresh,
+  stopWatchingSources,
   storeMountedVolume,
   updateVolumeContents,
 } from '../volume-updates.ts'
-import { getDelayToActiveDeadlineMs, POD_DEADLINE_EXCEEDED, recordPodEvent, setPodStatus } from '../worker.ts'
+import {
+  getDelayToActiveDeadlineMs,
+  isSourceCached,
+  POD_DEADLINE_EXCEEDED,
+  recordPodEvent,
+  setPodStatus,
+} from '../worker.ts'
 import { effect, update, updateWithEffects } from './events.ts'
 
 export const podWorkerActions = {
@@ -101,16 +109,19 @@ export const podWorkerActions = {
   })),
   'store kill request': update('pod.kill', (_, request, { at }) => ({ killRequest: { ...request, at } })),
   'store services': update('services.changed', (_, { services }) => ({ services })),
-  'store volume source': updateWithEffects('cache.changed', (context, event, { seed, at }) =>
-    handleVolumeSourceChange(context, event, seed, at),
-  ),
+  'cache ConfigMap or Secret': updateWithEffects('cache.changed', handleSourceChange),
   'update volume contents': updateWithEffects((context, _, { self, at }) => updateVolumeContents(context, self, at)),
-  'stop watching volume sources': effect((context, _, { self }) => stopWatchingVolumeSources(context, self)),
+  'stop watching sources': effect((context, _, { self }) => stopWatchingSources(context, self)),
   'mark pod removed': update(() => ({ removedFromApi: true })),
   'update runtime state': updateWithEffects('pod.relisted', handlePodRelisted),
   'store probe result': updateWithEffects('probe.result', (context, event, { self, at }) =>
     handleProbeResult(context, event, self, at),
   ),
+  'defer probe result': update('probe.result', ({ deferredProbeResults }, result) => ({
+    deferredProbeResults: [...deferredProbeResults, result],
+  })),
+  'suspend syncs': update(() => ({ isSyncLoopSuspended: true })),
+  'resume syncs': updateWithEffects((context, _, { self, at }) => resumePodSyncs(context, self, at)),
   'fail pod with DeadlineExceeded': updateWithEffects((context) => [
     { failure: POD_DEADLINE_EXCEEDED, syncRequested: true },
     recordPodDeadlineExceeded(context),
@@ -143,10 +154,16 @@ export const podWorkerActions = {
   })),
   'queue env sources': update(queueEnvSourceFetches),
   'fetch next ConfigMap or Secret': effect(fetchNextConfigMapOrSecret),
-  'store fetched object': update('api.response', ({ keysToFetch, objects }, { object }) => ({
-    keysToFetch: keysToFetch.slice(1),
-    objects: { ...objects, [keysToFetch[0] ?? '']: object },
-  })),
+  'store fetched object': update('api.response', (context, { object }) => {
+    const [key = '', ...keysToFetch] = context.keysToFetch
+    // The watch may have delivered a newer version in the meantime, which it would not repeat.
+    if (isSourceCached(context, key)) return { keysToFetch }
+    return { keysToFetch, objects: { ...context.objects, [key]: object } }
+  }),
+  'postpone token refresh': updateWithEffects((context, _, { at }) => [
+    { keysToFetch: [] },
+    scheduleTokenRefresh(context, at),
+  ]),
   'mount persistent volumes': updateWithEffects((context, _, { self }) => startPodVolumes(context, self)),
   'store mounted volume': updateWithEffects('volume.mounted', storeMountedVolume),
   'unmount persistent volumes': effect((context, _, { self }) => unmountPodVolumes(context, self)),

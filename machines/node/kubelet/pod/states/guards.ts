@@ -27,8 +27,11 @@ import {
   getReadySandboxId,
   getVolumeMountError,
 } from '../sync-pod.ts'
-import { hasRelistedSinceLastSync, shouldPodTerminate } from '../worker.ts'
+import { hasRelistedSinceLastSync, type PodWorkerContext, shouldPodTerminate } from '../worker.ts'
 import { when } from './events.ts'
+
+const isSyncDue = ({ syncRequested, isSyncLoopSuspended }: PodWorkerContext): boolean =>
+  syncRequested && !isSyncLoopSuspended
 
 export const podWorkerGuards = {
   'pod failed admission': when(({ rejection }) => rejection !== undefined),
@@ -37,8 +40,9 @@ export const podWorkerGuards = {
     'pod.kill',
     (context, { uid }) => uid === context.pod.metadata.uid && !shouldPodTerminate(context),
   ),
-  'sync can start': when((context, _, { at }) => context.syncRequested && hasRelistedSinceLastSync(context, at)),
-  'sync is requested': when(({ syncRequested }) => syncRequested),
+  'sync can start': when((context, _, { at }) => isSyncDue(context) && hasRelistedSinceLastSync(context, at)),
+  'sync is requested': when(isSyncDue),
+  'sync loop is suspended': when(({ isSyncLoopSuspended }) => isSyncLoopSuspended),
   'PLEG relisted since last sync': when((context, _, { at }) => hasRelistedSinceLastSync(context, at)),
   'pod phase is terminal': when(({ status }) => isPodPhaseTerminal(status.phase)),
   'all containers were killed for a restart': when(areContainersReadyForReset),
@@ -54,6 +58,7 @@ export const podWorkerGuards = {
   'persistent volumes are pending': when((context) => !arePodVolumesMounted(context)),
   'persistent volumes are mounted': when(arePodVolumesMounted),
   'pod is failing or terminating': when((context) => context.failure !== undefined || shouldPodTerminate(context)),
+  'an earlier sync mounted the volumes': when(({ mounted }) => mounted),
   'volumes are mounted': when(({ mounted, pod }) => mounted || (pod.spec.volumes ?? []).length === 0),
   'containers must be killed': when(({ actions }) => actions.kill.length > 0),
   'all container kills finished': when(({ killing }) => killing.length === 0),

@@ -47,7 +47,15 @@ export const mountingVolumesState = podWorkerSetup.createStateConfig({
     },
     backingOff: {
       entry: 'cancel request',
-      always: { guard: 'pod should terminate', target: '#pod-worker.syncing.finishingSync', actions: 'fail the sync' },
+      always: [
+        { guard: 'pod should terminate', target: '#pod-worker.syncing.finishingSync', actions: 'fail the sync' },
+        {
+          guard: 'an earlier sync mounted the volumes',
+          target: 'selectingNextStep',
+          actions: 'postpone token refresh',
+          description: 'A volume keeps its old token if the refresh fails.',
+        },
+      ],
       after: { 'mount backoff': 'listingSources' },
     },
   },

@@ -1,7 +1,14 @@
 import { expect, test } from 'vitest'
 import { evictionManagerMachine } from '#node/kubelet/eviction-manager'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { createPod, KUBELET_DEPENDENCIES } from './fixtures.ts'
+import {
+  callLostEvent,
+  createContainerStatus,
+  createPod,
+  criFailure,
+  criResponse,
+  KUBELET_DEPENDENCIES,
+} from './fixtures.ts'
 
 const MI = 2 ** 20
 const limited = (name: string) => ({ name, resources: { limits: { 'ephemeral-storage': '1Mi' } } })
@@ -43,6 +50,25 @@ test('records a kill by the kernel as an Event of the Node', () => {
   const actor = leaveMemory(100 * MI).on({ type: 'memory.systemOom', processName: 'java', pid: 7 })
   const message = 'System OOM encountered, victim process: java, pid: 7'
   expect(actor.effects).toMatchObject([{ event: { involvedObject: { kind: 'Node' }, reason: 'SystemOOM', message } }])
+})
+
+test('removes only the images that no active pod uses, and evicts nothing if the runtime does not list them', () => {
+  const images = ['used', 'unused'].map((name) => ({ name, imageRef: name, sizeBytes: 1 }))
+  const collecting = check({ type: 'usage.imagesChanged', images, hasFilledDisk: true })
+  const container = createContainerStatus()
+  const containers = [
+    { ...container, imageRef: 'used' },
+    { ...container, imageRef: 'unused', pod: { ...container.pod, uid: 'finished' } },
+  ]
+  expect(collecting.on(criResponse({ containers })).effectsOfType('send')[0]).toMatchObject({
+    event: { images: ['unused'] },
+  })
+  for (const actor of [
+    collecting.on(criFailure('x')),
+    collecting.on(callLostEvent('list')),
+    collecting.after('runtime request timeout'),
+  ])
+    expect(actor.state).toBe('idle')
 })
 
 expectFullCoverage(evictionManagerMachine)

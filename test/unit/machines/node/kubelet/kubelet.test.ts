@@ -11,11 +11,13 @@ import {
   createContainerStatus,
   createPod,
   createSandboxStatus,
+  criFailure,
+  criResponse,
   KUBELET_DEPENDENCIES,
 } from './fixtures.ts'
 
 type KubeletHarness = MachineHarness<ReturnType<typeof kubeletMachine.getInitialSnapshot>['context']>
-const startKubelet = (): KubeletHarness =>
+const launchKubelet = (clusterStartedAt = -1): KubeletHarness =>
   startMachine(
     kubeletMachine,
     {
@@ -26,9 +28,11 @@ const startKubelet = (): KubeletHarness =>
       capacity: { cpu: '4', memory: '8Gi', pods: '110' },
       labels: {},
       taints: [],
+      clusterStartedAt,
     },
     'kubelet/node-1',
   )
+const startKubelet = () => launchKubelet().on(criResponse({ conditions: [] }))
 const NODE = {
   apiVersion: 'v1',
   kind: 'Node',
@@ -239,6 +243,26 @@ test.each([
   ['/metricsx', 404],
 ])('responds to %s with %d', (path, status) => {
   expect(startServing().on({ type: 'http.request', path }).effects).toMatchObject([{ event: { status } }])
+})
+
+test('exits at start if the runtime is absent or hangs, but not if it is starting', () => {
+  expect(launchKubelet().effectsOfType('spawn')).toEqual([])
+  for (const actor of [launchKubelet().on(callLostEvent('runtime')), launchKubelet().after('runtime connect timeout')])
+    expect(actor.effectsOfType('stop')).toMatchObject([{ address: 'kubelet/node-1' }])
+  expect(launchKubelet().on(criFailure('not initialized')).state).toContain('node.registering')
+  expect(launchKubelet(launchKubelet().context.parts.startedAt).state).toContain('node.registering')
+})
+
+test('starts no pod until the sync loop resumes', () => {
+  let actor = startServing().on({ type: 'syncLoop.suspended' })
+  const manifest = { type: 'manifest.changed', key: 'default/static', pod: createPod({}, { name: 'static', uid: 's' }) }
+  for (const event of [podAddedEvent(), manifest, runtimeListedEvent()]) {
+    actor = actor.on(event)
+    expect(getSpawnedAddresses(actor)).toEqual([])
+  }
+  expect(getSpawnedAddresses(actor.on({ type: 'syncLoop.resumed' }))).toEqual(
+    expect.arrayContaining(['pod-worker/node-1/default/web', 'pod-worker/node-1/default/static']),
+  )
 })
 
 expectFullCoverage(kubeletMachine)

@@ -157,4 +157,20 @@ test('reports a volume as in use until its last user releases it, and clears lef
     )
 })
 
+test('a runtime that hangs delays the report, and the next period starts after it', () => {
+  const late = { at: START_TIME_MS + 65_000 }
+  const blocked = startReporting()
+    .on(apiSuccess({}))
+    .on({ type: 'runtime.stalled' })
+    .after('next status sync')
+    .on(readinessEvent('down'))
+  expect(blocked.state).toBe('listingImages')
+  const reported = blocked
+    .on(criResponse({ images: [NGINX_IMAGE] }), late)
+    .on(readinessEvent(), late)
+    .on(apiSuccess({}), late)
+  expect(reported.effectsOfType('send')).toMatchObject([{ event: { reason: 'NodeNotReady' } }])
+  expect(reported.effectsOfType('setTimer').at(-1)?.afterMs).toBeGreaterThanOrEqual(10_000)
+})
+
 expectFullCoverage(nodeStatusMachine)

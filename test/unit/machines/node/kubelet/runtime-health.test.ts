@@ -5,6 +5,7 @@ import { callLostEvent, criFailure, criResponse, START_TIME_MS } from './fixture
 
 const startRuntimeHealth = () =>
   startMachine(runtimeHealthMachine, { kubelet: 'kubelet/node-1', runtime: 'containerd/node-1' })
+const RUNTIME_LOST = { type: 'peer.lost', address: 'containerd/node-1', reason: 'crashed' }
 const statusResponse = (networkReady: boolean) =>
   criResponse({
     conditions: [
@@ -20,15 +21,13 @@ const statusResponse = (networkReady: boolean) =>
 
 test('reports a ready runtime once and monitors its process', () => {
   const actor = startRuntimeHealth().on(statusResponse(true))
-  expect(actor.state).toBe('ready')
+  expect(actor.state).toContain('ready')
   expect(actor.effectsOfType('send')).toMatchObject([{ event: { type: 'runtime.readiness', problems: [] } }])
   expect(actor.effectsOfType('monitor')).toHaveLength(1)
-  const again = actor.on(
-    { type: 'peer.lost', address: 'containerd/node-1', reason: 'crashed' },
-    { at: START_TIME_MS + 60_000 },
-  )
-  expect(again.state).toBe('polling')
-  expect(again.on(statusResponse(true)).effectsOfType('send')).toHaveLength(0)
+  const again = actor.on({ type: 'poll.due' }).on(statusResponse(true))
+  expect([...again.effectsOfType('send'), ...again.effectsOfType('monitor')]).toEqual([])
+  const restarted = actor.on({ type: 'poll.due' }).on(RUNTIME_LOST).on(statusResponse(true))
+  expect(restarted.effectsOfType('monitor')).toHaveLength(1)
 })
 
 test('polls every 5 s while the network is not ready', () => {
@@ -43,17 +42,39 @@ test('polls every 5 s while the network is not ready', () => {
       },
     },
   ])
-  expect(actor.after('poll interval').state).toBe('polling')
+  expect(actor.after('poll interval').state).toContain('polling')
 })
 
-test('reports the runtime as down after 30 s without a response', () => {
-  const unresponsive = startRuntimeHealth().on(callLostEvent('status'))
-  const soon = unresponsive.after('poll interval', { at: START_TIME_MS + 5_000 })
-  expect(soon.effectsOfType('send')).toHaveLength(0)
-  const late = soon.on(criFailure('not ready')).after('poll interval', { at: START_TIME_MS + 30_000 })
-  expect(late.effectsOfType('send')).toMatchObject([{ event: { problems: ['container runtime is down'] } }])
-  const later = late.after('runtime request timeout').after('poll interval', { at: START_TIME_MS + 40_000 })
-  expect(later.effectsOfType('send')).toHaveLength(0)
+test('counts 30 s from the last poll that would have succeeded', () => {
+  const exited = startRuntimeHealth()
+    .on(statusResponse(true))
+    .on(RUNTIME_LOST, { at: START_TIME_MS + 62_000 })
+  expect(exited.effectsOfType('setTimer')).toMatchObject([{ afterMs: 3_000 }])
+  const polling = exited.after('next poll')
+  expect(polling.effectsOfType('setTimer')[0]).toMatchObject({ afterMs: 25_000, event: { type: 'runtime.overdue' } })
+  expect(polling.after('stall time').effectsOfType('send')).toMatchObject([{ event: { type: 'runtime.stalled' } }])
+  for (const failed of [
+    polling.on(callLostEvent('status')),
+    polling.on(criFailure('x')),
+    polling.after('runtime request timeout'),
+  ])
+    expect(failed.effectsOfType('setTimer')).toMatchObject([{ afterMs: 5_000 }])
+})
+
+test('suspends the sync loop while the runtime is down, and resumes it after a backoff', () => {
+  let actor = startRuntimeHealth().on({ type: 'runtime.overdue' })
+  expect(actor.effectsOfType('send')).toMatchObject([
+    { event: { problems: ['container runtime is down'] } },
+    { event: { type: 'syncLoop.suspended' } },
+  ])
+  for (const afterMs of [200, 400, 800, 1_600, 3_200, 5_000]) {
+    actor = actor.after('sync backoff')
+    expect(actor.effectsOfType('setTimer')).toMatchObject([{ afterMs }])
+  }
+  expect(actor.on({ type: 'relist.overdue' }).context.problems[1]).toContain('PLEG is not healthy')
+  expect(actor.on(statusResponse(true)).after('sync backoff').effectsOfType('send')).toMatchObject([
+    { event: { type: 'syncLoop.resumed' } },
+  ])
 })
 
 expectFullCoverage(runtimeHealthMachine)

@@ -86,9 +86,40 @@ export default (): void => {
         .on(configMapResponse)
         .after('mount poll interval')
         .on(criFailure('no CNI'))
-        .on({ type: 'cache.changed', resource: 'configmaps', deltas: [{ key: 'default/m', current }] })
+        .on(
+          { type: 'cache.changed', resource: 'configmaps', deltas: [{ key: 'default/m', current }] },
+          { from: 'reflector/node-1/default/web/configmaps/m' },
+        )
       expect(actor.context.volumeFiles).toEqual({ v: {} })
       expect(actor.on({ type: 'sync.due' }, atSeconds(70)).context.volumeFiles).toEqual({ v: { k: 'new' } })
+    })
+    test('keeps the old token if its refresh fails', () => {
+      const sources = [{ serviceAccountToken: { path: 'token', expirationSeconds: 600 } }]
+      const token = {
+        metadata: { creationTimestamp: '2000-01-01T00:00:00Z' },
+        spec: { expirationSeconds: 600 },
+        status: { token: 'old' },
+      }
+      const actor = startPodWorker(createPod({ volumes: [{ name: 'v', projected: { sources } }] }))
+        .on(apiSuccess(token))
+        .after('mount poll interval')
+        .on(criFailure('no CNI'))
+        .on({ type: 'sync.due' }, atSeconds(600))
+        .on(callLostEvent('api'))
+      expect([actor.state, actor.context.volumeFiles]).toEqual(['syncing.creatingSandbox', { v: { token: 'old' } }])
+    })
+    test('handles no retry or probe result while the sync loop is suspended', () => {
+      const actor = startPodWorker()
+        .on(criFailure('no CNI'))
+        .on({ type: 'syncLoop.suspended' })
+        .on({ type: 'probe.result', containerId: 'c0', kind: 'liveness', result: 'failure' })
+        .after('sync retry delay', atSeconds(15))
+      expect([actor.state, actor.context.probes]).toEqual(['idle', {}])
+      const resumed = actor.on({ type: 'syncLoop.resumed' }, atSeconds(20))
+      expect([resumed.state, resumed.context.probes]).toEqual([
+        'syncing.creatingSandbox',
+        { c0: { liveness: 'failure' } },
+      ])
     })
     test('starts no container if the pod is deleted during mounting', () => {
       const actor = startPodWorker(podWithVolume)
