@@ -34,7 +34,10 @@ export const hostMachine = setup({
     'inhibit delay': delay(({ inhibitDelayMs }) => inhibitDelayMs),
     'halt time': 2_000,
   },
-  guards: { 'no kubelet is running': when('send.refused', (_, { event }) => event === 'node.shutdown') },
+  guards: {
+    'boot is instant': when(({ bootMs }) => bootMs === 0),
+    'no kubelet is running': when('send.refused', (_, { event }) => event === 'node.shutdown'),
+  },
   actions: {
     'store usage': update('usage.hostChanged', (context, { usage }) => ({ usage: { ...context.usage, ...usage } })),
     'report usage': effect(({ usage }, _, { self }) => {
@@ -76,6 +79,11 @@ export const hostMachine = setup({
   states: {
     booting: {
       description: 'The operating system is starting; no cluster component runs yet.',
+      after: { 'boot time': [{ guard: 'boot is instant', target: 'loadingUnits' }, { target: 'running' }] },
+      on: { 'node.shutdown': 'halting' },
+    },
+    loadingUnits: {
+      description: 'Even an instant boot first learns which units are disabled.',
       after: { 'boot time': 'running' },
       on: { 'node.shutdown': 'halting' },
     },

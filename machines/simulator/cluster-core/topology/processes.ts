@@ -29,6 +29,9 @@ import { withNodePlacement } from './node-placement.ts'
 import { getCloudStorageObjects, getCsiControllerFlags } from './storage.ts'
 import { FAKE_NODE_PREFIX, getControlPlaneEndpoint, type ProcessInputFactories } from './topology.ts'
 
+const getDiskBytes = ({ capacity }: KubeletInput): number | undefined =>
+  parseQuantityValue(capacity['ephemeral-storage']) || undefined
+
 /** @param powerOnMs The virtual time at which the cluster's own nodes are first powered on. */
 export const createProcessInputFactories = (options: ResolvedClusterOptions, powerOnMs = 0): ProcessInputFactories => ({
   etcd: (host, members) => ({
@@ -72,10 +75,7 @@ export const createProcessInputFactories = (options: ResolvedClusterOptions, pow
   containerd: (host) => ({
     node: host,
     nodeIP: getHostIp(host, options.objects),
-    diskBytes:
-      parseQuantityValue(
-        withNodePlacement(createKubeletInput(host, options, powerOnMs), options).capacity['ephemeral-storage'],
-      ) || undefined,
+    diskBytes: getDiskBytes(withNodePlacement(createKubeletInput(host, options, powerOnMs), options)),
     images: options.ingress
       ? [createIngressControllerImage(getControlPlaneEndpoint(options)), ...options.images]
       : options.images,

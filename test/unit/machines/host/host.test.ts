@@ -34,6 +34,12 @@ test('a shutdown waits for the kubelet, unless it is absent or too slow', () => 
     expect(host.after('halt time').effects).toMatchObject([{ host: 'node-1' }])
 })
 
+test('an instant boot handles waiting messages before it starts units', () => {
+  const loading = startMachine(hostMachine, { bootMs: 0, units }, 'host/node-1').after('boot time')
+  expect(loading.after('boot time').state).toBe('running')
+  expect(loading.on({ type: 'node.shutdown' }).state).toBe('halting')
+})
+
 test('a host repeats its usage for a restarted kubelet', () => {
   const event = { type: 'usage.hostChanged', usage: { diskBytes: 5 } }
   expect(boot().on(event).on({ type: 'usage.request' }).effects).toMatchObject([{ event }])

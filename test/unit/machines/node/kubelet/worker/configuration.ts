@@ -96,7 +96,7 @@ export default (): void => {
     test('keeps the old token if its refresh fails', () => {
       const sources = [{ serviceAccountToken: { path: 'token', expirationSeconds: 600 } }]
       const token = {
-        metadata: { creationTimestamp: '2000-01-01T00:00:00Z' },
+        metadata: { creationTimestamp: '1970-01-01T00:00:00Z' },
         spec: { expirationSeconds: 600 },
         status: { token: 'old' },
       }
