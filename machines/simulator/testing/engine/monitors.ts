@@ -7,6 +7,7 @@ import { RunEndedError } from './errors.ts'
 import type { CoverageCheck } from './names.ts'
 import type { Monitor, RunContext } from './run-context.ts'
 import { listTrafficRequirements } from './traffic.ts'
+import { monitorUndeclaredDependencies } from './undeclared-dependencies.ts'
 import { monitorUndeclaredPorts } from './undeclared-ports.ts'
 import { UserCodeMonitor } from './user-code.ts'
 
@@ -17,6 +18,7 @@ export const startMonitors = (run: RunContext): Monitor[] =>
     monitorTraffic,
     monitorApiWarnings,
     monitorUndeclaredPorts,
+    monitorUndeclaredDependencies,
     monitorEtcdHistory,
     monitorInvariants,
   ].flatMap((start) => start(run) ?? [])
