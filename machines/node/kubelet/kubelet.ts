@@ -17,7 +17,13 @@ import type { ApiResponse } from '#protocol/api'
 import type { CacheDelta, InformerCache } from '#protocol/cache'
 import type { CriErrorResponse, CriResponse } from '#protocol/cri'
 import { hostActor } from '#protocol/host'
-import type { KubeletDependencies, KubeletInput, KubeletProtocol, NodeStatusOverwritten } from '#protocol/kubelet'
+import {
+  type KubeletDependencies,
+  type KubeletInput,
+  type KubeletProtocol,
+  type NodeStatusOverwritten,
+  RUNTIME_CONNECT_TIMEOUT_MS,
+} from '#protocol/kubelet'
 import { type ActivePodsResponse, DEFAULT_SHUTDOWN_GRACE_PERIODS, type UsageRequest } from '#protocol/node-pressure'
 import type { core, Node, Pod } from '#protocol/objects'
 import { containerActor } from '#protocol/workload'
@@ -98,8 +104,6 @@ type Events =
 
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 7_000
-/** The `minConnectionTimeout` of cri-client. */
-const RUNTIME_CONNECT_TIMEOUT_MS = 5_000
 const CGROUP_V1_WARNING = 'cgroup v1 support is in maintenance mode, please migrate to cgroup v2'
 
 const { update, effect, updateWithEffects, when, delay } = createActionHelpers<

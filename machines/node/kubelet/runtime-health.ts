@@ -7,7 +7,7 @@ import { setup } from 'xstate'
 import { declareCauses } from '#protocol/causes'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriResponse, RuntimeCondition } from '#protocol/cri'
-import { type KubeletProtocol, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
+import { type KubeletProtocol, RUNTIME_CONNECT_TIMEOUT_MS, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
 import {
   type ActorAddress,
   type CallLostEvent,
@@ -16,6 +16,7 @@ import {
   closeChannel,
   createActionHelpers,
   defineActor,
+  deriveRandom,
   getAddressHost,
   getMonotonicTime,
   type HostClock,
@@ -45,6 +46,7 @@ interface RuntimeHealthContext extends RuntimeHealthInput {
   readonly startedAt: number
   readonly isMonitoring: boolean
   readonly isDown: boolean
+  readonly failedDials: number
   readonly syncBackoffMs: number
   readonly problems: readonly string[]
 }
@@ -86,6 +88,12 @@ const sendReadiness = ({ kubelet }: RuntimeHealthContext, problems: readonly str
 const getDelayToNextPollMs = ({ startedAt }: RuntimeHealthContext, clock: HostClock): number =>
   getDelayToNextTickMs(getMonotonicTime(clock) - startedAt, POLL_INTERVAL_MS)
 
+/** gRPC's connection backoff, with the limits that cri-client sets: from 0.1 s to 3 s. */
+function getReconnectBackoffMs(failedDials: number, random: number): number {
+  const jitter = 0.8 + (0.4 * random) / 2 ** 32
+  return Math.min(100 * 1.6 ** failedDials, 3_000) * jitter
+}
+
 /** Sets the deadline that follows from a successful poll `agoMs` ago. */
 const setRuntimeDeadline = (agoMs: number) =>
   setTimer('deadline', RUNTIME_DOWN_AFTER_MS - agoMs, { type: 'runtime.overdue' })
@@ -95,6 +103,10 @@ export const runtimeHealthMachine = setup({
   delays: {
     'poll interval': POLL_INTERVAL_MS,
     'next poll': delay((context, _, clock) => getDelayToNextPollMs(context, clock)),
+    'reconnect backoff': delay(({ failedDials }, _, { seed }) =>
+      getReconnectBackoffMs(failedDials, deriveRandom(seed, 'reconnect', failedDials)),
+    ),
+    'connect timeout': RUNTIME_CONNECT_TIMEOUT_MS,
     'stall time': STALL_AFTER_MS,
     'runtime request timeout': RUNTIME_REQUEST_TIMEOUT_MS,
     'sync backoff': delay(({ syncBackoffMs }) => syncBackoffMs),
@@ -136,6 +148,11 @@ export const runtimeHealthMachine = setup({
     'stop sleeping': effect(() => cancelTimer('sleep')),
     'set deadline': effect(() => setRuntimeDeadline(0)),
     'set deadline from previous poll': effect(() => setRuntimeDeadline(POLL_INTERVAL_MS)),
+    'set deadline from skipped poll': effect((context, _, clock) =>
+      setRuntimeDeadline(POLL_INTERVAL_MS - getDelayToNextPollMs(context, clock)),
+    ),
+    'count failed dial': update(({ failedDials }) => ({ failedDials: failedDials + 1 })),
+    'reset reconnect backoff': update(() => ({ failedDials: 0 })),
     'suspend sync loop': updateWithEffects(({ kubelet }) => [
       { syncBackoffMs: INITIAL_SYNC_BACKOFF_MS },
       send(kubelet, { type: 'syncLoop.suspended' }),
@@ -159,6 +176,7 @@ export const runtimeHealthMachine = setup({
     startedAt: getMonotonicTime(clock),
     isMonitoring: false,
     isDown: false,
+    failedDials: 0,
     syncBackoffMs: 0,
     problems: [STATUS_CHECK_PENDING_MESSAGE],
   })),
@@ -181,7 +199,7 @@ export const runtimeHealthMachine = setup({
               { target: 'notReady', actions: ['report runtime readiness', 'set deadline'] },
             ],
             'cri.failed': 'notReady',
-            'call.lost': 'notReady',
+            'call.lost': 'disconnected',
           },
           after: {
             'stall time': { actions: 'wake node status loop' },
@@ -194,13 +212,26 @@ export const runtimeHealthMachine = setup({
           exit: 'stop sleeping',
           on: {
             'poll.due': { target: 'polling', actions: 'set deadline from previous poll' },
-            'peer.lost': { target: 'exited', actions: 'forget runtime process' },
+            'peer.lost': {
+              target: 'disconnected',
+              actions: ['forget runtime process', 'set deadline from skipped poll'],
+            },
           },
         },
-        exited: {
-          description: 'The kubelet notices at its next poll.',
-          after: { 'next poll': { target: 'polling', actions: 'set deadline from previous poll' } },
+        disconnected: {
+          description: 'Every poll fails until gRPC has connected again.',
+          after: { 'reconnect backoff': 'dialing' },
         },
+        dialing: {
+          entry: 'request runtime status',
+          on: {
+            'cri.response': 'reconnected',
+            'cri.failed': 'reconnected',
+            'call.lost': { target: 'disconnected', actions: 'count failed dial' },
+          },
+          after: { 'connect timeout': { target: 'disconnected', actions: ['cancel request', 'count failed dial'] } },
+        },
+        reconnected: { entry: 'reset reconnect backoff', after: { 'next poll': 'polling' } },
         notReady: { after: { 'poll interval': 'polling' } },
       },
     },

@@ -165,6 +165,8 @@ export type SyncLoopChanged = { readonly type: 'syncLoop.suspended' } | { readon
 
 /** The kubelet's `--runtime-request-timeout`. It does not apply to image pulls. */
 export const RUNTIME_REQUEST_TIMEOUT_MS = 120_000
+/** The `minConnectionTimeout` of cri-client. */
+export const RUNTIME_CONNECT_TIMEOUT_MS = 5_000
 
 /** The allocatable amounts of the resources that other clients have put in a Node's capacity. Null removes one. */
 export type AdvertisedResources = Readonly<Record<string, string | null>>

@@ -49,16 +49,25 @@ test('counts 30 s from the last poll that would have succeeded', () => {
   const exited = startRuntimeHealth()
     .on(statusResponse(true))
     .on(RUNTIME_LOST, { at: START_TIME_MS + 62_000 })
-  expect(exited.effectsOfType('setTimer')).toMatchObject([{ afterMs: 3_000 }])
-  const polling = exited.after('next poll')
+  expect(exited.effectsOfType('setTimer')[0]).toMatchObject({ afterMs: 28_000, event: { type: 'runtime.overdue' } })
+  const polling = startRuntimeHealth().on(statusResponse(true)).on({ type: 'poll.due' })
   expect(polling.effectsOfType('setTimer')[0]).toMatchObject({ afterMs: 25_000, event: { type: 'runtime.overdue' } })
   expect(polling.after('stall time').effectsOfType('send')).toMatchObject([{ event: { type: 'runtime.stalled' } }])
-  for (const failed of [
-    polling.on(callLostEvent('status')),
-    polling.on(criFailure('x')),
-    polling.after('runtime request timeout'),
-  ])
+  for (const failed of [polling.on(criFailure('x')), polling.after('runtime request timeout')])
     expect(failed.effectsOfType('setTimer')).toMatchObject([{ afterMs: 5_000 }])
+})
+
+test('reconnects with a backoff of up to 3 s, and then waits for the next poll', () => {
+  let actor = startRuntimeHealth().on(callLostEvent('status'))
+  for (const backoffMs of [100, 160, 256, 410, 655, 1_049, 1_678, 2_684, 3_000, 3_000]) {
+    const afterMs = actor.effectsOfType('setTimer')[0]?.afterMs ?? 0
+    expect(Math.abs(afterMs / backoffMs - 1)).toBeLessThanOrEqual(0.2)
+    actor = actor.after('reconnect backoff').on(callLostEvent('status'))
+  }
+  const dialing = actor.after('reconnect backoff')
+  expect(dialing.after('connect timeout').state).toContain('disconnected')
+  for (const response of [statusResponse(true), criFailure('not initialized')])
+    expect(dialing.on(response).after('next poll').state).toContain('polling')
 })
 
 test('suspends the sync loop while the runtime is down, and resumes it after a backoff', () => {
