@@ -83,17 +83,20 @@ describe('without its runtime', () => {
     expect(cluster.pod('web').ready).toBe(false)
   })
 
-  test.each(['stop', 'pause'] as const)('a kubelet that starts during a %s sends no heartbeat', (kind) => {
-    const cluster = createSingleNodeCluster()
-    cluster.faults.inject({ kind, process: 'containerd/node-1', duration: '75s' })
-    cluster.faults.crash('kubelet/node-1')
-    cluster.run('70s')
-    expect(cluster.node('node-1').object?.status?.conditions).toContainEqual(
-      expect.objectContaining({ type: 'Ready', status: 'Unknown' }),
-    )
-    cluster.run('20s')
-    expect(cluster.node('node-1').ready).toBe(true)
-  })
+  test.each([{ kind: 'stop' }, { kind: 'pause' }] as const)(
+    'a kubelet that starts during a $kind sends no heartbeat',
+    (fault) => {
+      const cluster = createSingleNodeCluster()
+      cluster.faults.inject({ ...fault, process: 'containerd/node-1', duration: '75s' })
+      cluster.faults.crash('kubelet/node-1')
+      cluster.run('70s')
+      expect(cluster.node('node-1').object?.status?.conditions).toContainEqual(
+        expect.objectContaining({ type: 'Ready', status: 'Unknown' }),
+      )
+      cluster.run('20s')
+      expect(cluster.node('node-1').ready).toBe(true)
+    },
+  )
 })
 
 test.each([2_000, 0])('a host that boots in %d ms does not start a stopped process', (bootMs) => {
