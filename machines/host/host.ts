@@ -52,7 +52,7 @@ export const hostMachine = setup({
       send(kubeletActor.at(getAddressHost(self)), event),
     ]),
     'power off': effect((_, __, { self }) => setHostPower(getAddressHost(self), 'off')),
-    'store unit enablement': update('unit.enablementChanged', ({ disabled }, { process, isEnabled }) => ({
+    'store unit enablement': update('host.enablementChanged', ({ disabled }, { process, isEnabled }) => ({
       disabled: isEnabled ? disabled.filter((other) => other !== process) : [...disabled, process],
     })),
     'start units': effect(({ units, disabled }, _, { self, seed }) =>
@@ -73,7 +73,7 @@ export const hostMachine = setup({
   initial: 'booting',
   on: {
     'usage.hostChanged': { actions: ['store usage', 'report usage'] },
-    'unit.enablementChanged': { actions: 'store unit enablement' },
+    'host.enablementChanged': { actions: 'store unit enablement' },
     'usage.request': { actions: 'report usage' },
   },
   states: {

@@ -38,6 +38,7 @@ import {
   type Recipient,
   respond,
   send,
+  setTimer,
   spawn,
   stop,
 } from '#runtime/contract'
@@ -101,9 +102,12 @@ type Events =
   | CriErrorResponse
   | CallLostEvent
   | StaticPodDue
+  | { readonly type: 'podWatch.due' }
 
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 7_000
+/** `NewSourceApiserver` finds the new Node informer unsynced, and sleeps for `WaitForAPIServerSyncPeriod`. */
+const POD_WATCH_DELAY_MS = 1_000
 const CGROUP_V1_WARNING = 'cgroup v1 support is in maintenance mode, please migrate to cgroup v2'
 
 const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
@@ -131,6 +135,8 @@ function buildDesiredStatus(
   )
   return buildNodeStatus(input, generateMachineIds(delivery.seed, input), conditions, getFeatures(delivery))
 }
+
+const watchPods = ({ parts }: KubeletContext) => spawnKubeletReflector(parts, 'pods', `spec.nodeName=${parts.node}`)
 
 export const kubeletMachine = setup({
   types: { context: {} as KubeletContext, events: {} as Events, input: {} as KubeletInput },
@@ -250,7 +256,12 @@ export const kubeletMachine = setup({
     ),
 
     'store runtime pods': update('runtime.listed', ({ pods }, event) => ({ pods: storeRuntimePods(pods, event) })),
-    'watch pods': effect(({ parts }) => spawnKubeletReflector(parts, 'pods', `spec.nodeName=${parts.node}`)),
+    'watch pods': effect(watchPods),
+    'schedule pod watch': effect((context, _, { at }) => {
+      const { isLongRunning, startedAt } = context.parts
+      if (isLongRunning) return watchPods(context)
+      return setTimer('pod watch', Math.max(0, POD_WATCH_DELAY_MS - Math.abs(at - startedAt)), { type: 'podWatch.due' })
+    }),
     'store services': updateWithEffects('cache.changed', ({ pods, parts }, event) => {
       const [nextPods, effects] = handleServiceChanges(pods, event, parts)
       return [{ pods: nextPods }, effects]
@@ -434,8 +445,9 @@ export const kubeletMachine = setup({
         },
         waitingForPods: {
           description: 'Static pods run without the API server.',
-          entry: ['watch pods', 'sync static pods'],
+          entry: ['schedule pod watch', 'sync static pods'],
           on: {
+            'podWatch.due': { actions: 'watch pods' },
             'cache.changed': {
               guard: 'pod informer synced',
               target: 'serving',

@@ -50,7 +50,7 @@ export type UnitProcessEvent =
 
 /** Decides whether a host that is still booting will start a process, like `systemctl enable` and `disable`. */
 export interface UnitEnablementChanged {
-  readonly type: 'unit.enablementChanged'
+  readonly type: 'host.enablementChanged'
   readonly process: Address
   readonly isEnabled: boolean
 }

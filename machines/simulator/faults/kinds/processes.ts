@@ -82,7 +82,7 @@ function planDisable(process: Address): FaultEffect {
     (cluster: ClusterHosts): void => {
       // An actor's message to itself crosses no network, so no other fault can delay or drop it.
       if (isRunning(cluster, host))
-        cluster.system.send(host, { type: 'unit.enablementChanged', process, isEnabled }, host)
+        cluster.system.send(host, { type: 'host.enablementChanged', process, isEnabled }, host)
     }
   const apply = setEnabled(false)
   return {

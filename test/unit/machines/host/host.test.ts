@@ -46,7 +46,7 @@ test('a host repeats its usage for a restarted kubelet', () => {
 })
 
 test('a host boots with the units disabled that were not enabled again', () => {
-  const change = (process: string, isEnabled: boolean) => ({ type: 'unit.enablementChanged', process, isEnabled })
+  const change = (process: string, isEnabled: boolean) => ({ type: 'host.enablementChanged', process, isEnabled })
   const host = boot()
     .on(change('kubelet/node-1', false))
     .on(change('containerd/node-1', false))

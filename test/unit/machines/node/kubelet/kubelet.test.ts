@@ -253,6 +253,12 @@ test('exits at start if the runtime is absent or hangs, but not if it is startin
   expect(launchKubelet(launchKubelet().context.parts.startedAt).state).toContain('node.registering')
 })
 
+test('watches its pods one second after its start', () => {
+  const actor = startKubelet().on(runtimeListedEvent())
+  expect(actor.effectsOfType('setTimer')).toMatchObject([{ afterMs: 1_000 }])
+  expect(getSpawnedAddresses(actor.on({ type: 'podWatch.due' }))).toEqual(['reflector/node-1/kubelet/pods'])
+})
+
 test('starts no pod until the sync loop resumes', () => {
   let actor = startServing().on({ type: 'syncLoop.suspended' })
   const manifest = { type: 'manifest.changed', key: 'default/static', pod: createPod({}, { name: 'static', uid: 's' }) }
