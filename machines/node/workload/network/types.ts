@@ -25,6 +25,8 @@ export interface RequestSource {
 export interface NetworkRequest {
   readonly host: string
   readonly port: number
+  /** The Service whose external address `host` is, as `Service/namespace/name`. It only explains failures. */
+  readonly service?: string
   /** Without a payload, the request ends once the host name is resolved. */
   readonly payload?: PacketPayload
   /** Default `A`. */
@@ -61,6 +63,10 @@ export interface RequestFailure {
    * Undefined if it ended at none of them, or on a real cluster.
    */
   readonly object?: string
+  /** Set if the request, or the last call of `dependency`, reached a port on which nothing listened. */
+  readonly refusedPort?: number
+  /** The host and path of the request, if the ingress controller had no rule for them. */
+  readonly unrouted?: { readonly host: string; readonly path: string }
   /**
    * Set if the server has failed, or was still waiting, because of a call from its `dependsOn`. `hop` is then
    * `container`, and `reason` starts with the calls, as in `web → api → db:5432: …`.

@@ -88,6 +88,11 @@ export const SIMULATION_GAPS = {
     assumed: 'No metrics-server runs: a HorizontalPodAutoscaler cannot scale on CPU or memory usage.',
     override: 'Run it with the `metricsServer` option (`--metrics-server`).',
   },
+  'node-autoscaler': {
+    category: 'unmodelled',
+    assumed: 'Cluster Autoscaler and Karpenter add and remove no nodes: a pod that fits on no node stays Pending.',
+    override: 'Describe the nodes with `nodePools` (`--node-pool`), and resize a pool with `cluster.scaleNodePool`.',
+  },
   'request-cpu': {
     category: 'assumed',
     assumed: 'Requests use no CPU, so an autoscaler that scales on CPU does not react to them.',
@@ -308,6 +313,11 @@ export const SIMULATION_GAPS = {
     category: 'unmodelled',
     assumed: 'An invalid part of a container profile has no effect.',
     override: 'Correct it; docs/reference/container-behaviour.md lists the keys.',
+  },
+  'dependency-address': {
+    category: 'unmodelled',
+    assumed: 'A call from `dependsOn` whose host or port comes from a placeholder is not made, so it never fails.',
+    override: 'Write the address in `dependsOn`, such as `db:5432`, or add the Secret or ConfigMap to the input.',
   },
   'unhealthy-dependency': {
     category: 'unmodelled',

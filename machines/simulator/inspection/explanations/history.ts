@@ -1,4 +1,5 @@
 /** Finds the changes that have led to each blocker. */
+
 import { matchesLabelSelector } from '#api/selectors/selector'
 import type { Blocker } from '#cluster-core/diagnosis/blocker'
 import { listEndpointSlices, listSelectedPods } from '#cluster-core/diagnosis/workloads'
@@ -24,6 +25,7 @@ import {
   tracePodTermination,
   traceScheduling,
 } from './pods.ts'
+import { traceDenial } from './policies.ts'
 import { listTemplateChanges } from './templates.ts'
 import {
   awaitControllerManager,
@@ -84,7 +86,7 @@ function traceBlocker(snapshot: TraceSnapshot, blocker: Blocker, all: readonly B
     case 'ContainerNotReady':
       return traceContainer(snapshot, pod)
     case 'ConnectionFailed':
-      return blocker === all.at(-1) ? traceConnection(snapshot, blocker) : {}
+      return blocker === all.at(-1) ? traceConnection(snapshot, blocker) : { followsRequest: true }
     case 'DisruptionBudget':
       return blocker.awaited ? {} : awaitBudget(snapshot, object as Budget)
     case 'WorkloadNotReady':
@@ -109,13 +111,14 @@ function traceBlocker(snapshot: TraceSnapshot, blocker: Blocker, all: readonly B
   }
 }
 
-/** Finds the fault at the hop where a connection fails although its Service is in order. */
+/** Finds the fault or the policy at the hop where a connection fails although its Service is in order. */
 function traceConnection(snapshot: TraceSnapshot, { object, awaited, failure }: Blocker): Partial<History> {
   const { nodeName = '' } = (object as Pod).spec
   if (failure?.faultId !== undefined) return from(snapshot.findFault(failure.faultId))
   if (failure?.hop === 'service' && awaited) return from(...snapshot.findOutages(['kube-proxy'], nodeName))
-  const peer = /(\S+) is unreachable/.exec(failure?.reason ?? '')?.[1]
-  return from(peer === undefined ? undefined : snapshot.findLinkOutage(nodeName, peer))
+  const [kind, peer = ''] = failure?.object?.split('/') ?? []
+  if (kind === 'Node') return from(snapshot.findLinkOutage(nodeName, peer))
+  return (failure && traceDenial(snapshot, failure)) ?? {}
 }
 
 function traceService(snapshot: TraceSnapshot, { reason, object, awaited }: Blocker): Partial<History> {

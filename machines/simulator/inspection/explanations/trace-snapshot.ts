@@ -30,6 +30,8 @@ export interface History {
   /** Sentences about the present state. */
   readonly notes: readonly (string | undefined)[]
   readonly awaited?: readonly AwaitedWrites[]
+  /** Whether it follows a request to its server. Its explanation may then be longer, so as to keep the commands. */
+  readonly followsRequest?: boolean
 }
 
 export interface Diagnosis extends History {
@@ -54,6 +56,7 @@ export const mergeHistories = (...histories: readonly (Partial<History> | undefi
   changes: histories.flatMap((history) => history?.changes ?? []),
   notes: histories.flatMap((history) => history?.notes ?? []),
   awaited: histories.flatMap((history) => history?.awaited ?? []),
+  followsRequest: histories.some((history) => history?.followsRequest),
 })
 
 export const awaitControllerManager = (writes: AwaitedWrites['writes']): Partial<History> => ({
@@ -154,6 +157,11 @@ export class TraceSnapshot implements DiagnosisReader {
   /** Finds the request to delete an object, rather than its later removal. */
   findDeletion(object: ApiObject | string): Change | undefined {
     return this.findChange(object, ({ topic }) => topic === 'delete')
+  }
+
+  /** Finds the deletion of an object that is gone, or else its removal. */
+  findEnd(key: string): Change | undefined {
+    return this.findDeletion(key) ?? this.findChange(key, ({ topic }) => topic === 'removal')
   }
 
   /** Lists the changes that followed from some of the given ones, oldest first. */
@@ -259,12 +267,16 @@ export class TraceSnapshot implements DiagnosisReader {
 
   /** Finds the partition or the loss of power that keeps one host from reaching another. */
   findLinkOutage(from: string, to: string): Change | undefined {
+    return this.listHostOutages(to).find(({ outage }) => outage?.kind !== 'partition' || outage.hosts.includes(from))
+  }
+
+  /** Lists the partitions and the loss of power that keep some other host from reaching a host. */
+  listHostOutages(host: string): Change[] {
     const outages = this.changes.flatMap((change) => (change.outage ? { ...change.outage, change } : []))
     const latest = new Map(outages.map((outage) => [getOutageKey(outage), outage]))
-    return [...latest.values()].find(
-      ({ kind, hosts, isOver }) =>
-        !isOver && hosts.includes(to) && (kind === 'power' || (kind === 'partition' && hosts.includes(from))),
-    )?.change
+    return [...latest.values()]
+      .filter(({ process, hosts, isOver }) => !isOver && process === undefined && hosts.includes(host))
+      .map(({ change }) => change)
   }
 
   /** Finds the faults that keep one of the programs from running or from being reached, on one host or on any. */
