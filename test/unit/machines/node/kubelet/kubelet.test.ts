@@ -124,7 +124,7 @@ test('forwards runtime readiness to the node status actor only after registratio
 })
 
 test('watches pods after listing the runtime, and starts a worker for each', () => {
-  const actor = startKubelet().on(runtimeListedEvent())
+  const actor = startKubelet().on(runtimeListedEvent()).on({ type: 'podWatch.due' })
   expect(getSpawnedAddresses(actor)).toEqual(['reflector/node-1/kubelet/pods'])
   expect(actor.on(runtimeListedEvent()).state).toContain('pods.waitingForPods')
   expect(getSpawnedAddresses(startServing().on(podAddedEvent()))).toEqual(['pod-worker/node-1/default/web'])
