@@ -6,6 +6,7 @@ import { type HostInput, type HostProtocol, type HostUnitInput, unitActor } from
 import { evictionManagerActor, kubeletActor } from '#protocol/kubelet'
 import { DEFAULT_SHUTDOWN_GRACE_PERIODS, type HostUsageChanged, oomKillerActor } from '#protocol/node-pressure'
 import {
+  type Address,
   createActionHelpers,
   getAddressHost,
   initialContext,
@@ -20,6 +21,8 @@ interface HostContext extends HostInput {
   /** What processes outside pods use. */
   readonly usage: HostUsageChanged['usage'] | undefined
   readonly inhibitDelayMs: number
+  /** The processes that do not start at boot. */
+  readonly disabled: readonly Address[]
 }
 type Events = ProtocolEvent<HostProtocol> | SendRefusedEvent
 const { update, effect, updateWithEffects, when, delay } = createActionHelpers<HostContext, Events, HostProtocol>()
@@ -31,7 +34,10 @@ export const hostMachine = setup({
     'inhibit delay': delay(({ inhibitDelayMs }) => inhibitDelayMs),
     'halt time': 2_000,
   },
-  guards: { 'no kubelet is running': when('send.refused', (_, { event }) => event === 'node.shutdown') },
+  guards: {
+    'boot is instant': when(({ bootMs }) => bootMs === 0),
+    'no kubelet is running': when('send.refused', (_, { event }) => event === 'node.shutdown'),
+  },
   actions: {
     'store usage': update('usage.hostChanged', (context, { usage }) => ({ usage: { ...context.usage, ...usage } })),
     'report usage': effect(({ usage }, _, { self }) => {
@@ -46,16 +52,20 @@ export const hostMachine = setup({
       send(kubeletActor.at(getAddressHost(self)), event),
     ]),
     'power off': effect((_, __, { self }) => setHostPower(getAddressHost(self), 'off')),
-    'start units': effect(({ units }, _, { self, seed }) =>
-      units.map((unit) =>
-        spawn(getUnitAddress(self, unit), unit.runsInPod === true ? 'pod-unit' : 'unit', withBootSeed(unit, seed)),
-      ),
+    'store unit enablement': update('host.enablementChanged', ({ disabled }, { process, isEnabled }) => ({
+      disabled: isEnabled ? disabled.filter((other) => other !== process) : [...disabled, process],
+    })),
+    'start units': effect(({ units, disabled }, _, { self, seed }) =>
+      units.map((unit) => {
+        const input = { ...withBootSeed(unit, seed), ...(disabled.includes(unit.address) && { isDisabled: true }) }
+        return spawn(getUnitAddress(self, unit), unit.runsInPod === true ? 'pod-unit' : 'unit', input)
+      }),
     ),
   },
 }).createMachine({
   id: 'host',
   description: 'A host and its init system. The actor exists only while the host is powered on.',
-  context: initialContext((input: HostInput) => ({ ...input, usage: undefined, inhibitDelayMs: 0 })),
+  context: initialContext((input: HostInput) => ({ ...input, usage: undefined, inhibitDelayMs: 0, disabled: [] })),
   meta: declareCauses({
     queue: ({ event }) =>
       event.type === 'usage.hostChanged' ? Object.keys((event as HostUsageChanged).usage).map((key) => ({ key })) : [],
@@ -63,11 +73,17 @@ export const hostMachine = setup({
   initial: 'booting',
   on: {
     'usage.hostChanged': { actions: ['store usage', 'report usage'] },
+    'host.enablementChanged': { actions: 'store unit enablement' },
     'usage.request': { actions: 'report usage' },
   },
   states: {
     booting: {
       description: 'The operating system is starting; no cluster component runs yet.',
+      after: { 'boot time': [{ guard: 'boot is instant', target: 'loadingUnits' }, { target: 'running' }] },
+      on: { 'node.shutdown': 'halting' },
+    },
+    loadingUnits: {
+      description: 'Even an instant boot first learns which units are disabled.',
       after: { 'boot time': 'running' },
       on: { 'node.shutdown': 'halting' },
     },

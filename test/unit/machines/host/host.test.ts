@@ -34,9 +34,26 @@ test('a shutdown waits for the kubelet, unless it is absent or too slow', () => 
     expect(host.after('halt time').effects).toMatchObject([{ host: 'node-1' }])
 })
 
+test('an instant boot handles waiting messages before it starts units', () => {
+  const loading = startMachine(hostMachine, { bootMs: 0, units }, 'host/node-1').after('boot time')
+  expect(loading.after('boot time').state).toBe('running')
+  expect(loading.on({ type: 'node.shutdown' }).state).toBe('halting')
+})
+
 test('a host repeats its usage for a restarted kubelet', () => {
   const event = { type: 'usage.hostChanged', usage: { diskBytes: 5 } }
   expect(boot().on(event).on({ type: 'usage.request' }).effects).toMatchObject([{ event }])
+})
+
+test('a host boots with the units disabled that were not enabled again', () => {
+  const change = (process: string, isEnabled: boolean) => ({ type: 'host.enablementChanged', process, isEnabled })
+  const host = boot()
+    .on(change('kubelet/node-1', false))
+    .on(change('containerd/node-1', false))
+    .on(change('containerd/node-1', true))
+  const [containerd, kubelet] = host.after('boot time').effectsOfType('spawn')
+  expect(containerd?.input).not.toHaveProperty('isDisabled')
+  expect(kubelet?.input).toHaveProperty('isDisabled', true)
 })
 
 expectFullCoverage(hostMachine)
