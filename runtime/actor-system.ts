@@ -57,6 +57,7 @@ const DEFAULT_OPTIONS: ActorSystemOptions = {
   latencies: DEFAULT_LATENCIES,
   diskMs: 1,
   healthCheckMsByRole: {},
+  backoffRoles: [],
   strict: true,
   skipIdle: true,
 }

@@ -24,6 +24,7 @@ export { formatVirtualTime, isDuration, toMilliseconds } from './options/duratio
 export { LimitExceededError, UsageError } from './options/usage-error.ts'
 export { deriveRandom, hashString, mixHashes } from './random.ts'
 export type { FailedActorStep } from './recovery.ts'
+export { getRetransmissionTimeoutMs, SYN_TIMEOUT_MS } from './tcp.ts'
 export { housekeeping, periodic } from './timer-class.ts'
 export type { PeriodicOptions } from './timer-declaration.ts'
 export { withCreateStateConfig } from './xstate/state-config.ts'

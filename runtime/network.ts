@@ -36,6 +36,21 @@ export interface NetworkState {
   readonly delays: Map<string, number>
   /** Connection resets per `from>to` host or process pair. Messages with a lower sequence number are lost. */
   readonly resets: Map<string, number>
+  /** The `from>to` process pairs that are waiting for a retransmission. Their messages are in `held`. */
+  readonly stalls: Map<string, StalledLink>
+  /** When each `from>to` process pair last carried data before the latest partition of its hosts. */
+  readonly lastArrivals: Map<string, number>
+}
+
+/** A link whose sender lacks an acknowledgement. Times are virtual milliseconds. */
+export interface StalledLink {
+  /** The sequence number of the unacknowledged message. */
+  readonly seq: number
+  readonly sinceMs: number
+  /** Whether the sender has no connection yet, so that a SYN was lost. */
+  readonly isConnecting: boolean
+  /** When the client's health check closes an established connection. */
+  readonly pingDeadlineMs: number
 }
 
 /** A connection between two processes, one way. */
@@ -70,6 +85,8 @@ export const createNetworkState = (): NetworkState => ({
   partitions: new Map(),
   delays: new Map(),
   resets: new Map(),
+  stalls: new Map(),
+  lastArrivals: new Map(),
 })
 export const forkNetworkState = (network: NetworkState): NetworkState => ({
   links: new Map(network.links),
@@ -77,6 +94,8 @@ export const forkNetworkState = (network: NetworkState): NetworkState => ({
   partitions: new Map(network.partitions),
   delays: new Map(network.delays),
   resets: new Map(network.resets),
+  stalls: new Map(network.stalls),
+  lastArrivals: new Map(network.lastArrivals),
 })
 
 /** Computes and records the arrival time of a message sent now, behind all messages in flight on the link. */
@@ -129,6 +148,9 @@ export function toHostPairKey(link: string): string {
   const middle = link.indexOf('>')
   return `${getAddressHost(link.slice(0, middle))}>${getAddressHost(link.slice(middle + 1))}`
 }
+
+/** Turns the key `a>b` of a process or host pair into `b>a`. */
+export const reverseLinkKey = (key: string): string => key.split('>').reverse().join('>')
 
 /** Returns whether a message's connection was reset while the message was in flight. */
 export function isLostToConnectionReset({ resets }: NetworkState, { link, seq }: EventQueueItem): boolean {

@@ -24,6 +24,13 @@ export interface PeriodicOptions<Time = number> {
    * @internal
    */
   readonly tickMs?: number
+  /**
+   * The loop's phase depends only on when its process happened to start. All seeds share one boot, so a new seed brings
+   * the pending tick forward by a random amount.
+   *
+   * @internal
+   */
+  readonly hasRandomPhase?: boolean
 }
 
 /** The class of a timer that is not ordinary. */

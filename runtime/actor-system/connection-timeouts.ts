@@ -10,6 +10,10 @@ import type { EventQueueItem } from './queue-item.ts'
 import { createLocalQueueItem, enqueueDisconnectNotice } from './scheduling.ts'
 import type { ActorSystemState, DisconnectNotice } from './state.ts'
 
+/** client-go pings an HTTP/2 connection on which it has read nothing for this long (`ReadIdleTimeout`). */
+export const READ_IDLE_TIMEOUT_MS = 30_000
+/** client-go closes a connection whose ping has had no answer for this long (`PingTimeout`). */
+export const PING_TIMEOUT_MS = 15_000
 /** The `net.Dialer` timeout of client-go's transport. */
 export const DIAL_TIMEOUT_MS = 30_000
 /** client-go's TLSHandshakeTimeout. It applies to a paused process, whose host still accepts TCP connections. */
@@ -108,7 +112,7 @@ const findChannel = (state: ActorSystemState, client: Address, number: number): 
   state.actors.get(client)?.channels.getByNumber(number) ?? state.externalChannels.get(number)
 
 /** Returns the sequence number at which an actor's process started, or 0 for an external address. */
-function getProcessStartSeq({ actors }: ActorSystemState, address: Address): number {
+export function getProcessStartSeq({ actors }: ActorSystemState, address: Address): number {
   const process = actors.get(address)?.incarnation.process
   return (process === undefined ? undefined : actors.get(process)?.incarnation.startSeq) ?? 0
 }

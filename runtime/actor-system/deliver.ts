@@ -16,6 +16,7 @@ import { handleConnectionTimeout, hasPartitionTimedOut } from './faults.ts'
 import { reportLostMessage } from './lost-messages.ts'
 import type { EventQueueItem } from './queue-item.ts'
 import type { DeliverableActorEvent } from './resolved-delivery.ts'
+import { holdBehindLostData, holdItem, isAwaitingAcknowledgement, stallLink } from './retransmission.ts'
 import { createLocalQueueItem, findTimerIndex, removeTimerAt, sendRuntimeEvent } from './scheduling.ts'
 import { type ActorRecord, type ActorSystemState, getWritableActor, type HostState } from './state.ts'
 
@@ -45,21 +46,24 @@ export function crossNetwork(state: ActorSystemState, item: EventQueueItem): boo
     reportLostMessage(state, item)
     return false
   }
-  return network.partitions.size === 0 || !holdAtPartition(state, item)
+  if (network.partitions.size > 0 && holdAtPartition(state, item)) return false
+  return network.stalls.size === 0 || !holdBehindLostData(state, item)
 }
 
-/** Holds an item sent across a partition. A partition in the reverse direction blocks only new connections. */
+/** Holds an item sent across a partition. A partition in the reverse direction blocks new connections and stalled links. */
 function holdAtPartition(state: ActorSystemState, item: EventQueueItem): boolean {
-  const { partitions, held } = state.network
+  const { partitions } = state.network
   const hosts = toHostPairKey(item.link)
   const [from, to] = hosts.split('>')
   const partitionKey = partitions.has(hosts) ? hosts : `${to}>${from}`
   const since = partitions.get(partitionKey)
   if (since === undefined) return false
-  const connecting = needsNewConnection(state, item, { since, timedOut: hasPartitionTimedOut(state, partitionKey) })
-  if (partitionKey !== hosts && !connecting) return false
+  const timedOut = hasPartitionTimedOut(state, partitionKey)
+  const connecting = needsNewConnection(state, item, { since, timedOut })
+  if (connecting || !timedOut) stallLink(state, item, connecting)
+  if (partitionKey !== hosts && !connecting && !isAwaitingAcknowledgement(state, item.link)) return false
   if (connecting) scheduleConnectTimeout(state, item, partitionKey, getConnectTimeoutMs(state, item))
-  held.set(partitionKey, [...(held.get(partitionKey) ?? []), item])
+  holdItem(state, partitionKey, item)
   return true
 }
 

@@ -6,21 +6,30 @@
 import type { EventObject } from 'xstate'
 import { type Address, deriveRandom, getAddressHost, type PeerLostEvent } from '../contract.ts'
 import { applyPowerLoss, EMPTY_DISK } from '../disk.ts'
+import { reverseLinkKey } from '../network.ts'
 import { SortedMap } from '../sorted-map.ts'
 import type { OpenChannel } from './channel-table.ts'
 import { createChannelLostEvent } from './channels.ts'
-import { DIAL_TIMEOUT_MS, handleConnectTimeout } from './connection-timeouts.ts'
+import { DIAL_TIMEOUT_MS, handleConnectTimeout, PING_TIMEOUT_MS, READ_IDLE_TIMEOUT_MS } from './connection-timeouts.ts'
 import { removeActors, terminateActor } from './lifecycle.ts'
 import { reportLostMessage } from './lost-messages.ts'
 import type { EventQueueItem } from './queue-item.ts'
 import type { DeliverableActorEvent } from './resolved-delivery.ts'
+import {
+  holdItem,
+  listStalledLinks,
+  recordLastArrivals,
+  releaseConnection,
+  retransmit,
+  scheduleRetransmissions,
+} from './retransmission.ts'
 import { createLocalQueueItem, enqueueDisconnectNotice, getProcessAddress } from './scheduling.ts'
 import type { ActorSystemState, DisconnectNotice, HostState } from './state.ts'
 
 /**
  * An idle HTTP/2 connection is pinged after 30 s and closed 15 s later (client-go's ReadIdleTimeout and PingTimeout).
  */
-export const CONNECTION_HEALTH_CHECK_MS = 45_000
+export const CONNECTION_HEALTH_CHECK_MS = READ_IDLE_TIMEOUT_MS + PING_TIMEOUT_MS
 
 const DEFAULT_HOST: HostState = {
   up: true,
@@ -147,6 +156,7 @@ export function powerOnHost(state: ActorSystemState, name: string): HostState['b
 
 /** Blocks traffic between two hosts, in both directions unless `oneWay`. Messages in flight are held. */
 export function partitionHosts(state: ActorSystemState, from: string, to: string, oneWay: boolean): void {
+  recordLastArrivals(state, `${from}>${to}`)
   for (const pair of oneWay ? [`${from}>${to}`] : [`${from}>${to}`, `${to}>${from}`]) {
     if (!state.network.partitions.has(pair)) state.network.partitions.set(pair, state.seq++)
   }
@@ -161,17 +171,21 @@ export const hasPartitionTimedOut = ({ network: { partitions, resets } }: ActorS
   (resets.get(pair) ?? 0) > (partitions.get(pair) ?? 0)
 
 export function healPartition(state: ActorSystemState, from: string, to: string, oneWay = false): void {
+  const { partitions, held, stalls } = state.network
   for (const pair of oneWay ? [`${from}>${to}`] : [`${from}>${to}`, `${to}>${from}`]) {
     const earliest = hasPartitionTimedOut(state, pair) ? state.now - DIAL_TIMEOUT_MS : 0
-    for (const item of state.network.held.get(pair) ?? [])
-      if (item.due >= earliest) state.eventQueue.add({ ...item, due: state.now })
-      else {
+    if (!partitions.delete(pair)) continue
+    const items = held.get(pair) ?? []
+    held.delete(pair)
+    for (const item of items) {
+      if (item.due < earliest) {
         state.deadLetters++
         reportLostMessage(state, item)
-      }
-    state.network.partitions.delete(pair)
-    state.network.held.delete(pair)
+      } else if (stalls.has(item.link)) holdItem(state, pair, item)
+      else state.eventQueue.add({ ...item, due: state.now })
+    }
   }
+  scheduleRetransmissions(state, `${from}>${to}`)
 }
 
 /** Sets the extra one-way latency between two hosts. A value of 0 removes it. */
@@ -221,6 +235,7 @@ export function resetConnections(
     for (const item of state.network.held.get(pair) ?? []) reportLostMessage(state, item)
     state.network.held.delete(pair)
   }
+  for (const [link] of listStalledLinks(state, `${a}>${b}`)) state.network.stalls.delete(link)
   for (const notice of disconnectHosts(state, a, b, cause))
     enqueueDisconnectNotice(state, cause === 'partition' ? markUnresponsive(notice) : notice)
 }
@@ -250,10 +265,24 @@ export function handleConnectionTimeout(
   const { key, upTo, number } = item
   const [from, to] = key.split('>') as [string, string | undefined]
   if (number > 0) handleConnectTimeout(state, item)
+  else if (item.event.type === 'retransmission') retransmit(state, item)
+  else if (item.event.type === 'ping.timeout') timeOutStalledConnection(state, key, upTo)
   else if (to === undefined) timeOutPausedProcess(state, from, upTo)
   else if (from === to) timeOutPoweredOffHost(state, from, upTo)
   else if (state.network.partitions.get(key) === upTo) resetConnections(state, from, to, 'partition')
   return undefined
+}
+
+/** Closes a connection whose health check fails after a partition has healed, but before the next retransmission. */
+function timeOutStalledConnection(state: ActorSystemState, link: string, stallSeq: number): void {
+  if (state.network.stalls.get(link)?.seq !== stallSeq) return
+  const links = [link, reverseLinkKey(link)]
+  for (const direction of links) state.network.resets.set(direction, state.seq++)
+  // The released messages are older than the reset, so they are reported as lost.
+  releaseConnection(state, link)
+  const usesConnection = (client: Address, { to }: OpenChannel): boolean =>
+    links.includes(`${getProcessAddress(state, client)}>${getProcessAddress(state, to)}`)
+  for (const notice of breakChannels(state, usesConnection)) enqueueDisconnectNotice(state, markUnresponsive(notice))
 }
 
 function timeOutPoweredOffHost(state: ActorSystemState, name: string, boots: number): void {

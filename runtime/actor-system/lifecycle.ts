@@ -6,7 +6,7 @@ import type { ActorSnapshot } from '../logic.ts'
 import type { OpenChannel } from './channel-table.ts'
 import { ChannelTable } from './channel-table.ts'
 import { adjustInboundChannelCount, createChannelLostEvent } from './channels.ts'
-import { enqueueMessage, getProcessAddress } from './scheduling.ts'
+import { enqueueMessage, getProcessAddress, randomizeTimerPhases } from './scheduling.ts'
 import {
   type ActorIncarnation,
   type ActorRecord,
@@ -53,13 +53,14 @@ export function createActorIncarnation(
   }
 }
 
-/** Replaces the system's seed, and gives each running actor the seed that it would have started with. */
+/** Replaces the system's seed, and gives each running actor the seed that it would have started with, and new phases. */
 export function reseedSystem(state: ActorSystemState, seed: number): void {
   state.options = { ...state.options, seed }
   for (const [address, actor] of state.actors) {
     const incarnation = { ...actor.incarnation, seed: deriveRandom(seed, address, actor.incarnation.generation) }
     state.actors.set(address, { ...getWritableActor(state, address, actor), incarnation })
   }
+  randomizeTimerPhases(state)
 }
 
 export function assertAddressUnused(state: ActorSystemState, address: Address): void {

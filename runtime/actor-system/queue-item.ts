@@ -41,4 +41,5 @@ export interface PeriodicSchedule {
   readonly idleUntilMs: number
   /** The interval of the ticks that the timer is sleeping through, or 0. */
   readonly tickMs: number
+  readonly hasRandomPhase: boolean
 }

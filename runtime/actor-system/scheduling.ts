@@ -1,6 +1,6 @@
 /** Adds messages, timers and runtime notices to the event queue. */
 import type { EventObject } from 'xstate'
-import { type Address, mixHashes, type PeriodicOptions, type SetTimerEffect } from '../contract.ts'
+import { type Address, deriveRandom, mixHashes, type PeriodicOptions, type SetTimerEffect } from '../contract.ts'
 import {
   getProcessNetworkLink,
   type ProcessNetworkLink,
@@ -120,10 +120,10 @@ export function scheduleTimer(
 
 /** A watchdog needs one heartbeat period to miss a heartbeat, one tick to record the last one and another to notice. */
 function toPeriodicSchedule(nowMs: number, afterMs: number, options: PeriodicOptions): PeriodicSchedule {
-  const { heartbeatMs = 0, idleForMs = Infinity, tickMs = 0 } = options
+  const { heartbeatMs = 0, idleForMs = Infinity, tickMs = 0, hasRandomPhase = false } = options
   const { roundMs = heartbeatMs === 0 ? afterMs : heartbeatMs + 2 * afterMs } = options
   const periodMs = Math.max(1, roundMs > 0 ? Math.min(afterMs, roundMs) : afterMs)
-  return { class: 'periodic', periodMs, roundMs, heartbeatMs, idleUntilMs: nowMs + idleForMs, tickMs }
+  return { class: 'periodic', periodMs, roundMs, heartbeatMs, idleUntilMs: nowMs + idleForMs, tickMs, hasRandomPhase }
 }
 
 const getTickMs = ({ schedule }: ActorTimer): number => (schedule?.class === 'periodic' ? schedule.tickMs : 0)
@@ -144,12 +144,27 @@ export function wakeSleepingTimers(state: ActorSystemState, { includesNow = fals
   for (const [address, { timers }] of state.actors)
     for (const timer of timers) {
       if (getTickMs(timer) === 0 || timer.due - now < getTickMs(timer)) continue
-      const actor = getWritableActor(state, address, state.actors.get(address) as ActorRecord)
-      const woken = { ...toNextTick(now, timer, includesNow), seq: state.seq++ }
-      unscheduleTimer(state, actor, timer.key)
-      actor.timers = [...actor.timers, woken]
-      state.eventQueue.add(woken)
+      replaceTimer(state, address, toNextTick(now, timer, includesNow))
     }
+}
+
+/** Lets the seed choose the next tick of each loop that has a random phase. No tick comes later than it was due. */
+export function randomizeTimerPhases(state: ActorSystemState): void {
+  const { now } = state
+  for (const [address, { timers, incarnation }] of state.actors)
+    for (const timer of timers) {
+      if (timer.schedule?.class !== 'periodic' || !timer.schedule.hasRandomPhase) continue
+      const fraction = deriveRandom(incarnation.seed, 'phase', timer.key) / 2 ** 32
+      replaceTimer(state, address, { ...timer, due: roundToMicroseconds(now + fraction * (timer.due - now)) })
+    }
+}
+
+function replaceTimer(state: ActorSystemState, address: Address, timer: ActorTimer): void {
+  const actor = getWritableActor(state, address, state.actors.get(address) as ActorRecord)
+  const replacement = { ...timer, seq: state.seq++ }
+  unscheduleTimer(state, actor, timer.key)
+  actor.timers = [...actor.timers, replacement]
+  state.eventQueue.add(replacement)
 }
 
 export function unscheduleTimer(state: ActorSystemState, actor: ActorRecord, key: string): void {

@@ -149,6 +149,11 @@ export interface ActorSystemOptions {
    * not ping, as on a Unix socket.
    */
   readonly healthCheckMsByRole: Readonly<Record<string, number | null>>
+  /**
+   * The roles of the processes whose calls and streams, in either direction, follow TCP's retransmission back-off after
+   * a partition. All other messages arrive as soon as it heals. Default: none.
+   */
+  readonly backoffRoles: readonly string[]
   /** Whether an exception in a machine throws `MachineCrashedError` instead of crashing its process. Default true. */
   readonly strict: boolean
   /** Whether the ticks of periodic timers may be skipped. Default true. */

@@ -77,6 +77,7 @@ export const kwokLeaseMachine = setup({
         ({ renewals }, _, { seed }) =>
           LEASE_RENEW_INTERVAL_MS * (1 + (JITTER * deriveRandom(seed, 'renew interval', renewals)) / 2 ** 32),
       ),
+      { hasRandomPhase: true },
     ),
     'namespace retry delay': 1_000,
     'request timeout': REQUEST_TIMEOUT_MS,

@@ -113,7 +113,11 @@ const idleForMs = ({ backends }: Context): number =>
 export const loadBalancerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as LoadBalancerInput },
   delays: {
-    'probe interval': periodic(PROBE_INTERVAL_MS, { roundMs: PROBE_INTERVAL_MS + PROBE_TIMEOUT_MS, idleForMs }),
+    'probe interval': periodic(PROBE_INTERVAL_MS, {
+      roundMs: PROBE_INTERVAL_MS + PROBE_TIMEOUT_MS,
+      idleForMs,
+      hasRandomPhase: true,
+    }),
     'probe timeout': periodic(PROBE_TIMEOUT_MS, { idleForMs }),
   },
   guards: {

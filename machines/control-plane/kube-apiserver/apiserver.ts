@@ -27,6 +27,8 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
       member: 0,
       membersTried: 0,
       hasRedialled: false,
+      dialFailures: 0,
+      storageWaiters: [],
       cache: EMPTY_WATCH_CACHE,
       watchers: NO_WATCHERS,
       revisionWaiters: SortedMap.of(),
@@ -40,6 +42,10 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
   on: {
     'api.route': { actions: 'reset connection', description: 'Without a watch cache, no token can be verified.' },
     'api.discover': { actions: 'reset connection', description: 'Without a watch cache, the CRDs are unknown.' },
+    'storage.waitForReady': [
+      { guard: 'etcd is disconnected', actions: 'add storage waiter' },
+      { actions: 'respond that storage is ready' },
+    ],
   },
   states: {
     starting: {
@@ -113,7 +119,10 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
         ],
         'api.route': { actions: 'route HTTP request' },
         'api.discover': { actions: 'respond with custom resources' },
-        'api.health': { actions: 'spawn etcd health check' },
+        'api.health': [
+          { guard: 'etcd is disconnected', actions: 'respond unhealthy' },
+          { actions: 'spawn etcd health check' },
+        ],
         'cache.waitForRevision': [
           { guard: 'watch cache reached revision', actions: 'respond with cache snapshot' },
           { actions: 'add revision waiter' },
@@ -129,10 +138,15 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
           entry: 'watch all etcd keys',
           on: {
             'etcd.watchResponse': [
-              { guard: 'start revision is compacted', target: '#kube-apiserver.refillingCaches' },
-              { guard: 'etcd watch was canceled', target: 'reconnecting' },
+              {
+                guard: 'start revision is compacted',
+                target: '#kube-apiserver.refillingCaches',
+                actions: 'mark etcd connected',
+              },
+              { guard: 'etcd watch was canceled', target: 'reconnecting', actions: 'mark etcd connected' },
               {
                 actions: [
+                  'mark etcd connected',
                   'update cache and notify watchers',
                   'restore deleted bootstrap objects',
                   'update served custom resources',
@@ -140,8 +154,16 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
                 ],
               },
             ],
-            'stream.ended': 'reconnecting',
+            'stream.ended': [
+              { guard: 'another etcd member is available', target: 'reconnecting' },
+              { target: 'backingOff' },
+            ],
           },
+        },
+        backingOff: {
+          description: 'No etcd member can be reached. Requests wait for the next dial, even if etcd returns sooner.',
+          entry: ['close etcd channels', 'select next etcd member', 'count dial failure'],
+          after: { 'gRPC backoff': 'watching' },
         },
         reconnecting: {
           description: 'Resumes the watch from the last revision on the next etcd member.',

@@ -6,12 +6,13 @@ import { setup } from 'xstate'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import type { ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
 import type { InClusterRequestInput, InClusterRequestProtocol, InClusterResponse } from '#protocol/in-cluster-request'
-import { createPacket, getRetransmissionTimeoutMs } from '#protocol/packet'
+import { createPacket } from '#protocol/packet'
 import type { SocketMessage } from '#protocol/program'
 import {
   type CallLostEvent,
   call,
   createActionHelpers,
+  getRetransmissionTimeoutMs,
   initialContext,
   openStream,
   type ProtocolEvent,

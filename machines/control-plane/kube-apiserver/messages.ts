@@ -1,6 +1,7 @@
 /** Messages between an API server and its request handlers. */
 
 import type { ApiBackendProtocol } from '#protocol/api'
+import type { EtcdAddress } from '#protocol/etcd'
 import type { ActorAddress, Exchange } from '#runtime/contract'
 import type { WatchCache } from './watch-cache/watch-cache.ts'
 
@@ -24,9 +25,22 @@ export interface WatchCacheWaitCanceled {
   readonly revision: number
 }
 
+/** A call that completes when the server has a connection to etcd. */
+export interface StorageReadyRequest {
+  readonly type: 'storage.waitForReady'
+}
+export interface StorageReady {
+  readonly type: 'storage.ready'
+  /** The etcd members, starting with the one that the server is connected to. */
+  readonly etcd: readonly EtcdAddress[]
+}
+
 /** An API server, as the actors in its process see it. */
 export interface LocalApiServerProtocol extends Pick<ApiBackendProtocol, 'streams'> {
   readonly events: WatchCacheWaitCanceled | EventTtlLeaseGranted
-  readonly calls: ApiBackendProtocol['calls'] | Exchange<CacheRevisionRequest, CacheRevisionReached>
+  readonly calls:
+    | ApiBackendProtocol['calls']
+    | Exchange<CacheRevisionRequest, CacheRevisionReached>
+    | Exchange<StorageReadyRequest, StorageReady>
 }
 export type LocalApiServerAddress = ActorAddress<LocalApiServerProtocol>

@@ -84,6 +84,11 @@ export const apiRequestMachine = setup({
       initial: 'loading',
       after: { 'request timeout': { target: 'done', actions: 'respond Timeout' } },
       on: {
+        'storage.ready': {
+          target: '.loading',
+          actions: 'store etcd members',
+          description: 'The request has waited for a connection to etcd.',
+        },
         'etcd.failed': { target: 'done', actions: 'respond with etcd error' },
         'call.lost': [
           {

@@ -3,12 +3,15 @@
 import { setup } from 'xstate'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, EtcdWatchResponse, RangeReply } from '#protocol/etcd'
 import {
+  type Address,
+  type CallId,
   type CallLostEvent,
   call,
   cancelTimer,
   closeChannel,
   createActionHelpers,
   defineActor,
+  deriveRandom,
   endStream,
   getAddressHost,
   openStream,
@@ -38,6 +41,7 @@ import {
   type ApiRequestDispatchState,
   EVENT_LEASE_REUSE_MS,
   getHandlerAddress,
+  getOrderedEtcdMembers,
   MAX_EVENTS_PER_LEASE,
   spawnAggregatorProxy,
   spawnDeleteCollectionHandler,
@@ -50,11 +54,12 @@ import {
   spawnWriteHandler,
 } from './handlers/request-delegation.ts'
 import { routeInClusterRequest } from './http.ts'
-import type { LocalApiServerProtocol } from './messages.ts'
+import type { LocalApiServerProtocol, StorageReady } from './messages.ts'
 import { recordSimulationGapsInPath, recordSimulationGapsInRequest } from './request-assumptions.ts'
 import { addEstablishedCrds, findServedResource, getServedResources, type ServedApi } from './served-resources.ts'
 import { newServiceUnavailable, newStorageInitializingError } from './statuses.ts'
 import { etcdCompactorActor } from './storage/compactor.ts'
+import { computeGrpcBackoffMs } from './storage/etcd-connection.ts'
 import { ALL_ETCD_KEYS, ETCD_HEALTH_REQUEST } from './storage/etcd-requests.ts'
 import { openWatch } from './watch-cache/open-watch.ts'
 import {
@@ -102,11 +107,18 @@ export interface ApiserverContext extends Required<Omit<ApiserverInput, 'customR
   readonly membersTried: number
   /** Whether the preferred etcd member has been dialled again after an error, in this round through the members. */
   readonly hasRedialled: boolean
+  /** Request handlers that are waiting for a connection to etcd. */
+  readonly storageWaiters: readonly StorageWaiter[]
   readonly watchers: IndexedWatchers
   /** Readers waiting for the watch cache to reach a revision, ordered by revision. */
   readonly revisionWaiters: SortedMap<WatchCacheRevisionWaiter>
   /** Resources with a pending bookmark timer. */
   readonly bookmarksDue: SortedMap<true>
+}
+interface StorageWaiter {
+  readonly handler: Address
+  readonly call: CallId<StorageReady>
+  readonly sinceMs: number
 }
 export interface WatchExpiredEvent {
   readonly type: 'watch.expired'
@@ -122,20 +134,30 @@ type Events =
   | CallLostEvent
   | StreamEndedEvent
   | StreamClosedEvent
-const { update, effect, updateWithEffects, when } = createActionHelpers<
+const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
   ApiserverContext,
   Events,
   KubeApiserverProtocol
 >()
 
+/** No request handler lives longer (`--request-timeout`). */
+const MAX_REQUEST_MS = 60_000
 const UNCHANGED = [{}, []] as const
 const getEtcdMember = ({ etcd, member: index }: ApiserverContext) => etcd[index] as EtcdAddress
 
 /** @internal */
 export const kubeApiserverSetup = setup({
   types: { context: {} as ApiserverContext, events: {} as Events, input: {} as ApiserverInput },
-  delays: { 'dial timeout': 20_000, 'list timeout': 60_000, 'reconnect delay': 1_000 },
+  delays: {
+    'dial timeout': 20_000,
+    'list timeout': 60_000,
+    'reconnect delay': 1_000,
+    'gRPC backoff': delay(({ dialFailures, cache }, _, { seed }) =>
+      computeGrpcBackoffMs(dialFailures, deriveRandom(seed, 'gRPC backoff', cache.revision, dialFailures)),
+    ),
+  },
   guards: {
+    'etcd is disconnected': when(({ dialFailures }) => dialFailures > 0),
     'another etcd member is available': when(({ membersTried, etcd }) => membersTried + 1 < etcd.length),
     // The first election fails every pending read. Moving on then would leave each server on another host's member.
     'preferred etcd member has a retry left': when(
@@ -191,6 +213,22 @@ export const kubeApiserverSetup = setup({
       membersTried: membersTried + 1,
       member: (index + 1) % etcd.length,
     })),
+    'count dial failure': update(({ dialFailures }) => ({ dialFailures: dialFailures + 1, membersTried: 0 })),
+    'add storage waiter': update('storage.waitForReady', ({ storageWaiters }, _, { from, call: callId, at }) => ({
+      storageWaiters: [
+        ...storageWaiters.filter(({ sinceMs }) => at - sinceMs < MAX_REQUEST_MS),
+        { handler: from, call: callId, sinceMs: at },
+      ],
+    })),
+    'respond that storage is ready': effect('storage.waitForReady', (context, _, { from, call: callId }) =>
+      respond(from, callId, { type: 'storage.ready', etcd: getOrderedEtcdMembers(context) }),
+    ),
+    'mark etcd connected': updateWithEffects((context) => {
+      if (context.dialFailures === 0) return UNCHANGED
+      const ready: StorageReady = { type: 'storage.ready', etcd: getOrderedEtcdMembers(context) }
+      const responses = context.storageWaiters.map((waiter) => respond(waiter.handler, waiter.call, ready))
+      return [{ dialFailures: 0, storageWaiters: [] }, responses]
+    }),
     'use the retry': update(() => ({ hasRedialled: true })),
     'select first etcd member': update(() => ({ membersTried: 0, member: 0, hasRedialled: false })),
     'fill watch cache': updateWithEffects('etcd.response', ({ servedApi }, { reply, revision }) => {

@@ -93,6 +93,7 @@ export const nodeLeaseMachine = setup({
           LEASE_RENEW_INTERVAL_MS *
           (1 + (RENEW_JITTER_FACTOR * deriveRandom(seed, 'renew interval', renewals)) / 2 ** 32),
       ),
+      { hasRandomPhase: true },
     ),
     'retry backoff': delay(({ failures }) => Math.min(INITIAL_BACKOFF_MS * 2 ** Math.min(failures, 7), MAX_BACKOFF_MS)),
     'request timeout': NODE_HEARTBEAT_TIMEOUT_MS,

@@ -316,7 +316,3 @@ export const ROUTER_ADDRESS = routerActor.at('network')
 /** Returns the ID of the injected fault that has caused the reply's outcome, if any. */
 export const getReplyFaultId = ({ outcome }: PacketReply): number | undefined =>
   outcome.kind === 'response' || outcome.kind === 'dns' ? outcome.cause?.faultId : outcome.faultId
-
-/** The timeout doubles with each retransmission, from Linux's `TCP_RTO_MIN` to its `TCP_RTO_MAX`. */
-export const getRetransmissionTimeoutMs = (retransmissions: number): number =>
-  Math.min(200 * 2 ** retransmissions, 120_000)

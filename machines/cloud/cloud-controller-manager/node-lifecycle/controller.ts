@@ -47,7 +47,7 @@ const DELETION_FAILED = { target: 'choosingNode', actions: ['record failed delet
 export const cloudNodeLifecycleControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ControllerInput },
   delays: {
-    'node monitor period': periodic(5_000),
+    'node monitor period': periodic(5_000, { hasRandomPhase: true }),
     'request timeout': REQUEST_TIMEOUT_MS,
   },
   guards: {

@@ -2,6 +2,7 @@
  * Handles a get or list that the watch cache cannot serve immediately: a consistent read, a resourceVersion ahead of
  * the cache, or a paginated list (apiserver/pkg/storage/cacher, `ConsistentListFromCache`).
  */
+
 import { setup } from 'xstate'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, RangeReply } from '#protocol/etcd'
@@ -16,7 +17,7 @@ import {
   send,
 } from '#runtime/contract'
 import { READ_REQUEST_LATENCY_MS } from '../latencies.ts'
-import type { CacheRevisionReached, LocalApiServerAddress } from '../messages.ts'
+import type { CacheRevisionReached, LocalApiServerAddress, StorageReady } from '../messages.ts'
 import { findRequestedResource, type ServedApi } from '../served-resources.ts'
 import {
   newNotFoundForRequest,
@@ -25,6 +26,7 @@ import {
   respondToClient,
   respondWithError,
 } from '../statuses.ts'
+import { callEtcd } from '../storage/etcd-connection.ts'
 import { toEtcdKey } from '../storage/etcd-keys.ts'
 import {
   ALL_ETCD_KEYS,
@@ -63,7 +65,7 @@ interface Context extends ReadHandlerInput {
   readonly requiredRevision: number
   readonly memberIndex: number
 }
-type Events = EtcdResponse | EtcdErrorResponse | CallLostEvent | CacheRevisionReached
+type Events = EtcdResponse | EtcdErrorResponse | StorageReady | CallLostEvent | CacheRevisionReached
 const { update, effect, when } = createActionHelpers<Context, Events>()
 
 const getRequestedResourceOrThrow = ({ servedApi, request }: Context) => {
@@ -77,8 +79,6 @@ const requirePredicate = (context: Context): SelectionPredicate => {
     throw new Error('Invariant violated: a read handler was started with an invalid selector')
   return predicate
 }
-const getEtcdMember = ({ etcd: endpoints, memberIndex }: Context) =>
-  endpoints[memberIndex % endpoints.length] as EtcdAddress
 
 export const apiReadMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ReadHandlerInput },
@@ -96,17 +96,13 @@ export const apiReadMachine = setup({
     'simulate processing time': effect(() => busy(READ_REQUEST_LATENCY_MS)),
     'read object from etcd': effect((context) => {
       const key = toEtcdKey(getRequestedResourceOrThrow(context), getRequestObjectKey(context.request))
-      return call(getEtcdMember(context), buildEtcdGet(key), 'etcd')
+      return callEtcd(context, buildEtcdGet(key))
     }),
     'read current etcd revision': effect((context) =>
-      call(getEtcdMember(context), { type: 'etcd.Range', ...ALL_ETCD_KEYS, countOnly: true, limit: 1 }, 'etcd'),
+      callEtcd(context, { type: 'etcd.Range', ...ALL_ETCD_KEYS, countOnly: true, limit: 1 }),
     ),
     'read page from etcd': effect((context) =>
-      call(
-        getEtcdMember(context),
-        buildPageRangeRequest(context.request, getRequestedResourceOrThrow(context)),
-        'etcd',
-      ),
+      callEtcd(context, buildPageRangeRequest(context.request, getRequestedResourceOrThrow(context))),
     ),
     'require requested revision': update(({ request }) => ({
       requiredRevision: parseRequestedRevision(request) as number,
@@ -118,6 +114,7 @@ export const apiReadMachine = setup({
     'cancel cache wait': effect(({ server, requiredRevision }) =>
       send(server, { type: 'cache.cancelWait', revision: requiredRevision }),
     ),
+    'store etcd members': update('storage.ready', (_, { etcd }) => ({ etcd })),
     'select next etcd member': update(({ memberIndex }) => ({ memberIndex: memberIndex + 1 })),
     'respond with object': effect('etcd.response', (context, event) => {
       const { request } = context
@@ -172,6 +169,11 @@ export const apiReadMachine = setup({
       initial: 'selectingSource',
       after: { 'request timeout': { target: 'done', actions: 'respond Timeout' } },
       on: {
+        'storage.ready': {
+          target: '.selectingSource',
+          actions: 'store etcd members',
+          description: 'The request has waited for a connection to etcd.',
+        },
         'etcd.failed': { target: 'done', actions: 'respond with etcd error' },
         'call.lost': [
           { guard: 'another etcd member is available', target: '.selectingSource', actions: 'select next etcd member' },

@@ -39,6 +39,8 @@ export interface ApiRequestDispatchState {
   readonly flags: ApiserverFlags
   readonly etcd: readonly EtcdAddress[]
   readonly member: number
+  /** How often in a row no etcd member could be reached. Zero while the server is connected. */
+  readonly dialFailures: number
   readonly servedApi: ServedApi
   readonly cache: WatchCache
   /** Number of writes per `generateName` prefix and per Service. The count seeds the next suffix, IP or node port. */
@@ -91,8 +93,11 @@ const spawnHandler = <Machine extends keyof RequestHandlerInputs>(
 ): SpawnEffect => spawn(getHandlerAddress(callInfo), machine, input)
 
 /** Returns the etcd members, starting with the one that the server is connected to. */
-const getOrderedEtcdMembers = ({ etcd, member }: ApiRequestDispatchState): readonly Address[] =>
+export const getOrderedEtcdMembers = ({ etcd, member }: ApiRequestDispatchState): readonly EtcdAddress[] =>
   member === 0 ? etcd : [...etcd.slice(member), ...etcd.slice(0, member)]
+
+const getConnectedEtcdMembers = (server: ApiRequestDispatchState): readonly EtcdAddress[] =>
+  server.dialFailures > 0 ? [] : getOrderedEtcdMembers(server)
 
 export function spawnReadHandler(
   server: ApiRequestDispatchState,
@@ -104,7 +109,7 @@ export function spawnReadHandler(
     client: callInfo.from,
     call: callInfo.call,
     server: callInfo.self,
-    etcd: getOrderedEtcdMembers(server),
+    etcd: getConnectedEtcdMembers(server),
     servedApi: server.servedApi,
     revision: server.cache.revision,
   }
@@ -213,7 +218,7 @@ export function spawnWriteHandler(
     client: callInfo.from,
     call: callInfo.call,
     server: callInfo.self,
-    etcd: getOrderedEtcdMembers(server),
+    etcd: getConnectedEtcdMembers(server),
     servedApi,
     cache,
     seed,

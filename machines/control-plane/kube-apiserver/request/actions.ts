@@ -3,7 +3,7 @@
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { detectGatedFieldsInRequest } from '#api/assumptions/gated-fields'
 import type { Status } from '#protocol/api'
-import type { EtcdAddress, LeaseReply } from '#protocol/etcd'
+import type { LeaseReply } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
 import { busy, call, send } from '#runtime/contract'
 import { BUILT_IN_MUTATING_PLUGINS, runMutatingAdmission, runValidatingAdmission } from '../admission/index.ts'
@@ -30,6 +30,7 @@ import {
   toErrorResponse,
   withUnavailableBackend,
 } from '../statuses.ts'
+import { callEtcd } from '../storage/etcd-connection.ts'
 import {
   buildEtcdGet,
   buildOptimisticDelete,
@@ -65,9 +66,7 @@ const EVENT_TTL_S = 3_600 + 60
 
 export const writeRequestActions = {
   'simulate processing time': effect(() => busy(WRITE_REQUEST_LATENCY_MS)),
-  'read object from etcd': effect((context) =>
-    call(getEtcdMember(context), buildEtcdGet(getRequestEtcdKey(context)), 'etcd'),
-  ),
+  'read object from etcd': effect((context) => callEtcd(context, buildEtcdGet(getRequestEtcdKey(context)))),
   'store current object': update('etcd.response', (_, event) => {
     const stored = getObjectFromEtcdResponse(event)
     return { current: stored, stored, isFromEtcd: true, step: undefined }
@@ -87,9 +86,7 @@ export const writeRequestActions = {
       context.needsWebhooks ? BUILT_IN_MUTATING_PLUGINS : undefined,
     ),
   })),
-  'look up dependency in etcd': effect((context) =>
-    call(getEtcdMember(context), buildEtcdGet(getLookupEtcdKey(context)), 'etcd'),
-  ),
+  'look up dependency in etcd': effect((context) => callEtcd(context, buildEtcdGet(getLookupEtcdKey(context)))),
   'count lookup': update(({ lookupCount }) => ({ lookupCount: lookupCount + 1 })),
   'store lookup result': update('etcd.response', ({ lookupResults, step }, event) => ({
     lookupResults: {
@@ -119,11 +116,9 @@ export const writeRequestActions = {
     startDisruptionBudgetCheck(self, context.server, buildDisruptionBudgetRequest(context) as DisruptionBudgetRequest),
   ),
   'store PDB decision': update('disruption.response', (_, budgetDecision) => ({ budgetDecision })),
-  'check for existing name': effect((context) =>
-    call(getEtcdMember(context), buildEtcdGet(getWriteEtcdKey(context)), 'etcd'),
-  ),
+  'check for existing name': effect((context) => callEtcd(context, buildEtcdGet(getWriteEtcdKey(context)))),
   'request etcd lease': effect((context) =>
-    call(getEtcdMember(context), { type: 'etcd.LeaseGrant', ttlSeconds: EVENT_TTL_S, id: 0 }, 'etcd'),
+    callEtcd(context, { type: 'etcd.LeaseGrant', ttlSeconds: EVENT_TTL_S, id: 0 }),
   ),
   'store etcd lease': update('etcd.response', (_, { reply: grant }) => ({ lease: (grant as LeaseReply).id })),
   'report Event TTL lease to API server': effect('etcd.response', ({ server }, { reply: grant }) =>
@@ -132,18 +127,13 @@ export const writeRequestActions = {
   'write object to etcd': effect((context) => {
     const { value } = context.step as Extract<RegistryWriteOutcome, { actionType: 'store' }>
     const revision = isCreatingObject(context) ? 0 : getObjectRevision(context.current)
-    return call(
-      getEtcdMember(context),
+    return callEtcd(
+      context,
       buildOptimisticPut(getWriteEtcdKey(context), revision, context.convertedValue ?? value, context.lease),
-      'etcd',
     )
   }),
   'delete object from etcd': effect((context) =>
-    call(
-      getEtcdMember(context),
-      buildOptimisticDelete(getRequestEtcdKey(context), getObjectRevision(context.current)),
-      'etcd',
-    ),
+    callEtcd(context, buildOptimisticDelete(getRequestEtcdKey(context), getObjectRevision(context.current))),
   ),
   'store written object': update('etcd.response', ({ step }, { revision }) => ({
     current: withResourceVersion((step as Extract<RegistryWriteOutcome, { actionType: 'store' }>).value, revision),
@@ -156,6 +146,7 @@ export const writeRequestActions = {
     step: undefined,
   })),
   'retry name generation': update(({ attempt }) => ({ attempt: attempt + 1, step: undefined })),
+  'store etcd members': update('storage.ready', (_, { etcd }) => ({ etcd })),
   'select next etcd member': update(({ memberIndex }) => ({ memberIndex: memberIndex + 1 })),
   'respond Unauthorized': effect((context) => respondWithError(context, newUnauthorized())),
   'respond Forbidden': effect((context) =>
@@ -229,6 +220,3 @@ export const writeRequestActions = {
     respondWithError(context, toEtcdConnectionStatus(reason)),
   ),
 }
-
-const getEtcdMember = ({ etcd: members, memberIndex }: WriteRequestContext) =>
-  members[memberIndex % members.length] as EtcdAddress

@@ -3,6 +3,7 @@
 import type { EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
 import { type CallLostEvent, createActionHelpers } from '#runtime/contract'
 import type { DisruptionBudgetResponse } from '../handlers/disruption-claim.ts'
+import type { StorageReady } from '../messages.ts'
 import type { QuotaCheckResponse } from '../quota/claims.ts'
 import type { WebhookResult } from '../webhooks/types.ts'
 import type { WriteRequestContext } from './context.ts'
@@ -13,6 +14,7 @@ export type WriteRequestEvent =
   | QuotaCheckResponse
   | DisruptionBudgetResponse
   | WebhookResult
+  | StorageReady
   | CallLostEvent
 
 export const { update, effect, updateWithEffects, when } = createActionHelpers<WriteRequestContext, WriteRequestEvent>()

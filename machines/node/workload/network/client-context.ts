@@ -12,6 +12,7 @@ import {
   getMonotonicTime,
   monitor,
   type Recipient,
+  SYN_TIMEOUT_MS,
   send,
   setTimer,
 } from '#runtime/contract'
@@ -58,8 +59,6 @@ type Context = NetworkClientContext
 
 /** A client reuses a DNS answer this long, which keeps frequent requests cheap without hiding a DNS outage. */
 const DNS_CACHE_MS = 1_000
-/** Linux's `TCP_TIMEOUT_INIT`, which doubles with each retransmission of a SYN. */
-const SYN_TIMEOUT_MS = 1_000
 /** Spaces the packet IDs of consecutive requests. */
 const MAX_PACKETS_PER_REQUEST = 256
 

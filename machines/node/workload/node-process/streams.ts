@@ -3,10 +3,19 @@
  * process, where partitions and the faults of the pod network still apply to them.
  */
 import { describeWrite, HTTP_REQUEST_LINE, isHttpCall, skipTlsHello, toServedCall } from '#protocol/call-classes'
-import { getRetransmissionTimeoutMs, type Packet, type PacketReply, type SocketPeer } from '#protocol/packet'
+import type { Packet, PacketReply, SocketPeer } from '#protocol/packet'
 import type { SocketId, SocketMessage } from '#protocol/program'
 import { answerForClosedSocket, answerSegment, createSegment, type Segment, UNORDERED } from '#protocol/segment'
-import { type Address, cancelTimer, getMonotonicTime, housekeeping, monitor, send, setTimer } from '#runtime/contract'
+import {
+  type Address,
+  cancelTimer,
+  getMonotonicTime,
+  getRetransmissionTimeoutMs,
+  housekeeping,
+  monitor,
+  send,
+  setTimer,
+} from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { FAULT_BODY } from '../responses.ts'
 import { queueRequestWork, reportUncountedRequests } from './cpu.ts'

@@ -83,6 +83,8 @@ export const UNGATED_CHANGES = {
   ValidateNodeSelectorValues: '1.33',
   /** A StatefulSet's `serviceName` and pod template are validated. */
   ValidateStatefulSetTemplate: '1.33',
+  /** A node's change syncs a DaemonSet only if a pod must be created or deleted, or one is misscheduled. */
+  DaemonSetNodeUpdateQueue: '1.33',
   /** A StatefulSet's claim templates are validated, and a negative `revisionHistoryLimit` gets a warning. */
   ValidateStatefulSetClaims: '1.34',
   /** The `apiVersion` in an HPA's object references is validated. */

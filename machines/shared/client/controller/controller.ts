@@ -70,9 +70,11 @@ const createActions = (controller: ControllerDefinition) => ({
   'store updated cache': update('cache.changed', ({ view }, { resource, cache }) => ({
     view: { ...view, [resource]: cache },
   })),
-  'enqueue all cached objects': updateWithEffects((context, _, { at }) => enqueueAllObjects(controller, context, at)),
-  'enqueue affected keys': updateWithEffects('cache.changed', (context, { resource, deltas }, { at }) =>
-    enqueueAffectedKeys(controller, context, resource, deltas, at),
+  'enqueue all cached objects': updateWithEffects((context, _, { at, environment }) =>
+    enqueueAllObjects(controller, context, at, environment),
+  ),
+  'enqueue affected keys': updateWithEffects('cache.changed', (context, { resource, deltas }, { at, environment }) =>
+    enqueueAffectedKeys(controller, context, resource, deltas, at, environment),
   ),
   'enqueue delayed key': update('key.due', ({ queue }, { key }) => ({ queue: enqueueKeyWithElapsedDelay(queue, key) })),
   'reset key backoff': update('sync.finished', ({ queue }, { key }) => ({ queue: forgetWorkQueueKey(queue, key) })),

@@ -1,6 +1,7 @@
 /** The definition and state of a work-queue controller. */
 import type { CacheDelta, CacheIndexName, CacheSubscriber, ControllerInput, InformerCaches } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
+import type { EventDeliveryMetadata } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import type { RetryBackoff, WorkQueue } from '../work-queue.ts'
 
@@ -50,8 +51,13 @@ export interface ControllerDefinition extends ControllerDescriptor {
   readonly maxRetries?: number
   /** The retry backoff. Defaults to client-go's default controller rate limiter. */
   readonly retries?: RetryBackoff
-  /** Returns the keys to enqueue for a change. `caches` already includes the change. */
-  readonly mapToKeys: (resource: ResourceName, delta: CacheDelta, caches: InformerCaches) => readonly EnqueueRequest[]
+  /** Returns the keys to enqueue for a change. `caches` already includes the change. `environment` is for `getFeatures`. */
+  readonly mapToKeys: (
+    resource: ResourceName,
+    delta: CacheDelta,
+    caches: InformerCaches,
+    environment?: EventDeliveryMetadata['environment'],
+  ) => readonly EnqueueRequest[]
   /**
    * Rounds delayed requeues up to the next multiple of this period since startup. Only keys that requested a requeue
    * are resynced, because the others have not changed.

@@ -6,6 +6,7 @@ import {
   type Address,
   cancelTimer,
   type Effect,
+  type EventDeliveryMetadata,
   type PeriodicOptions,
   periodic,
   send,
@@ -31,6 +32,7 @@ export function enqueueAllObjects(
   controller: ControllerDefinition,
   initial: ControllerContext,
   at: number,
+  environment?: EventDeliveryMetadata['environment'],
 ): QueueUpdate {
   const context = { ...initial, runningSince: at }
   const resources = new Set([controller.resource, ...controller.caches.map(({ resource }) => resource)])
@@ -44,6 +46,7 @@ export function enqueueAllObjects(
       resource,
       entries.map(toAddDelta),
       at,
+      environment,
     )
     queue = change.queue ?? queue
     effects.push(...timers)
@@ -60,12 +63,13 @@ export function enqueueAffectedKeys(
   resource: ResourceName,
   deltas: readonly CacheDelta[],
   at: number,
+  environment?: EventDeliveryMetadata['environment'],
 ): QueueUpdate {
   const { view, queue } = context
   const effects: Effect[] = []
   let next = queue
   for (const delta of deltas)
-    for (const request of controller.mapToKeys(resource, delta, view)) {
+    for (const request of controller.mapToKeys(resource, delta, view, environment)) {
       if (typeof request === 'string') next = addWorkQueueKey(next, request)
       else {
         const [{ queue: delayedQueue = next }, timers] = enqueueAfter(

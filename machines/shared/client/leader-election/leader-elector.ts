@@ -57,7 +57,7 @@ const JITTER_FACTOR = 1.2
 export const leaderElectorMachine = setup({
   types: { context: {} as LeaderElectorContext, events: {} as LeaderElectorEvent, input: {} as LeaderElectorInput },
   delays: {
-    'retry period': periodic(RETRY_PERIOD_MS),
+    'retry period': periodic(RETRY_PERIOD_MS, { hasRandomPhase: true }),
     'jittered retry period': periodic(
       delay(
         ({ tries }, _, { seed }) =>

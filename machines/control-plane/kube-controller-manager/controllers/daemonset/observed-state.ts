@@ -23,7 +23,7 @@ export function readDaemonSetState(key: string, view: InformerCaches) {
   return { view, set, pods, revisions: revisions.values(), claims: pendingClaims }
 }
 
-const getOwnedObjects = (cache: InformerCache | undefined, { metadata }: DaemonSet): SortedMap<ApiObject> =>
+export const getOwnedObjects = (cache: InformerCache | undefined, { metadata }: DaemonSet): SortedMap<ApiObject> =>
   cache?.indexes.owner?.get(metadata.uid ?? '') ?? SortedMap.of()
 
 const planOwnershipChanges = (cache: InformerCache | undefined, set: DaemonSet): readonly OwnershipChange[] =>

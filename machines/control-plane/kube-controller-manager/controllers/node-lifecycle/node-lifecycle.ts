@@ -58,6 +58,7 @@ export const nodeLifecycleControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ControllerInput },
   delays: {
     'node monitor period': periodic(NODE_MONITOR_PERIOD_MS, {
+      hasRandomPhase: true,
       heartbeatMs: MAX_NODE_LEASE_INTERVAL_MS,
       idleForMs: getTimeToNodeFailureMs,
     }),

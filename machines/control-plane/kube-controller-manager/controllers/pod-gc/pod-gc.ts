@@ -66,6 +66,7 @@ export const podGarbageCollectorControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as PodGcInput },
   delays: {
     'check period': periodic(GC_CHECK_PERIOD_MS, {
+      hasRandomPhase: true,
       idleForMs: ({ quarantine }: Context, at) => Math.min(...quarantine.values()) - at,
     }),
     'request timeout': REQUEST_TIMEOUT_MS,
