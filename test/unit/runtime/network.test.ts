@@ -88,8 +88,10 @@ test('a forked network is independent', () => {
   fork.delays.set('a>b', 1)
   fork.links.set('x', 1)
   fork.resets.set('a>b', 1)
+  fork.stalls.set('x', { seq: 1, sinceMs: 0, isConnecting: false, pingDeadlineMs: 1 })
+  fork.lastArrivals.set('x', 1)
   fork.held.set('a>b', [])
-  expect(Object.values(network).map(({ size }) => size)).toEqual([0, 0, 0, 0, 0])
+  expect(Object.values(network).map(({ size }) => size)).toEqual([0, 0, 0, 0, 0, 0, 0])
 })
 
 test('under jitter, an actor system preserves message order per connection but not across connections', () => {

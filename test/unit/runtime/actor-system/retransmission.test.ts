@@ -8,10 +8,10 @@ const HEAL = { op: 'heal', from: 'a', to: 'b' } as const
 
 type Step = ExternalOperation | ((harness: RuntimeHarness) => unknown)
 const request =
-  (type: string, client = 'client/a'): Step =>
+  (name: string, client = 'client/a'): Step =>
   (harness) =>
-    harness.perform(client, call('server/b', { type }, type))
-const notify: Step = (harness) => harness.perform('client/a', send('server/b', { type: 'note' }))
+    harness.perform(client, call('server/b', { type: 'request', name }, name))
+const notify: Step = (harness) => harness.perform('client/a', send('server/b', { type: 'news', name: 'note' }))
 
 /** Performs steps at times in seconds. The client last hears from the server at 0 s. Lists what each end receives later. */
 function run(steps: readonly (readonly [number, Step])[], backoffRoles = ['server']) {
@@ -29,7 +29,7 @@ function run(steps: readonly (readonly [number, Step])[], backoffRoles = ['serve
     harness
       .received(address)
       .filter(({ at }) => at > 500)
-      .map(({ event, at }) => `${event.type} ${Math.round(at / 100) / 10}`)
+      .map(({ event, at }) => `${'name' in event ? event.name : event.type} ${Math.round(at / 100) / 10}`)
   return { server: list('server/b'), client: list('client/a') }
 }
 const LOSS = [

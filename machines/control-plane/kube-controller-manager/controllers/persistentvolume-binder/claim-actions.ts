@@ -143,6 +143,8 @@ export const claimBindingActions = {
   ),
   'cancel request': effect(() => closeChannel()),
   'finish sync': effect((context) => finishSync(context, 'done')),
+  // After a failed write, even a claim that is Bound has work left, such as becoming Lost.
+  'finish and resync': effect((context) => finishSync(context, 'done', 0, { roundMs: BINDER_RESYNC_PERIOD_MS })),
   'finish and resync unless bound': effect((context) =>
     isBound(context)
       ? finishSync(context, 'done')

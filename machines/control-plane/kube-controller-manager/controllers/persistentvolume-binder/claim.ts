@@ -18,7 +18,7 @@ import {
 const onRequestTimeout = {
   'request timeout': {
     target: '#persistent-volume-claim.idle',
-    actions: ['cancel request', 'finish and resync unless bound'],
+    actions: ['cancel request', 'finish and resync'],
   },
 } as const
 
@@ -45,9 +45,9 @@ export const persistentVolumeClaimMachine = setup({
         actions: 'requeue with backoff',
         description: 'The cache was stale. Retries without waiting for the periodic resync.',
       },
-      { target: '.idle', actions: 'finish and resync unless bound' },
+      { target: '.idle', actions: 'finish and resync' },
     ],
-    'call.lost': { target: '.idle', actions: 'finish and resync unless bound' },
+    'call.lost': { target: '.idle', actions: 'finish and resync' },
   },
   states: {
     idle: {

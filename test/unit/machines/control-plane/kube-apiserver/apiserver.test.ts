@@ -310,6 +310,21 @@ describe('etcd watch recovery', () => {
     expect(getResponse(pausing.on(list, fromKubelet(3))).code).toBe(200)
     expect(pausing.after('reconnect delay').effectsOfType('stream')[0]?.to).toBe('etcd/cp-1')
   })
+  test('backs off when no member is reachable, and lets handlers wait for the connection', () => {
+    const wait = { type: 'storage.waitForReady' }
+    const ready = [{ event: { type: 'storage.ready', etcd: members } }]
+    const down = startReadyServer().on(ended).on(ended)
+    expect(down.state).toBe('ready.backingOff')
+    const checked = down.on({ type: 'api.health', path: '/readyz' }, fromKubelet(3))
+    expect(checked.effectsOfType('respond')).toMatchObject([{ event: { ok: false } }])
+    const waiting = down.on(wait, fromKubelet(4))
+    expect(waiting.effectsOfType('respond')).toEqual([])
+    const dialling = waiting.after('gRPC backoff')
+    expect(dialling.on(ended).effectsOfType('stream')[0]?.to).toBe('etcd/cp-2')
+    const connected = dialling.on({ ...watchResponse(10), created: true })
+    expect(connected.effectsOfType('respond')).toMatchObject(ready)
+    expect(connected.on(wait, fromKubelet(5)).effectsOfType('respond')).toMatchObject(ready)
+  })
   test('relists and ends all client watches after a compaction', () => {
     const compacted = {
       type: 'etcd.watchResponse',

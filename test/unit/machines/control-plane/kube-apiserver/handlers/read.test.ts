@@ -43,6 +43,13 @@ test('a get without a resourceVersion is a quorum read', () => {
   expect(getResponse(actor.on(rangeResponse())).status?.message).toBe('nodes "node-1" not found')
 })
 
+test('without a connection to etcd, a read waits for one', () => {
+  const waiting = startHandler(get, [])
+  expect(waiting.effectsOfType('call')).toMatchObject([{ event: { type: 'storage.waitForReady' } }])
+  const connected = waiting.on({ type: 'storage.ready', etcd: ['etcd/cp-2'] })
+  expect(connected.effectsOfType('call')).toMatchObject([{ to: 'etcd/cp-2' }])
+})
+
 test('a list without a resourceVersion waits for the cache to reach the etcd revision', () => {
   const actor = startHandler(list).on(rangeResponse())
   expect(actor.effectsOfType('call')[0]).toMatchObject({

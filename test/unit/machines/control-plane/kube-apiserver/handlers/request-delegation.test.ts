@@ -15,6 +15,7 @@ const server: ApiRequestDispatchState = {
   etcd: ['etcd/cp-1', 'etcd/cp-2'],
   flags: DEFAULT_APISERVER_FLAGS,
   member: 1,
+  dialFailures: 0,
   servedApi: BUILT_IN_API,
   cache: makeWatchCache(),
   drawCounts: SortedMap.of(),

@@ -33,6 +33,13 @@ export default (): void => {
     })
   })
 
+  test('without a connection to etcd, a write waits for one', () => {
+    const waiting = startWriteRequest({ ...baseRequest, verb: 'delete' }, populatedCache, [])
+    expect(waiting.effectsOfType('call')).toMatchObject([{ event: { type: 'storage.waitForReady' } }])
+    const connected = waiting.on({ type: 'storage.ready', etcd: ['etcd/cp-2'] })
+    expect(connected.effectsOfType('call')).toMatchObject([{ to: 'etcd/cp-2' }])
+  })
+
   describe('an admission rejection', () => {
     test('based on a cached object is confirmed against etcd', () => {
       const service = {

@@ -11,8 +11,8 @@ const daemonSetKeys = ['default/log']
 test.each([
   ['an eligible node is added', 'nodes', undefined, makeNode('a'), daemonSetKeys],
   ['an ineligible node is added', 'nodes', undefined, makeNode('a', [makeTaint('NoSchedule')]), []],
-  ['a node gets a taint', 'nodes', makeNode('a'), makeNode('a', [makeTaint('NoSchedule')]), daemonSetKeys],
-  ['a node gets an irrelevant label', 'nodes', makeNode('a'), makeNode('a', [], { x: 'y' }), []],
+  ['a node without a pod gets a taint', 'nodes', makeNode('a'), makeNode('a', [makeTaint('NoSchedule')]), []],
+  ['a node that lacks its pod gets a label', 'nodes', makeNode('a'), makeNode('a', [], { x: 'y' }), daemonSetKeys],
   ['a node is deleted', 'nodes', makeNode('a'), undefined, []],
   ['an owned pod is added', 'pods', undefined, makePod('x', 'a'), daemonSetKeys],
   ['an owned pod fails', 'pods', makePod('x', 'a'), makePod('x', 'a', { phase: 'Failed' }), daemonSetKeys],
@@ -35,4 +35,12 @@ test('a newly ready pod enqueues the DaemonSet again after minReadySeconds', () 
 
 test('enqueues nothing when there is no DaemonSet', () => {
   expect(mapToKeys('nodes', undefined, makeNode('a'), makeCaches({}))).toEqual([])
+})
+
+test.each([
+  ['NoSchedule', []],
+  ['NoExecute', daemonSetKeys],
+] as const)('a node with a pod gets a %s taint', (effect, keys) => {
+  const caches = makeCaches({ sets: [makeDaemonSet()], pods: [makePod('x', 'a')] })
+  expect(mapToKeys('nodes', makeNode('a'), makeNode('a', [makeTaint(effect)]), caches)).toEqual(keys)
 })

@@ -66,6 +66,7 @@ describe('a claim', () => {
     expect(body(reporting)).toMatchObject({ status: { phase: 'Lost' } })
     const done = reporting.on(okResponse(body(reporting)))
     expect(eventsAndOutcome(done)).toEqual(['ClaimLost', 'resync'])
+    expect(eventsAndOutcome(reporting.on(errorResponse(500, 'InternalError')))).toEqual(['resync'])
     expect(eventsAndOutcome(syncWith(body(reporting) as Claim))).toEqual(['resync'])
   })
 
