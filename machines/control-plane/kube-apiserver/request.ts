@@ -84,11 +84,6 @@ export const apiRequestMachine = setup({
       initial: 'loading',
       after: { 'request timeout': { target: 'done', actions: 'respond Timeout' } },
       on: {
-        'storage.ready': {
-          target: '.loading',
-          actions: 'store etcd members',
-          description: 'The request has waited for a connection to etcd.',
-        },
         'etcd.failed': { target: 'done', actions: 'respond with etcd error' },
         'call.lost': [
           {
@@ -131,6 +126,7 @@ export const apiRequestMachine = setup({
             readingCurrent: {
               entry: 'read object from etcd',
               on: {
+                'storage.ready': { target: 'readingCurrent', reenter: true, actions: 'store etcd members' },
                 'etcd.response': { target: '#api-request.handling.buildingObject', actions: 'store current object' },
               },
             },
@@ -189,6 +185,7 @@ export const apiRequestMachine = setup({
               description: 'Reads a Namespace or ServiceAccount from etcd, because it may be too new to be cached.',
               entry: ['count lookup', 'look up dependency in etcd'],
               on: {
+                'storage.ready': { target: 'lookingUp', reenter: true, actions: 'store etcd members' },
                 'etcd.response': [
                   {
                     guard: 'lookup found object',
@@ -316,6 +313,7 @@ export const apiRequestMachine = setup({
             checkingNameConflict: {
               entry: 'check for existing name',
               on: {
+                'storage.ready': { target: 'checkingNameConflict', reenter: true, actions: 'store etcd members' },
                 'etcd.response': [
                   { guard: 'object not found', target: '#api-request.done', actions: 'respond with dry-run result' },
                   { target: '#api-request.done', actions: 'respond AlreadyExists' },
@@ -326,6 +324,7 @@ export const apiRequestMachine = setup({
               description: 'Events are attached to an etcd lease that expires after an hour.',
               entry: 'request etcd lease',
               on: {
+                'storage.ready': { target: 'waitingForLease', reenter: true, actions: 'store etcd members' },
                 'etcd.response': {
                   target: 'storing',
                   actions: ['store etcd lease', 'report Event TTL lease to API server'],
@@ -336,6 +335,7 @@ export const apiRequestMachine = setup({
               description: 'The transaction succeeds only if the object is unchanged since it was read.',
               entry: 'write object to etcd',
               on: {
+                'storage.ready': { target: 'storing', reenter: true, actions: 'store etcd members' },
                 'etcd.response': [
                   {
                     guard: 'update succeeded and object must now be deleted',
@@ -372,6 +372,7 @@ export const apiRequestMachine = setup({
             removing: {
               entry: 'delete object from etcd',
               on: {
+                'storage.ready': { target: 'removing', reenter: true, actions: 'store etcd members' },
                 'etcd.response': [
                   {
                     guard: 'transaction succeeded',

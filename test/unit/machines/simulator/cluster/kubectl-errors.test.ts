@@ -62,8 +62,8 @@ test('a cause without a field is printed as kubectl does', () => {
 
 test.each<[string, (cluster: Cluster) => void, object]>([
   ['the API server', (c) => c.faults.crash('kube-apiserver/cp-1'), { reason: expect.stringMatching(/^Connection/) }],
-  ['etcd', (c) => c.faults.crash('etcd/cp-1'), { status: { code: 500, unavailableBackend: 'etcd' } }],
-])('a crash of %s makes the API unavailable', (_, crash, expected) => {
+  ['etcd', (c) => c.faults.inject({ kind: 'stop', process: 'etcd/cp-1' }), { status: { code: 504 } }],
+])('an outage of %s makes the API unavailable', (_, crash, expected) => {
   const cluster = base.fork()
   crash(cluster)
   const error = catchError(() => cluster.kubectl.create(configMap('a')))

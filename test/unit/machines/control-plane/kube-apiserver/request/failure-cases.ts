@@ -33,8 +33,22 @@ export default (): void => {
     })
   })
 
-  test('without a connection to etcd, a write waits for one', () => {
-    const waiting = startWriteRequest({ ...baseRequest, verb: 'delete' }, populatedCache, [])
+  const event = { apiVersion: 'v1', kind: 'Event', metadata: { name: 'e' }, involvedObject: { namespace: 'default' } }
+  const create = {
+    ...baseRequest,
+    verb: 'create',
+    body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } },
+  } as const
+  test.each<[string, typeof baseRequest]>([
+    ['readingCurrent', { ...baseRequest, verb: 'delete', name: 'uncached' }],
+    ['lookingUp', { ...create, namespace: 'uncached' }],
+    ['checkingNameConflict', { ...create, options: { dryRun: true } }],
+    ['waitingForLease', { ...create, resource: 'events', name: 'e', body: event }],
+    ['storing', create],
+    ['removing', { ...baseRequest, verb: 'delete' }],
+  ])('without a connection to etcd, a write waits in %s', (state, request) => {
+    const waiting = startWriteRequest(request, populatedCache, [])
+    expect(waiting.state).toContain(state)
     expect(waiting.effectsOfType('call')).toMatchObject([{ event: { type: 'storage.waitForReady' } }])
     const connected = waiting.on({ type: 'storage.ready', etcd: ['etcd/cp-2'] })
     expect(connected.effectsOfType('call')).toMatchObject([{ to: 'etcd/cp-2' }])
