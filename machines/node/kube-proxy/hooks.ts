@@ -31,7 +31,8 @@ export function translatePacket(
   const masquerade = sourceIp === packet.sourceIp ? '' : `, masqueraded as ${sourceIp}`
   const detail = `${original} → ${formatEndpoint(endpoint)} (${frontend.service.name}${masquerade})`
   const choice = 'callChain' in packet.payload && { endpointCount: frontend.service.cluster.length }
-  const translated = { ...packet, sourceIp, destinationIp: endpoint.ip, port: endpoint.port, ...choice }
+  const target = endpoint.target ?? packet.target
+  const translated = { ...packet, sourceIp, destinationIp: endpoint.ip, port: endpoint.port, target, ...choice }
   return [addPacketHop(translated, 'service', detail), change]
 }
 

@@ -72,7 +72,7 @@ test.each([
     run('5s')
     assert(requests.failed === 0)
   })
-  expect(failures[0]?.details.join().includes('an earlier fault')).toBe(isMentioned)
+  expect(failures[0]?.explanation?.lines.some(({ text }) => text.startsWith('fault:'))).toBe(isMentioned)
 })
 
 test.each([

@@ -71,7 +71,7 @@ export function formatCalls(calls: readonly DependencyCall[]): string {
 
 /** Returns why a container has not answered, given what has happened to one of its calls. */
 export function toDependencyCause(call: DependencyCall, failure: RequestFailure): FailureCause {
-  const { hop, reason, policies, object, faultId } = failure
+  const { hop, reason, policies, object, refusedPort, faultId } = failure
   const last: DependencyFailure = failure.dependency ?? { calls: [], hop, reason, ...(policies && { policies }) }
   const calls = [call, ...last.calls]
   return {
@@ -79,6 +79,7 @@ export function toDependencyCause(call: DependencyCall, failure: RequestFailure)
     reason: `${formatCalls(calls)}: ${last.reason}`,
     dependency: { ...last, calls },
     ...(object !== undefined && { object }),
+    ...(refusedPort !== undefined && { refusedPort }),
     ...(faultId !== undefined && { faultId }),
   }
 }

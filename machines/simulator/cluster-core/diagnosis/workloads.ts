@@ -1,4 +1,5 @@
 /** Follows a workload to its pods, a pod to the Service that it connects to, and a Service to its workload again. */
+import { formatObjectId } from '#api/assumptions/assumption'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { findNearestName } from '#base/collections/nearest'
 import type { FailedConnection } from '#node/workload/network/types'
@@ -145,7 +146,7 @@ export function diagnosePod(reader: DiagnosisReader, pod: Pod, dependents: Depen
   const exit = state?.running ? undefined : (state?.terminated ?? lastState?.terminated)
   if (connection === undefined || (exit !== undefined && !explainsExit(connection, exit))) return blockers
   const { destination, failure } = connection
-  const service = findConnectedService(reader, pod, connection)
+  const service = findConnectedService(reader, connection)
   const target = service === undefined ? destination : `${destination} (${formatName(service)})`
   const client = `container ${name} of ${formatName(pod)}`
   const message = pending
@@ -155,16 +156,24 @@ export function diagnosePod(reader: DiagnosisReader, pod: Pod, dependents: Depen
     ...blockers,
     { reason: 'ConnectionFailed', object: pod, awaited: service, destination, failure, message },
   ]
-  if (failure.hop === 'network-policy' || failure.faultId !== undefined) return failed
-  if (service === undefined) return [...failed, ...diagnoseDeletedService(reader, pod, connection)]
-  const endpoints = diagnoseService(reader, service, [...dependents, pod])
-  return [...failed, ...(endpoints.length > 0 ? endpoints : diagnoseRefusal(service, connection))]
+  return [...failed, ...diagnoseDestination(reader, pod, connection, [...dependents, pod])]
 }
 
-function diagnoseDeletedService(reader: DiagnosisReader, pod: Pod, { destination, failure }: FailedConnection) {
-  const [name = '', namespace = pod.metadata.namespace ?? ''] = destination.replace(/:.*/, '').split('.')
-  const isDeleted = failure.error === 'unknown-host' && reader.findDeletion?.(`services/${namespace}/${name}`)
-  return isDeleted ? [toMissingService(pod, namespace, name)] : []
+/** Diagnoses the Service at which a connection has ended, which may be behind the dependencies of its own server. */
+function diagnoseDestination(
+  reader: DiagnosisReader,
+  pod: Pod,
+  connection: FailedConnection,
+  path: Dependents,
+): Blocker[] {
+  const { failure } = connection
+  if (failure.hop === 'network-policy' || failure.faultId !== undefined) return []
+  const [kind, namespace = '', name = ''] = failure.object?.split('/') ?? []
+  const service =
+    kind === 'Service' ? reader.get('services', name, namespace) : findConnectedService(reader, connection)
+  if (service === undefined) return kind === 'Service' ? [toMissingService(pod, namespace, name)] : []
+  const endpoints = diagnoseService(reader, service, path)
+  return endpoints.length > 0 ? endpoints : diagnoseRefusal(service, connection)
 }
 
 /** The exit codes after SIGKILL and SIGTERM. */
@@ -175,20 +184,11 @@ const explainsExit = (connection: FailedConnection, { exitCode, reason }: { exit
   connection.exitCode === exitCode || (KILLED_EXIT_CODES.has(exitCode) && reason !== 'OOMKilled')
 
 /** Finds a Service by its IP address or, if it is headless and so has no record without endpoints, by its name. */
-function findConnectedService(reader: DiagnosisReader, pod: Pod, { destination, ip, failure }: FailedConnection) {
-  const [host = ''] = destination.split(':')
-  const isNamed = ({ metadata: { name, namespace } }: Service): boolean => {
-    const qualified = `.${host.replace(/\.svc(\..*)?$/, '')}`
-    const isLocal = namespace === pod.metadata.namespace && qualified.endsWith(`.${name}`)
-    return isLocal || qualified.endsWith(`.${name}.${namespace}`)
-  }
-  return reader
-    .list('services')
-    .find((service) =>
-      failure.error === 'unknown-host'
-        ? service.spec?.clusterIP === 'None' && isNamed(service)
-        : service.spec?.clusterIPs?.includes(ip),
-    )
+function findConnectedService(reader: DiagnosisReader, { ip, failure }: FailedConnection): Service | undefined {
+  return reader.list('services').find(({ metadata, spec }) => {
+    if (failure.error !== 'unknown-host') return spec?.clusterIPs?.includes(ip)
+    return spec?.clusterIP === 'None' && formatObjectId('Service', metadata) === failure.object
+  })
 }
 
 function diagnoseRefusal(object: Service, { destination, failure }: FailedConnection): Blocker[] {
