@@ -56,7 +56,6 @@ import {
   getTargetObjectName,
   getWriteEtcdKey,
   isCreatingObject,
-  type WriteRequestContext,
   withResponseWarnings,
 } from './context.ts'
 import { effect, update, updateWithEffects } from './events.ts'
