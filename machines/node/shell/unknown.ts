@@ -111,10 +111,17 @@ const isEndlessMonitor = (tool: string, argv: readonly string[]): boolean =>
   (tool === 'top' && !argv.some((arg) => /^-\w*n/.test(arg))) ||
   (tool === 'ping' && !argv.some((arg) => /^-\w*[cw]/.test(arg)))
 
-const isLoopCondition = ({ frames }: ShellProcess): boolean =>
-  frames.some((frame) => frame.is === 'loop' && frame.testing)
-const isLoopOrBranchCondition = (process: ShellProcess): boolean =>
-  isLoopCondition(process) || process.frames.some((frame) => frame.is === 'if')
+const isCondition = (frame: ShellStackFrame): boolean => frame.is === 'if' || (frame.is === 'loop' && frame.testing)
+const isLoopOrBranchCondition = ({ frames }: ShellProcess): boolean => frames.some(isCondition)
+
+/** Whether the current command is the condition of a loop, or of an `if` inside a loop. */
+function isRepeatedCondition(run: ShellRunContext, process: ShellProcess): boolean {
+  const frames = listCallers(run, process)
+    .toReversed()
+    .flatMap((caller) => caller.frames)
+  const outermostLoop = frames.findIndex((frame) => frame.is === 'loop' || frame.is === 'for')
+  return outermostLoop !== -1 && frames.slice(outermostLoop).some(isCondition)
+}
 
 /** Lists a process and then its ancestors, as far as each waits for the one before. */
 function listCallers(run: ShellRunContext, process: ShellProcess): ShellProcess[] {
@@ -198,7 +205,7 @@ export function abandonUnsupportedShellScript(
 ): void {
   recordAssumedResult(run, process, feature, message)
   if (isProgramStart(run, process)) recordShellSimulationGap(run, 'skipped-command', `the script from ${message} on`)
-  const isWaitLoop = listCallers(run, process).some(isLoopCondition)
+  const isWaitLoop = isRepeatedCondition(run, process)
   const root = findScriptRoot(run, process)
   removeDescendantProcesses(run, root.pid)
   const notice = `sh: not simulated: ${message.slice(0, 200)}\n`

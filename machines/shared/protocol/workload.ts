@@ -4,7 +4,7 @@
  */
 
 import * as v from 'valibot'
-import { parseServiceUrl } from '#base/net/service-url'
+import { parseServiceUrl, splitServiceUrl } from '#base/net/service-url'
 import {
   amountOf,
   booleanSchema,
@@ -100,9 +100,21 @@ function findUrlProblem(url: string): string | undefined {
   return `the address ${parsed.problem}. Valid ones are "http://api/orders", "db:5432" and "$(DATABASE_URL)"`
 }
 
+/** Drops the user, the password and the parameters. Variables before the host stay, because an unset one is an error. */
+function removeLiteralCredentials(url: string): string {
+  const [scheme = ''] = /^(?:jdbc:|r2dbc:)?[\w+.$()-]+:\/{2,3}/i.exec(url.trim()) ?? []
+  const rest = url.trim().slice(scheme.length)
+  // The parser cannot recognize a scheme that is a variable, or the end of a variable inside `tcp(…)`.
+  const parsable = (scheme.includes('$') ? rest : scheme + rest).replace(/\btcp\(((?:\$\([^()]+\)|[^()])*)\)/, '$1')
+  const { address } = splitServiceUrl(parsable)
+  const variables = parsable.slice(0, parsable.length - address.length).match(DEPENDENCY_VARIABLE)
+  const user = variables === null ? '' : `${variables.join(':')}@`
+  return scheme + user + address.replace(/[?#;].*/s, '')
+}
+
 /** Nothing uses the credentials of a URL, so they are dropped before a trace or a recording can get them. */
 function removeCredentials(url: string): string {
-  if (url.match(DEPENDENCY_VARIABLE) !== null) return url.replace(/:[^:/@()]+@/, '@')
+  if (url.match(DEPENDENCY_VARIABLE) !== null) return removeLiteralCredentials(url)
   const parsed = parseServiceUrl(url)
   if ('problem' in parsed || !/[@?;]/.test(url)) return url
   const { host, port, path } = parsed

@@ -166,6 +166,9 @@ describe('a call at the start', () => {
   })
   test.each([
     ['until pg_isready -h db; do sleep 1; done; ./migrate', 0],
+    ['while true; do if pg_isready; then break; fi; sleep 2; done', 0],
+    ['for i in $(seq 60); do if (pg_isready); then exit 0; fi; sleep 2; done; exit 1', 0],
+    ['if pg_isready; then exit 0; fi; exit 1', 1],
     ['./migrate || true', 0],
     ['./migrate && exit 7', 1],
     ['./prepare; ./migrate', 1],
@@ -199,7 +202,18 @@ test('a connection to a paused server succeeds, with an assumption', () => {
 test('the options keep no credentials', () => {
   const dependsOn = ['postgres://me:hunter2@db/shop', 'http://api/a?token=hunter2', 'redis://me:hunter2@$(HOST)']
   const { options } = createCluster({ nodes: 1, images: [{ image: 'a', dependsOn }] })
-  expect(options.images[0]?.dependsOn).toEqual(['db:5432', 'http://api:80/a', 'redis://me@$(HOST)'])
+  expect(options.images[0]?.dependsOn).toEqual(['db:5432', 'http://api:80/a', 'redis://$(HOST)'])
+})
+
+test.each([
+  ['http://$(H)/a?token=hunter2', 'http://$(H)/a'],
+  ['jdbc:sqlserver://$(H);password=hunter2', 'jdbc:sqlserver://$(H)'],
+  ['postgres://me:hun/ter2@$(H)', 'postgres://$(H)'],
+  ['$(SCHEME)://$(USER):a@hunter2@$(H)', '$(SCHEME)://$(USER)@$(H)'],
+  ['me:hunter2@tcp($(H):3306)/shop', '$(H):3306/shop'],
+])('the options keep no credentials of %s', (url, expected) => {
+  const { options } = createCluster({ nodes: 1, images: [{ image: 'a', dependsOn: [url] }] })
+  expect(options.images[0]?.dependsOn).toEqual([expected])
 })
 
 test.each([

@@ -41,6 +41,7 @@ const DENY_DB = object(
   { podSelector: { matchLabels: { app: 'db' } } },
   { name: 'db' },
 )
+const POSTGRES = object('postgresql.cnpg.io/v1', 'Cluster', { instances: 3 }, { name: 'pg' })
 const SLOW_SINGLE = { replicas: 1, behaviour: 'readyAfter: 20s' }
 const LIVENESS = { livenessProbe: { httpGet: { port: 80, path: '/live' }, periodSeconds: 2 } }
 const AT_START = 'db:80 atStart=true'
@@ -70,6 +71,35 @@ test.each<[string, Experiment, ReturnType<typeof createShop>, string[]]>([
     createShop(AT_START, { behaviour: 'dependsOn: api:80 atStart=true' }),
     [`error dependency ${API}`, `error dependency ${DB}`],
   ],
+  [
+    'a cycle beside a crash',
+    'deploy',
+    [
+      ...createShop(AT_START, { behaviour: 'dependsOn: api:80 atStart=true' }),
+      ...tier('other', { behaviour: 'exitCode: 1' }),
+    ],
+    ['error crash Deployment/default/other', `error dependency ${API}`, `error dependency ${DB}`],
+  ],
+  [
+    'the Service of an operator',
+    'deploy',
+    [...createShop('pg-rw:5432 atStart=true'), POSTGRES],
+    [`warning dependency ${API}`],
+  ],
+  [
+    'a wrong host beside an operator',
+    'deploy',
+    [...createShop('bd:80 atStart=true'), POSTGRES],
+    [`error dependency ${API}`],
+  ],
+  [
+    'an error on only the called path',
+    'rollout',
+    createShop('http://db/orders', { behaviour: 'serves: 80/orders=500' }),
+    [],
+  ],
+  ['a cycle of requests', 'rollout', createShop('http://web'), []],
+  ['a wrong port', 'rollout', createShop('db:81'), [`error dependency ${API}`]],
   ['a database with one replica', 'drain', createShop('db:80', SLOW_SINGLE), []],
   ['a crash at the start that heals', 'drain', createShop(AT_START, SLOW_SINGLE), [`warning restarts ${API}`]],
   ['a readiness probe', 'drain', createShop('db:80 paths=*', SLOW_SINGLE), [`warning dependent-probe ${API}`]],

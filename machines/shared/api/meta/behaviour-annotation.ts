@@ -82,7 +82,8 @@ function findEntryError([key, value]: readonly [string, string]): string | undef
 /** Describes the entries that `parseBehaviourAnnotation` ignores. */
 export function listBehaviourAnnotationErrors(annotation: string): readonly string[] {
   const errors = splitEntries(annotation).flatMap((entry) => findEntryError(entry) ?? [])
-  if (errors.length === 0 || !annotation.includes('dependsOn')) return errors
+  // The key may be misspelt, so any URL counts.
+  if (errors.length === 0 || !/dependsOn|:\/\/|@/i.test(annotation)) return errors
   // A comma or a semicolon in a URL splits it, so any entry may be a part of a password.
   const shown = hasCredentials(annotation) ? ['an entry that may hold a password'] : errors
   return shown.map((error) => `${error} (the URLs of dependsOn are separated by spaces)`)

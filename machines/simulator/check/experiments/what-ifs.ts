@@ -11,6 +11,7 @@ import { listWorkloads } from '#cluster/readiness'
 import { toSimulatorAssumption } from '#cluster-core/queries/assumptions'
 import { listConfiguration } from '#cluster-core/queries/configuration'
 import { getId, getNamespace, getPodSpec, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
+import { getUserProfile } from '#cluster-core/queries/user-profile'
 import { isHook, listHookEvents } from '#manifests/hooks'
 import type { ApiObject, CronJob, core, Deployment, Job, Service, StatefulSet } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
@@ -27,7 +28,7 @@ import {
   supportsRollouts,
   toReference,
 } from '../queries/objects.ts'
-import { getUserProfile, hasBuiltInStartupTime, hasUnknownStartupTime, isAssumed } from '../queries/programs.ts'
+import { hasBuiltInStartupTime, hasUnknownStartupTime, isAssumed } from '../queries/programs.ts'
 import { declaresTargetPort, getTargetPort } from '../queries/selectors.ts'
 import { listExclusiveVolumes, usesDefaultStorage } from '../queries/volumes.ts'
 import type { WhatIf } from '../resolve.ts'

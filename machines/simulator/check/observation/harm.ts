@@ -2,12 +2,14 @@
 
 import { groupBy } from '#base/collections/group-by'
 import type { ManifestProperty } from '#cluster/options/check-settings'
-import { getId } from '#cluster-core/queries/pod-templates'
+import { findServiceByHost } from '#cluster-core/queries/dependencies'
+import { getId, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import type { Namespace } from '#protocol/objects'
 import { formatRoundedSeconds, getDesiredReplicas } from '../queries/objects.ts'
 import { type FactOf, isInformational, listFacts, STAGES, type TestRequest } from './facts.ts'
 import {
   type Disturbance,
+  ENDPOINT_REMOVAL_LAG_MS,
   type FailedRequests,
   formatChanges,
   isDependencyDown,
@@ -223,14 +225,42 @@ const listOutages = ({ requests, description }: Observation): Harm[] =>
       request: summary.request,
     }))
 
+/** Whether a Service that the failed requests depended on had an outage or downtime of its own at that time. */
+function isExplainedByDependency(
+  { after, histories, requests }: Observation,
+  request: TestRequest,
+  outage: FailedRequests,
+): boolean {
+  if (!isDependencyDown(outage)) return false
+  const calls = outage.dependency?.calls ?? []
+  // A request fails some time after it is sent, and nodes learn late of a change to the endpoints.
+  const marginMs = Number(request.options.timeout) + ENDPOINT_REMOVAL_LAG_MS
+  const overlaps = (startMs: number, endMs: number) =>
+    startMs <= outage.endMs + marginMs && endMs >= outage.startMs - marginMs
+  const wasDown = ({ ready }: WorkloadHistory) =>
+    ready.some(([atMs, count], i) => count === 0 && overlaps(atMs, ready[i + 1]?.[0] ?? after.now))
+  // Only a shorter chain of calls is nearer to the cause, so the members of a cycle do not excuse each other.
+  const isCause = ({ dependency, startMs, endMs }: FailedRequests) =>
+    (dependency?.calls.length ?? 0) < calls.length && overlaps(startMs, endMs)
+  return calls.some(({ workload: caller, destination }) => {
+    const service = findServiceByHost(destination.replace(/:.*/, ''), caller.split('/')[1], after.get('services'))
+    const providers = histories.filter(
+      ({ workload }) => service && selectsPod(service, getTemplatePod(workload.object)),
+    )
+    // An address without a running workload was down from the start, which other rules report.
+    if (service === undefined || providers.every(wasDown)) return true
+    return requests.some((each) => each.request.service === getId(service) && each.outages.some(isCause))
+  })
+}
+
 /** Lists the failed requests, grouped by workload and by whether the receiving pod was starting or stopping. */
-function listFailedRequests({ requests, description, before }: Observation): Harm[] {
+function listFailedRequests(observation: Observation): Harm[] {
+  const { requests, description, before } = observation
   const { maxFailedRequests = 0 } = before.settings
   return requests.flatMap(({ request, sent, failed, outages }) => {
     if (isInformational(request) || failed <= maxFailedRequests) return []
-    // The Service of a dependency gets requests of its own, which blame the workload that has failed.
     const judged = outages
-      .filter((outage) => !isDependencyDown(outage))
+      .filter((outage) => !isExplainedByDependency(observation, request, outage))
       .filter(({ workload }) => !request.backendsWithoutPort.includes(workload?.id ?? ''))
     return groupBy(judged, ({ workload, change }) => `${workload?.id} ${change?.isStart}`).map((group): Harm => {
       const [first] = group

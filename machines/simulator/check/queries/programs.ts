@@ -1,15 +1,13 @@
 /** What is known about the programs in a workload's containers, and which results rest on an assumption about them. */
 
-import { getBehaviourAnnotation } from '#api/meta/behaviour-annotation'
-import { parseImageName } from '#api/meta/image-name'
 import type { Cluster } from '#cluster/cluster'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { listConfiguration, listPortMentions } from '#cluster-core/queries/configuration'
 import { getArguments, getTemplatePod, listContainers } from '#cluster-core/queries/pod-templates'
 import { toContainerAddress } from '#cluster-core/queries/programs'
+import { getUserProfile } from '#cluster-core/queries/user-profile'
 import { getContainerStatuses, type Workload } from '#cluster-core/queries/workloads'
 import { describePortAssumption } from '#node/workload/assumptions'
-import { resolveUserProfile } from '#node/workload/behaviour'
 import { FAILED_START_CODE } from '#node/workload/dependencies/calls'
 import { isCalledFor } from '#node/workload/dependencies/rules'
 import type { ResolvedDependency } from '#node/workload/dependencies/types'
@@ -19,15 +17,6 @@ import type { ClusterView } from './objects.ts'
 
 /** The kinds of assumption that are recorded when a container's program is not simulated. */
 export const PROGRAM_ASSUMPTIONS = ['unknown-image', 'unknown-program', 'skipped-command']
-
-/** Returns the container's simulated behaviour as far as the user has set it, in image profiles or annotations. */
-export function getUserProfile({ options }: ClusterView, { metadata }: Pod, container: core.Container) {
-  const { name, image = '' } = container
-  const { registry, path } = parseImageName(image)
-  const reference = `${registry}/${path}${/[:@][^/]*$/.exec(image)?.[0] ?? ':latest'}`
-  const annotation = getBehaviourAnnotation(metadata.annotations, name)
-  return resolveUserProfile(options.images, reference, getArguments(container).join(' '), annotation)
-}
 
 /**
  * Whether the simulator assumes a container's start-up time (`readyAfterMs`) or open ports (`serves`). Checks the

@@ -2,6 +2,7 @@
 
 import { getId, getPodSpec, getTemplatePod } from '#cluster-core/queries/pod-templates'
 import { isUndeclaredPort } from '#cluster-core/queries/undeclared-ports'
+import { getUserProfile } from '#cluster-core/queries/user-profile'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { closesListenerOnTerm } from '#node/workload/behaviour'
 import type { Deployment, Pod, StatefulSet } from '#protocol/objects'
@@ -25,7 +26,7 @@ import {
   listDisruptionBudgets,
   spansNodes,
 } from '../queries/objects.ts'
-import { getUserProfile, mayProbeCallOut } from '../queries/programs.ts'
+import { mayProbeCallOut } from '../queries/programs.ts'
 import { hasDependents } from '../queries/selectors.ts'
 import { listExclusiveVolumes } from '../queries/volumes.ts'
 import {

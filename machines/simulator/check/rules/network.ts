@@ -5,13 +5,14 @@ import { isEnabled } from '#api/versions/features'
 import { findDependencies, findServiceByHost } from '#cluster-core/queries/dependencies'
 import { getId, getPodSpec, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import { describePorts, listUndeclaredPorts } from '#cluster-core/queries/undeclared-ports'
+import { getUserProfile } from '#cluster-core/queries/user-profile'
 import type { core } from '#protocol/objects'
 import { mayBeProvided } from '../change/references.ts'
 import { describeFailure, type FactOf, listFacts } from '../observation/facts.ts'
 import { getInput, isInitialDeployment, type Observation } from '../observation/observation.ts'
 import { findDenyingPolicy } from '../queries/objects.ts'
-import { findMissingOperatorAssumption } from '../queries/operators.ts'
-import { findPortAssumption, findProgramAssumption, getUserProfile, PROGRAM_ASSUMPTIONS } from '../queries/programs.ts'
+import { findMissingOperatorAssumption, listCustomObjects } from '../queries/operators.ts'
+import { findPortAssumption, findProgramAssumption, PROGRAM_ASSUMPTIONS } from '../queries/programs.ts'
 import { findBudgetsWithoutPods } from './replica-policies.ts'
 import { type Detection, defineRule, findBadReferences, type ObservationWithHarms } from './rule.ts'
 import { findStuckWorkloads } from './stuck.ts'
@@ -234,29 +235,58 @@ export const dnsFailure = defineRule({
   },
 })
 
+const getCalledHost = ({ failedCall }: FactOf<'stuck'>): string => failedCall?.destination.replace(/:.*/, '') ?? ''
+
+const findCalledService = (stuck: FactOf<'stuck'>) =>
+  findServiceByHost(getCalledHost(stuck), stuck.workload.object.metadata.namespace, stuck.cluster.get('services'))
+
+function findStuckProvider(observation: Observation, stuck: FactOf<'stuck'>): FactOf<'stuck'> | undefined {
+  const service = findCalledService(stuck)
+  if (service === undefined || stuck.deniedRequest !== undefined) return undefined
+  return listFacts(observation, 'stuck').find(({ workload }) => selectsPod(service, getTemplatePod(workload.object)))
+}
+
+function waitsForItself(observation: Observation, stuck: FactOf<'stuck'>): boolean {
+  const chain = new Set<string>()
+  let provider = findStuckProvider(observation, stuck)
+  while (provider !== undefined && !chain.has(provider.id)) {
+    chain.add(provider.id)
+    provider = findStuckProvider(observation, provider)
+  }
+  return chain.has(stuck.id)
+}
+
+/** An operator may create the pods of the called Service, or a Service with the name of its custom resource in it. */
+function findOperatorAssumption(stuck: FactOf<'stuck'>): string | undefined {
+  const { cluster, workload } = stuck
+  const service = findCalledService(stuck)
+  if (service !== undefined) return findMissingOperatorAssumption(cluster, service, service.spec.selector)?.assumed
+  const [name, ...domain] = getCalledHost(stuck).split('.')
+  const namespaces = domain.length > 0 ? domain : [workload.object.metadata.namespace]
+  const hasOwner = listCustomObjects(cluster).some(
+    ({ metadata }) =>
+      `-${name}-`.includes(`-${metadata.name}-`) &&
+      (metadata.namespace === undefined || namespaces.includes(metadata.namespace)),
+  )
+  return hasOwner ? cluster.assumptions.find(({ feature }) => feature === 'operator')?.assumed : undefined
+}
+
 /** Detects the workloads that do not start because a call of their `dependsOn` fails, although no policy denies it. */
 const findFailedStartCalls = (observation: ObservationWithHarms): Detection[] =>
   findStuckWorkloads(observation, ({ deniedRequest }) => deniedRequest === undefined).flatMap(({ harm }) => {
-    const { id, cluster, workload, failedCall } = harm.stuck
+    const { id, failedCall } = harm.stuck
     if (failedCall === undefined) return []
     const { destination: url, failure } = failedCall
-    const service = findServiceByHost(
-      url.replace(/:.*/, ''),
-      workload.object.metadata.namespace,
-      cluster.get('services'),
-    )
-    const provider = listFacts(observation, 'stuck').find(
-      (each) => service && selectsPod(service, getTemplatePod(each.workload.object)),
-    )
+    const provider = findStuckProvider(observation, harm.stuck)
     const detection = {
       harm,
       detail: url,
       message: `${id} does not start, because it cannot reach ${url}`,
       evidence: [describeFailure({ url, failure })],
     }
-    if (provider === undefined) return detection
-    // The error belongs to the workload that fails by itself. In a cycle, there is none.
-    const hasOtherCause = listFacts(observation, 'stuck').some((each) => !each.failedCall || each.deniedRequest)
+    if (provider === undefined) return { ...detection, assumption: findOperatorAssumption(harm.stuck) }
+    // The error belongs to the workload at the end of the chain. In a cycle, there is none.
+    const hasOtherCause = !waitsForItself(observation, harm.stuck)
     return { ...detection, severity: hasOtherCause ? 'warning' : 'error', fix: `First make ${provider.id} ready.` }
   })
 

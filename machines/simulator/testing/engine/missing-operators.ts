@@ -12,10 +12,13 @@ import { KubectlError } from '#cluster/kubectl-result'
 import { listWorkloads } from '#cluster/readiness'
 import { hasControllerForCrd } from '#cluster-core/queries/assumptions'
 import { listConfiguration } from '#cluster-core/queries/configuration'
-import { getId, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
+import { findServiceByHost } from '#cluster-core/queries/dependencies'
+import { getId, getTemplatePod, listContainers, selectsPod } from '#cluster-core/queries/pod-templates'
 import { hasStatus, listUnrunWorkloads } from '#cluster-core/queries/unrun-workloads'
+import { getUserProfile } from '#cluster-core/queries/user-profile'
 import { getController, WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
 import { OPERATOR_ADDRESS } from '#faults/senders'
+import { resolveDependency } from '#node/workload/dependencies/rules'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
 import type { RunContext } from './run-context.ts'
 import type { DiagnosticInput } from './verdict.ts'
@@ -89,7 +92,10 @@ function isAboutOtherWorkloads(run: Run, { object, reads }: DiagnosticInput, ope
   const subjects = requestEnds ?? [object ?? [], reads?.objects ?? []].flat()
   const isUnlinked = (id: string): boolean => {
     const workloads = listWorkloadsBehind(run, id)
-    return workloads.length > 0 && !workloads.some((workload) => isLinked(run.cluster, workload, operated))
+    return (
+      workloads.length > 0 &&
+      !includeProviders(run, workloads).some((workload) => isLinked(run.cluster, workload, operated))
+    )
   }
   return subjects.length > 0 && subjects.every(isUnlinked)
 }
@@ -109,6 +115,29 @@ function listWorkloadsBehind({ cluster: { reader }, names }: Run, id: string): A
   return workloads.filter((workload) => getId(workload) === `${kind}/${pod.metadata.namespace}/${name}`)
 }
 
+function listDependsOn(cluster: Cluster, workload: ApiObject) {
+  const pod = getTemplatePod(workload)
+  return listContainers(pod.spec).flatMap((container) => getUserProfile(cluster, pod, container).dependsOn ?? [])
+}
+
+/** Returns the workloads, and all that they call through `dependsOn`, directly or not. */
+function includeProviders(run: Run, workloads: readonly ApiObject[]): ApiObject[] {
+  const { cluster } = run
+  const found = new Map(workloads.map((workload) => [getId(workload), workload]))
+  for (const object of found.values()) {
+    const settings = listConfiguration(cluster, { object }).filter(({ kind }) => kind === 'variable')
+    const variables = Object.fromEntries(settings.map(({ name, text }) => [name, text]))
+    const providers = listDependsOn(cluster, object).flatMap((entry) => {
+      const { target } = resolveDependency(entry, variables, false)
+      if ('problem' in target) return []
+      const service = findServiceByHost(target.host, object.metadata.namespace, cluster.reader.list('services'))
+      return service === undefined ? [] : listWorkloadsBehind(run, getId(service))
+    })
+    for (const provider of providers) found.set(getId(provider), provider)
+  }
+  return [...found.values()]
+}
+
 function isLinked(cluster: Cluster, workload: ApiObject, operated: OperatedObject): boolean {
   const { spec, metadata } = operated
   const target = spec?.scaleTargetRef ?? spec?.workloadRef
@@ -116,7 +145,7 @@ function isLinked(cluster: Cluster, workload: ApiObject, operated: OperatedObjec
   if (isScaler(operated)) return false
   // An operator names its Services and Secrets after the custom resource, as in `db-rw` and `db-app`.
   const settings = listConfiguration(cluster, { object: workload }).map(({ text }) => text)
-  const dependencies = cluster.options.images.map(({ dependsOn }) => dependsOn)
+  const dependencies = listDependsOn(cluster, workload)
   const word = new RegExp(`\\b${metadata.name.replaceAll('.', '\\.')}\\b`)
   return [JSON.stringify([getTemplatePod(workload), dependencies]), ...settings].some((text) => word.test(text))
 }

@@ -105,6 +105,12 @@ test.each([
   expect(listBehaviourAnnotationErrors(`dependsOn: ${value}`)).toEqual([expect.not.stringContaining('hunter2')])
 })
 
+test.each(['dependson', 'needs'])('the unknown key %s shows no credentials', (key) => {
+  expect(listBehaviourAnnotationErrors(`${key}: postgres://u:a,hunter2@db`)).toEqual([
+    expect.not.stringContaining('hunter2'),
+  ])
+})
+
 test.each([
   ['$(A)', { A: 'placeholder' }, false, undefined],
   ['me:secret@$(A):5432', { A: 'placeholder' }, false, undefined],

@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
+import { createCluster } from '#machines/index'
 import { runModel } from '#machines/testing'
 import { useHelm } from '#test/support/helm'
+import { createService } from '#test/support/services'
 import { formatDiagnostics } from '#testing/engine/verdict'
-import type { ScenarioBody } from '#testing/scenario/scenario'
+import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { createApp } from './dependency-fixtures.ts'
 import { deployed, runBody } from './fixtures.ts'
 
@@ -85,6 +87,23 @@ test.each<[Id, string]>([
     s.assert.equal(s.request('http://mongodb').status, 200)
   })
   expect(verdict.failures).toMatchObject([{ kind: 'assertion' }])
+})
+
+test.each([
+  ['http://api', 'inconclusive'],
+  ['http://absent', 'failed'],
+])('a caller of %s is %s if only api needs the operator', (url, status) => {
+  const cluster = createCluster({
+    nodes: 1,
+    images: [{ image: 'shop/api', dependsOn: [{ url: 'db-rw:5432', atStart: true }] }],
+  })
+  const request = scenario('request', {}, (s) => {
+    s.apply(MANIFESTS[DATABASE])
+    s.apply([...createService('api'), ...createService('web', { behaviour: `dependsOn: ${url} atStart=true` })])
+    s.run('30s')
+    s.assert.equal(s.request('http://web').status, 200)
+  })
+  expect(runScenario(request, { cluster, within: '20s', lookAhead: 0 }).status).toBe(status)
 })
 
 test('a request to the target of a scaler cannot be decided', () => {
