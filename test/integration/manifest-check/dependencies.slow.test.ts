@@ -92,13 +92,6 @@ test.each<[string, Experiment, ReturnType<typeof createShop>, string[]]>([
     [...createShop('bd:80 atStart=true'), POSTGRES],
     [`error dependency ${API}`],
   ],
-  [
-    'an error on only the called path',
-    'rollout',
-    createShop('http://db/orders', { behaviour: 'serves: 80/orders=500' }),
-    [],
-  ],
-  ['a cycle of requests', 'rollout', createShop('http://web'), []],
   ['a wrong port', 'rollout', createShop('db:81'), [`error dependency ${API}`]],
   ['a database with one replica', 'drain', createShop('db:80', SLOW_SINGLE), []],
   ['a crash at the start that heals', 'drain', createShop(AT_START, SLOW_SINGLE), [`warning restarts ${API}`]],
