@@ -122,6 +122,10 @@ function normalizeEnvironment(state: ActorSystemState, timing: ExplorationTiming
   return {
     partitions: [...network.partitions.keys()].sort().map((pair) => [pair, hasPartitionTimedOut(state, pair)]),
     held: sortEntries(network.held).map(([pair, items]) => [pair, items.map(normalizeItem)]),
+    stalls: sortEntries(network.stalls).map(([link, { isConnecting, sinceMs, pingDeadlineMs }]) => {
+      const timesMs = timing === 'any' ? [] : [sinceMs - state.now, pingDeadlineMs - state.now]
+      return [link, isConnecting, timesMs]
+    }),
     delays: timing === 'any' ? [] : sortEntries(network.delays),
     hosts: sortEntries(hosts).map(
       ([name, { up, skewMs, diskMs, diskFull, timedOut, pendingNotices, connectAttempts }]) => {

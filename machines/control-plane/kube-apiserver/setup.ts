@@ -1,6 +1,7 @@
 /** Context, guards, actions and delays of the kube-apiserver machine. */
 
 import { setup } from 'xstate'
+import { computeGrpcBackoffMs } from '#base/net/grpc-backoff'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, EtcdWatchResponse, RangeReply } from '#protocol/etcd'
 import {
   type Address,
@@ -59,7 +60,6 @@ import { recordSimulationGapsInPath, recordSimulationGapsInRequest } from './req
 import { addEstablishedCrds, findServedResource, getServedResources, type ServedApi } from './served-resources.ts'
 import { newServiceUnavailable, newStorageInitializingError } from './statuses.ts'
 import { etcdCompactorActor } from './storage/compactor.ts'
-import { computeGrpcBackoffMs } from './storage/etcd-connection.ts'
 import { ALL_ETCD_KEYS, ETCD_HEALTH_REQUEST } from './storage/etcd-requests.ts'
 import { openWatch } from './watch-cache/open-watch.ts'
 import {

@@ -73,6 +73,7 @@ export const containerKillerMachine = setup({
         message: 'PreStopHook failed',
       }),
     ),
+    'request PLEG relist': effect(({ parts }) => send(parts.pleg, { type: 'relist.awaited' })),
     'cancel request': effect(() => closeChannel()),
     'stop the container': effect((context, _, { at }) => {
       const timeoutSeconds = Math.max(MIN_GRACE_PERIOD_SECONDS, getRemainingGraceSeconds(context, at))
@@ -140,7 +141,12 @@ export const containerKillerMachine = setup({
     },
     backingOff: {
       description: 'StopContainer failed and will be retried. The grace period keeps running.',
-      after: { 'retry interval': 'stopping' },
+      after: { 'retry interval': 'waitingForRelist' },
+    },
+    waitingForRelist: {
+      description: 'A retry needs fresh runtime state, so it follows the return of the runtime at once.',
+      entry: 'request PLEG relist',
+      on: { 'pod.relisted': 'stopping' },
     },
     stopped: { type: 'final', entry: 'notify pod worker' },
   },

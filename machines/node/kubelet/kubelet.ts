@@ -67,6 +67,7 @@ import {
   releasePodResources,
   sendFullRelistToWorkers,
   storeRuntimePods,
+  updateRuntimePods,
 } from './pod-manager.ts'
 import { EMPTY_POD_MANAGER_STATE, type PodManagerState } from './pod-manager-state.ts'
 import { handleKubeletHttpRequest } from './server.ts'
@@ -256,6 +257,9 @@ export const kubeletMachine = setup({
     ),
 
     'store runtime pods': update('runtime.listed', ({ pods }, event) => ({ pods: storeRuntimePods(pods, event) })),
+    'update runtime pods': update('runtime.podChanged', ({ pods }, { changed }) => ({
+      pods: updateRuntimePods(pods, changed),
+    })),
     'watch pods': effect(watchPods),
     'schedule pod watch': effect((context, _, { at }) => {
       const { isLongRunning, startedAt } = context.parts
@@ -428,6 +432,7 @@ export const kubeletMachine = setup({
         'manifest.changed': { actions: ['store manifest', 'sync static pods'] },
         'syncLoop.suspended': { actions: 'mark sync loop suspended' },
         'syncLoop.resumed': { actions: 'mark sync loop resumed' },
+        'runtime.podChanged': { description: 'Once the pods have workers, the PLEG tells them directly.' },
         'staticPod.due': { actions: 'start waiting static pod' },
         'pod.stopped': { actions: ['release pod resources', 'notify shutdown manager'] },
         'pod.terminated': { actions: 'release name of terminated pod for reuse' },
@@ -447,6 +452,7 @@ export const kubeletMachine = setup({
           description: 'Static pods run without the API server.',
           entry: ['schedule pod watch', 'sync static pods'],
           on: {
+            'runtime.podChanged': { actions: 'update runtime pods' },
             'podWatch.due': { actions: 'watch pods' },
             'cache.changed': {
               guard: 'pod informer synced',

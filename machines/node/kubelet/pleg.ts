@@ -36,6 +36,8 @@ import { getDelayToNextKubeletTickMs } from './ticks.ts'
 interface PlegContext extends PlegInput {
   readonly pending: PendingPlegRelist
   readonly sandboxes: readonly PodSandboxStatus[]
+  /** The `namespace/name` of each pod that was running at the first list. */
+  readonly inheritedPods: readonly string[] | undefined
 }
 type Events =
   | ProtocolEvent<PlegProtocol>
@@ -46,6 +48,9 @@ type Events =
   | StreamEndedEvent
 
 const { update, effect, updateWithEffects, when, delay } = createActionHelpers<PlegContext, Events, PlegProtocol>()
+
+const listRunningPodKeys = (sandboxes: readonly PodSandboxStatus[]): string[] =>
+  sandboxes.filter(({ state }) => state === 'READY').map(({ metadata }) => `${metadata.namespace}/${metadata.name}`)
 
 export const plegMachine = setup({
   types: { context: {} as PlegContext, events: {} as Events, input: {} as PlegInput },
@@ -67,11 +72,20 @@ export const plegMachine = setup({
     'list the containers': effect(({ runtime }) =>
       call(runtime, { type: 'cri.request', call: 'ListContainers' }, 'list'),
     ),
-    'send full list to kubelet': updateWithEffects('cri.response', ({ kubelet, sandboxes }, { reply }) => {
+    'send full list to kubelet': updateWithEffects('cri.response', (context, { reply }) => {
+      const { kubelet, sandboxes } = context
       const { containers } = reply as { containers: readonly ContainerStatus[] }
       const event: RuntimePodsListed = { type: 'runtime.listed', sandboxes, containers }
-      return [{ sandboxes: [], pending: EMPTY_PENDING_RELIST }, send(kubelet, event)]
+      const inheritedPods = context.inheritedPods ?? listRunningPodKeys(sandboxes)
+      // The kubelet passes the list to pod workers only, so a container killer must go on waiting.
+      const pending = { ...EMPTY_PENDING_RELIST, waiting: context.pending.waiting }
+      return [{ sandboxes: [], pending, inheritedPods }, send(kubelet, event)]
     }),
+    'report changes of inherited pods': effect(({ kubelet, pending, inheritedPods = [] }) =>
+      inheritedPods
+        .flatMap((key) => pending.changed.get(key) ?? [])
+        .map((changed) => send(kubelet, { type: 'runtime.podChanged', changed })),
+    ),
     'buffer container events': update('cri.events', (context, { events }) => ({
       pending: bufferContainerEvents(context.pending, events),
     })),
@@ -97,7 +111,12 @@ export const plegMachine = setup({
       return { queued: (containers[0]?.pod ?? sandboxes[0]?.metadata)?.uid ?? effect.to }
     },
   }),
-  context: initialContext((input) => ({ ...input, pending: EMPTY_PENDING_RELIST, sandboxes: [] })),
+  context: initialContext((input) => ({
+    ...input,
+    pending: EMPTY_PENDING_RELIST,
+    sandboxes: [],
+    inheritedPods: undefined,
+  })),
   initial: 'connecting',
   on: {
     'cri.events': { actions: 'buffer container events' },
@@ -123,7 +142,14 @@ export const plegMachine = setup({
       after: { 'runtime request timeout': 'runtimeUnreachable' },
     },
     idle: { always: { guard: 'relist is needed', target: 'waitingForTick' } },
-    waitingForTick: { after: { 'until the next relist': { target: 'idle', actions: 'notify pod workers' } } },
+    waitingForTick: {
+      after: {
+        'until the next relist': {
+          target: 'idle',
+          actions: ['report changes of inherited pods', 'notify pod workers'],
+        },
+      },
+    },
     runtimeUnreachable: {
       description: 'Relists fail, which blocks every pod sync that is waiting for one.',
       after: { 'until the next relist': 'connecting' },

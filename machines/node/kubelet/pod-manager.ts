@@ -39,8 +39,17 @@ import type { PodManagerResult, PodManagerState, TrackedPod } from './pod-manage
 import { isKubeletOwnedCondition } from './status/conditions.ts'
 import { isPodPhaseTerminal } from './status/phase.ts'
 
-export function storeRuntimePods(pods: PodManagerState, { sandboxes, containers }: RuntimePodsListed): PodManagerState {
-  let runtimePods: SortedMap<PodRuntimeState> = SortedMap.of()
+export const storeRuntimePods = (pods: PodManagerState, listed: RuntimePodsListed): PodManagerState =>
+  addRuntimePods({ ...pods, runtimePods: SortedMap.of() }, listed)
+
+/** Merges a pod's changes into the runtime state with which its worker will start, unless it has started. */
+export function updateRuntimePods(pods: PodManagerState, changed: PodRuntimeState): PodManagerState {
+  const pod = changed.sandboxes[0]?.metadata ?? changed.containers[0]?.pod
+  return pods.runtimePods.has(pod?.uid ?? '') ? addRuntimePods(pods, changed) : pods
+}
+
+function addRuntimePods(pods: PodManagerState, { sandboxes, containers }: PodRuntimeState): PodManagerState {
+  let { runtimePods } = pods
   for (const sandbox of sandboxes)
     runtimePods = addRuntimePod(runtimePods, sandbox.metadata.uid, { sandboxes: [sandbox], containers: [] })
   for (const container of containers)

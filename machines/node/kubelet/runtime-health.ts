@@ -4,6 +4,7 @@
  * occurs. This machine also decides when the sync loop is suspended (`syncLoop` in kubelet.go).
  */
 import { setup } from 'xstate'
+import { computeGrpcBackoffMs } from '#base/net/grpc-backoff'
 import { declareCauses } from '#protocol/causes'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriResponse, RuntimeCondition } from '#protocol/cri'
@@ -68,6 +69,8 @@ const RELIST_THRESHOLD_MS = 180_000
 const PLEG_UNHEALTHY_MESSAGE = 'PLEG is not healthy: pleg was last seen active 3m0s ago; threshold is 3m0s'
 const INITIAL_SYNC_BACKOFF_MS = 100
 const MAX_SYNC_BACKOFF_MS = 5_000
+/** The `baseBackoffDelay` and `maxBackoffDelay` of cri-client. */
+const RECONNECT_BACKOFF = { baseMs: 100, maxMs: 3_000, jittersFirstDelay: true }
 const MAX_SLEEP_MS = 86_400_000
 /** A runtime that works answers far sooner than this. */
 const STALL_AFTER_MS = 100
@@ -88,12 +91,6 @@ const sendReadiness = ({ kubelet }: RuntimeHealthContext, problems: readonly str
 const getDelayToNextPollMs = ({ startedAt }: RuntimeHealthContext, clock: HostClock): number =>
   getDelayToNextTickMs(getMonotonicTime(clock) - startedAt, POLL_INTERVAL_MS)
 
-/** gRPC's connection backoff, with the limits that cri-client sets: from 0.1 s to 3 s. */
-function getReconnectBackoffMs(failedDials: number, random: number): number {
-  const jitter = 0.8 + (0.4 * random) / 2 ** 32
-  return Math.min(100 * 1.6 ** failedDials, 3_000) * jitter
-}
-
 /** Sets the deadline that follows from a successful poll `agoMs` ago. */
 const setRuntimeDeadline = (agoMs: number) =>
   setTimer('deadline', RUNTIME_DOWN_AFTER_MS - agoMs, { type: 'runtime.overdue' })
@@ -104,7 +101,7 @@ export const runtimeHealthMachine = setup({
     'poll interval': POLL_INTERVAL_MS,
     'next poll': delay((context, _, clock) => getDelayToNextPollMs(context, clock)),
     'reconnect backoff': delay(({ failedDials }, _, { seed }) =>
-      getReconnectBackoffMs(failedDials, deriveRandom(seed, 'reconnect', failedDials)),
+      computeGrpcBackoffMs(failedDials + 1, deriveRandom(seed, 'reconnect', failedDials), RECONNECT_BACKOFF),
     ),
     'connect timeout': RUNTIME_CONNECT_TIMEOUT_MS,
     'stall time': STALL_AFTER_MS,

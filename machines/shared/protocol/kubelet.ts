@@ -136,7 +136,13 @@ export interface PodTerminated {
   readonly uid: string
 }
 
-/** A pod worker requests the runtime state after the next PLEG relist (`podCache.GetNewerThan`). */
+/** A relist has found changes in a pod that ran before the kubelet started, and which may have no worker yet. */
+export interface RuntimePodChanged {
+  readonly type: 'runtime.podChanged'
+  readonly changed: PodRuntimeState
+}
+
+/** A pod worker or container killer requests the runtime state after the next PLEG relist (`podCache.GetNewerThan`). */
 export interface AwaitRelistRequest {
   readonly type: 'relist.awaited'
 }
@@ -309,6 +315,7 @@ export interface KubeletProtocol {
   readonly events:
     | InformerCacheChanged
     | RuntimePodsListed
+    | RuntimePodChanged
     | RuntimeReadiness
     | SyncLoopChanged
     | PodStopped
@@ -378,7 +385,7 @@ export const probeWorkerActor = defineActor<
 export interface ContainerKillerProtocol {
   readonly machine: 'container-killer'
   readonly input: ContainerKillerInput
-  readonly events: ContainerKilled
+  readonly events: ContainerKilled | PodRelisted
 }
 export const containerKillerActor = defineActor<
   ContainerKillerProtocol,

@@ -56,7 +56,26 @@ test('an overwritten pod status is restored at the next tick, whenever it was ov
   expect([0, 10]).toContain(Math.round(Math.abs(second - first) / 1_000))
 })
 
+test('a restarted kubelet notices an exit that precedes its list of pods', () => {
+  const cluster = createSingleNodeCluster()
+  cluster.apply(buildPod('task', { command: ['sleep', '25'] }, { restartPolicy: 'Never' }))
+  cluster.run('10s')
+  cluster.faults.inject({ kind: 'partition', from: 'node-1', duration: '25s' })
+  cluster.faults.crash('kubelet/node-1')
+  cluster.run('2m')
+  expect(getPodStatus(cluster, 'task').phase).toBe('Succeeded')
+})
+
 describe('without its runtime', () => {
+  test('a deletion that has backed off goes on as soon as the runtime is back', () => {
+    const cluster = startServer()
+    cluster.faults.inject({ kind: 'stop', process: 'containerd/node-1', duration: '22s' })
+    cluster.run('1s')
+    cluster.kubectl('delete pod web --wait=false')
+    cluster.run('26s')
+    expect(cluster.exists('pods', 'web')).toBe(false)
+  })
+
   test('a node is NotReady two minutes into a hang, and an exec probe restarts nothing', () => {
     const cluster = startServer({ livenessProbe: { exec: { command: ['true'] } } })
     cluster.run('1h')

@@ -7,17 +7,6 @@ import type { EtcdAddress, LeaseGrantRequest, RangeRequest, TxnRequest } from '#
 import { call, type Effect } from '#runtime/contract'
 import type { LocalApiServerAddress } from '../messages.ts'
 
-/** `DefaultConfig` in google.golang.org/grpc/backoff. */
-const GRPC_BACKOFF = { baseMs: 1_000, multiplier: 1.6, jitter: 0.2, maxMs: 120_000 }
-
-/** Returns the delay after `failures` failed dials in a row. `random` has 32 bits. The first delay has no jitter. */
-export function computeGrpcBackoffMs(failures: number, random: number): number {
-  const { baseMs, multiplier, jitter, maxMs } = GRPC_BACKOFF
-  if (failures <= 1) return baseMs
-  const delayMs = Math.min(baseMs * multiplier ** (failures - 1), maxMs)
-  return delayMs * (1 + jitter * (random / 2 ** 31 - 1))
-}
-
 interface EtcdCaller {
   readonly server: LocalApiServerAddress
   /** Empty while the server has no connection. */

@@ -92,7 +92,9 @@ test('a sidecar waits for the other containers until the grace period ends', () 
 })
 
 test('retries a failed StopContainer', () => {
-  expect(startKiller().on(criFailure('busy')).after('retry interval').state).toBe('stopping')
+  const waiting = startKiller().on(criFailure('busy')).after('retry interval')
+  expect(waiting.effectsOfType('send')).toMatchObject([{ event: { type: 'relist.awaited' } }])
+  expect(waiting.on({ type: 'pod.relisted' }).state).toBe('stopping')
   expect(startKiller().on(callLostEvent('runtime')).state).toBe('backingOff')
 })
 

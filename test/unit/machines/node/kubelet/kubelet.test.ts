@@ -259,6 +259,14 @@ test('watches its pods one second after its start', () => {
   expect(getSpawnedAddresses(actor.on({ type: 'podWatch.due' }))).toEqual(['reflector/node-1/kubelet/pods'])
 })
 
+test('keeps the changes of containers only until the pods have workers', () => {
+  const event = { type: 'runtime.podChanged', changed: { sandboxes: [], containers: [createContainerStatus()] } }
+  const waiting = startKubelet().on({ type: 'runtime.listed', sandboxes: [createSandboxStatus()], containers: [] })
+  expect(waiting.on(event).context.pods.runtimePods.values()).toMatchObject([{ containers: [{ id: 'c0' }] }])
+  expect(startKubelet().on(runtimeListedEvent()).on(event).context.pods.runtimePods.size).toBe(0)
+  expect(startServing().on(event).context.pods.runtimePods.size).toBe(0)
+})
+
 test('starts no pod until the sync loop resumes', () => {
   let actor = startServing().on({ type: 'syncLoop.suspended' })
   const manifest = { type: 'manifest.changed', key: 'default/static', pod: createPod({}, { name: 'static', uid: 's' }) }

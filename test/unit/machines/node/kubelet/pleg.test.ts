@@ -42,6 +42,7 @@ test('notifies the pod worker of a container event at the next tick', () => {
   const ticked = actor.after('until the next relist', { at: START_TIME_MS + 1_250 })
   expect(ticked.state).toBe('idle')
   expect(ticked.effectsOfType('send')).toMatchObject([
+    { to: 'kubelet/node-1', event: { type: 'runtime.podChanged' } },
     { to: 'pod-worker/node-1/default/web', event: { type: 'pod.relisted', changed: { containers: [{ id: 'c0' }] } } },
   ])
 })

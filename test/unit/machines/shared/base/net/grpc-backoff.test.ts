@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { computeGrpcBackoffMs } from '#control-plane/kube-apiserver/storage/etcd-connection'
+import { computeGrpcBackoffMs } from '#base/net/grpc-backoff'
 
 test.each([
   [1, 1_000, 1_000],
