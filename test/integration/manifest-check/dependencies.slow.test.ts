@@ -57,6 +57,18 @@ test.each<[string, Experiment, ReturnType<typeof createShop>, string[]]>([
   ['a wrong host at the start', 'deploy', createShop('bd:80 atStart=true'), [`error dependency ${API}`]],
   ['a wrong host behind a probe', 'deploy', createShop('bd:80 paths=*'), [`error dependency ${API}`]],
   ['a wrong port', 'deploy', createShop('db:81'), [`error dependency ${API}`]],
+  [
+    'an error on the called path',
+    'deploy',
+    createShop('http://db/rows', { behaviour: 'serves: 80/rows=500' }),
+    [`error dependency ${API}`],
+  ],
+  [
+    'a cycle of requests',
+    'deploy',
+    createShop('http://db', { behaviour: 'dependsOn: http://api' }),
+    [`error dependency ${API}`, `error dependency ${DB}`],
+  ],
   ['an unset variable', 'deploy', createShop('$(DB_URL)'), [`error dependency ${API}`]],
   ['a crash of its own', 'deploy', createShop(`${AT_START}; exitCode: 1`), [`error crash ${API}`]],
   [

@@ -6,6 +6,7 @@
 import { groupBy } from '#base/collections/group-by'
 import { isRecord } from '#base/collections/records'
 import type { RequestOptions } from '#cluster/traffic'
+import { asMeasurement } from '#cluster/traffic'
 import { listConfiguration } from '#cluster-core/queries/configuration'
 import {
   type Dependency,
@@ -19,6 +20,8 @@ import { getId, getNamespace, getTemplatePod, selectsPod } from '#cluster-core/q
 import { listDeclaredWorkloads } from '#cluster-core/queries/settings'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { getNotRenderedReason } from '#manifests/applications'
+import { findCallFailure } from '#node/workload/dependencies/rules'
+import type { ResolvedDependency } from '#node/workload/dependencies/types'
 import type { ApiObject, Service } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
 import { getClientOptions, tryRequest } from '../observation/connectivity.ts'
@@ -178,7 +181,8 @@ function compareAddresses(input: DeployedApplication, after: ApiObject, before?:
 function listBadDeclaredCalls(input: DeployedApplication, client: Workload): BadReference[] {
   const { cluster } = input
   const { id: workload, object } = client
-  return listDeclaredDependencies(cluster, client).flatMap(({ destination, target }): BadReference | [] => {
+  return listDeclaredDependencies(cluster, client).flatMap((dependency): BadReference | [] => {
+    const { destination, target } = dependency
     const message = `${workload} cannot reach ${destination}, which its dependsOn names`
     const row = { cause: 'dependency', object: workload, workload, detail: destination, message }
     if ('problem' in target) {
@@ -188,12 +192,30 @@ function listBadDeclaredCalls(input: DeployedApplication, client: Workload): Bad
     const service = findServiceByHost(target.host, object.metadata.namespace, cluster.get('services'))
     if (service && !isServed(input, service, target.port)) return []
     const [failed] = connect(input, object, destination) ?? []
-    if (failed === undefined) return []
+    if (failed === undefined) {
+      const reason = service && findBadResponse(input, client, dependency)
+      const fix = 'Correct the path or the timeout in dependsOn, or the profile of the server.'
+      return reason === undefined ? [] : { ...row, evidence: [`The call fails: ${reason}`], fix }
+    }
     const policy = findDenyingPolicy(cluster, failed.failure)
     const evidence = [describeFailure(failed)]
     if (policy) return { ...row, object: getId(policy), evidence, fix: 'Allow this connection in a NetworkPolicy.' }
     return { ...row, evidence, assumption: service ? undefined : 'No Service outside the input provides the address.' }
   })
+}
+
+/** Returns why a request of `dependsOn` fails at a server that it reaches: an error status, a timeout or a cycle. */
+function findBadResponse(
+  { cluster }: DeployedApplication,
+  client: Workload,
+  { destination, target, timeoutMs }: ResolvedDependency,
+): string | undefined {
+  if (!('path' in target)) return undefined
+  const options = asMeasurement({ ...getClientOptions(client), timeout: timeoutMs })
+  const failure = findCallFailure(cluster.fork().request(`http://${destination}${target.path}`, options))
+  // A call that fails further down is reported for the workload that makes it.
+  const isOwnFailure = failure?.dependency?.calls.some(({ workload }) => workload === client.id) ?? true
+  return isOwnFailure ? failure?.reason : undefined
 }
 
 /** Whether simulated pods stand behind the Service, and no other finding says that it fails for every client. */

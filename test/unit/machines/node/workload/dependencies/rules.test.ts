@@ -65,6 +65,10 @@ test('a cause keeps the end of the last call', () => {
     faultId: 3,
     dependency: { calls: [web, api], hop: 'network-policy', reason: 'denied', policies: ['a/deny'] },
   })
+  expect(toDependencyCause(api, { ...DENIED, refusedPort: 5432 })).toMatchObject({
+    reason: 'api → db:5432: denied',
+    refusedPort: 5432,
+  })
   expect(Object.keys(toDependencyCause(api, DENIED))).toEqual(['hop', 'reason', 'dependency'])
 })
 
@@ -126,5 +130,13 @@ test.each([
   expect(resolveDependencies([url], variables, { hasUnknownVariables })).toMatchObject({
     declared: destination === undefined ? [] : [{ destination }],
     unknownAddresses: destination === undefined ? ['$(A)'] : [],
+  })
+})
+
+test('a placeholder makes an address unknown as its host, but not in its path', () => {
+  const dependsOn = [{ url: '$(NAME)/shop' }, { url: 'db:1/a/$(NAME)' }, '$(UNSET)']
+  expect(resolveDependencies(dependsOn, { NAME: 'placeholder' })).toMatchObject({
+    unknownAddresses: ['$(NAME)'],
+    declared: [{ destination: 'db:1', atStart: false }, { destination: '$(UNSET)' }],
   })
 })
