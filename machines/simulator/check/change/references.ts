@@ -191,7 +191,9 @@ function listBadDeclaredCalls(input: DeployedApplication, client: Workload): Bad
     }
     const service = findServiceByHost(target.host, object.metadata.namespace, cluster.get('services'))
     if (service && !isServed(input, service, target.port)) return []
-    const [failed] = connect(input, object, destination) ?? []
+    const failures = connect(input, object, destination)
+    if (failures === undefined) return []
+    const [failed] = failures
     if (failed === undefined) {
       const reason = service && findBadResponse(input, client, dependency)
       const fix = 'Correct the path or the timeout in dependsOn, or the profile of the server.'
