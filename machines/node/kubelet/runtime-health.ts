@@ -70,7 +70,7 @@ const PLEG_UNHEALTHY_MESSAGE = 'PLEG is not healthy: pleg was last seen active 3
 const INITIAL_SYNC_BACKOFF_MS = 100
 const MAX_SYNC_BACKOFF_MS = 5_000
 /** The `baseBackoffDelay` and `maxBackoffDelay` of cri-client. */
-const RECONNECT_BACKOFF = { baseMs: 100, maxMs: 3_000, jittersFirstDelay: true }
+const RECONNECT_BACKOFF = { baseMs: 100, maxMs: 3_000 }
 const MAX_SLEEP_MS = 86_400_000
 /** A runtime that works answers far sooner than this. */
 const STALL_AFTER_MS = 100
