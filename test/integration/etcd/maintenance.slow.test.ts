@@ -179,12 +179,20 @@ test('a write that is lost after a restore is still reported', () => {
 })
 
 describe('skipping idle time does not change', () => {
+  // Steps and message jitter differ even without a skip, since only a plain run sends the kubelets' polls of their runtimes.
+  const readOutcome = (cluster: Cluster) => [
+    cluster.system.idle.skippedMs,
+    cluster.revision,
+    cluster.etcd.status(),
+    cluster.get('pods'),
+  ]
+
   test('when heartbeats fill the database', () => {
     const [skipped, plain] = [true, false].map((skipIdle) => {
       const cluster = createCluster({ nodes: 8, etcdQuota: '1Mi', skipIdle })
       cluster.run('10m')
       expect(listAlarms(cluster)).toEqual(['NOSPACE'])
-      return readState(cluster)
+      return readOutcome(cluster)
     })
     expect(skipped).toEqual(plain)
   })
@@ -197,7 +205,7 @@ describe('skipping idle time does not change', () => {
       cluster.etcd.restore(snapshot)
       cluster.run('7m')
       deploy(cluster)
-      return readState(cluster)
+      return readOutcome(cluster)
     })
     expect(skipped).toEqual(plain)
   })
@@ -216,13 +224,13 @@ describe('why', () => {
           7.005s  deployment-controller created ReplicaSet default/web-7887448d46
           7.008s  replicaset-controller created Pod default/web-7887448d46-2tmdx
           7.010s  kube-scheduler bound Pod default/web-7887448d46-2tmdx to node-1
-          7.033s  kubectl apply -f - --server-side
-          7.036s  etcd reached its quota and raised the alarm NOSPACE
+          7.031s  kubectl apply -f - --server-side
+          7.034s  etcd reached its quota and raised the alarm NOSPACE
          11.516s  kubelet pulled an image for Pod default/web-7887448d46-2tmdx: docker.io/library/nginx:latest
          11.636s  kubelet started container nginx of Pod default/web-7887448d46-2tmdx
-         37.529s  kubelet could not patch Pod default/web-7887448d46-2tmdx: etcdserver: mvcc: database space exceeded
-         38.036s  container nginx of Pod default/web-7887448d46-2tmdx has not started yet
-         38.036s  etcd has the alarm NOSPACE and refuses writes: compact it, defragment it and disarm the alarm"
+         32.003s  kubelet could not patch Pod default/web-7887448d46-2tmdx: etcdserver: mvcc: database space exceeded
+         38.035s  container nginx of Pod default/web-7887448d46-2tmdx has not started yet
+         38.035s  etcd has the alarm NOSPACE and refuses writes: compact it, defragment it and disarm the alarm"
     `)
     repair(cluster)
     cluster.waitForReady()
@@ -241,7 +249,7 @@ describe('why', () => {
     expect(why(bumped, 'configmap/lost')).toMatchInlineSnapshot(`
       "Why was ConfigMap default/lost deleted?
        1m12.012s  etcd was restored from a snapshot
-       1m12.013s  the restore removed the ConfigMap"
+       1m12.012s  the restore removed the ConfigMap"
     `)
     cluster.etcd.restore(snapshot)
     cluster.kubectl.scale('deployment/web', 2)
@@ -249,8 +257,8 @@ describe('why', () => {
     expect(why(cluster, 'deployment/web')).toMatchInlineSnapshot(`
       "Why is Deployment default/web not ready (1/2 available)?
        1m12.012s  etcd was restored from a snapshot
-       1m12.610s  kubectl scale deployment/web --replicas=2
-       1m13.015s  kubectl scaled the Deployment to 2
+       1m12.609s  kubectl scale deployment/web --replicas=2
+       1m13.014s  kubectl scaled the Deployment to 2
        1m33.015s  etcd was restored without a sufficient revision bump, so caches have missed the restore and the writes after it"
     `)
     expect(why(cluster, 'configmap/kept')).not.toContain('restore')

@@ -14,6 +14,7 @@ import { loadRunInput, runInputAndRecordTrace } from '#cli/inspector/run-input'
 import { startInspectorServer } from '#cli/inspector/server'
 import type { LoadedModel } from '#cli/test/load'
 import { ClusterTrace, type TraceChunk } from '#inspection/trace'
+import { roundToMicroseconds } from '#runtime/network'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import { RunEndedError } from '#testing/engine/errors'
 import { runModel } from '#testing/model/run-model'
@@ -99,7 +100,7 @@ describe('the live inspector', () => {
     expect(first.enabledEvents).toEqual([{ name: 'stop', sample: 0, label: 'stop', transitions: stop.transitions }])
     expect([start, stop].map(({ step }) => trace.listObjects('pods/default', step).length)).toEqual([0, 1])
     expect(start.reachedAtMs).toBeGreaterThan(start.startMs)
-    expect(start.reachedAtMs).toBeLessThanOrEqual(stop.startMs - 2_000)
+    expect(start.reachedAtMs).toBeLessThanOrEqual(roundToMicroseconds(stop.startMs - 2_000))
     expect(first.trace.steps.at(-1)?.atMs).toBeLessThanOrEqual(stop.startMs)
 
     const other = await send({ type: 'go-back', index: 0 }, take('lock', 1))

@@ -6,8 +6,10 @@ import {
   listEndpointSlices,
   listSelectedPods,
 } from '#cluster-core/diagnosis/workloads'
+import { toContainerAddress } from '#cluster-core/queries/programs'
 import type { FailedRequest } from '#cluster-core/queries/request-reads'
 import { isReady } from '#cluster-core/queries/views'
+import { getContainerStatuses } from '#cluster-core/queries/workloads'
 import type { RequestFailure } from '#node/workload/network/types'
 import { type ApiObject, isTerminating, type Node, type Pod, type Service } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
@@ -175,21 +177,31 @@ function traceBeforeJoining(snapshot: TraceSnapshot, podKey: string, failure: Re
   return creation && traceFailure(new TraceSnapshot(snapshot.trace, creation.step - 1), failure)
 }
 
+/** A pod's status may still name the previous container, so it serves only for a container that is older than the trace. */
+function findContainerAddress(snapshot: TraceSnapshot, { key, container }: Change): string | undefined {
+  const { actors, steps } = snapshot.trace
+  const start = snapshot.findChange(key, (each) => each.topic === 'start' && each.container === container)
+  if (start !== undefined) return actors[steps[start.step]?.actor ?? -1]?.address
+  const pod = snapshot.read(key) as Pod | undefined
+  if (pod === undefined) return undefined
+  const id = getContainerStatuses(pod).find(({ name }) => name === container)?.containerID
+  return id && toContainerAddress(pod, id)
+}
+
 /** Finds the failed call for which a probe has failed or a container has exited, and its causes at that time. */
 export function findFailedCall(
   trace: ClusterTrace,
   change: Change,
 ): { readonly reason: string; readonly causes: History['changes'] } | undefined {
-  const { key, topic, container, isFailure, step } = change
+  const { key, topic, isFailure, step } = change
   if (!isFailure || (topic !== 'probe' && topic !== 'exit')) return undefined
   const snapshot = new TraceSnapshot(trace, step)
   const cause = snapshot.changes[change.cause]
   const hasOtherCause =
     cause?.topic === 'kill' || cause?.topic === 'overload' || (cause?.faultId !== undefined && topic === 'probe')
   if (hasOtherCause) return undefined
-  const start = snapshot.findChange(key, (each) => each.topic === 'start' && each.container === container)
-  const { address = '' } = trace.actors[trace.steps[start?.step ?? -1]?.actor ?? -1] ?? {}
-  const connection = snapshot.findFailedConnection(address)
+  const address = findContainerAddress(snapshot, change)
+  const connection = address === undefined ? undefined : snapshot.findFailedConnection(address)
   // A connection with an exit code explains the exit, and any other may explain a probe.
   if (connection === undefined || (connection.exitCode !== undefined) !== (topic === 'exit')) return undefined
   const { destination, failure } = connection

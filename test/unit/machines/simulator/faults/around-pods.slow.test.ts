@@ -73,7 +73,13 @@ describe('a partition between pods', () => {
     const listFailures = () => hosts.map((host) => cluster.request(`http://${host}`, FROM_WEB).failure)
     const fault = cluster.faults.inject(PARTITION)
     const reason = 'the fault "partition 1 pod of deployment/web from all pods of deployment/db" dropped the packet'
-    expect(listFailures()).toEqual(hosts.map(() => ({ hop: 'fault', error: 'timeout', reason, faultId: fault.id })))
+    const failures = listFailures()
+    const failure = { hop: 'fault', error: 'timeout', reason, faultId: fault.id }
+    const viaService = {
+      ...failure,
+      object: expect.toBeOneOf(pods.map(({ metadata }) => `Pod/default/${metadata.name}`)),
+    }
+    expect(failures).toEqual([viaService, ...pods.map(() => failure), ...nodeIps.map(() => viaService)])
     expect(fault.injected).toBeGreaterThanOrEqual(hosts.length)
     expect(cluster.request('http://web', { from: 'deployment/db' }).failure?.hop).toBe('fault')
     expect(cluster.request('http://db').failure).toBeUndefined()
