@@ -212,16 +212,17 @@ describe('an object that is defined twice', () => {
 })
 
 describe('a custom resource beside a ready pod', () => {
-  const rollout = (spec: string) => object('argoproj.io/v1alpha1', 'Rollout', `spec: { ${spec} }`)
+  // This kind is not among `OPERATED_KINDS`, so its spec alone decides.
+  const cloneSet = (spec: string) => object('apps.kruise.io/v1alpha1', 'CloneSet', `spec: { ${spec} }`)
   const template = 'template: { spec: { containers: [{ name: app, image: nginx }] } }'
   const start = (spec: string) => {
     const cluster = empty.fork()
-    cluster.apply(pod() + rollout(spec))
+    cluster.apply(pod() + cloneSet(spec))
     return cluster
   }
 
   test.each([template, 'workloadRef: { kind: Deployment, name: a }'])('makes readiness unknown with %s', (spec) => {
-    const message = expect.stringContaining('no controller runs Rollout/default/a')
+    const message = expect.stringContaining('no controller runs CloneSet/default/a')
     expect(() => start(spec).waitForReady()).toThrow(expect.objectContaining({ message, isInconclusive: true }))
   })
 
@@ -232,7 +233,7 @@ describe('a custom resource beside a ready pod', () => {
   test('is left to whatever has written its status', () => {
     const cluster = start(template)
     cluster.kubectl(
-      `patch rollouts.argoproj.io/a --subresource=status --type=merge -p '{"status":{"phase":"Healthy"}}'`,
+      `patch clonesets.apps.kruise.io/a --subresource=status --type=merge -p '{"status":{"phase":"Healthy"}}'`,
     )
     expect(() => cluster.waitForReady()).not.toThrow()
   })

@@ -1,4 +1,5 @@
 import { createCluster } from '#cluster/create'
+import { roundToMicroseconds } from '#runtime/network'
 import { executeScenario, type RunScenarioOptions, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 
 export const configMap = (name: string, data: Record<string, string> = {}) =>
@@ -18,4 +19,4 @@ export const runBody = (body: ScenarioBody, options: RunScenarioOptions = {}) =>
   executeScenario(scenario('test', {}, body), { cluster: deployed.fork(), ...options })
 
 /** Virtual seconds since the start of the body. */
-export const getSeconds = ({ now }: { readonly now: number }): number => (now - START_MS) / 1_000
+export const getSeconds = ({ now }: { readonly now: number }): number => roundToMicroseconds(now - START_MS) / 1_000
