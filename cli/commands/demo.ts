@@ -10,6 +10,7 @@ import { formatVirtualTime } from '#runtime/options/duration'
 import { applyManifestInput } from '../input/apply-manifests.ts'
 import { loadManifestPaths } from '../input/manifests.ts'
 import { renderReportPage } from '../inspector/page.ts'
+import type { StoryLine } from '../inspector/protocol.ts'
 import { openInBrowser } from '../inspector/report.ts'
 import { parseWholeNumberFlag } from '../options.ts'
 import { writeOutputFile } from '../output/files.ts'
@@ -41,13 +42,15 @@ export const demoCommand = () =>
       const timeline = verbose
         ? new ClusterTimeline(cluster, (entry) => printLine(formatTimelineEntry(entry)))
         : undefined
+      const story: StoryLine[] = []
       runDemo(cluster, (milestone) => {
         recorder.mark('note', milestone)
+        story.push({ step: recorder.stepCount - 1, text: milestone })
         printLine(`${colorize('dim', formatVirtualTime(cluster.now).padStart(10))}  ${colorize('bold', milestone)}`)
       })
       timeline?.stop()
       print(`\n${formatResourceTables(cluster, ['nodes', 'deployments', 'pods'], 'shop')}`)
-      const trace = { ...recorder.takeChunk(), opensOnMap: true }
+      const trace = { ...recorder.takeChunk(), story }
       writeOutputFile(report, await renderReportPage('A rollout during a node failure', trace), 'html')
       print(`Inspect: ${report} (${recorder.stepCount} steps, ${pluralize(cluster.assumptions.length, 'assumption')})`)
       if (open) await openInBrowser(resolve(report))
@@ -65,8 +68,8 @@ function runDemo(cluster: Cluster, announce: (milestone: string) => void): void 
   announce('The shop is available. Rolling out api:1.5.0.')
   cluster.kubectl.setImage('deployment/api', { api: 'registry.example.com/shop/api:1.5.0' }, { namespace: 'shop' })
   cluster.run('4s')
-  announce('node-2 loses power during the rollout.')
   cluster.faults.powerOff('node-2')
+  announce('node-2 loses power during the rollout.')
   cluster.runUntil(() => !cluster.node('node-2').ready)
   announce('node-2 is marked NotReady. Its pods tolerate that for five minutes.')
   cluster.run('10s')

@@ -17,12 +17,18 @@ export interface InspectorPageConfig {
   readonly script?: readonly ScriptStep[] | undefined
   /** Lines of text with the verdict's look-ahead, warnings and assumptions, and what was not checked. */
   readonly caveats?: readonly string[] | undefined
-  /** Whether a report opens on the map instead of its summary. */
-  readonly opensOnMap?: boolean | undefined
+  /** The milestones of the run. A report that has them opens on the map instead of its summary. */
+  readonly story?: readonly StoryLine[] | undefined
   /** The titles of a playground's lessons. */
   readonly lessons?: readonly string[]
   /** Set if the page shows a test file, whose edits it follows. */
   readonly pageVersion?: number | undefined
+}
+
+export interface StoryLine {
+  /** The step of the trace that shows what the text says. */
+  readonly step: number
+  readonly text: string
 }
 
 /** Whether the latest version of a test file has been loaded. */
@@ -34,9 +40,7 @@ export interface LoadStatus {
 }
 
 /** The content of a report. */
-export interface ReportTrace
-  extends TraceChunk,
-    Pick<InspectorPageConfig, 'script' | 'model' | 'caveats' | 'opensOnMap'> {}
+export interface ReportTrace extends TraceChunk, Pick<InspectorPageConfig, 'script' | 'model' | 'caveats' | 'story'> {}
 
 /** One call that a scenario made. */
 export interface ScriptStep {
@@ -48,6 +52,8 @@ export interface ScriptStep {
   readonly location: string
   /** The text of that line. */
   readonly source: string
+  /** Set on the condition, wait, command or assertion that has failed the run. */
+  readonly hasFailed?: true
 }
 
 /** The result of a manifest check. Runs are identified by their index. */

@@ -1,4 +1,5 @@
 /** Records the calls of a scenario with their source lines. Formatting a stack is slow, so only a report does it. */
+
 import { readFileSync } from 'node:fs'
 import { isAbsolute, join, normalize, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -6,6 +7,7 @@ import { redactCommandLine } from '#inspection/redact-command-line'
 import type { ApiRequest } from '#protocol/api'
 import type { KubectlCommandLine, ManifestObject } from '#protocol/kubectl'
 import type { TestRun } from '#testing/engine/run'
+import type { Diagnostic } from '#testing/engine/verdict'
 import { filterText } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 import type { ScriptStep } from './protocol.ts'
@@ -31,6 +33,15 @@ interface Call {
   sendsSecret?: boolean
   /** The redacted command line, if the call is a request of Helm. */
   helmLine?: string | undefined
+  /** The name of the condition that the call declares. */
+  condition?: string
+  hasFailed?: true
+}
+
+/** The exception that has ended a run, and the last call that began before it. */
+interface RunEnding {
+  readonly error: unknown
+  readonly lastCall: Call | undefined
 }
 
 interface SourceLine {
@@ -69,6 +80,7 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
         outer.sendsSecret ||= args.some(containsSecret)
         outer.helmLine ??= (args[0] as Partial<ApiRequest> | undefined)?.helmCommand?.line
       }
+      if (outer !== undefined && depth === 0 && kind === 'condition') outer.condition = String(args[0])
       depth++
       try {
         return invoke()
@@ -86,12 +98,45 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
   )
   observe(cluster.clock, 'wait', ['run', 'advance'])
   observe(run.conditions, 'condition', ['always', 'eventually', 'sometimes', 'checkAtEnd'])
+  let ending: RunEnding | undefined
+  wrapMethods(run, ['end'], (invoke, [error]) => {
+    ending ??= { error, lastCall: outer }
+    return invoke()
+  })
+  const listCalls = (): (Call & SourceLine)[] => {
+    const merged = mergeCalls(calls)
+    const [failure] = run.diagnostics.toResult().failures ?? []
+    const failed = failure && findFailedCall(calls, failure, ending)
+    const place = failed && findCaller(failed.origin)
+    if (failed === undefined || place === undefined) return merged
+    const listed = merged.findLast(({ file, line }) => file === place.file && line === place.line)
+    if (listed === undefined) merged.push({ ...failed, ...place, hasFailed: true })
+    else listed.hasFailed = true
+    return merged
+  }
   return () =>
-    mergeCalls(calls).map(({ origin, beganAsWait, file, line, sendsSecret = false, helmLine, ...call }) => ({
+    listCalls().map(({ origin, beganAsWait, condition, file, line, sendsSecret = false, helmLine, ...call }) => ({
       ...call,
       location: `${relative(process.cwd(), file)}:${line}`,
       source: sendsSecret && helmLine !== undefined ? filterText(helmLine) : readLine(file, line, sendsSecret),
     }))
+}
+
+/** Returns undefined if no single line has failed, as when a built-in invariant is violated. */
+function findFailedCall(
+  calls: readonly Call[],
+  { kind, property, atMs }: Diagnostic,
+  ending: RunEnding | undefined,
+): Call | undefined {
+  // A condition can fail during any later call, so the stack of its error does not lead to it.
+  const declarations = calls.filter(({ condition }) => condition === property)
+  const lines = new Set(declarations.map(({ origin }) => JSON.stringify(findCaller(origin))))
+  if (lines.size === 1) return declarations.at(-1)
+  if (ending === undefined) return undefined
+  // The stack of such an error may be too short to reach the script.
+  if (kind === 'wait' || kind === 'command') return ending.lastCall
+  if (kind !== 'assertion' || !(ending.error instanceof Error)) return undefined
+  return { kind: 'condition', beganAsWait: false, startMs: atMs, endMs: atMs, origin: ending.error }
 }
 
 /** Locates the user's calls. Those in a row from one line are merged, because a function such as `apply` makes several. */

@@ -90,7 +90,7 @@ function ActorPanel(props: PanelProps) {
           <span class="badge">starts at {formatVirtualTime(trace.getTimeMs(actor.firstStep))}</span>
         )}
         {step >= actor.stoppedAt && (
-          <span class="badge bad">stopped at {formatVirtualTime(trace.getTimeMs(actor.stoppedAt))}</span>
+          <span class="badge">stopped at {formatVirtualTime(trace.getTimeMs(actor.stoppedAt))}</span>
         )}
         <button disabled={previous === undefined} onClick={() => select({ step: String(previous) })}>
           Previous transition

@@ -5,6 +5,7 @@ import { isPlumbing } from '#inspection/components'
 import { shortenAddress } from '#inspection/labels'
 import { usePaging } from './paged.tsx'
 import { type PanelProps, showActor, showMachine } from './state.ts'
+import { Words } from './words.tsx'
 
 const listActorRows = (trace: PanelProps['trace'], step: number) =>
   trace.listRunningActors(step).flatMap((id) => {
@@ -64,7 +65,7 @@ function ActorButton({ id, address, name, ...props }: PanelProps & Pick<Row, 'id
       onClick={() => select(showActor(address))}
     >
       <span class="wrap">
-        {name.split(/(?<=\/)/).map((part) => [part, <wbr />])}{' '}
+        {name.split(/(?<=\/)/).map((part) => [<Words text={part} />, <wbr />])}{' '}
         <span class="muted">{trace.getStates(id, step)[0]?.split('.').slice(0, 3).at(-1)}</span>
       </span>
     </button>

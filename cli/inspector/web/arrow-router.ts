@@ -20,6 +20,8 @@ const inflate = ({ x, y, width, height }: Box, xPx: number, yPx = xPx): Box => (
 })
 const contains = (box: Box, { x, y }: Point): boolean =>
   x >= box.x && x <= box.x + box.width && y >= box.y && y <= box.y + box.height
+const overlaps = (a: Box, b: Box): boolean =>
+  a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height
 const clamp = (value: number, min: number, max: number): number => Math.max(min, Math.min(max, value))
 
 export const getCentre = ({ x, y, width, height }: Box): Point => ({ x: x + width / 2, y: y + height / 2 })
@@ -67,8 +69,12 @@ export class ArrowRouter {
     for (const point of points) this.arrowCells.add(this.toCell(point))
   }
 
-  /** Finds the place for a label that covers the least and is close to one of `anchors`, preferring the middle one. */
-  placeLabel({ width, height }: Size, anchors: readonly Point[]): Box {
+  /**
+   * Finds the place for a label that covers the least and is close to one of `anchors`, preferring the middle one.
+   *
+   * @param acting The boxes that the label must leave uncovered, if any place does.
+   */
+  placeLabel({ width, height }: Size, anchors: readonly Point[], acting: readonly Box[]): Box {
     const offsets = [-1, 0, 1].flatMap((x) => [-1, -2, -3, 0, 1, 2, 3].map((y) => ({ x, y })))
     const stride = Math.ceil(anchors.length / 24)
     const candidates = anchors.flatMap((anchor, i) =>
@@ -81,7 +87,8 @@ export class ArrowRouter {
         return { box, cost: covered + 80 * gapPx + 6 * Math.abs(i - anchors.length / 2) }
       }),
     )
-    const best = candidates.reduce((a, b) => (b.cost < a.cost ? b : a))
+    const clear = candidates.filter(({ box }) => !acting.some((other) => overlaps(inflate(box, 2), other)))
+    const best = (clear.length > 0 ? clear : candidates).reduce((a, b) => (b.cost < a.cost ? b : a))
     this.addCost(inflate(best.box, 2), 4 * COSTS.box)
     return best.box
   }

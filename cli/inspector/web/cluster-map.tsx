@@ -1,18 +1,22 @@
 /** The boxes of the map: hosts, their processes and their pods. Pods and nodes are shown as the API reports them. */
+
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { groupBy } from '#base/collections/group-by'
 import { getLoadBalancerAddress } from '#cloud/provider/messages'
 import type { CloudLoadBalancerView } from '#cluster-core/queries/cloud-view'
+import type { Application } from '#inspection/application/types'
 import { HIDDEN_PROGRAMS } from '#inspection/architecture'
 import { listChanges } from '#inspection/changes/changes'
 import { CLIENT_PLACE, type Flow, KUBECTL_PLACE } from '#inspection/flows'
 import { getProgram, type HostSummary, type PodSummary, type ProcessSummary, summarizeHosts } from '#inspection/hosts'
 import { isSystemKey } from '#inspection/ownership'
 import { CLOUD_HOST } from '#protocol/cloud'
+import { FailureBadge } from './application-map.tsx'
 import { type PanelProps, showActor, showProcess } from './state.ts'
+import { Words } from './words.tsx'
 
-type MapProps = PanelProps & { readonly flow: Flow | undefined }
+type MapProps = PanelProps & { readonly flow: Flow | undefined; readonly application: Application }
 type HostProps = MapProps & { readonly host: HostSummary }
 
 /** With more nodes than this, each is drawn as a small tile, and only a few also get a detailed card. */
@@ -22,19 +26,27 @@ const MAX_PODS_PER_CARD = 6
 const MAX_UNSCHEDULED_PODS = 2
 const POD_SUFFIX_LENGTH = 5
 const API_CLIENT_PROGRAMS = new Set(['kube-scheduler', 'kube-controller-manager', 'cloud-controller-manager'])
+const NETWORK_PROGRAMS = new Set(['netfilter', 'flanneld', 'calico-node'])
 const API_PROGRAMS = ['kube-apiserver', 'etcd']
 
 const runsProgram = (host: HostSummary, ...programs: string[]): boolean =>
   host.processes.some(({ address }) => programs.includes(getProgram(address)))
 
-function getStatusClass(status: string): string {
+export function getStatusClass(status: string): string {
   if (/^(running|leader|ready|completed|healthy)$/i.test(status)) return 'good'
   return /down|unhealthy|NotReady|Err|BackOff|Failed|Killed|Evicted|Unknown/.test(status) ? 'bad' : 'pending'
 }
 
+/** A pod that is not ready may only be starting. */
+const getPodStatusClass = (status: string): string => (status === 'NotReady' ? 'pending' : getStatusClass(status))
+
 const isPartOfFlow = (flow: Flow | undefined, id: string): boolean =>
   flow !== undefined &&
   (flow.key === id || flow.origin?.id === id || flow.legs.some(({ from, to }) => to.id === id || from.id === id))
+
+/** Whether a process has no problem of its own, and no arrow points to it. */
+const isQuiet = ({ host, flow }: HostProps, { address, status }: ProcessSummary): boolean =>
+  (status === 'running' || !host.isUp) && !isPartOfFlow(flow, address)
 
 /** Returns the attributes of a box that an arrow can point to. */
 function getArrowTargetAttributes(flow: Flow | undefined, id: string, className: string) {
@@ -149,7 +161,8 @@ type HostCardProps = MapProps & {
   readonly children: ComponentChildren
 }
 
-function HostCard({ host, flow, select, children }: HostCardProps) {
+function HostCard({ host, children, ...props }: HostCardProps) {
+  const { flow, select } = props
   const { name, isUp, nodeStatus, partitionedFrom, placement } = host
   const key = `nodes//${name}`
   return (
@@ -165,9 +178,12 @@ function HostCard({ host, flow, select, children }: HostCardProps) {
           </button>
         )}
       </h3>
+      <FailureBadge {...props} place={key} />
       {partitionedFrom.length > 0 && (
         <p class="bad">
-          <span>Cannot reach {partitionedFrom.join(', ')}</span>
+          <span>
+            Cannot reach <Words text={partitionedFrom.join(', ')} />
+          </span>
         </p>
       )}
       {children}
@@ -177,13 +193,12 @@ function HostCard({ host, flow, select, children }: HostCardProps) {
 
 /** Shows a control plane host's processes in the order of a write: controllers, API server, etcd. */
 function ControlPlaneHost({ nodes, ...props }: HostProps & { nodes: readonly HostSummary[] }) {
-  const { processes, pods, isUp } = props.host
+  const { processes, pods } = props.host
   // Agents that run on every node are collapsed, unless they have a problem or an arrow points to them.
-  const isFolded = ({ address, status }: ProcessSummary) => {
-    const program = getProgram(address)
+  const isFolded = (process: ProcessSummary) => {
+    const program = getProgram(process.address)
     const isAgent = program !== 'kubelet' && nodes.some((node) => runsProgram(node, program))
-    const isQuiet = (status === 'running' || !isUp) && !isPartOfFlow(props.flow, address)
-    return HIDDEN_PROGRAMS.has(program) || (isAgent && isQuiet)
+    return HIDDEN_PROGRAMS.has(program) || (isAgent && isQuiet(props, process))
   }
   const clients = processes.filter(({ address }) => API_CLIENT_PROGRAMS.has(getProgram(address)))
   const servers = API_PROGRAMS.map((program) => processes.filter(({ address }) => getProgram(address) === program))
@@ -201,6 +216,23 @@ function ControlPlaneHost({ nodes, ...props }: HostProps & { nodes: readonly Hos
         </ProcessChips>
       )}
     </HostCard>
+  )
+}
+
+/** Shows a node's processes, with netfilter and the CNI plugin folded away while they are quiet. */
+function NodeProcesses(props: HostProps) {
+  const [showsAll, setShowsAll] = useState(false)
+  const { processes } = props.host
+  const notable = processes.filter((each) => !NETWORK_PROGRAMS.has(getProgram(each.address)) || !isQuiet(props, each))
+  const foldedCount = processes.length - notable.length
+  return (
+    <ProcessChips {...props} processes={showsAll ? processes : notable}>
+      {foldedCount > 0 && (
+        <button class="link more" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
+          {showsAll ? 'Show fewer' : `${foldedCount} more`}
+        </button>
+      )}
+    </ProcessChips>
   )
 }
 
@@ -264,14 +296,15 @@ function Pods({ pods, limit, flow, selection, select }: MapProps & { pods: reado
   const noun = hidden.every(({ key }) => isSystemKey(key)) ? 'system' : 'more'
   return (
     <>
-      {(showsAll ? sorted : sorted.filter((pod) => chosen.has(pod))).map(({ key, status }) => (
+      {(showsAll ? sorted : sorted.filter((pod) => chosen.has(pod))).map(({ key, status, version }) => (
         <button
           key={key}
-          {...getArrowTargetAttributes(flow, key, `pod ${getStatusClass(status)}`)}
+          {...getArrowTargetAttributes(flow, key, `pod ${getPodStatusClass(status)} ${version ?? ''}`)}
           title={`${key}: ${status}`}
           aria-current={key === selection.object}
           onClick={() => select({ object: key })}
         >
+          {version && <span class="version">{version}</span>}
           <PodName name={key.split('/')[2] ?? ''} /> <small class="clip">{status}</small>
         </button>
       ))}
@@ -285,7 +318,7 @@ function Pods({ pods, limit, flow, selection, select }: MapProps & { pods: reado
 }
 
 function getNodeStatusClass({ isUp, nodeStatus = '', pods }: HostSummary): string {
-  const tones = [isUp ? getStatusClass(nodeStatus) : 'bad', ...pods.map(({ status }) => getStatusClass(status))]
+  const tones = [isUp ? getStatusClass(nodeStatus) : 'bad', ...pods.map(({ status }) => getPodStatusClass(status))]
   return ['bad', 'pending'].find((tone) => tones.includes(tone)) ?? 'good'
 }
 
@@ -318,7 +351,7 @@ function Nodes({ nodes, ...props }: MapProps & { nodes: readonly HostSummary[] }
                 <span>{host.placement}</span>
               </p>
             )}
-            <ProcessChips {...props} processes={host.processes} />
+            <NodeProcesses {...props} host={host} />
             <Pods {...props} pods={host.pods} limit={isGrouped ? CARDS_BESIDE_TILES : MAX_PODS_PER_CARD} />
           </HostCard>
         ))}

@@ -1,8 +1,10 @@
 /** Draws the arrows of a change or message over the map, between the elements with `data-place` attributes. */
+
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Flow, FlowLeg, Place } from '#inspection/flows'
 import { type Box, type Point, renderArrow } from '#runtime/diagrams/svg'
 import { ArrowRouter, getCentre, listCorners } from './arrow-router.ts'
+import { Words } from './words.tsx'
 
 const ARROW_OBSTACLE_SELECTOR = '.chip, .pod, .tile, .more, h2 > *, h3 > *, .host > p > *'
 
@@ -45,6 +47,7 @@ function draw(map: HTMLElement, flow: Flow): Drawing {
   }
   const card = map.querySelector('h3 > .origin')?.closest('.host')
   const origin = card ? measure(card) : flow.origin && locate(flow.origin)
+  const acting = listVisible('[data-place]:is(.origin, .reached), .failure-badge').map(measure)
   const elements = map.querySelectorAll<HTMLElement>('.flow-label')
   const labels = [flow.mainLeg, ...listLabelledLegs(flow)].map((leg, i) => {
     const route = arrows.find((arrow) => arrow.leg === leg)?.points
@@ -52,7 +55,7 @@ function draw(map: HTMLElement, flow: Flow): Drawing {
     const anchors = route?.slice(i === 0 ? 0 : route.length / 2) ?? (i === 0 && origin ? listEdgeCentres(origin) : [])
     if (anchors[0] === undefined) return undefined
     const { offsetWidth: width = 0, offsetHeight: height = 0 } = elements[i] ?? {}
-    return { box: router.placeLabel({ width, height }, anchors), start: anchors[0] }
+    return { box: router.placeLabel({ width, height }, anchors, acting), start: anchors[0] }
   })
   return { flow, arrows, labels }
 }
@@ -83,15 +86,17 @@ export function FlowOverlay({ flow }: { flow: Flow }) {
   const [latest, setDrawing] = useState<Drawing>()
   useLayoutEffect(() => {
     const map = overlay.current?.parentElement as HTMLElement
-    let isRevealed = false
+    const viewport = map.parentElement as Element
+    let revealedHeightPx: number | undefined
     // An observer also reports the first size, once the layout is done.
     const observer = new ResizeObserver(() => {
       const drawing = draw(map, flow)
       setDrawing(drawing)
-      if (!isRevealed) scrollToFlow(map.parentElement as Element, drawing)
-      isRevealed = true
+      // The application above takes its room only after an asynchronous layout.
+      if (revealedHeightPx !== viewport.clientHeight) scrollToFlow(viewport, drawing)
+      revealedHeightPx = viewport.clientHeight
     })
-    for (const element of [map, ...map.querySelectorAll(':scope > .group')]) observer.observe(element)
+    for (const element of [viewport, map, ...map.querySelectorAll(':scope > .group, .chips')]) observer.observe(element)
     return () => observer.disconnect()
   }, [flow])
   const drawing = latest?.flow === flow ? latest : undefined
@@ -120,11 +125,18 @@ export function FlowOverlay({ flow }: { flow: Flow }) {
         ))}
       </svg>
       <div class="flow-label main" style={getLabelStyle(0, flow.mainLeg?.phase)}>
-        <b>{flow.label}</b> {flow.sublabel && <span>{flow.sublabel}</span>}
+        <b>
+          <Words text={flow.label} />
+        </b>{' '}
+        {flow.sublabel && (
+          <span>
+            <Words text={flow.sublabel} />
+          </span>
+        )}
       </div>
       {listLabelledLegs(flow).map(({ kind, label, phase }, i) => (
         <div class={`flow-label ${kind}`} style={getLabelStyle(i + 1, phase)}>
-          {label}
+          <Words text={label ?? ''} />
         </div>
       ))}
     </div>

@@ -4,6 +4,7 @@ import { explainRun, findOpeningStep } from '#inspection/summary'
 import type { ClusterTrace } from '#inspection/trace'
 import type { TraceSource } from './sources.ts'
 import type { PanelProps } from './state.ts'
+import { Words } from './words.tsx'
 
 type LessonProps = PanelProps & { readonly source: TraceSource }
 
@@ -62,7 +63,9 @@ function Captions({ trace, select, source, title, onExit }: LessonProps & { titl
         <small class="muted">
           {title} · {index + 1} of {captions.length}
         </small>
-        <p aria-live="polite">{text}</p>
+        <p aria-live="polite">
+          <Words text={text ?? ''} />
+        </p>
       </div>
       <button disabled={index === 0} onClick={() => setIndex(index - 1)}>
         Back

@@ -21,6 +21,7 @@ import { ReloadBanner } from './reload-banner.tsx'
 import { SequencePanel } from './sequence-panel.tsx'
 import { createSource, type TraceSource } from './sources.ts'
 import { type PanelProps, useDefaultSelection, useSelection } from './state.ts'
+import { Story } from './story.tsx'
 import { SummaryPanel, VerdictBanner } from './summary-panel.tsx'
 import { Terminal } from './terminal.tsx'
 import { findQuestion, WhyPanel } from './why-panel.tsx'
@@ -46,12 +47,12 @@ function listViews(config: InspectorPageConfig, trace: ClusterTrace): readonly [
 }
 
 function listTraceViews(
-  { check, source, opensOnMap }: InspectorPageConfig,
+  { check, source, story }: InspectorPageConfig,
   trace: ClusterTrace,
 ): readonly [View, ...View[]] {
   if (!trace.isCluster) return ['sequence', 'map', 'actor']
   const details = ['objects', 'sequence', 'actor'] as const
-  if (source !== 'report' || opensOnMap) return ['map', 'summary', ...details]
+  if (source !== 'report' || story) return ['map', 'summary', ...details]
   return check === undefined ? ['summary', 'map', ...details] : ['findings', 'summary', 'map', ...details]
 }
 
@@ -202,8 +203,14 @@ function Page({ config, source, speed, faults, terminal, error, ...chosen }: Pag
       )}
       {isObjectUnknown && view !== 'objects' && <p class="banner">This run has no object {selection.object}.</p>}
       {hasVerdict && (
-        <VerdictBanner {...props} caveats={config.caveats ?? []} hasDetails={view === views[0] || view === 'summary'} />
+        <VerdictBanner
+          {...props}
+          failedCall={config.script?.find(({ hasFailed }) => hasFailed)}
+          caveats={config.caveats ?? []}
+          hasDetails={view === views[0] || view === 'summary'}
+        />
       )}
+      {config.story && <Story {...props} lines={config.story} />}
       {config.lessons && <LessonBar {...props} source={source} titles={config.lessons} />}
       <div class="split">
         {isLive && <ManifestPanel {...props} source={source} isOpen={isEditing} />}

@@ -1,5 +1,7 @@
 /** The map with the current change or message, beside the statechart of the actor that is responsible for it. */
+
 import { useMemo, useState } from 'preact/hooks'
+import { summarizeApplication } from '#inspection/application/application'
 import { listVisitedStates } from '#inspection/component-state'
 import { getChangeFlow, getMessageFlow } from '#inspection/flows'
 import { shortenAddress } from '#inspection/labels'
@@ -12,10 +14,12 @@ import {
 import { isDrawnWhole } from '#runtime/diagrams/statechart/outline'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
 import { formatVirtualTime } from '#runtime/options/duration'
+import { ApplicationMap } from './application-map.tsx'
 import { ClusterMap, SimulationMap } from './cluster-map.tsx'
 import { FlowOverlay } from './flow-overlay.tsx'
 import { findCurrentChange, isByMessage, type PanelProps, showActor } from './state.ts'
 import { StatechartView } from './statechart-view.tsx'
+import { Words } from './words.tsx'
 
 const MAX_LISTED_TRANSITIONS = 4
 
@@ -33,15 +37,21 @@ export function useFlow(props: PanelProps) {
   return { change, flow }
 }
 
-export function SystemMap({ change, flow, ...props }: PanelProps & ReturnType<typeof useFlow>) {
-  const { trace, select } = props
+interface SystemMapProps extends PanelProps, ReturnType<typeof useFlow> {
+  /** Whether the application starts folded, to leave room for the pods. */
+  readonly isCompact?: boolean
+}
+
+export function SystemMap({ change, flow, isCompact, ...props }: SystemMapProps) {
+  const { trace, step, select } = props
+  const application = useMemo(() => summarizeApplication(trace, step), [trace, step])
   const Hosts = trace.isCluster ? ClusterMap : SimulationMap
   return (
     <section class="column map-panel" aria-label="Map">
       <div class="caption">
         {flow && <time>{formatVirtualTime(flow.atMs)}</time>}
         <span class={flow?.isFailure ? 'bad' : ''} title={flow?.sentence}>
-          {flow?.sentence ?? 'Nothing has changed yet.'}
+          <Words text={flow?.sentence ?? 'Nothing has changed yet.'} />
         </span>
         {change && (
           <button class="link" onClick={() => select({ why: String(change.step), change: String(change.id) })}>
@@ -49,9 +59,10 @@ export function SystemMap({ change, flow, ...props }: PanelProps & ReturnType<ty
           </button>
         )}
       </div>
+      <ApplicationMap {...props} isOpenAtFirst={!isCompact} application={application} />
       <div class="scroll" tabIndex={0}>
         <div class="map">
-          <Hosts {...props} flow={flow} />
+          <Hosts {...props} application={application} flow={flow} />
           {flow && <FlowOverlay key={`${flow.step} ${change?.id}`} flow={flow} />}
         </div>
       </div>
@@ -108,7 +119,7 @@ function ActiveStatechart({ trace, step, select }: Pick<PanelProps, 'trace' | 's
         <span title={actor.address}>
           <b>{actor.component}</b>{' '}
           <span class="muted">
-            {trace.isCluster && shortenAddress(actor.address).replace(`${actor.component}/`, '')}
+            {trace.isCluster && <Words text={shortenAddress(actor.address).replace(`${actor.component}/`, '')} />}
           </span>
         </span>
         <button class="link" onClick={() => select({ ...showActor(actor.address), focus, step: String(step) })}>

@@ -1,10 +1,12 @@
 /** The Model view: a model's paths, its statechart and the map of the system that it drives. */
+
 import { SystemMap, useFlow } from './map-panel.tsx'
 import { ModelChart } from './model-chart.tsx'
 import { ModelPaths, ModelSteps } from './model-paths.tsx'
 import { hasActors, type ModelProps } from './model-state.ts'
 import { type PanelProps, VERDICT_LABELS } from './state.ts'
 import { findQuestion, WhyPanel } from './why-panel.tsx'
+import { Words } from './words.tsx'
 
 export function ModelPanel(props: ModelProps) {
   const question = findQuestion(props)
@@ -23,7 +25,7 @@ export function ModelPanel(props: ModelProps) {
   )
 }
 
-const ModelMap = (props: PanelProps) => <SystemMap {...props} {...useFlow(props)} />
+const ModelMap = (props: PanelProps) => <SystemMap {...props} {...useFlow(props)} isCompact />
 
 /** Returns the column at which a wrapped line continues: after its indentation and a time or a label such as `Because:`. */
 const measureIndent = (line: string): number => /^ *([\w ]{1,12}: +|\S+ {2})?/.exec(line)?.[0].length ?? 0
@@ -34,9 +36,13 @@ function Failure({ model, trace }: ModelProps) {
   const status = trace.modelSteps.at(-1)?.status === 'inconclusive' ? 'inconclusive' : 'failed'
   return (
     <section class="verdict" aria-label="Cause" role="alert" data-status={VERDICT_LABELS[status]} tabIndex={0}>
-      <h3 class="wrap">{message}</h3>
+      <h3 class="wrap">
+        <Words text={message ?? ''} />
+      </h3>
       {details.map((line) => (
-        <pre style={{ '--indent': `${measureIndent(line)}ch` }}>{line}</pre>
+        <pre style={{ '--indent': `${measureIndent(line)}ch` }}>
+          <Words text={line} />
+        </pre>
       ))}
     </section>
   )

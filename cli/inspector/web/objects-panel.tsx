@@ -6,6 +6,7 @@ import { parseRevision } from '#inspection/objects'
 import { buildOwnershipTree, type OwnershipNode, summarizeObject } from '#inspection/ownership'
 import { findLastAtMost, type ObjectRevision } from '#inspection/trace'
 import { formatVirtualTime } from '#runtime/options/duration'
+import { getStatusClass } from './cluster-map.tsx'
 import { FieldDiff } from './field-diff.tsx'
 import { usePaging } from './paged.tsx'
 import { type PanelProps } from './state.ts'
@@ -85,7 +86,7 @@ function ObjectTree({ trace, step, selection, select }: PanelProps) {
                   <span class="clip">
                     <span class="muted">{kind}</span> {name}
                   </span>{' '}
-                  <span class={status.isHealthy ? 'muted' : 'bad'}>{status.text}</span>
+                  <span class={status.isHealthy ? 'muted' : getStatusClass(status.text)}>{status.text}</span>
                 </button>
               )}
             </div>

@@ -1,4 +1,5 @@
 /** The first screen: the verdict, the scenario's steps, the explanation and the timeline diagram. */
+
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { listSummaryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace'
@@ -8,6 +9,7 @@ import { hasActors } from './model-state.ts'
 import { getTimeColumnStyle, type PanelProps, VERDICT_LABELS } from './state.ts'
 import { TraceTimeline } from './timeline-view.tsx'
 import { findQuestion, WhyPanel } from './why-panel.tsx'
+import { Words } from './words.tsx'
 
 const VISIBLE_ROWS = 200
 const SUMMARY_MARKERS = new Set<TimelineMarker['kind']>(['command', 'fault', 'failure', 'note'])
@@ -20,12 +22,15 @@ interface SummaryRow {
   readonly call?: ScriptStep
 }
 
+const formatLocation = ({ location }: ScriptStep) => location.split(/[\\/]/).at(-1)
+
 export function VerdictBanner({
   trace,
   select,
   hasDetails,
   caveats,
-}: PanelProps & { hasDetails: boolean; caveats: readonly string[] }) {
+  failedCall,
+}: PanelProps & { failedCall: ScriptStep | undefined; hasDetails: boolean; caveats: readonly string[] }) {
   const marker = trace.markers.findLast(({ verdict }) => verdict !== undefined)
   if (marker?.verdict === undefined) return null
   const status = VERDICT_LABELS[marker.verdict.status]
@@ -36,7 +41,7 @@ export function VerdictBanner({
     <section class="verdict" role={status === 'PASS' ? 'status' : 'alert'} data-status={status}>
       <div>
         <strong>{status}</strong> <b class="clip">{marker.verdict.name}</b>{' '}
-        <span class={hasDetails ? 'wrap grow' : 'clip'}>{status !== 'PASS' && message}</span>
+        <span class={hasDetails ? 'wrap grow' : 'clip'}>{status !== 'PASS' && <Words text={message ?? ''} />}</span>
         {status === 'FAIL' && hasActors(trace) && (
           <button
             class="link"
@@ -46,7 +51,19 @@ export function VerdictBanner({
           </button>
         )}
       </div>
-      {hasDetails && !isModel && details.length > 0 && <pre tabIndex={0}>{details.join('\n')}</pre>}
+      {status === 'FAIL' && failedCall && (
+        <div class="failed-line">
+          <span class="muted" title={failedCall.location}>
+            {formatLocation(failedCall)}
+          </span>{' '}
+          <code class="wrap">{failedCall.source}</code>
+        </div>
+      )}
+      {hasDetails && !isModel && details.length > 0 && (
+        <pre tabIndex={0}>
+          <Words text={details.join('\n')} />
+        </pre>
+      )}
       {hasDetails && caveats.length > 0 && (
         <details open={status === 'INCONCLUSIVE' || (status === 'PASS' && !isModel)}>
           <summary>Coverage, warnings and assumptions</summary>
@@ -133,19 +150,25 @@ function StepList({ trace, step, select, script }: PanelProps & { script: readon
         {visibleRows.map(({ step: target, kind, text, cause, call }, i) => (
           <button
             key={start + i}
-            class="row"
+            class={call?.hasFailed ? 'row failed-call' : 'row'}
             aria-current={start + i === index}
             onClick={() => select({ step: String(target), object: undefined, why: cause?.toString() })}
           >
             <time>{formatVirtualTime(timesMs[i] ?? 0)}</time>
             <span class={`kind ${kind}`}>{kind}</span>
             <span class="wrap" title={text}>
-              {call ? <code>{text}</code> : text}
+              {call ? (
+                <code>
+                  <Words text={text} />
+                </code>
+              ) : (
+                <Words text={text} />
+              )}
               {call?.kind === 'wait' && <span class="muted"> {formatRoundedDuration(call.endMs - call.startMs)}</span>}
             </span>
             {call && (
               <small class="muted clip" title={call.location}>
-                {call.location.split(/[\\/]/).at(-1)}
+                {formatLocation(call)}
               </small>
             )}
           </button>

@@ -1,4 +1,5 @@
 /** Shows why the selected object or actor is in its state, with an expandable list of the underlying messages. */
+
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { listChanges } from '#inspection/changes/changes'
 import type { Explanation } from '#inspection/changes/types'
@@ -9,6 +10,7 @@ import { formatVirtualTime } from '#runtime/options/duration'
 import type { InspectorSelection } from '../protocol.ts'
 import { usePaging } from './paged.tsx'
 import { getTimeColumnStyle, type PanelProps, showActor, showObject } from './state.ts'
+import { Words } from './words.tsx'
 
 type Question =
   | { readonly about: 'run' }
@@ -54,7 +56,9 @@ export function WhyPanel({ question, ...props }: PanelProps & { question: Questi
   return (
     <section ref={panel} class="why" aria-label="Why" style={getTimeColumnStyle(lines.map(({ atMs }) => atMs))}>
       <h3>
-        <span class="wrap">{explanation?.question ?? 'Why'}</span>
+        <span class="wrap">
+          <Words text={explanation?.question ?? 'Why'} />
+        </span>
         {object && selection.view !== 'objects' && (
           <button class="link" onClick={() => select(showObject(object))}>
             Show object
@@ -76,7 +80,9 @@ export function WhyPanel({ question, ...props }: PanelProps & { question: Questi
             onClick={() => visit(target, { change: String(change) })}
           >
             <time>{formatVirtualTime(atMs)}</time>
-            <span class={`wrap ${kind} ${kind === 'fault' || isBlocker ? 'root-cause' : ''}`}>{text}</span>
+            <span class={`wrap cause ${kind === 'fault' || isBlocker ? 'root-cause' : ''}`}>
+              <Words text={text} />
+            </span>
           </button>
         )
       })}

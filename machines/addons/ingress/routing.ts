@@ -26,6 +26,12 @@ export const listIngresses = (caches: InformerCaches) =>
 export const hasOwnClass = ({ metadata, spec }: Ingress): boolean =>
   (spec?.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'] ?? INGRESS_CLASS) === INGRESS_CLASS
 
+/** Lists the Services that the default backend and the rules of an Ingress name. */
+export function listIngressBackends({ spec }: Ingress): networking.IngressServiceBackend[] {
+  const paths = spec?.rules?.flatMap(({ http }) => http?.paths ?? []) ?? []
+  return [spec?.defaultBackend, ...paths.map(({ backend }) => backend)].flatMap((backend) => backend?.service ?? [])
+}
+
 /** Like `serviceEndpoints` of ingress-nginx, this accepts the `targetPort` of a port as well as its number or name. */
 export function isIngressBackendPort(
   { name, port, targetPort }: core.ServicePort,

@@ -15,6 +15,7 @@ export const createChunkLists = (): ChunkLists => ({
   markers: [],
   actions: [],
   activities: [],
+  containers: [],
   requests: [],
   trafficResults: [],
   logLines: [],

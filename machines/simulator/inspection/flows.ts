@@ -44,6 +44,7 @@ export interface Flow {
   readonly sublabel: string
   readonly key: string
   readonly sentence: string
+  /** Whether what is drawn has failed. A write that reports a problem has not, and neither has a fault. */
   readonly isFailure: boolean
 }
 
@@ -104,7 +105,7 @@ export function getChangeFlow(trace: ClusterTrace, change: Change): Flow {
     sublabel: objectName.replace(' default/', ' '),
     key,
     sentence: reason === undefined ? sentence : `${sentence}: ${reason}`,
-    isFailure: isFailure || kind === 'fault',
+    isFailure: isFailure && kind !== 'write',
   }
 }
 
@@ -238,7 +239,7 @@ export function getMessageFlow(trace: ClusterTrace, step: number): Flow {
     sublabel: '',
     key: '',
     sentence: route === undefined ? (marker?.text.split('\n')[0] ?? label) : `${route}: ${description.label ?? label}`,
-    isFailure: marker?.kind === 'fault',
+    isFailure: marker?.kind === 'failure',
     ...description,
   }
 }

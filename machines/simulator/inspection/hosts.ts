@@ -1,6 +1,8 @@
 /** Summarizes the hosts of a trace for the inspector's map. */
+
 import { isReady } from '#cluster-core/queries/views'
 import type { Pod } from '#protocol/objects'
+import { findPodVersions, type PodVersion } from './application/workloads.ts'
 import { COMPONENTS } from './components.ts'
 import { getObjectTable, parseRevision } from './objects.ts'
 import { describeCompletion } from './pod-completion.ts'
@@ -14,6 +16,8 @@ export interface PodSummary {
   readonly key: string
   /** The STATUS column of `kubectl get pods`, or `NotReady` for a running pod that is not ready. */
   readonly status: string
+  /** Set during a rollout of the pod's workload. */
+  readonly version: PodVersion | undefined
 }
 export interface HostSummary {
   /** Empty for the entry that holds unscheduled pods. */
@@ -73,6 +77,7 @@ export function summarizeHosts(trace: ClusterTrace, step: number): HostSummary[]
     summaries
       .get(address.split('/')[1] ?? '')
       ?.processes.push({ address, status: pausedProcesses.includes(address) ? 'paused' : status })
+  const versions = findPodVersions(trace, step)
   const pods = new Map(
     trace.listObjects('pods', step).map((revision) => [revision.key, parseRevision(revision) as Pod]),
   )
@@ -83,7 +88,7 @@ export function summarizeHosts(trace: ClusterTrace, step: number): HostSummary[]
     const pod = pods.get(key) as Pod
     const shown = status === 'Running' && !isReady(pod) ? 'NotReady' : status
     const host = summaries.get(node) ?? summaries.get('')
-    host?.pods.push({ key, status: describeCompletion(pod) ?? shown })
+    host?.pods.push({ key, status: describeCompletion(pod) ?? shown, version: versions.get(key) })
   }
   return [...summaries.values()].filter(
     (host) => host.nodeStatus !== undefined || host.processes.length + host.pods.length > 0,

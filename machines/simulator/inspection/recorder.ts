@@ -64,7 +64,7 @@ import {
   type TraceStepDetails,
 } from './trace.ts'
 import { addOpenStreams, endsActor, getComponentName } from './traced-actors.ts'
-import { findTrafficResult } from './traffic-results.ts'
+import { findTrafficResult, toTracedFailure } from './traffic-results.ts'
 
 /** The part of a `Cluster` that a recorder reads. */
 export type RecordedCluster = ClusterWithProfile & { readonly assumptions: readonly SimulatorAssumption[] }
@@ -153,7 +153,7 @@ export class TraceRecorder {
     }
     for (const [address, { incarnation, snapshot }] of cluster ? system.internals.actors : []) {
       if (incarnation.logic.id !== 'container') continue
-      this.requests.addContainer(address, snapshot.context as ContainerContext)
+      this.addContainer(address, snapshot.context as ContainerContext, 0)
       this.programActors.addRunningActors(address, snapshot.context as ContainerContext)
     }
     this.pending.actors = addOpenStreams(this.pending.actors, system)
@@ -216,7 +216,7 @@ export class TraceRecorder {
       learnCommandLine(this.redactor, (after.context as KubectlInput<KubectlCommandLine>).command)
     if (isStart && incarnation) this.causes?.addActor(to, incarnation, after?.context, this.stepCount)
     if (isStart && this.cluster && machine === 'container' && after)
-      this.requests.addContainer(to, after.context as ContainerContext)
+      this.addContainer(to, after.context as ContainerContext, this.stepCount)
     const senderStep = this.stepsByDelivery.get(snapshots.operation ?? record.cause) ?? -1
     const sender = this.actorIds.get(from) ?? -1
     if (this.cluster && after && event.type === EMBEDDED_STEP_EVENT) {
@@ -284,7 +284,22 @@ export class TraceRecorder {
   private recordTrafficResult(record: TraceRecord, snapshots: ActorStepSnapshots, step: number): void {
     const result = findTrafficResult(record, snapshots)
     if (result === undefined) return
-    this.pending.trafficResults.push({ ...result, step, target: this.redactor.redactText(result.target) })
+    const { failure, target, ...counted } = result
+    this.pending.trafficResults.push({
+      ...counted,
+      step,
+      target: this.redactor.redactText(target),
+      ...(failure && this.hasPayloads && { failure: toTracedFailure(failure, this.redactor) }),
+    })
+  }
+
+  private addContainer(address: string, context: ContainerContext, step: number): void {
+    this.requests.addContainer(address, context)
+    const pod = this.objects?.findPodKey(context.podUid)
+    if (pod === undefined || !this.hasPayloads) return
+    const declared = context.dependencies?.declared ?? []
+    const destinations = declared.map(({ destination }) => this.redactor.redactText(destination))
+    this.pending.containers.push({ step, pod, name: context.config.metadata.name, destinations })
   }
 
   private recordInterception(interception: Interception): void {

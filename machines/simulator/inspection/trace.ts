@@ -187,6 +187,24 @@ export interface TracedTrafficResult {
   readonly target: string
   readonly counter: 'failed' | 'succeeded'
   readonly durationMs: number
+  /** Set for a failed request in a trace with payloads. */
+  readonly failure?: {
+    /** See `RequestFailure` for these two. */
+    readonly object: string | undefined
+    readonly reason: string
+    /** The calls from `dependsOn` that led there, each with the key of the calling pod and its `host:port`. */
+    readonly calls: readonly { readonly pod: string; readonly destination: string }[]
+  }
+}
+
+/** A container, at the step that created it. Only a trace with payloads has these. */
+export interface TracedContainer {
+  readonly step: number
+  /** The key of its pod. */
+  readonly pod: string
+  readonly name: string
+  /** The `host:port` of each entry of its `dependsOn`. */
+  readonly destinations: readonly string[]
 }
 
 /** A line that a Node.js program has logged. */
@@ -267,6 +285,7 @@ export interface TraceChunk {
   readonly markers: readonly TimelineMarker[]
   readonly actions: readonly TracedAction[]
   readonly activities: readonly TracedActivity[]
+  readonly containers: readonly TracedContainer[]
   readonly requests: readonly TracedRequest[]
   readonly trafficResults: readonly TracedTrafficResult[]
   /** Empty in a trace with payloads, in which the contexts of the containers hold the logs. */
@@ -309,6 +328,7 @@ export class ClusterTrace {
   readonly markers: TimelineMarker[] = []
   readonly actions: TracedAction[] = []
   readonly activities: TracedActivity[] = []
+  readonly containers: TracedContainer[] = []
   readonly requests: TracedRequest[] = []
   readonly trafficResults: TracedTrafficResult[] = []
   readonly logLines: TracedLogLine[] = []
@@ -346,6 +366,7 @@ export class ClusterTrace {
     for (const marker of chunk.markers) this.markers.push(marker)
     for (const action of chunk.actions) this.actions.push(action)
     for (const activity of chunk.activities) this.activities.push(activity)
+    for (const container of chunk.containers) this.containers.push(container)
     for (const request of chunk.requests) this.requests.push(request)
     for (const result of chunk.trafficResults) this.trafficResults.push(result)
     for (const line of chunk.logLines) this.logLines.push(line)

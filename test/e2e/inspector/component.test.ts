@@ -160,11 +160,18 @@ test('a chart opens in a form whose text has at least 11 px, and only Fit makes 
   await poll(() => measureSmallestText(page)).toBeLessThan(11)
 })
 
-test("the demo's report opens on the map, with a statechart in sight", async (context) => {
+test("the demo's report opens on the map, with its story and a statechart in sight", async (context) => {
   const file = join(directory, 'demo.html')
   await runCliCommand(demoCommand(), '--no-open', '--report', file)
   const page = await openPage(context, pathToFileURL(file).href, SMALL_WINDOW)
   await expectText(page.locator('header [aria-current=true]')).toBe('Map')
   await getRegion(page, 'Active statechart').locator('.active > .box').first().waitFor()
   await poll(() => listMapDefects(page)).toEqual([])
+  const story = getRegion(page, 'Story')
+  await story.getByText('node-2 loses power').click()
+  await expectText(getRegion(page, 'node-2')).toContain('powered offReady')
+  await expectText(page.locator('.pod.old').first()).toContain('oldapi-')
+  await expectText(page.locator('.pod.new').first()).toContain('newapi-')
+  await click(page, 'Objects')
+  await expectText(story.locator('[aria-current=true]')).toContain('node-2 loses power')
 })

@@ -1,4 +1,5 @@
 /** The map, its statechart, and the geometry of the sequence view. */
+
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Page } from 'playwright-core'
@@ -9,6 +10,7 @@ import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
 import { recordTrace } from '#inspection/recorder'
 import type { RecordedTrace } from '#inspection/trace'
+import { traceStoreOutage } from '#test/support/store'
 import { createTempDirectory } from '#test/unit/cli/helpers'
 import { startTransaction } from '../../../docs/examples/two-phase-commit/transaction.ts'
 import { click, closeBrowser, expectText, getRegion, listMapDefects, openPage, poll } from './pages.ts'
@@ -58,7 +60,9 @@ test('a change travels from its writer to its watchers, in light and dark at bot
       .locator('.chip')
       .evaluateAll((chips) => chips.map((chip) => chip.firstChild?.textContent))
   expect(await getOrder('cp-3')).toEqual(await getOrder('cp-1'))
-  expect(await getOrder('node-8')).toEqual(['kubelet', 'containerd', 'kube-proxy', 'netfilter', 'flanneld'])
+  expect(await getOrder('node-8')).toEqual(['kubelet', 'containerd', 'kube-proxy'])
+  await getRegion(page, 'node-8').getByRole('button', { name: '2 more' }).click()
+  await poll(() => getOrder('node-8')).toEqual(['kubelet', 'containerd', 'kube-proxy', 'netfilter', 'flanneld'])
   for (const [colorScheme, accent] of [
     ['light', 'rgb(180, 83, 9)'],
     ['dark', 'rgb(245, 176, 76)'],
@@ -69,6 +73,22 @@ test('a change travels from its writer to its watchers, in light and dark at bot
       await poll(() => listMapDefects(page)).toEqual([])
       expect(await page.evaluate(`getComputedStyle(document.querySelector('.leg .line')).stroke`)).toBe(accent)
     }
+})
+
+test('the map shows twelve services, and where their requests fail', async (context) => {
+  const trace = traceStoreOutage()
+  const page = await openPage(context, `${await write('store.html', trace)}#view=map&step=${trace.steps.length - 1}`)
+  const application = getRegion(page, 'Application')
+  await expectText(application.locator('.app-box.failing')).toMatch(
+    /^redis Deployment 0\/0 readyService redis✕ \d+ failed/,
+  )
+  await poll(() => application.locator('.app-edge.failing .line').count()).toBe(2)
+  expect(await application.locator('.app-service').count()).toBe(12)
+  await poll(() => listMapDefects(page)).toEqual([])
+  await application.locator('.failure-badge').click()
+  await expectText(getRegion(page, 'Why')).toMatch(/Why did this request.*kubectl scale/)
+  await click(page, 'Hide')
+  await poll(() => application.locator('.app-box').count()).toBe(0)
 })
 
 test('a fallback transition names the guards that were false', async (context) => {

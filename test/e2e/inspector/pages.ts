@@ -69,5 +69,11 @@ export const listMapDefects = (page: Page) =>
       const { x, y, width, height } = box(canvas.querySelector('.active > .box') ?? canvas)
       return textPx < 11 || (scrolls && textPx > 11.1) || !touches({ x: x + width / 2, y: y + height / 2 }, box(canvas))
     })
-    ;[...detached, ...overflowing, ...tooTall, ...badCharts].map((element) => element.outerHTML.slice(0, 80))
+    const tooSmall = all('.map-panel *').filter(
+      (element) => element.textContent && parseFloat(getComputedStyle(element).fontSize) < 11)
+    const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom
+    const covered = all('[data-place]:is(.origin, .reached), .app-box').filter((element) =>
+      all(element.dataset.place ? '.flow-label' : '.app-box').some((other) =>
+        other !== element && getComputedStyle(other).visibility === 'visible' && overlap(box(element), box(other))))
+    ;[...tooSmall, ...covered, ...detached, ...overflowing, ...tooTall, ...badCharts].map((element) => element.outerHTML.slice(0, 80))
   }`)

@@ -1,4 +1,5 @@
 /** `npm run pictures`: the README's animations and the screenshots in the guides. */
+
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,6 +16,7 @@ import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
 import { recordTrace } from '#inspection/recorder'
 import { CHROMIUM } from '#test/support/chromium'
+import { traceStoreOutage } from '#test/support/store'
 import { createScenarioSource, KNOWN_FAILURES } from './failures.ts'
 import { getArrowLabel, inspectModel, README_MODEL, waitForState, writeReadmeModel } from './models.ts'
 import { listNotes } from './notes.ts'
@@ -137,6 +139,15 @@ async function photographMap(page: Page, file: string): Promise<Frame> {
   return { png: await page.screenshot(), durationMs: 0 }
 }
 
+async function photographApplication(page: Page, file: string): Promise<Frame> {
+  const trace = traceStoreOutage()
+  await writeReport(trace, file)
+  await page.setViewportSize({ width: 1_440, height: 900 })
+  await page.goto(`${pathToFileURL(file).href}#view=map&step=${trace.steps.length - 1}`)
+  await page.waitForSelector('.app-box.failing')
+  return { png: await page.locator('.application').screenshot(), durationMs: 0 }
+}
+
 async function photographComponent(page: Page, file: string): Promise<Frame> {
   const cluster = createCluster({ nodes: 2 })
   const trace = recordTrace(cluster, () => {
@@ -184,6 +195,7 @@ try {
   writePng('inspector.png', await recordWalkthrough(page, join(folder, 'playground.html')))
   writePng('inspector-model.png', await recordModel(page, folder))
   writePng('inspector-map.png', [await photographMap(page, join(folder, 'report.html'))])
+  writePng('inspector-application.png', [await photographApplication(page, join(folder, 'store.html'))])
   writePng('inspector-component.png', [await photographComponent(page, join(folder, 'component.html'))])
   await photographFailure(page, folder)
   writePng('check-report.png', [await photographCheck(page, join(folder, 'check.html'))])

@@ -34,6 +34,8 @@ test.for(Object.entries(KNOWN_FAILURES))(
     const page = await openPage(context, await createReport(name, failure), { viewport: { width: 1_024, height: 600 } })
     await expectText(page.getByRole('alert')).toContain(`FAIL ${name}`)
     await expectText(getRegion(page, 'Why')).toMatch(failure.rootCause)
+    const failedLine = failure.body.find((statement) => statement.startsWith('always')) ?? failure.body.at(-1)
+    await expectText(page.locator('.failed-line code')).toBe(failedLine)
     const cause = page.locator('.root-cause').last()
     const [line, summary] = [await cause.boundingBox(), await page.locator('.summary').boundingBox()]
     expect(Number(line?.y) + Number(line?.height)).toBeLessThanOrEqual(Number(summary?.y) + Number(summary?.height))

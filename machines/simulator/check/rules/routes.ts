@@ -1,4 +1,5 @@
 /** Ingresses and HTTPRoutes whose requests reach no Service. */
+
 import {
   type BackendRef,
   HTTP_ROUTES,
@@ -8,7 +9,7 @@ import {
   listItems,
   resolveBackend,
 } from '#addons/ingress/gateway-api'
-import { isIngressBackendPort } from '#addons/ingress/routing'
+import { isIngressBackendPort, listIngressBackends } from '#addons/ingress/routing'
 import { findResourceByName } from '#api/schema/schema'
 import { getId } from '#cluster-core/queries/pod-templates'
 import { isKnownToBePruned } from '#manifests/applications'
@@ -92,13 +93,10 @@ function listBrokenRouteBackends(cluster: ClusterView) {
 function listBrokenIngressBackends(cluster: ClusterView) {
   return cluster.get('ingresses').flatMap((ingress) => {
     const { namespace } = ingress.metadata
-    const { rules = [], defaultBackend } = ingress.spec ?? {}
-    const backends = [defaultBackend, ...rules.flatMap(({ http }) => http?.paths.map((path) => path.backend) ?? [])]
-    return backends.flatMap((each) => {
-      if (each?.service === undefined) return []
-      const { name, port: { number, name: portName } = {} } = each.service
+    return listIngressBackends(ingress).flatMap((backend) => {
+      const { name, port: { number, name: portName } = {} } = backend
       const spec = cluster.object('services', name, namespace)?.spec
-      const hasPort = spec?.ports?.some((port) => isIngressBackendPort(port, each.service))
+      const hasPort = spec?.ports?.some((port) => isIngressBackendPort(port, backend))
       if (spec?.type === 'ExternalName' || hasPort) return []
       const port = number ?? `named ${portName}`
       return {

@@ -41,3 +41,32 @@ test('a command without a Secret runs, and is listed in full', () => {
   executeScenario(cordon, { before: (run) => (listSteps = recordScript(run)) })
   expect(listSteps().map(({ source }) => source)).toEqual(["kubectl('cordon node-1')", "kubectl.uncordon('node-1')"])
 })
+
+const STUCK_POD =
+  '{ apiVersion: v1, kind: Pod, metadata: { name: p }, spec: { nodeSelector: { a: b }, containers: [{ name: c, image: nginx }] } }'
+
+test.for([
+  scenario("always('early'", { nodes: 1 }, ({ cluster, always, run }) => {
+    always('early', (c) => c.get('pods').length === 0)
+    always('other', () => true)
+    cluster.apply(STUCK_POD)
+    run('1s')
+  }),
+  scenario('waitForReady(', { nodes: 1 }, ({ apply, waitForReady }) => {
+    apply(STUCK_POD)
+    waitForReady({ within: '1s' })
+  }),
+  scenario('kubectl.scale(', { nodes: 1 }, ({ kubectl }) => {
+    kubectl.scale('deployment/missing', 1)
+  }),
+  scenario('expect(cluster.now)', { nodes: 1 }, ({ cluster, run }) => {
+    run('1s')
+    expect(cluster.now).toBe(0)
+  }),
+])('only the line with $name is marked as failed', (failing) => {
+  let listSteps = (): ScriptStep[] => []
+  executeScenario(failing, { before: (run) => (listSteps = recordScript(run)) })
+  expect(listSteps().filter(({ hasFailed }) => hasFailed)).toMatchObject([
+    { source: expect.stringContaining(failing.name) },
+  ])
+})

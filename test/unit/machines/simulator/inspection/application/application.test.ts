@@ -1,0 +1,168 @@
+import { expect, test } from 'vitest'
+import type { ResourceInfo } from '#api/schema/schema'
+import { summarizeApplication } from '#inspection/application/application'
+import { findPodVersions } from '#inspection/application/workloads'
+import { ClusterTrace, type TraceStep } from '#inspection/trace'
+
+const RESOURCES: Record<string, string> = {
+  ControllerRevision: 'controllerrevisions.apps',
+  CronJob: 'cronjobs.batch',
+  DaemonSet: 'daemonsets.apps',
+  Database: 'databases.example.com',
+  Deployment: 'deployments.apps',
+  HTTPRoute: 'httproutes.gateway.networking.k8s.io',
+  Ingress: 'ingresses.networking.k8s.io',
+  Job: 'jobs.batch',
+  Node: 'nodes',
+  Pod: 'pods',
+  ReplicaSet: 'replicasets.apps',
+  Service: 'services',
+  StatefulSet: 'statefulsets.apps',
+}
+
+/** A trace with one step a second. Its objects exist from the start. */
+class TestTrace extends ClusterTrace {
+  override readonly steps = Array.from({ length: 20 }, (_, i) => ({ atMs: i * 1_000 }) as TraceStep)
+
+  add(kind: string, name: string, fields: object = {}, extraMetadata: object = {}): this {
+    const metadata = { name, namespace: 'default', ...extraMetadata }
+    const resource = RESOURCES[kind] as string
+    const key = `${resource}/${metadata.namespace}/${name}`
+    const json = JSON.stringify({ kind, metadata, spec: {}, ...fields })
+    this.resources.set(resource, { name: resource, kind } as ResourceInfo)
+    this.objects.set(key, [{ key, revision: 1, step: 0, cause: -1, json }])
+    return this
+  }
+
+  addApp(name: string): this {
+    return this.add('Deployment', name, { spec: { template: { metadata: { labels: { app: name, tier: 'all' } } } } })
+      .add('ReplicaSet', `${name}-a`, {}, ownedBy('Deployment', name))
+      .add('Pod', `${name}-0`, {}, { ...ownedBy('ReplicaSet', `${name}-a`), labels: { leader: name } })
+      .add('Service', name, { spec: { selector: { app: name } } })
+  }
+
+  failRequest(step: number, object: string | undefined, destination?: string): void {
+    const calls = destination === undefined ? [] : [{ pod: WEB_POD, destination }]
+    const failure = { object, reason: `reason ${step}`, calls }
+    this.trafficResults.push({ step, target: 'web', counter: 'failed', durationMs: 0, failure })
+  }
+}
+
+const WEB_POD = 'pods/default/web-0'
+const ownedBy = (kind: string, name: string) => ({ ownerReferences: [{ kind, name, controller: true }] })
+const getName = (key: string) => key.split('/').at(-1)
+const createShop = () => new TestTrace().addApp('web').addApp('db')
+const listNodes = (trace: ClusterTrace) =>
+  summarizeApplication(trace, 0).nodes.map(({ kind, name, services }) =>
+    [kind, name, ...services.map(getName)].join(' '),
+  )
+const listEdges = (trace: ClusterTrace, step = 0) =>
+  summarizeApplication(trace, step).edges.map(
+    ({ from, to, kind, isFailing }) => `${getName(from)} ${isFailing ? 'fails' : kind} ${getName(to)}`,
+  )
+const withCondition = (type: string) => ({ status: { conditions: [{ type, status: 'True' }] } })
+
+test.for([
+  ['Deployment', { spec: { replicas: 3 }, status: { readyReplicas: 2 } }, '2/3 ready', 'unready'],
+  ['StatefulSet', { spec: { replicas: 3 }, status: { readyReplicas: 3 } }, '3/3 ready', 'ready'],
+  ['DaemonSet', { status: { numberReady: 1, desiredNumberScheduled: 2 } }, '1/2 ready', 'unready'],
+  ['Deployment', { spec: { replicas: 0 } }, '0/0 ready', undefined],
+  ['Job', {}, 'not complete', 'unready'],
+  ['Job', withCondition('Complete'), 'Complete', 'ready'],
+  ['Job', withCondition('Failed'), 'Failed', 'failed'],
+  ['CronJob', { spec: { jobTemplate: {} }, status: { active: [{}] } }, '1 active', undefined],
+  ['Pod', {}, '0/1 ready', 'unready'],
+  ['Pod', withCondition('Ready'), '1/1 ready', 'ready'],
+  ['Pod', { status: { phase: 'Failed' } }, 'Failed', 'failed'],
+  ['Pod', { status: { phase: 'Succeeded' } }, 'Succeeded', 'ready'],
+  ['Service', { spec: { selector: { app: 'typo' } } }, 'selects no pods', 'unready'],
+  ['Service', {}, '', undefined],
+] as const)('a %s with %j is "%s"', ([kind, fields, status, health]) => {
+  const [node] = summarizeApplication(new TestTrace().add(kind, 'x', fields), 0).nodes
+  expect([node?.status, node?.health]).toEqual([status, health])
+})
+
+test("only the user's outermost workloads are shown, including those of an operator", () => {
+  const trace = new TestTrace()
+    .add('CronJob', 'backup', { spec: { jobTemplate: {} } })
+    .add('Job', 'backup-1', {}, ownedBy('CronJob', 'backup'))
+    .add('Database', 'main')
+    .add('StatefulSet', 'pg', {}, ownedBy('Database', 'main'))
+    .add('Deployment', 'coredns', {}, { namespace: 'kube-system' })
+    .add('Service', 'kubernetes')
+  expect(listNodes(trace)).toEqual(['CronJob backup', 'StatefulSet pg'])
+})
+
+test('a Service joins its only workload, and otherwise routes to each', () => {
+  const trace = createShop()
+    .add('Service', 'primary', { spec: { selector: { leader: 'db' } } })
+    .add('Service', 'all', { spec: { selector: { tier: 'all' } } })
+  expect(listNodes(trace)).toEqual(['Deployment db db primary', 'Deployment web web', 'Service all'])
+  expect(listEdges(trace)).toEqual(['all route db', 'all route web'])
+})
+
+test('routes lead to their backends, even to a missing one', () => {
+  const rules = [{ http: { paths: [{ backend: { service: { name: 'typo' } } }] } }]
+  const trace = createShop()
+    .add('Ingress', 'shop', { spec: { rules, defaultBackend: { service: { name: 'web' } } } })
+    .add('HTTPRoute', 'admin', { spec: { rules: [{ backendRefs: [{ name: 'db' }, { kind: 'Bucket', name: 'b' }] }] } })
+  expect(listEdges(trace)).toEqual(['admin route db', 'shop route web', 'shop route typo'])
+  expect(summarizeApplication(trace, 0).nodes.at(-1)).toMatchObject({ name: 'typo', status: 'not found' })
+})
+
+test('the latest start of a container decides what its workload calls', () => {
+  const trace = createShop().add('Service', 'fixed', { spec: { clusterIP: '10.96.0.9' } })
+  const destinations = ['db.default.svc:5432', 'localhost:1', '127.0.0.1:1', 'example.com:443', '10.96.0.9:80']
+  trace.containers.push(
+    { step: 1, pod: WEB_POD, name: 'app', destinations },
+    { step: 1, pod: WEB_POD, name: 'sidecar', destinations: [] },
+    { step: 2, pod: WEB_POD, name: 'app', destinations: [] },
+  )
+  expect(listEdges(trace, 0)).toEqual([])
+  expect(listEdges(trace, 1)).toEqual(['web call db', 'web call example.com:443', 'web call fixed'])
+  expect(listEdges(trace, 2)).toEqual([])
+})
+
+test('failed requests are marked for ten seconds at the workload of a deleted pod or a Service', () => {
+  const trace = createShop()
+  trace.objects.get('pods/default/db-0')?.push({ key: 'pods/default/db-0', revision: 2, step: 1, cause: -1 })
+  trace.failRequest(2, 'Pod/default/db-0', 'db:5432')
+  trace.failRequest(3, 'Service/default/db', 'db:5432')
+  expect(summarizeApplication(trace, 3).failures).toEqual([
+    { key: 'deployments.apps/default/db', count: 2, step: 3, reason: 'reason 3' },
+  ])
+  expect(listEdges(trace, 3)).toEqual(['web fails db'])
+  const counts = [1, 2, 11, 12, 13].map((step) => summarizeApplication(trace, step).failures[0]?.count ?? 0)
+  expect(counts).toEqual([0, 1, 2, 1, 0])
+})
+
+test.for([
+  ['Node/node-1', 'db:5432', 'nodes//node-1'],
+  [undefined, 'typo:80', 'typo:80'],
+  [undefined, 'db:5432', undefined],
+  [undefined, undefined, undefined],
+])('a request that ended at %s after a call of %s is marked at %s', ([object, destination, key]) => {
+  const trace = createShop().add('Node', 'node-1', {}, { namespace: '' })
+  trace.failRequest(0, object, destination)
+  expect(summarizeApplication(trace, 0).failures).toMatchObject([{ key }])
+})
+
+test('pods are old or new only while their workload has an old one', () => {
+  const annotations = { 'deployment.kubernetes.io/revision': '2' }
+  const trace = createShop()
+    .add('ReplicaSet', 'web-b', {}, { ...ownedBy('Deployment', 'web'), annotations })
+    .add('Pod', 'web-1', {}, ownedBy('ReplicaSet', 'web-b'))
+  expect(Object.fromEntries(findPodVersions(trace, 0))).toEqual({ [WEB_POD]: 'old', 'pods/default/web-1': 'new' })
+})
+
+test.for([
+  ['StatefulSet', 'x-'],
+  ['DaemonSet', ''],
+] as const)('after the rollback of a %s, the pods of its first template are new', ([kind, prefix]) => {
+  const trace = new TestTrace().add(kind, 'x')
+  for (const [hash, revision] of Object.entries({ a: 3, b: 2 })) {
+    trace.add('ControllerRevision', `x-${hash}`, { revision }, ownedBy(kind, 'x'))
+    trace.add('Pod', hash, {}, { ...ownedBy(kind, 'x'), labels: { 'controller-revision-hash': prefix + hash } })
+  }
+  expect([...findPodVersions(trace, 0).values()]).toEqual(['new', 'old'])
+})
