@@ -13,6 +13,7 @@ import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
 import { IdleTime, isFaultOrOutage, isOrdinaryTimer } from './actor-system/idle.ts'
 import { assertAddressUnused, getHostTime, reseedSystem } from './actor-system/lifecycle.ts'
+import { ObserverTimers } from './actor-system/observer-timers.ts'
 import { Observers } from './actor-system/observers.ts'
 import {
   applyExternalOperation,
@@ -77,6 +78,8 @@ export class ActorSystem {
   readonly observers = new Observers()
   /** Detects and skips idle time. */
   readonly idle: IdleTime
+  /** @internal */
+  readonly observerTimers: ObserverTimers
   private readonly state: ActorSystemState
   private readonly stepper: ActorStepper
   private operations: RecordedExternalOperation[] | undefined
@@ -102,7 +105,8 @@ export class ActorSystem {
         ? createSystemState(logics, { ...DEFAULT_OPTIONS, ...options })
         : forkSystemState(source.state)
     this.stepper = new ActorStepper(this.state, this.observers)
-    this.idle = new IdleTime(this.state, (toMs) => this.operate({ op: 'skip', toMs }))
+    this.idle = new IdleTime(this.state, (toMs) => this.skipTo(toMs))
+    this.observerTimers = new ObserverTimers(this.state)
     this.operations = source === undefined ? [] : source.operations?.slice()
     if (source !== undefined) this.chooser = source.chooser
     this.faultScheduler = source?.faultScheduler
@@ -111,6 +115,7 @@ export class ActorSystem {
 
   /** Returns an independent copy of the system. Observers are not copied. */
   fork(): ActorSystem {
+    this.observerTimers.interrupt()
     return new ActorSystem(this.state.logics, {}, this)
   }
 
@@ -137,6 +142,7 @@ export class ActorSystem {
    * remain, and the numbers of deliveries, calls and streams keep increasing.
    */
   restore(saved: ActorSystem): void {
+    this.observerTimers.interrupt()
     const { seq, logics, externalHandlers } = this.state
     const kept = { ...this.counts, seq: Math.max(seq, saved.state.seq), logics, externalHandlers }
     Object.assign(this.state, forkSystemState(saved.state), kept)
@@ -290,6 +296,7 @@ export class ActorSystem {
    */
   operate(operation: ExternalOperation): number {
     assertMayAct()
+    this.observerTimers.interrupt()
     if (operation.op === 'note' || operation.op === 'attach' || operation.op === 'diagnose')
       return this.recordAnnotation(operation)
     if (!this.isInFaultScheduler) this.observers.beforeOperation.emit(operation)
@@ -350,6 +357,10 @@ export class ActorSystem {
    * @returns False if nothing was left to process.
    */
   step(): boolean {
+    const { observerTimers } = this
+    // In both cases, the next event is no longer the one that the caller has seen.
+    if (observerTimers.interrupt()) return true
+    if (!observerTimers.isEmpty && !observerTimers.fireUntil(this.due ?? this.state.now)) return true
     if (this.state.pendingChoices.length > 0) return this.choose()
     const item = this.state.eventQueue.take()
     if (item !== undefined) this.perform(item)
@@ -420,17 +431,30 @@ export class ActorSystem {
    */
   run(untilMs: number, afterStep?: () => void): void {
     assertMayAct()
-    for (let due = this.due; due !== undefined && due <= untilMs; due = this.due) {
-      this.step()
-      afterStep?.()
-    }
-    this.sleep(untilMs)
+    do {
+      for (let due = this.due; due !== undefined && due <= untilMs; due = this.due) {
+        this.step()
+        afterStep?.()
+      }
+    } while (!this.sleep(untilMs))
   }
 
-  /** Advances the clock to `untilMs` or to the next due event, whichever is earlier, without processing events. */
-  sleep(untilMs: number): void {
+  /**
+   * Advances the clock to `untilMs` or to the next due event, whichever is earlier, without processing events.
+   *
+   * @returns False if it stopped because the timer of an observer acted on the system.
+   */
+  sleep(untilMs: number): boolean {
+    this.observerTimers.interrupt()
     const latest = Math.min(untilMs, this.due ?? untilMs)
+    if (!this.observerTimers.fireUntil(latest)) return false
     if (latest > this.state.now) this.state.now = latest
+    return true
+  }
+
+  private skipTo(toMs: number): void {
+    const advanceTo = (atMs: number): void => this.run(atMs, () => this.idle.skip(atMs))
+    if (this.observerTimers.fireBeforeSkip(toMs, advanceTo)) this.operate({ op: 'skip', toMs })
   }
 
   private choose(): boolean {

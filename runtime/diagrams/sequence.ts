@@ -16,8 +16,8 @@ export interface SequenceMessage {
   readonly label: string
   /** What the label is about, such as `Pod web-* ×3`. */
   readonly sublabel?: string
-  /** A command, fault, note or skip spans all lanes. A watch event is dashed, and has the step and time of the reaction to it. */
-  readonly kind?: 'command' | 'fault' | 'note' | 'skip' | 'watch'
+  /** A watch event is dashed, and has the step and time of the reaction to it. The other kinds span all lanes. */
+  readonly kind?: 'command' | 'fault' | 'recovery' | 'note' | 'skip' | 'watch'
   readonly isFailure?: boolean
   /** The lane whose request a note belongs to. */
   readonly onBehalfOf?: string
@@ -38,10 +38,10 @@ const MIN_TIME_COLUMN_PX = 76
 
 const describeOmitted = (count: number): string => `${count} more rows; choose an object or a shorter time range`
 
-/** Breaks a lane's name after hyphens and slashes. */
+/** Breaks a lane's name after slashes, so that each name in it stays whole. */
 function wrapLaneName(name: string): string[] {
   const lines = ['']
-  for (const part of name.split(/(?<=[-/])(?!\d)/)) {
+  for (const part of name.split(/(?<=\/)(?!\d)/)) {
     if (lines.at(-1) !== '' && measureText(lines.at(-1) + part) > LANE_WIDTH_PX - 16) lines.push('')
     lines[lines.length - 1] += part
   }
@@ -57,7 +57,7 @@ const measureLabel = ({ label, sublabel, kind }: SequenceMessage): number =>
 
 function renderLabel({ label, sublabel, kind, isFailure }: SequenceMessage, top: Point): string {
   if (kind === 'note') return renderText([label], top, 'heading')
-  const labelClass = isFailure ? 'accent' : kind === 'watch' || kind === 'skip' ? 'muted' : ''
+  const labelClass = isFailure ? 'problem' : kind === 'watch' || kind === 'skip' ? 'muted' : ''
   const sublabelTop = { ...top, x: top.x + measureText(label) + SUBLABEL_GAP_PX }
   return renderText([label], top, labelClass) + renderText(sublabel ? [sublabel] : [], sublabelTop, 'muted')
 }
@@ -149,19 +149,26 @@ function layoutSequence(
   )
   // A few lanes spread out beneath the widest label.
   const widestPx = messages.reduce((widest, message) => Math.max(widest, measureLabel(message)), 0)
-  const namePx = Math.max(0, ...lanes.flatMap(wrapLaneName).map((line) => measureText(line) + 14))
-  const laneWidthPx = slide
-    ? Math.max(namePx, Math.floor((slide.width - timeColumnPx - 10) / Math.max(1, lanes.length)))
-    : Math.max(LANE_WIDTH_PX, Math.ceil(widestPx / Math.max(2, lanes.length)))
-  const headPx = (slide ? Math.min(laneWidthPx, Math.max(LANE_WIDTH_PX, namePx)) : LANE_WIDTH_PX) - 6
-  const getX = (lane: string): number => timeColumnPx + (lanes.indexOf(lane) + 0.5) * laneWidthPx
+  const measureName = (lane: string): number => Math.max(...wrapLaneName(lane).map((line) => measureText(line) + 14))
+  const namesPx = lanes.reduce((sum, lane) => sum + measureName(lane), 0)
+  const getLanePx = (lane: string): number => {
+    if (slide)
+      return measureName(lane) + Math.max(0, Math.floor((slide.width - timeColumnPx - 10 - namesPx) / lanes.length))
+    return Math.max(measureName(lane), LANE_WIDTH_PX, Math.ceil(widestPx / Math.max(2, lanes.length)))
+  }
+  const centres = new Map<string, number>()
+  let lanesEnd = timeColumnPx
+  for (const lane of lanes) {
+    centres.set(lane, lanesEnd + getLanePx(lane) / 2)
+    lanesEnd += getLanePx(lane)
+  }
+  const getX = (lane: string): number => centres.get(lane) ?? timeColumnPx
   const spreadPx = Math.floor(((slide?.height ?? 0) - headerPx - ROW_HEIGHT_PX) / (messages.length + 1))
   const rowPx = Math.max(ROW_HEIGHT_PX, Math.min(MAX_ROW_HEIGHT_PX, spreadPx))
   const getY = (row: number): number => 12 + headerPx + (row + 1) * rowPx
   const note = omitted > 0 ? describeOmitted(omitted) : ''
   const footerPx = slide && note === '' ? 0 : ROW_HEIGHT_PX
   const bottom = Math.max(getY(messages.length) - 12, (slide?.height ?? 0) - footerPx)
-  const lanesEnd = timeColumnPx + lanes.length * laneWidthPx
   const getLabelX = (message: SequenceMessage): number => {
     if (isBanner(message)) return timeColumnPx + 9
     const labelPx = measureLabel(message)
@@ -193,6 +200,7 @@ function layoutSequence(
     renderRect({ x: 0, y: 0, width, height: headerPx + 14 }, 'paper', 0),
     ...lanes.map((lane) => {
       const lines = wrapLaneName(lane)
+      const headPx = Math.min(getLanePx(lane), Math.max(LANE_WIDTH_PX, measureName(lane))) - 6
       const box = { x: getX(lane) - headPx / 2, y: 8, width: headPx, height: headerPx }
       return (
         renderRect(box, 'box') +

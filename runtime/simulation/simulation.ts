@@ -1,5 +1,6 @@
 /** `Simulation`, the public API of an actor system without Kubernetes. */
 
+import type { SchedulerLike } from 'rxjs'
 import * as v from 'valibot'
 import type { AnyActorLogic, AnyStateMachine, InputFrom } from 'xstate'
 import { type ActorHandle, findActorHandle, findEndedProcessHandle } from '../actor-handle.ts'
@@ -18,6 +19,7 @@ import { booleanSchema, closedObject, wholeNumber } from '../options/schema.ts'
 import { UsageError } from '../options/usage-error.ts'
 import { DEFAULT_SEED } from '../random.ts'
 import { ReplayDivergedError } from '../record.ts'
+import { createRxjsScheduler } from '../rxjs-scheduler.ts'
 import { spawnProcess } from '../xstate/spawn.ts'
 import { parseSpawnOptions, type SpawnOptions } from '../xstate/spawn-options.ts'
 import { applyFault, findFaultSkipReason, formatFault, parseSimulationFault, type SimulationFault } from './faults.ts'
@@ -62,6 +64,17 @@ export class Simulation {
   /** The virtual time in milliseconds. */
   get now(): number {
     return this.system.now
+  }
+
+  /**
+   * Runs time-based RxJS operators in virtual time. Its `now()` is `now`, in milliseconds. Its timers fire while time
+   * advances, even within skipped idle time, and do not change the run. A fork does not inherit them.
+   *
+   * @example
+   * from(client).pipe(debounceTime(5_000, simulation.rxjsScheduler))
+   */
+  get rxjsScheduler(): SchedulerLike {
+    return createRxjsScheduler(this.system)
   }
 
   /**

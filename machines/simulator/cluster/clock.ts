@@ -291,13 +291,14 @@ export class ClusterClock {
     const { internals } = system
     // The script may have started or ended an actor, whose next step would hide that state.
     this.reportErrors(() => this.betweenObservations.emit())
-    while (this.hasStepUntil(deadlineMs)) {
-      const { steps } = internals
-      const wasObserved = this.reportErrors(this.step)
-      if ((wasObserved || isDue?.()) && isDone()) return true
-      if (internals.steps !== steps) this.reportErrors(() => this.skipIdleTime(skipLimitMs()))
-    }
-    if (deadlineMs < Infinity) system.sleep(deadlineMs)
+    do {
+      while (this.hasStepUntil(deadlineMs)) {
+        const { steps } = internals
+        const wasObserved = this.reportErrors(this.step)
+        if ((wasObserved || isDue?.()) && isDone()) return true
+        if (internals.steps !== steps) this.reportErrors(() => this.skipIdleTime(skipLimitMs()))
+      }
+    } while (deadlineMs < Infinity && !this.reportErrors(() => system.sleep(deadlineMs)))
     this.reportErrors(() => this.notifyObservers())
     return isDone()
   }
@@ -324,8 +325,7 @@ export class ClusterClock {
     }
     const nextObservationAt = this.scheduledObservations[0]
     if (nextObservationAt !== undefined && nextObservationAt < (system.due ?? Infinity)) {
-      this.scheduledObservations = this.scheduledObservations.slice(1)
-      system.sleep(nextObservationAt)
+      if (system.sleep(nextObservationAt)) this.scheduledObservations = this.scheduledObservations.slice(1)
       return this.notifyObservers()
     }
     const externalChanges = this.source.countExternalChanges()

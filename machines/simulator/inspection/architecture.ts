@@ -1,10 +1,12 @@
 /** Derives the architecture diagram from the requests in a trace. */
 
+import { groupBy } from '#base/collections/group-by'
 import { isContainerRuntimeName } from '#protocol/container-runtimes'
 import { EXTERNAL_SYSTEMS_HOST } from '#protocol/external-system'
-import type { StatechartView, StatechartViewNode } from '#runtime/diagrams/statechart/view'
+import { type StatechartView, type StatechartViewNode, shorten } from '#runtime/diagrams/statechart/view'
+import { listPodLanes } from './object-lanes.ts'
 import { applyRunFilter, type RunFilter } from './run-filter.ts'
-import type { ClusterTrace, TraceStep } from './trace.ts'
+import type { ClusterTrace, TracedActor, TraceStep } from './trace.ts'
 
 /** Processes that are not Kubernetes components. */
 export const HIDDEN_PROGRAMS = new Set([
@@ -17,10 +19,12 @@ export const HIDDEN_PROGRAMS = new Set([
 ])
 /** The infrastructure around a cluster is drawn only if a run uses it. */
 const INFRASTRUCTURE = new Set(['router', 'storage', 'netfilter', 'log-store'])
-const GROUPS = [
-  ['Control plane', 'kube-apiserver'],
-  ['Nodes', 'kubelet'],
-] as const
+const CONTROL_PLANE = 'Control plane'
+const API_SERVER = 'kube-apiserver'
+const CONTAINER = 'container'
+const MAX_NODE_FRAMES = 3
+const MAX_LISTED_HOSTS = 3
+const MAX_LISTED_PODS = 6
 
 /** These servers have no open watch, so they would have no arrow in a run in which their client has nothing to send. */
 const STANDING_LINKS = [
@@ -46,96 +50,154 @@ function classifyMessage({ label, isRequest }: Message, receiver: string): strin
   return label.startsWith('probe.') ? 'probes' : ''
 }
 
-/** A component is a program that the init system of a host runs, whether or not it did anything. */
-const listComponents = ({ actors }: ClusterTrace): string[] =>
-  actors.flatMap(({ parent, address, process, host }) => {
-    const [program = ''] = process.split('/')
-    const isUnit = address === process && actors[parent]?.machine === 'unit'
-    const isInfrastructure = INFRASTRUCTURE.has(program) || host === EXTERNAL_SYSTEMS_HOST
-    return isUnit && !HIDDEN_PROGRAMS.has(program) && !isInfrastructure ? program : []
-  })
+/** A program on a host. */
+interface Replica {
+  readonly program: string
+  readonly host: string
+}
 
-/** Returns one box per program, and an arrow from each client to each server that it used. */
-export function createArchitectureView(trace: ClusterTrace, filter: RunFilter = {}): StatechartView {
+interface Link {
+  readonly client: Replica
+  readonly server: Replica
+  readonly label: string
+}
+
+/** The control plane, a node, or several nodes that are drawn as one. */
+interface Frame {
+  readonly id: string
+  readonly title: string
+  readonly hosts: readonly string[]
+}
+
+const toReplica = ({ process, host }: TracedActor): Replica => ({ program: process.split('/')[0] ?? '', host })
+const listHosts = (replicas: readonly Replica[]): string[] => [...new Set(replicas.map(({ host }) => host))]
+const formatHosts = (hosts: readonly string[]): string =>
+  hosts.length > MAX_LISTED_HOSTS ? `${hosts.length} hosts` : hosts.join(', ')
+
+/** A component is a program that the init system of a host runs, whether or not it did anything. */
+const listComponents = ({ actors }: ClusterTrace): Replica[] =>
+  actors
+    .filter(({ parent, address, process }) => address === process && actors[parent]?.machine === 'unit')
+    .map(toReplica)
+    .filter(
+      ({ program, host }) =>
+        !HIDDEN_PROGRAMS.has(program) && !INFRASTRUCTURE.has(program) && host !== EXTERNAL_SYSTEMS_HOST,
+    )
+
+function listLinks(trace: ClusterTrace, filter: RunFilter, components: readonly Replica[]): Link[] {
   const { key, hasActor, hasStep } = applyRunFilter(trace, filter)
-  const programs = trace.actors.map(({ process }) => process.split('/')[0] ?? '')
-  const listHosts = (program: string) => [
-    ...new Set(trace.actors.filter((_, id) => programs[id] === program).map(({ host }) => host)),
-  ]
-  const links = new Map<string, { source: string; target: string; labels: Set<string> }>()
+  const replicas = trace.actors.map(toReplica)
   const openStreams = trace.actors.flatMap(({ streams = [] }, sender) =>
     streams.map(([server, label]): Message => ({ sender, actor: trace.findActor(server, 0), label, isRequest: true })),
   )
   const steps = trace.steps.filter((_, id) => hasStep(id))
-  const involved = new Set(steps.flatMap(({ sender, actor }) => [programs[sender], programs[actor]]))
+  const identify = (actor: number) => `${replicas[actor]?.program}/${replicas[actor]?.host}`
+  const involved = new Set(steps.flatMap(({ sender, actor }) => [identify(sender), identify(actor)]))
   // A watch stays open, so it is drawn whatever the range, but for an object only if its client took part.
   const watches = openStreams.filter(
     ({ sender, actor }) =>
       (hasActor(trace.actors[sender]) || hasActor(trace.actors[actor])) &&
-      (key === undefined || involved.has(programs[sender])),
+      (key === undefined || involved.has(identify(sender))),
   )
-  const idle = (key ?? filter.actors) === undefined ? listComponents(trace) : []
-  for (const { source, target, label } of STANDING_LINKS)
-    if (idle.includes(source) && programs.includes(target))
-      links.set(`${source}>${target}`, { source, target, labels: new Set([label]) })
-  for (const step of [...watches, ...steps]) {
-    const [source, target] = [programs[step.sender], programs[step.actor]]
-    if (source === undefined || target === undefined || HIDDEN_PROGRAMS.has(source) || HIDDEN_PROGRAMS.has(target))
-      continue
-    const label = classifyMessage(step, target)
-    if (label === undefined || (source === target && label !== 'Raft')) continue
-    const link = links.get(`${source}>${target}`) ?? { source, target, labels: new Set<string>() }
-    links.set(`${source}>${target}`, link)
-    if (label !== '') link.labels.add(label)
+  const links = STANDING_LINKS.flatMap(({ source, target, label }): Link[] => {
+    const server = replicas.find(({ program }) => program === target)
+    if (server === undefined) return []
+    return components.filter(({ program }) => program === source).map((client) => ({ client, server, label }))
+  })
+  for (const message of [...watches, ...steps]) {
+    const client = replicas[message.sender]
+    const server = replicas[message.actor]
+    if (!client || !server || HIDDEN_PROGRAMS.has(client.program) || HIDDEN_PROGRAMS.has(server.program)) continue
+    const label = classifyMessage(message, server.program)
+    if (label === undefined || (client.program === server.program && label !== 'Raft')) continue
+    links.push({ client, server, label })
   }
-  const boxes = [...new Set([...[...links.values()].flatMap(({ source, target }) => [source, target]), ...idle])].map(
-    (program): StatechartViewNode => {
-      const hosts = listHosts(program).sort()
-      const parent = GROUPS.find(([, member]) => listHosts(member).includes(hosts.at(-1) ?? ''))?.[0]
-      return {
-        id: program,
-        kind: 'state',
-        parent,
-        title: program,
-        body: [hosts.length > 3 ? `${hosts.length} hosts` : hosts.join(', ')],
-      }
-    },
-  )
-  const groups = GROUPS.filter(([id]) => boxes.some(({ parent }) => parent === id)).map(
-    ([id]): StatechartViewNode => ({ id, kind: 'group', parent: undefined, title: id, body: [] }),
-  )
+  return links
+}
+
+/** The control plane comes first. The last frame has all the nodes that remain. */
+function listFrames(trace: ClusterTrace, shownHosts: readonly string[], maxNodeFrames: number): Frame[] {
+  const findHosts = (name: string) =>
+    listHosts(trace.actors.map(toReplica).filter(({ program }) => program === name)).sort(
+      (a, b) => a.length - b.length || Number(a > b) - Number(a < b),
+    )
+  const controlPlane = findHosts(API_SERVER)
+  const nodes = findHosts('kubelet').filter((host) => !controlPlane.includes(host) && shownHosts.includes(host))
+  const nodeFrames = groupBy(nodes, (host) => Math.min(nodes.indexOf(host), maxNodeFrames - 1)).map((hosts) => ({
+    id: `node:${hosts[0]}`,
+    title: hosts.length === 1 ? `Node: ${hosts[0]}` : `${hosts.length} nodes`,
+    hosts,
+  }))
+  return [
+    { id: CONTROL_PLANE, title: `${CONTROL_PLANE}: ${formatHosts(controlPlane)}`, hosts: controlPlane },
+    ...nodeFrames,
+  ]
+}
+
+/** Lists the application's pods that are on a node at the end of the time range. */
+function listPods(trace: ClusterTrace, filter: RunFilter) {
+  const { hasObject } = applyRunFilter(trace, { object: filter.object })
+  const { toMs = Infinity } = filter
+  return listPodLanes(trace).flatMap(({ label, detail: host, object, isSystem, segments }) => {
+    const exists = segments.some(({ startMs, endMs }) => startMs <= toMs && toMs <= endMs)
+    return exists && host !== undefined && !isSystem && hasObject(object) ? { program: CONTAINER, host, label } : []
+  })
+}
+
+/**
+ * Returns the control plane and then the nodes, with a box for each program and for each node's pods, and an arrow
+ * from each client to each server that it used.
+ *
+ * @param isSlide Saves room: all nodes share one frame, and their pods are only counted.
+ */
+export function createArchitectureView(trace: ClusterTrace, filter: RunFilter = {}, isSlide = false): StatechartView {
+  const isWholeCluster = (filter.object ?? filter.actors) === undefined
+  const components = isWholeCluster ? listComponents(trace) : []
+  const links = listLinks(trace, filter, components)
+  const pods = listPods(trace, filter)
+  // A pod that started before the trace has no request that would join it to its runtime.
+  for (const client of components.filter(({ program }) => isContainerRuntimeName(program))) {
+    const server = pods.find(({ host }) => host === client.host)
+    if (server !== undefined) links.push({ client, server, label: 'runs' })
+  }
+  const replicas = [...components, ...links.flatMap(({ client, server }) => [client, server])]
+  const frames = listFrames(trace, listHosts(replicas), isSlide ? 1 : MAX_NODE_FRAMES)
+  const findFrame = ({ host }: Replica) => frames.find(({ hosts }) => hosts.includes(host))?.id
+  const getId = (replica: Replica) => `${findFrame(replica) ?? ''}/${replica.program}`
+  const boxes = groupBy(replicas, getId).map((members): StatechartViewNode => {
+    const [first] = members
+    const box = { id: getId(first), kind: 'state', parent: findFrame(first) } as const
+    if (first.program !== CONTAINER)
+      return { ...box, title: first.program, body: box.parent === undefined ? [formatHosts(listHosts(members))] : [] }
+    const names = pods.filter((pod) => getId(pod) === box.id).map(({ label }) => label)
+    if (isSlide) return { ...box, title: `Pods (${names.length})`, body: [] }
+    return { ...box, title: 'Pods', body: shorten(names.sort(), MAX_LISTED_PODS) }
+  })
+  const groups = frames
+    .filter(({ id }) => boxes.some(({ parent }) => parent === id))
+    .map(({ id, title }): StatechartViewNode => ({ id, kind: 'group', parent: undefined, title, body: [] }))
+  const rank = ({ client }: Link) => frames.findIndex(({ hosts }) => hosts.includes(client.host))
+  links.sort((a, b) => rank(a) - rank(b))
+  const edges = groupBy(links, ({ client, server }) => `${getId(client)}>${getId(server)}`).map((group) => {
+    const [{ client, server }] = group
+    const labels = new Set(group.map(({ label }) => label).filter(Boolean))
+    // The API server faces the nodes, and has the rest of the control plane behind it.
+    const leadsToControlPlane = findFrame(server) === CONTROL_PLANE || server.program === 'load-balancer'
+    const pointsBack = leadsToControlPlane && (findFrame(client) !== CONTROL_PLANE || client.program === API_SERVER)
+    return {
+      source: getId(client),
+      target: getId(server),
+      labels: [[...labels].sort().join(', ')],
+      transitions: [],
+      pointsBack,
+    }
+  })
+  const text = 'Arrows point from client to server, and show the watches and the requests of this run.'
   return {
     title: 'Cluster architecture',
     focus: '',
     nodes: [...groups, ...boxes],
-    edges: [...links.values()].map((link) => ({
-      ...link,
-      labels: [[...link.labels].sort().join(', ')],
-      transitions: [],
-    })),
-    notes: [
-      {
-        text: 'Arrows point from client to server, and show the watches and the requests of this run.',
-        transitions: [],
-      },
-    ],
+    edges,
+    notes: [{ text, transitions: [] }],
   }
-}
-
-/**
- * Makes the view small enough for one slide. A group names the hosts that its members share, and the API server has
- * the rest of the control plane on the side away from the nodes.
- */
-export function compactArchitectureView(view: StatechartView): StatechartView {
-  const findNode = (id: string | undefined) => view.nodes.find((node) => node.id === id)
-  const getHosts = (group: string | undefined) => findNode(GROUPS.find(([id]) => id === group)?.[1])?.body[0]
-  const nodes = view.nodes.map((node) => {
-    if (node.kind === 'group') return { ...node, title: [node.title, getHosts(node.id)].filter(Boolean).join(': ') }
-    return { ...node, body: node.body.filter((hosts) => hosts !== getHosts(node.parent)) }
-  })
-  const edges = view.edges.map((edge) => {
-    const isWithinGroup = findNode(edge.source)?.parent === findNode(edge.target)?.parent
-    return isWithinGroup && edge.target === 'kube-apiserver' ? { ...edge, pointsBack: true } : edge
-  })
-  return { ...view, nodes, edges }
 }

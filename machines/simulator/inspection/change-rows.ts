@@ -5,8 +5,9 @@ import { truncateText } from '#runtime/diagrams/text'
 import { findOrigin, formatObjectKey, listChanges } from './changes/changes.ts'
 import type { Change } from './changes/types.ts'
 import { listExternalCallRows } from './external-call-rows.ts'
+import { findPodGenerations, listPodLanes, type PodGenerations } from './object-lanes.ts'
 import { parseRevision } from './objects.ts'
-import { formatOutage, getPartitionKey } from './outages.ts'
+import { formatOutage, getPartitionKey, isRecovery } from './outages.ts'
 import type { ClusterTrace, TracedActivity } from './trace.ts'
 
 /** A change, an activity, or a request whose outcome is drawn separately. */
@@ -142,11 +143,13 @@ function findCommonPrefix([first = '', ...others]: readonly string[], separator:
   return prefixes.findLast((prefix) => others.every((text) => text.startsWith(prefix))) ?? ''
 }
 
-/** For example `Pod web-5d4f-x2v4q` or `Pod web-5d4f-* ×3`. */
-function formatObjectNames(changes: readonly SequenceEvent[]): string {
+/** For example `Pod web-5d4f-x2v4q` or `old Pod web-5d4f-* ×3`. */
+function formatObjectNames(changes: readonly SequenceEvent[], generations: PodGenerations): string {
+  const [generation, ...others] = new Set(changes.map(({ key }) => generations.get(key)))
+  const prefix = generation !== undefined && others.length === 0 ? `${generation} ` : ''
   const names = [...new Set(changes.map(({ objectName }) => objectName.replace(' default/', ' ')))]
-  if (names.length === 1) return names.join()
-  return `${findCommonPrefix(names, '-') || findCommonPrefix(names, ' ')}* ×${names.length}`
+  if (names.length === 1) return prefix + names.join()
+  return `${prefix}${findCommonPrefix(names, '-') || findCommonPrefix(names, ' ')}* ×${names.length}`
 }
 
 /** For example `bind to node-1, node-2` for several objects, and `1/3 ready → 3/3 ready` for one. */
@@ -175,19 +178,19 @@ function getEnds(event: SequenceEvent, lane: string, runtime?: string): Pick<Seq
   return { from: lane, to: event.topic === 'request' || isApiRequest(event) ? API_SERVER : lane }
 }
 
-function toRow(group: Group, lane: string, runtime?: string): SequenceMessage {
+function toRow(group: Group, lane: string, generations: PodGenerations, runtime?: string): SequenceMessage {
   const [first] = group
   const { step, atMs, kind, reason, outage } = first
   if (kind === 'command' || kind === 'fault') {
     const links = group.length > 1 && outage && { ...outage, hosts: outage.hosts.with(1, `${group.length} hosts`) }
     const label = truncateText(links ? formatOutage(links) : first.sentence, 1.5 * MAX_TEXT_WIDTH_PX)
-    return { step, atMs, from: API_SERVER, to: API_SERVER, kind, label }
+    return { step, atMs, from: API_SERVER, to: API_SERVER, kind: isRecovery(first) ? 'recovery' : kind, label }
   }
   const sharesReason = group.every((change) => change.reason === reason)
   const details = [sharesReason && reason, ...new Set(group.map(({ detail }) => detail))].filter(Boolean).join('; ')
   const ends = getEnds(first, lane, runtime)
   // The runtime is drawn for only one pod, whose name would just widen the picture.
-  const names = ends.from === runtime || ends.to === runtime ? '' : formatObjectNames(group)
+  const names = ends.from === runtime || ends.to === runtime ? '' : formatObjectNames(group, generations)
   const sublabel = [names, details].filter(Boolean).join(': ')
   return {
     step,
@@ -197,7 +200,8 @@ function toRow(group: Group, lane: string, runtime?: string): SequenceMessage {
     label: truncateText(`${ends.from === ends.to ? `${ends.from}: ` : ''}${formatLabels(group)}`, MAX_TEXT_WIDTH_PX),
     ...(sublabel && { sublabel: truncateText(sublabel, MAX_TEXT_WIDTH_PX) }),
     ...(first.isSideEffect && { onBehalfOf: lane }),
-    ...(first.isFailure && { isFailure: true }),
+    // A write has succeeded, even if it reports a problem.
+    ...(first.isFailure && kind !== 'write' && { isFailure: true }),
   }
 }
 
@@ -207,7 +211,7 @@ function toDetailedRows(trace: ClusterTrace, group: Group, getLane: LaneResolver
   // As with every other call, a successful response has no row.
   if (topic === 'pull' && !isFailure) return []
   const runtime = trace.actors.find((actor) => actor.host === host && isContainerRuntimeName(actor.component))
-  const row = toRow(group, getLane(group[0]), runtime && getLane(runtime))
+  const row = toRow(group, getLane(group[0]), new Map(), runtime && getLane(runtime))
   const member = trace.actors[trace.steps[revision?.cause ?? -1]?.actor ?? -1]
   if (member === undefined) return [row]
   return [row, { step, atMs, from: API_SERVER, to: getLane(member), label: revision?.json ? 'store' : 'delete' }]
@@ -227,19 +231,21 @@ export function listChangeRows(
   const shown = changes.filter((change) => change.topic !== 'cri' || detailed.has(change))
   const groups = groupChanges(trace, shown, getLane)
   const groupsByChange = new Map(groups.flatMap((group) => group.map((change) => [change, group] as const)))
+  const keys = new Set(shown.map(({ key }) => key))
+  const generations = findPodGenerations(listPodLanes(trace).filter(({ object = '' }) => keys.has(object)))
   const delivered = new Set<string>()
   const rows = groups.flatMap((group): SequenceMessage[] => {
     const { step, atMs, callee } = group[0]
     const lane = getLane(group[0])
     const ownRows: SequenceMessage[] = []
     if (detailed.has(group[0])) ownRows.push(...toDetailedRows(trace, group, getLane))
-    else if (callee === undefined) ownRows.push(toRow(group, lane))
+    else if (callee === undefined) ownRows.push(toRow(group, lane, generations))
     const write = CONTAINER_TOPICS.has(group[0].topic) ? undefined : findWatchedWrite(trace, group[0])
     const watched = write && (groupsByChange.get(write) ?? [write])
     const delivery = `${lane} ${watched?.[0]?.id}`
     if (watched === undefined || delivered.has(delivery)) return ownRows
     delivered.add(delivery)
-    const sublabel = formatObjectNames(watched)
+    const sublabel = formatObjectNames(watched, generations)
     return [{ step, atMs, from: API_SERVER, to: lane, kind: 'watch', label: 'watch', sublabel }, ...ownRows]
   })
   const calls = changes.filter((change): change is Change => change.callee !== undefined)

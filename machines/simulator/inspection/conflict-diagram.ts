@@ -43,7 +43,7 @@ export function plotConflict(
       lanes: conflict.filter((operation) => operation.server === server).map(toLane),
     }),
   )
-  // Requests take milliseconds, so the much longer gaps between them are shortened.
-  const quietMs = 2 * Math.max(1, ...conflict.map((each) => (each.endMs ?? each.startMs) - each.startMs))
-  return { startMs: firstMs - marginMs, endMs, changesMs, quietMs, marks: [], sections }
+  // Requests take milliseconds, so the much longer gaps between them are drawn as wide as the longest request.
+  const maxGapMs = Math.max(1, ...conflict.map((each) => (each.endMs ?? each.startMs) - each.startMs))
+  return { startMs: firstMs - marginMs, endMs, changesMs, maxGapMs, marks: [], sections }
 }

@@ -12,7 +12,7 @@ import { layoutViewSlides } from '#runtime/diagrams/statechart/slide-layout'
 import { checkDiagramOptions, type Drawing, type PageOptions, renderSlides } from '#runtime/diagrams/steps'
 import { layoutTimelineSlides, renderTimelineSvg, type TimelineSvgOptions } from '#runtime/diagrams/timeline/render-svg'
 import { formatVirtualTime } from '#runtime/options/duration'
-import { compactArchitectureView, createArchitectureView } from './architecture.ts'
+import { createArchitectureView } from './architecture.ts'
 import { toProgramMachineId } from './labels.ts'
 import { listPodLanes } from './object-lanes.ts'
 import { applyRunFilter, isInRange, type RunFilter } from './run-filter.ts'
@@ -119,7 +119,7 @@ export interface DrawArchitectureOptions<Slide = boolean | undefined> extends Ru
 }
 
 /**
- * Draws the control plane and the nodes, with an arrow for each kind of request in the trace.
+ * Draws the control plane and the nodes with their pods, and an arrow for each kind of request in the trace.
  *
  * @throws {DiagramOptionsError} When the format or an actor is unknown, or nothing matches.
  */
@@ -128,10 +128,10 @@ export async function drawArchitecture<Slide extends boolean | undefined = undef
   options: DrawArchitectureOptions<Slide> = {},
 ): Promise<Drawing<Slide>> {
   checkDiagramOptions('run', 'architecture', options)
-  const view = createArchitectureView(trace, options)
+  const view = createArchitectureView(trace, options, options.slide)
   if (view.nodes.length === 0) throw new DiagramOptionsError('the filter matches no request between components')
   if (!options.slide) return renderStatechartSvg(await layoutStatechartView(view), options) as Drawing<Slide>
-  const figures = (await layoutViewSlides(compactArchitectureView(view))).map((layout) => toStatechartFigure(layout))
+  const figures = (await layoutViewSlides(view)).map((layout) => toStatechartFigure(layout))
   return renderSlides(figures, options)
 }
 

@@ -2,6 +2,7 @@
 
 import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { summarizePod } from '#api/printers/pod-row'
+import { groupBy } from '#base/collections/group-by'
 import { getObjectCondition, isReady } from '#cluster-core/queries/views'
 import type { ApiObject, Node, Pod } from '#protocol/objects'
 import type { TimelineLane, TimelineSegment } from '#runtime/diagrams/timeline/types'
@@ -52,6 +53,31 @@ export function listPodLanes(trace: ClusterTrace): PodLane[] {
         images: pod.spec.containers.map(({ image = '' }) => image.split('/').at(-1)).join(', '),
       }
     })
+}
+
+export type PodGenerations = ReadonlyMap<string | undefined, TimelineLane['generation']>
+
+/**
+ * Tells old pods from new ones, by object key: by their revision in a rollout, and otherwise by whether a pod was
+ * created after another was deleted. A name that several pods have had, as in a StatefulSet, is neither.
+ */
+export function findPodGenerations(lanes: readonly PodLane[]): PodGenerations {
+  const generations = new Map<string | undefined, TimelineLane['generation']>()
+  const getCreation = ({ segments }: PodLane) => segments[0]?.step ?? 0
+  const getDeletion = ({ segments }: PodLane) => segments.find(({ tone }) => tone === 'ending')?.step ?? Infinity
+  const replicas = lanes.filter(({ revision }) => revision !== undefined)
+  for (const pods of groupBy(replicas, ({ workload }) => workload)) {
+    const newest = pods.at(-1) as PodLane
+    const isRollout = pods.some(({ revision }) => revision !== newest.revision)
+    const firstDeletion = Math.min(...pods.map(getDeletion))
+    for (const [pod, ...namesakes] of groupBy(pods, ({ object }) => object)) {
+      if (namesakes.length > 0) continue
+      if (isRollout) generations.set(pod.object, pod.revision === newest.revision ? 'new' : 'old')
+      else if (getDeletion(pod) < getCreation(newest)) generations.set(pod.object, 'old')
+      else if (getCreation(pod) > firstDeletion) generations.set(pod.object, 'new')
+    }
+  }
+  return generations
 }
 
 /** Lists the nodes, and any other host that lost power. */

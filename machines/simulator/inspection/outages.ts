@@ -1,6 +1,7 @@
 /** Which hosts, links and processes a fault takes out of service. */
 import type { CloudCommand } from '#cloud/provider/messages'
 import { RESTORE_DISK_KEY, type RestoreSettings } from '#control-plane/etcd/maintenance/restore'
+import { getAnnouncement } from '#faults/announcement'
 import type { ExternalOperation } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'
 
@@ -62,6 +63,36 @@ export function toOutage(operation: ExternalOperation): Outage | undefined {
     }
     default:
       return undefined
+  }
+}
+
+/** Whether a marker or a change ends a fault or an outage. */
+export function isRecovery({ outage, endsFault }: { readonly outage?: Outage; readonly endsFault?: boolean }): boolean {
+  if (outage === undefined) return endsFault === true
+  return outage.isOver && outage.kind !== 'crash'
+}
+
+/**
+ * Whether an operation without an outage returns something to normal, or adds a host.
+ *
+ * @param diskMs How long a healthy disk takes to sync.
+ */
+export function isRepair(operation: ExternalOperation, diskMs: number): boolean {
+  switch (operation.op) {
+    case 'fault':
+      return getAnnouncement(operation.event)?.faultId === undefined
+    case 'delay':
+    case 'skew':
+      return operation.ms === 0
+    case 'slowDisk':
+      return operation.ms <= diskMs
+    case 'send': {
+      const event = operation.event as CloudCommand
+      if (event.type === 'cloud.controlInstance') return event.command === 'instance.start'
+      return event.type === 'cloud.restoreZone' || event.type === 'cloud.restoreApi'
+    }
+    default:
+      return ['release', 'freeDisk', 'addHost'].includes(operation.op)
   }
 }
 

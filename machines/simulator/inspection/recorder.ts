@@ -45,7 +45,7 @@ import {
   isBackgroundMessage,
 } from './labels.ts'
 import { type ClusterWithProfile, ObjectRecorder } from './object-recorder.ts'
-import { findFailedZone, toOutage } from './outages.ts'
+import { findFailedZone, isRepair, toOutage } from './outages.ts'
 import { ProgramActorRecorder } from './program-actors.ts'
 import { RequestTracker } from './program-requests.ts'
 import { SecretRedactor } from './redact.ts'
@@ -374,6 +374,7 @@ export class TraceRecorder {
       kind: 'fault',
       text,
       ...findFailedZone(operation),
+      ...(isRepair(operation, this.system.options.diskMs) && { endsFault: true }),
       ...(outage && { outage }),
       ...(faultId && { faultId }),
     })

@@ -13,8 +13,8 @@ import type {
 import { listChanges } from './changes/changes.ts'
 import { plotConflict } from './conflict-diagram.ts'
 import { listNotes } from './notes.ts'
-import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
-import { getPartitionKey } from './outages.ts'
+import { findPodGenerations, listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
+import { getPartitionKey, isRecovery } from './outages.ts'
 import { applyRunFilter, type RunFilter } from './run-filter.ts'
 import type { ClusterTrace, TimelineMarker, TracedTrafficResult } from './trace.ts'
 
@@ -163,11 +163,17 @@ export function listSummaryMarkers(trace: ClusterTrace): TimelineMarker[] {
 
 const listMarks = (trace: ClusterTrace): TimelineMark[] => [
   ...listNotes(trace),
-  ...listSummaryMarkers(trace).flatMap(({ kind, step, text, verdict }) => {
+  ...listSummaryMarkers(trace).flatMap((marker): TimelineMark | [] => {
+    const { kind, step, text, verdict } = marker
     if (kind !== 'command' && kind !== 'fault' && kind !== 'failure') return []
     const [summary = ''] = text.split('\n')
     const outcome = verdict?.status === 'inconclusive' ? 'INCONCLUSIVE' : 'FAIL'
-    return { kind, step, atMs: trace.getTimeMs(step), label: kind === 'failure' ? `${outcome}: ${summary}` : summary }
+    return {
+      kind: isRecovery(marker) ? 'recovery' : kind,
+      step,
+      atMs: trace.getTimeMs(step),
+      label: kind === 'failure' ? `${outcome}: ${summary}` : summary,
+    }
   }),
 ]
 
@@ -181,10 +187,13 @@ function createWorkloadSections(pods: readonly PodLane[]): TimelineSection[] {
     .map(markRevisions)
     .sort((a, b) => Number(b.some(hasFailed)) - Number(a.some(hasFailed)) || countChanges(b) - countChanges(a))
   const others = workloads.length > MAX_WORKLOADS ? workloads.splice(MAX_WORKLOADS - 1) : []
+  const generations = findPodGenerations(pods)
   let remainingLanes = MAX_POD_LANES
   const sections = workloads.map((lives): TimelineSection => {
     const title = lives[0]?.workload ?? ''
-    const lanes = groupBy(lives, ({ object }) => object).map(joinLives)
+    const lanes = groupBy(lives, ({ object }) => object)
+      .map(joinLives)
+      .map((lane) => ({ ...lane, generation: generations.get(lane.object) }))
     if (lanes.length > remainingLanes) return summarizeLanes(title, 'pods', lanes)
     remainingLanes -= lanes.length
     const wasReady = lanes.some(({ segments }) => segments.some(({ tone }) => READY_TONES.includes(tone)))

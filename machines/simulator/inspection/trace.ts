@@ -122,6 +122,8 @@ export interface TimelineMarker {
   readonly target?: NoteTarget
   /** What a fault takes out of service or restores. */
   readonly outage?: Outage
+  /** Set at the end of a fault that is not an outage. */
+  readonly endsFault?: boolean
   /** The zone whose outage begins. */
   readonly failedZone?: string
   /** The virtual time at which a skip ends. It begins at the time of its step. */

@@ -2,6 +2,7 @@ import type { StateValue } from 'xstate'
 import type { Figure } from '../slides.ts'
 import { type DiagramTheme, renderArrow, renderRect, renderSvgDocument, renderText } from '../svg.ts'
 import { escapeXml, LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
+import { renderEdgeLabel } from './labels.ts'
 import type { PositionedStatechartEdge, PositionedStatechartNode, StatechartLayout } from './layout.ts'
 import { listMarkRules, renderStateMark } from './marks.ts'
 import { isWithinState, listActiveStatePaths } from './model.ts'
@@ -137,14 +138,14 @@ function renderNode(node: PositionedStatechartNode, { overlay, linkTo }: Statech
 }
 
 function renderEdge(
-  { points, labels, labelBox, transitions }: PositionedStatechartEdge,
+  { points, labels, labelBox, transitions, isFaint }: PositionedStatechartEdge,
   overlay: StatechartOverlay = {},
 ): string {
-  const className = getEdgeClass(transitions, overlay)
+  const className = getEdgeClass(transitions, overlay) ?? (isFaint ? 'faint' : undefined)
   const label =
     labelBox === undefined
       ? ''
       : renderRect(labelBox, 'paper', 4) +
-        renderText(labels, { x: labelBox.x + labelBox.width / 2, y: labelBox.y + 1 }, '', 'middle')
+        renderEdgeLabel(labels, { x: labelBox.x + labelBox.width / 2, y: labelBox.y + 1 })
   return `<g${className ? ` class="${className}"` : ''} data-transitions="${transitions.join(' ')}">${renderArrow(points)}${label}</g>`
 }

@@ -1,5 +1,6 @@
 /** Reduces a statechart to what it marks as its main flow: the steps of `meta.slide`, or all but its side paths. */
 import { DiagramOptionsError } from '../errors.ts'
+import { namesError } from './labels.ts'
 import {
   formatTransitionLabel,
   isWithinState,
@@ -66,7 +67,13 @@ export function createSelectedStepsView(
       const [source = '', target = ''] = key.split(' > ')
       // After an event, a guard on its own would read as the guard of that event.
       const bareGuards = labels.filter((label) => label.startsWith('['))
-      return { source, target, labels: shorten([...bareGuards, ...labels], Infinity), transitions: [] }
+      return {
+        source,
+        target,
+        labels: shorten([...bareGuards, ...labels], Infinity),
+        transitions: [],
+        ...(labels.every(namesError) && { isFaint: true }),
+      }
     }),
   ]
   const nodes = steps.map((state, i): StatechartViewNode => {

@@ -1,6 +1,7 @@
 /** Selects what one picture of a statechart shows, and lists what it leaves out. */
 import { findNearestName } from '../../nearest.ts'
 import { DiagramOptionsError } from '../errors.ts'
+import { isSideTransition } from './labels.ts'
 import {
   formatTransitionLabel,
   isWithinState,
@@ -49,6 +50,8 @@ export interface StatechartViewEdge {
   readonly transitions: readonly number[]
   /** Whether the arrow runs against the direction of the layout. Default: if it closes a cycle. */
   readonly pointsBack?: boolean
+  /** Whether the arrow stands only for errors and side paths. */
+  readonly isFaint?: boolean
 }
 
 export interface StatechartView {
@@ -188,6 +191,7 @@ export function createStatechartView(
                   maxLabels,
                 ),
           transitions: group.map(({ transition }) => transition.id),
+          ...(isSideArrow(statechart, group) && { isFaint: true }),
         })),
     ],
     notes: [
@@ -220,6 +224,14 @@ export function listLegendNotes(nodes: readonly StatechartViewNode[]): Statechar
       nodes: ids,
     },
   ]
+}
+
+/** A fallback that leads to the same state as an error, such as any other response, is taken to be an error too. */
+function isSideArrow(statechart: Statechart, arrow: readonly Connection[]): boolean {
+  const others = arrow.map(({ transition }) => transition).filter((transition) => !isSideTransition(transition))
+  const isFallback = (transition: StatechartTransition) =>
+    transition.guard === 'else' || isOverridden(statechart, transition)
+  return others.length < arrow.length && others.every(isFallback)
 }
 
 /** Beside an event, a guard on its own would read as the guard of that event, so it becomes `always [guard]`. */

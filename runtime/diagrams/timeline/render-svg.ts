@@ -1,6 +1,6 @@
 /** Renders a timeline diagram. */
 
-import { formatRoundedDuration, formatVirtualTime } from '../../options/duration.ts'
+import { formatElapsedTime, formatRoundedDuration, formatVirtualTime } from '../../options/duration.ts'
 import { type Figure, MAX_FIGURE_SIZE, splitIntoSlides } from '../slides.ts'
 import { type Box, type DiagramTheme, renderRect, renderSvgDocument, renderText, round } from '../svg.ts'
 import { escapeXml, LINE_HEIGHT_PX, measureText, truncateText } from '../text.ts'
@@ -41,6 +41,7 @@ const FAULT_COLOR = '#e5484d'
 const DEFAULT_WIDTH_PX = 1_200
 const MARGIN_PX = 12
 const LABEL_COLUMN_PX = 250
+const GENERATION_PX = 28
 const MIN_DETAIL_PX = 80
 const LANE_HEIGHT_PX = 22
 const PLOT_HEIGHT_PX = 44
@@ -49,11 +50,16 @@ const TITLE_HEIGHT_PX = 30
 const MAX_MARK_ROWS = 5
 const MAX_SLIDE_MARK_ROWS = 12
 /** A command needs more room than a fault, because its values come last. */
-const MAX_MARK_LABEL_PX = { note: 640, command: 460, fault: 320, failure: 320 }
+const MAX_MARK_LABEL_PX = { note: 640, command: 460, fault: 320, recovery: 320, failure: 320 }
 const MIN_TICK_DISTANCE_PX = 56
 const TICK_LABEL_GAP_PX = 12
-const DAY_MS = 86_400_000
-const TICK_INTERVALS_S = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600, 21_600, 86_400]
+const TICK_INTERVALS_MS = [
+  ...[1, 2, 5, 10, 20, 50, 100, 200, 500],
+  ...[1, 2, 5, 10, 20, 30].map((seconds) => seconds * 1_000),
+  ...[1, 2, 5, 10, 30].map((minutes) => minutes * 60_000),
+  ...[1, 2, 6, 12].map((hours) => hours * 3_600_000),
+  ...[1, 2, 5, 10, 30, 100, 365].map((days) => days * 86_400_000),
+]
 
 /** Maps between times and horizontal positions in the SVG of the same width. */
 export const createTimelineScale = (diagram: TimelineDiagram, widthPx = DEFAULT_WIDTH_PX): TimeScale =>
@@ -112,9 +118,11 @@ function layoutTimeline(diagram: TimelineDiagram, widthPx: number, isSlide = fal
 const renderFill = (box: Box, tone: TimelineTone): string =>
   renderRect(box, tone, 2).replace('/>', ` fill="${TONES[tone].fill}"/>`)
 
-function renderLane({ label, detail = '', object, segments }: TimelineLane, scale: TimeScale, y: number): string {
+function renderLane(lane: TimelineLane, scale: TimeScale, y: number): string {
+  const { label, generation, detail = '', object, segments } = lane
+  const labelX = MARGIN_PX + (generation === undefined ? 0 : GENERATION_PX)
   const detailEndX = LABEL_COLUMN_PX - 8
-  const labelEndX = MARGIN_PX + measureText(label) + 6
+  const labelEndX = labelX + measureText(label) + 6
   const detailText = truncateText(detail, Math.max(MIN_DETAIL_PX, detailEndX - labelEndX), 'start')
   const detailX = detailEndX - measureText(detailText)
   const parts = segments.map(({ startMs, endMs, step, label: state, tone }) => {
@@ -130,7 +138,8 @@ function renderLane({ label, detail = '', object, segments }: TimelineLane, scal
   })
   return [
     `<g${object === undefined ? '' : ` data-object="${escapeXml(object)}"`}>`,
-    renderText([truncateText(label, detailX - MARGIN_PX - 6, 'start')], { x: MARGIN_PX, y: y + 2 }),
+    generation === undefined ? '' : renderText([generation], { x: MARGIN_PX, y: y + 2 }, 'muted'),
+    renderText([truncateText(label, detailX - labelX - 6, 'start')], { x: labelX, y: y + 2 }),
     renderText([detailText].filter(Boolean), { x: detailX, y: y + 2 }, 'muted'),
     ...parts,
     '</g>',
@@ -184,19 +193,18 @@ function renderLink(
 
 function listTicks({ startMs, endMs, left, right, isShortened }: TimeSpan): number[] {
   if (isShortened) return []
-  const minIntervalMs = ((endMs - startMs) * MIN_TICK_DISTANCE_PX * 1.5) / (right - left)
-  const intervalMs = 1_000 * (TICK_INTERVALS_S.find((seconds) => seconds * 1_000 >= minIntervalMs) ?? Infinity)
+  const minIntervalMs = ((endMs - startMs) * MIN_TICK_DISTANCE_PX) / (right - left)
+  const intervalMs = TICK_INTERVALS_MS.find((each) => each >= minIntervalMs) ?? Infinity
   const ticks: number[] = []
-  for (let i = Math.ceil(startMs / intervalMs); i * intervalMs < endMs; i++) ticks.push(i * intervalMs)
+  for (let i = Math.ceil(startMs / intervalMs); i * intervalMs <= endMs; i++) ticks.push(i * intervalMs)
   return ticks
 }
 
-/** Returns the last whole day of each span that is too narrow to have both of its ends labelled. */
-function listDayTicks(spans: readonly TimeSpan[]): number[] {
-  return spans.flatMap(({ startMs, endMs, left, right }) => {
-    const dayMs = DAY_MS * Math.floor(endMs / DAY_MS)
-    return dayMs >= startMs && right - left < MIN_TICK_DISTANCE_PX ? dayMs : []
-  })
+/** Returns the first and the last whole second of a shortened span. */
+function listBoundaryTicks({ startMs, endMs, isShortened }: TimeSpan): number[] {
+  const firstMs = 1_000 * Math.ceil(startMs / 1_000)
+  const lastMs = 1_000 * Math.floor(endMs / 1_000)
+  return isShortened && firstMs < lastMs ? [firstMs, lastMs] : []
 }
 
 interface Tick {
@@ -207,14 +215,13 @@ interface Tick {
   readonly width: number
 }
 
-/** Whole days in crowded parts are labelled first, then the ends of the spans, and round times where room is left. */
+/** Round times are labelled first, and the ends of the shortened spans where room is left. */
 function chooseTicks(scale: TimeScale, widthPx: number): Tick[] {
   const { spans } = scale
-  const ends = spans.flatMap(({ startMs, endMs }) => [startMs, endMs])
   const ticks: Tick[] = []
-  for (const atMs of [...ends.slice(0, 1), ...listDayTicks(spans), ...ends, ...spans.flatMap(listTicks)]) {
+  for (const atMs of [...spans.flatMap(listTicks), ...spans.flatMap(listBoundaryTicks)]) {
     const x = scale.toX(atMs)
-    const label = formatVirtualTime(atMs)
+    const label = formatElapsedTime(atMs)
     const labelPx = measureText(label) + TICK_LABEL_GAP_PX
     const labelX = Math.min(x, widthPx - labelPx / 2)
     const width = Math.max(MIN_TICK_DISTANCE_PX, labelPx)
@@ -260,7 +267,7 @@ interface PlacedMark extends TimelineMark {
  * An audience cannot open a tooltip, so a slide has more rows, and a label on it may take the whole width.
  */
 function placeMarks(marks: readonly TimelineMark[], scale: TimeScale, widthPx: number, isSlide: boolean): PlacedMark[] {
-  const priority = ['note', 'failure', 'fault', 'command']
+  const priority = ['note', 'failure', 'fault', 'recovery', 'command']
   const occupied = Array.from(
     { length: isSlide ? MAX_SLIDE_MARK_ROWS : MAX_MARK_ROWS },
     (): (readonly [number, number])[] => [],

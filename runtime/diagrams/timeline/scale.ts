@@ -1,4 +1,7 @@
-/** A time axis that shortens quiet periods, so that a rollout of seconds is legible in a run of minutes. */
+/**
+ * A time axis that shortens the quiet periods that would fill most of it. Between any two changes, a longer period is
+ * never narrower than a shorter one.
+ */
 import type { TimelineDiagram } from './types.ts'
 
 /** A part of the axis within which position is proportional to time. */
@@ -10,37 +13,50 @@ export interface TimeSpan {
   readonly isShortened: boolean
 }
 
-const DEFAULT_QUIET_MS = 8_000
-/** A quiet period is as wide as this share of all the busy ones, and as `MIN_SHORTENED_SHARE` of `quietMs` at least. */
-const SHORTENED_SHARE = 0.2
-const MIN_SHORTENED_SHARE = 0.25
-/** More quiet periods than this share the width of that many, so that they do not crowd out the busy ones. */
-const MAX_FULL_WIDTH_PERIODS = 5
+const MIN_SHORTENED_MS = 4_000
+/** An even axis is easier to read, so it is kept unless shortening magnifies the rest by this factor. */
+const MIN_MAGNIFICATION = 1.5
+
+/**
+ * Returns the length at which to draw each gap between changes.
+ *
+ * The longest gaps each contain one block, which is as long as the shortest of them. If a block is longer than all the
+ * time outside the blocks, periods are ordered first by their number of blocks, and then by their other time. Drawing
+ * each block as long as all that other time keeps this order.
+ */
+function shortenGaps(gapsMs: readonly number[]): readonly number[] {
+  const totalMs = sum(gapsMs)
+  for (const [i, blockMs] of gapsMs.toSorted((a, b) => b - a).entries()) {
+    const blocks = i + 1
+    const cutMs = blockMs - Math.max(MIN_SHORTENED_MS, totalMs - blocks * blockMs)
+    const magnification = totalMs / (totalMs - blocks * cutMs)
+    if (magnification >= MIN_MAGNIFICATION) return gapsMs.map((gapMs) => (gapMs >= blockMs ? gapMs - cutMs : gapMs))
+  }
+  return gapsMs
+}
 
 export class TimeScale {
   readonly spans: readonly TimeSpan[]
 
-  constructor({ startMs, endMs, changesMs, quietMs = DEFAULT_QUIET_MS }: TimelineDiagram, left: number, right: number) {
+  constructor({ startMs, endMs, changesMs, maxGapMs }: TimelineDiagram, left: number, right: number) {
     const times = [startMs, ...changesMs.filter((atMs) => atMs > startMs && atMs < endMs), Math.max(endMs, startMs + 1)]
-    const gaps = times.slice(1).map((atMs, i) => ({ startMs: times[i] ?? atMs, endMs: atMs }))
-    const busyMs = sum(gaps.map(getDurationMs).filter((durationMs) => durationMs < quietMs))
-    const shortenedMs = Math.max(quietMs * MIN_SHORTENED_SHARE, busyMs * SHORTENED_SHARE)
-    const periods: { startMs: number; endMs: number; isShortened: boolean }[] = []
-    for (const gap of gaps) {
-      const isShortened = getDurationMs(gap) >= Math.max(quietMs, 2 * shortenedMs)
-      const previous = periods.at(-1)
-      if (previous === undefined || previous.isShortened || isShortened) periods.push({ ...gap, isShortened })
-      else previous.endMs = gap.endMs
-    }
-    const share = Math.min(1, MAX_FULL_WIDTH_PERIODS / periods.filter(({ isShortened }) => isShortened).length)
-    const lengthsMs = periods.map((period) => (period.isShortened ? share * shortenedMs : getDurationMs(period)))
+    const gaps = times
+      .slice(1)
+      .map((atMs, i) => ({ startMs: times[i] ?? atMs, endMs: atMs }))
+      .filter((gap) => getDurationMs(gap) > 0)
+    const gapsMs = gaps.map(getDurationMs)
+    const lengthsMs = maxGapMs === undefined ? shortenGaps(gapsMs) : gapsMs.map((gapMs) => Math.min(gapMs, maxGapMs))
     const pxPerMs = (right - left) / sum(lengthsMs)
-    let x = left
-    this.spans = periods.map((period, i) => {
-      const spanLeft = x
-      x += (lengthsMs[i] ?? 0) * pxPerMs
-      return { ...period, left: spanLeft, right: x }
-    })
+    const spans: TimeSpan[] = []
+    for (const [i, gap] of gaps.entries()) {
+      const lengthMs = lengthsMs[i] ?? 0
+      const previous = spans.at(-1)
+      const x = previous?.right ?? left
+      const span = { ...gap, left: x, right: x + lengthMs * pxPerMs, isShortened: lengthMs < getDurationMs(gap) }
+      if (previous === undefined || previous.isShortened || span.isShortened) spans.push(span)
+      else spans[spans.length - 1] = { ...previous, endMs: span.endMs, right: span.right }
+    }
+    this.spans = spans
   }
 
   /** Returns the position of a time, in px. A time outside the diagram maps to the nearer end. */

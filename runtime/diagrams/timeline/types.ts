@@ -30,6 +30,8 @@ export interface TimelineSegment {
 /** The successive states of one thing. */
 export interface TimelineLane {
   readonly label: string
+  /** Tells a pod that is replaced from its replacement. */
+  readonly generation?: 'old' | 'new' | undefined
   /** Shown beside the label, such as the node of a pod. */
   readonly detail?: string | undefined
   /** Identifies the lane to the caller; the SVG has it as `data-object`. */
@@ -58,17 +60,17 @@ export interface TimelineSection {
 export interface TimelineMark {
   readonly atMs: number
   readonly step: number
-  readonly kind: 'command' | 'fault' | 'failure' | 'note'
+  readonly kind: 'command' | 'fault' | 'recovery' | 'failure' | 'note'
   readonly label: string
 }
 
 export interface TimelineDiagram {
   readonly startMs: number
   readonly endMs: number
-  /** The times at which something changed, in ascending order. A long period without one is drawn shorter. */
+  /** The times at which something changed, in ascending order. A long period without one may be drawn shorter. */
   readonly changesMs: readonly number[]
-  /** The shortest period without a change that counts as long. Default 8,000. */
-  readonly quietMs?: number
+  /** For a diagram of order rather than duration: each longer period without a change is drawn at this length. */
+  readonly maxGapMs?: number
   readonly marks: readonly TimelineMark[]
   readonly sections: readonly TimelineSection[]
 }

@@ -1,6 +1,7 @@
 /** Every filter of a run applies to every view of it. */
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
+import { createArchitectureView } from '#inspection/architecture'
 import { listNotes } from '#inspection/notes'
 import {
   createStatechartRunOverlay,
@@ -10,6 +11,7 @@ import {
   drawTimeline,
   recordTrace,
 } from '#machines/diagrams'
+import { layoutStatechartView } from '#runtime/diagrams/statechart/layout'
 
 const createPod = (name: string) =>
   `{ apiVersion: v1, kind: Pod, metadata: { name: ${name} }, spec: { containers: [{ name: app, image: nginx }] } }`
@@ -67,8 +69,22 @@ test('the architecture', async () => {
   expect(await drawArchitecture(trace, { toMs: 1 })).not.toContain('write')
 })
 
+test('the architecture has the control plane above the nodes, and each pod on its node', async () => {
+  const large = createCluster({ nodes: 4 })
+  large.apply(createPod('early').replace('spec: {', 'spec: { nodeName: node-2,'))
+  large.waitForReady()
+  const layout = await layoutStatechartView(createArchitectureView(recordTrace(large, () => undefined)))
+  const [controlPlane = expect.unreachable(), ...nodes] = layout.nodes.filter(({ kind }) => kind === 'group')
+  expect(nodes.map(({ title }) => title)).toEqual(['Node: node-1', 'Node: node-2', '2 nodes'])
+  for (const { y } of nodes) expect(y).toBeGreaterThan(controlPlane.y + controlPlane.height)
+  expect(layout.nodes.filter(({ title }) => title === 'Pods')).toMatchObject([
+    { parent: nodes[1]?.id, body: ['early'] },
+  ])
+  expect(listPods(await drawArchitecture(trace, { toMs: noteMs }))).toEqual(['early'])
+})
+
 test('the architecture fits on one slide', async () => {
-  expect(await drawArchitecture(trace, { slide: true })).toEqual([expect.stringContaining('>Nodes: node-1<')])
+  expect(await drawArchitecture(trace, { slide: true })).toEqual([expect.stringContaining('>Node: node-1<')])
 })
 
 test('the slide of a timeline does not shorten a note', () => {

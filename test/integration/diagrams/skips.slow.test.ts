@@ -59,7 +59,7 @@ test('the terminal timeline and the sequence diagram have one row for the two da
   expect(selectSequence(trace).messages.filter(({ kind }) => kind === 'skip')).toMatchObject([{ label: text }])
 })
 
-test('an idle day after two busy minutes takes little of the axis, and does not blur the request rates', () => {
+test('an idle day after two busy minutes takes half of the axis, and does not blur the request rates', () => {
   const failing = deployed.fork()
   const recorded = recordTrace(failing, () => {
     const traffic = failing.traffic('http://web', { perSecond: 1 })
@@ -71,7 +71,7 @@ test('an idle day after two busy minutes takes little of the axis, and does not 
     failing.run('24h')
   })
   const diagram = selectTimeline(recorded)
-  expect(new TimeScale(diagram, 0, 100).toX(diagram.startMs + 120_000)).toBeGreaterThan(70)
+  expect(new TimeScale(diagram, 0, 100).toX(diagram.startMs + 120_000)).toBeCloseTo(50, 0)
   const [first, second] = diagram.sections.find(({ title }) => title === 'Requests per second')?.plots[0]?.samples ?? []
   expect(Number(second?.[0]) - Number(first?.[0])).toBeCloseTo(1_000)
 })

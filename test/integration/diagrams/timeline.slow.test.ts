@@ -2,12 +2,13 @@ import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { startTraffic } from '#cluster/traffic'
-import { drawTimeline } from '#inspection/draw'
+import { drawSequence, drawTimeline } from '#inspection/draw'
 import { recordTrace } from '#inspection/recorder'
+import { selectSequence } from '#inspection/sequence'
 import { explainStep } from '#inspection/summary'
 import { selectTimeline } from '#inspection/timeline-diagram'
+import { isBanner } from '#runtime/diagrams/sequence'
 import { renderTimelineSvg } from '#runtime/diagrams/timeline/render-svg'
-import { TimeScale } from '#runtime/diagrams/timeline/scale'
 import type { TimelineDiagram, TimelineLane } from '#runtime/diagrams/timeline/types'
 import { web } from '../../../docs/examples/lessons/web.ts'
 
@@ -30,7 +31,7 @@ test('a rolling update shows both revisions, and never fewer than three ready po
   )
   expect(diagram.sections.map(({ title }) => title)).toEqual(['Nodes', 'Deployment default/web'])
   const { lanes = [], plots = [] } = diagram.sections[1] ?? {}
-  expect(lanes).toHaveLength(6)
+  expect(lanes.map(({ generation }) => generation)).toEqual(['old', 'old', 'old', 'new', 'new', 'new'])
   expect(listStates(lanes[0])).toEqual(['Ready, nginx:1.27/superseded', 'Terminating/ending'])
   expect(listStates(lanes[5])).toEqual([
     'Pending/waiting',
@@ -126,14 +127,32 @@ test('a label to the left of its line states its time, and a lane shows its last
   expect(svg).toMatch(/>node-1 → node-2<.*>…[^<]*node-2</s)
 })
 
-test('the scale shortens a quiet period, and can be inverted', () => {
-  const scale = new TimeScale(
-    { startMs: 0, endMs: 610_000, changesMs: [5_000, 605_000], marks: [], sections: [] },
-    0,
-    120,
-  )
-  expect([5_000, 305_000, 605_000, 1e9].map((atMs) => scale.toX(atMs))).toEqual([50, 60, 70, 120])
-  expect([25, 60].map((x) => scale.toMs(x))).toEqual([2_500, 305_000])
+test('the end of a fault is a recovery, and a write is never a failure', () => {
+  const recorded = trace((cluster) => {
+    cluster.faults.powerOff('node-2')
+    cluster.run('1m')
+    cluster.faults.powerOn('node-2')
+    cluster.faults.inject({ kind: 'fail-http', pods: 'deployment/web', code: 503, for: '1s' })
+    cluster.run('2s')
+    cluster.faults.crash('kubelet/node-1')
+  })
+  const kinds = ['fault', 'recovery', 'fault', 'recovery', 'fault']
+  const { messages } = selectSequence(recorded)
+  expect(selectTimeline(recorded).marks.map(({ kind }) => kind)).toEqual(kinds)
+  expect(messages.filter(isBanner).map(({ kind }) => kind)).toEqual(kinds)
+  expect(messages.filter(({ to, isFailure }) => to === 'kube-apiserver' && isFailure)).toEqual([])
+  expect(drawTimeline(recorded)).not.toMatch(/class="recovery".*style=/)
+  expect(drawSequence(recorded)).toContain('>node-lifecycle-controller<')
+})
+
+test('a deleted pod is old, its replacement is new, and the others are neither', () => {
+  const recorded = trace((cluster) => {
+    cluster.kubectl(`delete pod ${cluster.get('pods')[0]?.metadata.name}`)
+    cluster.run('3s')
+  })
+  const { lanes = [] } = findSection(selectTimeline(recorded), 'Deployment default/web') ?? {}
+  expect(lanes.flatMap(({ generation }) => generation ?? [])).toEqual(['old', 'new'])
+  expect(drawSequence(recorded)).toMatch(/>old Pod web-.*>new Pod web-/s)
 })
 
 test('a restart begins a segment, even if the pod was never ready', () => {

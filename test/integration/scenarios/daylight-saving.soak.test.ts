@@ -3,22 +3,17 @@ import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import { drawTimeline } from '#inspection/draw'
 import { TraceRecorder } from '#inspection/recorder'
-import { selectTimeline } from '#inspection/timeline-diagram'
 import { ClusterTrace } from '#inspection/trace'
-import { TimeScale } from '#runtime/diagrams/timeline/scale'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario } from '#testing/scenario/scenario'
 import { daylightSavingScenario } from '../../../docs/examples/scenarios/daylight-saving.ts'
 
-test('a month of CronJobs passes, and its timeline gives most of the axis to the Jobs and labels the days', () => {
+test('a month of CronJobs passes, and its timeline labels the days', () => {
   const cluster = createCluster(daylightSavingScenario.options)
   const recorder = new TraceRecorder(cluster, { payloads: false })
   const verdict = runScenario(daylightSavingScenario, { cluster })
   expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
 
   const trace = new ClusterTrace().append(recorder.takeChunk())
-  const busy = new TimeScale(selectTimeline(trace), 0, 100).spans.filter(({ isShortened }) => !isShortened)
-  expect(busy.length).toBeGreaterThanOrEqual(59)
-  expect(busy.reduce((percent, { left, right }) => percent + right - left, 0)).toBeGreaterThan(49)
   expect(new Set(drawTimeline(trace).match(/>\d+d</g)).size).toBeGreaterThanOrEqual(10)
 })

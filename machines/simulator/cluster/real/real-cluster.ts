@@ -75,6 +75,7 @@ const MEMBER_SUPPORT: Readonly<Record<keyof Cluster, 'works' | 'refused'>> = {
   actor: 'refused',
   spawn: 'refused',
   trace$: 'refused',
+  rxjsScheduler: 'refused',
   external: 'refused',
   zones: 'refused',
   cloud: 'refused',

@@ -252,6 +252,7 @@ function toIntervention(trace: ClusterTrace, marker: TimelineMarker): UnlinkedCh
     objectName: '',
     ...(outage && { outage }),
     ...(faultId && { faultId }),
+    ...(marker.endsFault && { endsFault: true }),
     ...(failedZone && { failedZone }),
   }
   return [{ ...locate(trace, step, step), ...fields, kind, topic: kind, label: text, sentence, isBackground: false }]

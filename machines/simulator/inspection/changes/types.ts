@@ -50,6 +50,8 @@ export interface Change extends WriteFacts, Pick<TracedAction, 'probe' | 'isRequ
   readonly verb?: string
   /** What a fault takes out of service or restores. */
   readonly outage?: Outage
+  /** Set at the end of a fault that is not an outage. */
+  readonly endsFault?: boolean
   /** The zone whose outage begins. */
   readonly failedZone?: string
   /** The fault that starts or continues with this change, or that made this action fail. */

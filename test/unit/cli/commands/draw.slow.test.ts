@@ -24,7 +24,7 @@ test.each([
   [`deployment --overlay ${MANIFEST}`, /active" data-state="idle".*class="taken"/s],
   [`${MANIFEST} --object deploy/web --format mermaid`, /^sequenceDiagram.*bind to node-/s],
   [`${MANIFEST} --lifecycle po --format dot`, /replicaset-controller ×\d.*kube-scheduler ×\d \(\d+ms in /s],
-  ['--architecture', /Control plane.*Nodes.*>CRI</s],
+  ['--architecture', /Control plane.*Node: node-1.*>Pods<.*>CRI</s],
 ])('draw %s', async (line, expected) => {
   expect(await draw(line)).toMatchObject({ code: 0, out: expect.stringMatching(expected) })
 })

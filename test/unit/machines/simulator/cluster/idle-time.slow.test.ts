@@ -1,3 +1,4 @@
+import { interval, timer } from 'rxjs'
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
@@ -169,6 +170,7 @@ describe('the same run', () => {
     ['an observer that reads the time and the Leases', (c) => c.addObserver(() => void [c.now, c.get('leases')])],
     ['watch$', (c) => c.watch$('nodes').subscribe(() => undefined)],
     ['trace$', (c) => c.trace$.subscribe(() => undefined)],
+    ['an RxJS interval', (c) => interval(700, c.rxjsScheduler).subscribe(() => void c.now)],
     ['a trace recorder', (c) => new TraceRecorder(c)],
   ])('%s does not change the skips', ([, observe]) => {
     const expected = loseNode(startIdleCluster())
@@ -185,6 +187,21 @@ describe('the same run', () => {
     const fork = cluster.fork()
     for (const each of [cluster, fork]) each.run('20m')
     expect(listSkips(fork)).toEqual(listSkips(cluster))
+  })
+
+  test.for([true, false])('an RxJS timer gives a command in idle time, which replays (observed: %s)', (isObserved) => {
+    const cluster = startIdleCluster()
+    const startMs = cluster.now
+    if (isObserved) cluster.addObserver(() => undefined)
+    timer(600_000, cluster.rxjsScheduler).subscribe(() => cluster.apply(createPod({})))
+    cluster.run('20m')
+    const command = cluster.recording.operations.find(({ at, operation }) => at > startMs && operation.op !== 'skip')
+    expect(command?.at).toBeCloseTo(startMs + 600_000)
+    expect(cluster.now).toBeCloseTo(startMs + 1_200_000)
+    expect(cluster.get('pods', 'default')).toMatchObject([{ status: { phase: 'Running' } }])
+    const replay = cluster.history.rewindToStart()
+    replayRecording(replay.system, cluster.recording)
+    expect(summarize(replay)).toEqual(summarize(cluster))
   })
 
   test('a replay repeats the skips', () => {

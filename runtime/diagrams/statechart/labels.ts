@@ -1,0 +1,57 @@
+/** How the arrows of a statechart are told apart. Nothing but their appearance depends on these rules. */
+import { type Point, renderText } from '../svg.ts'
+import { LINE_HEIGHT_PX, measureText } from '../text.ts'
+import type { StatechartTransition } from './model.ts'
+
+const ERROR_EVENT = /^error: |(error|failed|failure)$|^call\.lost$/i
+const ERROR_CONDITION = /\b(error|fails|failed|failure)$/
+const NEGATION_OR_ALTERNATIVE = /\b(no|not|none|nothing|unless|without|or)\b/
+
+/** Whether a guard or a caption names an error, as `sync failed` does. */
+export const namesError = (text: string): boolean => ERROR_CONDITION.test(text) && !NEGATION_OR_ALTERNATIVE.test(text)
+
+/** Whether a transition is an `onError`, a declared side path, or named after an error. */
+export const isSideTransition = ({ sidePath, trigger, replacedTrigger, guard = '' }: StatechartTransition): boolean =>
+  sidePath !== undefined || ERROR_EVENT.test(replacedTrigger ?? trigger) || namesError(guard)
+
+interface LabelPart {
+  text: string
+  readonly className: '' | 'guard' | 'timer'
+}
+
+/** Splits the wrapped lines of `event [guard] / action; after 5 s` into their parts. A part can span lines. */
+function splitLabel(lines: readonly string[]): LabelPart[][] {
+  let openBrackets = 0
+  let isFirstWord = true
+  let className: LabelPart['className'] = ''
+  return lines.map((line) => {
+    const parts: LabelPart[] = []
+    for (const word of line.split(' ')) {
+      if (openBrackets > 0 || word.startsWith('[')) className = 'guard'
+      else if (isFirstWord && word === 'after') className = 'timer'
+      else if (isFirstWord || word === '/' || className === 'guard') className = ''
+      openBrackets += word.split('[').length - word.split(']').length
+      isFirstWord = word.endsWith(';')
+      const last = parts.at(-1)
+      if (last?.className === className) last.text += ` ${word}`
+      else parts.push({ text: word, className })
+    }
+    return parts
+  })
+}
+
+/** Renders a label centred below `top`. Each part is a text of its own, as viewers disagree on fitting a `tspan`. */
+export function renderEdgeLabel(lines: readonly string[], top: Point): string {
+  const spacePx = measureText(' ')
+  const elements = splitLabel(lines).map((parts, row) => {
+    const widthPx = parts.reduce((sum, { text }) => sum + measureText(text) + spacePx, -spacePx)
+    let x = top.x - widthPx / 2
+    const texts = parts.map(({ text, className }) => {
+      const element = renderText([text], { x, y: top.y + row * LINE_HEIGHT_PX }, className)
+      x += measureText(text) + spacePx
+      return element
+    })
+    return texts.join(' ')
+  })
+  return elements.join('')
+}
