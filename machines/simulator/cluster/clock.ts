@@ -291,6 +291,7 @@ export class ClusterClock {
     const { internals } = system
     // The script may have started or ended an actor, whose next step would hide that state.
     this.reportErrors(() => this.betweenObservations.emit())
+    const sleepUntilDeadline = (): boolean => !Number.isFinite(deadlineMs) || system.sleep(deadlineMs)
     do {
       while (this.hasStepUntil(deadlineMs)) {
         const { steps } = internals
@@ -298,7 +299,7 @@ export class ClusterClock {
         if ((wasObserved || isDue?.()) && isDone()) return true
         if (internals.steps !== steps) this.reportErrors(() => this.skipIdleTime(skipLimitMs()))
       }
-    } while (deadlineMs < Infinity && !this.reportErrors(() => system.sleep(deadlineMs)))
+    } while (!this.reportErrors(sleepUntilDeadline))
     this.reportErrors(() => this.notifyObservers())
     return isDone()
   }

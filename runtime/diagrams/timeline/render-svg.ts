@@ -54,7 +54,7 @@ const MAX_MARK_LABEL_PX = { note: 640, command: 460, fault: 320, recovery: 320, 
 const MIN_TICK_DISTANCE_PX = 56
 const TICK_LABEL_GAP_PX = 12
 const TICK_INTERVALS_MS = [
-  ...[1, 2, 5, 10, 20, 50, 100, 200, 500],
+  ...[1, 10, 100].flatMap((ms) => [ms, 2 * ms, 5 * ms]),
   ...[1, 2, 5, 10, 20, 30].map((seconds) => seconds * 1_000),
   ...[1, 2, 5, 10, 30].map((minutes) => minutes * 60_000),
   ...[1, 2, 6, 12].map((hours) => hours * 3_600_000),

@@ -14,6 +14,8 @@ export interface TimeSpan {
 }
 
 const MIN_SHORTENED_MS = 4_000
+/** Less time than this would be a sliver even beside shortened gaps. */
+const MIN_MAGNIFIED_MS = 100
 /** An even axis is easier to read, so it is kept unless shortening magnifies the rest by this factor. */
 const MIN_MAGNIFICATION = 1.5
 
@@ -26,7 +28,10 @@ const MIN_MAGNIFICATION = 1.5
  */
 function shortenGaps(gapsMs: readonly number[]): readonly number[] {
   const totalMs = sum(gapsMs)
+  let shorterMs = totalMs
   for (const [i, blockMs] of gapsMs.toSorted((a, b) => b - a).entries()) {
+    shorterMs -= blockMs
+    if (shorterMs < MIN_MAGNIFIED_MS) break
     const blocks = i + 1
     const cutMs = blockMs - Math.max(MIN_SHORTENED_MS, totalMs - blocks * blockMs)
     const magnification = totalMs / (totalMs - blocks * cutMs)

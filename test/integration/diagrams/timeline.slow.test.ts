@@ -132,7 +132,7 @@ test('the end of a fault is a recovery, and a write is never a failure', () => {
     cluster.faults.powerOff('node-2')
     cluster.run('1m')
     cluster.faults.powerOn('node-2')
-    cluster.faults.inject({ kind: 'fail-http', pods: 'deployment/web', code: 503, for: '1s' })
+    cluster.faults.inject({ kind: 'fail-http', pods: 'deployment/web', code: 503, duration: '1s' })
     cluster.run('2s')
     cluster.faults.crash('kubelet/node-1')
   })

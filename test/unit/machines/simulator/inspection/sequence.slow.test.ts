@@ -148,7 +148,7 @@ test.each([
 test('the architecture has the watches that were opened before the trace', async () => {
   const svg = await drawArchitecture(recordTrace(cluster.fork(), () => undefined))
   expect(svg).toContain('>kube-proxy<')
-  expect(svg.match(/>watch</g)).toHaveLength(7)
+  expect(svg.match(/>watch</g)).toHaveLength(10)
 })
 
 test('hooks, failed probes and signals are drawn at their times', () => {
@@ -281,5 +281,5 @@ test.each([
   const { nodes, edges } = createArchitectureView(recordTrace(createCluster({ nodes: 1, ...options }), () => undefined))
   const ends = edges.flatMap(({ source, target }) => [source, target])
   expect(nodes.filter(({ kind, id }) => kind === 'state' && !ends.includes(id))).toEqual([])
-  expect(ends.includes('cloud-api')).toBe('cloud' in options)
+  expect(ends.includes('/cloud-api')).toBe('cloud' in options)
 })
