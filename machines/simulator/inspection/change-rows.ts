@@ -186,6 +186,8 @@ function toRow(group: Group, lane: string, generations: PodGenerations, runtime?
     const label = truncateText(links ? formatOutage(links) : first.sentence, 1.5 * MAX_TEXT_WIDTH_PX)
     return { step, atMs, from: API_SERVER, to: API_SERVER, kind: isRecovery(first) ? 'recovery' : kind, label }
   }
+  // A write has succeeded, even if it reports a problem. A back-off is a failure even after an exit code of 0.
+  const isFailure = kind !== 'write' && (first.isFailure || first.topic === 'back-off')
   const sharesReason = group.every((change) => change.reason === reason)
   const details = [sharesReason && reason, ...new Set(group.map(({ detail }) => detail))].filter(Boolean).join('; ')
   const ends = getEnds(first, lane, runtime)
@@ -200,8 +202,7 @@ function toRow(group: Group, lane: string, generations: PodGenerations, runtime?
     label: truncateText(`${ends.from === ends.to ? `${ends.from}: ` : ''}${formatLabels(group)}`, MAX_TEXT_WIDTH_PX),
     ...(sublabel && { sublabel: truncateText(sublabel, MAX_TEXT_WIDTH_PX) }),
     ...(first.isSideEffect && { onBehalfOf: lane }),
-    // A write has succeeded, even if it reports a problem.
-    ...(first.isFailure && kind !== 'write' && { isFailure: true }),
+    ...(isFailure && { isFailure: true }),
   }
 }
 
