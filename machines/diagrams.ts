@@ -5,11 +5,11 @@
  *
  * @module kube-orrery/diagrams
  */
-export { type DrawStatechartOptions, drawStatechart } from '#runtime/diagrams/statechart/draw'
+export type { DrawStatechartOptions } from '#runtime/diagrams/statechart/draw'
 export type { SlideMeta } from '#runtime/diagrams/statechart/model'
 export type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 export type { Drawing, PageOptions } from '#runtime/diagrams/steps'
-export { type DrawComponentOptions, drawComponent } from './simulator/cluster/draw-component.ts'
+export { type DrawComponentOptions, drawComponent, drawStatechart } from './simulator/cluster/draw-component.ts'
 export {
   createStatechartRunOverlay,
   type DrawArchitectureOptions,

@@ -14,6 +14,7 @@ import { findOpeningNote, isOverviewFilter, type SequenceDiagramFilter, selectSe
 import { ClusterTrace } from '#inspection/trace'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { drawStatechart } from '#runtime/diagrams/statechart/draw'
+import { createMainFlowView } from '#runtime/diagrams/statechart/flow'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { checkDiagramOptions, type DiagramSource, type DiagramView } from '#runtime/diagrams/steps'
 import { formatVirtualTime } from '#runtime/options/duration'
@@ -36,6 +37,7 @@ import { withSuggestions } from '../output/completion.ts'
 import { writeOutputFile, writeUnfilteredFile } from '../output/files.ts'
 import { filterDocument, type OutputFormat } from '../output/filter.ts'
 import { renderLifecycleMachine } from '../output/lifecycle.ts'
+import { createGenericMachine, GENERIC_MACHINES, listInstances, WORK_QUEUE } from '../output/machine-groups.ts'
 import { printMachineList } from '../output/machine-list.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { renderPng } from '../output/png.ts'
@@ -78,9 +80,14 @@ const defineCommand = () =>
       withSuggestions(
         new Argument(
           '[inputs...]',
-          'a component or a machine id (see --list), a kind or FILE.ts[#name]; for a run: manifests, a scenario, a model or a recording',
+          'a component, a controller or a machine id (see --list), a kind or FILE.ts[#name]; for a run: manifests, a scenario, a model or a recording',
         ),
-        [...new Set([...COMPONENTS.map(({ name }) => name), ...machines.map(({ id }) => id)])],
+        [
+          ...new Set([
+            ...COMPONENTS.map(({ name }) => name),
+            ...[...machines, ...GENERIC_MACHINES].map(({ id }) => id),
+          ]),
+        ],
       ),
     )
     .optionsGroup('Source:')
@@ -99,8 +106,10 @@ const defineCommand = () =>
     .option('--pods-in <namespace>', 'with --timeline: the pods of one namespace (default: all but system pods)')
     .option('--focus <state>', 'of a statechart: one compound state')
     .option('--depth <n>', 'of a statechart: how many levels of states to draw', parseWholeNumberFlag)
-    .optionsGroup("View (default: a component's work, a machine's statechart, or a filtered run's sequence):")
-    .option('--statechart', 'draw the machine of that name instead of the component')
+    .optionsGroup(
+      "View (default: a component's work, a machine's main flow or overview, or a filtered run's sequence):",
+    )
+    .option('--statechart', 'draw the real states of the machine instead of a main flow or a component')
     .option('--detail', 'add descriptions and actions to a statechart')
     .option(
       '--lifecycle <kind>',
@@ -285,17 +294,20 @@ async function drawView(view: DiagramView, inputs: readonly string[], format: Te
 async function drawMachine(machine: AnyStateMachine, format: TextFormat, flags: DrawFlags) {
   const filter = { ...toFilter(flags), actor: flags.actor }
   const overlay = flags.overlay && createStatechartRunOverlay(await loadTrace(flags.overlay, flags), machine.id, filter)
-  const options = { ...toPage(flags, format), focus: flags.focus, depth: flags.depth, detail: flags.detail, overlay }
+  const { statechart, focus, depth, detail } = flags
+  const options = { ...toPage(flags, format), statechart, focus, depth, detail, overlay }
   if (format === 'html' && !flags.slide) return renderStatechartHtml(machine, options)
-  const { states } = describeStatechart(machine)
+  const described = describeStatechart(machine)
+  const { states } = described
   const fullDepth = Math.max(...states.map(({ path }) => path.split('.').length))
   const isSmall = states.filter(({ path }) => path !== '').length <= MAX_STATES_DRAWN_WHOLE
   // A built-in machine is drawn as it is in the statechart reference.
   const isBuiltIn = machines.some((each) => each === machine)
-  const drawsWhole = format === 'svg' && !flags.slide && isSmall && !isBuiltIn
+  const isDocument = format !== 'json' && !flags.slide
+  const drawsWhole = isDocument && isSmall && !isBuiltIn && createMainFlowView(described, options) === undefined
   return drawStatechart(machine, {
     ...options,
-    depth: flags.depth ?? (drawsWhole ? fullDepth : undefined),
+    depth: depth ?? (drawsWhole ? fullDepth : undefined),
     onCollapsed: ([example]) =>
       printErrorLine(
         `States marked » in ${machine.id} are collapsed. Expand all with --depth ${fullDepth}, or one with --focus ${example}.`,
@@ -306,12 +318,14 @@ async function drawMachine(machine: AnyStateMachine, format: TextFormat, flags: 
 async function drawAllMachines(format: Format, flags: DrawFlags): Promise<void> {
   const { out } = flags
   if (out === undefined) throw new InvalidInputError('--all needs --out FOLDER')
-  for (const { id } of machines) assertSafeOutputs({ out: join(out, id + EXTENSIONS_BY_FORMAT[format]) })
+  const queues = listInstances(WORK_QUEUE).map(({ machine }) => machine)
+  const distinct = [...machines.filter((machine) => !queues.includes(machine)), createGenericMachine(WORK_QUEUE)]
+  for (const { id } of distinct) assertSafeOutputs({ out: join(out, id + EXTENSIONS_BY_FORMAT[format]) })
   if (flags.pages)
     for (const [name, content] of await renderStatechartReference())
       writeOutputFile(join(out, name), content, name.endsWith('.svg') ? 'xml' : 'text')
   else
-    for (const machine of machines) {
+    for (const machine of distinct) {
       const drawing = await drawMachine(machine, toTextFormat(format), flags)
       await writePages(drawing, format, join(out, machine.id + EXTENSIONS_BY_FORMAT[format]))
     }
@@ -352,16 +366,19 @@ async function findMachine([name, ...others]: readonly string[], flags: DrawFlag
     throw new InvalidInputError(
       `${name} is not a machine; to draw its run, add --sequence, --timeline or --architecture`,
     )
+  const generic = GENERIC_MACHINES.find(({ id }) => id === name)
+  // An overlay needs an instance, because no actor runs under the generic name.
+  if (generic !== undefined && flags.overlay === undefined) return createGenericMachine(generic)
   const profile = getConfiguredProfile(toConfiguredOptions(flags))
   const machine = await loadMachine(name, { profile, isLenient: true })
   const component = findComponent(name)
   const main = component?.main?.machine
   if (component !== undefined && main === undefined)
     printErrorLine(
-      `The machine ${machine.id} runs the process. For its work, draw one of the controllers that "orrery draw ${name}" shows.`,
+      `The machine ${machine.id} runs the process. For its work, draw one of the controllers that "orrery draw --list" shows.`,
     )
   if (main !== undefined && main !== machine.id)
-    printErrorLine(`The machine ${machine.id} runs the process. For the statechart of its main work, draw ${main}.`)
+    printErrorLine(`The machine ${machine.id} runs the process. For its main work, draw ${main}.`)
   const namedKind = findResourceByAlias(profile, name.replaceAll('-', ''))?.kind
   const lifecycle = namedKind === undefined ? undefined : findLifecycleMachine(namedKind)
   if (lifecycle !== undefined && lifecycle !== machine)

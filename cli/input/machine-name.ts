@@ -2,7 +2,7 @@
 import type { AnyStateMachine } from 'xstate'
 import { type ApiProfile, findResourceByAlias, type ResourceInfo } from '#api/schema/schema'
 import { findNearestName } from '#base/collections/nearest'
-import { COMPONENTS, findComponent } from '#inspection/components'
+import { COMPONENTS, CONTROLLER_ALIASES, findComponent, findControllerWorker } from '#inspection/components'
 import { findLifecycleMachine, lifecycleMachines } from '#inspection/lifecycle/machines'
 import { builtInMachines, machineCatalog } from '#machines/catalogue'
 import { InvalidInputError } from '../errors.ts'
@@ -14,7 +14,8 @@ const GENERIC_INSTANCES = GENERIC_MACHINES.flatMap((generic) => listInstances(ge
 const MAX_LISTED_IDS = 8
 
 /**
- * Returns the machine that fits best, and the ids of the others that fit.
+ * Returns the machine that fits best, and the ids of the others that fit. A controller's name means the machine that
+ * does its work. A part of an id selects nothing, and only leads to a suggestion.
  *
  * @param name Such as `pod-worker`, `statefulSetMachine`, `hpa` or `kube-scheduler`, in any case.
  * @throws {InvalidInputError} When no machine fits, or several fit and none of them is the main one.
@@ -26,19 +27,36 @@ export function findBuiltInMachine(
 ): { readonly machine: AnyStateMachine; readonly related: readonly string[] } {
   const resource = findResourceByAlias(profile, name)
   const lifecycle = resource && findLifecycleMachine(resource.kind)
-  const main = [
+  const group = listMachinesOfComponent(name)
+  const exact = [
     prefersLifecycle ? lifecycle : undefined,
-    findById(name) ?? MACHINES.find(({ id }) => id === findComponent(name)?.process),
-    ...(resource === undefined ? [findById(`${name}-controller`)] : listMachinesForResource(resource)),
+    findWorker(name) ?? findById(name) ?? MACHINES.find(({ id }) => id === findComponent(name)?.process),
+    MACHINES.find(({ id }) => id === GENERIC_MACHINES.find((generic) => generic.id === name)?.example),
+    ...(resource === undefined ? [findController(name)] : listMachinesForResource(resource)),
+    group.length === 1 ? group[0] : undefined,
   ].filter((machine) => machine !== undefined)
-  const similar = resource === undefined ? MACHINES.filter(({ id }) => id.includes(name.toLowerCase())) : []
-  const fitting = [...new Set([...main, ...listMachinesInGroup(name), ...similar])]
-  const [machine, ...related] = fitting
-  if (machine === undefined) throw new InvalidInputError(describeUnknownName(name, resource, profile))
-  if (main.length === 0 && related.length > 0)
-    throw new InvalidInputError(`several machines fit "${name}"; choose one of ${listIds(fitting).join(', ')}`)
-  return { machine, related: listIds(related) }
+  const similar = MACHINES.filter(({ id }) =>
+    resource === undefined ? id.includes(name.toLowerCase()) : containsHyphenated(id, resource.kind.toLowerCase()),
+  )
+  const [machine] = exact
+  const others = [...new Set([...exact, ...group, ...similar])]
+  if (machine !== undefined) {
+    const related = others.filter((other) => other !== machine && findWorker(other.id) !== machine)
+    return { machine, related: listIds(related) }
+  }
+  if (others.length === 0) throw new InvalidInputError(describeUnknownName(name, resource, profile))
+  if (others.length === 1) throw new InvalidInputError(`no machine "${name}"; did you mean ${others[0]?.id}?`)
+  throw new InvalidInputError(`several machines fit "${name}"; choose one of ${listIds(others).join(', ')}`)
 }
+
+function findWorker(controller: string): AnyStateMachine | undefined {
+  const workerId = findControllerWorker(controller)
+  return MACHINES.find(({ id }) => id === workerId)
+}
+
+/** @param subject A controller's name without `-controller`. */
+const findController = (subject: string): AnyStateMachine | undefined =>
+  findWorker(`${subject}-controller`) ?? findById(`${subject}-controller`)
 
 /** Removes what differs between an id, an export and a component: case, hyphens, `kube-` and `Machine`. */
 const normalize = (name: string): string => name.toLowerCase().replaceAll(/^kube-|[-_ ]|(?<=.)machine$/g, '')
@@ -46,26 +64,21 @@ const normalize = (name: string): string => name.toLowerCase().replaceAll(/^kube
 const findById = (name: string): AnyStateMachine | undefined =>
   MACHINES.find(({ id }) => [normalize(id), id.replaceAll('-', '')].includes(normalize(name)))
 
-/** Lists the machines of a component, or the instances of a generic machine. */
-const listMachinesInGroup = (name: string): AnyStateMachine[] =>
-  [
-    ...machineCatalog.filter(({ component }) => normalize(component) === normalize(name)),
-    ...GENERIC_MACHINES.filter(({ id }) => id === name).flatMap((generic) => listInstances(generic)),
-  ].map(({ machine }) => machine)
+const listMachinesOfComponent = (name: string): AnyStateMachine[] =>
+  machineCatalog.filter(({ component }) => normalize(component) === normalize(name)).map(({ machine }) => machine)
 
 /**
- * Lists the machines for a kind, best match first: the one named after it, its lifecycle, and then any that reconcile
- * it or mention it in their ID. Instances of generic machines come last.
+ * Lists the machines for a kind, best match first: the one named after it, its lifecycle, the controller named after
+ * it, and then any that reconcile it. Instances of generic machines come last.
  */
 function listMachinesForResource({ name, kind }: ResourceInfo): (AnyStateMachine | undefined)[] {
-  const reconcilers = machineCatalog.filter(({ resource }) => resource === name).map(({ machine }) => machine)
-  const sameName = MACHINES.filter(({ id }) => containsHyphenated(id, kind.toLowerCase()))
-  const onlyMentionsKind = (machine: AnyStateMachine): boolean =>
-    !reconcilers.includes(machine) && !normalize(machine.id).startsWith(kind.toLowerCase())
-  const rank = (machine: AnyStateMachine): number =>
-    2 * Number(GENERIC_INSTANCES.includes(machine)) + Number(onlyMentionsKind(machine))
-  const others = [...reconcilers, ...sameName].sort((a, b) => rank(a) - rank(b))
-  return [findById(kind), findLifecycleMachine(kind), ...others]
+  const reconcilers = machineCatalog
+    .filter(({ resource }) => resource === name)
+    .map(({ machine }) => machine)
+    .sort((a, b) => Number(GENERIC_INSTANCES.includes(a)) - Number(GENERIC_INSTANCES.includes(b)))
+  // An alias does not count: `service-controller` is about load balancers, and not about every Service.
+  const controller = findById(`${kind}-controller`) && findController(kind)
+  return [findById(kind), findLifecycleMachine(kind), controller, ...reconcilers]
 }
 
 /** Whether consecutive words of an id spell `text`, as those of `default-storage-class` spell `storageclass`. */
@@ -81,7 +94,8 @@ function describeUnknownName(name: string, resource: ResourceInfo | undefined, p
   if (resource !== undefined) return `no machine is about ${resource.plural}; orrery draw --list shows those that exist`
   const kinds = profile.resources.filter((each) => listMachinesForResource(each).some(Boolean))
   const known = [
-    ...MACHINES.map(({ id }) => id),
+    ...[...MACHINES, ...GENERIC_MACHINES].map(({ id }) => id),
+    ...Object.keys(CONTROLLER_ALIASES),
     ...kinds.flatMap(({ singular, shortNames }) => [singular, ...shortNames]),
     ...machineCatalog.map(({ component }) => component),
     ...COMPONENTS.flatMap((component) => [component.name, ...component.aliases]),

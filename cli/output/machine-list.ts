@@ -1,5 +1,5 @@
 /** `orrery draw --list`: lists the components, and the state machines by component. */
-import { COMPONENTS } from '#inspection/components'
+import { COMPONENTS, CONTROLLER_ALIASES } from '#inspection/components'
 import { type MachineCatalogEntry, machineCatalog } from '#machines/catalogue'
 import { listStateNodes, listTransitions } from '#runtime/coverage'
 import { wrapText } from '#runtime/diagrams/text'
@@ -8,12 +8,19 @@ import { colorize, printJson, printLine } from './terminal.ts'
 
 export function printMachineList(isJson: boolean): void {
   if (isJson) printJson(machineCatalog.map(summarizeMachine))
-  else printLine([formatComponentNames(), ...groupMachines().map(formatComponent)].join('\n\n'))
+  else
+    printLine([formatComponentNames(), formatControllerAliases(), ...groupMachines().map(formatComponent)].join('\n\n'))
 }
 
 function formatComponentNames(): string {
   const heading = 'Components, each drawn as one picture (for a machine of the same name, add --statechart)'
   const rows = COMPONENTS.map(({ name, aliases }) => `  ${name.padEnd(34)}${aliases.join(', ')}`.trimEnd())
+  return [colorize('bold', heading), ...rows].join('\n')
+}
+
+function formatControllerAliases(): string {
+  const heading = "A controller's name draws the machine that does its work. These controllers have a second name"
+  const rows = Object.entries(CONTROLLER_ALIASES).map(([alias, name]) => `  ${name.padEnd(38)}${alias}`)
   return [colorize('bold', heading), ...rows].join('\n')
 }
 

@@ -71,7 +71,7 @@ export async function writeStatechartReport(
   if (report === undefined) return
   const { renderStatechartHtml } = await import('./statechart-pages.ts')
   const preface = stripVTControlCharacters(lines.map(filterText).join('\n'))
-  writeOutputFile(report, await renderStatechartHtml(machine, {}, preface), 'html')
+  writeOutputFile(report, await renderStatechartHtml(machine, { statechart: true }, preface), 'html')
 }
 
 const getStatus = ({ verdict, checked = true }: ReportedTest) => (verdict.ok && !checked ? 'unchecked' : verdict.status)

@@ -4,11 +4,12 @@ import { drawComponent, getComponentMachine } from '#cluster/draw-component'
 import { findComponent } from '#inspection/components'
 import type { MachineCatalogEntry } from '#machines/catalogue'
 import { type DrawStatechartOptions, layoutAllStatechartViews } from '#runtime/diagrams/statechart/draw'
+import { createMainFlowView, layoutFlow } from '#runtime/diagrams/statechart/flow'
 import { describeStatechart, type Statechart } from '#runtime/diagrams/statechart/model'
 import { renderStatechartSvg } from '#runtime/diagrams/statechart/render-svg'
 import type { DiagramTheme } from '#runtime/diagrams/svg'
 import { escapeXml } from '#runtime/diagrams/text'
-import { GENERIC_MACHINES, groupMachines, listInstances } from './machine-groups.ts'
+import { createGenericMachine, GENERIC_MACHINES, groupMachines, listInstances } from './machine-groups.ts'
 
 const createTables = ({ states, transitions }: Statechart) => [
   {
@@ -84,11 +85,13 @@ async function renderMachine(
 ): Promise<string[]> {
   const statechart = describeStatechart(machine)
   const linkTo = (path: string) => `#${idPrefix}${encodeURIComponent(path)}`
+  const flow = createMainFlowView(statechart, options)
   const renderRow = (tag: string, cells: string[]) =>
     `<tr>${cells.map((cell) => `<${tag}>${escapeXml(cell)}</${tag}>`).join('')}</tr>`
   return [
     `<h1>${escapeXml(machine.id)}</h1><p>${escapeXml(machine.root.description ?? '')}</p>`,
     ...(preface === undefined ? [] : [`<pre style="white-space:pre-wrap">${escapeXml(preface)}</pre>`]),
+    ...(flow ? [`<p>${renderStatechartSvg(await layoutFlow(flow), options)}</p><h2>Statechart</h2>`] : []),
     ...(await layoutAllStatechartViews(statechart, options)).map(
       (layout) =>
         `<p id="${idPrefix}${escapeXml(layout.focus)}">${renderStatechartSvg(layout, { ...options, linkTo })}</p>`,
@@ -107,14 +110,24 @@ async function renderMachine(
  */
 export async function renderStatechartReference(layOut = layoutAllStatechartViews): Promise<Map<string, string>> {
   const files = new Map<string, string>()
+  /** Adds the picture of a main flow, if there is one, and returns the Markdown that shows it. */
+  const addFlow = async (statechart: Statechart): Promise<string | undefined> => {
+    const flow = createMainFlowView(statechart)
+    if (flow === undefined) return undefined
+    const file = `flow-${statechart.id}.svg`
+    files.set(file, renderStatechartSvg(await layoutFlow(flow)))
+    return `![${flow.title}](${file})`
+  }
   const addPage = async (statechart: Statechart, introduction: readonly (string | undefined)[]): Promise<void> => {
     const { id } = statechart
     const linkTo = (path: string) => `${id}${path && `.${path}`}.svg`
     const layouts = await layOut(statechart)
     for (const layout of layouts) files.set(linkTo(layout.focus), renderStatechartSvg(layout, { linkTo }))
+    const flow = await addFlow(statechart)
     const blocks = [
       `# ${id}`,
       ...introduction,
+      flow && `${flow}\n\n## Statechart`,
       ...layouts.flatMap(({ focus, title }) => [focus && `## ${focus}`, `![${title}](${linkTo(focus)})`]),
       ...createTables(statechart).flatMap(({ title, columns, rows }) => [
         `## ${title}`,
@@ -130,11 +143,10 @@ export async function renderStatechartReference(layOut = layoutAllStatechartView
       `Component: ${component}. ${formatSource(source)}`,
     ])
   for (const generic of GENERIC_MACHINES) {
-    const { id, description, source } = generic
+    const { description, source } = generic
     const instances = listInstances(generic)
-    const { states, transitions } = describeStatechart((instances[0] as MachineCatalogEntry).machine)
-    const renamed = states.map((state) => (state.path === '' ? { ...state, name: id, description } : state))
-    await addPage({ id, states: renamed, transitions }, [
+    for (const { machine } of instances) await addFlow(describeStatechart(machine))
+    await addPage(describeStatechart(createGenericMachine(generic)), [
       description,
       `[${instances.length} machines](README.md) are instances of it. ${formatSource(source)}`,
     ])
@@ -144,7 +156,7 @@ export async function renderStatechartReference(layOut = layoutAllStatechartView
   const sections = groups.map(({ component, entries, instances }) =>
     [
       `\n## ${component}\n`,
-      ...introduceComponent(component),
+      ...introduceComponent(component, files),
       ...entries.map(formatIndexEntry),
       ...instances.map(({ generic: { id }, ids }) => `- Instances of the generic [${id}](${id}.md): ${ids.join(', ')}`),
       '',
@@ -158,10 +170,20 @@ export async function renderStatechartReference(layOut = layoutAllStatechartView
 
 const toPictureFile = (component: string): string => `component-${component}.svg`
 
-function introduceComponent(name: string): string[] {
+/** Shows a component's picture, and links the name of each controller to the machine that does its work. */
+function introduceComponent(name: string, files: ReadonlyMap<string, string>): string[] {
   const component = findComponent(name)
   if (component === undefined) return []
-  return [`![${component.purpose}](${toPictureFile(name)})\n`]
+  const picture = `![${component.purpose}](${toPictureFile(name)})\n`
+  const controllers = component.parts.filter(({ machine }) => machine.endsWith('-controller'))
+  if (controllers.length === 0) return [picture]
+  const rows = controllers.map(({ machine, worker, group = '', purpose }) => {
+    const id = worker?.machine ?? machine
+    // An instance of the generic reconciler has no page of its own.
+    const file = [`${id}.md`, `flow-${id}.svg`].find((each) => files.has(each)) ?? 'reconciler.md'
+    return [group, `[${machine}](${file})`, purpose]
+  })
+  return [picture, ...[['Group', 'Controller', 'Work'], ['---', '---', '---'], ...rows].map(renderMarkdownRow), '']
 }
 
 function formatIndexEntry({ machine, component, role }: MachineCatalogEntry): string {

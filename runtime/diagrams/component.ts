@@ -1,10 +1,9 @@
 /** Draws a tree of actors as one picture: the flow of its main machine, and a box for each other machine. */
 import { type Figure, getSlideScale, MAX_FIGURE_SIZE } from './slides.ts'
-import { layoutStatechartView, SPACIOUS, type StatechartLayout } from './statechart/layout.ts'
-import type { Statechart } from './statechart/model.ts'
+import { layoutFlow } from './statechart/flow.ts'
+import type { StatechartLayout } from './statechart/layout.ts'
 import { type StatechartOverlay, toStatechartFigure } from './statechart/render-svg.ts'
-import { createTextSlideView } from './statechart/slide-layout.ts'
-import type { StatechartView, StatechartViewNode } from './statechart/view.ts'
+import type { StatechartView } from './statechart/view.ts'
 import { type DiagramTheme, type ExtraRules, renderRect, renderSvgDocument, renderText, round } from './svg.ts'
 import { escapeXml, LINE_HEIGHT_PX, measureText, wrapText } from './text.ts'
 
@@ -30,7 +29,8 @@ export interface ComponentPicture {
   /** The main machine. Its `flow` comes from `layoutComponentFlow`. */
   readonly main?: MainBox | undefined
   readonly boxes: readonly ComponentBox[]
-  readonly note?: string | undefined
+  /** A sentence that says whom the component talks to. */
+  readonly peers?: string | undefined
 }
 
 interface MainBox extends ComponentBox {
@@ -58,12 +58,6 @@ const MIN_COLUMN_WIDTH_PX = 270
 const DEFAULT_WIDTH_PX = MAX_FIGURE_SIZE.width + 2 * MARGIN_PX
 const TITLE_SCALE = 1.6
 const PURPOSE_SCALE = 1.2
-const FLOW_STYLES = [
-  ...[130, 110, 90].map((textWidthPx) => ({ ...SPACIOUS, direction: 'RIGHT', textWidthPx })),
-  { ...SPACIOUS, direction: 'RIGHT', textWidthPx: 80, isCompact: true },
-  { ...SPACIOUS, textWidthPx: 240, isCompact: true },
-]
-const NARROWEST_FLOW_STYLE = { ...SPACIOUS, textWidthPx: 110, isCompact: true }
 /** A narrow figure is magnified more, and a dense one holds more boxes. */
 const SLIDE_GRIDS: readonly Grid[] = [
   { widthPx: 780, columns: 3, spacingPx: 5 },
@@ -81,18 +75,9 @@ const listBoxRules: ExtraRules = (colors) => [
   `.troubled>g>.muted{fill:${colors.bad}}`,
 ]
 
-/** Lays out a machine's main flow from left to right, or downwards if a picture of `widthPx` is too narrow for that. */
-export async function layoutComponentFlow(
-  statechart: Statechart,
-  widthPx = DEFAULT_WIDTH_PX,
-): Promise<StatechartLayout> {
-  const view = createTextSlideView(statechart, {})
-  for (const style of FLOW_STYLES) {
-    const layout = await layoutStatechartView(view, style)
-    if (layout.width <= widthPx - 2 * MARGIN_PX) return layout
-  }
-  return layoutStatechartView(view, NARROWEST_FLOW_STYLE)
-}
+/** Lays out the flow of a picture that is `widthPx` wide. */
+export const layoutComponentFlow = (flow: StatechartView, widthPx = DEFAULT_WIDTH_PX): Promise<StatechartLayout> =>
+  layoutFlow(flow, widthPx - 2 * MARGIN_PX)
 
 /** @param options.widthPx Decides the number of columns. The picture is wider only if its flow is. Default 1,078. */
 export function renderComponentSvg(
@@ -104,8 +89,8 @@ export function renderComponentSvg(
   const blocks = [
     magnify(renderLines([picture.title].filter(Boolean), 'heading'), TITLE_SCALE),
     magnify(renderLines(wrapText(picture.purpose, widthPx / PURPOSE_SCALE)), PURPOSE_SCALE),
+    renderLines(wrapText(picture.peers ?? '', widthPx)),
     renderBody(picture, { widthPx, columns, spacingPx: 5 }),
-    renderLines(wrapText(picture.note ?? '', widthPx), 'muted'),
   ]
   const { height, svg } = stack(blocks, GAP_PX)
   const size = { width: widthPx + 2 * MARGIN_PX, height: height + 2 * MARGIN_PX }
@@ -114,8 +99,8 @@ export function renderComponentSvg(
 
 /** Returns the figure for one slide, in the first grid that gives the largest text. */
 export function toComponentFigure(picture: ComponentPicture): Figure {
-  const { title, purpose, main, note } = picture
-  const notes = note === undefined ? [] : [{ text: note }]
+  const { title, purpose, main, peers } = picture
+  const notes = peers === undefined ? [] : [{ text: peers }]
   const figures = SLIDE_GRIDS.map((grid): Figure => {
     const width = Math.max(grid.widthPx, main?.flow.width ?? 0)
     const { height, svg } = renderBody(picture, { ...grid, widthPx: width })
@@ -124,26 +109,6 @@ export function toComponentFigure(picture: ComponentPicture): Figure {
   // A slide drops its subtitle if the figure leaves no room, but the purpose is its most important line.
   const getScale = (figure: Figure) => getSlideScale({ ...figure, height: figure.height + 1.5 * LINE_HEIGHT_PX })
   return figures.reduce((best, figure) => (getScale(figure) > getScale(best) ? figure : best))
-}
-
-/** Returns the picture as nested boxes, for the languages of other diagram tools. */
-export function toComponentView({ title, purpose, main, boxes }: ComponentPicture): StatechartView {
-  const nodes: StatechartViewNode[] = [{ id: 'component', kind: 'group', parent: undefined, title, body: [] }]
-  if (main !== undefined) {
-    nodes.push({ id: 'main', kind: 'group', parent: 'component', title: `${main.machine} (${main.count})`, body: [] })
-    nodes.push(...main.flow.nodes.map((node) => ({ ...node, parent: node.parent ?? 'main' })))
-  }
-  for (const [heading, members] of groupBoxes(boxes)) {
-    const parent = `group:${heading}`
-    nodes.push({ id: parent, kind: 'group', parent: 'component', title: heading, body: [] })
-    for (const box of members) {
-      const body = [box.purpose, box.count, box.status ?? ''].filter(Boolean)
-      nodes.push({ id: `box:${nodes.length}`, kind: 'state', parent, title: box.title ?? box.machine, body })
-    }
-  }
-  // The layout has wrapped each label into lines, which these languages would read as alternatives.
-  const edges = (main?.flow.edges ?? []).map((edge) => ({ ...edge, labels: [edge.labels.join(' ')] }))
-  return { title, focus: '', isSlide: true, nodes, edges, notes: [{ text: purpose, transitions: [] }] }
 }
 
 function groupBoxes(boxes: readonly ComponentBox[]): [heading: string, members: ComponentBox[]][] {

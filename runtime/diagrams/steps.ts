@@ -46,6 +46,7 @@ const OPTIONS_BY_STEP: Record<'source' | 'filter' | 'view' | 'page', Record<stri
     depth: { views: ['statechart'], exceptFormats: ['json'] },
   },
   view: {
+    statechart: { views: ['statechart'] },
     detail: { views: ['statechart'] },
     state: { views: ['lifecycle'] },
     messages: { views: ['sequence'] },

@@ -4,6 +4,7 @@ import { formatStatePath, listStateNodes } from '../coverage.ts'
 import { findNearestName } from '../nearest.ts'
 import { UsageError } from '../options/usage-error.ts'
 import { isAlwaysTransient } from '../transient.ts'
+import { explainMachineCaption } from './captions.ts'
 import { formatStateValue } from './state.ts'
 
 const adviseOnSuccessor = (): string =>
@@ -61,10 +62,13 @@ export function resolveStateNodes(machine: AnyStateMachine, value: StateValue, c
   const nodes = findStateNodes(machine.root, value)
   if (nodes.every((node) => node !== undefined)) return nodes
   const name = formatStateValue(value)
+  const problem = `${call}: the machine "${machine.id}" has no state "${name}"`
+  const caption = explainMachineCaption(machine, name)
+  if (caption !== undefined) throw new UsageError(`${problem}. ${caption}.`)
   const names = listStateNodes(machine).slice(1).map(formatStatePath)
   const nearest = names.find((each) => each.endsWith(`.${name}`)) ?? findNearestName(name, names)
   const advice = nearest === undefined ? 'It has no states at all.' : `Did you mean "${nearest}"?`
-  throw new UsageError(`${call}: the machine "${machine.id}" has no state "${name}". ${advice}`)
+  throw new UsageError(`${problem}. ${advice}`)
 }
 
 function findStateNodes(parent: AnyStateNode | undefined, value: StateValue = {}): (AnyStateNode | undefined)[] {

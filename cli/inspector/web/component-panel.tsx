@@ -1,6 +1,6 @@
 /** The picture of a component, as `orrery draw` gives it, with the states of its actors at the time cursor. */
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
-import { createPartBox, toRegionBox } from '#inspection/component-boxes'
+import { CONTROL_LOOP, CONTROL_LOOP_BOX, createPartBox, toRegionBox } from '#inspection/component-boxes'
 import { getPartState, getProcessState, listVisitedStates, type ProcessState } from '#inspection/component-state'
 import type { Component, ComponentPart } from '#inspection/components'
 import { shortenAddress } from '#inspection/labels'
@@ -13,6 +13,7 @@ import {
 import { MIN_LEGIBLE_SCALE } from '#runtime/diagrams/statechart/fit'
 import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
 import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
+import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
 import { shorten } from '#runtime/diagrams/statechart/view'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { ChartCanvas, useZoom, ZoomButtons } from './chart-canvas.tsx'
@@ -27,8 +28,11 @@ type PictureProps = PanelProps & { readonly component: Component; readonly proce
 
 function createBox({ trace, step, component, process }: PictureProps, part: ComponentPart, region?: string) {
   const state = getPartState(trace, process, part, step, region)
-  const address = trace.actors[state.actor]?.address
-  const target = address === undefined ? showMachine(part.machine) : showActor(address)
+  const actor = trace.actors[state.actor]
+  // A controller that has had no object yet opens the machine that would do the work, and not its queue.
+  const { machine } = part.worker ?? part
+  const opensActor = actor !== undefined && (actor.machine === machine || state.isTroubled)
+  const target = opensActor ? showActor(actor.address) : showMachine(machine)
   const box = createPartBox(component, part)
   // The status of a controller counts its workers.
   const count = part.worker ? '' : box.count
@@ -62,12 +66,14 @@ function createMainBox(props: PictureProps, part: ComponentPart, flow: Statechar
 }
 
 function createPicture(props: PictureProps, flow: StatechartLayout | undefined): ComponentPicture {
-  const { main, parts, regions = {} } = props.component
+  const { main, parts, peers, regions = {} } = props.component
   const boxes: ComponentBox[] = parts.map((part) => createBox(props, part))
   for (const [path, work] of Object.entries(regions))
     if (main) boxes.push(toRegionBox(createBox(props, main, path), path, work))
   // The toolbar has the title and the purpose, which leaves more room for the boxes.
-  return { title: '', purpose: '', main: main && flow && createMainBox(props, main, flow), boxes }
+  const picture = { title: '', purpose: '', peers, boxes }
+  if (flow === undefined) return picture
+  return { ...picture, main: main ? createMainBox(props, main, flow) : { ...CONTROL_LOOP_BOX, flow } }
 }
 
 /** @param address The address of the component's process. A standby does no work, so its leader is shown instead. */
@@ -94,15 +100,18 @@ export function ComponentPanel({
   }, [])
 
   const statechart = trace.statecharts.get(component.main?.machine ?? '')
+  const view = useMemo(() => {
+    if (component.main === undefined) return CONTROL_LOOP
+    return statechart && createTextSlideView(statechart, {})
+  }, [component, statechart])
   const [flow, setFlow] = useState<StatechartLayout>()
   useEffect(() => {
     let isCurrent = true
-    if (statechart && widthPx > 0)
-      void layoutComponentFlow(statechart, widthPx).then((layout) => isCurrent && setFlow(layout))
+    if (view && widthPx > 0) void layoutComponentFlow(view, widthPx).then((layout) => isCurrent && setFlow(layout))
     return () => void (isCurrent = false)
-  }, [statechart, widthPx])
+  }, [view, widthPx])
 
-  const isPending = widthPx === 0 || (statechart !== undefined && flow === undefined)
+  const isPending = widthPx === 0 || (view !== undefined && flow === undefined)
   const svg = isPending ? '' : renderComponentSvg(createPicture({ ...props, component, process }, flow), { widthPx })
   const unreachable = shorten(process.unreachableHosts, MAX_NAMED_HOSTS).join(', ')
   const openBox = ({ target }: MouseEvent) => {

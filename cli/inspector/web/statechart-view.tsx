@@ -91,7 +91,7 @@ interface StatechartViewProps extends Pick<PanelProps, 'selection' | 'select'> {
   readonly overlay?: StatechartOverlay
   /** The actor's recent states, newest first, from which a main flow shows the latest pass. */
   readonly visitedStates?: readonly string[]
-  /** Default: the full chart if it is legible without scrolling, and otherwise the main flow or the outline. */
+  /** Default: the main flow, or else the full chart if it is legible without scrolling, or else the outline. */
   readonly opensAs?: ChartForm
   /** The ids of the transitions whose arrows can be clicked. */
   readonly enabledTransitions?: readonly number[]

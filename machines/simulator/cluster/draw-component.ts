@@ -1,7 +1,13 @@
-/** Draws a Kubernetes component from the table of components and the built-in machines. */
+/** Draws a Kubernetes component or a controller from the table of components and the built-in machines. */
 import type { AnyStateMachine } from 'xstate'
-import { createPartBox, toRegionBox } from '#inspection/component-boxes'
-import { COMPONENTS, type Component, type ComponentPart, findComponent } from '#inspection/components'
+import { CONTROL_LOOP, CONTROL_LOOP_BOX, createPartBox, toRegionBox } from '#inspection/component-boxes'
+import {
+  COMPONENTS,
+  type Component,
+  type ComponentPart,
+  findComponent,
+  findControllerWorker,
+} from '#inspection/components'
 import { builtInMachines } from '#machines/catalogue'
 import {
   type ComponentBox,
@@ -9,12 +15,17 @@ import {
   layoutComponentFlow,
   renderComponentSvg,
   toComponentFigure,
-  toComponentView,
 } from '#runtime/diagrams/component'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
+import { type DrawStatechartOptions, drawStatechart as drawMachine } from '#runtime/diagrams/statechart/draw'
+import { frameFlow } from '#runtime/diagrams/statechart/flow'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { TEXT_RENDERERS } from '#runtime/diagrams/statechart/render-text'
+import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
+import { type StatechartView, shorten } from '#runtime/diagrams/statechart/view'
 import { checkDiagramOptions, type Drawing, type PageOptions, renderSlides } from '#runtime/diagrams/steps'
+
+const MAX_NAMES_PER_GROUP = 4
 
 export interface DrawComponentOptions<Slide = boolean | undefined> extends PageOptions<Slide> {
   /** Default `'svg'`. `'json'` lists the machines with their purposes and numbers. `'html'` needs `slide`. */
@@ -25,9 +36,11 @@ export interface DrawComponentOptions<Slide = boolean | undefined> extends PageO
 
 /**
  * Draws what a Kubernetes component does: the flow of its main machine, and a box for each of its other machines,
- * with its purpose and its number. Reflectors, API clients and event recorders are left out.
+ * with its purpose and its number. Reflectors, API clients and event recorders are left out. A controller manager
+ * has a box for each group of controllers, unless `linkTo` is given. Mermaid, DOT and PlantUML have only the flow.
  *
- * @param name Such as `kubelet`, `kube-apiserver`, `scheduler`, `kcm` or `cri-o`, in any case.
+ * @param name Such as `kubelet`, `kube-apiserver`, `scheduler`, `kcm` or `cri-o`, in any case. The name of a
+ *   controller, such as `job-controller`, draws the machine that does its work.
  * @throws {DiagramOptionsError} When the name is unknown, or an option does not apply.
  * @example
  * const [svg] = await drawComponent('kubelet', { slide: true })
@@ -36,38 +49,77 @@ export async function drawComponent<Slide extends boolean | undefined = undefine
   name: string,
   options: DrawComponentOptions<Slide> = {},
 ): Promise<Drawing<Slide>> {
+  const worker = findControllerWorker(String(name))
+  if (worker !== undefined) return drawMachine(getComponentMachine(worker), { ...options, linkTo: undefined })
   const component = findComponent(String(name))
   if (component === undefined)
     throw new DiagramOptionsError(
-      `no component "${name}"; choose from ${COMPONENTS.map((each) => each.name).join(', ')}, or pass a machine to drawStatechart`,
+      `no component "${name}"; choose from ${COMPONENTS.map((each) => each.name).join(', ')}, name a controller, or pass a machine to drawStatechart`,
     )
   checkDiagramOptions('machine', 'component', options)
   const { format = 'svg', slide } = options
   if (format === 'json') return `${JSON.stringify(component, undefined, 2)}\n` as Drawing<Slide>
-  const picture = await createPicture(component, options)
   if (format !== 'svg' && format !== 'html') {
-    const text = TEXT_RENDERERS[format](toComponentView(picture))
+    const notes = [component.purpose, component.peers].map((text) => ({ text, transitions: [] }))
+    const view = frameFlow({ ...createFlow(component), title: component.name, notes })
+    const text = TEXT_RENDERERS[format]({ ...view, isSlide: slide === true })
     return (slide ? [text] : text) as Drawing<Slide>
   }
+  const picture = await createPicture(component, options)
   if (slide) return renderSlides([toComponentFigure(picture)], options)
   return renderComponentSvg(picture, options) as Drawing<Slide>
+}
+
+/**
+ * Draws any XState 5 machine: its main flow, if its `meta.slide` selects one. Otherwise, or with `statechart`, a small
+ * machine is drawn whole and a large one as an overview; use `focus` or `depth` to see more. A slide without a main
+ * flow has all states or, if they do not fit, all but `meta.slide.sidePaths`.
+ *
+ * The picture of a built-in controller shows the machine that does its work, so `jobControllerMachine` draws
+ * `jobMachine`. An overlay and the format `'json'` always describe the given machine.
+ *
+ * @throws {DiagramOptionsError} When an option is invalid or does not apply to the format.
+ * @throws {UsageError} When `overlay.activeStates` is a state value that the machine lacks.
+ * @example
+ * const svg = await drawStatechart(machine, { focus: 'rolling', theme: 'light' })
+ */
+export function drawStatechart<Slide extends boolean | undefined = undefined>(
+  machine: AnyStateMachine,
+  options: DrawStatechartOptions<Slide> = {},
+): Promise<Drawing<Slide>> {
+  if (options.overlay !== undefined || options.format === 'json') return drawMachine(machine, options)
+  // The result of `provide` shares its configuration, whereas a user's own machine may only share the id.
+  const builtIn = builtInMachines.find(({ config }) => config === machine?.config)
+  const worker = builtIn && findControllerWorker(builtIn.id)
+  if (worker === undefined || worker === machine.id) return drawMachine(machine, options)
+  return drawMachine(getComponentMachine(worker), options)
 }
 
 /** Returns a machine that the table of components names. */
 export const getComponentMachine = (machineId: string): AnyStateMachine =>
   builtInMachines.find(({ id }) => id === machineId) as AnyStateMachine
 
+function createFlow({ main }: Component): StatechartView {
+  if (main === undefined) return CONTROL_LOOP
+  return createTextSlideView(describeStatechart(getComponentMachine(main.machine)), {})
+}
+
 async function createPicture(component: Component, options: DrawComponentOptions): Promise<ComponentPicture> {
-  const { name, purpose, process, main, parts, regions = {} } = component
-  const boxes = parts.map((part) => toBox(component, part, options))
-  let note = `Each box is a state machine: orrery draw NAME --statechart. For how the process boots: orrery draw ${process} --statechart.`
-  if (parts.length === 0) note = `All of this is one state machine: orrery draw ${process} --statechart.`
-  const picture = { title: name, purpose, boxes, note: options.slide ? undefined : note }
-  if (main === undefined) return picture
-  const mainBox = toBox(component, main, options)
+  const { name, purpose, peers, main, parts, groups, regions = {} } = component
+  // A link needs a box for each controller, for which a slide has no room.
+  const showsGroups = groups !== undefined && (options.linkTo === undefined || options.slide)
+  const boxes = showsGroups ? listGroupBoxes(component) : parts.map((part) => toBox(component, part, options))
+  const mainBox = main === undefined ? CONTROL_LOOP_BOX : toBox(component, main, options)
   for (const [path, work] of Object.entries(regions)) boxes.push(toRegionBox(mainBox, path, work))
-  const flow = await layoutComponentFlow(describeStatechart(getComponentMachine(main.machine)))
-  return { ...picture, main: { ...mainBox, flow } }
+  const flow = await layoutComponentFlow(createFlow(component))
+  return { title: name, purpose, peers, boxes, main: { ...mainBox, flow } }
+}
+
+function listGroupBoxes({ groups = {}, parts }: Component): ComponentBox[] {
+  return Object.entries(groups).map(([title, purpose]) => {
+    const names = parts.filter(({ group }) => group === title).map(({ machine }) => machine)
+    return { machine: '', title, purpose, count: '', status: shorten(names, MAX_NAMES_PER_GROUP).join(', ') }
+  })
 }
 
 function toBox(component: Component, part: ComponentPart, { slide, linkTo }: DrawComponentOptions): ComponentBox {
@@ -77,6 +129,5 @@ function toBox(component: Component, part: ComponentPart, { slide, linkTo }: Dra
   const box = { ...createPartBox(component, part), status, href: linkTo?.(worker?.machine ?? machine) }
   if (component.main !== undefined) return box
   // Every controller of a manager runs once, so only the numbers of their workers differ.
-  if (slide) return { ...box, title: machine.replace(/-controller$/, ''), count: '' }
   return { ...box, count: '', status: status ?? box.count }
 }

@@ -24,6 +24,10 @@ export interface Component {
   readonly name: string
   readonly aliases: readonly string[]
   readonly purpose: string
+  /** Whom it talks to, as a sentence. */
+  readonly peers: string
+  /** For a controller manager: what each group of its parts does, by the group's heading. */
+  readonly groups?: Readonly<Record<string, string>>
   /** The id of the machine at the root of the tree, which boots the process. It is also `main` or one of `parts`. */
   readonly process: string
   /** The machine whose flow shows the component's work. A controller manager has none. */
@@ -68,6 +72,7 @@ const createRuntime = (name: ContainerRuntimeName, aliases: readonly string[], s
   name,
   aliases,
   purpose: `${subject} pulls images, sets up the network of pods, and starts and stops containers when the kubelet asks.`,
+  peers: 'Talks to the kubelet, which calls it (CRI), to image registries, and to the network plugin (CNI).',
   process: 'containerd',
   main: createPart('container', "Starts a container's process, and follows it until it exits", 'container'),
   parts: inGroup('Around the containers', [
@@ -84,6 +89,7 @@ export const COMPONENTS: readonly Component[] = [
     aliases: [],
     purpose:
       "Stores all of the cluster's objects for the API server. A write counts once a majority of the members has it on disk.",
+    peers: 'Talks to the API server, which is its only client, and to the other etcd members (Raft).',
     process: 'etcd',
     main: createPart('etcd', 'Elects a leader, which orders all writes (Raft)'),
     regions: {
@@ -99,6 +105,8 @@ export const COMPONENTS: readonly Component[] = [
     aliases: ['apiserver', 'api-server', 'kube-api-server', 'kube-api', 'kas'],
     purpose:
       'Serves the Kubernetes API: it checks every request, stores objects in etcd, and tells watchers what changed.',
+    peers:
+      'Talks to etcd, webhooks, aggregated APIs and kubelets. It answers kubectl, the scheduler, controllers, kubelets and kube-proxy.',
     process: 'kube-apiserver',
     main: createPart('api-request', 'Checks a write and stores it', 'write'),
     parts: [
@@ -146,6 +154,8 @@ export const COMPONENTS: readonly Component[] = [
     name: 'kube-scheduler',
     aliases: ['scheduler'],
     purpose: 'Chooses a node for each pod that has none, and binds the pod to it.',
+    peers:
+      'Talks to the API server, where it watches pods and nodes and writes bindings, and to any extenders. It never calls a kubelet.',
     process: 'leading-process',
     main: createPart('scheduler', 'Places one pod at a time'),
     parts: [
@@ -163,6 +173,17 @@ export const COMPONENTS: readonly Component[] = [
     purpose:
       'Runs the control loops. Each watches objects, compares what is with what is desired, and acts through the API server.',
     process: 'leading-process',
+    peers: 'Talks to the API server. Its controllers never call each other, the scheduler or a kubelet.',
+    groups: {
+      Workloads: 'Keep the right pods running',
+      Services: 'List the pods behind each Service',
+      Nodes: 'Notice lost nodes, and evict their pods',
+      Cleanup: 'Delete what is no longer needed',
+      Storage: 'Bind, attach and protect volumes',
+      'Add-ons (pods in real clusters)': 'Create and delete the disks behind volumes',
+      'Access and quotas': 'Provide accounts and certificates, and count usage',
+      'Leader election': 'Lets one replica work at a time',
+    },
     parts: [
       ...inGroup('Workloads', [
         createController('deployment', 'Rolls out new ReplicaSets', ['deployment', 'Deployment']),
@@ -279,6 +300,12 @@ export const COMPONENTS: readonly Component[] = [
     purpose:
       "Runs the control loops that keep Nodes and Services in step with the cloud's instances, load balancers and routes.",
     process: 'leading-process',
+    peers: "Talks to the API server, where it watches and updates Nodes and Services, and to the cloud provider's API.",
+    groups: {
+      Nodes: 'Initialize, update and delete the Nodes of instances',
+      Networking: 'Create load balancers for Services, and routes to pods',
+      'Leader election': 'Lets one replica work at a time',
+    },
     parts: [
       ...inGroup('Nodes', [
         createController('cloud-node', 'Gives a new Node its provider ID, zone and addresses', [
@@ -303,6 +330,8 @@ export const COMPONENTS: readonly Component[] = [
     aliases: [],
     purpose:
       'Runs the pods that are bound to its node, through the container runtime, and reports their status and that of the node.',
+    peers:
+      'Talks to the API server (pods, status and heartbeats), the container runtime (CRI), volume drivers (CSI) and containers (probes).',
     process: 'kubelet',
     main: createPart('pod-worker', "Starts and stops a pod's containers", 'pod'),
     parts: [
@@ -337,6 +366,7 @@ export const COMPONENTS: readonly Component[] = [
     aliases: ['proxy'],
     purpose:
       'Runs on every node, and programs its kernel to forward each connection for a Service to one of the ready pods.',
+    peers: 'Talks to the API server, where it watches Services and EndpointSlices, and to the kernel of its node.',
     process: 'kube-proxy',
     main: createPart('kube-proxy', 'Turns Services and EndpointSlices into rules'),
     parts: inGroup('In the kernel', [
@@ -350,6 +380,24 @@ const normalizeName = (name: string): string => name.toLowerCase().replaceAll(/[
 /** Finds a component by its name or an alias. Case, hyphens and spaces do not matter, so `CRIO` finds `cri-o`. */
 export function findComponent(name: string): Component | undefined {
   return COMPONENTS.find((each) => [each.name, ...each.aliases].map(normalizeName).includes(normalizeName(name)))
+}
+
+/** The names that Kubernetes' documentation also uses for some controllers. */
+export const CONTROLLER_ALIASES: Readonly<Record<string, string>> = {
+  'node-controller': 'node-lifecycle-controller',
+  'service-controller': 'service-lb-controller',
+  'route-controller': 'node-route-controller',
+  'hpa-controller': 'horizontal-pod-autoscaler-controller',
+}
+
+/** Returns the id of the machine that does a controller's work, given a name such as `job-controller` or an alias. */
+export function findControllerWorker(name: string): string | undefined {
+  const isNamed = (candidate: string) => normalizeName(candidate) === normalizeName(name)
+  const aliased = Object.entries(CONTROLLER_ALIASES).find(([alias]) => isNamed(alias))?.[1]
+  const controller = COMPONENTS.flatMap(({ parts }) => parts)
+    .filter(({ machine }) => machine.endsWith('-controller'))
+    .find(({ machine }) => machine === aliased || isNamed(machine))
+  return controller?.worker?.machine ?? controller?.machine
 }
 
 /** @param address The address of the actor's process, such as `kubelet/node-1`. */

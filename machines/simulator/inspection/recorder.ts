@@ -449,6 +449,7 @@ export class TraceRecorder {
     // A component's picture shows its main flow and opens its parts, even if none of them runs during the trace.
     const component = this.hasPayloads && address === process ? findComponentOfActor(process) : undefined
     if (component?.main) for (const part of [component.main, ...component.parts]) this.addStatechart(part.machine)
+    for (const { worker } of component?.parts ?? []) if (worker) this.addStatechart(worker.machine)
     return id
   }
 

@@ -3,6 +3,7 @@ import { listStateNodes } from '../../coverage.ts'
 import { resolveStateNodes } from '../../inspect/checked-matches.ts'
 import { DiagramOptionsError } from '../errors.ts'
 import { checkDiagramOptions, type Drawing, type PageOptions, renderSlides } from '../steps.ts'
+import { createMainFlowView, layoutFlow } from './flow.ts'
 import { layoutStatechart, type StatechartLayout } from './layout.ts'
 import { toMachineConfig } from './machine-config.ts'
 import { describeStatechart, type Statechart } from './model.ts'
@@ -22,16 +23,11 @@ export interface DrawStatechartOptions<Slide = boolean | undefined>
 }
 
 /**
- * Draws any XState 5 machine. As SVG, a small machine is drawn whole and a large one as an overview; use `focus` to
- * open a compound state. The other formats include all levels unless `depth` is given.
- *
- * Slides show the steps that the machine's `meta.slide` selects, or else the whole machine. If that does not fit on
- * one slide, they leave out what `meta.slide.sidePaths` names.
+ * Draws the main flow of a machine, which its `meta.slide` selects. Without one, or with `statechart`, a small machine
+ * is drawn whole and a large one as an overview, in every format of a picture.
  *
  * @throws {DiagramOptionsError} When an option is invalid or does not apply to the format.
  * @throws {UsageError} When `overlay.activeStates` is a state value that the machine lacks.
- * @example
- * const svg = await drawStatechart(machine, { focus: 'rolling', theme: 'light' })
  */
 export async function drawStatechart<Slide extends boolean | undefined = undefined>(
   machine: AnyStateMachine,
@@ -44,7 +40,7 @@ export async function drawStatechart<Slide extends boolean | undefined = undefin
   if (format === 'json') return `${JSON.stringify(toMachineConfig(machine.root), undefined, 2)}\n` as Drawing<Slide>
   const statechart = describeStatechart(machine)
   if (format !== 'svg' && format !== 'html') {
-    const view = (slide ? createTextSlideView : createStatechartView)(statechart, options)
+    const view = await createTextView(statechart, options)
     reportCollapsedStates(view, options)
     const text = TEXT_RENDERERS[format](view)
     return (slide ? [text] : text) as Drawing<Slide>
@@ -54,9 +50,25 @@ export async function drawStatechart<Slide extends boolean | undefined = undefin
     const figures = layouts.map((layout) => toStatechartFigure(layout, { overlay }))
     return renderSlides(figures, options)
   }
-  const layout = await layoutStatechart(statechart, options)
+  const flow = createMainFlowView(statechart, options)
+  const layout = await (flow ? layoutFlow(flow) : layoutStatechart(statechart, options))
   reportCollapsedStates(layout, options)
   return renderStatechartSvg(layout, options) as Drawing<Slide>
+}
+
+/** Returns the states that the SVG shows, with labels that are not wrapped into lines. */
+async function createTextView(statechart: Statechart, options: DrawStatechartOptions): Promise<StatechartView> {
+  if (options.slide) return createTextSlideView(statechart, options)
+  const flow = createMainFlowView(statechart, options)
+  // Unlike a slide, the flow runs downwards, because a document limits only its width.
+  if (flow !== undefined) return { ...flow, isSlide: false }
+  const whole = createStatechartView(statechart, options)
+  const isFlat = whole.nodes.slice(1).every(({ kind }) => kind !== 'group')
+  if (isFlat || options.depth !== undefined) return whole
+  // Only a layout tells which states the overview has room to open.
+  const { nodes } = await layoutStatechart(statechart, options)
+  const opened = nodes.filter(({ kind }) => kind === 'group').flatMap(({ state }) => state?.path ?? [])
+  return createStatechartView(statechart, { ...options, depth: 1 }, opened)
 }
 
 /** Either mistake would highlight nothing. The paths of a list come from a run, whose machine may have had others. */

@@ -61,15 +61,16 @@ export function findMainFlow(statechart: Statechart, focus: string): StatechartV
   }
 }
 
-/** Chooses the full chart if that is legible in `panel`, and otherwise the main flow or, without one, the outline. */
+/** Chooses the main flow or, without one, the full chart if that is legible in `panel`, and otherwise the outline. */
 export async function chooseChartForm(statechart: Statechart, focus: string, panel: Size): Promise<ChartForm> {
+  if (findMainFlow(statechart, focus)) return 'flow'
   const view = createStatechartView(statechart, { focus })
   if (view.edges.length <= MAX_LEGIBLE_EDGES) {
     // Footnotes make the picture larger than its layout.
     const size = readSvgSize(renderStatechartSvg(await layoutViewToFit(view, panel)))
     if (getScale(size, panel) >= MIN_LEGIBLE_SCALE) return 'full'
   }
-  return findMainFlow(statechart, focus) ? 'flow' : 'outline'
+  return 'outline'
 }
 
 /** @param taken The ids of the transitions that an outline labels. */

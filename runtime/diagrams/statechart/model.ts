@@ -35,8 +35,8 @@ export interface StatechartState {
 }
 
 /**
- * The `meta.slide` of a machine or a compound state, which describes its slide. A state is given by its dotted path, or
- * by its name if that is unique.
+ * The `meta.slide` of a machine or a compound state, which describes its main flow. A state is given by its dotted path,
+ * or by its name if that is unique.
  */
 export interface SlideMeta {
   /** Default: the id of the machine. */

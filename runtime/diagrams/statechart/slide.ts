@@ -28,7 +28,7 @@ const getNodeId = ({ path }: StatechartState): string => `state:${path}`
 
 /**
  * Returns the steps and arrows that the `meta.slide` of the focus selects. Returns undefined if it selects none, or
- * if `depth` or `detail` asks for the statechart itself.
+ * if `statechart`, `depth` or `detail` asks for the real states.
  *
  * @throws {DiagramOptionsError} When the meta names a state or an arrow that the machine lacks, has a text that is
  * not a string, or leaves no step.
@@ -40,7 +40,8 @@ export function createSelectedStepsView(
   const focus = resolveFocusState(statechart, options.focus)
   const name = [statechart.id, focus.path].filter(Boolean).join(': ')
   const meta = focus.slide ?? {}
-  if ((meta.states ?? meta.arrows) === undefined || options.depth !== undefined || options.detail) return undefined
+  const wantsRealStates = options.statechart || options.depth !== undefined || options.detail
+  if ((meta.states ?? meta.arrows) === undefined || wantsRealStates) return undefined
   const inner = statechart.states.filter((state) => state !== focus && isWithinState(state.path, focus.path))
   const resolve = (state: string) => resolveState(inner, state.trim(), `meta.slide of ${name} has no state`)
   for (const [key, text] of [...Object.entries(meta.states ?? {}), ...Object.entries(meta.arrows ?? {})])

@@ -1,4 +1,5 @@
 /** Selects what one picture of a statechart shows, and lists what it leaves out. */
+import { explainCaption } from '../../inspect/captions.ts'
 import { findNearestName } from '../../nearest.ts'
 import { DiagramOptionsError } from '../errors.ts'
 import {
@@ -12,6 +13,8 @@ import {
 } from './model.ts'
 
 export interface StatechartViewOptions {
+  /** Draws the real states instead of the main flow, as `depth`, `detail` and an overlay also do. Default false. */
+  readonly statechart?: boolean | undefined
   /** The compound or parallel state to draw: its dotted path, or its name if that is unique. Default: the root. */
   readonly focus?: string | undefined
   /** The number of levels to draw below the focus. Deeper states are collapsed. */
@@ -109,6 +112,8 @@ export function resolveFocusState(statechart: Statechart, focus = ''): Statechar
   const matches = ({ path, name }: StatechartState) => path === focus || name === focus
   const leaf = parents.some(matches) ? undefined : statechart.states.find(matches)
   const failure = `machine ${statechart.id} cannot focus on`
+  const caption = parents.some(matches) ? undefined : explainCaption(statechart.states, focus)
+  if (caption !== undefined) throw new DiagramOptionsError(`${failure} "${focus}": ${caption}`)
   if (leaf === undefined) return resolveState(parents, focus, failure)
   const advice = leaf.parent ? `focus on ${leaf.parent}` : 'draw the whole machine'
   throw new DiagramOptionsError(`${failure} "${focus}": it has no states inside; ${advice}`)

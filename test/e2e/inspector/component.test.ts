@@ -75,7 +75,9 @@ test('a click on each component shows its work, and a box opens its actor', asyn
   await page.getByTitle('Show the whole component').click()
   await poll(() => page.url()).toContain('component=')
   await page.reload()
-  await getBox(page, 'job-controller').waitFor()
+  await expectText(getBox(page, 'work-queue')).toMatch(/Watch.*Queue.*Compare.*Act/s)
+  await getBox(page, 'job-controller').click()
+  await expectText(page.locator('.canvas')).toContain('Track pods')
 })
 
 test('a standby shows the last cycle of its leader, and an API server its last write', async (context) => {

@@ -69,7 +69,7 @@ test.each([
   ['scheduler', 'loop.scheduling.filtering'],
 ])('the overview of %s shows %s', async (id, path) => {
   const machine = machines.find((each) => each.id === id) ?? playerMachine
-  expect(await drawStatechart(machine)).toContain(`data-state="${path}"`)
+  expect(await drawStatechart(machine, { statechart: true })).toContain(`data-state="${path}"`)
 })
 
 test('an overlay highlights active states with their ancestors, and taken transitions', async () => {
@@ -125,7 +125,10 @@ const machinesWithEveryKindOfState = allMachines.filter(({ id }) =>
 test('Graphviz parses the output for machines with nested, parallel and history states', async () => {
   const graphviz = await instance()
   for (const machine of machinesWithEveryKindOfState)
-    expect(graphviz.render(await drawStatechart(machine, { format: 'dot' })).status, machine.id).toBe('success')
+    for (const depth of [undefined, Infinity])
+      expect(graphviz.render(await drawStatechart(machine, { format: 'dot', depth })).status, machine.id).toBe(
+        'success',
+      )
 })
 
 test('Mermaid parses the output for machines with nested, parallel and history states', async (context) => {
@@ -136,7 +139,8 @@ test('Mermaid parses the output for machines with nested, parallel and history s
   context.onTestFinished(() => void vi.unstubAllGlobals())
   const { default: mermaid } = await importTool<{ default: { parse(text: string): Promise<unknown> } }>('mermaid')
   for (const machine of machinesWithEveryKindOfState)
-    expect(await mermaid.parse(await drawStatechart(machine, { format: 'mermaid' })), machine.id).toBeTruthy()
+    for (const depth of [undefined, Infinity])
+      expect(await mermaid.parse(await drawStatechart(machine, { format: 'mermaid', depth })), machine.id).toBeTruthy()
 })
 
 test.each(['mermaid', 'plantuml'] as const)('%s has only regions inside a parallel state', async (format) => {

@@ -86,7 +86,28 @@ export const cloudNodeLifecycleControllerMachine = setup({
   },
 }).createMachine({
   id: 'cloud-node-lifecycle-controller',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
+  meta: {
+    slide: {
+      title: 'One pass of the cloud node lifecycle controller',
+      states: {
+        idle: 'Idle',
+        choosingNode: 'Check each Node',
+        checkingExistence: "Ask the cloud: about the Node's instance",
+        deletingNode: 'Delete the Node',
+        updatingTaints: 'Update the shutdown taint',
+      },
+      arrows: {
+        'idle > choosingNode': 'every 5 s',
+        'choosingNode > checkingExistence': 'not Ready',
+        'choosingNode > updatingTaints': 'Ready again: remove the taint',
+        'checkingExistence > deletingNode': 'deleted',
+        'checkingExistence > updatingTaints': 'stopped: add the taint',
+        'deletingNode > choosingNode': 'next Node',
+        'updatingTaints > choosingNode': 'next Node',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
+  },
   description: 'Deletes the Nodes of deleted instances, and taints those of stopped instances.',
   context: initialContext((input: ControllerInput) => ({ ...input, nodes: SortedMap.of<Node>(), pending: [] })),
   initial: 'idle',

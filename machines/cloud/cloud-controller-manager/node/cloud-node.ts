@@ -71,7 +71,25 @@ export const cloudNodeMachine = setup({
   },
 }).createMachine({
   id: 'cloud-node',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
+  meta: {
+    slide: {
+      title: 'One new node in the cloud node controller',
+      states: {
+        idle: 'Idle',
+        fetchingMetadata: "Ask the cloud: about the Node's instance",
+        initializing: 'Initialize the Node: set its provider ID and zone, and remove the taint',
+        updatingAddresses: 'Write its addresses',
+        synced: 'Done',
+      },
+      arrows: {
+        'idle > fetchingMetadata': 'a Node has the uninitialized taint',
+        'fetchingMetadata > initializing': 'found',
+        'fetchingMetadata > idle': 'not found, so try again later',
+        'initializing > updatingAddresses > synced': '',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
+  },
   description: 'Sets the provider ID, labels and addresses of a new Node, and removes its uninitialized taint.',
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,

@@ -143,7 +143,26 @@ export const serviceLoadBalancerMachine = setup({
   },
 }).createMachine({
   id: 'service-load-balancer',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
+  meta: {
+    slide: {
+      title: 'One sync of the Service load balancer controller',
+      states: {
+        idle: 'Idle',
+        addingFinalizer: 'Add a finalizer: to the Service',
+        ensuring: 'Set up the load balancer: in the cloud, with the nodes as its targets',
+        deleting: 'Delete the load balancer: in the cloud',
+        removingFinalizer: 'Remove the finalizer',
+        updatingStatus: 'Write status: publish or clear the external address',
+      },
+      arrows: {
+        'idle > addingFinalizer': 'a Service has the type LoadBalancer',
+        'idle > deleting': 'it is deleted, or changes its type',
+        'addingFinalizer > ensuring > updatingStatus > idle': '',
+        'deleting > removingFinalizer > updatingStatus': '',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
+  },
   description: 'Creates, updates and deletes the cloud load balancer of one Service.',
   context: initialContext((input: ServiceLoadBalancerInput) => ({
     ...input,

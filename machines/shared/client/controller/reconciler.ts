@@ -28,8 +28,22 @@ export interface ReconcilePlan {
   /** Requeues the key with backoff even if all writes succeed. */
   readonly failed?: boolean
 }
+/** The words of a reconciler's main flow. A caption is `'Heading'` or `'Heading: details'`. */
+interface ReconcilerFlow {
+  readonly title: string
+  /** What starts a sync, such as `a Node changes`. */
+  readonly trigger: string
+  /** The caption of the state `deciding`. */
+  readonly compare: string
+  /** What makes a write necessary, such as `it is missing`. */
+  readonly difference: string
+  /** The caption of the state `writing`. */
+  readonly act: string
+}
 export interface ReconcilerOptions {
   readonly id: string
+  /** Says in pictures what `decide` does, because all reconcilers have the same states. */
+  readonly flow?: ReconcilerFlow
   /** Computes the plan from the informer caches. Must be pure, and return no writes once the object has converged. */
   readonly decide: (caches: InformerCaches, key: string, input: ObjectReconcilerInput, at: number) => ReconcilePlan
   /** Returns the Events to record for a failed write. */
@@ -76,6 +90,17 @@ const createActions = ({ decide, failureEvents = () => [] }: ReconcilerOptions) 
   'clear sync state': update(() => ({ decision: EMPTY_PLAN, completedWrites: 0 })),
 })
 
+const toSlideMeta = ({ title, trigger, compare, difference, act }: ReconcilerFlow) => ({
+  title,
+  states: { idle: 'Idle', deciding: compare, writing: act },
+  arrows: {
+    'idle > deciding': trigger,
+    'deciding > writing': difference,
+    'writing > deciding': 'done',
+    'deciding > idle': 'nothing left to do',
+  },
+})
+
 /** Creates a machine that reconciles one object by executing the plan from `options.decide`. */
 export function createReconcilerMachine(options: ReconcilerOptions) {
   return setup({
@@ -85,6 +110,7 @@ export function createReconcilerMachine(options: ReconcilerOptions) {
     actions: createActions(options),
   }).createMachine({
     id: options.id,
+    meta: { slide: options.flow && toSlideMeta(options.flow) },
     context: initialContext((input: ObjectReconcilerInput) => ({ decision: EMPTY_PLAN, completedWrites: 0, ...input })),
     initial: 'idle',
     states: {

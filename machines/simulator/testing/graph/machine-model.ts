@@ -12,6 +12,7 @@ import {
 import { machineCatalog } from '#machines/catalogue'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
 import { getErrorMessage } from '#runtime/error-message'
+import { explainMachineCaption } from '#runtime/inspect/captions'
 import { UsageError } from '#runtime/options/usage-error'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import { isMachine } from '#runtime/xstate/actor-kind'
@@ -242,8 +243,10 @@ export function startMachine(machine: AnyStateMachine, input: unknown, fromState
 function findPathTo(machine: AnyStateMachine, nodes: readonly ModelNode[], name: string): ModelPath | undefined {
   const states = listStateNodes(machine).slice(1)
   const state = states.find((candidate) => formatStatePath(candidate) === name)
-  if (state === undefined)
-    throw new UsageError(`${machine.id} has no state "${name}"; choose from ${states.map(formatStatePath).join(', ')}`)
+  if (state === undefined) {
+    const advice = explainMachineCaption(machine, name) ?? `choose from ${states.map(formatStatePath).join(', ')}`
+    throw new UsageError(`${machine.id} has no state "${name}"; ${advice}`)
+  }
   let node = nodes.find((candidate) => candidate.states.has(state))
   if (node === undefined) return undefined
   const events: EventObject[] = []

@@ -2,6 +2,7 @@
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import { isWarningOn, parseWarningId, type WarningId } from '#cluster/options/warnings'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/coverage'
+import { explainMachineCaption } from '#runtime/inspect/captions'
 import { UsageError } from '#runtime/options/usage-error'
 import { createDiagnostic, createWarning, type Diagnostic, type Warning } from '../engine/verdict.ts'
 import type { ModelCoverage } from '../graph/coverage.ts'
@@ -235,7 +236,9 @@ function findUnknownState({
   }
   for (const [option, keys] of Object.entries(used)) {
     const unknown = keys.find((key) => !names.includes(key))
-    if (unknown !== undefined) return `${option}: there is no state "${unknown}"; choose from ${names.join(', ')}`
+    if (unknown === undefined) continue
+    const advice = explainMachineCaption(machine, unknown) ?? `choose from ${names.join(', ')}`
+    return `${option}: there is no state "${unknown}"; ${advice}`
   }
   return undefined
 }

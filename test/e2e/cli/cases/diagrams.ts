@@ -67,7 +67,7 @@ const DRAW: readonly Case[] = [
     },
   },
   {
-    command: 'draw --format=mermaid --out=all',
+    command: 'draw --format=mermaid --depth=1 --out=all',
     flags: { '--all': ({ workspace }) => expect(workspace.read('all/replicaset.mmd')).toContain('stateDiagram') },
   },
   {

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
 import { whyCommand } from '#cli/commands/why'
+import { listInstances, WORK_QUEUE } from '#cli/output/machine-groups'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { createTempDirectory, runCliCommand } from '../helpers.ts'
 
@@ -12,7 +13,14 @@ const draw = (line: string) => runCliCommand(drawCommand(), ...line.split(' ').f
 
 test.each([
   ['unit', /^<svg/],
-  ['kubelet', /data-machine="pod-worker".*>one for each pod<.*orrery draw kubelet --statechart/s],
+  ['kubelet', /data-machine="pod-worker".*>one for each pod</s],
+  ['deployment-controller', />Scale up new</],
+  ['deployment-controller --format mermaid', /Scale up new/],
+  ['deployment-controller --statechart --format mermaid', /rolling »/],
+  ['deployment-controller --format json', /^{\s+"id": "deployment",/],
+  ['ttl-controller --format html', />Annotate the Node<.*>deciding</s],
+  ['work-queue', />Run the queue</],
+  ['work-queue --statechart --format dot', /^digraph "work-queue".*waitingForCaches/s],
   ['KCM --slide', /width="1280".*>Workloads</s],
   ['crio --format json', /"name": "cri-o"/],
   ['kubelet --statechart --format json', /"id": "kubelet"/],
@@ -60,7 +68,9 @@ test('--out chooses the format by extension, and --all fills a folder', async ()
   expect(readFileSync(join(directory, 'unit.png')).toString('latin1', 1, 4)).toBe('PNG')
   expect(await runCliCommand(drawCommand(), 'unit', '--out', join(directory, 'unit.png'))).toMatchObject({ code: 0 })
   await runCliCommand(drawCommand(), '--all', '--format', 'json', '--out', join(directory, 'all'))
-  expect(readdirSync(join(directory, 'all'))).toHaveLength(machines.length)
+  const files = readdirSync(join(directory, 'all'))
+  expect(files).toHaveLength(machines.length - listInstances(WORK_QUEUE).length + 1)
+  expect(files).toContain('work-queue.json')
 })
 
 test('a note whose target matches nothing gives a warning', async () => {

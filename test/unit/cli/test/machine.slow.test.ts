@@ -24,19 +24,26 @@ describe('the name of a built-in machine', () => {
       pdb: 'disruption-budget',
       svc: 'service-endpoints',
       ns: 'namespace-deletion',
-      sc: 'default-storage-class',
       'kube-scheduler': 'scheduler',
       apiserver: 'kube-apiserver',
-      'garbage-collector': 'garbage-collector-controller',
-      flannel: 'flanneld',
+      'garbage-collector': 'garbage-attempt',
+      'deployment-controller': 'deployment',
+      'Node controller': 'node-health',
+      'route-controller': 'node-route-controller',
+      endpoints: 'service-endpoints',
+      endpointslice: 'service-slices',
+      sa: 'default-service-account',
+      ingress: 'ingress-controller',
+      'work-queue': 'deployment-controller',
     }),
   )('%s means %s', (name, id) => {
     expect(findId(name)).toBe(id)
   })
 
-  test('every id and every export means its own machine', () => {
+  test("every export means its own machine, as does every id but a controller's", () => {
     const ids = builtInMachines.map(({ id }) => id)
-    expect(ids.map((id) => findId(id))).toEqual(ids)
+    const others = ids.filter((id) => !id.endsWith('-controller'))
+    expect(others.map((id) => findId(id))).toEqual(others)
     expect(builtInMachines.map((machine) => findId(toExportName(machine)))).toEqual(ids)
   })
 
@@ -49,7 +56,9 @@ describe('the name of a built-in machine', () => {
     ['hap', 'did you mean hpa'],
     ['netpol', 'no machine is about networkpolicies'],
     ['csi-', 'choose one of csi-'],
-    ['work-queue', 'more (see orrery draw --list)'],
+    ['sc', 'did you mean default-storage-class?'],
+    ['probe-work', 'did you mean probe-worker?'],
+    ['controller', 'more (see orrery draw --list)'],
   ])('%s is rejected', (name, message) => {
     expect(() => findId(name)).toThrow(message)
   })

@@ -42,6 +42,13 @@ function computeDetachedSignature(content: string, token: Secret): string {
 
 export const clusterInfoMachine = createReconcilerMachine({
   id: 'cluster-info',
+  flow: {
+    title: 'One sync of the bootstrap signer',
+    trigger: 'cluster-info or a bootstrap token changes',
+    compare: 'Sign cluster-info: with each token, so that joining nodes can trust it',
+    difference: 'the signatures differ',
+    act: 'Update the ConfigMap',
+  },
   decide: (view, key, { user }, at) => {
     const configMap = view.configmaps?.objects.get(key)
     const content = configMap?.data?.['kubeconfig']
@@ -63,6 +70,13 @@ export const clusterInfoMachine = createReconcilerMachine({
 
 export const bootstrapTokenMachine = createReconcilerMachine({
   id: 'bootstrap-token',
+  flow: {
+    title: 'One sync of the token cleaner',
+    trigger: 'a bootstrap token changes, or its timer ends',
+    compare: 'Check the token: has it expired?',
+    difference: 'it has expired',
+    act: 'Delete its Secret',
+  },
   decide: (view, key, { user }, at) => {
     const token = view.secrets?.objects.get(key)
     if (!isBootstrapToken(token) || getExpiryTime(token) === Infinity) return { stopsActor: true }

@@ -20,6 +20,13 @@ function isObsolete(request: SigningRequest, at: number): boolean {
 
 export const csrCleanupMachine = createReconcilerMachine({
   id: 'csr-cleanup',
+  flow: {
+    title: 'One sync of the certificate request cleaner',
+    trigger: 'every hour',
+    compare: 'Check the request: is it old, or has its certificate expired?',
+    difference: 'it is obsolete',
+    act: 'Delete the request',
+  },
   decide: (view, key, { user }, at) => {
     const request = view[SIGNING_REQUESTS]?.objects.get(key) as SigningRequest | undefined
     if (request === undefined) return { stopsActor: true }

@@ -33,6 +33,13 @@ function computeStatus(request: SigningRequest, at: number): SigningRequest['sta
 
 export const csrSigningMachine = createReconcilerMachine({
   id: 'csr-signing',
+  flow: {
+    title: 'One sync of the certificate signing controller',
+    trigger: 'a certificate request changes',
+    compare: 'Check the request: is it approved, but not yet signed?',
+    difference: 'it needs signing',
+    act: "Issue the certificate: in the request's status",
+  },
   decide: (view, key, { user }, at) => {
     const request = view[SIGNING_REQUESTS]?.objects.get(key) as SigningRequest | undefined
     if (request === undefined || !needsSigning(request)) return { stopsActor: true }

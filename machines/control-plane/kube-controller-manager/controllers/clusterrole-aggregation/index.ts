@@ -15,6 +15,13 @@ const FIELD_MANAGER = 'clusterrole-aggregation-controller'
 
 export const aggregatedClusterRoleMachine = createReconcilerMachine({
   id: 'aggregated-clusterrole',
+  flow: {
+    title: 'One sync of the ClusterRole aggregation controller',
+    trigger: 'a ClusterRole changes',
+    compare: 'Collect rules: from the roles that an aggregated role selects',
+    difference: 'its rules differ',
+    act: 'Update the aggregated role',
+  },
   decide: (view, name, { user }) => {
     const role = view[RESOURCE]?.objects.get(name) as ClusterRole | undefined
     if (role?.aggregationRule === undefined) return { stopsActor: true }

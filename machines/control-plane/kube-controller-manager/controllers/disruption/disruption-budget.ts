@@ -93,7 +93,25 @@ export const disruptionBudgetMachine = setup({
   },
 }).createMachine({
   id: 'disruption-budget',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
+  meta: {
+    slide: {
+      title: 'One sync of the disruption controller',
+      states: {
+        idle: 'Idle',
+        counting: 'Count healthy pods: compare with what the PodDisruptionBudget requires',
+        updatingStatus: 'Write status: how many pods may be evicted now',
+        failingSafe: 'Fail safe: allow no evictions',
+      },
+      arrows: {
+        'idle > counting': 'a budget or its pods change',
+        'counting > updatingStatus': 'the numbers changed',
+        'counting > failingSafe': 'the expected number is unknown',
+        'updatingStatus > idle': '',
+        'failingSafe > idle': '',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
+  },
   description: 'Computes how many disruptions one PodDisruptionBudget allows.',
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,

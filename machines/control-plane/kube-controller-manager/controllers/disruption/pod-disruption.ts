@@ -13,6 +13,13 @@ import { getTimeUntilDisruptionStaleMs, resetDisruptionTargetCondition } from '.
 
 export const podDisruptionMachine = createReconcilerMachine({
   id: 'pod-disruption',
+  flow: {
+    title: 'One sync of the controller for stale disruptions',
+    trigger: 'a pod is marked for disruption',
+    compare: 'Check the pod: was it deleted in time?',
+    difference: 'it is still there',
+    act: 'Reset the mark: DisruptionTarget becomes False',
+  },
   decide: (view, key, { user }, at) => {
     const pod = view.pods?.objects.get(key)
     if (pod === undefined) return { stopsActor: true }

@@ -109,7 +109,27 @@ export const serviceEndpointsMachine = setup({
   },
 }).createMachine({
   id: 'service-endpoints',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
+  meta: {
+    slide: {
+      title: 'One sync of the Endpoints controller',
+      states: {
+        idle: 'Idle',
+        deciding: 'Compare: the pods that a Service selects with its Endpoints',
+        creating: 'Create Endpoints: with the addresses of the pods',
+        updating: 'Update Endpoints: the addresses, and which are ready',
+        deleting: 'Delete Endpoints',
+      },
+      arrows: {
+        'idle > deciding': 'a Service or its pods change',
+        'deciding > creating': 'missing',
+        'deciding > updating': 'outdated',
+        'deciding > deleting': 'the Service is gone',
+        'creating > idle': '',
+        'updating > idle': '',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
+  },
   description: 'Maintains the Endpoints of one Service.',
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,

@@ -22,6 +22,13 @@ const SKIP_MIRROR_LABEL = 'endpointslice.kubernetes.io/skip-mirror'
 
 export const mirroredEndpointsMachine = createReconcilerMachine({
   id: 'mirrored-endpoints',
+  flow: {
+    title: 'One sync of the EndpointSlice mirroring controller',
+    trigger: 'the Endpoints of a Service without a selector change',
+    compare: 'Compare: the Endpoints with their EndpointSlices',
+    difference: 'they differ',
+    act: 'Copy the addresses: create, update or delete slices',
+  },
   decide: (view, key, input) => syncEndpoints(view, key, input),
 })
 

@@ -153,7 +153,28 @@ export const serviceSlicesMachine = setup({
   },
 }).createMachine({
   id: 'service-slices',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
+  meta: {
+    slide: {
+      title: 'One sync of the EndpointSlice controller',
+      states: {
+        idle: 'Idle',
+        deciding: 'Compare: the pods that a Service selects with its EndpointSlices',
+        creating: 'Create a slice: with the addresses of pods',
+        updating: 'Update a slice: its addresses, and which are ready',
+        deleting: 'Delete a slice',
+      },
+      arrows: {
+        'idle > deciding': 'a Service or its pods change',
+        'deciding > creating': 'no slice has room',
+        'deciding > updating': 'a slice is outdated',
+        'deciding > deleting': 'a slice is not needed',
+        'creating > idle': '',
+        'updating > idle': '',
+        'deleting > idle': '',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
+  },
   description: 'Maintains the EndpointSlices of one Service.',
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,

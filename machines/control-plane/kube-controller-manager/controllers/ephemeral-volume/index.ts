@@ -22,6 +22,13 @@ import {
 
 export const ephemeralVolumesMachine = createReconcilerMachine({
   id: 'ephemeral-volumes',
+  flow: {
+    title: 'One sync of the ephemeral volume controller',
+    trigger: 'a pod has ephemeral volumes',
+    compare: 'Check the pod: does each such volume have a claim?',
+    difference: 'one is missing',
+    act: 'Create the claim: owned by the pod, and deleted with it',
+  },
   decide: (view, key, { user }) => {
     const pod = view.pods?.objects.get(key)
     if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return { stopsActor: true }

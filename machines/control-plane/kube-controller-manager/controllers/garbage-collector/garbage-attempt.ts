@@ -11,6 +11,30 @@ import type { GcAttemptInput } from './messages.ts'
 export const garbageAttemptMachine = garbageCollectionAttemptSetup.createMachine({
   id: 'garbage-attempt',
   description: 'Deletes one object whose owners are gone, or deals with the dependents of one that is being deleted.',
+  meta: {
+    slide: {
+      title: 'One object in the garbage collector',
+      states: {
+        starting: 'Take an object: it or its owner is being deleted',
+        checkingOwners: 'Look up its owners',
+        orphaning: 'Release its dependents: so that they stay',
+        deleting: 'Delete the object',
+        droppingReferences: 'Keep the object: forget the lost owners',
+        removingFinalizer: 'Remove its finalizer: so that its deletion ends',
+        done: 'Done',
+      },
+      arrows: {
+        'starting > checkingOwners': 'it has owners',
+        'starting > orphaning': 'orphan deletion',
+        'starting > removingFinalizer': 'its dependents went first',
+        'checkingOwners > deleting': 'all are gone',
+        'checkingOwners > droppingReferences': 'some are gone',
+        'orphaning > removingFinalizer > done': '',
+        'deleting > done': '',
+        'droppingReferences > done': '',
+      },
+    },
+  },
   context: initialContext((input: GcAttemptInput, delivery) => ({
     ...input,
     release: getFeatures(delivery).release,

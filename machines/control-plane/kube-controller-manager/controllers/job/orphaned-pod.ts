@@ -27,6 +27,13 @@ export const orphanedJobPodController: ControllerDefinition = {
 
 export const orphanedJobPodMachine = createReconcilerMachine({
   id: 'orphaned-job-pod',
+  flow: {
+    title: 'One sync of the controller for orphaned Job pods',
+    trigger: 'a Job or its pod changes',
+    compare: 'Check the pod: does a Job still track it?',
+    difference: 'none does',
+    act: 'Remove its finalizer: so that it can be deleted',
+  },
   decide: (view, key, { user }) => {
     const pod = view.pods?.objects.get(key)
     if (pod === undefined || !hasJobTrackingFinalizer(pod) || !isOrphaned(pod, view)) return { stopsActor: true }

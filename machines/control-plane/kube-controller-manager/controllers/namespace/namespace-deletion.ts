@@ -9,6 +9,23 @@ import { createNamespaceDeletionActions } from './actions.ts'
 import { namespaceDeletionGuards } from './guards.ts'
 import { EMPTY_SYNC_STATE, type NamespaceDeletionContext, type NamespaceDeletionEvent } from './sync.ts'
 
+const MAIN_FLOW = {
+  title: 'One sync of the namespace controller',
+  states: {
+    idle: 'Idle',
+    discovering: 'Find all kinds: including custom resources',
+    deletingContent: 'Delete the contents: one kind at a time',
+    computingConditions: 'Report: what remains',
+    finalizing: 'Remove the finalizer: the namespace disappears',
+  },
+  arrows: {
+    'idle > discovering': 'a namespace is deleted',
+    'discovering > deletingContent > computingConditions': '',
+    'computingConditions > finalizing': 'empty',
+    'computingConditions > idle': 'objects remain, so try again later',
+  },
+}
+
 /** @param kinds The namespaced kinds to delete, in addition to those defined by CRDs. */
 export const createNamespaceDeletionMachine = (kinds: readonly DiscoveredResource[]) =>
   setup({
@@ -24,6 +41,7 @@ export const createNamespaceDeletionMachine = (kinds: readonly DiscoveredResourc
     id: 'namespace-deletion',
     description: 'Deletes the contents of one terminating namespace, and then finalizes it.',
     context: initialContext((input: ObjectReconcilerInput) => shallowMerge(EMPTY_SYNC_STATE, input)),
+    meta: { slide: MAIN_FLOW },
     initial: 'idle',
     states: {
       idle: {

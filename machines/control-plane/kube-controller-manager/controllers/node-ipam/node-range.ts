@@ -41,6 +41,22 @@ export const nodeRangeMachine = setup({
   },
 }).createMachine({
   id: 'node-range',
+  meta: {
+    slide: {
+      title: 'One new node in the node IPAM controller',
+      states: {
+        writing: "Assign pod addresses: write a free IP range to the Node's podCIDR",
+        assigned: 'Assigned: its pods get their IPs from this range',
+        rejected: 'Rejected: the range is free again',
+        unknown: 'Unknown: the range stays reserved',
+      },
+      arrows: {
+        'writing > assigned': 'written',
+        'writing > rejected': 'refused on the third try',
+        'writing > unknown': 'no answer to the third try',
+      },
+    },
+  },
   context: initialContext((input: NodeCidrWriterInput) => ({ ...input, tries: 0 })),
   initial: 'writing',
   states: {

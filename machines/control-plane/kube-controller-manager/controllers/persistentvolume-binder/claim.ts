@@ -29,7 +29,27 @@ export const persistentVolumeClaimMachine = setup({
   actions: claimBindingActions,
 }).createMachine({
   id: 'persistent-volume-claim',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
+  meta: {
+    slide: {
+      title: 'One claim in the volume binder',
+      states: {
+        idle: 'Idle',
+        deciding: 'Find a volume: of the right class, size and access mode',
+        requestingProvisioning: 'Ask for a volume: from the provisioner of the StorageClass',
+        reserving: 'Reserve the volume: for this claim',
+        settingVolumeName: 'Bind the claim: to the volume',
+      },
+      arrows: {
+        'idle > deciding': 'a claim is unbound',
+        'deciding > reserving': 'one fits',
+        'deciding > requestingProvisioning': 'none fits',
+        'reserving > settingVolumeName': '',
+        'settingVolumeName > idle': 'both are Bound',
+        'requestingProvisioning > idle': 'the claim stays Pending',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
+  },
   description: 'Binds one claim to a volume, or requests a new volume for it.',
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,

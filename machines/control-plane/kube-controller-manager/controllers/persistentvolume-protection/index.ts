@@ -10,6 +10,13 @@ const FINALIZER = 'kubernetes.io/pv-protection'
 
 export const protectedVolumeMachine = createReconcilerMachine({
   id: 'protected-volume',
+  flow: {
+    title: 'One sync of the volume protection controller',
+    trigger: 'a PersistentVolume changes',
+    compare: 'Check the volume: it must not disappear while it is bound',
+    difference: 'it is new, or deleted and unbound',
+    act: 'Add or remove its finalizer',
+  },
   decide: (view, key, { user }) => {
     const volume = view.persistentvolumes?.objects.get(key)
     if (volume === undefined || !needsFinalizerSync(volume, FINALIZER)) return { stopsActor: true }

@@ -122,7 +122,24 @@ export const podGarbageCollectorControllerMachine = setup({
   },
 }).createMachine({
   id: 'pod-garbage-collector-controller',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
+  meta: {
+    slide: {
+      title: 'One pass of the pod garbage collector',
+      states: {
+        checkingNodes: 'Find garbage: such as pods of deleted nodes, or too many finished pods',
+        markingFailed: 'Mark the pod: as Failed',
+        deleting: 'Delete the pod: with no grace period',
+        idle: 'Idle',
+      },
+      arrows: {
+        'checkingNodes > markingFailed': 'an unfinished pod',
+        'checkingNodes > deleting': 'a finished pod',
+        'markingFailed > deleting > idle': '',
+        'idle > checkingNodes': 'every 20 s',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
+  },
   context: initialContext((input: PodGcInput) => ({
     ...input,
     pods: undefined,

@@ -28,6 +28,13 @@ const POD_CLAIM_ANNOTATION = 'resource.kubernetes.io/pod-claim-name'
 
 export const podResourceClaimsMachine = createReconcilerMachine({
   id: 'pod-resource-claims',
+  flow: {
+    title: 'One sync of the resource claim controller',
+    trigger: 'a pod asks for devices',
+    compare: 'Check the pod: does it have a ResourceClaim for each template?',
+    difference: 'one is missing',
+    act: "Create the claim: and name it in the pod's status",
+  },
   decide: (view, key, { user }) => {
     const pod = view.pods?.objects.get(key)
     if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return { stopsActor: true }

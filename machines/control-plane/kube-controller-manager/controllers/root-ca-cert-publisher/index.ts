@@ -38,6 +38,13 @@ export const rootCaPublisherController: ControllerDefinition = {
 export function createRootCaPublisherMachine(certificate: string) {
   return createReconcilerMachine({
     id: 'root-certificate',
+    flow: {
+      title: 'One sync of the root CA publisher',
+      trigger: 'a namespace or its copy of the CA changes',
+      compare: "Check the namespace: does it have the cluster's CA certificate?",
+      difference: 'missing or changed',
+      act: 'Write the ConfigMap: kube-root-ca.crt',
+    },
     decide: (view, key, { user }) => {
       const namespace = view.namespaces?.objects.get(key)
       if (namespace === undefined) return { stopsActor: true }

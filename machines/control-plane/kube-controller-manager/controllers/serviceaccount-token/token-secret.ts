@@ -106,7 +106,25 @@ export const tokenSecretMachine = setup({
   },
 }).createMachine({
   id: 'token-secret',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
+  meta: {
+    slide: {
+      title: 'One sync of the ServiceAccount token controller',
+      states: {
+        idle: 'Idle',
+        deciding: 'Check the Secret: and the ServiceAccount that it names',
+        populating: 'Fill the Secret: with a token, the CA certificate and the namespace',
+        deleting: 'Delete the Secret',
+      },
+      arrows: {
+        'idle > deciding': 'a token Secret or its account changes',
+        'deciding > populating': 'data is missing',
+        'deciding > deleting': 'the account is gone',
+        'populating > idle': '',
+        'deleting > idle': '',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
+  },
   context: initialContext((input: ObjectReconcilerInput) => ({ ...input, secret: undefined, account: undefined })),
   initial: 'idle',
   states: {

@@ -14,6 +14,13 @@ const DEFAULT_ACCOUNT_NAME = 'default'
 
 export const defaultServiceAccountMachine = createReconcilerMachine({
   id: 'default-service-account',
+  flow: {
+    title: 'One sync of the ServiceAccount controller',
+    trigger: 'a namespace is new, or loses its account',
+    compare: 'Check the namespace: does it have the default ServiceAccount?',
+    difference: 'it is missing',
+    act: 'Create the ServiceAccount: with the name default',
+  },
   decide: (view, key, { user }) => {
     const namespace = view.namespaces?.objects.get(key)
     if (namespace === undefined) return { stopsActor: true }

@@ -90,7 +90,26 @@ export const podEvictionMachine = setup({
   },
 }).createMachine({
   id: 'pod-eviction',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
+  meta: {
+    slide: {
+      title: 'One pod in the taint eviction controller',
+      states: {
+        scheduled: "Check tolerations: the pod's node has a NoExecute taint",
+        tolerating: 'Wait: for tolerationSeconds',
+        marking: 'Mark the pod: as a target of disruption',
+        deleting: 'Delete the pod',
+        ended: 'Done',
+      },
+      arrows: {
+        'scheduled > tolerating': 'tolerated for a while',
+        'scheduled > marking': 'not tolerated',
+        'tolerating > marking': 'time is up',
+        'tolerating > ended': 'the taint is removed',
+        'marking > deleting > ended': '',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
+  },
   description: 'Deletes one pod when it no longer tolerates the NoExecute taints of its node.',
   context: initialContext((input: PodEvictionInput) => ({
     ...input,

@@ -12,6 +12,13 @@ import type { Job } from '#protocol/objects'
 
 export const finishedJobMachine = createReconcilerMachine({
   id: 'finished-job',
+  flow: {
+    title: 'One sync of the TTL-after-finished controller',
+    trigger: 'a Job finishes, or its timer ends',
+    compare: 'Check the Job: has ttlSecondsAfterFinished passed?',
+    difference: 'it has expired',
+    act: 'Delete the Job: with its pods',
+  },
   decide: (view, key, { user }, at) => {
     const job = view['jobs.batch']?.objects.get(key)
     const expiresAt = job && getJobExpiryTime(job)

@@ -9,6 +9,13 @@ import { computeDesiredNodeTtl, NODE_TTL_ANNOTATION } from './desired-ttl.ts'
 
 export const nodeTtlMachine = createReconcilerMachine({
   id: 'node-ttl',
+  flow: {
+    title: 'One sync of the TTL controller',
+    trigger: 'a Node changes',
+    compare: 'Choose a cache time: longer in a larger cluster',
+    difference: 'the Node has another',
+    act: 'Annotate the Node: with how long its kubelet may cache Secrets and ConfigMaps',
+  },
   decide: (view, key, { user }) => {
     const node = view.nodes?.objects.get(key)
     if (node === undefined) return { stopsActor: true }

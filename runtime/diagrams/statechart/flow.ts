@@ -1,0 +1,42 @@
+/** Lays out a main flow for a document, where a slide's heading and fixed size are missing. */
+import { MAX_FIGURE_SIZE } from '../slides.ts'
+import { layoutStatechartView, SPACIOUS, type StatechartLayout } from './layout.ts'
+import type { Statechart } from './model.ts'
+import { createSelectedStepsView } from './slide.ts'
+import type { StatechartView, StatechartViewNode, StatechartViewOptions } from './view.ts'
+
+const FLOW_STYLES = [
+  ...[130, 110, 90].map((textWidthPx) => ({ ...SPACIOUS, direction: 'RIGHT', textWidthPx })),
+  { ...SPACIOUS, direction: 'RIGHT', textWidthPx: 80, isCompact: true },
+  { ...SPACIOUS, textWidthPx: 240, isCompact: true },
+]
+const NARROWEST_FLOW_STYLE = { ...SPACIOUS, textWidthPx: 110, isCompact: true }
+
+/** Lays out a flow from left to right, or downwards if `widthPx` is too narrow for that. */
+export async function layoutFlow(
+  view: StatechartView,
+  widthPx: number = MAX_FIGURE_SIZE.width,
+): Promise<StatechartLayout> {
+  for (const style of FLOW_STYLES) {
+    const layout = await layoutStatechartView(view, style)
+    if (layout.width <= widthPx) return layout
+  }
+  return layoutStatechartView(view, NARROWEST_FLOW_STYLE)
+}
+
+/** Puts a flow into a frame with its title. */
+export function frameFlow(view: StatechartView): StatechartView {
+  const frame: StatechartViewNode = { id: 'flow', kind: 'group', parent: undefined, title: view.title, body: [] }
+  const steps = view.nodes.map((node) => ({ ...node, parent: node.parent ?? frame.id }))
+  return { ...view, nodes: [frame, ...steps] }
+}
+
+/** Returns the framed main flow, unless there is none or an option needs the real states. */
+export function createMainFlowView(
+  statechart: Statechart,
+  options: StatechartViewOptions & { readonly overlay?: unknown } = {},
+): StatechartView | undefined {
+  if (options.overlay !== undefined) return undefined
+  const steps = createSelectedStepsView(statechart, options)
+  return steps && frameFlow(steps)
+}
