@@ -42,7 +42,10 @@ export function findBuiltInMachine(
   const others = [...new Set([...exact, ...group, ...similar])]
   if (machine !== undefined) {
     const related = others.filter((other) => other !== machine && findWorker(other.id) !== machine)
-    return { machine, related: listIds(related) }
+    const subject = normalize(resource?.kind ?? name)
+    const rank = (other: AnyStateMachine): number =>
+      2 * Number(GENERIC_INSTANCES.includes(other)) + Number(!normalize(other.id).startsWith(subject))
+    return { machine, related: listIds(related.sort((a, b) => rank(a) - rank(b))) }
   }
   if (others.length === 0) throw new InvalidInputError(describeUnknownName(name, resource, profile))
   if (others.length === 1) throw new InvalidInputError(`no machine "${name}"; did you mean ${others[0]?.id}?`)

@@ -1,5 +1,5 @@
 /** Derives the pages and the sidebar of the site from the Markdown in the repository. */
-import { readFileSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { type DocLink, listDocFiles, listDocPages, replaceLinks, unlinkSources } from '../doc-links.ts'
 
@@ -33,7 +33,7 @@ export function renderSitePages(root: string): Map<string, string> {
   const linkedPaths = new Set<string>()
   for (const page of listDocPages(root)) {
     const source = unlinkSources(page, readFileSync(join(root, page), 'utf8'))
-    const markdown = replaceLinks(page, page === GALLERY ? addThumbnails(source) : source, (link) => {
+    const markdown = replaceLinks(page, page === GALLERY ? addThumbnails(root, source) : source, (link) => {
       if (isImage(link.path) || link.path === page) return undefined
       const { path, fragment } = resolveApiSection(root, link)
       linkedPaths.add(path)
@@ -53,11 +53,12 @@ export function renderSitePages(root: string): Map<string, string> {
 const withFrontmatter = (fields: object, markdown: string): string =>
   `---\n${JSON.stringify(fields)}\n---\n\n${markdown}`
 
-const addThumbnails = (markdown: string): string =>
-  markdown.replaceAll(
-    /^- ([^[\n]*)(\[[\w-]+\]\(([\w-]+)\.md\)):?/gm,
-    '- <a href="$3.html" tabindex="-1" aria-hidden="true"><img src="$3.svg" alt="" loading="lazy"></a>$1$2<br>',
-  )
+const addThumbnails = (root: string, markdown: string): string =>
+  markdown.replaceAll(/^- ([^[\n]*)(\[[\w-]+\]\(([\w-]+)\.md\)):?/gm, (_, prefix: string, link: string, id: string) => {
+    const flow = `flow-${id}.svg`
+    const image = existsSync(join(root, posix.dirname(GALLERY), flow)) ? flow : `${id}.svg`
+    return `- <a href="${id}.html" tabindex="-1" aria-hidden="true"><img src="${image}" alt="" loading="lazy"></a>${prefix}${link}<br>`
+  })
 
 /** Shows an example file, or every file of an example folder. */
 function renderListing(root: string, path: string): string {
