@@ -53,7 +53,9 @@ export const listInstances = (generic: GenericMachine, entries = machineCatalog)
 /** Returns the shared statechart under its own name, without the captions of any instance. */
 export function createGenericMachine({ id, description, example, slide }: GenericMachine): AnyStateMachine {
   const { machine } = machineCatalog.find((entry) => entry.machine.id === example) as MachineCatalogEntry
-  return createMachine({ ...machine.config, id, description, meta: { slide } }).provide(machine.implementations)
+  // Of the implementations, a picture reads only the delays.
+  const { delays } = machine.implementations
+  return createMachine({ ...machine.config, id, description, meta: { slide } }).provide({ delays })
 }
 
 export const groupMachines = (): ComponentMachines[] =>
