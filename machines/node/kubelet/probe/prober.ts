@@ -23,7 +23,7 @@ export interface ProbeOutcome {
 const SUCCESS: ProbeOutcome = { result: 'success', output: '' }
 const failure = (output: string): ProbeOutcome => ({ result: 'failure', output })
 
-export const getProbeTimeoutMs = ({ timeoutSeconds = 1 }: core.Probe): number => timeoutSeconds * 1_000
+const getProbeTimeoutMs = ({ timeoutSeconds = 1 }: core.Probe): number => timeoutSeconds * 1_000
 export const getProbePeriodMs = ({ periodSeconds = 10 }: core.Probe): number => periodSeconds * 1_000
 
 /**

@@ -104,7 +104,7 @@ export function findCallFailure({ failure, status }: RequestResult): RequestFail
 }
 
 /** Formats calls as `web → api → db:5432`. */
-export function formatCalls(calls: readonly DependencyCall[]): string {
+function formatCalls(calls: readonly DependencyCall[]): string {
   const callers = calls.map(({ workload }) => workload.slice(workload.lastIndexOf('/') + 1))
   return [...callers, calls.at(-1)?.destination].join(' → ')
 }

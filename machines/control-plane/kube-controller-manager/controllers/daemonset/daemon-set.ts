@@ -253,7 +253,7 @@ export const daemonSetMachine = setup({
         claimingPodsAndRevisions: 'Claim pods: adopt or release them by selector',
         syncingRevision: 'Record revision: of the pod template',
         creatingPods: 'Create pods: one on each eligible node',
-        deletingPods: 'Delete pods: misplaced, or outdated within maxUnavailable',
+        deletingPods: 'Delete pods: misplaced ones, and a few outdated ones',
         syncingStatus: 'Write status',
       },
       arrows: {

@@ -15,7 +15,7 @@ export const podDisruptionMachine = createReconcilerMachine({
   id: 'pod-disruption',
   flow: {
     title: 'One sync of the controller for stale disruptions',
-    trigger: 'a pod is marked for disruption',
+    trigger: 'a pod is marked for eviction',
     compare: 'Check the pod: was it deleted in time?',
     difference: 'it is still there',
     act: 'Reset the mark: DisruptionTarget becomes False',

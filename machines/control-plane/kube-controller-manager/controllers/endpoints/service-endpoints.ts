@@ -114,7 +114,7 @@ export const serviceEndpointsMachine = setup({
       title: 'One sync of the Endpoints controller',
       states: {
         idle: 'Idle',
-        deciding: 'Compare: the pods that a Service selects with its Endpoints',
+        deciding: "Compare: do the Endpoints list the Service's pods?",
         creating: 'Create Endpoints: with the addresses of the pods',
         updating: 'Update Endpoints: the addresses, and which are ready',
         deleting: 'Delete Endpoints',

@@ -24,7 +24,7 @@ export const mirroredEndpointsMachine = createReconcilerMachine({
   id: 'mirrored-endpoints',
   flow: {
     title: 'One sync of the EndpointSlice mirroring controller',
-    trigger: 'the Endpoints of a Service without a selector change',
+    trigger: 'someone edits Endpoints (Service has no selector)',
     compare: 'Compare: the Endpoints with their EndpointSlices',
     difference: 'they differ',
     act: 'Copy the addresses: create, update or delete slices',

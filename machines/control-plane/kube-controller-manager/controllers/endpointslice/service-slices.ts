@@ -158,7 +158,7 @@ export const serviceSlicesMachine = setup({
       title: 'One sync of the EndpointSlice controller',
       states: {
         idle: 'Idle',
-        deciding: 'Compare: the pods that a Service selects with its EndpointSlices',
+        deciding: "Compare: do the EndpointSlices list the Service's pods?",
         creating: 'Create a slice: with the addresses of pods',
         updating: 'Update a slice: its addresses, and which are ready',
         deleting: 'Delete a slice',

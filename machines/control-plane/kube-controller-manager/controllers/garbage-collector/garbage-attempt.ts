@@ -26,7 +26,7 @@ export const garbageAttemptMachine = garbageCollectionAttemptSetup.createMachine
       arrows: {
         'starting > checkingOwners': 'it has owners',
         'starting > orphaning': 'orphan deletion',
-        'starting > removingFinalizer': 'its dependents went first',
+        'starting > removingFinalizer': 'its dependents are gone',
         'checkingOwners > deleting': 'all are gone',
         'checkingOwners > droppingReferences': 'some are gone',
         'orphaning > removingFinalizer > done': '',

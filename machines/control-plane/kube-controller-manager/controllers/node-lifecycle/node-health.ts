@@ -46,7 +46,7 @@ export const nodeHealthMachine = nodeHealthSetup.createMachine({
         markingUnknown: 'Mark node: Ready becomes Unknown',
         marking: 'Mark its pods: as not ready',
         unreachable: 'Unreachable: a NoExecute taint starts the eviction timers',
-        notReady: 'Not ready: its pods are marked, and it is tainted too',
+        notReady: 'Not ready: it is tainted, and its pods become unready',
       },
       arrows: {
         'healthy > markingUnknown': 'heartbeats stop',

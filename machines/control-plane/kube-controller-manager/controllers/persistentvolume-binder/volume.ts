@@ -148,7 +148,7 @@ export const persistentVolumeMachine = setup({
       arrows: {
         'idle > evaluating': 'watch event',
         'evaluating > updatingStatus': 'phase differs',
-        'updatingStatus > reclaiming': 'Released',
+        'updatingStatus > reclaiming': 'claim deleted',
         'reclaiming > deleting': 'Delete',
         'reclaiming > unbinding': 'Recycle',
         'reclaiming > idle': 'Retain',

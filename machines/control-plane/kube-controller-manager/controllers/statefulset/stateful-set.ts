@@ -215,7 +215,7 @@ export const statefulSetMachine = setup({
         idle: 'Idle',
         claimingPodsAndRevisions: 'Claim pods: adopt or release them by selector',
         syncingRevision: 'Record revision: of the pod template',
-        runningOperations: 'Change one pod: create the lowest ordinal and its PVCs, or delete the highest',
+        runningOperations: 'Change one pod: create the first missing, or delete the last extra or outdated',
         syncingStatus: 'Write status',
       },
       arrows: {

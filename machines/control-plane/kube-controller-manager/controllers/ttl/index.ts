@@ -13,7 +13,7 @@ export const nodeTtlMachine = createReconcilerMachine({
     title: 'One sync of the TTL controller',
     trigger: 'a Node changes',
     compare: 'Choose a cache time: longer in a larger cluster',
-    difference: 'the Node has another',
+    difference: 'the annotation differs',
     act: 'Annotate the Node: with how long its kubelet may cache Secrets and ConfigMaps',
   },
   decide: (view, key, { user }) => {
