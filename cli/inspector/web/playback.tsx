@@ -1,6 +1,7 @@
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { listChanges } from '#inspection/changes/changes'
 import { shortenAddress } from '#inspection/labels'
+import { isRecovery } from '#inspection/outages'
 import { listSummaryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost } from '#inspection/trace'
 import { formatVirtualTime } from '#runtime/options/duration'
@@ -90,7 +91,7 @@ export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | 
     stops?.[position]?.text.split('\n')[0] ?? `${shortenAddress(trace.actors[actor]?.address ?? '')} ${label}`
   const toPercent = (target: number) =>
     (100 * Math.round((MARK_POSITIONS * toPosition(target)) / (toPosition(last) || 1))) / MARK_POSITIONS
-  const ticks = new Map(marks.map((mark) => [`${mark.kind} ${toPercent(mark.step)}`, mark]))
+  const ticks = new Map(marks.map((mark) => [`${mark.kind} ${isRecovery(mark)} ${toPercent(mark.step)}`, mark]))
   return (
     <footer aria-label="Playback">
       <button aria-label="Step back" title={`Previous ${unit} (←)`} onClick={stepBack}>
@@ -119,7 +120,7 @@ export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | 
         </output>
         {trace.modelSteps.length > 0 && <StateLane {...props} toPercent={toPercent} />}
         {[...ticks].map(([key, mark]) => (
-          <i key={key} class={mark.kind} style={{ left: `${toPercent(mark.step)}%` }} />
+          <i key={key} class={isRecovery(mark) ? 'recovery' : mark.kind} style={{ left: `${toPercent(mark.step)}%` }} />
         ))}
         <input
           type="range"

@@ -1,6 +1,7 @@
 /** The first screen: the verdict, the scenario's steps, the explanation and the timeline diagram. */
 
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { isRecovery } from '#inspection/outages'
 import { listSummaryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace'
 import { formatRoundedDuration, formatVirtualTime } from '#runtime/options/duration'
@@ -14,7 +15,7 @@ import { Words } from './words.tsx'
 const VISIBLE_ROWS = 200
 const SUMMARY_MARKERS = new Set<TimelineMarker['kind']>(['command', 'fault', 'failure', 'note'])
 
-interface SummaryRow {
+interface SummaryRow extends Pick<TimelineMarker, 'outage' | 'endsFault'> {
   readonly step: number
   readonly kind: string
   readonly text: string
@@ -102,7 +103,8 @@ function listSteps(trace: ClusterTrace, script: readonly ScriptStep[]): SummaryR
     // Several steps have the same time, and a call must not appear to come after its successor.
     const firstStepAtStart = Math.min(trace.findStepAt(call.startMs - 1e-6) + 1, trace.findStepAt(call.startMs))
     previousStep = Math.max(previousStep, marker?.step ?? firstStepAtStart)
-    return { step: previousStep, kind: call.kind, text: call.source, call }
+    const endsFault = marker !== undefined && isRecovery(marker)
+    return { step: previousStep, kind: call.kind, text: call.source, call, endsFault }
   })
   const others = [...markers].map((marker) => ({ ...marker, text: marker.text.split('\n')[0] ?? '' }))
   const events = trace.modelSteps.map(({ step, event, state }) => ({
@@ -147,7 +149,7 @@ function StepList({ trace, step, select, script }: PanelProps & { script: readon
         )}
       </div>
       <div ref={list} class="scroll" style={getTimeColumnStyle(timesMs)}>
-        {visibleRows.map(({ step: target, kind, text, cause, call }, i) => (
+        {visibleRows.map(({ step: target, kind, text, cause, call, ...row }, i) => (
           <button
             key={start + i}
             class={call?.hasFailed ? 'row failed-call' : 'row'}
@@ -155,7 +157,7 @@ function StepList({ trace, step, select, script }: PanelProps & { script: readon
             onClick={() => select({ step: String(target), object: undefined, why: cause?.toString() })}
           >
             <time>{formatVirtualTime(timesMs[i] ?? 0)}</time>
-            <span class={`kind ${kind}`}>{kind}</span>
+            <span class={`kind ${isRecovery(row) ? 'recovery' : kind}`}>{kind}</span>
             <span class="wrap" title={text}>
               {call ? (
                 <code>

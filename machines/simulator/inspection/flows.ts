@@ -10,6 +10,7 @@ import { findOrigin, formatObjectKey, listChanges } from './changes/changes.ts'
 import type { Change } from './changes/types.ts'
 import { shortenAddress } from './labels.ts'
 import { parseRevision } from './objects.ts'
+import { isRecovery } from './outages.ts'
 import type { ClusterTrace, TraceStep } from './trace.ts'
 
 /** Something on the map. */
@@ -44,7 +45,7 @@ export interface Flow {
   readonly sublabel: string
   readonly key: string
   readonly sentence: string
-  /** Whether what is drawn has failed. A write that reports a problem has not, and neither has a fault. */
+  /** Whether it is a fault or has failed. Neither holds for a recovery, or for a write that reports a problem. */
   readonly isFailure: boolean
 }
 
@@ -105,7 +106,7 @@ export function getChangeFlow(trace: ClusterTrace, change: Change): Flow {
     sublabel: objectName.replace(' default/', ' '),
     key,
     sentence: reason === undefined ? sentence : `${sentence}: ${reason}`,
-    isFailure: isFailure && kind !== 'write',
+    isFailure: kind === 'fault' ? !isRecovery(change) : isFailure && kind !== 'write',
   }
 }
 
@@ -239,7 +240,7 @@ export function getMessageFlow(trace: ClusterTrace, step: number): Flow {
     sublabel: '',
     key: '',
     sentence: route === undefined ? (marker?.text.split('\n')[0] ?? label) : `${route}: ${description.label ?? label}`,
-    isFailure: marker?.kind === 'failure',
+    isFailure: marker?.kind === 'failure' || (marker?.kind === 'fault' && !isRecovery(marker)),
     ...description,
   }
 }

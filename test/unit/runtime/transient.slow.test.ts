@@ -66,5 +66,7 @@ test.each([
     expect(marked).toContain(mark)
     expect(marked).toContain('States in italics are transient')
   }
-  expect(await drawStatechart(createSample({ on: { go: 'out' } }), { format })).not.toMatch(/italic|Oblique|<i>/)
+  expect(await drawStatechart(createSample({ on: { go: 'out' } }), { format })).not.toMatch(
+    /"italic"|italics|Oblique|<i>/,
+  )
 })

@@ -53,7 +53,7 @@ export const nodeRangeMachine = setup({
       arrows: {
         'writing > assigned': 'written',
         'writing > rejected': 'refused on the third try',
-        'writing > unknown': 'no answer to the third try',
+        'writing > unknown': 'no answer',
       },
     },
   },

@@ -3,7 +3,7 @@ import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
 import type { Change } from '#inspection/changes/types'
-import { getChangeFlow } from '#inspection/flows'
+import { getChangeFlow, getMessageFlow } from '#inspection/flows'
 import { recordTrace } from '#inspection/recorder'
 
 function traceDeployment(controlPlanes: number) {
@@ -53,4 +53,15 @@ test('an intercepted request starts at its client', () => {
   })
   const interception = listChanges(trace).find(({ topic }) => topic === 'interception') as Change
   expect(getChangeFlow(trace, interception).origin).toMatchObject({ controller: 'replicaset-controller' })
+})
+
+test('a fault is marked as a failure, and its end is not', () => {
+  const cluster = createCluster({ nodes: 1 })
+  const trace = recordTrace(cluster, () => {
+    cluster.faults.powerOff('node-1')
+    cluster.faults.powerOn('node-1')
+  })
+  const faults = listChanges(trace).filter(({ kind }) => kind === 'fault')
+  expect(faults.map((change) => getChangeFlow(trace, change).isFailure)).toEqual([true, false])
+  expect(faults.map(({ step }) => getMessageFlow(trace, step).isFailure)).toEqual([true, false])
 })
