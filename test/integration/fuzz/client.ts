@@ -67,7 +67,7 @@ export class Client {
     let steps = 0
     while (!isDone()) {
       const { due = Number.POSITIVE_INFINITY } = system
-      if (due > untilMs) return system.sleep(untilMs)
+      if (due > untilMs) return void system.sleep(untilMs)
       steps = due > system.now ? 0 : steps + 1
       if (steps > MAX_STEPS_PER_INSTANT) throw new Error('hang: virtual time does not advance')
       system.step()
