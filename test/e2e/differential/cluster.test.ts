@@ -173,7 +173,10 @@ test('API servers recover after etcd is killed or paused', async (context) => {
   const tainted = () => here.cluster.get<Node>('nodes').filter(({ spec }) => (spec?.taints ?? []).length > 0)
   await expect.poll(() => tainted().map(({ metadata }) => metadata.name), { timeout: 60_000 }).toEqual([])
   await etcd.kill()
-  await expect(postToControlApi(here.kubeconfig, pods, pod('refused'), 201)).rejects.toThrow('connection refused')
+  // A write waits for a new connection, unless the server has not yet noticed the loss of the old one.
+  await expect(postToControlApi(here.kubeconfig, pods, pod('refused'), 201)).rejects.toThrow(
+    /Timeout: request did not complete|connection refused/,
+  )
   await etcd.restart()
   await expect
     .poll(() => postToControlApi(here.kubeconfig, pods, pod('after-death'), 201).then(() => 'made', String), {
