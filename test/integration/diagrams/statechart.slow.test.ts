@@ -17,7 +17,9 @@ const allMachines = [playerMachine, ...machines]
 test.each(['svg', 'mermaid', 'dot', 'plantuml'] as const)(
   '%s shows guards, delays, invocations and history',
   async (format) => {
-    const diagram = await drawStatechart(playerMachine, { format })
+    const styled = await drawStatechart(playerMachine, { format })
+    // An SVG has an element for the event and one for the guard, each in its own style.
+    const diagram = styled.replaceAll(/<\/text> <text[^>]*>/g, ' ')
     for (const text of [
       'sleep [true]',
       'hasDisc and not isLocked',
