@@ -1,7 +1,18 @@
 /** Names the state that an API object is in. See docs/reference/lifecycle-rules.md. */
 import { assertSynchronousResult } from '#cluster-core/condition'
 import { type Condition, getObjectCondition, hasTrueCondition } from '#cluster-core/queries/views'
-import type { ApiObject, Job, Node, Pod } from '#protocol/objects'
+import { countReplicas } from '#cluster-core/queries/workloads'
+import type {
+  ApiObject,
+  CronJob,
+  DaemonSet,
+  Deployment,
+  Job,
+  Node,
+  Pod,
+  ReplicaSet,
+  StatefulSet,
+} from '#protocol/objects'
 import { UsageError } from '#runtime/options/usage-error'
 
 /** Returns the name of an object's state, or undefined if it has none yet. */
@@ -47,6 +58,17 @@ function getDefaultStateNames(object: ObjectWithStatus): StateNames {
       return getNodeState(object as Node)
     case 'batch/v1/Job':
       return getJobState(object as Job)
+    case 'batch/v1/CronJob':
+      return [getCronJobState(object as CronJob)]
+    case 'apps/v1/Deployment':
+      return getWorkloadState(object, findDeploymentRollout(object as Deployment))
+    case 'apps/v1/StatefulSet':
+      return getWorkloadState(object, findStatefulSetRollout(object as StatefulSet))
+    case 'apps/v1/DaemonSet':
+      return getWorkloadState(object, findDaemonSetRollout(object as DaemonSet))
+    case 'apps/v1/ReplicaSet':
+    case 'v1/ReplicationController':
+      return getWorkloadState(object, undefined)
     case 'v1/PersistentVolumeClaim':
       return object.metadata.deletionTimestamp ? ['Terminating', getGenericState(object)] : [getGenericState(object)]
     default:
@@ -54,7 +76,7 @@ function getDefaultStateNames(object: ObjectWithStatus): StateNames {
   }
 }
 
-/** The phase, or else the conditions that are True, such as `Available+Progressing`. */
+/** The phase, or else the conditions that are True, such as `Accepted+Programmed`. */
 function getGenericState({ status }: ObjectWithStatus): string {
   if (typeof status?.phase === 'string' && status.phase !== '') return status.phase
   const conditions = Array.isArray(status?.conditions) ? status.conditions.filter((each) => each?.type) : []
@@ -103,4 +125,51 @@ function getJobState(job: Job): StateNames {
   const comingOutcome = findTrue('FailureTarget', 'SuccessCriteriaMet')
   if (comingOutcome !== undefined) return [comingOutcome, 'Running']
   return [findTrue('Suspended') ?? (job.status?.startTime ? 'Running' : 'Pending')]
+}
+
+function getCronJobState({ spec, status }: CronJob): string {
+  if (status?.active?.length) return 'Active'
+  return spec.suspend ? 'Suspended' : 'Idle'
+}
+
+/** The state of a rollout that has not finished. */
+type RolloutState = 'RollingOut' | 'Paused' | 'ProgressDeadlineExceeded'
+
+/**
+ * The conditions of a workload do not show its rollouts: a Deployment is `Available` and `Progressing` before, during
+ * and after one, and the other kinds have no conditions.
+ */
+function getWorkloadState(workload: ApiObject, rollout: RolloutState | undefined): StateNames {
+  const { observedGeneration, replicas = 0 } = (workload as ReplicaSet).status ?? {}
+  if (!observedGeneration) return [NO_STATUS]
+  const { desired, reported: available } = countReplicas(workload)
+  const isUnavailable = desired > 0 && available === 0
+  if (rollout !== undefined) return isUnavailable ? [`${rollout}+Unavailable`, rollout, 'Unavailable'] : [rollout]
+  if (isUnavailable) return ['Unavailable']
+  if (available < desired) return ['PartlyAvailable']
+  if (replicas > desired) return ['ScalingDown']
+  return [desired === 0 ? 'ScaledToZero' : 'Available']
+}
+
+function findDeploymentRollout(deployment: Deployment): RolloutState | undefined {
+  if (deployment.spec.paused) return 'Paused'
+  const { reason } = getObjectCondition(deployment, 'Progressing') ?? {}
+  if (reason === 'ProgressDeadlineExceeded') return reason
+  const { replicas = 0, updatedReplicas = 0 } = deployment.status ?? {}
+  // A Deployment without a progress deadline has no such condition.
+  const isProgressing = reason !== undefined && reason !== 'NewReplicaSetAvailable'
+  return isProgressing || updatedReplicas < replicas ? 'RollingOut' : undefined
+}
+
+function findStatefulSetRollout(statefulSet: StatefulSet): RolloutState | undefined {
+  const { currentRevision, updateRevision, updatedReplicas = 0 } = statefulSet.status ?? {}
+  // With the strategy OnDelete, `currentRevision` can stay behind after the last pod has been replaced.
+  const { desired, reported: available } = countReplicas(statefulSet)
+  const hasPodsLeft = updatedReplicas < desired || available < desired
+  return currentRevision !== updateRevision && hasPodsLeft ? 'RollingOut' : undefined
+}
+
+function findDaemonSetRollout({ status }: DaemonSet): RolloutState | undefined {
+  const { currentNumberScheduled = 0, updatedNumberScheduled = 0 } = status ?? {}
+  return updatedNumberScheduled < currentNumberScheduled ? 'RollingOut' : undefined
 }

@@ -1,0 +1,79 @@
+import { expect, test } from 'vitest'
+import { createCluster } from '#cluster/create'
+import { getStateNames } from '#inspection/lifecycle/states'
+import type { ApiObject } from '#protocol/objects'
+import { observeLifecycle } from '#testing/lifecycle/observe'
+
+const nameState = (apiVersion: string, kind: string, spec: object, status?: object): string =>
+  getStateNames({ apiVersion, kind, metadata: { name: 'web' }, spec, status } as ApiObject).join(' ')
+
+const SETTLED = { observedGeneration: 1, replicas: 2, updatedReplicas: 2, availableReplicas: 2 }
+const progressing = (reason: string) => ({ conditions: [{ type: 'Progressing', reason }] })
+
+test.each([
+  [{}, {}, 'Available'],
+  [{}, { observedGeneration: 0 }, 'NoStatus'],
+  [{}, progressing('NewReplicaSetAvailable'), 'Available'],
+  [{}, progressing('NewReplicaSetCreated'), 'RollingOut'],
+  [{}, progressing('ProgressDeadlineExceeded'), 'ProgressDeadlineExceeded'],
+  [{}, { updatedReplicas: 1 }, 'RollingOut'],
+  [{}, { updatedReplicas: 1, availableReplicas: 0 }, 'RollingOut+Unavailable RollingOut Unavailable'],
+  [{}, { availableReplicas: 1 }, 'PartlyAvailable'],
+  [{}, { availableReplicas: 0 }, 'Unavailable'],
+  [{ paused: true }, { updatedReplicas: 1 }, 'Paused'],
+  [{ replicas: 1 }, {}, 'ScalingDown'],
+  [{ replicas: 0 }, { replicas: 0, updatedReplicas: 0, availableReplicas: 0 }, 'ScaledToZero'],
+])('a Deployment of two pods with the changes %j and %j is %s', (spec, status, names) => {
+  expect(nameState('apps/v1', 'Deployment', { replicas: 2, ...spec }, { ...SETTLED, ...status })).toBe(names)
+})
+
+test.each([
+  [{ updateRevision: 'a', availableReplicas: 1 }, 'PartlyAvailable'],
+  [{ updateRevision: 'b', updatedReplicas: 1 }, 'RollingOut'],
+  [{ updateRevision: 'b', availableReplicas: 1 }, 'RollingOut'],
+  [{ updateRevision: 'b' }, 'Available'],
+])('a StatefulSet of two pods at the revision "a" with %j is %s', (changes, names) => {
+  const status = { ...SETTLED, currentRevision: 'a', ...changes }
+  expect(nameState('apps/v1', 'StatefulSet', { replicas: 2 }, status)).toBe(names)
+})
+
+test.each([
+  [{ currentNumberScheduled: 2, updatedNumberScheduled: 1, numberAvailable: 2 }, 'RollingOut'],
+  [{ currentNumberScheduled: 1, updatedNumberScheduled: 1, numberAvailable: 1 }, 'PartlyAvailable'],
+  [{ currentNumberScheduled: 2, updatedNumberScheduled: 2, numberAvailable: 2 }, 'Available'],
+])('a DaemonSet for two nodes with %j is %s', (counts, names) => {
+  const status = { observedGeneration: 1, desiredNumberScheduled: 2, ...counts }
+  expect(nameState('apps/v1', 'DaemonSet', {}, status)).toBe(names)
+})
+
+test.each([
+  ['apps/v1', 'ReplicaSet'],
+  ['v1', 'ReplicationController'],
+])('a %s %s has no rollouts', (apiVersion, kind) => {
+  expect(nameState(apiVersion, kind, { replicas: 2 }, { ...SETTLED, updatedReplicas: undefined })).toBe('Available')
+})
+
+test.each(['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'])('a new %s has no state yet', (kind) => {
+  expect(nameState('apps/v1', kind, {})).toBe('NoStatus')
+})
+
+test.each([
+  [{}, undefined, 'Idle'],
+  [{ suspend: true }, {}, 'Suspended'],
+  [{ suspend: true }, { active: [{ name: 'report-1' }] }, 'Active'],
+])('a CronJob with %j and %j is %s', (spec, status, names) => {
+  expect(nameState('batch/v1', 'CronJob', spec, status)).toBe(names)
+})
+
+test("a Deployment's lifecycle shows its rollout", () => {
+  const cluster = createCluster({ nodes: 1 })
+  cluster.kubectl('create deployment web --image=nginx:1.26 --replicas=2')
+  cluster.waitForReady({ stableFor: 0 })
+  const lifecycle = observeLifecycle(cluster, 'deployments', { namespace: 'default' })
+  cluster.kubectl.setImage('deployment/web', { nginx: 'nginx:1.27' })
+  cluster.waitForReady({ stableFor: 0 })
+  expect(lifecycle.transitions).toMatchObject([
+    { from: 'Available', to: 'RollingOut', count: 1 },
+    { from: 'RollingOut', to: 'Available', count: 1 },
+  ])
+})
