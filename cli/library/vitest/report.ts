@@ -59,18 +59,23 @@ export async function assertVerdict<F extends Diagnostic>(
   // A reporter may hide the console output of a test that has passed.
   if (verdict.ok && realCluster.length > 0) return printErrorLineSync([`PASS  ${name}`, ...realCluster].join('\n'))
   if (verdict.ok) return fileSummary.add({ ...verdict, name, file, advice: adviseOnListing(test) })
-  const reasons = [...formatWarningsAndUnchecked({ ...verdict, warnings: [] }), ...realCluster]
+  const unchecked = formatWarningsAndUnchecked({ ...verdict, warnings: [] })
   const [failure] = verdict.failures
-  if (failure === undefined) throw new Error([`INCONCLUSIVE  ${name}`, ...reasons].join('\n'))
+  if (failure === undefined) throw new Error([`INCONCLUSIVE  ${name}`, ...unchecked, ...realCluster].join('\n'))
   const run = reproduce(failure)
   const { error } = run
   const lines =
     'cluster' in run
-      ? [...formatFailure(name, explainFailure(run.cluster, failure)), ...reasons, ...(await saveResults(name, run))]
-      : [`FAIL  ${name}`, ...[failure.message, ...failure.details].map((line) => `  ${line}`), ...reasons]
+      ? [
+          ...formatFailure(name, explainFailure(run.cluster, failure)),
+          ...realCluster,
+          ...(await saveResults(name, run)),
+        ]
+      : [`FAIL  ${name}`, ...[failure.message, ...failure.details].map((line) => `  ${line}`), ...realCluster]
   // A systematic search can find several independent bugs, and several warnings can fail a test.
   const others = verdict.failures.slice(1).filter(({ harms, id }) => (harms ?? id) !== undefined)
-  const message = [...lines, ...others.flatMap((other) => formatFailure(name, other))].join('\n')
+  // What was not checked comes first, as on the command line: a misspelled name is often why the test has failed.
+  const message = [...unchecked, ...lines, ...others.flatMap((other) => formatFailure(name, other))].join('\n')
   throw failure.kind === 'assertion' && error instanceof Error ? withMessage(error, message) : new Error(message)
 }
 

@@ -75,6 +75,16 @@ test('a failed expect keeps its diff, and an inconclusive verdict fails the case
   await run(() => checkElsewhere())
 })
 
+test('a failure begins with the misspelled fault that has caused it', async () => {
+  const body: ScenarioBody = ({ faults }) => {
+    faults.stop('scheduler')
+    expect.fail('the scheduler still runs')
+  }
+  await expect(assertScenario({ name: 'x', file: 'x.ts', options: { nodes: 0 }, body }, {})).rejects.toThrow(
+    /^\S*NOT CHECKED.*did you mean "kube-scheduler\/cp-1".*FAIL.*still runs/s,
+  )
+})
+
 test.each([
   [{}, 42],
   [{ seed: 7 }, 7],
