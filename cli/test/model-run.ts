@@ -2,6 +2,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import type { AnyStateMachine } from 'xstate'
 import { isRecord } from '#base/collections/records'
+import { isExplainable } from '#inspection/explanations/failure'
 import type { ApiObject } from '#protocol/objects'
 import { describeStatechart, listActiveStatePaths } from '#runtime/diagrams/statechart/model'
 import { formatStateValue } from '#runtime/inspect/state'
@@ -107,7 +108,9 @@ function formatPathFailure(
   { cluster, result, faults = [] }: PathOutcome,
   failure: Diagnostic,
 ): string[] {
-  const explained = cluster ? explainFailure(cluster, failure) : failure
+  // The page explains such a failure from its trace, with a link for each cause.
+  const unexplained = isExplainable(failure) ? { ...failure, explanation: undefined } : failure
+  const explained = cluster ? explainFailure(cluster, unexplained) : unexplained
   // The page draws the steps and the chart. As text, they would push the cause out of view, so it gets the run's own details.
   const { details } = result.failures.find((each) => getDiagnosticKey(each) === getDiagnosticKey(failure)) ?? failure
   return formatFailure(plan.test.machine.id, { ...explained, details, faults })

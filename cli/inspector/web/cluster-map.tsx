@@ -242,7 +242,8 @@ function ProcessChips(props: MapProps & { processes: readonly ProcessSummary[]; 
   return (
     <div class="chips">
       {processes.map(({ address, status }) => {
-        const controller = active.find((place) => place?.id === address)?.controller
+        // The box is too narrow for the full name of most controllers.
+        const controller = active.find((place) => place?.id === address)?.controller?.replace(/-controller$/, '')
         return (
           <button
             key={address}

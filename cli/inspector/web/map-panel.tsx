@@ -5,6 +5,7 @@ import { summarizeApplication } from '#inspection/application/application'
 import { listVisitedStates } from '#inspection/component-state'
 import { getChangeFlow, getMessageFlow } from '#inspection/flows'
 import { shortenAddress } from '#inspection/labels'
+import { findMainFlow } from '#runtime/diagrams/statechart/fit'
 import {
   isWithinState,
   listFalseGuards,
@@ -106,13 +107,16 @@ function ActiveStatechart({ trace, step, select }: Pick<PanelProps, 'trace' | 's
   const { actor: id = -1, transitions: ids = [], states = [], label } = trace.steps[step] ?? {}
   const actor = trace.actors[id]
   const statechart = trace.statecharts.get(actor?.machine ?? '')
+  const hasMainFlow = useMemo(() => statechart && findMainFlow(statechart, '') !== undefined, [statechart])
   if (actor === undefined || statechart === undefined)
     return <p class="empty">No component acts in this step. When one does, its statechart appears here.</p>
   const taken = ids.flatMap((transition) => statechart.transitions[transition] ?? [])
   const moves = taken.filter(({ targets }) => targets.length > 0)
   const listed = (moves.length > 0 ? moves : taken).slice(-MAX_LISTED_TRANSITIONS)
   const decisive = findDecisiveTransition(statechart, moves.length > 0 ? moves : taken)
-  const focus = opened?.step === step ? opened.focus : decisive && findEnclosingState(statechart, decisive)
+  // A main flow covers the whole machine. An outline is legible only around the transition.
+  const openingFocus = hasMainFlow ? undefined : decisive && findEnclosingState(statechart, decisive)
+  const focus = opened?.step === step ? opened.focus : openingFocus
   return (
     <>
       <div class="caption">
@@ -127,7 +131,7 @@ function ActiveStatechart({ trace, step, select }: Pick<PanelProps, 'trace' | 's
         </button>
       </div>
       <StatechartView
-        opensAs="outline"
+        opensAs={hasMainFlow && !focus ? 'flow' : 'outline'}
         visitedStates={listVisitedStates(trace, id, step)}
         statechart={statechart}
         overlay={{ activeStates: states, takenTransitions: ids }}

@@ -1,5 +1,6 @@
 /** The Model view: a model's paths, its statechart and the map of the system that it drives. */
 
+import { isExplainable } from '#inspection/explanations/failure'
 import { SystemMap, useFlow } from './map-panel.tsx'
 import { ModelChart } from './model-chart.tsx'
 import { ModelPaths, ModelSteps } from './model-paths.tsx'
@@ -30,10 +31,14 @@ const ModelMap = (props: PanelProps) => <SystemMap {...props} {...useFlow(props)
 /** Returns the column at which a wrapped line continues: after its indentation and a time or a label such as `Because:`. */
 const measureIndent = (line: string): number => /^ *([\w ]{1,12}: +|\S+ {2})?/.exec(line)?.[0].length ?? 0
 
-function Failure({ model, trace }: ModelProps) {
+function Failure(props: ModelProps) {
+  const { model, trace } = props
   if (model.failure === undefined) return null
   const [message, ...details] = model.failure.flatMap((text) => text.split('\n'))
   const status = trace.modelSteps.at(-1)?.status === 'inconclusive' ? 'inconclusive' : 'failed'
+  const failure = trace.markers.find(({ kind }) => kind === 'failure')
+  const check = failure?.verdict?.check
+  const hasCauses = trace.isCluster && status === 'failed' && check !== undefined && isExplainable(check)
   return (
     <section class="verdict" aria-label="Cause" role="alert" data-status={VERDICT_LABELS[status]} tabIndex={0}>
       <h3 class="wrap">
@@ -44,6 +49,9 @@ function Failure({ model, trace }: ModelProps) {
           <Words text={line} />
         </pre>
       ))}
+      {failure && hasCauses && (
+        <WhyPanel {...props} question={{ about: 'run', step: failure.step }} revealsRootCause={false} />
+      )}
     </section>
   )
 }

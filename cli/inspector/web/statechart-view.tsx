@@ -104,8 +104,8 @@ export function StatechartView(props: StatechartViewProps) {
   const ancestors = listFocusableStates(statechart).filter(({ path }) => isWithinState(selection.focus ?? '', path))
   const focus = ancestors.at(-1)?.path ?? ''
   const hasFlow = useMemo(() => findMainFlow(statechart, focus) !== undefined, [statechart, focus])
-  const [chosen, setChosen] = useState(opensAs)
-  const wanted = chosen === 'flow' && !hasFlow ? opensAs : chosen
+  const [chosen, setChosen] = useState<ChartForm>()
+  const wanted = chosen === 'flow' && !hasFlow ? opensAs : (chosen ?? opensAs)
   const zoom = useZoom(`${statechart.id} ${focus} ${wanted}`)
   const { canvas } = zoom
   const { chart, isPending } = useChart(statechart, focus, wanted, overlay?.takenTransitions ?? [], canvas)

@@ -13,7 +13,8 @@ import { getTimeColumnStyle, type PanelProps, showActor, showObject } from './st
 import { Words } from './words.tsx'
 
 type Question =
-  | { readonly about: 'run' }
+  /** `step` fixes the point of the run that is explained, which otherwise follows the time cursor. */
+  | { readonly about: 'run'; readonly step?: number }
   | { readonly about: 'step'; readonly step: number; readonly change: number }
   | { readonly about: 'object'; readonly reference: string }
 
@@ -26,13 +27,19 @@ export function findQuestion({ trace, selection: { why, view, object, change } }
 
 function explain(trace: ClusterTrace, question: Question, step: number): Explanation | undefined {
   if (!trace.isCluster) return undefined
-  if (question.about === 'run') return explainRun(trace, step)
+  if (question.about === 'run') return explainRun(trace, question.step ?? step)
   return question.about === 'step'
     ? explainStep(trace, question.step, question.change)
     : explainObject(trace, question.reference, step)
 }
 
-export function WhyPanel({ question, ...props }: PanelProps & { question: Question }) {
+interface WhyPanelProps extends PanelProps {
+  readonly question: Question
+  /** Whether the panel scrolls to the root cause, even if that hides what is above it. Default: true. */
+  readonly revealsRootCause?: boolean
+}
+
+export function WhyPanel({ question, revealsRootCause = true, ...props }: WhyPanelProps) {
   const { trace, step, selection, select } = props
   const askedAt = Number(selection.askedAt ?? step)
   const explanation = useMemo(() => explain(trace, question, askedAt), [trace, JSON.stringify(question), askedAt])
@@ -47,6 +54,7 @@ export function WhyPanel({ question, ...props }: PanelProps & { question: Questi
   const panel = useRef<HTMLElement>(null)
   // Scrolls to the root cause, which is the first fault or else the last thing that blocks progress.
   useLayoutEffect(() => {
+    if (!revealsRootCause) return
     const causes = [...(panel.current?.querySelectorAll('.root-cause') ?? [])]
     causes.at(hasFault ? 0 : -1)?.parentElement?.scrollIntoView({ block: 'nearest' })
   }, [explanation?.question, lines.length])

@@ -27,6 +27,8 @@ const ALTERNATIVE_STYLES = [
   { ...COMPACT, stacksRegions: true },
   { ...COMPACT, direction: 'RIGHT' },
 ]
+/** The captions of a main flow are words, which can wrap more narrowly than the names of events and guards. */
+const FLOW_STYLES = [COMPACT, { ...COMPACT, direction: 'RIGHT' }, { ...COMPACT, direction: 'RIGHT', textWidthPx: 70 }]
 
 /** Lays out all levels below `focus`, in the style that has to be reduced least to fit into `panel`. */
 async function layoutStatechartToFit(statechart: Statechart, focus: string, panel: Size): Promise<StatechartLayout> {
@@ -37,9 +39,13 @@ async function layoutStatechartToFit(statechart: Statechart, focus: string, pane
 
 const getScale = ({ width, height }: Size, panel: Size) => Math.min(panel.width / width, panel.height / height)
 
-async function layoutViewToFit(view: StatechartView, panel: Size): Promise<StatechartLayout> {
+async function layoutViewToFit(
+  view: StatechartView,
+  panel: Size,
+  styles = ALTERNATIVE_STYLES,
+): Promise<StatechartLayout> {
   let best = await layoutStatechartView(view)
-  for (const style of ALTERNATIVE_STYLES) {
+  for (const style of styles) {
     if (getScale(best, panel) >= MIN_LEGIBLE_SCALE) break
     const layout = await layoutStatechartView(view, style)
     if (getScale(layout, panel) > Math.min(MIN_LEGIBLE_SCALE, MIN_GAIN * getScale(best, panel))) best = layout
@@ -83,7 +89,7 @@ export async function layoutChartForm(
 ): Promise<StatechartLayout> {
   if (form === 'full') return layoutStatechartToFit(statechart, focus, panel)
   const flow = form === 'flow' && findMainFlow(statechart, focus)
-  if (flow) return layoutViewToFit(flow, panel)
+  if (flow) return layoutViewToFit(flow, panel, FLOW_STYLES)
 
   const outline = createOutlineView(statechart, focus, taken)
   if (outline.nodes.length <= MAX_SPARSE_NODES) {

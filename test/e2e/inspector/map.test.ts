@@ -91,6 +91,15 @@ test('the map shows twelve services, and where their requests fail', async (cont
   await poll(() => application.locator('.app-box').count()).toBe(0)
 })
 
+test("a controller's chart opens as its main flow, and a machine without one as its outline", async (context) => {
+  const page = await openPage(context, fallbackUrl)
+  const chart = getRegion(page, 'Active statechart')
+  await expectText(chart.locator('.chart-tools [aria-pressed=true]')).toBe('Main flow')
+  await expectText(chart.locator('.canvas .active')).toContain('Create ReplicaSet')
+  await page.goto(url)
+  await expectText(chart.locator('.chart-tools [aria-pressed=true]')).toBe('Outline')
+})
+
 test('a fallback transition names the guards that were false', async (context) => {
   const page = await openPage(context, fallbackUrl)
   await expectText(page.getByLabel('Transitions taken')).toMatch(/\[else\] \[.+\] (was|were) false/)

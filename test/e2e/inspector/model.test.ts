@@ -108,6 +108,8 @@ test('a report shows the failing path with its cause, and cannot run events', as
   await expectText(getRegion(page, 'Paths')).toContain('1 failed, 2 passed')
   await expectText(getRegion(page, 'Paths')).toMatch(/No trace in this.*orrery inspect \S*broken.test.ts#release/)
   expect(await page.locator('.enabled, .model-event, .go-back, .model-paths button').count()).toBe(0)
+  await getRegion(page, 'Cause').getByRole('button', { name: 'kubectl set image' }).click()
+  await expectText(getRegion(page, 'Map').locator('.caption')).toContain('kubectl set image')
   await getRegion(page, 'Current path').getByText('deployBadImage').click()
   await poll(() => listMarkedStates(page, 'active')).toEqual(['stalled'])
   expect(await listMarkedStates(page, 'covered')).toEqual(['stalled', 'stopped'])
