@@ -99,6 +99,8 @@ export function formatFaultOperation(operation: ExternalOperation): string | und
   }
   if (operation.op === 'send') return formatCloudCommand(operation.event)
   if (operation.op === 'restoreDisks') return 'restore etcd'
+  // A command is stopped when its time is up or its test has ended, as Ctrl-C would stop it.
+  if (operation.op === 'stop' && operation.process.startsWith('kubectl/')) return undefined
   if (operation.op === 'saveDisk' || operation.op === 'skip') return undefined
   if (operation.op === 'note' || operation.op === 'attach' || operation.op === 'diagnose') return undefined
   if ('event' in operation || 'number' in operation || 'address' in operation) return undefined

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { findRequestOutcome } from '#inspection/labels'
+import { findRequestOutcome, formatFaultOperation } from '#inspection/labels'
+import { kubectlActor } from '#protocol/kubectl'
 
 test.each([
   [{ type: 'api.response', code: 499 }, 'answered'],
@@ -10,4 +11,11 @@ test.each([
   [{ type: 'watch.events' }, undefined],
 ])('the outcome of a request after %j is %s', (event, outcome) => {
   expect(findRequestOutcome(event)).toBe(outcome)
+})
+
+test.each([
+  ['kubelet/node-1', 'stop kubelet/node-1'],
+  [kubectlActor.at('workstation', 2), undefined],
+] as const)('stopping %s is the fault %s', (process, fault) => {
+  expect(formatFaultOperation({ op: 'stop', process })).toBe(fault)
 })
