@@ -56,6 +56,8 @@ export class ClusterClock {
   peer: RealTimePeer | undefined
   /** The number of waits that would have failed on a timeout, and so count as checks. */
   checkedWaits = 0
+  /** The total time that calls of `cluster.request` have taken, in milliseconds. */
+  requestMs = 0
   /** Whether actors, observers or the peer are running, as opposed to the code that waits for them. */
   isStepping = false
   /** The last exception of an actor or an observer. */

@@ -257,6 +257,7 @@ function describeLatency({ input: { request }, latency }: TrafficContext, { p50,
 export function describeRequest(url: string, { failure, status, server, ip, delayReason }: RequestResult): string {
   const { host, port, path } = parseUrl(url) as ParsedUrl
   const subject = `the request to ${host}:${port}${path}`
+  if (failure?.error === 'timeout') return `${subject} timed out: ${failure.reason}`
   if (failure !== undefined) return `${subject} failed: ${failure.reason}`
   if (status === undefined) return `${subject} connected to ${server ?? ip}`
   const delay = delayReason === undefined ? '' : `; ${delayReason}`

@@ -98,10 +98,32 @@ describe.each(WAITS_WITH_WINDOW)('the window of %s', (_, check) => {
       (time) => time.now() > 500 && waitOut([0, time.now() + 3_000])(time),
       /^passed/,
     ],
+    [
+      'holds if calls become slow, and stay so',
+      (time) => time.now() < 500 || waitOut([0, time.now() + 1_500])(time),
+      /^passed/,
+    ],
     ['holds if every call is slow', (time) => waitOut([0, time.now() + 3_000])(time), /^passed/],
   ])('%s', async (_name, condition, expected) => {
     expect(summarize(await check({ ...wait, condition }))).toMatch(expected)
   })
+})
+
+test('requests whose latency varies do not restart the window', () => {
+  const cluster = createCluster({ nodes: 1, images: [{ image: 'slow', requestMs: 2_000 }] })
+  for (const name of ['quick', 'slow']) cluster.kubectl(`run ${name} --image=${name} --port=80 --expose`)
+  cluster.waitForReady({ stableFor: '5s' })
+  const latenciesMs: number[] = []
+  const isAnswered = (c: Cluster): boolean => {
+    const startMs = c.now
+    const { status } = c.request(latenciesMs.length % 2 === 0 ? 'http://quick' : 'http://slow', { timeout: '5s' })
+    latenciesMs.push(c.now - startMs)
+    return status === 200
+  }
+  const wait = { within: '5s', stableFor: '10s' } as const
+  const { result } = runTest(cluster, (run) => run.conditions.eventually('it answers', isAnswered, wait))
+  expect(summarize(judge([result]))).toMatch(/^passed/)
+  expect(Math.max(...latenciesMs) - Math.min(...latenciesMs)).toBeGreaterThan(1_000)
 })
 
 describe('while one condition blocks', () => {
