@@ -42,16 +42,20 @@ export interface LoadStatus {
 /** The content of a report. */
 export interface ReportTrace extends TraceChunk, Pick<InspectorPageConfig, 'script' | 'model' | 'caveats' | 'story'> {}
 
-/** One call that a scenario made. */
-export interface ScriptStep {
-  readonly kind: 'command' | 'fault' | 'wait' | 'condition'
-  /** The virtual times of the call and of its return. */
-  readonly startMs: number
-  readonly endMs: number
+/** A line of the user's test. */
+export interface TestLine {
   /** The file, relative to the working directory, and the line. */
   readonly location: string
   /** The text of that line. */
   readonly source: string
+}
+
+/** One call that a scenario made. */
+export interface ScriptStep extends TestLine {
+  readonly kind: 'command' | 'fault' | 'wait' | 'condition'
+  /** The virtual times of the call and of its return. */
+  readonly startMs: number
+  readonly endMs: number
   /** Set on the condition, wait, command or assertion that has failed the run. */
   readonly hasFailed?: true
 }
@@ -142,6 +146,8 @@ export interface ModelSummary {
   readonly tracedPath?: number | undefined
   /** The lines that the terminal prints if the traced path does not pass, without its steps and its chart. */
   readonly failure?: readonly string[] | undefined
+  /** The line of the condition, assertion or action that has failed the traced path, if that is known. */
+  readonly failedLine?: TestLine | undefined
   /** The traced path as source code, which is a value for the option `paths`. */
   readonly pathSource?: string
   /** The argument with which `orrery inspect` opens the model, if its file is known. */

@@ -3,14 +3,16 @@
 import { readFileSync } from 'node:fs'
 import { isAbsolute, join, normalize, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { KubectlError } from '#cluster/kubectl-result'
 import { redactCommandLine } from '#inspection/redact-command-line'
 import type { ApiRequest } from '#protocol/api'
 import type { KubectlCommandLine, ManifestObject } from '#protocol/kubectl'
+import { RunEndedError } from '#testing/engine/errors'
 import type { TestRun } from '#testing/engine/run'
 import type { Diagnostic } from '#testing/engine/verdict'
 import { filterText } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
-import type { ScriptStep } from './protocol.ts'
+import type { ScriptStep, TestLine } from './protocol.ts'
 
 const MAX_LISTED_STEPS = 500
 /** Calls are counted before those from one source line are merged, and include the engine's own. */
@@ -117,9 +119,21 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
   return () =>
     listCalls().map(({ origin, beganAsWait, condition, file, line, sendsSecret = false, helmLine, ...call }) => ({
       ...call,
-      location: `${relative(process.cwd(), file)}:${line}`,
+      location: formatSourceLine({ file, line }),
       source: sendsSecret && helmLine !== undefined ? filterText(helmLine) : readLine(file, line, sendsSecret),
     }))
+}
+
+const formatSourceLine = ({ file, line }: SourceLine): string => `${relative(process.cwd(), file)}:${line}`
+
+/** Returns the line of the user's code that has thrown `error`, or whose condition `error` reports as failed. */
+export function findFailedLine(error: unknown): TestLine | undefined {
+  const origin = error instanceof RunEndedError ? error.origin : error
+  const caller = origin instanceof Error ? findCaller(origin) : undefined
+  if (caller === undefined) return undefined
+  // The output filter does not know the values of a Secret that a failed command has never stored.
+  const maySendSecret = error instanceof KubectlError
+  return { location: formatSourceLine(caller), source: readLine(caller.file, caller.line, maySendSecret) }
 }
 
 /** Returns undefined if no single line has failed, as when a built-in invariant is violated. */

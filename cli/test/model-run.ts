@@ -24,6 +24,7 @@ import { judgePathResults, type ModelRunner } from '#testing/model/run-model'
 import type { LoggedStep } from '#testing/model/step-log'
 import type { ModelPlan } from '#testing/model/test-plan'
 import type { ModelPathSummary, ModelSummary, RecordedModelStep } from '../inspector/protocol.ts'
+import { findFailedLine } from '../inspector/script.ts'
 import { filterText, redactSecretObject, redactSecrets } from '../output/filter.ts'
 import { formatFailure, formatWarningsAndUnchecked } from '../output/verdict.ts'
 import { formatPathSource } from './path-source.ts'
@@ -57,6 +58,7 @@ export function describeModelRun(
   const summary = {
     ...common,
     overlay: { ...(failure && createPathOverlay(plan, path, failure.property)), ...common.overlay },
+    ...(failure && { failedLine: findFailedLine(outcome.error) }),
     ...(problem && { failure: lines.map((line) => stripVTControlCharacters(filterText(line))) }),
   }
   return { model: { summary, steps }, ...(problem && { failure: toRecordedFailure(machine.id, problem) }) }

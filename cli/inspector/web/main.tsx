@@ -205,7 +205,7 @@ function Page({ config, source, speed, faults, terminal, error, ...chosen }: Pag
       {hasVerdict && (
         <VerdictBanner
           {...props}
-          failedCall={config.script?.find(({ hasFailed }) => hasFailed)}
+          failedLine={config.model?.failedLine ?? config.script?.find(({ hasFailed }) => hasFailed)}
           caveats={config.caveats ?? []}
           hasDetails={view === views[0] || view === 'summary'}
         />

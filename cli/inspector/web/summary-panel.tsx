@@ -5,7 +5,7 @@ import { isRecovery } from '#inspection/outages'
 import { listSummaryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace'
 import { formatRoundedDuration, formatVirtualTime } from '#runtime/options/duration'
-import type { ScriptStep } from '../protocol.ts'
+import type { ScriptStep, TestLine } from '../protocol.ts'
 import { hasActors } from './model-state.ts'
 import { getTimeColumnStyle, type PanelProps, VERDICT_LABELS } from './state.ts'
 import { TraceTimeline } from './timeline-view.tsx'
@@ -23,15 +23,15 @@ interface SummaryRow extends Pick<TimelineMarker, 'outage' | 'endsFault'> {
   readonly call?: ScriptStep
 }
 
-const formatLocation = ({ location }: ScriptStep) => location.split(/[\\/]/).at(-1)
+const formatLocation = ({ location }: TestLine) => location.split(/[\\/]/).at(-1)
 
 export function VerdictBanner({
   trace,
   select,
   hasDetails,
   caveats,
-  failedCall,
-}: PanelProps & { failedCall: ScriptStep | undefined; hasDetails: boolean; caveats: readonly string[] }) {
+  failedLine,
+}: PanelProps & { failedLine: TestLine | undefined; hasDetails: boolean; caveats: readonly string[] }) {
   const marker = trace.markers.findLast(({ verdict }) => verdict !== undefined)
   if (marker?.verdict === undefined) return null
   const status = VERDICT_LABELS[marker.verdict.status]
@@ -52,12 +52,12 @@ export function VerdictBanner({
           </button>
         )}
       </div>
-      {status === 'FAIL' && failedCall && (
+      {status === 'FAIL' && failedLine && (
         <div class="failed-line">
-          <span class="muted" title={failedCall.location}>
-            {formatLocation(failedCall)}
+          <span class="muted" title={failedLine.location}>
+            {formatLocation(failedLine)}
           </span>{' '}
-          <code class="wrap">{failedCall.source}</code>
+          <code class="wrap">{failedLine.source}</code>
         </div>
       )}
       {hasDetails && !isModel && details.length > 0 && (

@@ -104,6 +104,7 @@ test('a report shows the failing path with its cause, and cannot run events', as
   const page = await openPage(context, pathToFileURL(report).href)
   await waitForState(page, 'serving')
   await expectText(getRegion(page, 'Cause')).toContain('registry.invalid')
+  await expectText(page.locator('.failed-line')).toMatch(/^broken.test.ts:\d+ serving: \(c\) =>/)
   expect(await getRegion(page, 'Cause').textContent()).not.toMatch(/Steps and|Statechart/)
   await expectText(getRegion(page, 'Paths')).toContain('1 failed, 2 passed')
   await expectText(getRegion(page, 'Paths')).toMatch(/No trace in this.*orrery inspect \S*broken.test.ts#release/)

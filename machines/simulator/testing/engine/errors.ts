@@ -22,6 +22,8 @@ export class RunEndedError extends Error {
   override name = 'RunEndedError'
   readonly outcome: 'failed' | 'inconclusive'
   readonly diagnostic: DiagnosticInput
+  /** For a failed condition, an error whose stack leads to its line. The engine throws from elsewhere. */
+  origin: Error | undefined
 
   constructor(outcome: RunEndedError['outcome'], diagnostic: DiagnosticInput) {
     super(diagnostic.message)

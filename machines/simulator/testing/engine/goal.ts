@@ -323,6 +323,7 @@ export class Goal {
       ...unmet,
       details: [...reasons, ...(explained.details ?? []), ...(unmet?.details ?? [])],
     })
+    error.origin = condition.origin
     if ('error' in lastAttempt) error.cause = lastAttempt.error
     return this.definition.replaceFailure?.(error) ?? error
   }

@@ -136,6 +136,7 @@ export function requireInvariant(
     // A violated `always` is explained by the write that broke it, so the objects that it read are left out.
     reads: { ...condition.summarize(), objects: [] },
   })
+  error.origin = condition.origin
   if (failedAssertion !== undefined) error.cause = failedAssertion
   throw error
 }

@@ -46,6 +46,8 @@ export class Reads extends ReadLog {
   private testedForExistence: string[] = []
   /** The addresses of the traffic of which any evaluation has read a recent period. */
   readonly recentTraffic = new Set<string>()
+  /** An error that was created during the first read. Its stack leads to the line of the condition. */
+  origin: Error | undefined
   private readonly cluster: Cluster
   private readonly testedSystem: object
   private readsTestedCluster = false
@@ -90,6 +92,7 @@ export class Reads extends ReadLog {
   }
 
   override onSystemRead(system: object): void {
+    this.origin ??= new Error('first read')
     if (system === this.testedSystem) this.readsTestedCluster = true
     else this.readsOtherCluster = true
   }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { executeScenario, scenario } from '#testing/scenario/scenario'
 import type { ScriptStep } from '../../../../cli/inspector/protocol.ts'
-import { recordScript } from '../../../../cli/inspector/script.ts'
+import { findFailedLine, recordScript } from '../../../../cli/inspector/script.ts'
 
 const toManifest = (value: string): string =>
   `{ apiVersion: v1, kind: Secret, metadata: { name: s, namespace: missing }, stringData: { key: ${value} } }`
@@ -69,4 +69,26 @@ test.for([
   expect(listSteps().filter(({ hasFailed }) => hasFailed)).toMatchObject([
     { source: expect.stringContaining(failing.name) },
   ])
+})
+
+test.for([
+  scenario("c.get('pods').length === 1", { nodes: 0 }, ({ eventually }) => {
+    eventually('late', (c) => c.get('pods').length === 1, { within: '1s' })
+  }),
+  scenario("c.get('pods').length === 0", { nodes: 1 }, ({ apply, always, run }) => {
+    always('early', (c) => c.get('pods').length === 0)
+    apply(STUCK_POD)
+    run('1s')
+  }),
+  scenario('expect(cluster.now)', { nodes: 0 }, ({ cluster }) => {
+    expect(cluster.now).toBe(0)
+  }),
+  scenario('kubectl(…', { nodes: 0 }, ({ kubectl }) => {
+    kubectl('create secret generic s --namespace=missing --from-literal=key=hunter5')
+  }),
+])('the error of a run leads to the line with $name', (failing) => {
+  expect(findFailedLine(executeScenario(failing).error)).toEqual({
+    location: expect.stringMatching(/script\.test\.ts:\d+$/),
+    source: expect.stringContaining(failing.name),
+  })
 })
