@@ -5,9 +5,9 @@ import { truncateText } from '#runtime/diagrams/text'
 import { findOrigin, formatObjectKey, listChanges } from './changes/changes.ts'
 import type { Change } from './changes/types.ts'
 import { listExternalCallRows } from './external-call-rows.ts'
-import { findPodGenerations, listPodLanes, type PodGenerations } from './object-lanes.ts'
 import { parseRevision } from './objects.ts'
 import { formatOutage, getPartitionKey, isRecovery } from './outages.ts'
+import { PodVersions } from './pod-versions.ts'
 import type { ClusterTrace, TracedActivity } from './trace.ts'
 
 /** A change, an activity, or a request whose outcome is drawn separately. */
@@ -144,9 +144,9 @@ function findCommonPrefix([first = '', ...others]: readonly string[], separator:
 }
 
 /** For example `Pod web-5d4f-x2v4q` or `old Pod web-5d4f-* ×3`. */
-function formatObjectNames(changes: readonly SequenceEvent[], generations: PodGenerations): string {
-  const [generation, ...others] = new Set(changes.map(({ key }) => generations.get(key)))
-  const prefix = generation !== undefined && others.length === 0 ? `${generation} ` : ''
+function formatObjectNames(changes: readonly SequenceEvent[], versions: PodVersions): string {
+  const [version, ...others] = new Set(changes.map(({ key, step }) => versions.find(key, step)))
+  const prefix = version !== undefined && others.length === 0 ? `${version} ` : ''
   const names = [...new Set(changes.map(({ objectName }) => objectName.replace(' default/', ' ')))]
   if (names.length === 1) return prefix + names.join()
   return `${prefix}${findCommonPrefix(names, '-') || findCommonPrefix(names, ' ')}* ×${names.length}`
@@ -178,7 +178,7 @@ function getEnds(event: SequenceEvent, lane: string, runtime?: string): Pick<Seq
   return { from: lane, to: event.topic === 'request' || isApiRequest(event) ? API_SERVER : lane }
 }
 
-function toRow(group: Group, lane: string, generations: PodGenerations, runtime?: string): SequenceMessage {
+function toRow(group: Group, lane: string, versions: PodVersions, runtime?: string): SequenceMessage {
   const [first] = group
   const { step, atMs, kind, reason, outage } = first
   if (kind === 'command' || kind === 'fault') {
@@ -192,7 +192,7 @@ function toRow(group: Group, lane: string, generations: PodGenerations, runtime?
   const details = [sharesReason && reason, ...new Set(group.map(({ detail }) => detail))].filter(Boolean).join('; ')
   const ends = getEnds(first, lane, runtime)
   // The runtime is drawn for only one pod, whose name would just widen the picture.
-  const names = ends.from === runtime || ends.to === runtime ? '' : formatObjectNames(group, generations)
+  const names = ends.from === runtime || ends.to === runtime ? '' : formatObjectNames(group, versions)
   const sublabel = [names, details].filter(Boolean).join(': ')
   return {
     step,
@@ -207,12 +207,17 @@ function toRow(group: Group, lane: string, generations: PodGenerations, runtime?
 }
 
 /** Returns the rows of a change with the parts that etcd and the container runtime have in it. */
-function toDetailedRows(trace: ClusterTrace, group: Group, getLane: LaneResolver): SequenceMessage[] {
+function toDetailedRows(
+  trace: ClusterTrace,
+  group: Group,
+  getLane: LaneResolver,
+  versions: PodVersions,
+): SequenceMessage[] {
   const { step, atMs, host, revision, topic, isFailure } = group[0]
   // As with every other call, a successful response has no row.
   if (topic === 'pull' && !isFailure) return []
   const runtime = trace.actors.find((actor) => actor.host === host && isContainerRuntimeName(actor.component))
-  const row = toRow(group, getLane(group[0]), new Map(), runtime && getLane(runtime))
+  const row = toRow(group, getLane(group[0]), versions, runtime && getLane(runtime))
   const member = trace.actors[trace.steps[revision?.cause ?? -1]?.actor ?? -1]
   if (member === undefined) return [row]
   return [row, { step, atMs, from: API_SERVER, to: getLane(member), label: revision?.json ? 'store' : 'delete' }]
@@ -232,21 +237,20 @@ export function listChangeRows(
   const shown = changes.filter((change) => change.topic !== 'cri' || detailed.has(change))
   const groups = groupChanges(trace, shown, getLane)
   const groupsByChange = new Map(groups.flatMap((group) => group.map((change) => [change, group] as const)))
-  const keys = new Set(shown.map(({ key }) => key))
-  const generations = findPodGenerations(listPodLanes(trace).filter(({ object = '' }) => keys.has(object)))
+  const versions = new PodVersions(trace, shown[0]?.step ?? 0, shown.at(-1)?.step)
   const delivered = new Set<string>()
   const rows = groups.flatMap((group): SequenceMessage[] => {
     const { step, atMs, callee } = group[0]
     const lane = getLane(group[0])
     const ownRows: SequenceMessage[] = []
-    if (detailed.has(group[0])) ownRows.push(...toDetailedRows(trace, group, getLane))
-    else if (callee === undefined) ownRows.push(toRow(group, lane, generations))
+    if (detailed.has(group[0])) ownRows.push(...toDetailedRows(trace, group, getLane, versions))
+    else if (callee === undefined) ownRows.push(toRow(group, lane, versions))
     const write = CONTAINER_TOPICS.has(group[0].topic) ? undefined : findWatchedWrite(trace, group[0])
     const watched = write && (groupsByChange.get(write) ?? [write])
     const delivery = `${lane} ${watched?.[0]?.id}`
     if (watched === undefined || delivered.has(delivery)) return ownRows
     delivered.add(delivery)
-    const sublabel = formatObjectNames(watched, generations)
+    const sublabel = formatObjectNames(watched, versions)
     return [{ step, atMs, from: API_SERVER, to: lane, kind: 'watch', label: 'watch', sublabel }, ...ownRows]
   })
   const calls = changes.filter((change): change is Change => change.callee !== undefined)

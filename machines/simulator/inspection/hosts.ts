@@ -2,10 +2,11 @@
 
 import { isReady } from '#cluster-core/queries/views'
 import type { Pod } from '#protocol/objects'
-import { findPodVersions, type PodVersion } from './application/workloads.ts'
+import type { PodVersion } from '#runtime/diagrams/timeline/types'
 import { COMPONENTS } from './components.ts'
 import { getObjectTable, parseRevision } from './objects.ts'
 import { describeCompletion } from './pod-completion.ts'
+import { PodVersions } from './pod-versions.ts'
 import type { ClusterTrace } from './trace.ts'
 
 export interface ProcessSummary {
@@ -16,7 +17,7 @@ export interface PodSummary {
   readonly key: string
   /** The STATUS column of `kubectl get pods`, or `NotReady` for a running pod that is not ready. */
   readonly status: string
-  /** Set during a rollout of the pod's workload. */
+  /** Set while the pod's workload has an old pod. */
   readonly version: PodVersion | undefined
 }
 export interface HostSummary {
@@ -77,7 +78,7 @@ export function summarizeHosts(trace: ClusterTrace, step: number): HostSummary[]
     summaries
       .get(address.split('/')[1] ?? '')
       ?.processes.push({ address, status: pausedProcesses.includes(address) ? 'paused' : status })
-  const versions = findPodVersions(trace, step)
+  const versions = new PodVersions(trace, step)
   const pods = new Map(
     trace.listObjects('pods', step).map((revision) => [revision.key, parseRevision(revision) as Pod]),
   )
@@ -88,7 +89,7 @@ export function summarizeHosts(trace: ClusterTrace, step: number): HostSummary[]
     const pod = pods.get(key) as Pod
     const shown = status === 'Running' && !isReady(pod) ? 'NotReady' : status
     const host = summaries.get(node) ?? summaries.get('')
-    host?.pods.push({ key, status: describeCompletion(pod) ?? shown, version: versions.get(key) })
+    host?.pods.push({ key, status: describeCompletion(pod) ?? shown, version: versions.find(key, step) })
   }
   return [...summaries.values()].filter(
     (host) => host.nodeStatus !== undefined || host.processes.length + host.pods.length > 0,

@@ -2,13 +2,13 @@
 
 import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { summarizePod } from '#api/printers/pod-row'
-import { groupBy } from '#base/collections/group-by'
 import { getObjectCondition, isReady } from '#cluster-core/queries/views'
-import type { ApiObject, Node, Pod } from '#protocol/objects'
+import type { Node, Pod } from '#protocol/objects'
 import type { TimelineLane, TimelineSegment } from '#runtime/diagrams/timeline/types'
-import { parseRevision } from './objects.ts'
+import { listControllers } from './application/workloads.ts'
+import { listLives, parseRevision } from './objects.ts'
 import { describeCompletion } from './pod-completion.ts'
-import { type ClusterTrace, findAtStep, type ObjectRevision } from './trace.ts'
+import { type ClusterTrace, findAtStep } from './trace.ts'
 
 type LaneState = Pick<TimelineSegment, 'label' | 'tone'>
 
@@ -18,25 +18,21 @@ export interface PodLane extends TimelineLane {
   /** The top-level controller, such as `Deployment shop/web`, or `Pods in shop`. */
   readonly workload: string
   readonly isSystem: boolean
-  /** The hash of the pod's template, if its controller rolls out revisions. */
-  readonly revision: string | undefined
   readonly images: string
 }
 
-const REVISION_LABELS = ['pod-template-hash', 'controller-revision-hash']
 const NORMAL_WAITING_REASONS = [undefined, 'ContainerCreating', 'PodInitializing']
 
 /** Lists every pod of a trace in the order of its first appearance. */
 export function listPodLanes(trace: ClusterTrace): PodLane[] {
-  return listHistories(trace, 'pods')
-    .flatMap(splitAtDeletions)
-    .sort((a, b) => (a[0]?.step ?? 0) - (b[0]?.step ?? 0))
-    .map((history) => {
-      const last = history.findLast(({ json }) => json !== undefined) as ObjectRevision
-      const pod = parseRevision(last) as Pod
-      const { name, namespace = '', labels = {} } = pod.metadata
+  return listLives(trace, 'pods')
+    .sort((a, b) => a.revisions[0].step - b.revisions[0].step)
+    .map(({ key, revisions, lastObject, lastStep }) => {
+      const pod = lastObject as Pod
+      const { name, namespace = '' } = pod.metadata
+      const owner = listControllers(trace, key, lastStep).at(-1)
       let wasReady = false
-      const states = history.map((revision) => {
+      const states = revisions.map((revision) => {
         const version = parseRevision(revision) as Pod | undefined
         wasReady ||= isReady(version)
         return [revision.step, version && addRestarts(describePod(version, wasReady), version)] as const
@@ -44,40 +40,14 @@ export function listPodLanes(trace: ClusterTrace): PodLane[] {
       return {
         label: name,
         detail: pod.spec.nodeName,
-        object: last.key,
+        object: key,
         segments: toSegments(trace, states),
         namespace,
-        workload: nameWorkload(trace, pod),
+        workload: owner === undefined ? `Pods in ${namespace}` : `${owner.kind} ${namespace}/${owner.name}`,
         isSystem: isSystemWorkload(pod),
-        revision: REVISION_LABELS.map((label) => labels[label]).find(Boolean),
         images: pod.spec.containers.map(({ image = '' }) => image.split('/').at(-1)).join(', '),
       }
     })
-}
-
-export type PodGenerations = ReadonlyMap<string | undefined, TimelineLane['generation']>
-
-/**
- * Tells old pods from new ones, by object key: by their revision in a rollout, and otherwise by whether a pod was
- * created after another was deleted. A name that several pods have had, as in a StatefulSet, is neither.
- */
-export function findPodGenerations(lanes: readonly PodLane[]): PodGenerations {
-  const generations = new Map<string | undefined, TimelineLane['generation']>()
-  const getCreation = ({ segments }: PodLane) => segments[0]?.step ?? 0
-  const getDeletion = ({ segments }: PodLane) => segments.find(({ tone }) => tone === 'ending')?.step ?? Infinity
-  const replicas = lanes.filter(({ revision }) => revision !== undefined)
-  for (const pods of groupBy(replicas, ({ workload }) => workload)) {
-    const newest = pods.at(-1) as PodLane
-    const isRollout = pods.some(({ revision }) => revision !== newest.revision)
-    const firstDeletion = Math.min(...pods.map(getDeletion))
-    for (const [pod, ...namesakes] of groupBy(pods, ({ object }) => object)) {
-      if (namesakes.length > 0) continue
-      if (isRollout) generations.set(pod.object, pod.revision === newest.revision ? 'new' : 'old')
-      else if (getDeletion(pod) < getCreation(newest)) generations.set(pod.object, 'old')
-      else if (getCreation(pod) > firstDeletion) generations.set(pod.object, 'new')
-    }
-  }
-  return generations
 }
 
 /** Lists the nodes, and any other host that lost power. */
@@ -88,7 +58,7 @@ export function listNodeLanes(trace: ClusterTrace): TimelineLane[] {
       const changes = powerByHost.get(name) ?? []
       if (changes.at(-1)?.isUp !== isUp) powerByHost.set(name, [...changes, { step, isUp }])
     }
-  const nodeNames = listHistories(trace, 'nodes').map(([first]) => first?.key.split('/')[2] ?? '')
+  const nodeNames = listLives(trace, 'nodes').map(({ lastObject }) => lastObject.metadata.name)
   const lostPower = [...powerByHost].filter(([, changes]) => changes.slice(1).some(({ isUp }) => !isUp))
   return [
     ...new Set([...lostPower.map(([name]) => name).filter((name) => !nodeNames.includes(name)), ...nodeNames]),
@@ -110,18 +80,6 @@ export function listNodeLanes(trace: ClusterTrace): TimelineLane[] {
     )
     return { label: name, object: revisions && object, segments }
   })
-}
-
-const listHistories = (trace: ClusterTrace, resource: string): ObjectRevision[][] =>
-  [...trace.objects].flatMap(([key, revisions]) => (key.startsWith(`${resource}/`) ? [revisions] : []))
-
-function splitAtDeletions(revisions: readonly ObjectRevision[]): ObjectRevision[][] {
-  const histories: ObjectRevision[][] = [[]]
-  for (const revision of revisions) {
-    histories.at(-1)?.push(revision)
-    if (revision.json === undefined) histories.push([])
-  }
-  return histories.filter(([first]) => first?.json !== undefined)
 }
 
 /**
@@ -180,16 +138,4 @@ function describeNode(node: Node, isUp: boolean): LaneState {
   const pressure = node.status?.conditions?.find(({ type, status }) => type !== 'Ready' && status === 'True')
   if (pressure !== undefined) return { label: pressure.type, tone: 'starting' }
   return node.spec?.unschedulable ? { label: 'Cordoned', tone: 'ending' } : { label: 'Ready', tone: 'healthy' }
-}
-
-/** Follows controller references upwards. A malformed cycle ends where it repeats. */
-function nameWorkload(trace: ClusterTrace, object: ApiObject, names: readonly string[] = []): string {
-  const { namespace = '', ownerReferences = [] } = object.metadata
-  const reference = ownerReferences.find(({ controller, kind }) => controller && kind !== 'Node')
-  if (reference === undefined) return names.at(-1) ?? `Pods in ${namespace}`
-  const name = `${reference.kind} ${namespace}/${reference.name}`
-  const resource = [...trace.resources.values()].find(({ kind }) => kind === reference.kind)
-  const [first] = trace.objects.get(`${resource?.name}/${namespace}/${reference.name}`) ?? []
-  const owner = first && parseRevision(first)
-  return owner === undefined || names.includes(name) ? name : nameWorkload(trace, owner, [...names, name])
 }

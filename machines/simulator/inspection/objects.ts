@@ -12,6 +12,32 @@ export const parseRevision = memoizeByIdentity(({ json }: ObjectRevision) =>
   json === undefined ? undefined : (JSON.parse(json) as ApiObject),
 )
 
+/** One object from its creation to its deletion. A later object of the same name has a life of its own. */
+export interface ObjectLife {
+  readonly key: string
+  /** Ends with the deletion, if the trace has it. */
+  readonly revisions: readonly [ObjectRevision, ...ObjectRevision[]]
+  /** The last stored version, and the step that stored it. */
+  readonly lastObject: ApiObject
+  readonly lastStep: number
+}
+
+export function listLives(trace: ClusterTrace, resource: string): ObjectLife[] {
+  const lives: [ObjectRevision, ...ObjectRevision[]][] = []
+  for (const [key, revisions] of trace.objects) {
+    if (!key.startsWith(`${resource}/`)) continue
+    for (const [i, revision] of revisions.entries()) {
+      const existed = revisions[i - 1]?.json !== undefined
+      if (existed) lives.at(-1)?.push(revision)
+      else if (revision.json !== undefined) lives.push([revision])
+    }
+  }
+  return lives.map((revisions) => {
+    const last = revisions.findLast(({ json }) => json !== undefined) as ObjectRevision
+    return { key: last.key, revisions, lastObject: parseRevision(last) as ApiObject, lastStep: last.step }
+  })
+}
+
 export interface ObjectTableRow {
   readonly key: string
   readonly namespace: string

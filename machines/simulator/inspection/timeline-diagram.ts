@@ -13,8 +13,9 @@ import type {
 import { listChanges } from './changes/changes.ts'
 import { plotConflict } from './conflict-diagram.ts'
 import { listNotes } from './notes.ts'
-import { findPodGenerations, listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
+import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
 import { getPartitionKey, isRecovery } from './outages.ts'
+import { PodVersions } from './pod-versions.ts'
 import { applyRunFilter, type RunFilter } from './run-filter.ts'
 import type { ClusterTrace, TimelineMarker, TracedTrafficResult } from './trace.ts'
 
@@ -54,22 +55,28 @@ export function selectTimeline(
     lanes
       .map((lane) => ({ ...lane, segments: clipSegments(lane.segments, startMs, endMs) }))
       .filter(({ segments }) => segments.length > 0)
-  const [nodes, pods] = [clip(allNodes), clip(allPods)]
+  const nodes = clip(allNodes)
+  const versions = new PodVersions(trace, trace.findStepAt(startMs), trace.findStepAt(endMs))
+  const pods = clip(allPods).map((pod) => ({
+    ...pod,
+    version: versions.findAtEnd(pod.object, pod.segments[0]?.step ?? 0),
+  }))
   const model = clip([createModelLane(trace)])
   const results = listRequestResults(trace)
   const requests = startMs <= endMs ? plotRequests(trace, results, startMs, endMs, isInteractive) : []
   const marks = listMarks(trace).filter(({ atMs }) => atMs >= startMs && atMs <= endMs)
+  // The inspector shows a conflict in a diagram of its own.
+  const conflict = isInteractive ? undefined : selectConflict(trace)
+  const operations = (conflict?.sections ?? []).map((section) => ({ ...section, lanes: clip(section.lanes) }))
   const changesMs = [
-    ...[...model, ...nodes, ...pods].flatMap(({ segments }) =>
+    ...[...operations.flatMap(({ lanes }) => lanes), ...model, ...nodes, ...pods].flatMap(({ segments }) =>
       segments.flatMap((segment) => [segment.startMs, segment.endMs]),
     ),
     ...requests.flatMap(listOutageBoundsMs),
     ...marks.map(({ atMs }) => atMs),
   ]
-  // The inspector shows a conflict in a diagram of its own.
-  const conflict = isInteractive ? undefined : selectConflict(trace)
   const sections = [
-    ...(conflict?.sections ?? []).map((section) => ({ ...section, lanes: clip(section.lanes) })),
+    ...operations,
     { title: 'Model', plots: [], lanes: model },
     nodes.length > MAX_NODE_LANES
       ? summarizeLanes('Nodes', 'nodes', nodes)
@@ -184,16 +191,13 @@ function createWorkloadSections(pods: readonly PodLane[]): TimelineSection[] {
   const countChanges = (lanes: readonly PodLane[]): number =>
     lanes.reduce((sum, { segments }) => sum + segments.length - 1, 0)
   const workloads = groupBy(pods, ({ workload }) => workload)
-    .map(markRevisions)
+    .map(markReadySegments)
     .sort((a, b) => Number(b.some(hasFailed)) - Number(a.some(hasFailed)) || countChanges(b) - countChanges(a))
   const others = workloads.length > MAX_WORKLOADS ? workloads.splice(MAX_WORKLOADS - 1) : []
-  const generations = findPodGenerations(pods)
   let remainingLanes = MAX_POD_LANES
   const sections = workloads.map((lives): TimelineSection => {
     const title = lives[0]?.workload ?? ''
-    const lanes = groupBy(lives, ({ object }) => object)
-      .map(joinLives)
-      .map((lane) => ({ ...lane, generation: generations.get(lane.object) }))
+    const lanes = groupBy(lives, ({ object }) => object).map(joinLives)
     if (lanes.length > remainingLanes) return summarizeLanes(title, 'pods', lanes)
     remainingLanes -= lanes.length
     const wasReady = lanes.some(({ segments }) => segments.some(({ tone }) => READY_TONES.includes(tone)))
@@ -204,25 +208,32 @@ function createWorkloadSections(pods: readonly PodLane[]): TimelineSection[] {
     : [...sections, summarizeLanes(`${others.length} more workloads`, 'pods', others.flat())]
 }
 
-/** Tells the ready pods of a rollout apart. The latest revision is that of the newest pod. */
-function markRevisions(pods: readonly PodLane[]): PodLane[] {
-  const latest = pods.at(-1)?.revision
-  const hasSeveralImages = pods.some(({ revision, images }) => revision !== latest && images !== pods.at(-1)?.images)
+/** Gives the old pods of a workload their own colour while they are ready, and names the images if those differ. */
+function markReadySegments(pods: readonly PodLane[]): PodLane[] {
+  const hasSeveralImages = new Set(pods.filter(({ version }) => version).map(({ images }) => images)).size > 1
   return pods.map((pod) => ({
     ...pod,
     segments: pod.segments.map((segment) => {
       if (segment.tone !== 'healthy') return segment
       const label = hasSeveralImages ? `${segment.label}, ${pod.images}` : segment.label
-      return { ...segment, label, tone: pod.revision === latest ? 'healthy' : 'superseded' }
+      return { ...segment, label, tone: pod.version === 'old' ? 'superseded' : 'healthy' }
     }),
   }))
 }
 
-/** Puts the successive pods of one name in one lane. */
+/** Puts the successive pods of one name in one lane. If their versions differ, each segment states its own. */
 function joinLives(lives: readonly [PodLane, ...PodLane[]]): TimelineLane {
-  const [{ label, object }] = lives
+  const [{ label, object, version }] = lives
   const nodes = lives.flatMap(({ detail }) => detail ?? []).filter((node, i, all) => node !== all[i - 1])
-  return { label, object, detail: nodes.join(' → '), segments: lives.flatMap(({ segments }) => segments) }
+  const lane = { label, object, detail: nodes.join(' → ') }
+  if (lives.every((life) => life.version === version))
+    return { ...lane, version, segments: lives.flatMap(({ segments }) => segments) }
+  return { ...lane, segments: lives.flatMap(prefixSegmentsWithVersion) }
+}
+
+function prefixSegmentsWithVersion({ version, segments }: PodLane): readonly TimelineSegment[] {
+  if (version === undefined) return segments
+  return segments.map((segment) => ({ ...segment, label: `${version}: ${segment.label}` }))
 }
 
 const summarizeLanes = (title: string, noun: string, lanes: readonly TimelineLane[]): TimelineSection => ({

@@ -26,7 +26,7 @@ const TONES: Readonly<Record<TimelineTone, { readonly fill: string; readonly leg
   waiting: { fill: '#c3cad5', legend: 'waiting' },
   starting: { fill: '#f6cd61', legend: 'starting or impaired' },
   healthy: { fill: '#6fcf97', legend: 'ready' },
-  superseded: { fill: '#7db7f0', legend: 'ready, earlier revision' },
+  superseded: { fill: '#7db7f0', legend: 'ready, old pod' },
   failed: { fill: '#f4796b', legend: 'failing' },
   ending: { fill: '#c5a8e8', legend: 'terminating or cordoned' },
   completed: { fill: '#a5d8d8', legend: 'completed' },
@@ -41,9 +41,15 @@ const FAULT_COLOR = '#e5484d'
 const DEFAULT_WIDTH_PX = 1_200
 const MARGIN_PX = 12
 const LABEL_COLUMN_PX = 250
-const GENERATION_PX = 28
+const VERSION_PX = 28
 const MIN_DETAIL_PX = 80
 const LANE_HEIGHT_PX = 22
+const BAR_HEIGHT_PX = 19
+const DOT_RADIUS_PX = 2.5
+/** A state that would be narrower than a dot is drawn as one, because a wider bar would misstate its duration. */
+const MIN_BAR_PX = 2 * DOT_RADIUS_PX
+/** Successive dots take turns in these rows of their lane, so that they do not hide each other. */
+const DOT_ROWS = 3
 const PLOT_HEIGHT_PX = 44
 const MIN_LINK_PX = 6
 const TITLE_HEIGHT_PX = 30
@@ -118,30 +124,77 @@ function layoutTimeline(diagram: TimelineDiagram, widthPx: number, isSlide = fal
 const renderFill = (box: Box, tone: TimelineTone): string =>
   renderRect(box, tone, 2).replace('/>', ` fill="${TONES[tone].fill}"/>`)
 
+/** A bar ends a pixel early, which separates it from the next. */
+const measureBar = ({ startMs, endMs }: TimelineSegment, scale: TimeScale): number =>
+  scale.toX(endMs) - scale.toX(startMs) - 1
+
+/** Returns as much of a segment's label as fits into its bar, which may be nothing. */
+const fitLabel = (segment: TimelineSegment, scale: TimeScale): string =>
+  truncateText(segment.label, measureBar(segment, scale) - 8)
+
+function renderBar(segment: TimelineSegment, scale: TimeScale, y: number): string {
+  const x = scale.toX(segment.startMs)
+  const box = { x, y: y + 1, width: measureBar(segment, scale), height: BAR_HEIGHT_PX }
+  const text = renderText([fitLabel(segment, scale)].filter(Boolean), { x: x + 4, y: y + 2 })
+  return renderFill(box, segment.tone) + text.replace('<text', `<text style="fill:${SEGMENT_INK}"`)
+}
+
+/** A dot ends where its state ends, so that the next bar does not cover it. */
+function renderDot({ endMs, tone }: TimelineSegment, scale: TimeScale, y: number, row: number): string {
+  const centerX = round(scale.toX(endMs) - DOT_RADIUS_PX)
+  const centerY = round(y + 1 + ((row + 0.5) * BAR_HEIGHT_PX) / DOT_ROWS)
+  const paint = `fill="${TONES[tone].fill}" stroke="${SEGMENT_INK}" stroke-width="0.5"`
+  return `<circle cx="${centerX}" cy="${centerY}" r="${DOT_RADIUS_PX}" ${paint}/>`
+}
+
+/**
+ * Names states that are too short for a label in the free space of their lane: on the left the longest of those with
+ * which the lane begins, and on the right the last state.
+ */
+function renderOuterLabels({ label, segments }: TimelineLane, scale: TimeScale, y: number): string {
+  const [first] = segments
+  const last = segments.at(-1)
+  // The lane of a single operation already has the name of its segment.
+  if (first === undefined || last === undefined || first.label === label) return ''
+  const firstLabelled = segments.findIndex((segment) => fitLabel(segment, scale) !== '')
+  const leading = firstLabelled < 0 ? segments : segments.slice(0, firstLabelled)
+  const [longest] = leading.toSorted((a, b) => measureBar(b, scale) - measureBar(a, scale))
+  const leftText = `${longest?.label} →`
+  const leftX = scale.toX(first.startMs) - 2 * DOT_RADIUS_PX - 4 - measureText(leftText)
+  const hasLeftLabel = longest !== undefined && leftX >= LABEL_COLUMN_PX
+  const rightText = `← ${last.label}`
+  const rightX = scale.toX(last.endMs) + 4
+  const isLastNamed = fitLabel(last, scale) !== '' || (hasLeftLabel && last === longest)
+  const hasRightLabel = !isLastNamed && rightX + measureText(rightText) <= scale.toX(Infinity)
+  return [
+    hasLeftLabel ? renderText([leftText], { x: leftX, y: y + 2 }, 'muted') : '',
+    hasRightLabel ? renderText([rightText], { x: rightX, y: y + 2 }, 'muted') : '',
+  ].join('')
+}
+
 function renderLane(lane: TimelineLane, scale: TimeScale, y: number): string {
-  const { label, generation, detail = '', object, segments } = lane
-  const labelX = MARGIN_PX + (generation === undefined ? 0 : GENERATION_PX)
+  const { label, version, detail = '', object, segments } = lane
+  const labelX = MARGIN_PX + (version === undefined ? 0 : VERSION_PX)
   const detailEndX = LABEL_COLUMN_PX - 8
   const labelEndX = labelX + measureText(label) + 6
   const detailText = truncateText(detail, Math.max(MIN_DETAIL_PX, detailEndX - labelEndX), 'start')
   const detailX = detailEndX - measureText(detailText)
-  const parts = segments.map(({ startMs, endMs, step, label: state, tone }) => {
-    const x = scale.toX(startMs)
-    const width = Math.max(2, scale.toX(endMs) - x - 1)
-    const text = renderText([truncateText(state, width - 8)].filter(Boolean), { x: x + 4, y: y + 2 })
-    return [
-      `<g data-step="${step}"><title>${escapeXml(`${label}: ${state}, ${formatVirtualTime(startMs)} to ${formatVirtualTime(endMs)}`)}</title>`,
-      renderFill({ x, y: y + 1, width, height: LANE_HEIGHT_PX - 3 }, tone),
-      text.replace('<text', `<text style="fill:${SEGMENT_INK}"`),
-      '</g>',
-    ].join('')
+  let dots = 0
+  const parts = segments.map((segment) => {
+    const { startMs, endMs, step, label: state } = segment
+    const isDot = measureBar(segment, scale) < MIN_BAR_PX
+    const shape = isDot ? renderDot(segment, scale, y, dots % DOT_ROWS) : renderBar(segment, scale, y)
+    dots = isDot ? dots + 1 : 0
+    const tooltip = `${label}: ${state}, ${formatVirtualTime(startMs)} to ${formatVirtualTime(endMs)}`
+    return `<g data-step="${step}"><title>${escapeXml(tooltip)}</title>${shape}</g>`
   })
   return [
     `<g${object === undefined ? '' : ` data-object="${escapeXml(object)}"`}>`,
-    generation === undefined ? '' : renderText([generation], { x: MARGIN_PX, y: y + 2 }, 'muted'),
+    version === undefined ? '' : renderText([version], { x: MARGIN_PX, y: y + 2 }, 'muted'),
     renderText([truncateText(label, detailX - labelX - 6, 'start')], { x: labelX, y: y + 2 }),
     renderText([detailText].filter(Boolean), { x: detailX, y: y + 2 }, 'muted'),
     ...parts,
+    renderOuterLabels(lane, scale, y),
     '</g>',
   ].join('')
 }
@@ -317,7 +370,7 @@ function renderMark(
   ].join('')
 }
 
-function renderLegend({ sections }: TimelineDiagram, { spans }: TimeScale, y: number): string {
+function renderLegend({ sections }: TimelineDiagram, scale: TimeScale, y: number): string {
   const used = new Set(
     sections.flatMap(({ plots, lanes }) => [
       ...plots.flatMap(({ tones, samples }) => tones.filter((_, i) => samples.some(([, values]) => values[i]))),
@@ -334,6 +387,13 @@ function renderLegend({ sections }: TimelineDiagram, { spans }: TimeScale, y: nu
       x += measureText(legend) + 30
       return entry
     })
-  const note = spans.some(({ isShortened }) => isShortened) ? ['≈ no change of state, shortened'] : []
-  return entries.join('') + renderText(note, { x, y }, 'muted')
+  const segments = sections.flatMap(({ lanes }) => lanes).flatMap((lane) => lane.segments)
+  const notes: string[] = []
+  if (segments.some((segment) => measureBar(segment, scale) < MIN_BAR_PX)) notes.push('○ brief state')
+  if (scale.spans.some(({ isShortened }) => isShortened)) notes.push('≈ no change of state, shortened')
+  for (const note of notes) {
+    entries.push(renderText([note], { x, y }, 'muted'))
+    x += measureText(note) + 14
+  }
+  return entries.join('')
 }

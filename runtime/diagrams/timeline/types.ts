@@ -1,7 +1,7 @@
 /** A timeline diagram as plain data. Times are virtual, in milliseconds. */
 
 /**
- * What a colour says about a state. `superseded` is healthy, but of an earlier revision. `median` and `tail` are the
+ * What a colour says about a state. `superseded` is a ready pod that is old. `median` and `tail` are the
  * percentiles of a latency.
  */
 export type TimelineTone =
@@ -27,11 +27,13 @@ export interface TimelineSegment {
   readonly tone: TimelineTone
 }
 
+/** Tells a pod that is outdated or replaced from the pods that take its place. */
+export type PodVersion = 'old' | 'new'
+
 /** The successive states of one thing. */
 export interface TimelineLane {
   readonly label: string
-  /** Tells a pod that is replaced from its replacement. */
-  readonly generation?: 'old' | 'new' | undefined
+  readonly version?: PodVersion | undefined
   /** Shown beside the label, such as the node of a pod. */
   readonly detail?: string | undefined
   /** Identifies the lane to the caller; the SVG has it as `data-object`. */

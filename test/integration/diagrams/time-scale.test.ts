@@ -38,3 +38,32 @@ test('ticks are round times', () => {
   const svg = renderTimelineSvg(createDiagram([30_001, 30_002, 30_003], 3_217))
   expect([...new Set(svg.match(/[^>]+(?=<\/text)/g))].join(' ')).toBe('10s 20s 30s 40s 50s 1m 1m10s 1m20s 1m30s')
 })
+
+/** Draws one lane with a state for each gap, between two empty periods. */
+function renderLane(gapsMs: readonly number[], marginMs = 0): string {
+  const diagram = createDiagram([marginMs, ...gapsMs, marginMs])
+  const segments = gapsMs.map((gapMs, step) => {
+    const startMs = diagram.changesMs[step + 1] ?? 0
+    return { startMs, endMs: startMs + gapMs, step, label: `State ${step}`, tone: 'healthy' as const }
+  })
+  return renderTimelineSvg({ ...diagram, sections: [{ title: 'Pods', plots: [], lanes: [{ label: 'a', segments }] }] })
+}
+
+test('every state is a dot or a bar, no bar covers another, and a longer state is never narrower', () => {
+  const gap = fc.oneof(fc.nat(50), fc.nat(20_000), fc.nat(1e7))
+  const keepsOrder = fc.property(fc.array(gap, { minLength: 1, maxLength: 9 }), (gapsMs) => {
+    const shapes = [...renderLane(gapsMs).matchAll(/<\/title>(?:<circle|<rect[^>]* x="(.*?)"[^>]* width="(.*?)")/g)]
+    const states = shapes.map(([, x, width = 0], i) => ({ ms: gapsMs[i] ?? 0, x: Number(x), px: Number(width) }))
+    const bars = states.filter(({ px }) => px > 0)
+    expect(states).toHaveLength(gapsMs.length)
+    expect(bars.filter(({ x, px }, i) => x + px > (bars[i + 1]?.x ?? Infinity))).toEqual([])
+    expect(states.filter((a) => states.some((b) => a.ms > b.ms && a.px < b.px))).toEqual([])
+  })
+  fc.assert(keepsOrder, { seed: 1, numRuns: 300 })
+})
+
+test('short states at the ends of a lane are named beside it if there is room', () => {
+  const gapsMs = [1, 200, 10_000, 100]
+  expect(renderLane(gapsMs, 10_000)).toMatch(/>State 1 →<.*>← State 3</s)
+  expect(renderLane(gapsMs)).not.toMatch(/[→←]/)
+})

@@ -31,7 +31,7 @@ test('a rolling update shows both revisions, and never fewer than three ready po
   )
   expect(diagram.sections.map(({ title }) => title)).toEqual(['Nodes', 'Deployment default/web'])
   const { lanes = [], plots = [] } = diagram.sections[1] ?? {}
-  expect(lanes.map(({ generation }) => generation)).toEqual(['old', 'old', 'old', 'new', 'new', 'new'])
+  expect(lanes.map(({ version }) => version)).toEqual(['old', 'old', 'old', 'new', 'new', 'new'])
   expect(listStates(lanes[0])).toEqual(['Ready, nginx:1.27/superseded', 'Terminating/ending'])
   expect(listStates(lanes[5])).toEqual([
     'Pending/waiting',
@@ -151,7 +151,7 @@ test('a deleted pod is old, its replacement is new, and the others are neither',
     cluster.run('3s')
   })
   const { lanes = [] } = findSection(selectTimeline(recorded), 'Deployment default/web') ?? {}
-  expect(lanes.flatMap(({ generation }) => generation ?? [])).toEqual(['old', 'new'])
+  expect(lanes.flatMap(({ version }) => version ?? [])).toEqual(['old', 'new'])
   expect(drawSequence(recorded)).toMatch(/>old Pod web-.*>new Pod web-/s)
 })
 

@@ -1,8 +1,6 @@
 /** Relates the pods of a trace to their workloads. */
-import { groupBy } from '#base/collections/group-by'
 import { hasTrueCondition, isReady } from '#cluster-core/queries/views'
 import { countReplicas, getController, WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
-import { REVISION_ANNOTATION } from '#control-plane/kube-controller-manager/controllers/deployment/revision'
 import type { ApiObject, CronJob, DaemonSet, Deployment, Pod } from '#protocol/objects'
 import { findKeyOfObjectId } from '../explanations/object-reference.ts'
 import { parseRevision } from '../objects.ts'
@@ -19,18 +17,40 @@ export interface KeyedObject<T = ApiObject> {
 export const readObjects = <T = ApiObject>(trace: ClusterTrace, resource: string, step: number): KeyedObject<T>[] =>
   trace.listObjects(resource, step).map((revision) => ({ key: revision.key, object: parseRevision(revision) as T }))
 
-/** Returns the key of the outermost workload that controls an object, or else `key`. The object may be gone by `step`. */
-export function findWorkloadKey(trace: ClusterTrace, key: string, step: number): string {
+interface Controller {
+  readonly kind: string
+  readonly name: string
+  /** Undefined if the trace does not have the object. */
+  readonly key: string | undefined
+}
+
+/** Lists the controller of an object, the controller of that one, and so on. They may be gone by `step`. */
+export function listControllers(trace: ClusterTrace, key: string, step: number): Controller[] {
+  const controllers: Controller[] = []
   // A set ends the loop if objects own each other.
   const chain = new Set([key])
   for (const current of chain) {
     const revision = trace.objects.get(current)?.findLast((each) => each.step <= step && each.json !== undefined)
     const object = revision && parseRevision(revision)
     const owner = object && getController(object)
-    const ownerKey = owner && findKeyOfObjectId(trace, `${owner.kind}/${object.metadata.namespace}/${owner.name}`)
-    if (ownerKey && RESOURCES.some((resource) => ownerKey.startsWith(`${resource}/`))) chain.add(ownerKey)
+    // The Node that a mirror pod names as its controller is no workload.
+    if (object === undefined || owner === undefined || owner.kind === 'Node') break
+    const ownerKey = findKeyOfObjectId(trace, `${owner.kind}/${object.metadata.namespace}/${owner.name}`)
+    if (ownerKey !== undefined && chain.has(ownerKey)) break
+    controllers.push({ kind: owner.kind, name: owner.name, key: ownerKey })
+    if (ownerKey !== undefined) chain.add(ownerKey)
   }
-  return [...chain].at(-1) as string
+  return controllers
+}
+
+/** Returns the key of the outermost built-in workload that controls an object, or else `key`. */
+export function findWorkloadKey(trace: ClusterTrace, key: string, step: number): string {
+  let workloadKey = key
+  for (const { key: ownerKey = '' } of listControllers(trace, key, step)) {
+    if (!RESOURCES.some((resource) => ownerKey.startsWith(`${resource}/`))) break
+    workloadKey = ownerKey
+  }
+  return workloadKey
 }
 
 export function listTopLevelWorkloads(trace: ClusterTrace, step: number): KeyedObject[] {
@@ -66,34 +86,4 @@ export function describeWorkloadStatus(object: ApiObject): WorkloadStatus {
     default:
       return describeCount((object as Deployment).status?.readyReplicas ?? 0, countReplicas(object).desired)
   }
-}
-
-export type PodVersion = 'old' | 'new'
-
-/** Reads the number of a ControllerRevision or of a Deployment's ReplicaSet. */
-const getRevisionNumber = (object: ApiObject): number =>
-  Number(Reflect.get(object, 'revision') ?? object.metadata.annotations?.[REVISION_ANNOTATION] ?? 0)
-
-function isPodOfRevision(pod: ApiObject, { kind, metadata }: ApiObject): boolean {
-  const owner = getController(pod)
-  if (kind === 'ReplicaSet') return owner?.name === metadata.name
-  // A StatefulSet labels its pods with the name of the revision, and a DaemonSet only with the hash in that name.
-  const hash = pod.metadata.labels?.['controller-revision-hash']
-  return metadata.name === hash || metadata.name === `${owner?.name}-${hash}`
-}
-
-/** Returns the version of each pod by its key, for the workloads that still have a pod of an earlier revision. */
-export function findPodVersions(trace: ClusterTrace, step: number): Map<string, PodVersion> {
-  const getWorkload = ({ key }: KeyedObject): string => findWorkloadKey(trace, key, step)
-  const revisions = ['replicasets.apps', 'controllerrevisions.apps']
-    .flatMap((resource) => readObjects(trace, resource, step))
-    .sort((a, b) => getRevisionNumber(a.object) - getRevisionNumber(b.object))
-  const latestRevisions = new Map(revisions.map((revision) => [getWorkload(revision), revision.object]))
-  const versions = new Map<string, PodVersion>()
-  for (const pods of groupBy(readObjects(trace, 'pods', step), getWorkload)) {
-    const latest = latestRevisions.get(getWorkload(pods[0]))
-    if (latest === undefined || pods.every(({ object }) => isPodOfRevision(object, latest))) continue
-    for (const { key, object } of pods) versions.set(key, isPodOfRevision(object, latest) ? 'new' : 'old')
-  }
-  return versions
 }

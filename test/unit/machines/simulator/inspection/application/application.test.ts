@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ResourceInfo } from '#api/schema/schema'
 import { summarizeApplication } from '#inspection/application/application'
-import { findPodVersions } from '#inspection/application/workloads'
 import { ClusterTrace, type TraceStep } from '#inspection/trace'
 
 const RESOURCES: Record<string, string> = {
@@ -145,24 +144,4 @@ test.for([
   const trace = createShop().add('Node', 'node-1', {}, { namespace: '' })
   trace.failRequest(0, object, destination)
   expect(summarizeApplication(trace, 0).failures).toMatchObject([{ key }])
-})
-
-test('pods are old or new only while their workload has an old one', () => {
-  const annotations = { 'deployment.kubernetes.io/revision': '2' }
-  const trace = createShop()
-    .add('ReplicaSet', 'web-b', {}, { ...ownedBy('Deployment', 'web'), annotations })
-    .add('Pod', 'web-1', {}, ownedBy('ReplicaSet', 'web-b'))
-  expect(Object.fromEntries(findPodVersions(trace, 0))).toEqual({ [WEB_POD]: 'old', 'pods/default/web-1': 'new' })
-})
-
-test.for([
-  ['StatefulSet', 'x-'],
-  ['DaemonSet', ''],
-] as const)('after the rollback of a %s, the pods of its first template are new', ([kind, prefix]) => {
-  const trace = new TestTrace().add(kind, 'x')
-  for (const [hash, revision] of Object.entries({ a: 3, b: 2 })) {
-    trace.add('ControllerRevision', `x-${hash}`, { revision }, ownedBy(kind, 'x'))
-    trace.add('Pod', hash, {}, { ...ownedBy(kind, 'x'), labels: { 'controller-revision-hash': prefix + hash } })
-  }
-  expect([...findPodVersions(trace, 0).values()]).toEqual(['new', 'old'])
 })
