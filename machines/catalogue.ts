@@ -9,6 +9,7 @@ import { corednsMachine } from './addons/coredns/coredns.ts'
 import { csiRegistrations } from './addons/csi/index.ts'
 import { storageSystemMachine } from './addons/csi/storage-system.ts'
 import { flanneldMachine } from './addons/flannel/flanneld.ts'
+import { gatewayRecorderMachine } from './addons/ingress/gateway-recorder.ts'
 import { ingressControllerMachine } from './addons/ingress/ingress-controller.ts'
 import { addonInstallerMachine } from './addons/kubeadm/addon-installer.ts'
 import { kwokMachine } from './addons/kwok/kwok.ts'
@@ -307,6 +308,7 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
   ...createGroup('coredns', { 'addons/coredns/coredns.ts': corednsMachine }),
   ...createGroup('ingress', {
     'addons/ingress/ingress-controller.ts': ingressControllerMachine,
+    'addons/ingress/gateway-recorder.ts': gatewayRecorderMachine,
   }),
   ...createGroup('router', {
     'addons/router/router.ts': routerMachine,

@@ -11,6 +11,7 @@ import { csiClaimMachine, csiVolumeMachine } from './addons/csi/provisioner.ts'
 import { csiExpansionMachine } from './addons/csi/resizer.ts'
 import { storageSystemMachine } from './addons/csi/storage-system.ts'
 import { flanneldMachine } from './addons/flannel/flanneld.ts'
+import { gatewayRecorderMachine } from './addons/ingress/gateway-recorder.ts'
 import { ingressControllerMachine } from './addons/ingress/ingress-controller.ts'
 import { addonInstallerMachine } from './addons/kubeadm/addon-installer.ts'
 import { kwokMachine } from './addons/kwok/kwok.ts'
@@ -346,6 +347,7 @@ export {
   finishedJobMachine,
   flanneldMachine,
   garbageAttemptMachine,
+  gatewayRecorderMachine,
   hostMachine,
   imagePullerMachine,
   imagePullMachine,
@@ -595,6 +597,7 @@ export type MachinesById = {
   readonly netfilter: typeof netfilterMachine
   readonly coredns: typeof corednsMachine
   readonly 'ingress-controller': typeof ingressControllerMachine
+  readonly 'gateway-recorder': typeof gatewayRecorderMachine
   readonly router: typeof routerMachine
   readonly traffic: typeof trafficMachine
   readonly 'sender-finder': typeof senderFinderMachine

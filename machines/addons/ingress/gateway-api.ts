@@ -1,11 +1,21 @@
 /** The parts of the Gateway API that decide where a request goes. A placeholder CRD sets no defaults, so these do. */
+import { CRD_RESOURCE, type CustomResourceDefinition, isCrdConditionTrue } from '#api/crd/crd'
 import { matchesLabelSelector } from '#api/selectors/selector'
+import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, Service } from '#protocol/objects'
 
 const GROUP = 'gateway.networking.k8s.io'
 export const HTTP_ROUTES = `httproutes.${GROUP}`
 export const GATEWAYS = `gateways.${GROUP}`
+export const GATEWAY_CLASSES = `gatewayclasses.${GROUP}`
 export const REFERENCE_GRANTS = `referencegrants.${GROUP}`
+
+/** The Gateway API consists of custom resources, which can be watched only once their CRDs are established. */
+export const listEstablishedResources = (caches: InformerCaches, resources: readonly string[]): string[] =>
+  resources.filter((resource) => {
+    const crd = caches[CRD_RESOURCE]?.objects.get(resource) as CustomResourceDefinition | undefined
+    return crd !== undefined && isCrdConditionTrue(crd, 'Established')
+  })
 
 interface Reference {
   readonly group?: string
@@ -48,8 +58,8 @@ interface Listener {
     readonly namespaces?: { readonly from?: string; readonly selector?: Parameters<typeof matchesLabelSelector>[0] }
   }
 }
-interface Gateway extends ApiObject {
-  readonly spec?: { readonly listeners?: readonly Listener[] }
+export interface Gateway extends ApiObject {
+  readonly spec?: { readonly gatewayClassName?: string; readonly listeners?: readonly Listener[] }
 }
 interface ReferenceGrant extends ApiObject {
   readonly spec?: { readonly from?: readonly Reference[]; readonly to?: readonly Reference[] }

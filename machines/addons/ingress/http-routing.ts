@@ -13,6 +13,7 @@ import {
   matchesHostname,
   resolveBackend,
 } from './gateway-api.ts'
+import { isGatewayOrClassDeleted } from './known-gateways.ts'
 import { getCreationTime, type IngressRoute, listEndpoints, matchesPath } from './routing.ts'
 
 interface WeightedBackend extends Pick<IngressRoute, 'description' | 'service' | 'endpoints'> {
@@ -45,7 +46,8 @@ export const listUnmodelledRouteFields = ({ spec }: HttpRoute): string[] =>
 function toEntries(caches: InformerCaches, route: HttpRoute): HttpRouteEntry[] {
   const list: ListObjects = (resource) => caches[resource]?.objects.values() ?? []
   const source = `HTTPRoute ${route.metadata.namespace}/${route.metadata.name}`
-  const hosts = new Set(listAttachments(list, route).flatMap(({ hostnames }) => hostnames))
+  const attachments = listAttachments(list, route).filter(({ gateway }) => !isGatewayOrClassDeleted(caches, gateway))
+  const hosts = new Set(attachments.flatMap(({ hostnames }) => hostnames))
   const toBackend = (reference: BackendRef): WeightedBackend => {
     const { name = '', port, weight = 1 } = reference
     const { namespace, problem } = resolveBackend(list, route, reference)

@@ -1,7 +1,7 @@
 /** The program in each pod of the ingress controller, modelled on ingress-nginx with its default configuration. */
 import { setup } from 'xstate'
 import { formatObjectId, recordSimulatorAssumption } from '#api/assumptions/assumption'
-import { CRD_RESOURCE, type CustomResourceDefinition, isCrdConditionTrue } from '#api/crd/crd'
+import { CRD_RESOURCE } from '#api/crd/crd'
 import { deepEqual } from '#base/collections/equality'
 import { buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
 import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
@@ -22,11 +22,11 @@ import {
   spawn,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
-import { GATEWAYS, HTTP_ROUTES, REFERENCE_GRANTS } from './gateway-api.ts'
+import { GATEWAY_CLASSES, GATEWAYS, HTTP_ROUTES, listEstablishedResources, REFERENCE_GRANTS } from './gateway-api.ts'
 import { listUnmodelledRouteFields } from './http-routing.ts'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from './manifests.ts'
 import { handleUpstreamExit, handleUpstreamReply, type IngressProxy, proxyPacket, tryNextUpstream } from './proxy.ts'
-import { hasOwnClass, INGRESSES, type Ingress, listIngresses } from './routing.ts'
+import { hasOwnClass, INGRESS_CLASSES, INGRESSES, type Ingress, listIngresses, listServedIngresses } from './routing.ts'
 import { closeTunnel } from './tunnels.ts'
 
 export interface IngressControllerInput {
@@ -55,7 +55,7 @@ type Events =
   | { readonly type: 'tunnel.timeout'; readonly id: number }
 const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events, IngressControllerProtocol>()
 
-const RESOURCES = [INGRESSES, 'services', 'endpointslices.discovery.k8s.io']
+const RESOURCES = [INGRESSES, INGRESS_CLASSES, 'services', 'endpointslices.discovery.k8s.io']
 const USER: UserInfo = {
   name: `system:serviceaccount:${INGRESS_NAMESPACE}:${INGRESS_CONTROLLER_NAME}`,
   groups: ['system:serviceaccounts', 'system:authenticated'],
@@ -70,8 +70,8 @@ function listStatusUpdates({ caches }: Context): readonly Ingress[] {
       ? (service.status?.loadBalancer?.ingress ?? [])
       : [{ ip: service.spec.clusterIP ?? '', hostname: '' }]
   const addresses = published.map(({ ip, hostname = '' }) => (ip ? { ip } : { hostname }))
-  return listIngresses(caches)
-    .filter((ingress) => hasOwnClass(ingress) && !deepEqual(ingress.status?.loadBalancer?.ingress ?? [], addresses))
+  return listServedIngresses(caches)
+    .filter((ingress) => !deepEqual(ingress.status?.loadBalancer?.ingress ?? [], addresses))
     .map((ingress) => ({ ...ingress, status: { loadBalancer: { ingress: addresses } } }))
 }
 
@@ -125,12 +125,10 @@ const startReflector = ({ apiserver, self }: Context, resource: string) =>
     subscribers: [{ to: self }],
   })
 
-/** The Gateway API consists of custom resources, which can be watched only once their CRDs are established. */
 const listNewGatewayResources = ({ caches, gatewayResources }: Context): string[] =>
-  [GATEWAYS, REFERENCE_GRANTS, HTTP_ROUTES].filter((resource) => {
-    const crd = caches[CRD_RESOURCE]?.objects.get(resource) as CustomResourceDefinition | undefined
-    return crd !== undefined && isCrdConditionTrue(crd, 'Established') && !gatewayResources.includes(resource)
-  })
+  listEstablishedResources(caches, [GATEWAY_CLASSES, GATEWAYS, REFERENCE_GRANTS, HTTP_ROUTES]).filter(
+    (resource) => !gatewayResources.includes(resource),
+  )
 
 export const ingressControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as IngressControllerInput },

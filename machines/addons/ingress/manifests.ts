@@ -1,11 +1,12 @@
 /** The objects that the `ingress` option installs. They use the names of ingress-nginx, which NetworkPolicies often select. */
 import { buildCreateRequest, toObjectRequestTarget } from '#client/requests'
-import type { ApiRequest, ApiServerAddress } from '#protocol/api'
+import type { ApiRequest, ApiServerAddress, UserInfo } from '#protocol/api'
 import type { AddonImageBehaviour } from '#protocol/workload'
-import { INGRESS_CLASS } from './routing.ts'
+import { INGRESS_CLASS, INGRESS_CLASSES } from './routing.ts'
 
 export const INGRESS_NAMESPACE = 'ingress-nginx'
 export const INGRESS_CONTROLLER_NAME = 'ingress-nginx-controller'
+export const INSTALLER_USER: UserInfo = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
 const IMAGE = 'orrery.dev/ingress-controller:1'
 const HEALTH_PORT = 10_254
 const RBAC = 'rbac.authorization.k8s.io'
@@ -34,12 +35,19 @@ const container = {
 const rules = [
   {
     apiGroups: ['', 'discovery.k8s.io', 'networking.k8s.io'],
-    resources: ['services', 'endpointslices', 'ingresses'],
+    resources: ['services', 'endpointslices', 'ingresses', 'ingressclasses'],
     verbs: ['list', 'watch'],
   },
   {
     apiGroups: ['', 'apiextensions.k8s.io', 'gateway.networking.k8s.io'],
-    resources: ['namespaces', 'customresourcedefinitions', 'gateways', 'httproutes', 'referencegrants'],
+    resources: [
+      'namespaces',
+      'customresourcedefinitions',
+      'gatewayclasses',
+      'gateways',
+      'httproutes',
+      'referencegrants',
+    ],
     verbs: ['list', 'watch'],
   },
   { apiGroups: ['networking.k8s.io'], resources: ['ingresses/status'], verbs: ['update'] },
@@ -48,7 +56,7 @@ const rules = [
 export function buildIngressInstallRequests(type: 'LoadBalancer' | 'NodePort'): readonly ApiRequest[] {
   const objects = {
     namespaces: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: INGRESS_NAMESPACE } },
-    'ingressclasses.networking.k8s.io': {
+    [INGRESS_CLASSES]: {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'IngressClass',
       metadata: { name: INGRESS_CLASS, annotations: { 'ingressclass.kubernetes.io/is-default-class': 'true' } },
@@ -87,8 +95,7 @@ export function buildIngressInstallRequests(type: 'LoadBalancer' | 'NodePort'): 
       },
     },
   }
-  const user = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
   return Object.entries(objects).map(([resource, object]) =>
-    buildCreateRequest(user, toObjectRequestTarget(resource, object), object),
+    buildCreateRequest(INSTALLER_USER, toObjectRequestTarget(resource, object), object),
   )
 }

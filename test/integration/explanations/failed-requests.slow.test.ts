@@ -190,6 +190,8 @@ const toIngress = (name: string, path: string): string => `
 { apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: { name: ${name} }, spec: { rules: [{ host: shop.example.com,
   http: { paths: [{ path: ${path}, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }] } }] } }`
 const HTTP_ROUTE = `
+{ apiVersion: gateway.networking.k8s.io/v1, kind: GatewayClass, metadata: { name: nginx }, spec: { controllerName: a.io/nginx } }
+---
 { apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: { name: shop },
   spec: { gatewayClassName: nginx, listeners: [{ name: http, port: 80, protocol: HTTP }] } }
 ---
@@ -199,6 +201,9 @@ const HTTP_ROUTE = `
 test.each([
   ['delete ingress shop', toIngress('shop', '/'), /kubectl delete.*deleted Ingress default\/shop/s],
   [`patch ingress shop -p '{"spec":{"ingressClassName":"typo"}}'`, toIngress('shop', '/'), /kubectl patch/],
+  ['delete ingressclass nginx', toIngress('shop', '/'), /deleted IngressClass nginx/],
+  ['delete gateway shop', HTTP_ROUTE, /kubectl delete.*deleted Gateway default\/shop/s],
+  ['delete gatewayclass nginx', HTTP_ROUTE, /deleted GatewayClass .*nginx/],
   ['delete httproute shop', HTTP_ROUTE, /deleted HTTPRoute default\/shop/],
   [
     `patch gateway shop --type=json -p '[{"op":"add","path":"/spec/listeners/0/hostname","value":"a.io"}]'`,

@@ -4,6 +4,7 @@
  */
 
 import { type FlanneldInput, flanneldActor } from '#addons/flannel/flanneld'
+import type { GatewayRecorderProtocol } from '#addons/ingress/gateway-recorder'
 import { buildIngressInstallRequests } from '#addons/ingress/manifests'
 import { type KwokctlScaleInput, kwokctlScaleActor } from '#addons/kwok/scale'
 import { type DefaultStorageClassInput, defaultStorageClassActor } from '#addons/local-path-provisioner/default-class'
@@ -136,7 +137,10 @@ export function planClusterHosts(options: ResolvedClusterOptions, processes: Pro
     ]),
     ...planCloudHost(options),
     ...planExternalHost(options),
-    plan('workstation', options.ingress ? [createIngressInstallerUnit(options)] : []),
+    plan(
+      'workstation',
+      options.ingress ? [createIngressInstallerUnit(options), createGatewayRecorderUnit(options)] : [],
+    ),
   ]
   return withAddons(options.apiOnly ? hosts.map(keepApiUnits) : hosts, options, processes)
 }
@@ -285,6 +289,18 @@ function createIngressInstallerUnit(options: ResolvedClusterOptions): HostUnitIn
   return createHostServiceUnit(
     ingressInstallerActor.at('workstation'),
     'addon-installer',
+    input,
+    STATIC_POD_RESTART_POLICY,
+  )
+}
+
+const gatewayRecorderActor = defineActor<GatewayRecorderProtocol>('gateway-recorder')
+
+function createGatewayRecorderUnit(options: ResolvedClusterOptions): HostUnitInput {
+  const input = { apiserver: getControlPlaneEndpoint(options) }
+  return createHostServiceUnit(
+    gatewayRecorderActor.at('workstation'),
+    'gateway-recorder',
     input,
     STATIC_POD_RESTART_POLICY,
   )

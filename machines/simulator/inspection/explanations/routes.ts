@@ -1,7 +1,8 @@
 /** Finds the write after which the ingress controller has no rule for a request. */
-import { GATEWAYS, HTTP_ROUTES } from '#addons/ingress/gateway-api'
+import { GATEWAY_CLASSES, GATEWAYS, HTTP_ROUTES } from '#addons/ingress/gateway-api'
 import { findHttpRouteEntry } from '#addons/ingress/http-routing'
-import { findIngressRoute, INGRESSES } from '#addons/ingress/routing'
+import { INGRESS_NAMESPACE } from '#addons/ingress/manifests'
+import { findIngressRoute, INGRESS_CLASSES, INGRESSES } from '#addons/ingress/routing'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
 import { type ApiObject, objectKey } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
@@ -9,25 +10,31 @@ import type { Change } from '../changes/types.ts'
 import { TraceSnapshot } from './trace-snapshot.ts'
 
 /** A Gateway may admit routes by the labels of their namespace. */
-const ROUTING_RESOURCES = [INGRESSES, HTTP_ROUTES, GATEWAYS, 'namespaces']
+const ROUTING_RESOURCES = [INGRESSES, INGRESS_CLASSES, HTTP_ROUTES, GATEWAYS, GATEWAY_CLASSES, 'namespaces']
 
-function toCache(snapshot: TraceSnapshot, resource: string): InformerCache {
+function toCache(resource: string, items: readonly ApiObject[]): InformerCache {
   let objects: SortedMap<ApiObject> = SortedMap.of()
-  for (const object of snapshot.list(resource)) objects = objects.set(objectKey(object), object)
+  for (const object of items) objects = objects.set(objectKey(object), object)
   return { view: resource, resourceVersion: '', objects, indexes: {} }
 }
 
-function hasRoute(snapshot: TraceSnapshot, host: string, path: string): boolean {
-  const entries = ROUTING_RESOURCES.map((resource) => [resource, toCache(snapshot, resource)])
+/** The list of known Gateways comes from `latest`, because it may be written after the deletion that is to blame. */
+function hasRoute(snapshot: TraceSnapshot, latest: TraceSnapshot, host: string, path: string): boolean {
+  const ingressNamespace = latest.read(`namespaces/${INGRESS_NAMESPACE}`)
+  const entries = ROUTING_RESOURCES.map((resource) => {
+    const objects: ApiObject[] = snapshot.list(resource)
+    if (resource === 'namespaces' && ingressNamespace !== undefined) objects.push(ingressNamespace)
+    return [resource, toCache(resource, objects)]
+  })
   const caches = Object.fromEntries(entries) as InformerCaches
   return (findIngressRoute(caches, host, path) ?? findHttpRouteEntry(caches, host, path)) !== undefined
 }
 
 /** Returns undefined if a rule matches, or if none ever has. */
 export function findRouteLoss(snapshot: TraceSnapshot, host: string, path: string): Change | undefined {
-  if (hasRoute(snapshot, host, path)) return undefined
+  if (hasRoute(snapshot, snapshot, host, path)) return undefined
   return snapshot.changes.findLast(({ key, revision }) => {
     if (revision === undefined || !ROUTING_RESOURCES.some((resource) => key.startsWith(`${resource}/`))) return false
-    return hasRoute(new TraceSnapshot(snapshot.trace, revision.step - 1), host, path)
+    return hasRoute(new TraceSnapshot(snapshot.trace, revision.step - 1), snapshot, host, path)
   })
 }

@@ -1,0 +1,31 @@
+/**
+ * A Gateway or GatewayClass that the cluster has never had is taken to belong to the platform. To tell it from one that
+ * was deleted, an annotation on the ingress controller's namespace lists all those that have existed.
+ */
+import type { InformerCaches } from '#protocol/cache'
+import { type ApiObject, objectKey } from '#protocol/objects'
+import { GATEWAY_CLASSES, GATEWAYS, type Gateway } from './gateway-api.ts'
+import { INGRESS_NAMESPACE } from './manifests.ts'
+
+export const KNOWN_GATEWAYS_ANNOTATION = 'orrery.dev/known-gateways'
+
+const toGatewayId = (key: string): string => `Gateway/${key}`
+const toClassId = (name: string | undefined): string => `GatewayClass/${name}`
+
+export const findIngressNamespace = (caches: InformerCaches): ApiObject | undefined =>
+  caches.namespaces?.objects.get(INGRESS_NAMESPACE)
+
+export const listExistingIds = (caches: InformerCaches): string[] => [
+  ...(caches[GATEWAYS]?.objects.values() ?? []).map((gateway) => toGatewayId(objectKey(gateway))),
+  ...(caches[GATEWAY_CLASSES]?.objects.values() ?? []).map(({ metadata }) => toClassId(metadata.name)),
+]
+
+export const listRecordedIds = (caches: InformerCaches): string[] =>
+  findIngressNamespace(caches)?.metadata.annotations?.[KNOWN_GATEWAYS_ANNOTATION]?.split(',') ?? []
+
+/** Whether the Gateway with the key `namespace/name`, or its GatewayClass, has existed and no longer does. */
+export function isGatewayOrClassDeleted(caches: InformerCaches, key: string): boolean {
+  const gateway = caches[GATEWAYS]?.objects.get(key) as Gateway | undefined
+  const id = gateway === undefined ? toGatewayId(key) : toClassId(gateway.spec?.gatewayClassName)
+  return listRecordedIds(caches).includes(id) && !listExistingIds(caches).includes(id)
+}
