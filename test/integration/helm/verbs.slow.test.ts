@@ -112,10 +112,25 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     expect(cluster.release('web').ready).toBe(true)
     cluster.kubectl('delete deployment/web')
     expect(() => cluster.runUntil((c) => c.release('web').ready, { within: '5s' })).toThrow(
-      /missing workloads = .*Deployment\/default\/web/,
+      /missing objects = .*Deployment\/default\/web/,
     )
     cluster.helm('rollback web 1 --wait')
     expect(cluster.release('web').ready).toBe(true)
+  })
+
+  test('a claim that no pod uses blocks --wait, but makes the release unready only once it is deleted', () => {
+    const chart = writeChart({
+      'templates/a.yaml': `# YAML\n{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data },
+        spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } }`,
+    })
+    expect(() => booted.fork().helm(['install', 'app', chart, '--wait', '--timeout=10s'])).toThrow(
+      'PersistentVolumeClaim default/data',
+    )
+    const cluster = booted.fork()
+    cluster.helm(['install', 'app', chart])
+    expect(cluster.release('app').ready).toBe(true)
+    cluster.kubectl('delete pvc data')
+    expect(cluster.release('app').ready).toBe(false)
   })
 
   test('the credentials of a values file are hidden', () => {

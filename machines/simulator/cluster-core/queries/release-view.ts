@@ -2,8 +2,10 @@
 
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByKind } from '#api/schema/schema'
+import { getStorageClassName } from '#api/storage/binding'
+import { getPodClaims } from '#api/storage/pod-claims'
 import type { ManifestObject } from '#protocol/kubectl'
-import { type ApiObject, type Pod, toNamespacedKey } from '#protocol/objects'
+import { type ApiObject, type PersistentVolumeClaim, type Pod, toNamespacedKey } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import { withoutReportingReads } from '#runtime/reads'
 import { createCheckedView, type ViewSource } from './checked-view.ts'
@@ -11,6 +13,7 @@ import { memoizeReadiness } from './memoize-readiness.ts'
 import type { ObjectReader } from './object-reader.ts'
 import { findRemovedObject } from './objects.ts'
 import { RELEASE_RESOURCE, reportFieldRead } from './reads.ts'
+import type { ResourceTypes } from './resource-types.ts'
 import { listUnrunWorkloads } from './unrun-workloads.ts'
 import { listRemovedWorkloads } from './workload-coverage.ts'
 import { assessWorkloadReadiness, getController, WORKLOAD_RESOURCES } from './workloads.ts'
@@ -39,9 +42,10 @@ export interface ReleaseView {
   /** The number of the latest revision, or 0 if the release does not exist. A rollback adds a revision. */
   readonly revision: number
   /**
-   * Whether the latest revision is deployed, and each of its workloads exists and is ready, as for
-   * `Cluster.waitForReady`. Hooks do not count, nor does a Job or Pod that someone has deleted. A revision without any
-   * objects is never ready.
+   * Whether the latest revision is deployed, each of its workloads exists and is ready, as for `Cluster.waitForReady`,
+   * and each of its PersistentVolumeClaims exists and is bound. A `WaitForFirstConsumer` claim may be pending while no
+   * pod uses it. Hooks do not count, nor does a Job or Pod that someone has deleted. A revision without any objects is
+   * never ready.
    */
   readonly ready: boolean
   /** The pods of its workloads, including terminating ones, and without those of hooks. */
@@ -61,7 +65,7 @@ export function findReleaseOfSecretId(id: string): string | undefined {
 const WORKLOADS_TOPIC = 'release-workloads'
 
 interface WorkloadsNote {
-  /** The workloads that must exist. */
+  /** The workloads and claims that must exist. */
   readonly ids: readonly string[]
   /** Whether the revision has no objects of any kind. */
   readonly isEmpty: boolean
@@ -69,7 +73,10 @@ interface WorkloadsNote {
 
 const toId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)
 
-/** Notes the workloads of a stored revision, so that the view need not decode its Secret. Jobs and Pods may end. */
+/**
+ * Notes the workloads and claims of a stored revision, so that the view need not decode its Secret. Jobs and Pods may
+ * end.
+ */
 export function noteReleaseWorkloads(
   { system, reader }: { readonly system: ActorSystem; readonly reader: ObjectReader },
   { name, namespace, version }: { readonly name: string; readonly namespace: string; readonly version: number },
@@ -77,7 +84,7 @@ export function noteReleaseWorkloads(
 ): void {
   const key = reader.find('secrets', toReleaseSecretName(name, version), namespace)?.metadata.uid
   const ids = manifests
-    .filter(({ resource }) => WORKLOAD_RESOURCES.includes(resource))
+    .filter(({ resource }) => WORKLOAD_RESOURCES.includes(resource) || resource === 'persistentvolumeclaims')
     .filter(({ object }) => object.metadata.name && object.kind !== 'Job' && object.kind !== 'Pod')
     .map(({ object }) => toId(object))
   const isEmpty = manifests.length === 0
@@ -107,19 +114,32 @@ function findController(reader: ObjectReader, object: ApiObject): ApiObject | un
   )
 }
 
+const isMarkedByHelm = ({ metadata: { annotations = {} } }: ApiObject, name: string, namespace: string): boolean =>
+  annotations[RELEASE_NAME_ANNOTATION] === name && annotations[RELEASE_NAMESPACE_ANNOTATION] === namespace
+
 /** Whether Helm has marked the object, or one of its controllers, as a part of the release. */
 function isInRelease(reader: ObjectReader, object: ApiObject, name: string, namespace: string): boolean {
   // Owner references can form a cycle.
   const visited = new Set<string | undefined>()
   let current: ApiObject | undefined = object
   while (current !== undefined && !visited.has(current.metadata.uid)) {
-    const { annotations = {}, uid } = current.metadata
-    if (annotations[RELEASE_NAME_ANNOTATION] === name && annotations[RELEASE_NAMESPACE_ANNOTATION] === namespace)
-      return true
-    visited.add(uid)
+    if (isMarkedByHelm(current, name, namespace)) return true
+    visited.add(current.metadata.uid)
     current = findController(reader, current)
   }
   return false
+}
+
+/** Nothing is wrong with a claim that only waits for its first consumer, such as the next pod of a CronJob. */
+function isClaimReady(reader: ObjectReader, claim: PersistentVolumeClaim): boolean {
+  if (claim.status?.phase === 'Bound') return true
+  const className = getStorageClassName(claim)
+  if (className === '' || claim.spec?.volumeName) return false
+  const classes = reader.list('storageclasses.storage.k8s.io') as ResourceTypes['storageclasses'][]
+  const storageClass = classes.find(({ metadata }) => metadata.name === className)
+  if (storageClass?.volumeBindingMode !== 'WaitForFirstConsumer') return false
+  const pods = reader.list('pods', claim.metadata.namespace) as Pod[]
+  return !pods.flatMap(getPodClaims).some(({ name }) => name === claim.metadata.name)
 }
 
 /** The objects behind the fields of a view. */
@@ -127,8 +147,9 @@ interface ReleaseObjects {
   readonly secret: ApiObject | undefined
   /** The stored workloads that no other one controls. */
   readonly workloads: readonly ApiObject[]
+  readonly claims: readonly ApiObject[]
   readonly unready: readonly ApiObject[]
-  /** The IDs of the latest revision's workloads that no longer exist. */
+  /** The IDs of the latest revision's workloads and claims that no longer exist. */
   readonly missing: readonly string[]
   readonly isEmpty: boolean
   readonly pods: readonly Pod[]
@@ -146,15 +167,21 @@ function findReleaseObjects(source: ViewSource, name: string, namespace: string)
   const workloads = all.filter(({ topLevel }) => topLevel)
   const secret = findLatestSecret(reader, name, namespace)
   const note = system.notes.get(WORKLOADS_TOPIC)?.get(secret?.metadata.uid ?? '') as WorkloadsNote | undefined
-  const storedIds = new Set(stored.map(toId))
+  // A claim that a controller has made for a pod counts through that pod.
+  const claims = get<PersistentVolumeClaim>('persistentvolumeclaims').filter((claim) =>
+    isMarkedByHelm(claim, name, namespace),
+  )
+  const storedIds = new Set([...stored, ...claims].map(toId))
   return {
     secret,
+    claims,
     isEmpty: note?.isEmpty ?? false,
     missing: (note?.ids ?? []).filter((id) => !storedIds.has(id)),
     workloads: workloads.map(({ object }) => object).filter((object) => !removed.includes(object)),
     unready: [
       ...workloads.filter(({ problem }) => problem !== undefined).map(({ object }) => object),
       ...listUnrunWorkloads(source).filter(isMember),
+      ...claims.filter((claim) => !isClaimReady(reader, claim)),
     ],
     pods: stored.filter((object): object is Pod => object.kind === 'Pod'),
   }
@@ -166,10 +193,10 @@ const objectsByView = new WeakMap<ReleaseView, ReleaseObjects>()
 
 function readRelease(source: ViewSource, name: string, namespace: string): ReleaseView {
   const objects = getReleaseObjects(source, name, namespace)
-  const { secret, workloads, unready, missing, pods } = objects
+  const { secret, workloads, claims, unready, missing, pods } = objects
   // These queries tell the test which statuses it depends on, and whether the release exists. Reports show the fields.
   withoutReportingReads(() => {
-    for (const { kind, metadata } of workloads)
+    for (const { kind, metadata } of [...workloads, ...claims])
       source.queries.find(kind, metadata.name, metadata.namespace ?? namespace)
     source.queries.find('secrets', secret?.metadata.name ?? toReleaseSecretName(name, 1), namespace)
   })
@@ -193,7 +220,7 @@ export function createReleaseView(source: ViewSource, name: string, namespace: s
       if (field === 'ready' && view.status !== 'deployed')
         reportFieldRead(system, { target, field: 'status', value: view.status })
       else if (field === 'ready' && missing.length > 0)
-        reportFieldRead(system, { target, field: 'missing workloads', value: missing.join(', ') })
+        reportFieldRead(system, { target, field: 'missing objects', value: missing.join(', ') })
       else if (field === 'ready' && isEmpty) reportFieldRead(system, { target, field: 'rendered objects', value: 0 })
       return reportFieldRead(system, { target, field, value })
     },

@@ -198,7 +198,7 @@ export class HelmSession {
     }
   }
 
-  /** Notes which workloads the revision needs, and waits for its objects if the command has `--wait`. */
+  /** Notes which workloads and claims the revision needs, and waits for its objects if the command has `--wait`. */
   awaitReady(release: Release, manifests: readonly ManifestObject[]): void {
     noteReleaseWorkloads(this.cluster, release, manifests)
     this.hasObjects = manifests.length > 0
