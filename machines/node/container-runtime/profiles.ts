@@ -15,6 +15,8 @@ import {
 interface RuntimeProfile {
   /** Whether containers outlive the daemon. */
   readonly liveRestore: boolean
+  /** Whether StopContainer gives up, and never sends SIGKILL, once its caller is gone. */
+  readonly cancelsStop?: true
   /** A registry to search when an image name has none and Docker Hub does not serve it. */
   readonly fallbackRegistry?: string
   readonly networkNotReadyMessage: string
@@ -49,6 +51,7 @@ function toDockerStatus(status: ContainerStatus): ContainerStatus {
 export const RUNTIME_PROFILES: Readonly<Record<ContainerRuntimeName, RuntimeProfile>> = {
   containerd: {
     liveRestore: true,
+    cancelsStop: true,
     networkNotReadyMessage: 'Network plugin returns error: cni plugin not initialized',
     createPullError: createImagePullError,
     formatNetworkSetupError: (id, reason) => `failed to setup network for sandbox "${id}": ${reason}`,

@@ -47,6 +47,10 @@ export const containerKillerMachine = setup({
       const reply = event.type === 'cri.response' ? (event.reply as ExecResult) : (event as ProbeResponse)
       return getLifecycleHookError(getPreStopHook(context) ?? {}, context.name, context.pod, reply) === undefined
     }),
+    'container is running': when(
+      'cri.response',
+      (_, { reply }) => 'container' in reply && reply.container.state === 'RUNNING',
+    ),
     'preceding containers stopped': when(({ after }) => after.length === 0),
   },
   actions: {
@@ -74,6 +78,10 @@ export const containerKillerMachine = setup({
       }),
     ),
     'request PLEG relist': effect(({ parts }) => send(parts.pleg, { type: 'relist.awaited' })),
+    'request container status': effect(({ parts, containerId }) =>
+      call(parts.runtime, { type: 'cri.request', call: 'ContainerStatus', containerId }, 'runtime'),
+    ),
+    'restart grace period': update((_, __, { at }) => ({ startedAt: at })),
     'cancel request': effect(() => closeChannel()),
     'stop the container': effect((context, _, { at }) => {
       const timeoutSeconds = Math.max(MIN_GRACE_PERIOD_SECONDS, getRemainingGraceSeconds(context, at))
@@ -140,13 +148,26 @@ export const containerKillerMachine = setup({
       on: { 'cri.response': 'stopped', 'cri.failed': 'backingOff', 'call.lost': 'backingOff' },
     },
     backingOff: {
-      description: 'StopContainer failed and will be retried. The grace period keeps running.',
+      description: 'StopContainer failed and will be retried.',
       after: { 'retry interval': 'waitingForRelist' },
     },
     waitingForRelist: {
       description: 'A retry needs fresh runtime state, so it follows the return of the runtime at once.',
       entry: 'request PLEG relist',
-      on: { 'pod.relisted': 'stopping' },
+      on: { 'pod.relisted': 'checkingContainer' },
+    },
+    checkingContainer: {
+      description:
+        'If the container still runs, the retry begins again, with the preStop hook and the whole grace period.',
+      entry: 'request container status',
+      on: {
+        'cri.response': [
+          { guard: 'container is running', target: 'starting', actions: 'restart grace period' },
+          { target: 'stopped' },
+        ],
+        'cri.failed': 'stopping',
+        'call.lost': 'backingOff',
+      },
     },
     stopped: { type: 'final', entry: 'notify pod worker' },
   },

@@ -89,6 +89,12 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   /** The host's clock skew at the start. */
   readonly startSkewMs: number
   readonly graceMs: number
+  /** Whether nobody waits for the grace period any more, so that its end brings no SIGKILL. */
+  readonly isStopCancelled?: boolean
+  /** Whether the present process of the runtime has sent the stop signal (`IsStopSignaledWithTimeout`). */
+  readonly isStopSignalled?: boolean
+  /** The container's age when the program began to shut down. */
+  readonly shutdownAgeMs?: number
   /** Whether the program has stopped listening after SIGTERM. */
   readonly isListenerClosed?: boolean
   /** The usage last reported to the kubelet. Undefined if it has always been zero. */

@@ -119,9 +119,12 @@ export const containerSetup = setup({
     'time until ready': delay((context, _, clock) =>
       Math.max(0, context.program.behaviour.readyAfterMs - getContainerAgeMs(context, clock)),
     ),
-    'shutdown time': delay(({ program: { behaviour } }) =>
-      behaviour.onTerm === 'ignored' ? 0 : behaviour.onTerm.afterMs,
-    ),
+    'shutdown time': delay((context, _, clock) => {
+      const { onTerm } = context.program.behaviour
+      const ageMs = getContainerAgeMs(context, clock)
+      const elapsedMs = ageMs - (context.shutdownAgeMs ?? ageMs)
+      return onTerm === 'ignored' ? 0 : Math.max(0, onTerm.afterMs - elapsedMs)
+    }),
     'bind retry delay': BIND_RETRY_MS,
     'memory allocation time': MEMORY_ALLOCATION_MS,
     'grace period': delay(({ graceMs }) => graceMs),
@@ -150,6 +153,13 @@ export const containerSetup = setup({
       'peer.lost',
       ({ runtime }, { address, reason }) => address === runtime && reason === 'ended',
     ),
+    // A daemon without live restore stops its containers before it shuts down.
+    'runtime abandoned the stop': when(
+      'peer.lost',
+      ({ runtime, stopsWithRuntime }, { address, reason }) =>
+        address === runtime && !(stopsWithRuntime && reason === 'ended'),
+    ),
+    'stop is not cancelled': when(({ isStopCancelled }) => !isStopCancelled),
     'memory usage exceeds limit': when(isOverMemoryLimit),
     'fault exceeds memory limit': when('container.fault', causesOomKill),
     'program is paused': when(({ faults }) => faults.isPaused === true),
@@ -194,12 +204,18 @@ export const containerSetup = setup({
     'stop kubectl commands': effect((context) => stopKubectlCommands(context, context.shell)),
     'report changed usage': updateWithEffects(updateContainerUsage),
     'repeat usage report': effect(reportContainerUsage),
-    'store grace period': update('container.stop', (_, { graceMs }) => ({ graceMs })),
-    'send SIGTERM': updateWithEffects((context, _, clock) =>
-      context.program.profile.onTerm === undefined
-        ? signalContainer(context, getStopSignal(context.program), clock)
-        : [{}, []],
-    ),
+    'store grace period': update('container.stop', (_, { graceMs }) => ({ graceMs, isStopCancelled: false })),
+    'monitor runtime': effect(({ runtime }) => monitor(runtime)),
+    'cancel SIGKILL': update(() => ({ isStopCancelled: true })),
+    'send SIGTERM': updateWithEffects((context, _, clock) => {
+      if (context.isStopSignalled || context.program.profile.onTerm !== undefined) return [{}, []]
+      const [change, effects] = signalContainer(context, getStopSignal(context.program), clock)
+      return [{ ...change, isStopSignalled: true }, effects]
+    }),
+    'allow another SIGTERM': update(() => ({ isStopSignalled: false })),
+    'record start of shutdown': update((context, _, clock) => ({
+      shutdownAgeMs: context.shutdownAgeMs ?? getContainerAgeMs(context, clock),
+    })),
     'close listener if the profile says so': update(({ program: { profile } }) =>
       closesListenerOnTerm(profile) ? { isListenerClosed: true } : {},
     ),

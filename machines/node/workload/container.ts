@@ -114,7 +114,7 @@ export const containerMachine = containerSetup.createMachine({
         'mounts.renewed': { actions: 'refresh mounts' },
         'container.stop': [
           { guard: 'grace period is zero', target: 'exited', actions: 'send SIGKILL' },
-          { target: '#container.stopping', actions: 'store grace period' },
+          { target: '#container.stopping', actions: ['store grace period', 'monitor runtime'] },
         ],
         'container.delete': 'deleted',
       },
@@ -181,6 +181,7 @@ export const containerMachine = containerSetup.createMachine({
       always: { guard: 'main process exited', target: 'exited' },
       after: {
         'grace period': {
+          guard: 'stop is not cancelled',
           target: 'exited',
           actions: 'send SIGKILL',
           meta: declareWait((seconds) => `the grace period of ${seconds}s expired`),
@@ -200,10 +201,16 @@ export const containerMachine = containerSetup.createMachine({
           {
             target: 'stopping',
             reenter: true,
-            actions: 'store grace period',
-            description: 'SIGTERM is sent again and the grace period restarts.',
+            actions: ['store grace period', 'monitor runtime'],
+            description: 'The grace period restarts. Only a restarted runtime sends SIGTERM again.',
           },
         ],
+        'container.cancelStop': { actions: 'cancel SIGKILL' },
+        'peer.lost': {
+          guard: 'runtime abandoned the stop',
+          actions: ['cancel SIGKILL', 'allow another SIGTERM'],
+          description: 'The runtime times the grace period, so no SIGKILL follows its exit.',
+        },
         'container.delete': 'deleted',
       },
       states: {
@@ -228,7 +235,7 @@ export const containerMachine = containerSetup.createMachine({
           description: 'The program ignores SIGTERM and runs until SIGKILL.',
         },
         shuttingDown: {
-          entry: 'close listener if the profile says so',
+          entry: ['close listener if the profile says so', 'record start of shutdown'],
           after: { 'shutdown time': { actions: 'record exit after SIGTERM' } },
         },
       },

@@ -319,10 +319,14 @@ export const DAEMON_SHUTDOWN_GRACE_MS = 10_000
 export interface ContainerStartRequest {
   readonly type: 'container.start'
 }
-/** Sends SIGTERM, then SIGKILL after `graceMs`. A second request restarts the grace period. */
+/** Sends SIGTERM, then SIGKILL after `graceMs`. A second request restarts the grace period, but sends no SIGTERM. */
 export interface ContainerStopRequest {
   readonly type: 'container.stop'
   readonly graceMs: number
+}
+/** Withdraws the SIGKILL of the last `container.stop`, whose caller is gone. */
+export interface ContainerCancelStopRequest {
+  readonly type: 'container.cancelStop'
 }
 /** Stops the container's actor once the runtime has recorded the exit, or if the container never started. */
 export interface ContainerDeleteRequest {
@@ -526,6 +530,7 @@ export interface ContainerProtocol {
   readonly events:
     | ContainerStartRequest
     | ContainerStopRequest
+    | ContainerCancelStopRequest
     | ContainerDeleteRequest
     | ContainerLimitsChanged
     | ContainerFaultChanged

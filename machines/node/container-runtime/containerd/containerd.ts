@@ -9,6 +9,7 @@
 import { setup } from 'xstate'
 import type { ContainerdInput, ContainerRuntimeProtocol } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriRequest, CriResponse } from '#protocol/cri'
+import { kubeletActor } from '#protocol/kubelet'
 import type { ContainerInspectResponse, LogResponse } from '#protocol/workload'
 import {
   type ActionResult,
@@ -23,6 +24,7 @@ import {
   type StreamClosedEvent,
 } from '#runtime/contract'
 import {
+  cancelContainerStops,
   completeCreateContainer,
   createContainer,
   handleContainerExit,
@@ -137,6 +139,7 @@ export const containerdMachine = setup({
     'call is UpdateContainerResources': isCriCall('UpdateContainerResources'),
     'call is Status': isCriCall('Status'),
     'call is GetContainerEvents': isCriCall('GetContainerEvents'),
+    'kubelet exited': when('peer.lost', ({ node }, { address }) => address === kubeletActor.at(node)),
     'container process was lost': when('peer.lost', (_, { address }) => address.startsWith('container/')),
   },
   actions: {
@@ -167,6 +170,7 @@ export const containerdMachine = setup({
     'create the container': onCriCall('CreateContainer', createContainer),
     'start the container': onCriCall('StartContainer', startContainer),
     'stop the container': onCriCall('StopContainer', stopContainer),
+    'cancel StopContainer calls': updateWithEffects(cancelContainerStops),
     'remove the container': onCriCall('RemoveContainer', removeContainer),
     'list the containers': effect('cri.request', (runtime, request, delivery) =>
       handleListContainers(runtime, request as Request<'ListContainers'>, delivery),
@@ -232,6 +236,7 @@ export const containerdMachine = setup({
     'log.request': { actions: 'fetch container log' },
     'log.response': { actions: 'forward container log' },
     'peer.lost': [
+      { guard: 'kubelet exited', actions: 'cancel StopContainer calls' },
       { guard: 'container process was lost', actions: 'mark lost container exited' },
       { actions: 'mark lost sandbox stopped' },
     ],

@@ -10,6 +10,7 @@ import type {
   StopContainer,
   UpdateContainerResources,
 } from '#protocol/cri'
+import { kubeletActor } from '#protocol/kubelet'
 import type { ContainerInput, VolumeFile } from '#protocol/workload'
 import { type ActionResult, type EventDeliveryMetadata, monitor, send, setTimer, spawnProcess } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
@@ -286,7 +287,21 @@ export function stopContainer(
   const stopEvent = { type: 'container.stop', graceMs: timeoutSeconds * 1_000 } as const
   return [
     { waiting: addPendingCriCaller(runtime, `stop ${id}`, delivery) },
-    send(getContainerAddress(runtime, id), stopEvent),
+    [
+      send(getContainerAddress(runtime, id), stopEvent),
+      ...(RUNTIME_PROFILES[runtime.name].cancelsStop ? [monitor(kubeletActor.at(runtime.node))] : []),
+    ],
+  ]
+}
+
+/** The kubelet's exit cancels its calls, and `stopContainer` in container_stop.go then returns before the SIGKILL. */
+export function cancelContainerStops(runtime: ContainerdContext): ActionResult<ContainerdContext> {
+  const stopping = runtime.containers
+    .values()
+    .filter(({ id }) => getPendingCriCallers(runtime, `stop ${id}`).length > 0)
+  return [
+    { waiting: stopping.reduce((waiting, { id }) => waiting.delete(`stop ${id}`), runtime.waiting) },
+    stopping.map(({ id }) => send(getContainerAddress(runtime, id), { type: 'container.cancelStop' })),
   ]
 }
 

@@ -94,8 +94,25 @@ test('a sidecar waits for the other containers until the grace period ends', () 
 test('retries a failed StopContainer', () => {
   const waiting = startKiller().on(criFailure('busy')).after('retry interval')
   expect(waiting.effectsOfType('send')).toMatchObject([{ event: { type: 'relist.awaited' } }])
-  expect(waiting.on({ type: 'pod.relisted' }).state).toBe('stopping')
+  const checking = waiting.on({ type: 'pod.relisted' })
+  expect(checking.on(criResponse({ container: { state: 'EXITED' } })).state).toBe('stopped')
+  expect(checking.on(criFailure('not found')).state).toBe('stopping')
+  expect(checking.on(callLostEvent('runtime')).state).toBe('backingOff')
   expect(startKiller().on(callLostEvent('runtime')).state).toBe('backingOff')
+})
+
+test('a retry runs the preStop hook again, and has the whole grace period', () => {
+  const later = { at: START_TIME_MS + 25_000 }
+  const retrying = startKiller(exec)
+    .on(criResponse({ exitCode: 0 }))
+    .on(callLostEvent('runtime'))
+    .after('retry interval')
+    .on({ type: 'pod.relisted' }, later)
+    .on(criResponse({ container: { state: 'RUNNING' } }), later)
+  expect(retrying.state).toBe('runningHook.calling')
+  expect(retrying.on(criResponse({ exitCode: 0 }), later).effectsOfType('call')).toMatchObject([
+    { event: { call: 'StopContainer', timeoutSeconds: 30 } },
+  ])
 })
 
 expectFullCoverage(containerKillerMachine)

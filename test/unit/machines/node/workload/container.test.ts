@@ -151,6 +151,15 @@ describe('a container with a configured behaviour', () => {
     expect(actor.state).toBe('stopping.ignoringSigterm')
     expect(actor.after('grace period').context.exit).toMatchObject({ exitCode: 137, reason: 'Error' })
   })
+  test.each([{ type: 'container.cancelStop' }, { type: 'peer.lost', reason: 'crashed' }])(
+    'is not killed after $type, until another grace period ends',
+    (event) => {
+      const stopping = startContainer({}, [{ image: '*', onTerm: 'ignored' }]).on(stop())
+      const spared = stopping.on({ ...event, address: stopping.context.runtime }).after('grace period')
+      expect(spared.state).toBe('stopping.ignoringSigterm')
+      expect(spared.on(stop()).after('grace period').context.exit?.exitCode).toBe(137)
+    },
+  )
   test('restarts the grace period on a second stop request', () => {
     const actor = startContainer({}, [{ image: '*', onTerm: 'ignored' }])
       .on(stop())

@@ -1,6 +1,6 @@
 /** Runs containerd and its containers in an actor system to test crashes, restarts and power loss. */
 import { expect, test } from 'vitest'
-import type { EventObject } from 'xstate'
+import { createMachine, type EventObject } from 'xstate'
 import { containerdMachine } from '#node/container-runtime/containerd/containerd'
 import { imagePullMachine } from '#node/container-runtime/containerd/image-pull'
 import { podSandboxMachine } from '#node/container-runtime/containerd/pod-sandbox'
@@ -9,8 +9,10 @@ import type { ContainerStatus, CriReply } from '#protocol/cri'
 import { ActorSystem } from '#runtime/actor-system'
 import { createCompiledLogic } from '#runtime/logic'
 
+/** containerd cancels StopContainer unless the kubelet's process exists. */
+const kubeletStub = createMachine({ id: 'kubelet' })
 const logics = new Map(
-  [containerdMachine, containerMachine, podSandboxMachine, imagePullMachine].map((machine) => [
+  [containerdMachine, containerMachine, podSandboxMachine, imagePullMachine, kubeletStub].map((machine) => [
     machine.id,
     createCompiledLogic(machine),
   ]),
@@ -21,8 +23,9 @@ function startNode() {
   const system = new ActorSystem(logics)
   system.addHost('node-1', { address: 'containerd/node-1', machine: 'containerd', input })
   system.boot('node-1')
+  system.spawn('kubelet/node-1', 'kubelet', {})
   const responses = new Map<number, EventObject>()
-  system.bindExternal('kubelet/node-1', (item) => {
+  system.bindExternal('client/node-1', (item) => {
     const { number, event } = item as unknown as { number: number; event: EventObject }
     responses.set(number, event)
   })
@@ -32,7 +35,7 @@ function startNode() {
       op: 'call',
       to: 'containerd/node-1',
       event: { type: 'cri.request', call, ...fields } as EventObject,
-      from: 'kubelet/node-1',
+      from: 'client/node-1',
     })
     system.run(system.now + waitMs)
     return (responses.get(number) as never as { reply: CriReply & Record<string, never> })?.reply

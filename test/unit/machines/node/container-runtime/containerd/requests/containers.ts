@@ -106,6 +106,15 @@ export default (): void => {
       expect(list({ podUid: 'another' })).toEqual([])
     })
 
+    test('cancel a pending StopContainer when the kubelet exits', () => {
+      const actor = withRunningContainer()
+      const lost = { type: 'peer.lost', address: FROM_KUBELET.from, reason: 'crashed' }
+      const request = criRequest('StopContainer', { containerId: getContainerId(actor), timeoutSeconds: 30 })
+      const cancelled = actor.on(request, FROM_KUBELET).on(lost)
+      expect(cancelled.effectsOfType('send')).toMatchObject([{ event: { type: 'container.cancelStop' } }])
+      expect(cancelled.on(lost).effectsOfType('send')).toEqual([])
+    })
+
     test('complete StopContainer only after exiting', () => {
       const actor = withRunningContainer()
       const id = getContainerId(actor)
