@@ -26,7 +26,7 @@ import { GATEWAY_CLASSES, GATEWAYS, HTTP_ROUTES, listEstablishedResources, REFER
 import { listUnmodelledRouteFields } from './http-routing.ts'
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from './manifests.ts'
 import { handleUpstreamExit, handleUpstreamReply, type IngressProxy, proxyPacket, tryNextUpstream } from './proxy.ts'
-import { hasOwnClass, INGRESS_CLASSES, INGRESSES, type Ingress, listIngresses, listServedIngresses } from './routing.ts'
+import { hasOwnClass, INGRESSES, type Ingress, listIngresses } from './routing.ts'
 import { closeTunnel } from './tunnels.ts'
 
 export interface IngressControllerInput {
@@ -55,7 +55,7 @@ type Events =
   | { readonly type: 'tunnel.timeout'; readonly id: number }
 const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events, IngressControllerProtocol>()
 
-const RESOURCES = [INGRESSES, INGRESS_CLASSES, 'services', 'endpointslices.discovery.k8s.io']
+const RESOURCES = [INGRESSES, 'services', 'endpointslices.discovery.k8s.io']
 const USER: UserInfo = {
   name: `system:serviceaccount:${INGRESS_NAMESPACE}:${INGRESS_CONTROLLER_NAME}`,
   groups: ['system:serviceaccounts', 'system:authenticated'],
@@ -70,8 +70,8 @@ function listStatusUpdates({ caches }: Context): readonly Ingress[] {
       ? (service.status?.loadBalancer?.ingress ?? [])
       : [{ ip: service.spec.clusterIP ?? '', hostname: '' }]
   const addresses = published.map(({ ip, hostname = '' }) => (ip ? { ip } : { hostname }))
-  return listServedIngresses(caches)
-    .filter((ingress) => !deepEqual(ingress.status?.loadBalancer?.ingress ?? [], addresses))
+  return listIngresses(caches)
+    .filter((ingress) => hasOwnClass(ingress) && !deepEqual(ingress.status?.loadBalancer?.ingress ?? [], addresses))
     .map((ingress) => ({ ...ingress, status: { loadBalancer: { ingress: addresses } } }))
 }
 

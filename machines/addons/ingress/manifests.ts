@@ -2,7 +2,7 @@
 import { buildCreateRequest, toObjectRequestTarget } from '#client/requests'
 import type { ApiRequest, ApiServerAddress, UserInfo } from '#protocol/api'
 import type { AddonImageBehaviour } from '#protocol/workload'
-import { INGRESS_CLASS, INGRESS_CLASSES } from './routing.ts'
+import { INGRESS_CLASS } from './routing.ts'
 
 export const INGRESS_NAMESPACE = 'ingress-nginx'
 export const INGRESS_CONTROLLER_NAME = 'ingress-nginx-controller'
@@ -35,7 +35,7 @@ const container = {
 const rules = [
   {
     apiGroups: ['', 'discovery.k8s.io', 'networking.k8s.io'],
-    resources: ['services', 'endpointslices', 'ingresses', 'ingressclasses'],
+    resources: ['services', 'endpointslices', 'ingresses'],
     verbs: ['list', 'watch'],
   },
   {
@@ -56,7 +56,7 @@ const rules = [
 export function buildIngressInstallRequests(type: 'LoadBalancer' | 'NodePort'): readonly ApiRequest[] {
   const objects = {
     namespaces: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: INGRESS_NAMESPACE } },
-    [INGRESS_CLASSES]: {
+    'ingressclasses.networking.k8s.io': {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'IngressClass',
       metadata: { name: INGRESS_CLASS, annotations: { 'ingressclass.kubernetes.io/is-default-class': 'true' } },

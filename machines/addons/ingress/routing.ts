@@ -5,9 +5,7 @@ import { type Endpoint, toEndpointTarget } from '#protocol/network'
 import type { ApiObject, core, networking } from '#protocol/objects'
 
 export const INGRESSES = 'ingresses.networking.k8s.io'
-export const INGRESS_CLASSES = 'ingressclasses.networking.k8s.io'
 export const INGRESS_CLASS = 'nginx'
-const CLASS_ANNOTATION = 'kubernetes.io/ingress.class'
 export type Ingress = ApiObject & Pick<networking.Ingress, 'spec' | 'status'>
 
 export interface IngressRoute {
@@ -26,17 +24,7 @@ export interface IngressRoute {
 export const listIngresses = (caches: InformerCaches) =>
   (caches[INGRESSES]?.objects.values() ?? []) as readonly Ingress[]
 export const hasOwnClass = ({ metadata, spec }: Ingress): boolean =>
-  (spec?.ingressClassName ?? metadata.annotations?.[CLASS_ANNOTATION] ?? INGRESS_CLASS) === INGRESS_CLASS
-
-/** As in `GetIngressClass` of ingress-nginx, only the deprecated annotation selects the controller without its IngressClass. */
-export function listServedIngresses(caches: InformerCaches): Ingress[] {
-  const own = listIngresses(caches).filter(hasOwnClass)
-  if (caches[INGRESS_CLASSES]?.objects.get(INGRESS_CLASS) !== undefined) return own
-  return own.filter(
-    ({ metadata, spec }) =>
-      spec?.ingressClassName === undefined && metadata.annotations?.[CLASS_ANNOTATION] !== undefined,
-  )
-}
+  (spec?.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'] ?? INGRESS_CLASS) === INGRESS_CLASS
 
 /** Lists the Services that the default backend and the rules of an Ingress name. */
 export function listIngressBackends({ spec }: Ingress): networking.IngressServiceBackend[] {
@@ -93,7 +81,8 @@ function toRoutes(caches: InformerCaches, { metadata: { namespace, name }, spec 
 
 /** Longer paths come first, then exact matches, then older Ingresses. */
 const listRoutes = memoizeByIdentity((caches: InformerCaches): readonly IngressRoute[] =>
-  listServedIngresses(caches)
+  listIngresses(caches)
+    .filter(hasOwnClass)
     .sort((a, b) => getCreationTime(a) - getCreationTime(b))
     .flatMap((ingress) => toRoutes(caches, ingress))
     .sort((a, b) => b.path.length - a.path.length || Number(b.pathType === 'Exact') - Number(a.pathType === 'Exact')),

@@ -201,7 +201,6 @@ const HTTP_ROUTE = `
 test.each([
   ['delete ingress shop', toIngress('shop', '/'), /kubectl delete.*deleted Ingress default\/shop/s],
   [`patch ingress shop -p '{"spec":{"ingressClassName":"typo"}}'`, toIngress('shop', '/'), /kubectl patch/],
-  ['delete ingressclass nginx', toIngress('shop', '/'), /deleted IngressClass nginx/],
   ['delete gateway shop', HTTP_ROUTE, /kubectl delete.*deleted Gateway default\/shop/s],
   ['delete gatewayclass nginx', HTTP_ROUTE, /deleted GatewayClass .*nginx/],
   ['delete httproute shop', HTTP_ROUTE, /deleted HTTPRoute default\/shop/],

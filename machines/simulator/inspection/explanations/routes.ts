@@ -2,7 +2,7 @@
 import { GATEWAY_CLASSES, GATEWAYS, HTTP_ROUTES } from '#addons/ingress/gateway-api'
 import { findHttpRouteEntry } from '#addons/ingress/http-routing'
 import { INGRESS_NAMESPACE } from '#addons/ingress/manifests'
-import { findIngressRoute, INGRESS_CLASSES, INGRESSES } from '#addons/ingress/routing'
+import { findIngressRoute, INGRESSES } from '#addons/ingress/routing'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
 import { type ApiObject, objectKey } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
@@ -10,7 +10,7 @@ import type { Change } from '../changes/types.ts'
 import { TraceSnapshot } from './trace-snapshot.ts'
 
 /** A Gateway may admit routes by the labels of their namespace. */
-const ROUTING_RESOURCES = [INGRESSES, INGRESS_CLASSES, HTTP_ROUTES, GATEWAYS, GATEWAY_CLASSES, 'namespaces']
+const ROUTING_RESOURCES = [INGRESSES, HTTP_ROUTES, GATEWAYS, GATEWAY_CLASSES, 'namespaces']
 
 function toCache(resource: string, items: readonly ApiObject[]): InformerCache {
   let objects: SortedMap<ApiObject> = SortedMap.of()

@@ -40,7 +40,6 @@ const start = (spec: object = {}) =>
         },
       }),
     )
-    .on(changed('ingressclasses.networking.k8s.io', { nginx: {} }))
     .on(changed('ingresses.networking.k8s.io', { 'a/shop': { metadata, spec: { rules, ...spec } } }))
 
 test.each([
@@ -106,18 +105,4 @@ test('ignores and reports another class', () => {
   expect(actor.effectsOfType('note')).toMatchObject([{ topic: 'ingress-feature' }])
   expect(getPacketOutcome(actor.on(createTestPacket('')))).toMatchObject({ status: 404 })
 })
-test.each([
-  [{ ingressClassName: 'nginx' }, {}, 404],
-  [{}, {}, 404],
-  [{}, { 'kubernetes.io/ingress.class': 'nginx' }, undefined],
-])(
-  'without the IngressClass, an Ingress with %j and the annotations %j gets the error %s',
-  (spec, annotations, status) => {
-    const ingress = { metadata: { ...metadata, annotations }, spec: { rules, ...spec } }
-    const actor = start()
-      .on(changed('ingresses.networking.k8s.io', { 'a/shop': ingress }))
-      .on(changed('ingressclasses.networking.k8s.io', {}))
-    expect(getPacketOutcome(actor.on(createTestPacket('')))).toEqual(status && expect.objectContaining({ status }))
-  },
-)
 expectFullCoverage(ingressControllerMachine)
