@@ -1,6 +1,7 @@
 /** Pages that show all views of a statechart, with tables of its states and transitions. */
 import type { AnyStateMachine } from 'xstate'
 import { drawComponent, getComponentMachine } from '#cluster/draw-component'
+import { createGenericMachine, GENERIC_MACHINES, listInstances } from '#cluster/generic-machines'
 import { findComponent } from '#inspection/components'
 import type { MachineCatalogEntry } from '#machines/catalogue'
 import { type DrawStatechartOptions, layoutAllStatechartViews } from '#runtime/diagrams/statechart/draw'
@@ -9,7 +10,7 @@ import { describeStatechart, type Statechart } from '#runtime/diagrams/statechar
 import { renderStatechartSvg } from '#runtime/diagrams/statechart/render-svg'
 import type { DiagramTheme } from '#runtime/diagrams/svg'
 import { escapeXml } from '#runtime/diagrams/text'
-import { createGenericMachine, GENERIC_MACHINES, groupMachines, listInstances } from './machine-groups.ts'
+import { groupMachines } from './machine-groups.ts'
 
 const createTables = ({ states, transitions }: Statechart) => [
   {

@@ -1,12 +1,13 @@
 /** Finds the machine named on the command line. */
 import { type AnyStateMachine, createMachine } from 'xstate'
 import type { ApiProfile } from '#api/schema/schema'
+import { findBuiltInMachine } from '#cluster/machine-name'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { getErrorMessage } from '#runtime/error-message'
 import { isMachine } from '#runtime/xstate/actor-kind'
 import { InvalidInputError } from '../errors.ts'
+import { getConfiguredProfile } from '../input/config.ts'
 import { describeUserError, listExports } from '../input/import-module.ts'
-import { findBuiltInMachine } from '../input/machine-name.ts'
 import { readTextFile } from '../input/manifests.ts'
 import { isModulePath } from '../inspector/run-input.ts'
 import { printErrorLine } from '../output/terminal.ts'
@@ -31,7 +32,7 @@ export async function loadMachine(
   const [file = '', choice] = name.split('#')
   if (isModulePath(file)) return importMachine(file, choice, isLenient)
   if (name.endsWith('.json')) return readMachineConfig(name)
-  const { machine, related } = findBuiltInMachine(name, prefersLifecycle, profile)
+  const { machine, related } = findBuiltInMachine(name, prefersLifecycle, profile ?? getConfiguredProfile())
   if (machine.id !== name)
     printErrorLine(`Using the machine ${machine.id}.${related.length === 0 ? '' : ` Related: ${related.join(', ')}.`}`)
   return machine

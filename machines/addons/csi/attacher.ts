@@ -99,6 +99,22 @@ function planAttachment(
 export const csiAttachmentMachine = createSidecarMachine<VolumeAttachment>({
   id: 'csi-attachment',
   description: 'Attaches the disk of one VolumeAttachment, and detaches it before the object can disappear.',
+  flow: {
+    title: 'How the CSI attacher attaches and detaches a disk',
+    states: {
+      idle: 'Idle',
+      writing: 'Update the VolumeAttachment: its finalizer or its status',
+      callingDriver: 'Call the CSI driver: to attach the disk to the node, or to detach it',
+      done: 'Done',
+    },
+    arrows: {
+      'idle > writing': 'a VolumeAttachment is created: add a finalizer',
+      'writing > callingDriver': 'then attach',
+      'idle > callingDriver': 'a VolumeAttachment is deleted: detach',
+      'callingDriver > writing': 'mark it attached, or remove the finalizer',
+      'writing > done': 'the result is stored',
+    },
+  },
   plan: planAttachment,
   reportError: (attachment, message, { user }, at) => ({
     writes: [

@@ -52,6 +52,13 @@ function planCsiNode(
 
 export const csiNodeMachine = createReconcilerMachine({
   id: 'csi-node',
+  flow: {
+    title: 'One sync of the CSI node registrar',
+    trigger: 'a node or a CSIDriver changes',
+    compare: "Compare: the installed CSI drivers with those in the node's CSINode",
+    difference: 'a driver or its zone label is missing',
+    act: 'Register the driver: label the node with its zone, and list the driver in the CSINode',
+  },
   decide: (view, key, input) => {
     const node = view.nodes?.objects.get(key)
     return { writes: node ? [...planZoneLabel(node, input), ...planCsiNode(node, view, input)] : [], stopsActor: true }

@@ -184,6 +184,19 @@ function planProvisioning(view: InformerCaches, input: ObjectReconcilerInput): D
 export const csiClaimMachine = createSidecarMachine<Claim>({
   id: 'csi-claim',
   description: 'Creates the disk and the PersistentVolume for one claim.',
+  flow: {
+    title: 'How the CSI provisioner creates a volume',
+    states: {
+      idle: 'Idle',
+      callingDriver: 'Create the disk: through the CSI driver',
+      writing: 'Create the PersistentVolume: which stands for the disk',
+      done: 'Done: the volume binder then binds the claim to it',
+    },
+    arrows: {
+      'idle > callingDriver': 'a claim needs a volume of a CSI StorageClass',
+      'callingDriver > writing > done': '',
+    },
+  },
   plan: planProvisioning,
   reportError: (claim, error, { user }) => {
     const message = `failed to provision volume with StorageClass "${getStorageClassName(claim)}": ${error}`
@@ -211,6 +224,19 @@ export const shouldDeleteVolume = (volume: PersistentVolume): boolean =>
 export const csiVolumeMachine = createSidecarMachine<PersistentVolume>({
   id: 'csi-volume',
   description: 'Deletes the disk and the PersistentVolume after their claim was deleted.',
+  flow: {
+    title: 'How the CSI provisioner deletes a volume',
+    states: {
+      idle: 'Idle',
+      callingDriver: 'Delete the disk: through the CSI driver, once no node has it attached',
+      writing: 'Delete the PersistentVolume',
+      done: 'Done',
+    },
+    arrows: {
+      'idle > callingDriver': 'the claim is gone, and the reclaim policy is Delete',
+      'callingDriver > writing > done': '',
+    },
+  },
   plan: (view, { key, user }) => {
     const volume = view.persistentvolumes?.objects.get(key)
     if (volume === undefined || !shouldDeleteVolume(volume)) return undefined

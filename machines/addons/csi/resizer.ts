@@ -83,6 +83,21 @@ function planExpansion(
 export const csiExpansionMachine = createSidecarMachine<Claim>({
   id: 'csi-expansion',
   description: 'Grows the disk of one claim. The kubelet then grows its file system.',
+  flow: {
+    title: 'How the CSI resizer grows a disk',
+    states: {
+      idle: 'Idle',
+      writing: 'Record the progress: in the claim and its PersistentVolume',
+      callingDriver: 'Grow the disk: through the CSI driver',
+      done: 'Done: the kubelet then grows the file system',
+    },
+    arrows: {
+      'idle > writing': 'a claim requests more storage',
+      'writing > callingDriver': 'marked as Resizing',
+      'callingDriver > writing': 'the disk has grown',
+      'writing > done': 'the new size is stored',
+    },
+  },
   plan: planExpansion,
   reportError: (claim, error) => ({
     events: [

@@ -37,9 +37,16 @@ export interface DriverOperation<T extends ApiObject = ApiObject> {
   readonly before?: ApiUpdates
   readonly after: ApiUpdates
 }
+/** The `meta.slide` of a sidecar. It says in pictures what `plan` does, because all sidecars have the same states. */
+interface SidecarFlow {
+  readonly title: string
+  readonly states: Readonly<Record<'idle' | 'callingDriver' | 'writing' | 'done', string>>
+  readonly arrows: Readonly<Record<string, string>>
+}
 export interface Sidecar<T extends ApiObject> {
   readonly id: string
   readonly description: string
+  readonly flow: SidecarFlow
   /** Returns undefined if there is nothing to do. */
   readonly plan: (view: InformerCaches, input: ObjectReconcilerInput, at: number) => DriverOperation<T> | undefined
   readonly reportError: (object: T, error: string, input: ObjectReconcilerInput, at: number) => ApiUpdates
@@ -168,4 +175,5 @@ export const createSidecarMachine = <T extends ApiObject>(sidecar: Sidecar<T>) =
       reportingError: { entry: 'record error', always: 'deciding' },
       done: { type: 'final', entry: 'finish sync' },
     },
+    meta: { slide: sidecar.flow },
   })

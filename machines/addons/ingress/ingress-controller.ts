@@ -228,4 +228,19 @@ export const ingressControllerMachine = setup({
       },
     },
   },
+  meta: {
+    slide: {
+      title: 'How the ingress controller serves requests',
+      states: {
+        loading: 'Load the routes: from Ingresses, Services and EndpointSlices',
+        published: 'Route requests: by host and path, straight to a ready pod of the Service',
+        publishing: "Publish its address: in the Ingress's status, while routing goes on",
+      },
+      arrows: {
+        'loading > published': 'listen on ports 80 and 443',
+        'published > publishing': 'an Ingress lacks the address',
+        'publishing > published': '',
+      },
+    },
+  },
 })

@@ -70,4 +70,19 @@ export const localPathVolumeMachine = setup({
     },
     done: { entry: 'finish sync', type: 'final' },
   },
+  meta: {
+    slide: {
+      title: 'How the local-path provisioner deletes a volume',
+      states: {
+        idle: 'Idle',
+        removingDirectory: 'Remove the directory: and its data from the node',
+        deleting: 'Delete the PersistentVolume',
+        done: 'Done',
+      },
+      arrows: {
+        'idle > removingDirectory': 'the claim is gone, and the reclaim policy is Delete',
+        'removingDirectory > deleting > done': '',
+      },
+    },
+  },
 })

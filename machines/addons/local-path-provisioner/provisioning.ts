@@ -133,4 +133,19 @@ export const localPathClaimMachine = setup({
     },
     done: { entry: 'finish sync', type: 'final' },
   },
+  meta: {
+    slide: {
+      title: 'How the local-path provisioner creates a volume',
+      states: {
+        idle: 'Idle',
+        creatingDirectory: 'Create a directory: on the node that the scheduler selected',
+        creatingVolume: 'Create the PersistentVolume: which only that node can use',
+        done: 'Done: the volume binder then binds the claim to it',
+      },
+      arrows: {
+        'idle > creatingDirectory': 'a claim needs a local-path volume',
+        'creatingDirectory > creatingVolume > done': '',
+      },
+    },
+  },
 })

@@ -218,4 +218,25 @@ export const definitionDeletionMachine = setup({
     },
     notFound: { entry: 'report object deleted', type: 'final' },
   },
+  meta: {
+    slide: {
+      title: 'One sync of the CRD finalizer',
+      states: {
+        idle: 'Idle',
+        markingTerminating: 'Mark the CRD: as Terminating',
+        deletingResources: 'Delete its custom resources: one namespace at a time',
+        checkingRemaining: 'Check what is left',
+        waiting: 'Wait 5 s',
+        removingFinalizer: 'Remove the finalizer: so that the CRD disappears',
+      },
+      arrows: {
+        'idle > markingTerminating': 'a CRD is being deleted',
+        'markingTerminating > deletingResources > checkingRemaining': '',
+        'checkingRemaining > waiting': 'some remain',
+        'waiting > checkingRemaining': '',
+        'checkingRemaining > removingFinalizer': 'all are gone',
+        'removingFinalizer > idle': '',
+      },
+    },
+  },
 })

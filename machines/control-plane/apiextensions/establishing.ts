@@ -25,6 +25,13 @@ const needsEstablishing = (crd: CustomResourceDefinition): boolean =>
 
 export const definitionEstablishmentMachine = createReconcilerMachine({
   id: 'definition-establishment',
+  flow: {
+    title: 'One sync of the CRD establishing controller',
+    trigger: 'a CRD changes',
+    compare: 'Check the CRD: are its names accepted?',
+    difference: 'accepted, but not yet established',
+    act: 'Mark it Established: so that its custom resources are served',
+  },
   decide: (view, key, { user }, at) => {
     const crd = view[CRD_RESOURCE]?.objects.get(key) as CustomResourceDefinition | undefined
     if (crd === undefined) return { stopsActor: true }

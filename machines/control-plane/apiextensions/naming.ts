@@ -110,4 +110,21 @@ export const definitionNamingControllerMachine = setup({
     },
     waitingToRetry: { after: { 'retry delay': 'idle' } },
   },
+  meta: {
+    slide: {
+      title: 'One sync of the CRD naming controller',
+      states: {
+        idle: 'Idle',
+        checkingNames: 'Check the names: does another CRD in the group already use its plural, kind or short names?',
+        updatingStatus: 'Write the status: accept the free names, and report any conflict',
+        waitingForCache: 'Wait for the cache: so that the next CRD sees which names are taken',
+      },
+      arrows: {
+        'idle > checkingNames': 'a CRD in the group changes',
+        'checkingNames > updatingStatus': 'the status is out of date',
+        'checkingNames > idle': 'nothing to change',
+        'updatingStatus > waitingForCache > idle': '',
+      },
+    },
+  },
 })

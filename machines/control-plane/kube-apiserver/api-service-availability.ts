@@ -51,6 +51,13 @@ function computeAvailability({ spec }: RegisteredApiService, caches: InformerCac
 
 export const apiServiceAvailabilityMachine = createReconcilerMachine({
   id: 'api-service-availability',
+  flow: {
+    title: 'One sync of the APIService availability controller',
+    trigger: 'an APIService, its Service or its endpoints change',
+    compare: 'Check the extension API server: does its Service have the port and a ready endpoint?',
+    difference: 'the answer has changed',
+    act: 'Write the status: set the Available condition of the APIService',
+  },
   decide: (caches, key, { user }, at) => {
     const apiService: RegisteredApiService | undefined = caches[API_SERVICE_RESOURCE]?.objects.get(key)
     if (apiService === undefined) return { stopsActor: true }

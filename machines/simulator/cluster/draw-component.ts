@@ -1,13 +1,7 @@
 /** Draws a Kubernetes component or a controller from the table of components and the built-in machines. */
 import type { AnyStateMachine } from 'xstate'
 import { CONTROL_LOOP, CONTROL_LOOP_BOX, createPartBox, toRegionBox } from '#inspection/component-boxes'
-import {
-  COMPONENTS,
-  type Component,
-  type ComponentPart,
-  findComponent,
-  findControllerWorker,
-} from '#inspection/components'
+import { type Component, type ComponentPart, findComponent, findControllerWorker } from '#inspection/components'
 import { builtInMachines } from '#machines/catalogue'
 import {
   type ComponentBox,
@@ -24,6 +18,9 @@ import { TEXT_RENDERERS } from '#runtime/diagrams/statechart/render-text'
 import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
 import { type StatechartView, shorten } from '#runtime/diagrams/statechart/view'
 import { checkDiagramOptions, type Drawing, type PageOptions, renderSlides } from '#runtime/diagrams/steps'
+import { UsageError } from '#runtime/options/usage-error'
+import { createGenericMachine, GENERIC_MACHINES } from './generic-machines.ts'
+import { findBuiltInMachine } from './machine-name.ts'
 
 const MAX_NAMES_PER_GROUP = 4
 
@@ -39,8 +36,8 @@ export interface DrawComponentOptions<Slide = boolean | undefined> extends PageO
  * with its purpose and its number. Reflectors, API clients and event recorders are left out. A controller manager
  * has a box for each group of controllers, unless `linkTo` is given. Mermaid, DOT and PlantUML have only the flow.
  *
- * @param name Such as `kubelet`, `kube-apiserver`, `scheduler`, `kcm` or `cri-o`, in any case. The name of a
- *   controller, such as `job-controller`, draws the machine that does its work.
+ * @param name Such as `kubelet`, `kube-apiserver`, `scheduler`, `kcm` or `cri-o`, in any case. Any other built-in
+ *   name that `orrery draw` takes, such as `job-controller`, `hpa` or `pod-worker`, draws the same machine as there.
  * @throws {DiagramOptionsError} When the name is unknown, or an option does not apply.
  * @example
  * const [svg] = await drawComponent('kubelet', { slide: true })
@@ -49,13 +46,8 @@ export async function drawComponent<Slide extends boolean | undefined = undefine
   name: string,
   options: DrawComponentOptions<Slide> = {},
 ): Promise<Drawing<Slide>> {
-  const worker = findControllerWorker(String(name))
-  if (worker !== undefined) return drawMachine(getComponentMachine(worker), { ...options, linkTo: undefined })
   const component = findComponent(String(name))
-  if (component === undefined)
-    throw new DiagramOptionsError(
-      `no component "${name}"; choose from ${COMPONENTS.map((each) => each.name).join(', ')}, name a controller, or pass a machine to drawStatechart`,
-    )
+  if (component === undefined) return drawMachine(findMachineToDraw(String(name)), { ...options, linkTo: undefined })
   checkDiagramOptions('machine', 'component', options)
   const { format = 'svg', slide } = options
   if (format === 'json') return `${JSON.stringify(component, undefined, 2)}\n` as Drawing<Slide>
@@ -98,6 +90,16 @@ export function drawStatechart<Slide extends boolean | undefined = undefined>(
 /** Returns a machine that the table of components names. */
 export const getComponentMachine = (machineId: string): AnyStateMachine =>
   builtInMachines.find(({ id }) => id === machineId) as AnyStateMachine
+
+function findMachineToDraw(name: string): AnyStateMachine {
+  const generic = GENERIC_MACHINES.find(({ id }) => id === name)
+  if (generic !== undefined) return createGenericMachine(generic)
+  try {
+    return findBuiltInMachine(name, false).machine
+  } catch (error) {
+    throw error instanceof UsageError ? new DiagramOptionsError(error.message) : error
+  }
+}
 
 function createFlow({ main }: Component): StatechartView {
   if (main === undefined) return CONTROL_LOOP

@@ -11,8 +11,13 @@ const NEGATION_OR_ALTERNATIVE = /\b(no|not|none|nothing|unless|without|or)\b/
 export const namesError = (text: string): boolean => ERROR_CONDITION.test(text) && !NEGATION_OR_ALTERNATIVE.test(text)
 
 /** Whether a transition is an `onError`, a declared side path, or named after an error. */
-export const isSideTransition = ({ sidePath, trigger, replacedTrigger, guard = '' }: StatechartTransition): boolean =>
-  sidePath !== undefined || ERROR_EVENT.test(replacedTrigger ?? trigger) || namesError(guard)
+export function isSideTransition(transition: StatechartTransition): boolean {
+  const { sidePath, targets, guard = '' } = transition
+  const event = transition.replacedTrigger ?? transition.trigger
+  // A lifecycle names each event after its target, and `Failed` is as much an outcome there as `Succeeded`.
+  const isNamedAfterTarget = targets.includes(event.replaceAll('.', '\\.'))
+  return sidePath !== undefined || (ERROR_EVENT.test(event) && !isNamedAfterTarget) || namesError(guard)
+}
 
 interface LabelPart {
   text: string

@@ -48,7 +48,9 @@ function renderStateDiagram(view: StatechartView, escape: (text: string) => stri
   const edges = view.edges.flatMap((edge) => liftEdge(view, edge))
   const renderNode = (node: StatechartViewNode): string[] => {
     const alias = getAlias(view, node.id)
-    const title = isTransientNode(node) ? `<i>${escape(node.title)}</i>` : escape(node.title)
+    const name = isTransientNode(node) ? `<i>${escape(node.title)}</i>` : escape(node.title)
+    // Without emphasis, a heading and the lines below it read as one sentence.
+    const title = node.body.length > 0 ? `<b>${name}</b>` : name
     const declaration = `state "${[title, ...node.body.map(escape)].join(lineBreak)}" as ${alias}`
     if (node.kind === 'group') return [`${declaration} {`, ...indent(renderLevel(node)), '}']
     return node.kind === 'final' ? [declaration, `${alias} --> [*]`] : [declaration]
@@ -70,11 +72,20 @@ function renderStateDiagram(view: StatechartView, escape: (text: string) => stri
 
 const toOneLine = (text: string): string => text.replaceAll(/\s+/g, ' ')
 
+/** Mermaid puts the branches of a state side by side, and then shrinks all text until the diagram fits the page. */
+const MERMAID_NARROW_SPACING = '%%{init: {"state": {"nodeSpacing": 15}}}%%'
+const MAX_SPACIOUS_BRANCHES = 4
+
+const hasWideBranch = ({ nodes, edges }: StatechartView): boolean =>
+  nodes.some(({ id }) => edges.filter(({ source }) => source === id).length > MAX_SPACIOUS_BRANCHES)
+
 function renderStatechartMermaid(view: StatechartView): string {
   const escape = (text: string) =>
     toOneLine(text).replaceAll(/[#;:"<>{}%]/g, (character) => `#${character.charCodeAt(0)};`)
   const direction = view.isSlide ? ['direction LR'] : []
-  return ['stateDiagram-v2', ...indent([...direction, ...renderStateDiagram(view, escape, '<br>')]), ''].join('\n')
+  const spacing = hasWideBranch(view) ? [MERMAID_NARROW_SPACING] : []
+  const lines = [...spacing, ...direction, ...renderStateDiagram(view, escape, '<br>')]
+  return ['stateDiagram-v2', ...indent(lines), ''].join('\n')
 }
 
 function renderStatechartPlantUml(view: StatechartView): string {

@@ -20,6 +20,8 @@ import {
 } from './view.ts'
 
 const MAX_NAMED_STATES = 6
+const MAIN_FLOW_NOTE = 'This is the main flow. Details and most errors are left out.'
+const TRANSIENT_STEPS_NOTE = 'Steps in italics take no time.'
 const START: StatechartViewNode = { id: 'initial:', kind: 'initial', parent: undefined, title: '', body: [] }
 
 /** The arrows of a slide by their ends, `'SOURCE > TARGET'`, each with its labels. */
@@ -89,8 +91,8 @@ export function createSelectedStepsView(
     nodes: [...nodes, START],
     edges,
     notes: [
-      { text: describeHidden(inner, steps, allArrows.size - arrows.length), transitions: [] },
-      ...listLegendNotes(nodes),
+      { text: MAIN_FLOW_NOTE, transitions: [] },
+      ...listLegendNotes(nodes).map((note) => ({ ...note, text: TRANSIENT_STEPS_NOTE })),
     ],
   }
 }
@@ -122,7 +124,7 @@ export function omitSidePaths(statechart: Statechart, focus: string, steps: read
   }
   const arrows = statechart.transitions.filter(({ source, sidePath }) => sidePath && isWithinState(source, focus))
   const names = [...marked.map(({ name }) => name), ...arrows.map(({ trigger }) => trigger)]
-  const text = `Hidden side paths: ${shorten(names, MAX_NAMED_STATES).join(', ')}.`
+  const text = `Side paths left out: ${shorten(names, MAX_NAMED_STATES).join(', ')}.`
   return { main, note: names.length === 0 ? [] : [{ text, transitions: [] }] }
 }
 
@@ -171,14 +173,4 @@ function listExits({ transitions }: Statechart, { path, parent, type }: Statecha
   if (handled.includes('')) return own
   const inherited = leaving.filter(({ source }) => source !== path && isWithinState(path, source))
   return [...own, ...inherited.filter(({ trigger }) => trigger !== 'done' && !handled.includes(trigger))]
-}
-
-function describeHidden(states: readonly StatechartState[], steps: readonly StatechartState[], arrowCount: number) {
-  const hidden = states.filter(({ path }) => !steps.some((step) => isWithinState(step.path, path)))
-  const parts = [
-    hidden.length > 0 && `${hidden.length} of ${states.length} states`,
-    arrowCount > 0 && `${arrowCount} more ${arrowCount === 1 ? 'arrow' : 'arrows'} between steps`,
-    'any transitions within a step',
-  ]
-  return `Hidden: ${parts.filter(Boolean).join('; ')}.`
 }

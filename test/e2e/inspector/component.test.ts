@@ -144,7 +144,7 @@ test('a chart opens in a form whose text has at least 11 px, and only Fit makes 
   const page = await openPage(context, `${getUrl()}&view=actor`, SMALL_WINDOW)
   for (const [machine, form] of [
     ['leading-process', 'Full'],
-    ['binding-cycle', 'Outline'],
+    ['binding-cycle', 'Main flow'],
     ['kubelet', 'Outline'],
     ['deployment', 'Main flow'],
     ['scheduler', 'Main flow'],

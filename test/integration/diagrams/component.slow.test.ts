@@ -74,6 +74,9 @@ test('a narrow picture keeps to its width, and marks a troubled box', async () =
   expect(svg).toMatch(/^<svg[^>]* width="560".*class="troubled".*1 retrying/s)
 })
 
-test('an unknown name is rejected with the known ones', async () => {
-  await expect(drawComponent('pod-worker')).rejects.toThrow('choose from etcd, kube-apiserver')
+test('an unknown name is rejected with the nearest one', async () => {
+  await expect(drawComponent('kublet')).rejects.toMatchObject({
+    name: 'DiagramOptionsError',
+    message: expect.stringContaining('did you mean kubelet?'),
+  })
 })

@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
+import type { StateChange } from '#inspection/lifecycle/history'
 import { renderEdgeLabel } from '#runtime/diagrams/statechart/labels'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { createStatechartView } from '#runtime/diagrams/statechart/view'
+import { ObservedLifecycle } from '#testing/lifecycle/observe'
 
 test('events, guards and timers keep their styles across lines', () => {
   const svg = renderEdgeLabel(['pay [items[0] is', 'free] / ship;', 'after 5 s', '(retry);', 'look after'], {
@@ -44,4 +46,12 @@ test('an arrow is faint only if each of its transitions is an error or a side pa
   })
   const faint = createStatechartView(describeStatechart(machine)).edges.filter(({ isFaint }) => isFaint)
   expect(faint.map(({ target }) => target).sort()).toEqual(['state:a', 'state:b', 'state:c', 'state:d'])
+})
+
+test.each(['Failed', 'ImagePullError', 'sync.failed'])('an observed change to %s is not faint', (state) => {
+  const lifecycle = new ObservedLifecycle('Job')
+  lifecycle.add({ to: [state], writer: 'job-controller' } as unknown as StateChange)
+  const { edges } = createStatechartView(describeStatechart(lifecycle.machine))
+  expect(edges.flatMap(({ labels }) => labels)).toEqual(['job-controller ×1'])
+  expect(edges.filter(({ isFaint }) => isFaint)).toEqual([])
 })

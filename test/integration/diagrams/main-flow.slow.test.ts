@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { createGenericMachine, GENERIC_MACHINES } from '#cli/output/machine-groups'
 import { getComponentMachine } from '#cluster/draw-component'
+import { createGenericMachine, GENERIC_MACHINES } from '#cluster/generic-machines'
+import { findBuiltInMachine } from '#cluster/machine-name'
 import { CONTROL_LOOP } from '#inspection/component-boxes'
-import { COMPONENTS } from '#inspection/components'
 import { builtInMachines } from '#machines/catalogue'
 import { drawStatechart } from '#machines/diagrams'
 import { createMainFlowView, layoutFlow } from '#runtime/diagrams/statechart/flow'
@@ -17,13 +17,11 @@ const machines = [...builtInMachines, ...GENERIC_MACHINES.map(createGenericMachi
 const machinesWithFlow = machines.filter(({ root }) => root.meta?.slide?.states !== undefined)
 const deployment = getComponentMachine('deployment')
 
-test('the main controllers have a main flow', () => {
-  const groups = ['Workloads', 'Services', 'Nodes', 'Cleanup', 'Networking']
-  const workers = COMPONENTS.flatMap(({ parts }) => parts)
-    .filter(({ group = '', machine }) => groups.includes(group) || /serviceaccount|binder/.test(machine))
-    .map((part) => (part.worker ?? part).machine)
-  expect(workers.length).toBeGreaterThan(30)
-  expect(machinesWithFlow.map(({ id }) => id)).toEqual(expect.arrayContaining(workers))
+test('every controller has a main flow, as has the binding cycle', () => {
+  const controllers = builtInMachines.map(({ id }) => id).filter((id) => id.endsWith('-controller'))
+  expect(controllers.length).toBeGreaterThan(50)
+  const lacksFlow = (name: string) => !machinesWithFlow.includes(findBuiltInMachine(name, false).machine)
+  expect([...controllers, 'binding-cycle'].filter(lacksFlow)).toEqual([])
 })
 
 test.each(machinesWithFlow)('the main flow of $id is a legible projection of its machine', async (machine) => {

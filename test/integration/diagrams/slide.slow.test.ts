@@ -51,7 +51,7 @@ test('a machine loses no state or transition because of its name', async () => {
   const slides = await drawStatechart(createOrder(), { slide: true })
   expect(listStates(slides).size).toBe(9)
   expect(slides.join()).toContain('>card.failed<')
-  expect(slides.join()).not.toContain('Hidden')
+  expect(slides.join()).not.toContain('left out')
 })
 
 test('side paths are left out only of a crowded slide, and the footnote names them', async () => {
@@ -59,7 +59,7 @@ test('side paths are left out only of a crowded slide, and the footnote names th
   expect(listStates(await drawStatechart(createChain(3, { sidePaths }), { slide: true }))).toContain('step2')
   const crowded = await drawStatechart(createChain(60, { sidePaths }), { slide: true })
   expect([listStates(crowded).size, listStates(crowded).has('step2')]).toEqual([59, false])
-  for (const slide of crowded) expect(slide).toContain('Hidden side paths: step2.')
+  for (const slide of crowded) expect(slide).toContain('Side paths left out: step2.')
 })
 
 test('a side path that the machine lacks is an error', async () => {

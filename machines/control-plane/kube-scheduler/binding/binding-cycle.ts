@@ -47,7 +47,6 @@ export const bindingCycleMachine = setup({
   actions: bindingCycleActions,
 }).createMachine({
   id: 'binding-cycle',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
   description: 'Binds the volumes of one scheduled pod, and then the pod.',
   context: initialContext((input: BindingCycleInput, { at }) => ({
     writes: NO_VOLUME_BINDING_UPDATES,
@@ -172,5 +171,24 @@ export const bindingCycleMachine = setup({
     },
     bound: { entry: 'report binding success', type: 'final' },
     failed: { type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'The binding cycle of kube-scheduler',
+      states: {
+        waitingOnPermit: 'Wait for permission: a node is chosen, but a plugin may hold the pod back',
+        preBinding: 'Bind its volumes: if any are unbound, and wait for them',
+        binding: "Bind the pod: the API server sets the pod's node",
+        bound: "Bound: the node's kubelet takes over",
+        reportingFailure: 'Give up the node: and queue the pod again',
+      },
+      arrows: {
+        'waitingOnPermit > preBinding > binding > bound': '',
+        'waitingOnPermit > reportingFailure': 'rejected',
+        'preBinding > reportingFailure': 'timed out',
+        'binding > reportingFailure': 'refused',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
   },
 })

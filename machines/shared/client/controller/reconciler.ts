@@ -40,10 +40,15 @@ interface ReconcilerFlow {
   /** The caption of the state `writing`. */
   readonly act: string
 }
+/** The words of the main flow of a reconciler that only records Events, and then stops. */
+interface ReportingFlow extends Pick<ReconcilerFlow, 'title' | 'trigger'> {
+  /** The caption of the state `deciding`. */
+  readonly report: string
+}
 export interface ReconcilerOptions {
   readonly id: string
   /** Says in pictures what `decide` does, because all reconcilers have the same states. */
-  readonly flow?: ReconcilerFlow
+  readonly flow?: ReconcilerFlow | ReportingFlow
   /** Computes the plan from the informer caches. Must be pure, and return no writes once the object has converged. */
   readonly decide: (caches: InformerCaches, key: string, input: ObjectReconcilerInput, at: number) => ReconcilePlan
   /** Returns the Events to record for a failed write. */
@@ -90,16 +95,25 @@ const createActions = ({ decide, failureEvents = () => [] }: ReconcilerOptions) 
   'clear sync state': update(() => ({ decision: EMPTY_PLAN, completedWrites: 0 })),
 })
 
-const toSlideMeta = ({ title, trigger, compare, difference, act }: ReconcilerFlow) => ({
-  title,
-  states: { idle: 'Idle', deciding: compare, writing: act },
-  arrows: {
-    'idle > deciding': trigger,
-    'deciding > writing': difference,
-    'writing > deciding': 'done',
-    'deciding > idle': 'nothing left to do',
-  },
-})
+function toSlideMeta(flow: ReconcilerFlow | ReportingFlow) {
+  const { title, trigger } = flow
+  if ('report' in flow)
+    return {
+      title,
+      states: { idle: 'Idle', deciding: flow.report, gone: 'Done' },
+      arrows: { 'idle > deciding': trigger, 'deciding > gone': '' },
+    }
+  return {
+    title,
+    states: { idle: 'Idle', deciding: flow.compare, writing: flow.act },
+    arrows: {
+      'idle > deciding': trigger,
+      'deciding > writing': flow.difference,
+      'writing > deciding': 'done',
+      'deciding > idle': 'nothing left to do',
+    },
+  }
+}
 
 /** Creates a machine that reconciles one object by executing the plan from `options.decide`. */
 export function createReconcilerMachine(options: ReconcilerOptions) {

@@ -56,7 +56,7 @@ const DRAW: readonly Case[] = [
   },
   {
     command: 'draw deployment',
-    flags: { '--slide': prints(/^<svg[^>]* width="1280" height="720".*Hidden: \d+ of \d+ states/s) },
+    flags: { '--slide': prints(/^<svg[^>]* width="1280" height="720".*This is the main flow/s) },
   },
   {
     command: 'draw unit --nodes=1',

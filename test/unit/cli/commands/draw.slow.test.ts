@@ -3,8 +3,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
 import { whyCommand } from '#cli/commands/why'
-import { listInstances, WORK_QUEUE } from '#cli/output/machine-groups'
+import { listInstances, WORK_QUEUE } from '#cluster/generic-machines'
 import { builtInMachines as machines } from '#machines/catalogue'
+import { drawComponent } from '#machines/diagrams'
 import { createTempDirectory, runCliCommand } from '../helpers.ts'
 
 const directory = createTempDirectory()
@@ -35,6 +36,22 @@ test.each([
   ['--architecture', /Control plane.*Node: node-1.*>Pods<.*>CRI</s],
 ])('draw %s', async (line, expected) => {
   expect(await draw(line)).toMatchObject({ code: 0, out: expect.stringMatching(expected) })
+})
+
+test.each([
+  'ingress-controller',
+  'node-controller',
+  'Deployment',
+  'hpa',
+  'pod',
+  'pod-worker',
+  'statefulSetMachine',
+  'work-queue',
+  'coredns',
+  'kcm',
+])('the name %s leads to the same picture in the library', async (name) => {
+  const { out } = await draw(`${name} --format mermaid`)
+  expect(out.trim()).toBe((await drawComponent(name, { format: 'mermaid' })).trim())
 })
 
 test.each([

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
-import { GENERIC_MACHINES, listInstances } from '#cli/output/machine-groups'
+import { GENERIC_MACHINES, listInstances } from '#cluster/generic-machines'
 import { findComponent, findComponentOfMachine } from '#inspection/components'
 import { machineCatalog } from '#machines/catalogue'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'

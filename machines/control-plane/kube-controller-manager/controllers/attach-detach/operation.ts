@@ -186,4 +186,20 @@ export const attachDetachOperationMachine = setup({
     },
     finished: { type: 'final', entry: ['record attach result on pods', 'notify controller'] },
   },
+  meta: {
+    slide: {
+      title: 'One operation of the attach/detach controller',
+      states: {
+        starting: 'Attach or detach: a pod on a node needs a volume, or no pod there needs it any more',
+        requesting: 'Ask the CSI attacher: create a VolumeAttachment to attach, or delete it to detach',
+        waitingForAttacher: 'Wait for the attacher: for up to 2 minutes',
+        finished:
+          "Report the result: the controller lists attached volumes in the Node's status, and retries a failure",
+      },
+      arrows: {
+        'starting > requesting > waitingForAttacher': '',
+        'waitingForAttacher > finished': 'it answers, or time runs out',
+      },
+    },
+  },
 })

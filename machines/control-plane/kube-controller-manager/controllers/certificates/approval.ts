@@ -137,4 +137,24 @@ export const csrApprovalMachine = setup({
     },
     done: { type: 'final', entry: 'finish sync' },
   },
+  meta: {
+    slide: {
+      title: 'One sync of the certificate approving controller',
+      states: {
+        idle: 'Idle',
+        recognizing: "Read the request: is it a pending request for a kubelet's client certificate?",
+        authorizing: 'Check permission: may the requestor have this certificate?',
+        approving: 'Approve the request: so that the signer issues the certificate',
+        done: 'Done',
+      },
+      arrows: {
+        'idle > recognizing': 'a signing request changes',
+        'recognizing > authorizing': 'yes',
+        'recognizing > done': 'no: leave it alone',
+        'authorizing > approving': 'yes',
+        'authorizing > idle': 'no: try again later',
+        'approving > done': '',
+      },
+    },
+  },
 })

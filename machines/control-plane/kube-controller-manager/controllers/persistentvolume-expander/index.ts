@@ -9,6 +9,11 @@ import type { PersistentVolumeClaim } from '#protocol/objects'
 
 export const expandingClaimMachine = createReconcilerMachine({
   id: 'expanding-claim',
+  flow: {
+    title: 'One sync of the volume expander',
+    trigger: 'a bound claim requests more storage',
+    report: 'Record an Event: the claim is waiting for an external resizer, which grows the disk',
+  },
   decide: (view, key) => {
     const claim = view.persistentvolumeclaims?.objects.get(key)
     const message = 'waiting for an external controller to expand this PVC'

@@ -67,7 +67,6 @@ export const protectedClaimMachine = setup({
   },
 }).createMachine({
   id: 'protected-claim',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
   context: initialContext((input: ObjectReconcilerInput) => ({ ...input, claim: undefined, isUsed: false })),
   initial: 'idle',
   states: {
@@ -110,5 +109,27 @@ export const protectedClaimMachine = setup({
       after: { 'request timeout': { target: 'idle', actions: ['cancel request', 'requeue with backoff'] } },
     },
     done: { entry: 'finish sync', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One sync of the claim protection controller',
+      states: {
+        idle: 'Idle',
+        deciding: 'Check the claim: it must not disappear while a pod uses it',
+        listingPods: 'List the pods: from the API server, in case the cache missed one',
+        updatingFinalizer: 'Update the finalizer: which holds back the deletion of the claim',
+        done: 'Done',
+      },
+      arrows: {
+        'idle > deciding': 'a claim or its pod changes',
+        'deciding > updatingFinalizer': 'unprotected: add the finalizer',
+        'deciding > listingPods': 'being deleted, and seems unused',
+        'deciding > done': 'in use, or already protected',
+        'listingPods > updatingFinalizer': 'unused: remove the finalizer',
+        'listingPods > done': 'in use',
+        'updatingFinalizer > done': '',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
   },
 })

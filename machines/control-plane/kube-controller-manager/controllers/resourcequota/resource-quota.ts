@@ -89,7 +89,6 @@ export const resourceQuotaMachine = setup({
   },
 }).createMachine({
   id: 'resource-quota',
-  meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,
     quota: undefined,
@@ -150,5 +149,24 @@ export const resourceQuotaMachine = setup({
       after: { 'request timeout': { target: 'idle', actions: ['cancel request', 'requeue with backoff'] } },
     },
     notFound: { entry: 'report object deleted', type: 'final' },
+  },
+  meta: {
+    slide: {
+      title: 'One sync of the ResourceQuota controller',
+      states: {
+        idle: 'Idle',
+        readingCaches: 'Read the objects: of each kind that the quota limits',
+        counting: 'Add up the usage: in the namespace, such as pods, CPU and storage',
+        updatingStatus: "Write the quota's status: which admission checks new objects against",
+      },
+      arrows: {
+        'idle > readingCaches': 'limits change, usage is freed, or 5 minutes pass',
+        'readingCaches > counting': '',
+        'counting > updatingStatus': 'the status differs',
+        'counting > idle': 'no change',
+        'updatingStatus > idle': '',
+      },
+      sidePaths: ['call.lost', 'request timeout'],
+    },
   },
 })

@@ -1,13 +1,15 @@
 /** Looks up a built-in state machine by its ID, its export name, a resource or a component. */
 import type { AnyStateMachine } from 'xstate'
 import { type ApiProfile, findResourceByAlias, type ResourceInfo } from '#api/schema/schema'
+import { resolveFeatures } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
 import { findNearestName } from '#base/collections/nearest'
+import { resolveClusterOptions } from '#cluster-core/options/options'
 import { COMPONENTS, CONTROLLER_ALIASES, findComponent, findControllerWorker } from '#inspection/components'
 import { findLifecycleMachine, lifecycleMachines } from '#inspection/lifecycle/machines'
 import { builtInMachines, machineCatalog } from '#machines/catalogue'
-import { InvalidInputError } from '../errors.ts'
-import { GENERIC_MACHINES, listInstances } from '../output/machine-groups.ts'
-import { getConfiguredProfile } from './config.ts'
+import { UsageError } from '#runtime/options/usage-error'
+import { GENERIC_MACHINES, listInstances } from './generic-machines.ts'
 
 const MACHINES = [...builtInMachines, ...lifecycleMachines]
 const GENERIC_INSTANCES = GENERIC_MACHINES.flatMap((generic) => listInstances(generic)).map(({ machine }) => machine)
@@ -18,12 +20,12 @@ const MAX_LISTED_IDS = 8
  * does its work. A part of an id selects nothing, and only leads to a suggestion.
  *
  * @param name Such as `pod-worker`, `statefulSetMachine`, `hpa` or `kube-scheduler`, in any case.
- * @throws {InvalidInputError} When no machine fits, or several fit and none of them is the main one.
+ * @throws {UsageError} When no machine fits, or several fit and none of them is the main one.
  */
 export function findBuiltInMachine(
   name: string,
   prefersLifecycle: boolean,
-  profile: ApiProfile = getConfiguredProfile(),
+  profile: ApiProfile = getApiProfile(resolveFeatures(resolveClusterOptions({}))),
 ): { readonly machine: AnyStateMachine; readonly related: readonly string[] } {
   const resource = findResourceByAlias(profile, name)
   const lifecycle = resource && findLifecycleMachine(resource.kind)
@@ -47,9 +49,9 @@ export function findBuiltInMachine(
       2 * Number(GENERIC_INSTANCES.includes(other)) + Number(!normalize(other.id).startsWith(subject))
     return { machine, related: listIds(related.sort((a, b) => rank(a) - rank(b))) }
   }
-  if (others.length === 0) throw new InvalidInputError(describeUnknownName(name, resource, profile))
-  if (others.length === 1) throw new InvalidInputError(`no machine "${name}"; did you mean ${others[0]?.id}?`)
-  throw new InvalidInputError(`several machines fit "${name}"; choose one of ${listIds(others).join(', ')}`)
+  if (others.length === 0) throw new UsageError(describeUnknownName(name, resource, profile))
+  if (others.length === 1) throw new UsageError(`no machine "${name}"; did you mean ${others[0]?.id}?`)
+  throw new UsageError(`several machines fit "${name}"; choose one of ${listIds(others).join(', ')}`)
 }
 
 function findWorker(controller: string): AnyStateMachine | undefined {
