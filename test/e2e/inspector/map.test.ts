@@ -19,8 +19,8 @@ const directory = createTempDirectory()
 /** The binding of a pod, in a cloud cluster with three control planes and more nodes than get a card. */
 let url: string
 let fallbackUrl: string
-/** A pod's status update by the kubelet's status manager, which has no main flow. */
-let statusUrl: string
+/** The creation of the Deployment by kubectl apply, which has no main flow. */
+let applyUrl: string
 
 async function write(name: string, trace: RecordedTrace): Promise<string> {
   await writeReport(trace, join(directory, name))
@@ -37,8 +37,8 @@ beforeAll(async () => {
   url = `${await write('large.html', trace)}#view=map&step=${binding?.step}&change=${binding?.id}`
   const creation = listChanges(trace).find(({ key }) => key.startsWith('replicasets'))
   fallbackUrl = url.replace(/step=.*/, `step=${creation?.step}&change=${creation?.id}`)
-  const status = listChanges(trace).findLast(({ key }) => key.startsWith('pods'))
-  statusUrl = url.replace(/step=.*/, `step=${status?.step}&change=${status?.id}`)
+  const applied = listChanges(trace).find(({ key }) => key.startsWith('deployments'))
+  applyUrl = url.replace(/step=.*/, `step=${applied?.step}&change=${applied?.id}`)
 })
 afterAll(closeBrowser)
 
@@ -102,8 +102,8 @@ test("a controller's chart opens as its main flow, and a machine without one as 
   await expectText(chart.locator('.canvas .active')).toContain('Create ReplicaSet')
   await page.goto(url)
   await expectText(chart.locator('.canvas .active')).toContain('Bind the pod')
-  await page.goto(statusUrl)
-  await expectText(chart.locator('.caption b')).toBe('kubelet')
+  await page.goto(applyUrl)
+  await expectText(chart.locator('.caption b')).toBe('kubectl')
   await expectText(chart.locator('.chart-tools [aria-pressed=true]')).toBe('Outline')
 })
 
