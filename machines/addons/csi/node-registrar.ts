@@ -53,11 +53,11 @@ function planCsiNode(
 export const csiNodeMachine = createReconcilerMachine({
   id: 'csi-node',
   flow: {
-    title: 'One sync of the CSI node registrar',
+    title: 'How a CSI driver is registered on a node',
     trigger: 'a node or a CSIDriver changes',
     compare: "Compare: the installed CSI drivers with those in the node's CSINode",
     difference: 'a driver or its zone label is missing',
-    act: 'Register the driver: label the node with its zone, and list the driver in the CSINode',
+    act: 'Register the driver: in the CSINode and with a zone label, as a real kubelet does when the registrar asks',
   },
   decide: (view, key, input) => {
     const node = view.nodes?.objects.get(key)

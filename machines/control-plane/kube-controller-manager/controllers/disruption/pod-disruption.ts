@@ -16,8 +16,8 @@ export const podDisruptionMachine = createReconcilerMachine({
   flow: {
     title: 'One sync of the controller for stale disruptions',
     trigger: 'a pod is marked for eviction',
-    compare: 'Check the pod: was it deleted in time?',
-    difference: 'it is still there',
+    compare: 'Check the pod: has the mark been there for 2 minutes?',
+    difference: 'yes, and the pod was never deleted',
     act: 'Reset the mark: DisruptionTarget becomes False',
   },
   decide: (view, key, { user }, at) => {

@@ -24,9 +24,9 @@ export const garbageAttemptMachine = garbageCollectionAttemptSetup.createMachine
         done: 'Done',
       },
       arrows: {
-        'starting > checkingOwners': 'it has owners',
-        'starting > orphaning': 'orphan deletion',
-        'starting > removingFinalizer': 'its dependents are gone',
+        'starting > checkingOwners': 'an owner is deleted',
+        'starting > orphaning': 'deleted with cascade=orphan',
+        'starting > removingFinalizer': 'deleted with cascade=foreground, and no dependent is left',
         'checkingOwners > deleting': 'all are gone',
         'checkingOwners > droppingReferences': 'some are gone',
         'orphaning > removingFinalizer > done': '',

@@ -14,8 +14,8 @@ export const protectedVolumeMachine = createReconcilerMachine({
     title: 'One sync of the volume protection controller',
     trigger: 'a PersistentVolume changes',
     compare: 'Check the volume: it must not disappear while it is bound',
-    difference: 'it is new, or deleted and unbound',
-    act: 'Add or remove its finalizer',
+    difference: 'its finalizer is missing, or no longer needed',
+    act: 'Update the finalizer: add it to a new volume, and remove it once a deleted volume is unbound',
   },
   decide: (view, key, { user }) => {
     const volume = view.persistentvolumes?.objects.get(key)
