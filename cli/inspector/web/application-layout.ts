@@ -13,10 +13,53 @@ type MeasuredBox = Size & { readonly id: string }
 
 export const getEdgeId = ({ from, to }: ApplicationEdge): string => `${from} ${to}`
 
-/** Lays the graph out from left to right. It is never scaled, so a graph that is too large scrolls. */
+type LayoutOptions = Readonly<Record<string, string>>
+
+/** Continues a long chain of calls in further rows. */
+const wrapRows = (aspectRatio: number): LayoutOptions => ({
+  'elk.aspectRatio': String(aspectRatio),
+  'elk.layered.wrapping.strategy': 'MULTI_EDGE',
+  'elk.layered.wrapping.additionalEdgeSpacing': '0',
+  'elk.layered.nodePlacement.strategy': 'BRANDES_KOEPF',
+})
+
+/** Spreads the callees of a wide fan over further columns. */
+const limitColumns = (boxCount: number): LayoutOptions => ({
+  'elk.layered.layering.strategy': 'COFFMAN_GRAHAM',
+  'elk.layered.layering.coffmanGraham.layerBound': String(boxCount),
+})
+
+/** The alternatives to the plain layout. Those that are easiest to read come first. */
+const VARIANTS = [...[6, 5, 4, 3].map(limitColumns), ...[6, 3, 2, 1.4].map(wrapRows)]
+/** No variant fits more boxes into a window, and each takes long to compute for them. */
+const MAX_FITTED_BOXES = 30
+
+/**
+ * Lays the graph out from left to right, in the first variant that fits into `room`, or else in the one that comes
+ * closest. The graph is never scaled, so it then scrolls.
+ */
 export async function layoutApplication(
-  boxes: MeasuredBox[],
+  boxes: readonly MeasuredBox[],
   edges: readonly ApplicationEdge[],
+  room: Size,
+): Promise<ApplicationLayout> {
+  // A graph that is too tall takes room from the cluster before it scrolls, but one that is too wide is cut off at once.
+  const getOverflow = ({ width, height }: Size): number =>
+    4 * Math.max(0, width - room.width) + Math.max(0, height - room.height)
+  let best = await layoutVariant(boxes, edges, {})
+  if (boxes.length > MAX_FITTED_BOXES) return best
+  for (const variant of VARIANTS) {
+    if (getOverflow(best) === 0) break
+    const layout = await layoutVariant(boxes, edges, variant)
+    if (getOverflow(layout) < getOverflow(best)) best = layout
+  }
+  return best
+}
+
+async function layoutVariant(
+  boxes: readonly MeasuredBox[],
+  edges: readonly ApplicationEdge[],
+  variant: LayoutOptions,
 ): Promise<ApplicationLayout> {
   const graph = await layoutWithElk({
     id: 'application',
@@ -32,8 +75,10 @@ export async function layoutApplication(
       'elk.layered.spacing.edgeNodeBetweenLayers': '13',
       'elk.layered.spacing.edgeEdgeBetweenLayers': '5',
       'elk.layered.nodePlacement.strategy': 'SIMPLE',
+      ...variant,
     },
-    children: boxes,
+    // ELK writes the positions into the boxes that it gets.
+    children: boxes.map((box) => ({ ...box })),
     edges: edges.map((edge) => ({ id: getEdgeId(edge), sources: [edge.from], targets: [edge.to] })),
   })
   const arrows = new Map<string, Point[]>()

@@ -2,7 +2,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { FAILURE_WINDOW_MS } from '#inspection/application/application'
 import type { Application, ApplicationNode } from '#inspection/application/types'
-import { type Point, renderArrow } from '#runtime/diagrams/svg'
+import { type Point, renderArrow, type Size } from '#runtime/diagrams/svg'
 import { type ApplicationLayout, getEdgeId, layoutApplication } from './application-layout.ts'
 import { usePaging } from './paged.tsx'
 import type { PanelProps } from './state.ts'
@@ -10,12 +10,22 @@ import { Words } from './words.tsx'
 
 type ApplicationProps = PanelProps & { readonly application: Application }
 
+interface GraphProps extends ApplicationProps {
+  /** Asks for a panel in which the whole graph is visible. */
+  readonly onWidth: (widthPx: number) => void
+}
+
 const MAX_UNCONNECTED_BOXES = 30
+/** The horizontal padding of `.application-boxes`, and room for a vertical scroll bar. */
+const MARGIN_PX = 44
+const MIN_CHART_WIDTH_PX = 320
+/** The rest of the panel's height is for the cluster. */
+const GRAPH_HEIGHT_SHARE = 0.5
 const HEALTH_CLASSES = { ready: 'good', unready: 'pending', failed: 'bad' }
 
 const listNamespaces = ({ nodes }: Application) => [...new Set(nodes.flatMap(({ namespace }) => namespace || []))]
 
-export function ApplicationMap({ isOpenAtFirst, ...props }: ApplicationProps & { isOpenAtFirst: boolean }) {
+export function ApplicationMap({ isOpenAtFirst, ...props }: GraphProps & { isOpenAtFirst: boolean }) {
   const { application, select } = props
   const { nodes, edges, failures } = application
   const [isOpen, setOpen] = useState(isOpenAtFirst)
@@ -57,22 +67,46 @@ export function ApplicationMap({ isOpenAtFirst, ...props }: ApplicationProps & {
   )
 }
 
-function Graph({ nodes, ...props }: ApplicationProps & { nodes: readonly ApplicationNode[] }) {
+/** Returns the room for a graph. The panel may grow at the cost of the statechart beside it. */
+function measureRoom(panel: Element): Size {
+  const chart = panel.parentElement?.querySelector('.active-chart')
+  const sparePx = chart ? chart.getBoundingClientRect().width - MIN_CHART_WIDTH_PX : 0
+  const { width, height } = panel.getBoundingClientRect()
+  return { width: Math.round(width + sparePx) - MARGIN_PX, height: Math.round(height * GRAPH_HEIGHT_SHARE) }
+}
+
+function Graph({ nodes, onWidth, ...props }: GraphProps & { nodes: readonly ApplicationNode[] }) {
   const { edges, failures } = props.application
   const graph = useRef<HTMLDivElement>(null)
   const requested = useRef('')
   const [layout, setLayout] = useState<ApplicationLayout>()
+  const [room, setRoom] = useState<Size>()
+  useLayoutEffect(() => {
+    const panel = graph.current?.closest('.map-panel') as Element
+    const observer = new ResizeObserver(() => setRoom(measureRoom(panel)))
+    // A panel that has grown keeps its width while the window shrinks.
+    for (const element of [panel, panel.closest('.workspace') as Element]) observer.observe(element)
+    return () => {
+      observer.disconnect()
+      onWidth(0)
+    }
+  }, [])
   // The boxes are measured after each render, but are placed again only if a size or an arrow has changed.
   useLayoutEffect(() => {
+    if (room === undefined) return
     const boxes = [...(graph.current?.querySelectorAll<HTMLElement>('.app-box') ?? [])].map((box) => ({
       id: box.dataset.key ?? '',
       width: box.offsetWidth,
       height: box.offsetHeight,
     }))
-    const request = JSON.stringify([boxes, edges.map(getEdgeId)])
+    const request = JSON.stringify([boxes, edges.map(getEdgeId), room])
     if (request === requested.current) return
     requested.current = request
-    void layoutApplication(boxes, edges).then((result) => request === requested.current && setLayout(result))
+    void layoutApplication(boxes, edges, room).then((result) => {
+      if (request !== requested.current || graph.current === null) return
+      setLayout(result)
+      onWidth(Math.min(Math.ceil(result.width), room.width) + MARGIN_PX)
+    })
   })
   useLayoutEffect(() => {
     graph.current?.querySelector('.app-box.failing')?.scrollIntoView({ block: 'nearest', inline: 'nearest' })
@@ -100,7 +134,7 @@ function NodeBox({
   ...props
 }: ApplicationProps & { node: ApplicationNode; position?: Point | undefined }) {
   const { application, trace, selection, select } = props
-  const { key, kind, name, namespace, status, health, services } = node
+  const { key, kind, name, namespace, status, health, warnings, services } = node
   const isFailing = application.failures.some((failure) => failure.key === key)
   const showsNamespace = namespace !== '' && listNamespaces(application).length > 1
   return (
@@ -116,6 +150,9 @@ function NodeBox({
         <small>
           <span class="muted">{kind}</span> <span class={health && HEALTH_CLASSES[health]}>{status}</span>
         </small>
+        {warnings.map((warning) => (
+          <small class={HEALTH_CLASSES[warning.health]}>{warning.text}</small>
+        ))}
       </button>
       {services.map((service) => (
         <button class="app-service" onClick={() => select({ object: service })}>

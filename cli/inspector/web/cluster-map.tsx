@@ -6,6 +6,7 @@ import { groupBy } from '#base/collections/group-by'
 import { getLoadBalancerAddress } from '#cloud/provider/messages'
 import type { CloudLoadBalancerView } from '#cluster-core/queries/cloud-view'
 import type { Application } from '#inspection/application/types'
+import { isFailureStatus } from '#inspection/application/warnings'
 import { HIDDEN_PROGRAMS } from '#inspection/architecture'
 import { listChanges } from '#inspection/changes/changes'
 import { CLIENT_PLACE, type Flow, KUBECTL_PLACE } from '#inspection/flows'
@@ -34,7 +35,7 @@ const runsProgram = (host: HostSummary, ...programs: string[]): boolean =>
 
 export function getStatusClass(status: string): string {
   if (/^(running|leader|ready|completed|healthy)$/i.test(status)) return 'good'
-  return /down|unhealthy|NotReady|Err|BackOff|Failed|Killed|Evicted|Unknown/.test(status) ? 'bad' : 'pending'
+  return isFailureStatus(status) ? 'bad' : 'pending'
 }
 
 /** A pod that is not ready may only be starting. */

@@ -46,9 +46,10 @@ interface SystemMapProps extends PanelProps, ReturnType<typeof useFlow> {
 export function SystemMap({ change, flow, isCompact, ...props }: SystemMapProps) {
   const { trace, step, select } = props
   const application = useMemo(() => summarizeApplication(trace, step), [trace, step])
+  const [applicationWidthPx, setApplicationWidthPx] = useState(0)
   const Hosts = trace.isCluster ? ClusterMap : SimulationMap
   return (
-    <section class="column map-panel" aria-label="Map">
+    <section class="column map-panel" aria-label="Map" style={{ '--application-width': `${applicationWidthPx}px` }}>
       <div class="caption">
         {flow && <time>{formatVirtualTime(flow.atMs)}</time>}
         <span class={flow?.isFailure ? 'bad' : ''} title={flow?.sentence}>
@@ -60,7 +61,7 @@ export function SystemMap({ change, flow, isCompact, ...props }: SystemMapProps)
           </button>
         )}
       </div>
-      <ApplicationMap {...props} isOpenAtFirst={!isCompact} application={application} />
+      <ApplicationMap {...props} isOpenAtFirst={!isCompact} application={application} onWidth={setApplicationWidthPx} />
       <div class="scroll" tabIndex={0}>
         <div class="map">
           <Hosts {...props} application={application} flow={flow} />

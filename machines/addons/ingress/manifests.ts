@@ -1,6 +1,8 @@
 /** The objects that the `ingress` option installs. They use the names of ingress-nginx, which NetworkPolicies often select. */
+
 import { buildCreateRequest, toObjectRequestTarget } from '#client/requests'
 import type { ApiRequest, ApiServerAddress } from '#protocol/api'
+import type { Pod } from '#protocol/objects'
 import type { AddonImageBehaviour } from '#protocol/workload'
 import { INGRESS_CLASS } from './routing.ts'
 
@@ -17,6 +19,10 @@ export const createIngressControllerImage = (apiserver: ApiServerAddress): Addon
   serves: [{ port: HEALTH_PORT }],
   actor: { machine: 'ingress-controller', input: { apiserver } },
 })
+
+/** Whether a pod is the ingress controller of the simulator, rather than one that the user has applied. */
+export const isBuiltInIngressController = ({ spec }: Pod): boolean =>
+  spec.containers?.some(({ image }) => image === IMAGE) === true
 
 const name = INGRESS_CONTROLLER_NAME
 const labels = {

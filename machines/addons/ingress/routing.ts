@@ -79,6 +79,14 @@ function toRoutes(caches: InformerCaches, { metadata: { namespace, name }, spec 
   )
 }
 
+/** Reads the `description` of an Ingress's or HTTPRoute's backend, with which a hop or a rejection's reason begins. */
+export function parseBackendDescription(
+  text: string,
+): { readonly object: string; readonly service: string } | undefined {
+  const [, kind, key, service] = /^(Ingress|HTTPRoute) (\S+) → Service ([^:]+):/.exec(text) ?? []
+  return service === undefined ? undefined : { object: `${kind}/${key}`, service }
+}
+
 /** Longer paths come first, then exact matches, then older Ingresses. */
 const listRoutes = memoizeByIdentity((caches: InformerCaches): readonly IngressRoute[] =>
   listIngresses(caches)

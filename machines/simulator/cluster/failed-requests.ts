@@ -1,8 +1,8 @@
 /** Finds the failed requests behind what a test reads from its traffic, for the report of a failure. */
 import { type ParsedUrl, parseUrl } from '#base/net/url'
 import type { FailedRequest } from '#cluster-core/queries/request-reads'
-import { formatDestination } from '#node/workload/network/client-context'
 import type { TrafficOutage } from '#node/workload/network/outages'
+import { formatRequestTarget } from '#node/workload/network/request-names'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { RequestResult } from '#node/workload/network/types'
 
@@ -16,7 +16,7 @@ export function listOutageRequests(
 ): FailedRequest[] {
   const lastOutage = outages.at(-1)
   if (lastOutage === undefined) return []
-  const destination = formatDestination(input.request)
+  const destination = formatRequestTarget(input.request)
   const toFirstRequest = (outage: TrafficOutage): FailedRequest => ({
     destination,
     role: 'first',

@@ -5,6 +5,7 @@ import { reportCounterRead, reportRecentTrafficRead, reportRequestsRead } from '
 import { type CounterRead, getClusterObservers } from '#faults/observers'
 import { summarizeLatency, type TrafficLatency, toHistogram } from '#node/workload/network/latency'
 import { listResultsSince } from '#node/workload/network/recent-results'
+import { formatRequestTarget } from '#node/workload/network/request-names'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
@@ -42,7 +43,7 @@ export function noteCounterRead(
 
 /** @param periodMs Omit it for all requests since the start. */
 export function createNoDataError({ input, last }: TrafficContext, field: string, periodMs = 0): NoDataError {
-  const problem = `"${field}" is unknown, because no request to ${input.request.host}:${input.request.port} has finished`
+  const problem = `"${field}" is unknown, because no request to ${formatRequestTarget(input.request)} has finished`
   if (last === undefined) return new NoDataError(`${problem} yet. Let time pass first.`)
   return new NoDataError(
     `${problem} in the last ${formatElapsedTime(periodMs)}. Keep the traffic running for as long as the test reads it, including a stability window, or choose a longer period.`,
@@ -80,7 +81,7 @@ export function measureRecentTraffic(
   }
   reportRecentTrafficRead(system, address)
   reportOtherRead(system, `${address} last ${periodMs}`, () => {
-    const subject = `the last ${formatElapsedTime(periodMs)} of the traffic to ${input.request.host}:${input.request.port}`
+    const subject = `the last ${formatElapsedTime(periodMs)} of the traffic to ${formatRequestTarget(input.request)}`
     if (!hasData) return `${subject}: no request finished`
     const { p50, p99, max } = measureLatency()
     const [, , , reason] = listResultsSince(recent, sinceMs).findLast(([durationMs]) => durationMs === max) ?? []

@@ -10,6 +10,7 @@ import type { HistoryEntry, PlannedOperation } from '#node/workload/network/hist
 import { type LatencyHistogram, summarizeLatency, type TrafficLatency } from '#node/workload/network/latency'
 import type { TrafficOutage } from '#node/workload/network/outages'
 import { RECENT_PERIOD_MS } from '#node/workload/network/recent-results'
+import { formatRequestTarget } from '#node/workload/network/request-names'
 import {
   type TrafficContext,
   type TrafficInput,
@@ -245,12 +246,12 @@ export class Traffic<Event extends EventObject = EventObject> {
 function describeCounters({ input: { request }, sent, failed, outages }: TrafficContext): string {
   const outage = outages.at(-1)
   const cause = outage === undefined ? '' : `; the last outage began with: ${outage.reason}`
-  return `the traffic to ${request.host}:${request.port}: ${failed} of ${sent} requests failed${cause}`
+  return `the traffic to ${formatRequestTarget(request)}: ${failed} of ${sent} requests failed${cause}`
 }
 
 function describeLatency({ input: { request }, latency }: TrafficContext, { p50, p99, max }: TrafficLatency): string {
   const cause = latency.maxReason === undefined ? '' : `; the slowest request: ${latency.maxReason}`
-  return `the latency of ${request.host}:${request.port}: p50 ${p50}ms, p99 ${p99}ms, max ${max}ms, over all requests since the traffic started${cause}`
+  return `the latency of ${formatRequestTarget(request)}: p50 ${p50}ms, p99 ${p99}ms, max ${max}ms, over all requests since the traffic started${cause}`
 }
 
 /** Describes the result of `cluster.request` in one line. The query and the body are left out, as they may be secret. */

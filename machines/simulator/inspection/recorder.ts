@@ -64,7 +64,7 @@ import {
   type TraceStepDetails,
 } from './trace.ts'
 import { addOpenStreams, endsActor, getComponentName } from './traced-actors.ts'
-import { findTrafficResult, toTracedFailure } from './traffic-results.ts'
+import { findTrafficResult } from './traffic-results.ts'
 
 /** The part of a `Cluster` that a recorder reads. */
 export type RecordedCluster = ClusterWithProfile & { readonly assumptions: readonly SimulatorAssumption[] }
@@ -282,15 +282,10 @@ export class TraceRecorder {
   }
 
   private recordTrafficResult(record: TraceRecord, snapshots: ActorStepSnapshots, step: number): void {
-    const result = findTrafficResult(record, snapshots)
+    const result = findTrafficResult(record, snapshots, this.redactor)
     if (result === undefined) return
-    const { failure, target, ...counted } = result
-    this.pending.trafficResults.push({
-      ...counted,
-      step,
-      target: this.redactor.redactText(target),
-      ...(failure && this.hasPayloads && { failure: toTracedFailure(failure, this.redactor) }),
-    })
+    const { failure, ...counted } = result
+    this.pending.trafficResults.push({ ...counted, step, ...(failure && this.hasPayloads && { failure }) })
   }
 
   private addContainer(address: string, context: ContainerContext, step: number): void {

@@ -49,14 +49,14 @@ export function selectTimeline(
   const { fromMs = 0, toMs = Infinity } = filter
   const startMs = Math.max(fromMs, trace.getTimeMs(0))
   const { nodes: allNodes, pods: allPods } = selectLanes(trace, filter)
-  const endMs = Math.min(toMs, findEndMs(trace, [...allNodes, ...allPods]))
+  const results = listRequestResults(trace)
+  const endMs = Math.min(toMs, findEndMs(trace, [...allNodes, ...allPods], results))
   const clip = <Lane extends TimelineLane>(lanes: readonly Lane[]): Lane[] =>
     lanes
       .map((lane) => ({ ...lane, segments: clipSegments(lane.segments, startMs, endMs) }))
       .filter(({ segments }) => segments.length > 0)
   const [nodes, pods] = [clip(allNodes), clip(allPods)]
   const model = clip([createModelLane(trace)])
-  const results = listRequestResults(trace)
   const requests = startMs <= endMs ? plotRequests(trace, results, startMs, endMs, isInteractive) : []
   const marks = listMarks(trace).filter(({ atMs }) => atMs >= startMs && atMs <= endMs)
   const changesMs = [
@@ -121,11 +121,12 @@ function selectLanes(trace: ClusterTrace, filter: TimelineFilter) {
 }
 
 /** Returns the end of the time axis. It extends a little past a failure, so that the final states are legible. */
-function findEndMs(trace: ClusterTrace, lanes: readonly TimelineLane[]): number {
+function findEndMs(trace: ClusterTrace, lanes: readonly TimelineLane[], results: readonly CountedRequest[]): number {
   const lastMs = trace.getTimeMs(trace.steps.length - 1)
   const changesMs = lanes.flatMap(({ segments }) => segments.map(({ startMs }) => startMs))
-  const isCutShort =
-    trace.markers.some(({ kind }) => kind === 'failure') && changesMs.some((atMs) => lastMs - atMs < MIN_FINAL_STATE_MS)
+  const failuresMs = results.filter(({ counter }) => counter === 'failed').map(({ atMs }) => atMs)
+  const hasLateEvent = [...changesMs, ...failuresMs].some((atMs) => lastMs - atMs < MIN_FINAL_STATE_MS)
+  const isCutShort = hasLateEvent && trace.markers.some(({ kind }) => kind === 'failure')
   const busyMs = 1_000 * new Set(changesMs.map((atMs) => Math.floor(atMs / 1_000))).size
   return isCutShort ? lastMs + Math.min(MAX_FINAL_STATE_MS, MIN_FINAL_STATE_MS + busyMs / 4) : lastMs
 }
@@ -253,15 +254,28 @@ interface CountedRequest extends TracedTrafficResult {
   readonly atMs: number
 }
 
-/** Lists the results of one traffic generator after the other, so that the plots are in the order of their starts. */
+/** The path comes first, because a long label is truncated. */
+const formatUrlLabel = (url: string): string => url.replace(/^([^/]+)(\/.*)$/, '$2 at $1')
+
+/**
+ * Lists the results of one traffic generator after the other, so that the plots are in the order of their starts.
+ * If a host has traffic to several ports or paths, each is a target of its own.
+ */
 function listRequestResults(trace: ClusterTrace): CountedRequest[] {
   const getGenerator = ({ step }: TracedTrafficResult): number => trace.steps[step]?.actor ?? -1
-  return trace.trafficResults
-    .map((result) => ({ ...result, atMs: trace.getTimeMs(result.step) }))
+  return groupBy(trace.trafficResults, ({ target }) => target)
+    .flatMap((results) => {
+      const hasSeveralUrls = results.some(({ url }) => url !== results[0].url)
+      return results.map((result) => ({
+        ...result,
+        ...(hasSeveralUrls && { target: formatUrlLabel(result.url ?? result.target) }),
+        atMs: trace.getTimeMs(result.step),
+      }))
+    })
     .sort((a, b) => getGenerator(a) - getGenerator(b))
 }
 
-/** Plots the failed and successful requests of `cluster.traffic` to each host, at the time of their result. */
+/** Plots the failed and successful requests of `cluster.traffic` to each target, at the time of their result. */
 function plotRequests(
   trace: ClusterTrace,
   all: readonly CountedRequest[],
@@ -290,7 +304,7 @@ function plotRequests(
       totals[index] = (totals[index] ?? 0) + 1
     }
     const [failed = 0, succeeded = 0] = totals
-    if (failed + succeeded <= 1) return []
+    if (failed === 0 && succeeded <= 1) return []
     const failures = results.filter(({ counter, atMs }) => counter === 'failed' && atMs >= startMs && atMs <= endMs)
     const links = groupBy(failures, ({ atMs }) => toIndex(atMs)).map(([{ atMs, step }]) => {
       const fromMs = startMs + toIndex(atMs) * intervalMs

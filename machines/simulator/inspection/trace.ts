@@ -187,6 +187,8 @@ export interface TracedTrafficResult {
   readonly step: number
   /** The requested host or, in a manifest check, the Service and port. */
   readonly target: string
+  /** The host, port and path, which tell traffic to one host apart. Absent in a manifest check. */
+  readonly url?: string
   readonly counter: 'failed' | 'succeeded'
   readonly durationMs: number
   /** Set for a failed request in a trace with payloads. */
@@ -194,6 +196,10 @@ export interface TracedTrafficResult {
     /** See `RequestFailure` for these two. */
     readonly object: string | undefined
     readonly reason: string
+    /** The full DNS name or the IP address to which the client connected. From outside, `name.namespace` of a Service. */
+    readonly host: string
+    /** The Ingress or HTTPRoute that matched, as `Kind/namespace/name`, and the name of the Service that it chose. */
+    readonly route: { readonly object: string; readonly service: string } | undefined
     /** The calls from `dependsOn` that led there, each with the key of the calling pod and its `host:port`. */
     readonly calls: readonly { readonly pod: string; readonly destination: string }[]
   }

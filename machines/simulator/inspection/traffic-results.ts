@@ -1,7 +1,9 @@
 /** Recognizes the steps in which a traffic generator counts the result of a request. */
 
-import type { TrafficContext } from '#node/workload/network/traffic'
-import type { RequestFailure } from '#node/workload/network/types'
+import { parseBackendDescription } from '#addons/ingress/routing'
+import { formatRequestTarget, getRequestedHost } from '#node/workload/network/request-names'
+import type { TrafficContext, TrafficInput } from '#node/workload/network/traffic'
+import type { NetworkRequest, RequestResult } from '#node/workload/network/types'
 import type { ActorStepSnapshots, TraceRecord } from '#runtime/trace'
 import type { SecretRedactor } from './redact.ts'
 import type { TracedTrafficResult } from './trace.ts'
@@ -10,7 +12,8 @@ import type { TracedTrafficResult } from './trace.ts'
 export function findTrafficResult(
   { machine }: TraceRecord,
   { before, after }: ActorStepSnapshots,
-): (Omit<TracedTrafficResult, 'step' | 'failure'> & { readonly failure: RequestFailure | undefined }) | undefined {
+  redactor: SecretRedactor,
+): Omit<TracedTrafficResult, 'step'> | undefined {
   if (machine !== 'traffic' || before === undefined || after === undefined) return undefined
   const previous = before.context as TrafficContext
   const { input, last, failed, succeeded } = after.context as TrafficContext
@@ -19,21 +22,36 @@ export function findTrafficResult(
   if (input.limit === 1) return undefined
   const isWarmUp = failed + succeeded <= (input.measurement?.warmUpRequests ?? 0)
   if (isWarmUp) return undefined
+  const failure = toTracedFailure(input.request, last, redactor)
   return {
-    target: input.measurement?.label ?? input.request.host,
-    counter: last.failure === undefined ? 'succeeded' : 'failed',
+    target: redactor.redactText(input.measurement?.label ?? getRequestedHost(input.request)),
+    ...(input.measurement === undefined && { url: redactor.redactText(formatUrl(input)) }),
+    counter: failure === undefined ? 'succeeded' : 'failed',
     durationMs: last.durationMs,
-    failure: last.failure,
+    ...(failure && { failure }),
   }
 }
 
-export function toTracedFailure(
-  { object, reason, dependency }: RequestFailure,
+/** The query is left out, as it may be secret. */
+function formatUrl({ request }: TrafficInput): string {
+  const path = request.payload?.kind === 'http' ? request.payload.path : ''
+  return formatRequestTarget(request) + path
+}
+
+function toTracedFailure(
+  request: NetworkRequest,
+  { failure, hops, records, ip }: RequestResult,
   redactor: SecretRedactor,
-): NonNullable<TracedTrafficResult['failure']> {
+): TracedTrafficResult['failure'] {
+  if (failure === undefined) return undefined
+  const { object, reason, dependency } = failure
   const calls = (dependency?.calls ?? []).map(({ pod, destination }) => ({
     pod: `pods/${pod}`,
     destination: redactor.redactText(destination),
   }))
-  return { object, reason: redactor.redactText(reason), calls }
+  const [, namespace, service] = request.service?.split('/') ?? []
+  const host = service === undefined ? (records[0]?.name ?? ip) : `${service}.${namespace}`
+  // The ingress controller adds no hop to a request that it rejects.
+  const route = parseBackendDescription(hops.find(({ hop }) => hop === 'ingress')?.detail ?? reason)
+  return { object, reason: redactor.redactText(reason), host: redactor.redactText(host), route, calls }
 }

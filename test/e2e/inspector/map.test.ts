@@ -85,6 +85,8 @@ test('the map shows twelve services, and where their requests fail', async (cont
   await poll(() => application.locator('.app-edge.failing .line').count()).toBe(2)
   expect(await application.locator('.app-service').count()).toBe(12)
   await poll(() => listMapDefects(page)).toEqual([])
+  await page.setViewportSize({ width: 1_280, height: 800 })
+  await poll(() => listMapDefects(page)).toEqual([])
   await application.locator('.failure-badge').click()
   await expectText(getRegion(page, 'Why')).toMatch(/Why did this request.*kubectl scale/)
   await click(page, 'Hide')

@@ -60,7 +60,7 @@ export const listMapDefects = (page: Page) =>
         return !touches(end, box(document.querySelector('[data-place="' + place + '"]')))
       })
     })
-    const overflowing = all('html, .map-panel .scroll').filter((element) => element.scrollWidth > element.clientWidth)
+    const overflowing = all('html, .map-panel .scroll, .application-boxes').filter((element) => element.scrollWidth > element.clientWidth)
     const tooTall = all('html').filter((element) => element.scrollHeight > element.clientHeight)
     // A chart that is too large to be legible scrolls, but only then, and keeps its active state in sight.
     const badCharts = all('.canvas:has(svg)').filter((canvas) => {

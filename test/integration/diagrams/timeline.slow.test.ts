@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { startTraffic } from '#cluster/traffic'
+import { summarizeApplication } from '#inspection/application/application'
 import { drawSequence, drawTimeline } from '#inspection/draw'
 import { recordTrace } from '#inspection/recorder'
 import { selectSequence } from '#inspection/sequence'
@@ -183,6 +184,38 @@ test('the requests of a check are plotted by Service, without warm-up requests a
   })
   expect(findSection(selectTimeline(recorded), 'Requests per second')?.plots).toMatchObject([
     { label: '1 of 5 failed: default/web:80' },
+  ])
+})
+
+test('traffic through an Ingress is named by its host, and by its path if the host has several', () => {
+  const cluster = createCluster({ nodes: 2, ingress: true })
+  cluster.apply(web)
+  cluster.kubectl('create ingress shop --rule=shop.example.com/=web:80 --rule=admin.example.com/*=typo:80')
+  cluster.waitForReady({ stableFor: '2s' })
+  const recorded = trace(() => {
+    for (const url of ['shop.example.com', 'shop.example.com/cart?id=1', 'admin.example.com/users'])
+      cluster.traffic(`http://${url}`, { requests: 2 })
+    cluster.run('2s')
+  }, cluster)
+  expect(findSection(selectTimeline(recorded), 'Requests per second')?.plots.map(({ label }) => label)).toEqual([
+    '0 of 2 failed: / at shop.example.com',
+    '2 of 2 failed: /cart at shop.example.com',
+    '2 of 2 failed: admin.example.com',
+  ])
+  const { step = -1 } = recorded.trafficResults.findLast(({ target }) => target === 'admin.example.com') ?? {}
+  expect(explainStep(recorded, step)?.question).toBe('Why did this request to admin.example.com fail?')
+  const { nodes, edges } = summarizeApplication(recorded, step)
+  expect(nodes.map(({ name }) => name)).toEqual(['web', 'shop', 'typo'])
+  expect(edges.filter(({ isFailing }) => isFailing)).toMatchObject([{ to: 'services/default/typo' }])
+})
+
+test('traffic whose only finished request has failed is plotted', () => {
+  const recorded = trace((cluster) => {
+    const traffic = cluster.traffic('http://web:81', { perSecond: 0.1 })
+    cluster.runUntil(() => traffic.failed > 0)
+  })
+  expect(findSection(selectTimeline(recorded), 'Requests per second')?.plots).toMatchObject([
+    { label: '1 of 1 failed: web' },
   ])
 })
 

@@ -1,15 +1,20 @@
 /** Derives the user's application from a trace: its workloads, Services, routes, calls and failed requests. */
+
 import { HTTP_ROUTES, type HttpRoute, listItems } from '#addons/ingress/gateway-api'
+import { isBuiltInIngressController } from '#addons/ingress/manifests'
 import { INGRESSES, type Ingress, listIngressBackends } from '#addons/ingress/routing'
+import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { compareStrings } from '#base/collections/compare'
+import { groupBy } from '#base/collections/group-by'
 import { findServiceByHost } from '#cluster-core/queries/dependencies'
-import { getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
+import { getId, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import { isLoopback } from '#node/workload/network/resolver'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { findKeyOfObjectId } from '../explanations/object-reference.ts'
 import { isSystemKey } from '../ownership.ts'
-import type { ClusterTrace, TracedContainer } from '../trace.ts'
+import type { ClusterTrace, TracedContainer, TracedTrafficResult } from '../trace.ts'
 import type { Application, ApplicationEdge, ApplicationNode, FailedRequests } from './types.ts'
+import { listWorkloadWarnings } from './warnings.ts'
 import {
   describeWorkloadStatus,
   findWorkloadKey,
@@ -21,7 +26,10 @@ import {
 /** How long a failed request stays on the map, in virtual time. */
 export const FAILURE_WINDOW_MS = 10_000
 
-const isUserObject = ({ key }: KeyedObject): boolean => !isSystemKey(key) && key !== 'services/default/kubernetes'
+type TracedFailure = NonNullable<TracedTrafficResult['failure']>
+
+/** Whether the simulator has installed a pod, or the workload that has this template. */
+const isAddonPod = (pod: Pod): boolean => isSystemWorkload(pod) || isBuiltInIngressController(pod)
 
 /** Returns the application as of a step. Its nodes and edges are ordered by key, so that its layout is stable. */
 export const summarizeApplication = (trace: ClusterTrace, step: number): Application =>
@@ -42,6 +50,8 @@ class ApplicationBuilder {
   private readonly trace: ClusterTrace
   private readonly step: number
   private readonly services: readonly KeyedObject<Service>[]
+  private readonly routes: readonly KeyedObject[]
+  private readonly pods: readonly KeyedObject<Pod>[]
   private readonly nodes = new Map<string, ApplicationNode>()
   private readonly edges = new Map<string, ApplicationEdge>()
   /** The key of the workload that shows a Service, by the key of the Service. */
@@ -51,11 +61,13 @@ class ApplicationBuilder {
     this.trace = trace
     this.step = step
     this.services = readObjects<Service>(trace, 'services', step)
+    this.routes = [INGRESSES, HTTP_ROUTES].flatMap((resource) => readObjects(trace, resource, step))
+    this.pods = readObjects<Pod>(trace, 'pods', step)
   }
 
   build(): Application {
-    const workloads = listTopLevelWorkloads(this.trace, this.step).filter(isUserObject)
-    for (const { key, object } of workloads) this.addNode(key, object.kind, describeWorkloadStatus(object))
+    const workloads = listTopLevelWorkloads(this.trace, this.step)
+    this.addWorkloads(workloads)
     this.addServices(workloads)
     this.addRoutes()
     this.addDeclaredCalls()
@@ -69,22 +81,36 @@ class ApplicationBuilder {
 
   private addNode(key: string, kind: string, fields?: Partial<ApplicationNode>): void {
     const [, namespace = '', name = key] = key.split('/')
-    this.nodes.set(key, { key, kind, name, namespace, status: '', services: [], ...fields })
+    this.nodes.set(key, { key, kind, name, namespace, status: '', warnings: [], services: [], ...fields })
   }
 
-  private addEdge(from: string, to: string, kind: ApplicationEdge['kind'], isFailing = false): void {
-    if (from !== to) this.edges.set(`${from} ${to}`, { from, to, kind, isFailing })
+  private addEdge(from: string, to: string, kind: ApplicationEdge['kind']): void {
+    const id = `${from} ${to}`
+    if (from !== to && !this.edges.has(id)) this.edges.set(id, { from, to, kind, isFailing: false })
   }
 
   private getWorkload(key: string): string {
     return findWorkloadKey(this.trace, key, this.step)
   }
 
+  private addWorkloads(workloads: readonly KeyedObject[]): void {
+    const groups = groupBy(this.pods, ({ key }) => this.getWorkload(key))
+    const podsByWorkload = new Map(groups.map((pods) => [this.getWorkload(pods[0].key), pods]))
+    for (const { key, object } of workloads) {
+      if (isAddonPod(getTemplatePod(object))) continue
+      const pods = podsByWorkload.get(key)?.map((pod) => pod.object) ?? []
+      this.addNode(key, object.kind, {
+        ...describeWorkloadStatus(object),
+        warnings: listWorkloadWarnings(object, pods),
+      })
+    }
+  }
+
   private addServices(workloads: readonly KeyedObject[]): void {
     // A template stands in for missing pods, and a pod can have labels that its template lacks.
     const templates = workloads.map(({ key, object }) => ({ key, object: getTemplatePod(object) }))
-    const pods = [...templates, ...readObjects<Pod>(this.trace, 'pods', this.step)]
-    for (const { key, object: service } of this.services.filter(isUserObject)) {
+    const pods = [...templates, ...this.pods]
+    for (const { key, object: service } of this.services) {
       const selected = pods.filter(({ object }) => selectsPod(service, object))
       const backends = [...new Set(selected.flatMap((pod) => this.nodes.get(this.getWorkload(pod.key)) ?? []))]
       const [first] = backends
@@ -93,6 +119,9 @@ class ApplicationBuilder {
         this.nodes.set(first.key, { ...first, services: [...first.services, key] })
         continue
       }
+      const isOfSystem =
+        isSystemKey(key) || key === 'services/default/kubernetes' || selected.some(({ object }) => isAddonPod(object))
+      if (first === undefined && isOfSystem) continue
       const selectsNothing = service.spec.selector !== undefined && selected.length === 0
       this.addNode(key, 'Service', selectsNothing ? { status: 'selects no pods', health: 'unready' } : {})
       for (const backend of backends) this.addEdge(key, backend.key, 'route')
@@ -109,8 +138,7 @@ class ApplicationBuilder {
   }
 
   private addRoutes(): void {
-    const routes = [INGRESSES, HTTP_ROUTES].flatMap((resource) => readObjects(this.trace, resource, this.step))
-    for (const { key, object } of routes.filter(isUserObject)) {
+    for (const { key, object } of this.routes) {
       this.addNode(key, object.kind)
       for (const backend of listBackendKeys(object)) this.addEdge(key, this.placeService(backend), 'route')
     }
@@ -124,35 +152,63 @@ class ApplicationBuilder {
       latest.set(`${this.getWorkload(container.pod)} ${container.name}`, container)
     }
     for (const { pod, destinations } of latest.values())
-      for (const destination of destinations) this.addCall(pod, destination, false)
+      for (const destination of destinations) this.addCall(pod, destination)
   }
 
   /** Returns the key of the node that is called, unless the caller is not on the map. */
-  private addCall(pod: string, destination: string, isFailing: boolean): string | undefined {
+  private addCall(pod: string, destination: string): string | undefined {
     const caller = this.nodes.get(this.getWorkload(pod))
     if (caller === undefined) return undefined
     const callee = this.placeDestination(caller, destination)
-    this.addEdge(caller.key, callee, 'call', isFailing)
+    this.addEdge(caller.key, callee, 'call')
     return callee
   }
 
   private placeDestination(caller: ApplicationNode, destination: string): string {
     const host = destination.replace(/:\d+$/, '')
     if (host === 'localhost' || isLoopback(host)) return caller.key
-    const services = this.services.map(({ object }) => object)
-    const service =
-      findServiceByHost(host, caller.namespace, services) ?? services.find(({ spec }) => spec.clusterIP === host)
-    if (service !== undefined)
-      return this.placeService(`services/${service.metadata.namespace}/${service.metadata.name}`)
+    const service = this.findServiceKey(host, caller.namespace)
+    if (service !== undefined) return this.placeService(service)
     this.addNode(destination, 'Host', { status: 'no Service' })
     return destination
   }
 
-  /** Returns where the map shows the object at which a request has ended, if it does. */
-  private findPlace(objectId = ''): string | undefined {
-    const key = findKeyOfObjectId(this.trace, objectId)
+  private findServiceKey(host: string, namespace?: string): string | undefined {
+    const services = this.services.map(({ object }) => object)
+    const service = findServiceByHost(host, namespace, services) ?? services.find(({ spec }) => spec.clusterIP === host)
+    return service && `services/${service.metadata.namespace}/${service.metadata.name}`
+  }
+
+  /** Returns where the map shows an object, if it does. */
+  private findPlace(key: string | undefined): string | undefined {
     if (key === undefined || key.startsWith('nodes/')) return key
     return this.serviceWorkloads.get(key) ?? this.nodes.get(this.getWorkload(key))?.key
+  }
+
+  /** Lists the nodes that a request passed on its way to its first server. */
+  private listEntryPlaces({ host, route }: TracedFailure): (string | undefined)[] {
+    if (route === undefined) return [this.findPlace(this.findServiceKey(host))]
+    const { key, object } = this.routes.find(({ object }) => getId(object) === route.object) ?? {}
+    const backend = object && listBackendKeys(object).find((service) => service.endsWith(`/${route.service}`))
+    return [key, this.findPlace(backend)]
+  }
+
+  /** Marks the arrows that a failed request took, and returns the place where it ended. */
+  private markPath(failure: TracedFailure): string | undefined {
+    const path = this.listEntryPlaces(failure)
+    for (const { pod, destination } of failure.calls) path.push(this.findPlace(pod), this.addCall(pod, destination))
+    const last = path.at(-1)
+    // A missing Service or an unknown host is no object, but it does have a node.
+    const isMissing = last !== undefined && !this.trace.objects.has(last)
+    const end = isMissing ? last : undefined
+    const place = this.findPlace(findKeyOfObjectId(this.trace, failure.object ?? '')) ?? end
+    path.push(place)
+    for (const [i, to] of path.entries()) {
+      const id = `${path[i - 1]} ${to}`
+      const edge = this.edges.get(id)
+      if (edge !== undefined) this.edges.set(id, { ...edge, isFailing: true })
+    }
+    return place
   }
 
   private markFailures(): FailedRequests[] {
@@ -162,10 +218,7 @@ class ApplicationBuilder {
     for (const { step, failure } of trace.trafficResults) {
       if (step > this.step) break
       if (failure === undefined || trace.getTimeMs(step) <= sinceMs) continue
-      const callees = failure.calls.map(({ pod, destination }) => this.addCall(pod, destination, true))
-      // A name that no Service has is no object, but it does have a node.
-      const host = callees.slice(-1).find((callee = '') => this.nodes.get(callee)?.kind === 'Host')
-      const key = this.findPlace(failure.object) ?? host
+      const key = this.markPath(failure)
       failures.set(key, { key, count: (failures.get(key)?.count ?? 0) + 1, step, reason: failure.reason })
     }
     return [...failures.values()]

@@ -1,5 +1,13 @@
 /** The user's application at one step of a trace, as the inspector's map shows it. */
 
+type Health = 'ready' | 'unready' | 'failed'
+
+export interface WorkloadWarning {
+  /** For example `RollingOut` or `1 pod ImagePullBackOff`. */
+  readonly text: string
+  readonly health: Health
+}
+
 /** A workload with its own Services, a route, a Service that has no single workload, or another host. */
 export interface ApplicationNode {
   /** The object's key in the trace or, for a host that is no Service, its `host:port`. */
@@ -11,7 +19,9 @@ export interface ApplicationNode {
   readonly namespace: string
   /** For example `2/3 ready`, `Complete` or `not found`. May be empty. */
   readonly status: string
-  readonly health?: 'ready' | 'unready' | 'failed'
+  readonly health?: Health
+  /** What the status does not show: an unfinished rollout, and the pods that fail or cannot be scheduled. */
+  readonly warnings: readonly WorkloadWarning[]
   /** The keys of the Services that select this workload and no other. */
   readonly services: readonly string[]
 }
@@ -22,7 +32,7 @@ export interface ApplicationEdge {
   readonly to: string
   /** A `call` is declared in `dependsOn`. A `route` leads from an Ingress, HTTPRoute or Service to its backend. */
   readonly kind: 'call' | 'route'
-  /** Whether a recent request has failed in this call. */
+  /** Whether a recent request has failed after it took this arrow. */
   readonly isFailing: boolean
 }
 

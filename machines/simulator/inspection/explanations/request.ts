@@ -35,8 +35,11 @@ export function explainFailedRequest(trace: ClusterTrace, step: number): Explana
   })
   const cause = findRequestCause(trace, { failure, startMs: atMs - durationMs, endMs: atMs })
   const seen = failure.error === 'status' ? `HTTP ${status}` : CLIENT_ERRORS[failure.error]
+  // The trace abbreviates the Host header out of the input, but keeps it with the result.
+  const url = trace.trafficResults.find((result) => result.step === step)?.url
+  const target = url?.split('/')[0] ?? `${input.request.host}:${input.request.port}`
   return {
-    question: `Why did this request to ${input.request.host}:${input.request.port} fail?`,
+    question: `Why did this request to ${target} fail?`,
     lines: [
       ...(cause ? listCauseLines(cause) : []),
       ...passed,

@@ -132,8 +132,9 @@ function getCronJobState({ spec, status }: CronJob): string {
   return spec.suspend ? 'Suspended' : 'Idle'
 }
 
-/** The state of a rollout that has not finished. */
-type RolloutState = 'RollingOut' | 'Paused' | 'ProgressDeadlineExceeded'
+/** The states of a rollout that has not finished. */
+export const ROLLOUT_STATES = ['RollingOut', 'Paused', 'ProgressDeadlineExceeded'] as const
+type RolloutState = (typeof ROLLOUT_STATES)[number]
 
 /**
  * The conditions of a workload do not show its rollouts: a Deployment is `Available` and `Progressing` before, during

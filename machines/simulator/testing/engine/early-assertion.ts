@@ -1,9 +1,11 @@
 /** Warns of a test that ends with an assertion before its last command or fault has taken effect. */
+
 import type { Cluster } from '#cluster/cluster'
 import { resolveWait, StatusFreshness } from '#cluster/waiting'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { formatField, formatTarget, toShownValue } from '#cluster-core/queries/read-log'
 import type { ObjectRead, TrafficCounter } from '#cluster-core/queries/reads'
+import { getRequestedHost } from '#node/workload/network/request-names'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ApiObject } from '#protocol/objects'
 import type { Address } from '#runtime/contract'
@@ -70,7 +72,7 @@ function findUnchangedCounter(
   const traffic = readTraffic()
   // Counters that are read before any request has finished get a warning of their own.
   if (traffic?.last === undefined || count(traffic) !== count(action.traffic.get(address))) return undefined
-  const label = `"${formatField({ field, value: traffic[field] })}" of the traffic to ${traffic.input.request.host}`
+  const label = `"${formatField({ field, value: traffic[field] })}" of the traffic to ${getRequestedHost(traffic.input.request)}`
   return { label, value: count(traffic), read: () => count(readTraffic()) }
 }
 

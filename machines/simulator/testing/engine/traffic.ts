@@ -1,8 +1,10 @@
 /** Checks that test traffic was really sent and examined. Otherwise "no request failed" would prove nothing. */
+
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import { listTrafficWithOperations, readTrafficContext } from '#cluster/traffic'
 import { type CounterRead, getClusterObservers } from '#faults/observers'
+import { getRequestedHost } from '#node/workload/network/request-names'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
@@ -58,12 +60,15 @@ function checkSenderHadPods({ input, senderLostAtMs, unsent }: TrafficContext): 
   const gapMs = unsent * intervalMs
   if (workload === undefined || (senderLostAtMs === undefined && gapMs <= MAX_TRAFFIC_PAUSE_MS)) return undefined
   const object = formatObjectId(workload.kind, workload)
-  const property = `traffic to ${request.host}`
+  const property = `traffic to ${getRequestedHost(request)}`
   const describe = (reason: string) =>
     ({ kind: 'coverage', property, object, message: `${property}: no request was sent ${reason}` }) as const
   if (senderLostAtMs === undefined) {
     const gap = describe(`for ${formatVirtualTime(gapMs)} in all, because ${object} had no running pod.`)
-    return { id: `${property} from ${object}: gap`, problem: { ...gap, id: `traffic-gap:${request.host}` } }
+    return {
+      id: `${property} from ${object}: gap`,
+      problem: { ...gap, id: `traffic-gap:${getRequestedHost(request)}` },
+    }
   }
   const advice = 'Stop the traffic before its sender ends, or send it from a workload that keeps running.'
   const reason = `after ${formatVirtualTime(senderLostAtMs)}, because ${object} has had no running pod since. ${advice}`
@@ -87,7 +92,7 @@ function checkCountersWereRead(
   read: CounterRead | undefined,
 ): CoverageCheck | undefined {
   if (read === undefined && traffic.failed === 0) return undefined
-  const { host } = traffic.input.request
+  const host = getRequestedHost(traffic.input.request)
   const property = `results of the traffic to ${host}`
   const id = `${property} from ${address}`
   const reason = describeUnreadResults(traffic, read)

@@ -1,9 +1,11 @@
 /** The scenario check `linearizable`. See docs/guides/histories.md. */
+
 import type { AnyStateMachine, EventObject, SnapshotFrom } from 'xstate'
 import { Traffic } from '#cluster/traffic'
 import { PASSES_ADVICE } from '#cluster-core/condition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { HistoryEntry } from '#node/workload/network/history'
+import { getRequestedHost } from '#node/workload/network/request-names'
 import { findLinearizabilityViolations } from '#runtime/explore/linearizable'
 import { UsageError } from '#runtime/options/usage-error'
 import { isPlainData } from '#runtime/plain-data'
@@ -60,7 +62,7 @@ export function createLinearizable(run: TestRun) {
       throw new UsageError("linearizable: start the traffic in the scenario's cluster, with the option operations")
     const types = [...new Set(input.operations.choices.map(({ event }) => event.type))]
     validateModel(machine, types)
-    const property = `linearizable: requests to ${input.request.host}`
+    const property = `linearizable: requests to ${getRequestedHost(input.request)}`
     const checks = new Map<string, EntryCheck>()
     for (const [type, check] of Object.entries(functions)) {
       if (!types.includes(type))

@@ -1,5 +1,7 @@
 /** Finds the test's own requests that a history lacks, and that may explain why it is not linearizable. */
+
 import type { AnyStateMachine } from 'xstate'
+import { formatRequestTarget } from '#node/workload/network/request-names'
 import type { TrafficInput } from '#node/workload/network/traffic'
 import { isSafeMethod } from '#protocol/call-classes'
 import type { ActorSystem } from '#runtime/actor-system'
@@ -26,7 +28,7 @@ export function describeOtherWrites(system: ActorSystem, judged: JudgedTraffic, 
       const { method = 'GET', path } = payload
       if (isSafeMethod(method) && !includesSafeMethods) continue
       // The query and the body are left out, as they may be secret.
-      const call = `${method} ${request.host}:${request.port}${path}`
+      const call = `${method} ${formatRequestTarget(request)}${path}`
       if (!startsMs.has(call)) startsMs.set(call, startMs)
     }
   }

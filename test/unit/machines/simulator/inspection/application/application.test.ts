@@ -3,6 +3,7 @@ import type { ResourceInfo } from '#api/schema/schema'
 import { summarizeApplication } from '#inspection/application/application'
 import { findPodVersions } from '#inspection/application/workloads'
 import { ClusterTrace, type TraceStep } from '#inspection/trace'
+import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
 
 const RESOURCES: Record<string, string> = {
   ControllerRevision: 'controllerrevisions.apps',
@@ -28,7 +29,7 @@ class TestTrace extends ClusterTrace {
     const metadata = { name, namespace: 'default', ...extraMetadata }
     const resource = RESOURCES[kind] as string
     const key = `${resource}/${metadata.namespace}/${name}`
-    const json = JSON.stringify({ kind, metadata, spec: {}, ...fields })
+    const json = JSON.stringify({ apiVersion: kind === 'Pod' ? 'v1' : 'apps/v1', kind, metadata, spec: {}, ...fields })
     this.resources.set(resource, { name: resource, kind } as ResourceInfo)
     this.objects.set(key, [{ key, revision: 1, step: 0, cause: -1, json }])
     return this
@@ -41,9 +42,9 @@ class TestTrace extends ClusterTrace {
       .add('Service', name, { spec: { selector: { app: name } } })
   }
 
-  failRequest(step: number, object: string | undefined, destination?: string): void {
+  failRequest(step: number, object: string | undefined, destination?: string, entry: object = {}): void {
     const calls = destination === undefined ? [] : [{ pod: WEB_POD, destination }]
-    const failure = { object, reason: `reason ${step}`, calls }
+    const failure = { object, reason: `reason ${step}`, host: '', route: undefined, calls, ...entry }
     this.trafficResults.push({ step, target: 'web', counter: 'failed', durationMs: 0, failure })
   }
 }
@@ -83,14 +84,49 @@ test.for([
 })
 
 test("only the user's outermost workloads are shown, including those of an operator", () => {
+  const annotations = { [`${PROCESS_ANNOTATION_PREFIX}coredns`]: 'coredns' }
   const trace = new TestTrace()
     .add('CronJob', 'backup', { spec: { jobTemplate: {} } })
     .add('Job', 'backup-1', {}, ownedBy('CronJob', 'backup'))
     .add('Database', 'main')
     .add('StatefulSet', 'pg', {}, ownedBy('Database', 'main'))
-    .add('Deployment', 'coredns', {}, { namespace: 'kube-system' })
+    .add('Deployment', 'coredns', { spec: { template: { metadata: { annotations } } } }, { namespace: 'kube-system' })
+    .add('Service', 'kube-dns', { spec: { selector: { app: 'dns' } } }, { namespace: 'kube-system' })
     .add('Service', 'kubernetes')
   expect(listNodes(trace)).toEqual(['CronJob backup', 'StatefulSet pg'])
+})
+
+test.for([
+  ['orrery.dev/ingress-controller:1', 'ingress-nginx', []],
+  ['registry.k8s.io/ingress-nginx/controller', 'ingress-nginx', ['Deployment proxy proxy']],
+  ['traefik', 'kube-system', ['Deployment proxy proxy']],
+] as const)('an ingress controller with the image %s in %s is shown as %j', ([image, namespace, nodes]) => {
+  const labels = { app: 'proxy' }
+  const template = { metadata: { labels }, spec: { containers: [{ image }] } }
+  const trace = new TestTrace()
+    .add('Deployment', 'proxy', { spec: { template } }, { namespace })
+    .add('Service', 'proxy', { spec: { selector: labels } }, { namespace })
+  expect(listNodes(trace)).toEqual(nodes)
+})
+
+const withReason = (type: string, reason: string) => ({ conditions: [{ type, status: 'False', reason }] })
+const waitingFor = (reason: string) => ({ phase: 'Pending', containerStatuses: [{ state: { waiting: { reason } } }] })
+
+test.for([
+  [{}, waitingFor('ContainerCreating'), []],
+  [{}, { phase: 'Failed', reason: 'Evicted' }, []],
+  [{}, withReason('PodScheduled', 'Unschedulable'), ['1 pod Unschedulable: unready']],
+  [{}, waitingFor('CreateContainerConfigError'), ['1 pod CreateContainerConfigError: failed']],
+  [{ replicas: 2 }, waitingFor('ImagePullBackOff'), ['RollingOut: unready', '1 pod ImagePullBackOff: failed']],
+  [withReason('Progressing', 'ProgressDeadlineExceeded'), {}, ['ProgressDeadlineExceeded: failed']],
+] as const)('a ready Deployment with %j and a pod with %j warns of %j', ([changes, podStatus, warnings]) => {
+  const status = { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 }
+  const trace = createShop()
+    .add('Deployment', 'web', { status: { ...status, ...changes } })
+    .add('Pod', 'web-1', { spec: { containers: [{}] }, status: podStatus }, ownedBy('ReplicaSet', 'web-a'))
+  const [db, web] = summarizeApplication(trace, 0).nodes
+  expect(web?.warnings.map(({ text, health }) => `${text}: ${health}`)).toEqual(warnings)
+  expect(db?.warnings).toEqual([])
 })
 
 test('a Service joins its only workload, and otherwise routes to each', () => {
@@ -146,6 +182,36 @@ test.for([
   trace.failRequest(0, object, destination)
   expect(summarizeApplication(trace, 0).failures).toMatchObject([{ key }])
 })
+
+test('a failed request marks only the route that it took, up to a missing Service', () => {
+  const backendRefs = [{ name: 'db' }, { name: 'web' }, { name: 'typo' }]
+  const trace = createShop()
+    .add('Ingress', 'shop', { spec: { defaultBackend: { service: { name: 'web' } } } })
+    .add('HTTPRoute', 'admin', { spec: { rules: [{ backendRefs }] } })
+  trace.failRequest(0, 'Service/default/db', 'db:5432', { route: { object: 'Ingress/default/shop', service: 'web' } })
+  const route = { object: 'HTTPRoute/default/admin', service: 'typo' }
+  trace.failRequest(0, 'Service/default/typo', undefined, { route })
+  expect(listEdges(trace)).toEqual([
+    'web fails db',
+    'admin route db',
+    'admin route web',
+    'admin fails typo',
+    'shop fails web',
+  ])
+  expect(summarizeApplication(trace, 0).failures.at(-1)?.key).toBe('services/default/typo')
+})
+
+test.for([
+  ['the client', undefined, { host: 'all.default.svc.cluster.local' }],
+  ['a workload', 'all:80', {}],
+] as const)(
+  'a failed request of %s marks the arrow from a Service to the backend that it reached',
+  ([, call, entry]) => {
+    const trace = createShop().add('Service', 'all', { spec: { selector: { tier: 'all' } } })
+    trace.failRequest(0, 'Pod/default/db-0', call, entry)
+    expect(listEdges(trace).slice(-2)).toEqual(['all fails db', 'all route web'])
+  },
+)
 
 test('pods are old or new only while their workload has an old one', () => {
   const annotations = { 'deployment.kubernetes.io/revision': '2' }
