@@ -6,6 +6,7 @@ import { groupBy } from '#base/collections/group-by'
 import { getLoadBalancerAddress } from '#cloud/provider/messages'
 import type { CloudLoadBalancerView } from '#cluster-core/queries/cloud-view'
 import type { Application } from '#inspection/application/types'
+import { isFailureStatus } from '#inspection/application/warnings'
 import { HIDDEN_PROGRAMS } from '#inspection/architecture'
 import { listChanges } from '#inspection/changes/changes'
 import { CLIENT_PLACE, type Flow, KUBECTL_PLACE } from '#inspection/flows'
@@ -34,7 +35,7 @@ const runsProgram = (host: HostSummary, ...programs: string[]): boolean =>
 
 export function getStatusClass(status: string): string {
   if (/^(running|leader|ready|completed|healthy)$/i.test(status)) return 'good'
-  return /down|unhealthy|NotReady|Err|BackOff|Failed|Killed|Evicted|Unknown/.test(status) ? 'bad' : 'pending'
+  return isFailureStatus(status) ? 'bad' : 'pending'
 }
 
 /** A pod that is not ready may only be starting. */
@@ -61,20 +62,22 @@ export function ClusterMap(props: MapProps) {
   const controlPlanes = hosts.filter((host) => runsProgram(host, ...API_PROGRAMS))
   const workers = hosts.filter((host) => host.name !== '' && !controlPlanes.includes(host))
   const nodes = workers.filter((host) => host.nodeStatus !== undefined || runsProgram(host, 'kubelet'))
+  // The host that only installs add-ons is no part of a cluster.
+  const others = workers.filter(
+    (host) => !nodes.includes(host) && host.processes.some(({ address }) => !HIDDEN_PROGRAMS.has(getProgram(address))),
+  )
   const unscheduled = hosts.find(({ name }) => name === '')?.pods ?? []
   return (
     <>
       <div class="group outside">
         <Clients {...props} />
-        {workers
-          .filter((host) => !nodes.includes(host))
-          .map((host) => (
-            <HostCard key={host.name} {...props} host={host}>
-              <ProcessChips {...props} processes={host.processes}>
-                {host.name === CLOUD_HOST && loadBalancers.map((view) => <LoadBalancerChip {...props} {...view} />)}
-              </ProcessChips>
-            </HostCard>
-          ))}
+        {others.map((host) => (
+          <HostCard key={host.name} {...props} host={host}>
+            <ProcessChips {...props} processes={host.processes}>
+              {host.name === CLOUD_HOST && loadBalancers.map((view) => <LoadBalancerChip {...props} {...view} />)}
+            </ProcessChips>
+          </HostCard>
+        ))}
       </div>
       <div class="group control-plane">
         <h2>
