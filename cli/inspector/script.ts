@@ -126,10 +126,11 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
 
 const formatSourceLine = ({ file, line }: SourceLine): string => `${relative(process.cwd(), file)}:${line}`
 
-/** Returns the line of the user's code that has thrown `error`, or whose condition `error` reports as failed. */
+/** Returns the line of the user's code that has thrown `error`, or else the first read of the condition that it reports. */
 export function findFailedLine(error: unknown): TestLine | undefined {
-  const origin = error instanceof RunEndedError ? error.origin : error
-  const caller = origin instanceof Error ? findCaller(origin) : undefined
+  // The cause of a failed condition is the exception that it threw, such as that of an assertion.
+  const origins = error instanceof RunEndedError ? [error.cause, error.origin] : [error]
+  const [caller] = origins.flatMap((origin) => (origin instanceof Error && findCaller(origin)) || [])
   if (caller === undefined) return undefined
   // The output filter does not know the values of a Secret that a failed command has never stored.
   const maySendSecret = error instanceof KubectlError

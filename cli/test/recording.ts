@@ -106,7 +106,11 @@ const conflictSchema = v.array(
 )
 
 const recordedModelSchema = v.object({
-  summary: v.object({ statechart: v.object({ transitions: v.array(v.unknown()) }), overlay: v.object({}) }),
+  summary: v.object({
+    statechart: v.object({ transitions: v.array(v.unknown()) }),
+    overlay: v.object({}),
+    failedLine: v.optional(v.object({ location: v.string(), source: v.string() })),
+  }),
   steps: v.array(
     v.object({
       position: v.optional(v.object({ count: v.number(), steps: v.number(), at: v.number(), operations: v.number() })),

@@ -27,7 +27,7 @@ export function findQuestion({ trace, selection: { why, view, object, change } }
 
 function explain(trace: ClusterTrace, question: Question, step: number): Explanation | undefined {
   if (!trace.isCluster) return undefined
-  if (question.about === 'run') return explainRun(trace, question.step ?? step)
+  if (question.about === 'run') return explainRun(trace, step)
   return question.about === 'step'
     ? explainStep(trace, question.step, question.change)
     : explainObject(trace, question.reference, step)
@@ -41,7 +41,8 @@ interface WhyPanelProps extends PanelProps {
 
 export function WhyPanel({ question, revealsRootCause = true, ...props }: WhyPanelProps) {
   const { trace, step, selection, select } = props
-  const askedAt = Number(selection.askedAt ?? step)
+  const fixedStep = question.about === 'run' ? question.step : undefined
+  const askedAt = fixedStep ?? Number(selection.askedAt ?? step)
   const explanation = useMemo(() => explain(trace, question, askedAt), [trace, JSON.stringify(question), askedAt])
   const { lines = [] } = explanation ?? {}
   const changes = trace.isCluster ? listChanges(trace) : []

@@ -56,8 +56,11 @@ export class ClusterClock {
   peer: RealTimePeer | undefined
   /** The number of waits that would have failed on a timeout, and so count as checks. */
   checkedWaits = 0
-  /** The total time that calls of `cluster.request` have taken, in milliseconds. */
-  requestMs = 0
+  /**
+   * During the call of a polled condition, the latency of its last request to each URL. A slow response is no sign that
+   * the condition had to wait, but the earlier attempts of a retry loop are.
+   */
+  requestLatenciesMs: Map<string, number> | undefined
   /** Whether actors, observers or the peer are running, as opposed to the code that waits for them. */
   isStepping = false
   /** The last exception of an actor or an observer. */

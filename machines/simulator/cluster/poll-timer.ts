@@ -8,8 +8,8 @@ interface PollClock {
   readonly now: number
   /** How far a real cluster is ahead of `now`. It grows while a condition computes, as in `execSync`. */
   readonly lagMs: number
-  /** The total time that calls of `cluster.request` have taken, if the system has that method. */
-  readonly requestMs?: number
+  /** See `ClusterClock`. */
+  requestLatenciesMs?: Map<string, number> | undefined
 }
 
 /** Times the calls of one condition. A result counts from when it arrives, whatever the call has done meanwhile. */
@@ -20,16 +20,13 @@ export class PollTimer {
   endMs = -Infinity
   /** How long the last call took. */
   durationMs = 0
-  /**
-   * Whether the last call took over a second longer than the previous true one, not counting the latency of its
-   * requests. `kubectl wait` returns true after a lapse, and only its duration shows that lapse. A command that is
-   * always slow does not count, because each call is then as long as the one before.
-   */
-  hasWaited = false
-  /** How long the last true call took, without its requests. */
-  private usualMs = Infinity
+  /** How long the last call took without the latency of its requests. */
+  private blockedMs = 0
+  /** The smallest `blockedMs` of a true call. */
+  private fastestMs = Infinity
+  /** The latencies of another condition, during whose call this one is called. */
+  private outerLatenciesMs: PollClock['requestLatenciesMs']
   private startLagMs = 0
-  private startRequestMs = 0
   private readonly clock: PollClock
 
   constructor(clock: PollClock) {
@@ -39,22 +36,33 @@ export class PollTimer {
   start(): void {
     this.startMs = this.clock.now
     this.startLagMs = this.clock.lagMs
-    this.startRequestMs = this.clock.requestMs ?? 0
+    this.outerLatenciesMs = this.clock.requestLatenciesMs
+    this.clock.requestLatenciesMs = new Map()
   }
 
   stop(isTrue: boolean): void {
-    const { now, lagMs, requestMs = 0 } = this.clock
+    const { now, lagMs, requestLatenciesMs } = this.clock
+    this.clock.requestLatenciesMs = this.outerLatenciesMs
     this.durationMs = now + lagMs - (this.startMs + this.startLagMs)
-    const blockedMs = this.durationMs - (requestMs - this.startRequestMs)
-    this.hasWaited = blockedMs > this.usualMs + POLL_ALLOWANCE_MS
+    let latencyMs = 0
+    for (const each of requestLatenciesMs?.values() ?? []) latencyMs += each
+    this.blockedMs = Math.max(0, this.durationMs - latencyMs)
     // A command that is refused is quick, however long a successful one takes.
-    if (isTrue) this.usualMs = blockedMs
+    if (isTrue) this.fastestMs = Math.min(this.fastestMs, this.blockedMs)
     // A quick call reads the cluster as it was at `now`, unless a slow one has already waited beyond that.
     this.endMs = Math.max(this.endMs, this.isSlow ? now + lagMs : now)
   }
 
   get isSlow(): boolean {
     return this.durationMs > POLL_ALLOWANCE_MS
+  }
+
+  /**
+   * Whether the last call took longer than this condition needs. `kubectl wait` returns true after a lapse, and only its
+   * duration shows that lapse. Comparing with the fastest true call lets a command that is always slow hold.
+   */
+  get hasWaited(): boolean {
+    return this.blockedMs > this.fastestMs + POLL_ALLOWANCE_MS
   }
 
   /** Whether the last result came too late for a wait whose limit is the time `deadlineMs`. */

@@ -152,13 +152,16 @@ function getWorkloadState(workload: ApiObject, rollout: RolloutState | undefined
   return [desired === 0 ? 'ScaledToZero' : 'Available']
 }
 
+/** The reasons of a Deployment's `Progressing` condition while its rollout goes on. */
+const ROLLOUT_REASONS = ['NewReplicaSetCreated', 'FoundNewReplicaSet', 'ReplicaSetUpdated', 'ReplicaSetCreateError']
+
 function findDeploymentRollout(deployment: Deployment): RolloutState | undefined {
   if (deployment.spec.paused) return 'Paused'
   const { reason } = getObjectCondition(deployment, 'Progressing') ?? {}
   if (reason === 'ProgressDeadlineExceeded') return reason
   const { replicas = 0, updatedReplicas = 0 } = deployment.status ?? {}
   // A Deployment without a progress deadline has no such condition.
-  const isProgressing = reason !== undefined && reason !== 'NewReplicaSetAvailable'
+  const isProgressing = ROLLOUT_REASONS.includes(reason ?? '')
   return isProgressing || updatedReplicas < replicas ? 'RollingOut' : undefined
 }
 
@@ -166,7 +169,8 @@ function findStatefulSetRollout(statefulSet: StatefulSet): RolloutState | undefi
   const { currentRevision, updateRevision, updatedReplicas = 0 } = statefulSet.status ?? {}
   // With the strategy OnDelete, `currentRevision` can stay behind after the last pod has been replaced.
   const { desired, reported: available } = countReplicas(statefulSet)
-  const hasPodsLeft = updatedReplicas < desired || available < desired
+  const partition = statefulSet.spec.updateStrategy?.rollingUpdate?.partition ?? 0
+  const hasPodsLeft = updatedReplicas < desired - partition || available < desired
   return currentRevision !== updateRevision && hasPodsLeft ? 'RollingOut' : undefined
 }
 

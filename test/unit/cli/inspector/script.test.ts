@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
+import { passes } from '#testing/engine/passes'
 import { executeScenario, scenario } from '#testing/scenario/scenario'
 import type { ScriptStep } from '../../../../cli/inspector/protocol.ts'
 import { findFailedLine, recordScript } from '../../../../cli/inspector/script.ts'
@@ -82,6 +84,13 @@ test.for([
   }),
   scenario('expect(cluster.now)', { nodes: 0 }, ({ cluster }) => {
     expect(cluster.now).toBe(0)
+  }),
+  scenario('expect(pods)', { nodes: 0 }, ({ eventually }) => {
+    const hasPod = passes((c: Cluster) => {
+      const pods = c.get('pods')
+      expect(pods).toHaveLength(1)
+    })
+    eventually('late', hasPod, { within: '1s' })
   }),
   scenario('kubectl(…', { nodes: 0 }, ({ kubectl }) => {
     kubectl('create secret generic s --namespace=missing --from-literal=key=hunter5')

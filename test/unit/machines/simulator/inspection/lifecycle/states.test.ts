@@ -14,7 +14,11 @@ test.each([
   [{}, {}, 'Available'],
   [{}, { observedGeneration: 0 }, 'NoStatus'],
   [{}, progressing('NewReplicaSetAvailable'), 'Available'],
+  [{}, progressing('DeploymentResumed'), 'Available'],
   [{}, progressing('NewReplicaSetCreated'), 'RollingOut'],
+  [{}, progressing('FoundNewReplicaSet'), 'RollingOut'],
+  [{}, progressing('ReplicaSetUpdated'), 'RollingOut'],
+  [{}, progressing('ReplicaSetCreateError'), 'RollingOut'],
   [{}, progressing('ProgressDeadlineExceeded'), 'ProgressDeadlineExceeded'],
   [{}, { updatedReplicas: 1 }, 'RollingOut'],
   [{}, { updatedReplicas: 1, availableReplicas: 0 }, 'RollingOut+Unavailable RollingOut Unavailable'],
@@ -35,6 +39,15 @@ test.each([
 ])('a StatefulSet of two pods at the revision "a" with %j is %s', (changes, names) => {
   const status = { ...SETTLED, currentRevision: 'a', ...changes }
   expect(nameState('apps/v1', 'StatefulSet', { replicas: 2 }, status)).toBe(names)
+})
+
+test.each([
+  [0, 'RollingOut'],
+  [1, 'Available'],
+])('a StatefulSet of two pods with the partition 1 and %i updated pods is %s', (updatedReplicas, names) => {
+  const spec = { replicas: 2, updateStrategy: { rollingUpdate: { partition: 1 } } }
+  const status = { ...SETTLED, currentRevision: 'a', updateRevision: 'b', updatedReplicas }
+  expect(nameState('apps/v1', 'StatefulSet', spec, status)).toBe(names)
 })
 
 test.each([

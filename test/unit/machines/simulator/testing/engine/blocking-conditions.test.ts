@@ -99,9 +99,9 @@ describe.each(WAITS_WITH_WINDOW)('the window of %s', (_, check) => {
       /^passed/,
     ],
     [
-      'holds if calls become slow, and stay so',
+      'is not filled by calls that all wait equally long',
       (time) => time.now() < 500 || waitOut([0, time.now() + 1_500])(time),
-      /^passed/,
+      /^failed/,
     ],
     ['holds if every call is slow', (time) => waitOut([0, time.now() + 3_000])(time), /^passed/],
   ])('%s', async (_name, condition, expected) => {
@@ -109,21 +109,28 @@ describe.each(WAITS_WITH_WINDOW)('the window of %s', (_, check) => {
   })
 })
 
-test('requests whose latency varies do not restart the window', () => {
-  const cluster = createCluster({ nodes: 1, images: [{ image: 'slow', requestMs: 2_000 }] })
-  for (const name of ['quick', 'slow']) cluster.kubectl(`run ${name} --image=${name} --port=80 --expose`)
-  cluster.waitForReady({ stableFor: '5s' })
-  const latenciesMs: number[] = []
-  const isAnswered = (c: Cluster): boolean => {
-    const startMs = c.now
-    const { status } = c.request(latenciesMs.length % 2 === 0 ? 'http://quick' : 'http://slow', { timeout: '5s' })
-    latenciesMs.push(c.now - startMs)
-    return status === 200
+describe('the window of a condition that sends requests', () => {
+  const served = createCluster({ nodes: 1, images: [{ image: 'slow', requestMs: 2_000 }] })
+  for (const name of ['quick', 'slow']) served.kubectl(`run ${name} --image=${name} --port=80 --expose`)
+  served.waitForReady({ stableFor: '5s' })
+
+  /** Each call requests the quick pod, and every second call first requests the slow pod `count` times. */
+  function judgeWithSlowRequests(count: number): string {
+    let calls = 0
+    const isAnswered = (c: Cluster): boolean => {
+      const hosts = [...Array(calls++ % 2 === 0 ? 0 : count).fill('slow'), 'quick']
+      return hosts.every((host) => c.request(`http://${host}`, { timeout: '5s' }).status === 200)
+    }
+    const { result } = runTest(served.fork(), ({ conditions }) => {
+      conditions.eventually('another is called meanwhile', (c) => c.pod('quick').ready, { stableFor: '15s' })
+      conditions.eventually('it answers', isAnswered, { within: '5s', stableFor: '10s' })
+    })
+    return summarize(judge([result]))
   }
-  const wait = { within: '5s', stableFor: '10s' } as const
-  const { result } = runTest(cluster, (run) => run.conditions.eventually('it answers', isAnswered, wait))
-  expect(summarize(judge([result]))).toMatch(/^passed/)
-  expect(Math.max(...latenciesMs) - Math.min(...latenciesMs)).toBeGreaterThan(1_000)
+
+  test('does not restart when a response is slow', () => expect(judgeWithSlowRequests(1)).toMatch(/^passed/))
+
+  test('restarts when a request is repeated', () => expect(judgeWithSlowRequests(2)).toMatch(/did not stay true/))
 })
 
 describe('while one condition blocks', () => {
