@@ -22,8 +22,8 @@ import { getArrowLabel, inspectModel, README_MODEL, waitForState, writeReadmeMod
 import { listNotes } from './notes.ts'
 
 const PICTURES = 'docs/guides/pictures'
-/** Without its header and footer, the page is 1,200 × 660 px. */
-const VIEWPORT = { width: 1_200, height: 754 }
+/** Without its header and footer, the page is 1,310 × 660 px. */
+const VIEWPORT = { width: 1_310, height: 754 }
 const FRAME_MS = 75
 const FLOW_MS = 900
 const READING_MS = 2_400
@@ -51,10 +51,13 @@ async function recordWalkthrough(page: Page, file: string): Promise<Frame[]> {
   const [{ title, recording }] = lessons as [Lesson]
   writeFileSync(file, await renderPlaygroundPage(lessons))
   await page.goto(pathToFileURL(file).href)
-  // Nobody can scroll a picture, so the statechart gets the room of the controls and of its list of transitions.
+  // Nobody can scroll a picture, so the statechart gets the room of the controls, of its list of transitions, and all
+  // that the map can spare.
   await page.addStyleTag({
-    content:
-      '.flow * { animation-play-state: paused !important } .started button, .toolbar, .taken-transitions, .commands { display: none }',
+    content: `
+      .flow * { animation-play-state: paused !important }
+      .started button, .toolbar, .taken-transitions, .commands { display: none }
+      .workspace { grid-template-columns: 620px minmax(0, 1fr) !important }`,
   })
   await page.getByRole('button', { name: title }).click()
   const frames: Frame[] = []
@@ -133,7 +136,7 @@ async function photographMap(page: Page, file: string): Promise<Frame> {
   )
   await writeReport(trace, file, { title: 'Scaling to four replicas' })
   await page.emulateMedia({ reducedMotion: 'reduce' })
-  await page.setViewportSize({ width: 1_440, height: 860 })
+  await page.setViewportSize({ width: 1_440, height: 940 })
   await page.goto(`${pathToFileURL(file).href}#view=map&step=${binding?.step}&change=${binding?.id}`)
   await waitForChart(page)
   return { png: await page.screenshot(), durationMs: 0 }
