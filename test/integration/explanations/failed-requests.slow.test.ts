@@ -232,3 +232,19 @@ test('a 404 in traffic leads back to the deleted Ingress', () => {
   })
   expect(text).toMatch(/^Why did.*deleted Ingress default\/web/s)
 })
+
+test.each([{ selector: { app: 'typo' } }, { ports: [{ port: 80, targetPort: 'typo' }] }])(
+  'an outage that the edit %j has prolonged is not blamed on a command that was undone',
+  (spec) => {
+    const { text } = report(({ cluster, kubectl, run, assert }) => {
+      kubectl.scale('deployment/web', 0)
+      run('10s')
+      patchService(spec)(cluster)
+      kubectl.scale('deployment/web', 1)
+      run('20s')
+      assert.equal(cluster.request('http://web').status, 200)
+    })
+    expect(text).toContain('kubectl patch service')
+    expect(text).not.toContain('--replicas=0')
+  },
+)

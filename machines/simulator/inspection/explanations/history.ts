@@ -132,7 +132,8 @@ function traceService(snapshot: TraceSnapshot, { reason, object, awaited }: Bloc
     case 'NoSelector':
       return from(selection)
     case 'SelectorMismatch':
-      return loss
+      // The Service may have lost its endpoints earlier, for another reason.
+      return losses.some(({ id }) => id > (selection?.id ?? -1)) ? loss : from(selection)
     case 'ScaledToZero':
       return from(
         snapshot.findEdit(awaited as Deployment, ({ spec }) => spec.replicas),

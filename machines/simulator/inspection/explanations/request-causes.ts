@@ -77,10 +77,13 @@ const listEndpointChanges = (snapshot: TraceSnapshot, service: Service): (Change
 function traceEndpointLoss(snapshot: TraceSnapshot, service: Service): History | undefined {
   const blockers = diagnoseService(snapshot, service)
   if (blockers.length === 0) return undefined
-  const losses = listEndpointChanges(snapshot, service)
+  const history = attachHistory(snapshot, blockers)
+  // If an edit of the Service blocks it now, an earlier loss had another cause, which may have been undone since.
+  const edits = history.changes.flatMap((change) => (change?.key === snapshot.getKey(service) ? change.id : []))
+  const losses = listEndpointChanges(snapshot, service).filter((loss) => edits.every((id) => id < (loss?.id ?? -1)))
   // A long explanation omits the middle of its chain, but must keep what has happened to the last pod.
   const causes = losses.map((loss) => snapshot.changes[loss?.cause ?? -1])
-  return mergeHistories({ changes: [...causes, ...losses] }, attachHistory(snapshot, blockers))
+  return mergeHistories({ changes: [...causes, ...losses] }, history)
 }
 
 /** A node whose kubelet has failed still forwards packets, so only the faults of its host and its links count. */
