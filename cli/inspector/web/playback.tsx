@@ -6,6 +6,7 @@ import { listSummaryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost } from '#inspection/trace'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { findModelStepIndex, formatEnteredState, showModelStep } from './model-state.ts'
+import { createSliderScale } from './slider-scale.ts'
 import type { TraceSource } from './sources.ts'
 import { isByMessage, type PanelProps } from './state.ts'
 
@@ -89,8 +90,10 @@ export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | 
   const { actor = -1, label } = trace.steps[step] ?? {}
   const text =
     stops?.[position]?.text.split('\n')[0] ?? `${shortenAddress(trace.actors[actor]?.address ?? '')} ${label}`
+  const eventPositions = trace.modelSteps.slice(1).map((modelStep) => toPosition(modelStep.step))
+  const scale = createSliderScale([0, ...eventPositions], toPosition(last))
   const toPercent = (target: number) =>
-    (100 * Math.round((MARK_POSITIONS * toPosition(target)) / (toPosition(last) || 1))) / MARK_POSITIONS
+    (100 * Math.round((MARK_POSITIONS * scale.toValue(toPosition(target))) / scale.maxValue)) / MARK_POSITIONS
   const ticks = new Map(marks.map((mark) => [`${mark.kind} ${isRecovery(mark)} ${toPercent(mark.step)}`, mark]))
   return (
     <footer aria-label="Playback">
@@ -118,7 +121,7 @@ export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | 
         <output class="clip" title={text}>
           {text}
         </output>
-        {trace.modelSteps.length > 0 && <StateLane {...props} toPercent={toPercent} />}
+        {trace.modelSteps.length > 0 && <StateLane {...props} />}
         {[...ticks].map(([key, mark]) => (
           <i key={key} class={isRecovery(mark) ? 'recovery' : mark.kind} style={{ left: `${toPercent(mark.step)}%` }} />
         ))}
@@ -126,9 +129,9 @@ export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | 
           type="range"
           aria-label="Position"
           aria-valuetext={formatVirtualTime(trace.getTimeMs(step))}
-          max={toPosition(last)}
-          value={position}
-          onInput={(event) => moveTo(Number(event.currentTarget.value))}
+          max={scale.maxValue}
+          value={scale.toValue(position)}
+          onInput={(event) => moveTo(scale.toPosition(Number(event.currentTarget.value)))}
         />
       </div>
       {live && (
@@ -181,16 +184,14 @@ function ClusterSpeed({ source, speed, select }: LiveCluster & Pick<PanelProps, 
 }
 
 /** The states of a model along the slider. */
-function StateLane({ toPercent, ...props }: PanelProps & { toPercent: (step: number) => number }) {
+function StateLane(props: PanelProps) {
   const { trace, select } = props
   const current = findModelStepIndex(props)
-  const starts = trace.modelSteps.map(({ step }, index) => (index === 0 ? 0 : toPercent(step)))
   return (
     <div class="state-lane">
       {trace.modelSteps.map(({ event, state, status }, index) => (
         <button
           class={status}
-          style={{ width: `${(starts[index + 1] ?? 100) - (starts[index] ?? 0)}%` }}
           title={`${event} → ${state}: ${status}`}
           aria-current={index === current}
           onClick={() => select(showModelStep(trace, index))}

@@ -1,10 +1,10 @@
 /** The states of pods and nodes over time, as lanes of a timeline diagram. */
 
-import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { summarizePod } from '#api/printers/pod-row'
 import { getObjectCondition, isReady } from '#cluster-core/queries/views'
 import type { Node, Pod } from '#protocol/objects'
 import type { TimelineLane, TimelineSegment } from '#runtime/diagrams/timeline/types'
+import { isAddon } from './addons.ts'
 import { listControllers } from './application/workloads.ts'
 import { listLives, parseRevision } from './objects.ts'
 import { describeCompletion } from './pod-completion.ts'
@@ -44,7 +44,7 @@ export function listPodLanes(trace: ClusterTrace): PodLane[] {
         segments: toSegments(trace, states),
         namespace,
         workload: owner === undefined ? `Pods in ${namespace}` : `${owner.kind} ${namespace}/${owner.name}`,
-        isSystem: isSystemWorkload(pod),
+        isSystem: isAddon(pod),
         images: pod.spec.containers.map(({ image = '' }) => image.split('/').at(-1)).join(', '),
       }
     })

@@ -148,8 +148,8 @@ function renderDot({ endMs, tone }: TimelineSegment, scale: TimeScale, y: number
 }
 
 /**
- * Names states that are too short for a label in the free space of their lane: on the left the longest of those with
- * which the lane begins, and on the right the last state.
+ * Names states that are too short for a label in the free space of their lane: on the left those with which the lane
+ * begins, in their order, and on the right the last state.
  */
 function renderOuterLabels({ label, segments }: TimelineLane, scale: TimeScale, y: number): string {
   const [first] = segments
@@ -158,13 +158,12 @@ function renderOuterLabels({ label, segments }: TimelineLane, scale: TimeScale, 
   if (first === undefined || last === undefined || first.label === label) return ''
   const firstLabelled = segments.findIndex((segment) => fitLabel(segment, scale) !== '')
   const leading = firstLabelled < 0 ? segments : segments.slice(0, firstLabelled)
-  const [longest] = leading.toSorted((a, b) => measureBar(b, scale) - measureBar(a, scale))
-  const leftText = `${longest?.label} →`
+  const leftText = `${[...new Set(leading.map((segment) => segment.label))].join(' › ')} →`
   const leftX = scale.toX(first.startMs) - 2 * DOT_RADIUS_PX - 4 - measureText(leftText)
-  const hasLeftLabel = longest !== undefined && leftX >= LABEL_COLUMN_PX
+  const hasLeftLabel = leading.length > 0 && leftX >= LABEL_COLUMN_PX
   const rightText = `← ${last.label}`
   const rightX = scale.toX(last.endMs) + 4
-  const isLastNamed = fitLabel(last, scale) !== '' || (hasLeftLabel && last === longest)
+  const isLastNamed = fitLabel(last, scale) !== '' || (hasLeftLabel && leading.includes(last))
   const hasRightLabel = !isLastNamed && rightX + measureText(rightText) <= scale.toX(Infinity)
   return [
     hasLeftLabel ? renderText([leftText], { x: leftX, y: y + 2 }, 'muted') : '',

@@ -64,6 +64,6 @@ test('every state is a dot or a bar, no bar covers another, and a longer state i
 
 test('short states at the ends of a lane are named beside it if there is room', () => {
   const gapsMs = [1, 200, 10_000, 100]
-  expect(renderLane(gapsMs, 10_000)).toMatch(/>State 1 →<.*>← State 3</s)
+  expect(renderLane(gapsMs, 10_000)).toMatch(/>State 0 › State 1 →<.*>← State 3</s)
   expect(renderLane(gapsMs)).not.toMatch(/[→←]/)
 })

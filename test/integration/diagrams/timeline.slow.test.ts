@@ -4,6 +4,7 @@ import { createCluster } from '#cluster/create'
 import { startTraffic } from '#cluster/traffic'
 import { summarizeApplication } from '#inspection/application/application'
 import { drawSequence, drawTimeline } from '#inspection/draw'
+import { listTracedVersions } from '#inspection/lifecycle/trace'
 import { recordTrace } from '#inspection/recorder'
 import { selectSequence } from '#inspection/sequence'
 import { explainStep } from '#inspection/summary'
@@ -207,6 +208,16 @@ test('traffic through an Ingress is named by its host, and by its path if the ho
   const { nodes, edges } = summarizeApplication(recorded, step)
   expect(nodes.map(({ name }) => name)).toEqual(['web', 'shop', 'typo'])
   expect(edges.filter(({ isFailing }) => isFailing)).toMatchObject([{ to: 'services/default/typo' }])
+})
+
+test('the built-in ingress controller is drawn only on request', () => {
+  const cluster = createCluster({ nodes: 1, ingress: true })
+  const recorded = trace(() => cluster.run('20s'), cluster)
+  const object = 'ingress-nginx/deployment/ingress-nginx-controller'
+  expect(selectTimeline(recorded).sections.map(({ title }) => title)).toEqual(['Nodes'])
+  expect(selectTimeline(recorded, { object }).sections).toHaveLength(2)
+  expect(listTracedVersions(recorded, 'pods')).toEqual([])
+  expect(listTracedVersions(recorded, 'pods', { object })).not.toEqual([])
 })
 
 test('traffic whose only finished request has failed is plotted', () => {

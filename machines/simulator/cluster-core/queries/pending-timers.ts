@@ -50,6 +50,7 @@ export const TIMERS: Readonly<Record<string, string>> = {
   'container health.changed': 'has a container whose health changes',
   'container time until ready': 'has a container that becomes ready',
   'container grace period': 'reaches the end of its grace period',
+  'network-client stall.due': 'has a call to a dependency that becomes slow',
   'probe-worker probe.due': 'is probed',
   'probe-worker next probe tick': 'is probed',
   'node-lifecycle-controller node monitor period': 'ends the grace period of a silent node',

@@ -1,15 +1,14 @@
 /** Derives the user's application from a trace: its workloads, Services, routes, calls and failed requests. */
 
 import { HTTP_ROUTES, type HttpRoute, listItems } from '#addons/ingress/gateway-api'
-import { isBuiltInIngressController } from '#addons/ingress/manifests'
 import { INGRESSES, type Ingress, listIngressBackends } from '#addons/ingress/routing'
-import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { compareStrings } from '#base/collections/compare'
 import { groupBy } from '#base/collections/group-by'
 import { findServiceByHost } from '#cluster-core/queries/dependencies'
 import { getId, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import { isLoopback } from '#node/workload/network/resolver'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
+import { isAddon } from '../addons.ts'
 import { findKeyOfObjectId } from '../explanations/object-reference.ts'
 import { isSystemKey } from '../ownership.ts'
 import type { ClusterTrace, TracedContainer, TracedTrafficResult } from '../trace.ts'
@@ -27,9 +26,6 @@ import {
 export const FAILURE_WINDOW_MS = 10_000
 
 type TracedFailure = NonNullable<TracedTrafficResult['failure']>
-
-/** Whether the simulator has installed a pod, or the workload that has this template. */
-const isAddonPod = (pod: Pod): boolean => isSystemWorkload(pod) || isBuiltInIngressController(pod)
 
 /** Returns the application as of a step. Its nodes and edges are ordered by key, so that its layout is stable. */
 export const summarizeApplication = (trace: ClusterTrace, step: number): Application =>
@@ -97,7 +93,7 @@ class ApplicationBuilder {
     const groups = groupBy(this.pods, ({ key }) => this.getWorkload(key))
     const podsByWorkload = new Map(groups.map((pods) => [this.getWorkload(pods[0].key), pods]))
     for (const { key, object } of workloads) {
-      if (isAddonPod(getTemplatePod(object))) continue
+      if (isAddon(object)) continue
       const pods = podsByWorkload.get(key)?.map((pod) => pod.object) ?? []
       this.addNode(key, object.kind, {
         ...describeWorkloadStatus(object),
@@ -120,7 +116,7 @@ class ApplicationBuilder {
         continue
       }
       const isOfSystem =
-        isSystemKey(key) || key === 'services/default/kubernetes' || selected.some(({ object }) => isAddonPod(object))
+        isSystemKey(key) || key === 'services/default/kubernetes' || selected.some(({ object }) => isAddon(object))
       if (first === undefined && isOfSystem) continue
       const selectsNothing = service.spec.selector !== undefined && selected.length === 0
       this.addNode(key, 'Service', selectsNothing ? { status: 'selects no pods', health: 'unready' } : {})

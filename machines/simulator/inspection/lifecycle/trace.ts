@@ -1,4 +1,5 @@
 /** Reads the versions of objects from a recorded run. */
+import { isAddon } from '../addons.ts'
 import { listChanges } from '../changes/changes.ts'
 import { parseRevision } from '../objects.ts'
 import { applyRunFilter, isInRange, type RunFilter } from '../run-filter.ts'
@@ -6,7 +7,7 @@ import type { ClusterTrace } from '../trace.ts'
 import type { ObjectVersion } from './history.ts'
 import { findFieldManager } from './watch-log.ts'
 
-/** Lists the versions of a resource's objects, in the order of their revisions. */
+/** Lists the versions of a resource's objects, in the order of their revisions. Add-ons need the filter `object`. */
 export function listTracedVersions(trace: ClusterTrace, resource: string, filter: RunFilter = {}): ObjectVersion[] {
   const { hasActor, hasObject } = applyRunFilter(trace, filter)
   const changes = new Map(listChanges(trace).map((change) => [change.revision, change]))
@@ -17,7 +18,7 @@ export function listTracedVersions(trace: ClusterTrace, resource: string, filter
     .flatMap(({ revision, previous }): ObjectVersion | [] => {
       const before = previous && parseRevision(previous)
       const object = parseRevision(revision) ?? before
-      if (object === undefined) return []
+      if (object === undefined || (filter.object === undefined && isAddon(object))) return []
       if (revision.step === 0) return { type: 'existing', object }
       const type = revision.json === undefined ? 'deleted' : before === undefined ? 'created' : 'updated'
       const { component, host } = changes.get(revision) ?? {}
