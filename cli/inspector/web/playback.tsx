@@ -59,7 +59,10 @@ function usePosition(props: PanelProps) {
   return { last, unit, stops, position, toPosition, seek, moveTo, stepBack, stepForward }
 }
 
-/** The playback controls. The slider is spaced by change or by message, not by time, so idle periods take no room. */
+/**
+ * The playback controls. The slider is spaced by change or by message, not by time, so idle periods take no room. Each
+ * step of a model has an equal share of it.
+ */
 export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | undefined }) {
   const { trace, step, selection, select } = props
   const [isPlaying, setPlaying] = useState(false)
@@ -92,6 +95,11 @@ export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | 
     stops?.[position]?.text.split('\n')[0] ?? `${shortenAddress(trace.actors[actor]?.address ?? '')} ${label}`
   const eventPositions = trace.modelSteps.slice(1).map((modelStep) => toPosition(modelStep.step))
   const scale = createSliderScale([0, ...eventPositions], toPosition(last))
+  const slideTo = (value: number) => {
+    const change = value - scale.toValue(position)
+    // An arrow key changes the value by one, which in a short section would round back to the same position.
+    moveTo(Math.abs(change) === 1 ? position + change : scale.toPosition(value))
+  }
   const toPercent = (target: number) =>
     (100 * Math.round((MARK_POSITIONS * scale.toValue(toPosition(target))) / scale.maxValue)) / MARK_POSITIONS
   const ticks = new Map(marks.map((mark) => [`${mark.kind} ${isRecovery(mark)} ${toPercent(mark.step)}`, mark]))
@@ -131,7 +139,7 @@ export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | 
           aria-valuetext={formatVirtualTime(trace.getTimeMs(step))}
           max={scale.maxValue}
           value={scale.toValue(position)}
-          onInput={(event) => moveTo(scale.toPosition(Number(event.currentTarget.value)))}
+          onInput={(event) => slideTo(Number(event.currentTarget.value))}
         />
       </div>
       {live && (

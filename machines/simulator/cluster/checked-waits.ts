@@ -111,9 +111,13 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
   const isMet = (deadlineMs: number): boolean => {
     if (timer.isLate(deadlineMs)) return false
     timer.start()
-    const result = tracked()
-    timer.stop(result === true)
-    return result === true && !timer.isLate(deadlineMs)
+    let isTrue = false
+    try {
+      isTrue = tracked() === true
+    } finally {
+      timer.stop(isTrue)
+    }
+    return isTrue && !timer.isLate(deadlineMs)
   }
   const met = new Deadline(cluster, { ...wait, isForCondition: true }).advance(isMet, {
     isDue: () => log.actorReads.hasChanged,

@@ -4,6 +4,7 @@ import type { ActorSystem } from '#runtime/actor-system'
 import { Emitter } from '#runtime/actor-system/observers'
 import { assertMayAct } from '#runtime/actor-system/reentry'
 import { isEvaluatingCondition, pauseScriptReads } from '#runtime/reads'
+import type { RequestLatencies } from './request-latencies.ts'
 
 /** The interval between observations while there are no API writes. Actors can change state without writing. */
 const OBSERVATION_INTERVAL_MS = 50
@@ -56,11 +57,8 @@ export class ClusterClock {
   peer: RealTimePeer | undefined
   /** The number of waits that would have failed on a timeout, and so count as checks. */
   checkedWaits = 0
-  /**
-   * During the call of a polled condition, the latency of its last request to each URL. A slow response is no sign that
-   * the condition had to wait, but the earlier attempts of a retry loop are.
-   */
-  requestLatenciesMs: Map<string, number> | undefined
+  /** Collects the latencies of requests while a polled condition is called. */
+  requestLatencies: RequestLatencies | undefined
   /** Whether actors, observers or the peer are running, as opposed to the code that waits for them. */
   isStepping = false
   /** The last exception of an actor or an observer. */

@@ -1,5 +1,6 @@
 /** Judges the time that the calls of a condition take. See docs/reference/verdicts.md#waiting. */
 import { formatRoundedDuration } from '#runtime/options/duration'
+import { RequestLatencies } from './request-latencies.ts'
 
 /** The last poll of a condition starts at its limit, so a result may come this much later. */
 export const POLL_ALLOWANCE_MS = 1_000
@@ -9,7 +10,7 @@ interface PollClock {
   /** How far a real cluster is ahead of `now`. It grows while a condition computes, as in `execSync`. */
   readonly lagMs: number
   /** See `ClusterClock`. */
-  requestLatenciesMs?: Map<string, number> | undefined
+  requestLatencies?: RequestLatencies | undefined
 }
 
 /** Times the calls of one condition. A result counts from when it arrives, whatever the call has done meanwhile. */
@@ -25,7 +26,7 @@ export class PollTimer {
   /** The smallest `blockedMs` of a true call. */
   private fastestMs = Infinity
   /** The latencies of another condition, during whose call this one is called. */
-  private outerLatenciesMs: PollClock['requestLatenciesMs']
+  private outerLatencies: RequestLatencies | undefined
   private startLagMs = 0
   private readonly clock: PollClock
 
@@ -36,17 +37,15 @@ export class PollTimer {
   start(): void {
     this.startMs = this.clock.now
     this.startLagMs = this.clock.lagMs
-    this.outerLatenciesMs = this.clock.requestLatenciesMs
-    this.clock.requestLatenciesMs = new Map()
+    this.outerLatencies = this.clock.requestLatencies
+    this.clock.requestLatencies = new RequestLatencies()
   }
 
   stop(isTrue: boolean): void {
-    const { now, lagMs, requestLatenciesMs } = this.clock
-    this.clock.requestLatenciesMs = this.outerLatenciesMs
+    const { now, lagMs, requestLatencies } = this.clock
+    this.clock.requestLatencies = this.outerLatencies
     this.durationMs = now + lagMs - (this.startMs + this.startLagMs)
-    let latencyMs = 0
-    for (const each of requestLatenciesMs?.values() ?? []) latencyMs += each
-    this.blockedMs = Math.max(0, this.durationMs - latencyMs)
+    this.blockedMs = Math.max(0, this.durationMs - (requestLatencies?.totalMs ?? 0))
     // A command that is refused is quick, however long a successful one takes.
     if (isTrue) this.fastestMs = Math.min(this.fastestMs, this.blockedMs)
     // A quick call reads the cluster as it was at `now`, unless a slow one has already waited beyond that.

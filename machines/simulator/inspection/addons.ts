@@ -1,11 +1,12 @@
 /** Tells what the simulator has installed from what the user has applied. */
-import { INGRESS_NAMESPACE, isBuiltInIngressController } from '#addons/ingress/manifests'
+import { isBuiltInIngressController } from '#addons/ingress/manifests'
 import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { getTemplatePod } from '#cluster-core/queries/pod-templates'
 import type { ApiObject } from '#protocol/objects'
 
-/** Whether a pod or a workload is a system component or a built-in add-on. Pictures leave those out unless asked. */
+/** Whether an object is a pod or a workload of a system component or of a built-in add-on. */
 export function isAddon(object: ApiObject): boolean {
-  if (isSystemWorkload(object)) return true
-  return object.metadata.namespace === INGRESS_NAMESPACE && isBuiltInIngressController(getTemplatePod(object))
+  // A custom resource can have the same kind or fields, in any shape.
+  const isPodOrWorkload = object.apiVersion === 'apps/v1' || (object.apiVersion === 'v1' && object.kind === 'Pod')
+  return isPodOrWorkload && (isSystemWorkload(object) || isBuiltInIngressController(getTemplatePod(object)))
 }

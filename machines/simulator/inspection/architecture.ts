@@ -139,9 +139,9 @@ function listFrames(trace: ClusterTrace, shownHosts: readonly string[], maxNodeF
 function listPods(trace: ClusterTrace, filter: RunFilter) {
   const { hasObject } = applyRunFilter(trace, { object: filter.object })
   const { toMs = Infinity } = filter
-  return listPodLanes(trace).flatMap(({ label, detail: host, object, isSystem, segments }) => {
+  return listPodLanes(trace).flatMap(({ label, detail: host, object, isAddon, segments }) => {
     const exists = segments.some(({ startMs, endMs }) => startMs <= toMs && toMs <= endMs)
-    return exists && host !== undefined && !isSystem && hasObject(object) ? { program: CONTAINER, host, label } : []
+    return exists && host !== undefined && !isAddon && hasObject(object) ? { program: CONTAINER, host, label } : []
   })
 }
 

@@ -17,7 +17,7 @@ export interface PodLane extends TimelineLane {
   readonly namespace: string
   /** The top-level controller, such as `Deployment shop/web`, or `Pods in shop`. */
   readonly workload: string
-  readonly isSystem: boolean
+  readonly isAddon: boolean
   readonly images: string
 }
 
@@ -44,7 +44,7 @@ export function listPodLanes(trace: ClusterTrace): PodLane[] {
         segments: toSegments(trace, states),
         namespace,
         workload: owner === undefined ? `Pods in ${namespace}` : `${owner.kind} ${namespace}/${owner.name}`,
-        isSystem: isAddon(pod),
+        isAddon: isAddon(pod),
         images: pod.spec.containers.map(({ image = '' }) => image.split('/').at(-1)).join(', '),
       }
     })

@@ -115,9 +115,9 @@ function createModelLane({ modelSteps }: ClusterTrace): TimelineLane {
 /** The selected pods come with their nodes, and a node that is the selected object comes with its pods. */
 function selectLanes(trace: ClusterTrace, filter: TimelineFilter) {
   const { key, hasObject } = applyRunFilter(trace, filter)
-  const pods = listPodLanes(trace).filter(({ object, namespace, detail: node, isSystem }) => {
+  const pods = listPodLanes(trace).filter(({ object, namespace, detail: node, isAddon }) => {
     const isOnNode = key === `nodes//${node}`
-    const isHidden = isSystem && (key === undefined || isOnNode)
+    const isHidden = isAddon && (key === undefined || isOnNode)
     const isInScope = filter.namespace === undefined ? !isHidden : namespace === filter.namespace
     return isInScope && (isOnNode || hasObject(object))
   })

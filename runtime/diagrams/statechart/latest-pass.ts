@@ -18,7 +18,7 @@ export function markLatestPass(flow: StatechartLayout, visitedStates: readonly s
     const isRepeated = pass.includes(step.id)
     if (isRepeated && step.id !== pass.at(-1)) {
       pass.splice(0, pass.indexOf(step.id))
-      break
+      continue
     }
     pass.unshift(step.id)
     if (isRepeated || (step.id === firstStep && pass.length > 1)) break

@@ -158,9 +158,12 @@ function renderOuterLabels({ label, segments }: TimelineLane, scale: TimeScale, 
   if (first === undefined || last === undefined || first.label === label) return ''
   const firstLabelled = segments.findIndex((segment) => fitLabel(segment, scale) !== '')
   const leading = firstLabelled < 0 ? segments : segments.slice(0, firstLabelled)
-  const leftText = `${[...new Set(leading.map((segment) => segment.label))].join(' › ')} →`
-  const leftX = scale.toX(first.startMs) - 2 * DOT_RADIUS_PX - 4 - measureText(leftText)
-  const hasLeftLabel = leading.length > 0 && leftX >= LABEL_COLUMN_PX
+  const names = leading.map((segment) => segment.label).filter((name, i, all) => name !== all[i - 1])
+  const leftEndX = scale.toX(first.startMs) - 2 * DOT_RADIUS_PX - 4
+  const fits = (text: string): boolean => leftEndX - measureText(text) >= LABEL_COLUMN_PX
+  const leftText = [`${names.join(' › ')} →`, `… › ${names.at(-1)} →`].find(fits) ?? ''
+  const leftX = leftEndX - measureText(leftText)
+  const hasLeftLabel = names.length > 0 && leftText !== ''
   const rightText = `← ${last.label}`
   const rightX = scale.toX(last.endMs) + 4
   const isLastNamed = fitLabel(last, scale) !== '' || (hasLeftLabel && leading.includes(last))

@@ -248,3 +248,14 @@ test.each([{ selector: { app: 'typo' } }, { ports: [{ port: 80, targetPort: 'typ
     expect(text).not.toContain('--replicas=0')
   },
 )
+
+test('an edit of the selector is not blamed for pods that are gone', () => {
+  const { text } = report(({ cluster, kubectl, run, assert }) => {
+    kubectl('delete deployment web')
+    run('10s')
+    patchService({ selector: { tier: 'front' } })(cluster)
+    assert.equal(cluster.request('http://web').status, 200)
+  })
+  expect(text).toContain('kubectl delete')
+  expect(text).not.toContain('kubectl patch')
+})

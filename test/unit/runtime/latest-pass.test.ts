@@ -11,7 +11,7 @@ const flow = {
 test.each([
   ['idle check create idle check delete', 'idle>check check>delete'],
   ['idle check create idle check delete idle', 'idle>check check>delete delete>idle'],
-  ['idle check create check delete', 'check>delete'],
+  ['idle check create check delete', 'idle>check check>delete'],
   ['idle check create check', 'check>create create>check'],
   ['idle hidden check check.inner', 'idle>check'],
 ])('the latest pass of "%s" has the arrows %s', (states, arrows) => {

@@ -33,7 +33,7 @@ import {
   type History,
   isIntent,
   mergeHistories,
-  type TraceSnapshot,
+  TraceSnapshot,
 } from './trace-snapshot.ts'
 
 /** Blockers whose message is omitted, because the question or a listed change already says the same. */
@@ -132,8 +132,8 @@ function traceService(snapshot: TraceSnapshot, { reason, object, awaited }: Bloc
     case 'NoSelector':
       return from(selection)
     case 'SelectorMismatch':
-      // The Service may have lost its endpoints earlier, for another reason.
-      return losses.some(({ id }) => id > (selection?.id ?? -1)) ? loss : from(selection)
+      // The Service may have lost its endpoints earlier, for a reason that has been undone.
+      return selection !== undefined && hidesPods(snapshot, selection, losses) ? from(selection) : loss
     case 'ScaledToZero':
       return from(
         snapshot.findEdit(awaited as Deployment, ({ spec }) => spec.replicas),
@@ -152,6 +152,13 @@ function traceService(snapshot: TraceSnapshot, { reason, object, awaited }: Bloc
     default:
       return {}
   }
+}
+
+/** Whether an edit of a selector came after the losses of endpoints, and the selector before it would match a pod now. */
+function hidesPods(snapshot: TraceSnapshot, edit: Change, losses: readonly Change[]): boolean {
+  if (losses.some(({ id }) => id > edit.id)) return false
+  const previous = new TraceSnapshot(snapshot.trace, edit.step - 1).read(edit.key) as Service | undefined
+  return previous?.spec.selector !== undefined && listSelectedPods(snapshot, previous).length > 0
 }
 
 function traceDeletion(snapshot: TraceSnapshot, { object, awaited }: Blocker): History {

@@ -7,7 +7,7 @@ import type { ClusterTrace } from '../trace.ts'
 import type { ObjectVersion } from './history.ts'
 import { findFieldManager } from './watch-log.ts'
 
-/** Lists the versions of a resource's objects, in the order of their revisions. Add-ons need the filter `object`. */
+/** Lists the versions of a resource's objects, in the order of their revisions. Add-ons need to be selected by `filter.object`. */
 export function listTracedVersions(trace: ClusterTrace, resource: string, filter: RunFilter = {}): ObjectVersion[] {
   const { hasActor, hasObject } = applyRunFilter(trace, filter)
   const changes = new Map(listChanges(trace).map((change) => [change.revision, change]))

@@ -26,7 +26,7 @@ export const garbageAttemptMachine = garbageCollectionAttemptSetup.createMachine
       arrows: {
         'starting > checkingOwners': 'an owner is deleted',
         'starting > orphaning': 'deleted with cascade=orphan',
-        'starting > removingFinalizer': 'deleted with cascade=foreground, and no dependent is left',
+        'starting > removingFinalizer': 'deleted with cascade=foreground, and no blocking dependent is left',
         'checkingOwners > deleting': 'all are gone',
         'checkingOwners > droppingReferences': 'some are gone',
         'orphaning > removingFinalizer > done': '',

@@ -139,11 +139,11 @@ export const persistentVolumeMachine = setup({
       title: 'One sync of a PersistentVolume',
       states: {
         idle: 'Idle',
-        evaluating: 'Check its claim: is there none, or is it bound or deleted?',
+        evaluating: 'Check its claim: none, bound or deleted',
         updatingStatus: 'Write phase: Available, Bound, Released or Failed',
         reclaiming: 'Reclaim: by its policy',
         deleting: 'Delete the volume: and its data',
-        unbinding: 'Recycle the volume: so that it is Available again',
+        unbinding: 'Unbind the volume: so that it is Available again',
       },
       arrows: {
         'idle > evaluating': 'watch event',

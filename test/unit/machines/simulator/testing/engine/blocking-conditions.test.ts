@@ -114,12 +114,13 @@ describe('the window of a condition that sends requests', () => {
   for (const name of ['quick', 'slow']) served.kubectl(`run ${name} --image=${name} --port=80 --expose`)
   served.waitForReady({ stableFor: '5s' })
 
-  /** Each call requests the quick pod, and every second call first requests the slow pod `count` times. */
-  function judgeWithSlowRequests(count: number): string {
+  /** Every second call sends requests to the slow pod with these timeouts. The last of them must succeed. */
+  function judgeWithSlowRequests(...timeouts: readonly ('1500ms' | '5s')[]): string {
     let calls = 0
     const isAnswered = (c: Cluster): boolean => {
-      const hosts = [...Array(calls++ % 2 === 0 ? 0 : count).fill('slow'), 'quick']
-      return hosts.every((host) => c.request(`http://${host}`, { timeout: '5s' }).status === 200)
+      const sent = calls++ % 2 === 0 ? [] : timeouts
+      const results = sent.map((timeout, i) => c.request(`http://slow/?attempt=${i}`, { timeout }))
+      return results.at(-1)?.failure === undefined && c.request('http://quick').status === 200
     }
     const { result } = runTest(served.fork(), ({ conditions }) => {
       conditions.eventually('another is called meanwhile', (c) => c.pod('quick').ready, { stableFor: '15s' })
@@ -128,9 +129,13 @@ describe('the window of a condition that sends requests', () => {
     return summarize(judge([result]))
   }
 
-  test('does not restart when a response is slow', () => expect(judgeWithSlowRequests(1)).toMatch(/^passed/))
+  test('does not restart when responses are slow', () => {
+    expect(judgeWithSlowRequests('5s', '5s')).toMatch(/^passed/)
+  })
 
-  test('restarts when a request is repeated', () => expect(judgeWithSlowRequests(2)).toMatch(/did not stay true/))
+  test('restarts when a request is repeated until it succeeds', () => {
+    expect(judgeWithSlowRequests('1500ms', '5s')).toMatch(/did not stay true/)
+  })
 })
 
 describe('while one condition blocks', () => {
