@@ -1,25 +1,27 @@
-/** Tells the time for which a condition's requests were merely slow from the time for which it repeated them. */
+/** Tells the time for which a condition's requests were merely slow from the time for which it retried them. */
 import type { RequestResult } from '#node/workload/network/types'
 
-interface RepeatedResponse {
-  readonly response: string
+interface LatestResponse {
+  /** The status and the body. Undefined if the request failed. */
+  readonly content: string | undefined
+  /** Includes the equal responses before it. */
   readonly latencyMs: number
 }
 
 /**
- * Adds up the latencies of the requests in one call of a condition. If the response of a URL changes, the earlier
- * requests to it no longer count, because the condition may have repeated them until it got the response it wanted.
+ * Adds up the latencies of the requests in one call of a condition. A request no longer counts once it has been retried,
+ * that is, once its URL is requested again after a failure, or gives another response.
  */
 export class RequestLatencies {
-  private readonly byUrl = new Map<string, RepeatedResponse>()
+  private readonly byUrl = new Map<string, LatestResponse>()
 
   add(url: string, { status, body, failure, durationMs }: RequestResult): void {
     // A retry loop may number its attempts in the query.
     const [key = url] = url.split('?')
-    const response = JSON.stringify([status, body, failure?.error])
+    const content = failure === undefined ? `${status} ${body}` : undefined
     const earlier = this.byUrl.get(key)
-    const earlierMs = earlier?.response === response ? earlier.latencyMs : 0
-    this.byUrl.set(key, { response, latencyMs: earlierMs + durationMs })
+    const isSameSuccess = content !== undefined && content === earlier?.content
+    this.byUrl.set(key, { content, latencyMs: durationMs + (isSameSuccess ? earlier.latencyMs : 0) })
   }
 
   get totalMs(): number {
