@@ -128,6 +128,19 @@ test.for([
   expect(db?.warnings).toEqual([])
 })
 
+test('failing pods are counted by their reason', () => {
+  const trace = createShop()
+  for (const [i, reason] of ['ImagePullBackOff', 'ErrImagePull', 'ImagePullBackOff'].entries())
+    trace.add(
+      'Pod',
+      `web-${i + 1}`,
+      { spec: { containers: [{}] }, status: waitingFor(reason) },
+      ownedBy('ReplicaSet', 'web-a'),
+    )
+  const [, web] = summarizeApplication(trace, 0).nodes
+  expect(web?.warnings.map(({ text }) => text)).toEqual(['2 pods ImagePullBackOff', '1 pod ErrImagePull'])
+})
+
 test('a Service joins its only workload, and otherwise routes to each', () => {
   const trace = createShop()
     .add('Service', 'primary', { spec: { selector: { leader: 'db' } } })

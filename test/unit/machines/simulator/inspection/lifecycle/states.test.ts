@@ -38,7 +38,7 @@ test.each([
   [{ updateRevision: 'b' }, 'Available'],
 ])('a StatefulSet of two pods at the revision "a" with %j is %s', (changes, names) => {
   const status = { ...SETTLED, currentRevision: 'a', ...changes }
-  expect(nameState('apps/v1', 'StatefulSet', { replicas: 2 }, status)).toBe(names)
+  expect(nameState('apps/v1', 'StatefulSet', { replicas: 2, updateStrategy: { type: 'OnDelete' } }, status)).toBe(names)
 })
 
 test.each([
