@@ -193,7 +193,7 @@ export function createArchitectureView(trace: ClusterTrace, filter: RunFilter = 
       pointsBack,
     }
   })
-  const text = 'Arrows point from client to server, and show the watches and the requests of this run.'
+  const text = 'Arrows point from client to server, and show the watches and requests between components in this run.'
   return {
     title: 'Cluster architecture',
     focus: '',

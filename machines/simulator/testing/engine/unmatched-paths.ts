@@ -24,7 +24,7 @@ export function watchUnmatchedPaths({ system }: Cluster): { sink: TraceSink; lis
     if (dependencies === undefined || workload === undefined || packet.payload.kind !== 'http') return
     const path = packet.payload.path.replace(/\?.*/, '')
     for (const { destination, paths = [] } of dependencies.declared)
-      for (const pattern of paths.filter((each) => each !== '/' && !each.includes('*'))) {
+      for (const pattern of paths.filter((each) => !each.includes('*'))) {
         const property = `calls of ${workload} to ${destination} for ${pattern}`
         if (matches([pattern], path)) warnings.set(property, undefined)
         const wider = pattern.replace(/\/?$/, '/*')

@@ -53,7 +53,7 @@ describe('a failed assertion', () => {
     [
       'the first of two requests',
       (t) => expect([t.request('http://typo').status, t.request('http://web').status]).toEqual([200, 200]),
-      /typo:80\/ failed: .*endpoints.*\n.*status 200 from default\/web.*app=typo/s,
+      /typo:80\/ timed out: .*endpoints.*\n.*status 200 from default\/web.*app=typo/s,
     ],
     [
       'a healthy workload',

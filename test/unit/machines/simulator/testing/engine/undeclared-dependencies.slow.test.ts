@@ -233,7 +233,8 @@ test.each([
   ['/cache', ['/cache/a', '/cache'], []],
   ['/cache', ['/version', '/caches'], []],
   ['/cache/*', ['/cache/a'], []],
-  ['/', ['/version'], []],
+  ['/', ['/buy'], [WARNING]],
+  ['/', ['/version', '/'], []],
 ])('paths of %s with requests for %j', (pattern, paths, expected) => {
   const api = createApp('api', { behaviour: `dependsOn: db:5432 paths=${pattern}` })
   expect(
