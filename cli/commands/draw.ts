@@ -103,10 +103,7 @@ const defineCommand = () =>
     .option('--since <time>', 'of a run: the start of the range, in virtual time since power-on', parseDurationFlag)
     .option('--until <time>', 'of a run: the end of the range', parseDurationFlag)
     .option('--actor <address>', 'with --overlay: one actor instead of all actors of the machine')
-    .option(
-      '--pods-in <namespace>',
-      "with --timeline: the pods of one namespace (default: all but the simulator's own)",
-    )
+    .option('--pods-in <namespace>', 'with --timeline: the pods of one namespace (default: all but add-ons)')
     .option('--focus <state>', 'of a statechart: one compound state')
     .option('--depth <n>', 'of a statechart: how many levels of states to draw', parseWholeNumberFlag)
     .optionsGroup(
