@@ -95,10 +95,11 @@ export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | 
     stops?.[position]?.text.split('\n')[0] ?? `${shortenAddress(trace.actors[actor]?.address ?? '')} ${label}`
   const eventPositions = trace.modelSteps.slice(1).map((modelStep) => toPosition(modelStep.step))
   const scale = createSliderScale([0, ...eventPositions], toPosition(last))
-  const slideTo = (value: number) => {
-    const change = value - scale.toValue(position)
-    // An arrow key changes the value by one, which in a short section would round back to the same position.
-    moveTo(Math.abs(change) === 1 ? position + change : scale.toPosition(value))
+  // These keys would change the value by one, which in a short section rounds back to the same position.
+  const stepWithKey = (event: KeyboardEvent) => {
+    if (event.key !== 'ArrowUp' && event.key !== 'ArrowDown') return
+    event.preventDefault()
+    moveTo(event.key === 'ArrowUp' ? position + 1 : position - 1)
   }
   const toPercent = (target: number) =>
     (100 * Math.round((MARK_POSITIONS * scale.toValue(toPosition(target))) / scale.maxValue)) / MARK_POSITIONS
@@ -139,7 +140,8 @@ export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | 
           aria-valuetext={formatVirtualTime(trace.getTimeMs(step))}
           max={scale.maxValue}
           value={scale.toValue(position)}
-          onInput={(event) => slideTo(Number(event.currentTarget.value))}
+          onInput={(event) => moveTo(scale.toPosition(Number(event.currentTarget.value)))}
+          onKeyDown={stepWithKey}
         />
       </div>
       {live && (

@@ -2,7 +2,7 @@
 import type { RequestResult } from '#node/workload/network/types'
 
 interface LatestResponse {
-  /** The status and the body. Undefined if the request failed. */
+  /** The status, the server, the headers and the body. Undefined if the request failed. */
   readonly content: string | undefined
   /** Includes the equal responses before it. */
   readonly latencyMs: number
@@ -15,10 +15,10 @@ interface LatestResponse {
 export class RequestLatencies {
   private readonly byUrl = new Map<string, LatestResponse>()
 
-  add(url: string, { status, body, failure, durationMs }: RequestResult): void {
+  add(url: string, { status, server, headers, body, failure, durationMs }: RequestResult): void {
     // A retry loop may number its attempts in the query.
     const [key = url] = url.split('?')
-    const content = failure === undefined ? `${status} ${body}` : undefined
+    const content = failure === undefined ? JSON.stringify([status, server, headers, body]) : undefined
     const earlier = this.byUrl.get(key)
     const isSameSuccess = content !== undefined && content === earlier?.content
     this.byUrl.set(key, { content, latencyMs: durationMs + (isSameSuccess ? earlier.latencyMs : 0) })

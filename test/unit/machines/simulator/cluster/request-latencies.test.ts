@@ -12,6 +12,8 @@ test.each([
   ['the same failure', TIMEOUT, 'http://web/', TIMEOUT, 1_000],
   ['a failure with another query', TIMEOUT, 'http://web/?attempt=2', OK, 1_000],
   ['another body', { ...OK, body: 'b' }, 'http://web/', OK, 1_000],
+  ['another server', { ...OK, server: 'default/web-1' }, 'http://web/', OK, 1_000],
+  ['other headers', { ...OK, headers: { etag: '1' } }, 'http://web/', OK, 1_000],
   ['another status', { ...OK, status: 202 }, 'http://web/', OK, 1_000],
 ])('the latency of a request of 1 s after %s of 2 s', (_, first, url, second, totalMs) => {
   const latencies = new RequestLatencies()
