@@ -4,7 +4,6 @@ import type { ActorSystem } from '#runtime/actor-system'
 import { Emitter } from '#runtime/actor-system/observers'
 import { assertMayAct } from '#runtime/actor-system/reentry'
 import { isEvaluatingCondition, pauseScriptReads } from '#runtime/reads'
-import type { RequestLatencies } from './request-latencies.ts'
 
 /** The interval between observations while there are no API writes. Actors can change state without writing. */
 const OBSERVATION_INTERVAL_MS = 50
@@ -57,8 +56,8 @@ export class ClusterClock {
   peer: RealTimePeer | undefined
   /** The number of waits that would have failed on a timeout, and so count as checks. */
   checkedWaits = 0
-  /** Collects the latencies of requests while a polled condition is called. */
-  requestLatencies: RequestLatencies | undefined
+  /** Collects the latency of each request while a polled condition is called. */
+  requestLatenciesMs: number[] | undefined
   /** Whether actors, observers or the peer are running, as opposed to the code that waits for them. */
   isStepping = false
   /** The last exception of an actor or an observer. */

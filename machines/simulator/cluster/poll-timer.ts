@@ -1,6 +1,5 @@
 /** Judges the time that the calls of a condition take. See docs/reference/verdicts.md#waiting. */
 import { formatRoundedDuration } from '#runtime/options/duration'
-import { RequestLatencies } from './request-latencies.ts'
 
 /** The last poll of a condition starts at its limit, so a result may come this much later. */
 export const POLL_ALLOWANCE_MS = 1_000
@@ -10,8 +9,29 @@ interface PollClock {
   /** How far a real cluster is ahead of `now`. It grows while a condition computes, as in `execSync`. */
   readonly lagMs: number
   /** See `ClusterClock`. */
-  requestLatencies?: RequestLatencies | undefined
+  requestLatenciesMs?: number[] | undefined
 }
+
+/** What a call of a condition has taken. */
+interface CallCost {
+  readonly durationMs: number
+  /** The duration without the latency of the requests. */
+  readonly blockedMs: number
+  readonly requestCount: number
+}
+
+/** @param least The least of each cost among the earlier true calls. */
+function exceedsLeastCost(call: CallCost, least: CallCost): boolean {
+  if (call.blockedMs > least.blockedMs + POLL_ALLOWANCE_MS) return true
+  // A loop that retries sends more or fewer requests from call to call, and their latency is then the wait.
+  return call.requestCount !== least.requestCount && call.durationMs > least.durationMs + POLL_ALLOWANCE_MS
+}
+
+const getLeastCost = (a: CallCost, b: CallCost): CallCost => ({
+  durationMs: Math.min(a.durationMs, b.durationMs),
+  blockedMs: Math.min(a.blockedMs, b.blockedMs),
+  requestCount: Math.min(a.requestCount, b.requestCount),
+})
 
 /** Times the calls of one condition. A result counts from when it arrives, whatever the call has done meanwhile. */
 export class PollTimer {
@@ -21,12 +41,15 @@ export class PollTimer {
   endMs = -Infinity
   /** How long the last call took. */
   durationMs = 0
-  /** How long the last call took without the latency of its requests. */
-  private blockedMs = 0
-  /** The smallest `blockedMs` of a true call. */
-  private fastestMs = Infinity
+  /**
+   * Whether the last call took longer than this condition needs. `kubectl wait` returns true after a lapse, and only its
+   * duration shows that lapse. Comparing with the fastest true call lets a command that is always slow hold.
+   */
+  hasWaited = false
+  /** Undefined until a call has returned true. */
+  private leastCost: CallCost | undefined
   /** The latencies of another condition, during whose call this one is called. */
-  private outerLatencies: RequestLatencies | undefined
+  private outerLatenciesMs: number[] | undefined
   private startLagMs = 0
   private readonly clock: PollClock
 
@@ -37,31 +60,30 @@ export class PollTimer {
   start(): void {
     this.startMs = this.clock.now
     this.startLagMs = this.clock.lagMs
-    this.outerLatencies = this.clock.requestLatencies
-    this.clock.requestLatencies = new RequestLatencies()
+    this.outerLatenciesMs = this.clock.requestLatenciesMs
+    this.clock.requestLatenciesMs = []
   }
 
   stop(isTrue: boolean): void {
-    const { now, lagMs, requestLatencies } = this.clock
-    this.clock.requestLatencies = this.outerLatencies
+    const { now, lagMs, requestLatenciesMs = [] } = this.clock
+    this.clock.requestLatenciesMs = this.outerLatenciesMs
     this.durationMs = now + lagMs - (this.startMs + this.startLagMs)
-    this.blockedMs = Math.max(0, this.durationMs - (requestLatencies?.totalMs ?? 0))
+    const latencyMs = requestLatenciesMs.reduce((sum, each) => sum + each, 0)
+    const cost: CallCost = {
+      durationMs: this.durationMs,
+      blockedMs: Math.max(0, this.durationMs - latencyMs),
+      requestCount: requestLatenciesMs.length,
+    }
+    const least = this.leastCost ?? cost
+    this.hasWaited = exceedsLeastCost(cost, least)
     // A command that is refused is quick, however long a successful one takes.
-    if (isTrue) this.fastestMs = Math.min(this.fastestMs, this.blockedMs)
+    if (isTrue) this.leastCost = getLeastCost(cost, least)
     // A quick call reads the cluster as it was at `now`, unless a slow one has already waited beyond that.
     this.endMs = Math.max(this.endMs, this.isSlow ? now + lagMs : now)
   }
 
   get isSlow(): boolean {
     return this.durationMs > POLL_ALLOWANCE_MS
-  }
-
-  /**
-   * Whether the last call took longer than this condition needs. `kubectl wait` returns true after a lapse, and only its
-   * duration shows that lapse. Comparing with the fastest true call lets a command that is always slow hold.
-   */
-  get hasWaited(): boolean {
-    return this.blockedMs > this.fastestMs + POLL_ALLOWANCE_MS
   }
 
   /** Whether the last result came too late for a wait whose limit is the time `deadlineMs`. */

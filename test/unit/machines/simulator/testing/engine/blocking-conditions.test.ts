@@ -110,18 +110,15 @@ describe.each(WAITS_WITH_WINDOW)('the window of %s', (_, check) => {
 })
 
 describe('the window of a condition that sends requests', () => {
+  const LONG = { timeout: '5s' } as const
   const served = createCluster({ nodes: 1, images: [{ image: 'slow', requestMs: 2_000 }] })
   for (const name of ['quick', 'slow']) served.kubectl(`run ${name} --image=${name} --port=80 --expose`)
   served.waitForReady({ stableFor: '5s' })
 
-  /** Every second call sends requests to the slow pod with these timeouts. The last of them must succeed. */
-  function judgeWithSlowRequests(...timeouts: readonly ('1500ms' | '5s')[]): string {
+  /** Every second call sends its requests to the slow pod. */
+  function judgeRequests(send: (c: Cluster, host: string) => boolean): string {
     let calls = 0
-    const isAnswered = (c: Cluster): boolean => {
-      const sent = calls++ % 2 === 0 ? [] : timeouts
-      const results = sent.map((timeout, i) => c.request(`http://slow/?attempt=${i}`, { timeout }))
-      return results.at(-1)?.failure === undefined && c.request('http://quick').status === 200
-    }
+    const isAnswered = (c: Cluster): boolean => send(c, calls++ % 2 === 0 ? 'quick' : 'slow')
     const { result } = runTest(served.fork(), ({ conditions }) => {
       conditions.eventually('another is called meanwhile', (c) => c.pod('quick').ready, { stableFor: '15s' })
       conditions.eventually('it answers', isAnswered, { within: '5s', stableFor: '10s' })
@@ -130,11 +127,29 @@ describe('the window of a condition that sends requests', () => {
   }
 
   test('does not restart when responses are slow', () => {
-    expect(judgeWithSlowRequests('5s', '5s')).toMatch(/^passed/)
+    const sendTwice = (c: Cluster, host: string) => [1, 2].every(() => c.request(`http://${host}`, LONG).status === 200)
+    expect(judgeRequests(sendTwice)).toMatch(/^passed/)
   })
 
-  test('restarts when a request is repeated until it succeeds', () => {
-    expect(judgeWithSlowRequests('1500ms', '5s')).toMatch(/did not stay true/)
+  test('does not restart when failures are slow', () => {
+    const failTwice = (c: Cluster, host: string) => {
+      const timeout = host === 'slow' ? '1500ms' : '100ms'
+      return [1, 2].every(() => c.request('http://slow', { timeout }).failure !== undefined)
+    }
+    expect(judgeRequests(failTwice)).toMatch(/^passed/)
+  })
+
+  test.each(['/', '/?attempt=2', '/attempt/2'])('restarts when a failed request is repeated with %s', (path) => {
+    const retry = (c: Cluster, host: string) =>
+      c.request(`http://${host}/`, { timeout: '1500ms' }).status === 200 ||
+      c.request(`http://${host}${path}`, LONG).status === 200
+    expect(judgeRequests(retry)).toMatch(/did not stay true/)
+  })
+
+  test('restarts when requests are sent until one is quick', () => {
+    const retry = (c: Cluster, host: string) =>
+      [host, 'quick'].some((each) => c.request(`http://${each}`, LONG).durationMs < 500)
+    expect(judgeRequests(retry)).toMatch(/did not stay true/)
   })
 })
 
