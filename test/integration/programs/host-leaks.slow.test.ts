@@ -1,8 +1,7 @@
 /** The ways in which the host could show through a program, and what is reported where that cannot be prevented. */
-import { execFile } from 'node:child_process'
+import { type ExecFileException, execFile } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
-import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -14,10 +13,7 @@ import { DrivenProgram, loadSource } from '#test/support/program-instance'
 import { IS_SOAK } from '#test/support/soak'
 
 const PROBES = join(import.meta.dirname, 'fixtures/leaks')
-/** Node's own support for TypeScript starts much faster. */
-const TYPESCRIPT_RUNNER = Reflect.get(process.features, 'typescript')
-  ? []
-  : [createRequire(import.meta.url).resolve('tsx/cli')]
+const STRIP_TYPES = new URL('../../support/strip-types.js', import.meta.url).href
 const START_MS = Date.UTC(2026, 0, 1)
 const HOSTS = [
   { TZ: 'UTC', LC_ALL: 'C' },
@@ -30,9 +26,13 @@ async function runOnHost(env: object | undefined): Promise<unknown> {
   const cwd = mkdtempSync(join(tmpdir(), 'orrery-leaks-'))
   try {
     cpSync(PROBES, cwd, { recursive: true })
-    const args = [...TYPESCRIPT_RUNNER, join(import.meta.dirname, 'print-run.ts')]
+    const args = ['--import', STRIP_TYPES, join(import.meta.dirname, 'print-run.ts')]
     const options = { cwd, env: { ...process.env, ...env }, timeout: 280_000 }
     return JSON.parse((await promisify(execFile)(process.execPath, args, options)).stdout)
+  } catch (error) {
+    // Node's message has only the standard error, which is empty after a signal.
+    const { message, code, signal, stdout } = error as ExecFileException
+    throw new Error(`${message}\nExit code: ${code}. Signal: ${signal}. Output: ${stdout}`, { cause: error })
   } finally {
     rmSync(cwd, { recursive: true })
   }
