@@ -259,3 +259,28 @@ test('an edit of the selector is not blamed for pods that are gone', () => {
   expect(text).toContain('kubectl delete')
   expect(text).not.toContain('kubectl patch')
 })
+
+test.each<[string, (cluster: Cluster) => void]>([
+  ['edited again', patchService({ selector: { app: 'other' } })],
+  ['labelled', (cluster) => cluster.kubectl('label service web team=shop')],
+  [
+    'created again',
+    (cluster) => {
+      cluster.kubectl('delete service web')
+      cluster.kubectl('expose deployment web --port=80 --selector=app=other')
+    },
+  ],
+])('an undone command is not blamed after a Service with a wrong selector is %s', (_, change) => {
+  const { text } = report(({ cluster, kubectl, run, assert }) => {
+    kubectl.scale('deployment/web', 0)
+    run('10s')
+    patchService({ selector: { app: 'typo' } })(cluster)
+    run('5s')
+    change(cluster)
+    kubectl.scale('deployment/web', 1)
+    run('20s')
+    assert.equal(cluster.request('http://web').status, 200)
+  })
+  expect(text).toMatch(/kubectl (patch service|expose)/)
+  expect(text).not.toMatch(/--replicas=0|kubectl label/)
+})

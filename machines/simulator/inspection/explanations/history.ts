@@ -131,9 +131,12 @@ function traceService(snapshot: TraceSnapshot, { reason, object, awaited }: Bloc
   switch (reason) {
     case 'NoSelector':
       return from(selection)
-    case 'SelectorMismatch':
+    case 'SelectorMismatch': {
+      const edit = findEditThatHidesPods(snapshot, service)
       // The Service may have lost its endpoints earlier, for a reason that has been undone.
-      return selection !== undefined && hidesPods(snapshot, selection, losses) ? from(selection) : loss
+      const isAfterLosses = edit !== undefined && losses.every(({ id }) => id < edit.id)
+      return isAfterLosses ? from(edit, selection) : loss
+    }
     case 'ScaledToZero':
       return from(
         snapshot.findEdit(awaited as Deployment, ({ spec }) => spec.replicas),
@@ -154,11 +157,12 @@ function traceService(snapshot: TraceSnapshot, { reason, object, awaited }: Bloc
   }
 }
 
-/** Whether an edit of a selector came after the losses of endpoints, and the selector before it would match a pod now. */
-function hidesPods(snapshot: TraceSnapshot, edit: Change, losses: readonly Change[]): boolean {
-  if (losses.some(({ id }) => id > edit.id)) return false
-  const previous = new TraceSnapshot(snapshot.trace, edit.step - 1).read(edit.key) as Service | undefined
-  return previous?.spec.selector !== undefined && listSelectedPods(snapshot, previous).length > 0
+/** Finds the edit that replaced the last selector which would match one of the present pods. */
+function findEditThatHidesPods(snapshot: TraceSnapshot, service: Service): Change | undefined {
+  return snapshot.findChange(service, (change) => {
+    const { before } = snapshot.readVersions<Service>(change)
+    return before?.spec.selector !== undefined && listSelectedPods(snapshot, before).length > 0
+  })
 }
 
 function traceDeletion(snapshot: TraceSnapshot, { object, awaited }: Blocker): History {
