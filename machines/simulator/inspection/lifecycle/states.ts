@@ -1,10 +1,11 @@
 /** Names the state that an API object is in. See docs/reference/lifecycle-rules.md. */
 import { assertSynchronousResult } from '#cluster-core/condition'
 import { type Condition, getObjectCondition, hasTrueCondition } from '#cluster-core/queries/views'
-import { countReplicas } from '#cluster-core/queries/workloads'
+import { countReplicas, getContainerStatuses } from '#cluster-core/queries/workloads'
 import type {
   ApiObject,
   CronJob,
+  core,
   DaemonSet,
   Deployment,
   Job,
@@ -94,21 +95,36 @@ function getPodState(pod: Pod): StateNames {
   const phase = pod.status?.phase ?? 'Pending'
   if (phase !== 'Pending' && phase !== 'Running') return [phase]
   if (pod.metadata.deletionTimestamp) return ['Terminating', phase]
-  const containers = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])]
-  const isWaitingFor = (...reasons: string[]): boolean =>
-    containers.some(({ state }) => reasons.includes(state?.waiting?.reason ?? ''))
+  const containers = getContainerStatuses(pod)
   if (phase === 'Running') {
     if (hasTrueCondition(pod, 'Ready')) return ['Ready', phase]
-    return [isWaitingFor('CrashLoopBackOff') ? 'CrashLoopBackOff' : 'NotReady', phase]
+    return [isWaitingFor(containers, 'CrashLoopBackOff') ? 'CrashLoopBackOff' : 'NotReady', phase]
   }
   if (!pod.spec?.nodeName) {
     const { reason } = getObjectCondition(pod, 'PodScheduled') ?? {}
     return [reason === 'Unschedulable' || reason === 'SchedulingGated' ? reason : 'Created', 'Unscheduled', phase]
   }
   if (containers.length === 0) return ['Scheduled', 'Starting', phase]
-  if (isWaitingFor('ErrImagePull', 'ImagePullBackOff')) return ['ImagePullBackOff', 'Starting', phase]
+  return [...getStartingState(pod), 'Starting', phase]
+}
+
+const isWaitingFor = (containers: readonly core.ContainerStatus[], reason: string): boolean =>
+  containers.some(({ state }) => state?.waiting?.reason === reason)
+
+/** The kubelet's reasons for not creating a container, other than a failed pull. */
+const CREATION_ERRORS = ['InvalidImageName', 'ErrImageNeverPull', 'CreateContainerConfigError', 'CreateContainerError']
+
+function getStartingState(pod: Pod): StateNames {
+  const containers = getContainerStatuses(pod)
+  // These two alternate, so a machine may have one state for both.
+  if (isWaitingFor(containers, 'ErrImagePull')) return ['ErrImagePull', 'ImagePullBackOff']
+  if (isWaitingFor(containers, 'ImagePullBackOff')) return ['ImagePullBackOff']
   const isInitializing = getObjectCondition(pod, 'Initialized')?.status === 'False'
-  return [isInitializing ? 'Initializing' : 'ContainerCreating', 'Starting', phase]
+  const stage = isInitializing ? 'Initializing' : 'ContainerCreating'
+  const error = CREATION_ERRORS.find((reason) => isWaitingFor(containers, reason))
+  if (error !== undefined) return [error, stage]
+  if (isWaitingFor(pod.status?.initContainerStatuses ?? [], 'CrashLoopBackOff')) return ['Init:CrashLoopBackOff', stage]
+  return [stage]
 }
 
 function getNodeState(node: Node): StateNames {

@@ -90,3 +90,23 @@ test("a Deployment's lifecycle shows its rollout", () => {
     { from: 'RollingOut', to: 'Available', count: 1 },
   ])
 })
+
+test.each([
+  [undefined, 'ContainerCreating', 'ContainerCreating'],
+  [undefined, 'ErrImagePull', 'ErrImagePull ImagePullBackOff'],
+  [undefined, 'ImagePullBackOff', 'ImagePullBackOff'],
+  [undefined, 'InvalidImageName', 'InvalidImageName ContainerCreating'],
+  [undefined, 'ErrImageNeverPull', 'ErrImageNeverPull ContainerCreating'],
+  [undefined, 'CreateContainerError', 'CreateContainerError ContainerCreating'],
+  [undefined, 'CrashLoopBackOff', 'ContainerCreating'],
+  ['PodInitializing', 'PodInitializing', 'Initializing'],
+  ['CreateContainerConfigError', 'PodInitializing', 'CreateContainerConfigError Initializing'],
+  ['CrashLoopBackOff', 'PodInitializing', 'Init:CrashLoopBackOff Initializing'],
+])('a pending pod whose init container waits with %s and whose container with %s is %s', (init, main, names) => {
+  const status = {
+    conditions: [{ type: 'Initialized', status: init === undefined ? 'True' : 'False' }],
+    initContainerStatuses: init && [{ state: { waiting: { reason: init } } }],
+    containerStatuses: [{ state: { waiting: { reason: main } } }],
+  }
+  expect(nameState('v1', 'Pod', { nodeName: 'node-1' }, status)).toBe(`${names} Starting Pending`)
+})
