@@ -106,7 +106,7 @@ export const listTransitionDefinitions = (machine: AnyStateMachine): AnyTransiti
 const listNodes = (node: AnyStateNode): AnyStateNode[] => [node, ...Object.values(node.states).flatMap(listNodes)]
 
 /** Returns a state's dotted path. A dot inside a key is escaped with a backslash, as in XState. */
-const getStatePath = (node: Pick<AnyStateNode, 'path'>): string =>
+export const getStatePath = (node: Pick<AnyStateNode, 'path'>): string =>
   node.path.map((key) => key.replaceAll('.', '\\.')).join('.')
 
 /** Lists the paths of the innermost active states of a snapshot's `value`. */

@@ -4,6 +4,7 @@ import { formatStatePath, listStateNodes, listTransitions } from '#runtime/cover
 import {
   describeStatechart,
   formatTransitionLabel,
+  getStatePath,
   isWithinState,
   listActiveStatePaths,
   listTransitionDefinitions,
@@ -20,25 +21,29 @@ import type { ModelPlan } from './test-plan.ts'
  */
 export function createPathOverlay(plan: ModelPlan, path: PlannedPath, property: string): StatechartOverlay {
   const { coveredStates = [], coveredTransitions = [] } = toCoverageOverlay(plan.test.machine, plan.getCoverage([path]))
+  return { coveredStates, takenTransitions: coveredTransitions, failedStates: listFailedStates(path, property) }
+}
+
+function listFailedStates(path: PlannedPath, property: string): string[] {
   const active = listActiveStatePaths((path.at(-1) as PlannedStep).state.value)
   const mismatched = active.filter((state) => isWithinState(state, property))
-  const failedStates = mismatched.length > 0 ? mismatched : active
-  return { coveredStates, takenTransitions: coveredTransitions, failedStates }
+  return mismatched.length > 0 ? mismatched : active
 }
 
 /** If the outline would exceed this many lines, it shows only the states and transitions on the path. */
 const MAX_OUTLINE_LINES = 30
 
 /** Formats the statechart as an outline, with the numbers of the steps that ended in each state. */
-export function formatPathChart(plan: ModelPlan, path: PlannedPath): string[] {
+export function formatPathChart(plan: ModelPlan, path: PlannedPath, property: string): string[] {
   const { machine } = plan.test
+  const failedStates = listFailedStates(path, property)
   const { states, transitions } = plan.getCoverage([path])
   const definitions: readonly object[] = listTransitionDefinitions(machine)
   const statechart = describeStatechart(machine)
   const describeState = (node: AnyStateNode) => {
     const name = formatStatePath(node)
     const steps = path.flatMap(({ state }, i) => (listActiveKeys(state).includes(name) ? [i] : []))
-    const failure = steps.at(-1) === path.length - 1 ? ' ✗' : ''
+    const failure = failedStates.some((state) => isWithinState(state, getStatePath(node))) ? ' ✗' : ''
     const text = steps.length === 0 ? node.key : `${node.key}  (step ${steps.join(', ')}${failure})`
     return { depth: node.path.length, text, isOnPath: !states.unreached.includes(name) }
   }

@@ -320,4 +320,6 @@ it.each([
     states: { '*': () => true, [key]: () => false },
   })
   expect(failures[0]?.overlay.failedStates).toEqual(failedStates)
+  const marked = failures[0]?.details.flatMap((line) => /(\w+) {2}\(step 0 ✗\)/.exec(line)?.[1] ?? [])
+  expect(marked).toEqual(failedStates.flatMap((state) => state.split('.')))
 })
