@@ -4,6 +4,7 @@ import { HTTP_ROUTES, type HttpRoute, listItems } from '#addons/ingress/gateway-
 import { INGRESSES, type Ingress, listIngressBackends } from '#addons/ingress/routing'
 import { compareStrings } from '#base/collections/compare'
 import { groupBy } from '#base/collections/group-by'
+import { isPodTerminal } from '#client/controller/pod-utils'
 import { findServiceByHost } from '#cluster-core/queries/dependencies'
 import { getId, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import { isLoopback } from '#node/workload/network/resolver'
@@ -11,7 +12,7 @@ import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { isAddon } from '../addons.ts'
 import { findKeyOfObjectId } from '../explanations/object-reference.ts'
 import { isSystemKey } from '../ownership.ts'
-import type { ClusterTrace, TracedContainer, TracedTrafficResult } from '../trace.ts'
+import type { ClusterTrace, TracedTrafficResult } from '../trace.ts'
 import type { Application, ApplicationEdge, ApplicationNode, FailedRequests } from './types.ts'
 import { listWorkloadWarnings } from './warnings.ts'
 import {
@@ -140,15 +141,17 @@ class ApplicationBuilder {
     }
   }
 
-  /** The latest start of each container counts, so the arrows stay while a workload has no running pod. */
+  /** Each unfinished pod counts, old or new. While a workload has none, its latest start keeps the arrows. */
   private addDeclaredCalls(): void {
-    const latest = new Map<string, TracedContainer>()
-    for (const container of this.trace.containers) {
-      if (container.step > this.step) break
-      latest.set(`${this.getWorkload(container.pod)} ${container.name}`, container)
+    const unfinishedPods = new Set(this.pods.filter(({ object }) => !isPodTerminal(object)).map(({ key }) => key))
+    const starts = this.trace.containers.filter(({ step }) => step <= this.step)
+    for (const group of groupBy(starts, ({ pod }) => this.getWorkload(pod))) {
+      const present = group.filter(({ pod }) => unfinishedPods.has(pod))
+      const counted = present.length > 0 ? present : group.filter(({ pod }) => pod === group.at(-1)?.pod)
+      const latest = new Map(counted.map((start) => [`${start.pod} ${start.name}`, start]))
+      for (const { pod, destinations } of latest.values())
+        for (const destination of destinations) this.addCall(pod, destination)
     }
-    for (const { pod, destinations } of latest.values())
-      for (const destination of destinations) this.addCall(pod, destination)
   }
 
   /** Returns the key of the node that is called, unless the caller is not on the map. */

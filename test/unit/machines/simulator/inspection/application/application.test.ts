@@ -171,6 +171,24 @@ test('the latest start of a container decides what its workload calls', () => {
   expect(listEdges(trace, 2)).toEqual([])
 })
 
+test.for([
+  ['Running', 'Running', ['web call db', 'web call typo:5432']],
+  ['Failed', 'Running', ['web call typo:5432']],
+  ['Running', 'gone', ['web call db']],
+  ['gone', 'gone', ['web call typo:5432']],
+] as const)('an old pod that is %s and a new one that is %s give the calls %j', ([oldPhase, newPhase, edges]) => {
+  const trace = createShop()
+  const addPod = (name: string, phase: string, destination: string) => {
+    const key = `pods/default/${name}`
+    trace.add('Pod', name, { spec: { containers: [] }, status: { phase } }, ownedBy('ReplicaSet', 'web-a'))
+    trace.containers.push({ step: 1, pod: key, name: 'app', destinations: [destination] })
+    if (phase === 'gone') trace.objects.get(key)?.push({ key, revision: 2, step: 2, cause: -1 })
+  }
+  addPod('web-0', oldPhase, 'db:5432')
+  addPod('web-1', newPhase, 'typo:5432')
+  expect(listEdges(trace, 2)).toEqual(edges)
+})
+
 test('failed requests are marked for ten seconds at the workload of a deleted pod or a Service', () => {
   const trace = createShop()
   trace.objects.get('pods/default/db-0')?.push({ key: 'pods/default/db-0', revision: 2, step: 1, cause: -1 })
