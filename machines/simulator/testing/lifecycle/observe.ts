@@ -83,7 +83,7 @@ export class ObservedLifecycle implements Lifecycle {
   get transitions(): ObservedTransition[] {
     return [...this.statsByTransition.values()].map(({ durationsMs, ...transition }) => ({
       ...transition,
-      medianMs: durationsMs.sort((a, b) => a - b)[Math.floor(durationsMs.length / 2)],
+      medianMs: findMedian(durationsMs),
     }))
   }
 
@@ -109,6 +109,15 @@ export class ObservedLifecycle implements Lifecycle {
   }
 }
 
+function findMedian(values: readonly number[]): number | undefined {
+  const sorted = values.toSorted((a, b) => a - b)
+  const middle = (sorted.length - 1) / 2
+  const lower = sorted[Math.floor(middle)]
+  const upper = sorted[Math.ceil(middle)]
+  if (lower === undefined || upper === undefined) return undefined
+  return (lower + upper) / 2
+}
+
 function toStateConfig(name: string, edges: readonly Edge[]) {
   const outgoing = edges.filter(({ from }) => from === name)
   const toTransition = (to: string) => ({
@@ -126,9 +135,10 @@ function toStateConfig(name: string, edges: readonly Edge[]) {
 const needsStateId = (name: string): boolean => /[.#\\]/.test(name)
 const toStateId = (name: string): string => encodeURIComponent(name).replaceAll('.', '%2E')
 
-/** For example `kubelet ×3 (4s in state)`. The word `after` is avoided, because it denotes a timeout in a statechart. */
+/** For example `kubelet ×3 (median 4s in state)`. The word `after` is avoided, because it denotes a timeout in a statechart. */
 function formatEdgeLabel({ writer, count, medianMs }: ObservedTransition): string {
-  const timeInState = medianMs !== undefined && `(${formatMedian(medianMs)} in state)`
+  const prefix = count > 1 ? 'median ' : ''
+  const timeInState = medianMs !== undefined && `(${prefix}${formatMedian(medianMs)} in state)`
   return [writer, `×${count}`, timeInState].filter(Boolean).join(' ')
 }
 

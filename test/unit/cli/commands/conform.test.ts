@@ -141,6 +141,16 @@ test('a drawn edge has the writer, the count and the duration', async () => {
   expect((await draw(toLog(LEGAL), 'buckets', '--format=mermaid')).out).toMatch(/operator ×1 \(7s in state\)/)
 })
 
+test.each([
+  [[30, 4], '×2 (median 17s in state)'],
+  [[30, 4, 9], '×3 (median 9s in state)'],
+])('an edge that was taken after %j seconds reads %s', async (seconds, label) => {
+  const getId = (second: number) => ({ uid: `b${second}`, name: `b${second}` })
+  const creations = seconds.map((second) => event('ADDED', 'Pending', getId(second)))
+  const changes = seconds.map((second) => event('MODIFIED', 'Ready', { ...getId(second), second }))
+  expect((await draw(toLog([...creations, ...changes]), 'buckets', '--format=mermaid')).out).toContain(label)
+})
+
 test('a listed object that is still as it was created counts as a creation', async () => {
   const { type, object } = event('ADDED', 'Pending')
   const managedFields = [{ manager: 'helm', time: at(0), fieldsV1: { 'f:spec': {} } }]
