@@ -5,6 +5,7 @@ import type { StatechartTransition } from './model.ts'
 
 const ERROR_EVENT = /^error: |(error|failed|failure)$|^call\.lost$/i
 const ERROR_CONDITION = /\b(error|fails|failed|failure)$/
+const TIMER = /^(after |every (\d|second|minute|hour|day))/
 const NEGATION_OR_ALTERNATIVE = /\b(no|not|none|nothing|unless|without|or)\b/
 
 /** Whether a guard or a caption names an error, as `sync failed` does. */
@@ -19,9 +20,30 @@ export function isSideTransition(transition: StatechartTransition): boolean {
   return sidePath !== undefined || (ERROR_EVENT.test(event) && !isNamedAfterTarget) || namesError(guard)
 }
 
+/** What a text on an arrow names, if not an event. */
+export type LabelKind = 'guard' | 'timer'
+
+/**
+ * Tells what the caption of an arrow in a main flow names, since plain words have no notation for that.
+ *
+ * @param triggers The triggers by which the arrow leaves its step.
+ * @param otherTriggers Those of the step's other arrows.
+ */
+export function findCaptionKind(
+  caption: string,
+  triggers: readonly string[],
+  otherTriggers: readonly string[],
+): LabelKind | undefined {
+  // A work queue delivers a controller's timer as an ordinary event, so only the caption shows it.
+  if (TIMER.test(caption) || triggers.every((trigger) => TIMER.test(trigger))) return 'timer'
+  // If the same triggers can lead elsewhere, only a condition selects this arrow.
+  const isBranch = triggers.every((trigger) => otherTriggers.includes(trigger))
+  return isBranch ? 'guard' : undefined
+}
+
 interface LabelPart {
   text: string
-  readonly className: '' | 'guard' | 'timer'
+  readonly className: LabelKind | ''
 }
 
 /** Splits the wrapped lines of `event [guard] / action; after 5 s` into their parts. A part can span lines. */
@@ -45,14 +67,18 @@ function splitLabel(lines: readonly string[]): LabelPart[][] {
   })
 }
 
-/** Renders a label centred below `top`. Each part is a text of its own, as viewers disagree on fitting a `tspan`. */
-export function renderEdgeLabel(lines: readonly string[], top: Point): string {
+/**
+ * Renders a label centred below `top`. Each part is a text of its own, as viewers disagree on fitting a `tspan`.
+ *
+ * @param kind The kind of a whole caption. Default: each part has the kind that its notation shows.
+ */
+export function renderEdgeLabel(lines: readonly string[], top: Point, kind?: LabelKind): string {
   const spacePx = measureText(' ')
   const elements = splitLabel(lines).map((parts, row) => {
     const widthPx = parts.reduce((sum, { text }) => sum + measureText(text) + spacePx, -spacePx)
     let x = top.x - widthPx / 2
     const texts = parts.map(({ text, className }) => {
-      const element = renderText([text], { x, y: top.y + row * LINE_HEIGHT_PX }, className)
+      const element = renderText([text], { x, y: top.y + row * LINE_HEIGHT_PX }, kind ?? className)
       x += measureText(text) + spacePx
       return element
     })

@@ -138,7 +138,7 @@ function renderNode(node: PositionedStatechartNode, { overlay, linkTo }: Statech
 }
 
 function renderEdge(
-  { points, labels, labelBox, transitions, isFaint }: PositionedStatechartEdge,
+  { points, labels, labelBox, transitions, isFaint, captionKind }: PositionedStatechartEdge,
   overlay: StatechartOverlay = {},
 ): string {
   const className = getEdgeClass(transitions, overlay) ?? (isFaint ? 'faint' : undefined)
@@ -146,6 +146,6 @@ function renderEdge(
     labelBox === undefined
       ? ''
       : renderRect(labelBox, 'paper', 4) +
-        renderEdgeLabel(labels, { x: labelBox.x + labelBox.width / 2, y: labelBox.y + 1 })
+        renderEdgeLabel(labels, { x: labelBox.x + labelBox.width / 2, y: labelBox.y + 1 }, captionKind)
   return `<g${className ? ` class="${className}"` : ''} data-transitions="${transitions.join(' ')}">${renderArrow(points)}${label}</g>`
 }

@@ -1,6 +1,6 @@
 /** Reduces a statechart to what it marks as its main flow: the steps of `meta.slide`, or all but its side paths. */
 import { DiagramOptionsError } from '../errors.ts'
-import { namesError } from './labels.ts'
+import { findCaptionKind, namesError } from './labels.ts'
 import {
   formatTransitionLabel,
   isWithinState,
@@ -24,8 +24,8 @@ const MAIN_FLOW_NOTE = 'This is the main flow. Details and most errors are left 
 const TRANSIENT_STEPS_NOTE = 'Steps in italics take no time.'
 const START: StatechartViewNode = { id: 'initial:', kind: 'initial', parent: undefined, title: '', body: [] }
 
-/** The arrows of a slide by their ends, `'SOURCE > TARGET'`, each with its labels. */
-type Arrows = Map<string, string[]>
+/** The arrows of a slide by their ends, `'SOURCE > TARGET'`, each with the transitions by which it leaves its source. */
+type Arrows = Map<string, { readonly label: string; readonly trigger: string }[]>
 
 const getNodeId = ({ path }: StatechartState): string => `state:${path}`
 
@@ -62,7 +62,10 @@ export function createSelectedStepsView(
     if (keys.length > 0 && keys.every((key) => allArrows.has(key))) return keys.map((key) => [key, [label]] as const)
     throw new DiagramOptionsError(`meta.slide of ${name} has the arrow "${chain}", but no transitions join these steps`)
   })
-  const arrows = meta.arrows ? selected : [...findArrows(omitSidePaths(statechart, focus.path, steps).main, steps)]
+  const arrows = meta.arrows
+    ? selected
+    : listLabels(findArrows(omitSidePaths(statechart, focus.path, steps).main, steps))
+  const listTriggers = (key: string) => allArrows.get(key)?.map(({ trigger }) => trigger) ?? []
   const starts = findNextSteps(statechart, steps, [focus.path]).slice(0, 1)
   const edges = [
     ...starts.map((step) => ({ source: START.id, target: getNodeId(step), labels: [], transitions: [] })),
@@ -70,12 +73,18 @@ export function createSelectedStepsView(
       const [source = '', target = ''] = key.split(' > ')
       // After an event, a guard on its own would read as the guard of that event.
       const bareGuards = labels.filter((label) => label.startsWith('['))
+      const siblings = arrows
+        .map(([other]) => other)
+        .filter((other) => other !== key && other.startsWith(`${source} > `))
+      const captionKind =
+        meta.arrows && findCaptionKind(labels.join(), listTriggers(key), siblings.flatMap(listTriggers))
       return {
         source,
         target,
         labels: shorten([...bareGuards, ...labels], Infinity),
         transitions: [],
         ...(labels.every(namesError) && { isFaint: true }),
+        ...(captionKind && { captionKind }),
       }
     }),
   ]
@@ -136,13 +145,18 @@ function findArrows(statechart: Statechart, steps: readonly StatechartState[]): 
       const trigger = exit.trigger.startsWith('done') ? '' : exit.trigger
       const guard = exit.guard === 'else' && exit.source !== source.path ? undefined : exit.guard
       const label = formatTransitionLabel({ ...exit, trigger, guard }, false)
+      // A transient step waits for nothing, even if it raises an event for itself.
+      const awaited = source.isTransient ? '' : (exit.replacedTrigger ?? exit.trigger)
       for (const target of findNextSteps(statechart, steps, exit.targets)) {
         const key = `${getNodeId(source)} > ${getNodeId(target)}`
-        if (target !== source) arrows.set(key, [...new Set(arrows.get(key)).add(label)])
+        if (target !== source) arrows.set(key, [...(arrows.get(key) ?? []), { label, trigger: awaited }])
       }
     }
   return arrows
 }
+
+const listLabels = (arrows: Arrows): (readonly [key: string, labels: string[]])[] =>
+  [...arrows].map(([key, exits]) => [key, [...new Set(exits.map(({ label }) => label))]])
 
 /** Enters some states, and follows transitions as far as the first step on each way. The nearest step comes first. */
 function findNextSteps(statechart: Statechart, steps: readonly StatechartState[], entered: readonly string[]) {

@@ -2,7 +2,7 @@
 import { explainCaption } from '../../inspect/captions.ts'
 import { findNearestName } from '../../nearest.ts'
 import { DiagramOptionsError } from '../errors.ts'
-import { isSideTransition } from './labels.ts'
+import { isSideTransition, type LabelKind } from './labels.ts'
 import {
   formatTransitionLabel,
   isWithinState,
@@ -55,6 +55,8 @@ export interface StatechartViewEdge {
   readonly pointsBack?: boolean
   /** Whether the arrow stands only for errors and side paths. */
   readonly isFaint?: boolean
+  /** Set if the label is a caption in plain words that names no event. @internal */
+  readonly captionKind?: LabelKind
 }
 
 export interface StatechartView {

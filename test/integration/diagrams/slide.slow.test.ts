@@ -178,3 +178,33 @@ test('the picture in the guide is current (update it with -u)', async () => {
   const [svg] = await drawComponent('scheduler', { slide: true })
   await expect(svg).toMatchFileSnapshot('../../../docs/guides/pictures/scheduler-slide.svg')
 })
+
+test('the captions of a main flow look like events, guards and timers', async () => {
+  const arrows = {
+    'idle > reading': 'every hour',
+    'reading > deciding': 'found',
+    'reading > waiting': 'missing',
+    'reading > idle': 'cancelled',
+    'deciding > idle': 'same',
+    'deciding > noting': 'differs',
+    'noting > idle': 'noted',
+    'waiting > reading': 'later',
+    'waiting > idle': 'every reader leaves',
+  }
+  const machine = createMachine({
+    meta: { slide: { arrows } },
+    initial: 'idle',
+    states: {
+      idle: { on: { sync: 'reading' } },
+      reading: { on: { response: [{ guard: 'exists', target: 'deciding' }, { target: 'waiting' }], cancel: 'idle' } },
+      deciding: { always: [{ guard: 'differs', target: 'noting' }, { target: 'idle' }] },
+      noting: { always: 'idle' },
+      waiting: { after: { 1000: 'reading', 9000: 'idle' }, on: { cancel: 'idle' } },
+    },
+  })
+  const svg = await drawStatechart(machine)
+  const listTexts = (kind: string) =>
+    [...svg.matchAll(new RegExp(`<text class="${kind}"[^>]*>([^<]*)`, 'g'))].map(([, text]) => text).sort()
+  expect(listTexts('guard')).toEqual(['differs', 'found', 'missing', 'same'])
+  expect(listTexts('timer')).toEqual(['every hour', 'later'])
+})

@@ -124,6 +124,7 @@ export const serviceEndpointsMachine = setup({
         'deciding > creating': 'missing',
         'deciding > updating': 'outdated',
         'deciding > deleting': 'the Service is gone',
+        'deciding > idle': 'up to date',
         'creating > idle': '',
         'updating > idle': '',
       },

@@ -168,6 +168,7 @@ export const serviceSlicesMachine = setup({
         'deciding > creating': 'no slice has room',
         'deciding > updating': 'a slice is outdated',
         'deciding > deleting': 'a slice is not needed',
+        'deciding > idle': 'up to date',
         'creating > idle': '',
         'updating > idle': '',
         'deleting > idle': '',
