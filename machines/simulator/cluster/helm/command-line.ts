@@ -1,4 +1,5 @@
 /** Parses the arguments of Helm. A flag is implemented here, passed on to the real Helm, or refused by name. */
+import { validateDns1123Subdomain } from '#api/validation/common/formats'
 import { getOwnProperty } from '#base/collections/own-property'
 import { hasCredentials, isCredentialName } from '#base/credentials'
 import { joinShellWords } from '#base/encoding/shell-words'
@@ -240,8 +241,14 @@ function parseTimeout(text: string | undefined): number | undefined {
   throw new CommandLineError('invalid argument for --timeout; expected a positive duration such as 90s or 5m')
 }
 
+/** By the convention of charts, these values name a Secret, and an error about a missing one must be able to show it. */
+const SECRET_REFERENCE = /(^|\.)(existingSecret|secretRef)$/
+
 /** @param key The path of a chart's value, such as `db.password`. */
-export const isCredentialValue = (key: string, value: string): boolean => isCredentialName(key) || hasCredentials(value)
+export function isCredentialValue(key: string, value: string): boolean {
+  if (SECRET_REFERENCE.test(key) && validateDns1123Subdomain(value).length === 0) return false
+  return isCredentialName(key) || hasCredentials(value)
+}
 
 export interface RedactedLine {
   readonly title: string

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseHelmCommand, redactHelmLine, splitHelmLine } from '#cluster/helm/command-line'
+import { isCredentialValue, parseHelmCommand, redactHelmLine, splitHelmLine } from '#cluster/helm/command-line'
 
 const parse = (line: string, major: 3 | 4 = 4) => parseHelmCommand(splitHelmLine(line), major, 'default')
 
@@ -41,3 +41,13 @@ test.each([
 ])('redacts %s', (flag, expected) =>
   expect(redactHelmLine(splitHelmLine(`install a b ${flag}`)).title).toContain(expected),
 )
+
+test.each([
+  ['auth.existingSecret', 'db-creds', false],
+  ['secretRef', 'db-creds', false],
+  ['existingSecret', 'Hunter2!', true],
+  ['existingSecret.password', 'hunter2', true],
+  ['secret', 'db-creds', true],
+])('the value %s=%s is a credential: %s', (key, value, isCredential) => {
+  expect(isCredentialValue(key, value)).toBe(isCredential)
+})
