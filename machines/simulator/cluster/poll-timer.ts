@@ -20,17 +20,17 @@ interface CallCost {
   readonly requestCount: number
 }
 
-/** @param least The least of each cost among the earlier true calls. */
-function exceedsLeastCost(call: CallCost, least: CallCost): boolean {
-  if (call.blockedMs > least.blockedMs + POLL_ALLOWANCE_MS) return true
+function exceedsBaseline(call: CallCost, baseline: CallCost): boolean {
+  if (call.blockedMs > baseline.blockedMs + POLL_ALLOWANCE_MS) return true
   // A loop that retries sends more or fewer requests from call to call, and their latency is then the wait.
-  return call.requestCount !== least.requestCount && call.durationMs > least.durationMs + POLL_ALLOWANCE_MS
+  return call.requestCount !== baseline.requestCount && call.durationMs > baseline.durationMs + POLL_ALLOWANCE_MS
 }
 
-const getLeastCost = (a: CallCost, b: CallCost): CallCost => ({
-  durationMs: Math.min(a.durationMs, b.durationMs),
-  blockedMs: Math.min(a.blockedMs, b.blockedMs),
-  requestCount: Math.min(a.requestCount, b.requestCount),
+const updateBaseline = (call: CallCost, baseline: CallCost): CallCost => ({
+  durationMs: Math.min(call.durationMs, baseline.durationMs),
+  blockedMs: Math.min(call.blockedMs, baseline.blockedMs),
+  // The number can change for good, as when a condition calls each pod of a workload that grows.
+  requestCount: call.requestCount,
 })
 
 /** Times the calls of one condition. A result counts from when it arrives, whatever the call has done meanwhile. */
@@ -46,8 +46,8 @@ export class PollTimer {
    * duration shows that lapse. Comparing with the fastest true call lets a command that is always slow hold.
    */
   hasWaited = false
-  /** Undefined until a call has returned true. */
-  private leastCost: CallCost | undefined
+  /** The shortest times of the true calls so far, and the number of requests in the latest of them. */
+  private baseline: CallCost | undefined
   /** The latencies of another condition, during whose call this one is called. */
   private outerLatenciesMs: number[] | undefined
   private startLagMs = 0
@@ -74,10 +74,10 @@ export class PollTimer {
       blockedMs: Math.max(0, this.durationMs - latencyMs),
       requestCount: requestLatenciesMs.length,
     }
-    const least = this.leastCost ?? cost
-    this.hasWaited = exceedsLeastCost(cost, least)
+    const baseline = this.baseline ?? cost
+    this.hasWaited = exceedsBaseline(cost, baseline)
     // A command that is refused is quick, however long a successful one takes.
-    if (isTrue) this.leastCost = getLeastCost(cost, least)
+    if (isTrue) this.baseline = updateBaseline(cost, baseline)
     // A quick call reads the cluster as it was at `now`, unless a slow one has already waited beyond that.
     this.endMs = Math.max(this.endMs, this.isSlow ? now + lagMs : now)
   }

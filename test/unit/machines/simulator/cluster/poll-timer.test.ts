@@ -23,7 +23,9 @@ test.each<[string, boolean, ...Call[]]>([
   ['has slower responses', false, [0, 10, 10], [0, 5_000, 5_000]],
   ['retries for a second', false, [0, 10], [0, 1_000, 10]],
   ['retries for over a second', true, [0, 10], [0, 1_001, 10]],
-  ['retries like the call before it', true, [0, 10], [0, 2_000, 10], [0, 2_000, 10]],
+  ['retries again, for a shorter time', true, [0, 10], [0, 2_000, 2_000, 10], [0, 2_000, 10]],
+  ['keeps a larger number of requests', false, [0, 900], [0, 900, 900, 900], [0, 900, 900, 900]],
+  ['keeps sending a request that the first did not send', false, [0], [0, 2_000], [0, 2_000]],
   ['retries less often, but for longer', true, [0, 10, 10, 10], [0, 5_000, 10]],
   ['has a slow response after the retries have ended', false, [0, 10, 10], [0, 10], [0, 5_000]],
 ])('a call that %s has waited: %s', (_, hasWaited, ...calls) => {
