@@ -261,7 +261,6 @@ test('an edit of the selector is not blamed for pods that are gone', () => {
 })
 
 test.each<[string, (cluster: Cluster) => void]>([
-  ['edited again', patchService({ selector: { app: 'other' } })],
   ['labelled', (cluster) => cluster.kubectl('label service web team=shop')],
   [
     'created again',
@@ -283,4 +282,32 @@ test.each<[string, (cluster: Cluster) => void]>([
   })
   expect(text).toMatch(/kubectl (patch service|expose)/)
   expect(text).not.toMatch(/--replicas=0|kubectl label/)
+})
+
+test.each([0, 1])('two wrong edits of a selector, made at %i replicas, are both named', (replicas) => {
+  const { text } = report(({ cluster, kubectl, run, assert }) => {
+    kubectl.scale('deployment/web', replicas)
+    for (const app of ['typo', 'other']) {
+      run('10s')
+      kubectl(`patch service web -p '{"spec":{"selector":{"app":"${app}"}}}'`)
+    }
+    kubectl.scale('deployment/web', 1)
+    run('20s')
+    assert.equal(cluster.request('http://web').status, 200)
+  })
+  expect(text.match(/kubectl patch service/g), text).toHaveLength(2)
+  expect(text).not.toContain('--replicas=0')
+})
+
+test('a switch of the selector that worked is not blamed for a later outage', () => {
+  const { text } = report(({ cluster, kubectl, run, assert }) => {
+    kubectl('create deployment green --image=nginx')
+    patchService({ selector: { app: 'green' } })(cluster)
+    run('20s')
+    kubectl('delete deployment green')
+    run('40s')
+    assert.equal(cluster.request('http://web').status, 200)
+  })
+  expect(text).toContain('kubectl delete')
+  expect(text).not.toContain('kubectl patch')
 })

@@ -133,9 +133,11 @@ function traceService(snapshot: TraceSnapshot, { reason, object, awaited }: Bloc
       return from(selection)
     case 'SelectorMismatch': {
       const edit = findEditThatHidesPods(snapshot, service)
-      // The Service may have lost its endpoints earlier, for a reason that has been undone.
-      const isAfterLosses = edit !== undefined && losses.every(({ id }) => id < edit.id)
-      return isAfterLosses ? from(edit, selection) : loss
+      if (edit === undefined || selection === undefined) return loss
+      const isAfterLosses = (change: Change): boolean => losses.every(({ id }) => id < change.id)
+      // The Service may have lost its endpoints before the edit, for a reason that has been undone.
+      if (isAfterLosses(edit)) return from(edit, selection)
+      return isAfterLosses(selection) ? from(...losses, selection) : loss
     }
     case 'ScaledToZero':
       return from(
