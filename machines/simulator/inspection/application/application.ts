@@ -12,7 +12,7 @@ import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { isAddon } from '../addons.ts'
 import { findKeyOfObjectId } from '../explanations/object-reference.ts'
 import { isSystemKey } from '../ownership.ts'
-import type { ClusterTrace, TracedTrafficResult } from '../trace.ts'
+import type { ClusterTrace, TracedContainer, TracedTrafficResult } from '../trace.ts'
 import type { Application, ApplicationEdge, ApplicationNode, FailedRequests } from './types.ts'
 import { listWorkloadWarnings } from './warnings.ts'
 import {
@@ -43,6 +43,12 @@ function listBackendKeys(route: ApiObject): string[] {
     .map((backend) => `services/${backend.namespace ?? namespace}/${backend.name}`)
 }
 
+/** Lists the containers of a workload's template, each as `KEY NAME`. */
+function listContainerIds({ key, object }: KeyedObject): string[] {
+  const { initContainers = [], containers = [] } = getTemplatePod(object).spec
+  return [...initContainers, ...containers].map(({ name }) => `${key} ${name}`)
+}
+
 class ApplicationBuilder {
   private readonly trace: ClusterTrace
   private readonly step: number
@@ -67,7 +73,7 @@ class ApplicationBuilder {
     this.addWorkloads(workloads)
     this.addServices(workloads)
     this.addRoutes()
-    this.addDeclaredCalls()
+    this.addDeclaredCalls(workloads)
     const failures = this.markFailures()
     return {
       nodes: [...this.nodes.values()].sort((a, b) => compareStrings(a.key, b.key)),
@@ -141,14 +147,16 @@ class ApplicationBuilder {
     }
   }
 
-  /** Each unfinished pod counts, old or new. While a workload has none, its latest start keeps the arrows. */
-  private addDeclaredCalls(): void {
+  /** Each unfinished pod counts, old or new. A container of a template that none has started counts as of its last start. */
+  private addDeclaredCalls(workloads: readonly KeyedObject[]): void {
     const unfinishedPods = new Set(this.pods.filter(({ object }) => !isPodTerminal(object)).map(({ key }) => key))
+    const templateContainers = new Set(workloads.flatMap(listContainerIds))
+    const getContainerId = ({ pod, name }: TracedContainer): string => `${this.getWorkload(pod)} ${name}`
     const starts = this.trace.containers.filter(({ step }) => step <= this.step)
-    for (const group of groupBy(starts, ({ pod }) => this.getWorkload(pod))) {
-      const present = group.filter(({ pod }) => unfinishedPods.has(pod))
-      const counted = present.length > 0 ? present : group.filter(({ pod }) => pod === group.at(-1)?.pod)
-      const latest = new Map(counted.map((start) => [`${start.pod} ${start.name}`, start]))
+    for (const group of groupBy(starts, getContainerId)) {
+      let counted = group.filter(({ pod }) => unfinishedPods.has(pod))
+      if (counted.length === 0 && templateContainers.has(getContainerId(group[0]))) counted = group.slice(-1)
+      const latest = new Map(counted.map((start) => [start.pod, start]))
       for (const { pod, destinations } of latest.values())
         for (const destination of destinations) this.addCall(pod, destination)
     }

@@ -123,7 +123,9 @@ function getStartingState(pod: Pod): StateNames {
   const stage = isInitializing ? 'Initializing' : 'ContainerCreating'
   const error = CREATION_ERRORS.find((reason) => isWaitingFor(containers, reason))
   if (error !== undefined) return [error, stage]
-  if (isWaitingFor(pod.status?.initContainerStatuses ?? [], 'CrashLoopBackOff')) return ['Init:CrashLoopBackOff', stage]
+  const initContainers = pod.status?.initContainerStatuses ?? []
+  if (isWaitingFor(initContainers, 'CrashLoopBackOff')) return ['Init:CrashLoopBackOff', stage]
+  if (initContainers.some(({ state }) => state?.terminated?.exitCode)) return ['Init:Error', stage]
   return [stage]
 }
 

@@ -148,7 +148,9 @@ test.each([
   const getId = (second: number) => ({ uid: `b${second}`, name: `b${second}` })
   const creations = seconds.map((second) => event('ADDED', 'Pending', getId(second)))
   const changes = seconds.map((second) => event('MODIFIED', 'Ready', { ...getId(second), second }))
-  expect((await draw(toLog([...creations, ...changes]), 'buckets', '--format=mermaid')).out).toContain(label)
+  const { out } = await draw(toLog([...creations, ...changes]), 'buckets', '--format=mermaid')
+  expect(out).toContain(label)
+  expect(out.match(/in state/g)).toHaveLength(1)
 })
 
 test('a listed object that is still as it was created counts as a creation', async () => {

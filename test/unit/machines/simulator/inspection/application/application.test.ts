@@ -178,12 +178,19 @@ test.for([
   ['gone', 'gone', ['web call typo:5432']],
 ] as const)('an old pod that is %s and a new one that is %s give the calls %j', ([oldPhase, newPhase, edges]) => {
   const trace = createShop()
-  const addPod = (name: string, phase: string, destination: string) => {
+  const addPod = (name: string, phase: string, destination: string, container = 'app') => {
     const key = `pods/default/${name}`
     trace.add('Pod', name, { spec: { containers: [] }, status: { phase } }, ownedBy('ReplicaSet', 'web-a'))
-    trace.containers.push({ step: 1, pod: key, name: 'app', destinations: [destination] })
+    trace.containers.push({ step: 1, pod: key, name: container, destinations: [destination] })
     if (phase === 'gone') trace.objects.get(key)?.push({ key, revision: 2, step: 2, cause: -1 })
   }
+  trace.add('Deployment', 'web', { spec: { template: { spec: { containers: [{ name: 'app' }] } } } })
+  trace.add('Pod', 'web-2', {}, ownedBy('ReplicaSet', 'web-a'))
+  trace.containers.push(
+    { step: 1, pod: 'pods/default/db-0', name: 'app', destinations: [] },
+    { step: 1, pod: 'pods/default/web-2', name: 'init', destinations: [] },
+  )
+  addPod('web-3', 'gone', 'logs:80', 'removed-sidecar')
   addPod('web-0', oldPhase, 'db:5432')
   addPod('web-1', newPhase, 'typo:5432')
   expect(listEdges(trace, 2)).toEqual(edges)

@@ -110,3 +110,14 @@ test.each([
   }
   expect(nameState('v1', 'Pod', { nodeName: 'node-1' }, status)).toBe(`${names} Starting Pending`)
 })
+
+test.each([
+  [0, 'Initializing'],
+  [1, 'Init:Error Initializing'],
+])('a pending pod whose first init container has exited with %i is %s', (exitCode, names) => {
+  const status = {
+    conditions: [{ type: 'Initialized', status: 'False' }],
+    initContainerStatuses: [{ state: { terminated: { exitCode } } }, {}],
+  }
+  expect(nameState('v1', 'Pod', { nodeName: 'node-1' }, status)).toBe(`${names} Starting Pending`)
+})
