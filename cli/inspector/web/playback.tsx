@@ -99,7 +99,8 @@ export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | 
   const stepWithKey = (event: KeyboardEvent) => {
     if (event.key !== 'ArrowUp' && event.key !== 'ArrowDown') return
     event.preventDefault()
-    moveTo(event.key === 'ArrowUp' ? position + 1 : position - 1)
+    if (event.key === 'ArrowUp') stepForward()
+    else stepBack()
   }
   const toPercent = (target: number) =>
     (100 * Math.round((MARK_POSITIONS * scale.toValue(toPosition(target))) / scale.maxValue)) / MARK_POSITIONS

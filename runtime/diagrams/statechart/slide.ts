@@ -1,6 +1,6 @@
 /** Reduces a statechart to what it marks as its main flow: the steps of `meta.slide`, or all but its side paths. */
 import { DiagramOptionsError } from '../errors.ts'
-import { findCaptionKind, namesError } from './labels.ts'
+import { findCaptionKind, isSideTransition, namesError } from './labels.ts'
 import {
   formatTransitionLabel,
   isWithinState,
@@ -25,7 +25,13 @@ const TRANSIENT_STEPS_NOTE = 'Steps in italics take no time.'
 const START: StatechartViewNode = { id: 'initial:', kind: 'initial', parent: undefined, title: '', body: [] }
 
 /** The arrows of a slide by their ends, `'SOURCE > TARGET'`, each with the transitions by which it leaves its source. */
-type Arrows = Map<string, { readonly label: string; readonly trigger: string }[]>
+type Arrows = Map<string, ArrowExit[]>
+
+interface ArrowExit {
+  readonly label: string
+  readonly trigger: string
+  readonly isSidePath: boolean
+}
 
 const getNodeId = ({ path }: StatechartState): string => `state:${path}`
 
@@ -65,7 +71,7 @@ export function createSelectedStepsView(
   const arrows = meta.arrows
     ? selected
     : listLabels(findArrows(omitSidePaths(statechart, focus.path, steps).main, steps))
-  const listTriggers = (key: string) => allArrows.get(key)?.map(({ trigger }) => trigger) ?? []
+  const listTriggers = (key: string) => listMainTriggers(allArrows.get(key) ?? [])
   const starts = findNextSteps(statechart, steps, [focus.path]).slice(0, 1)
   const edges = [
     ...starts.map((step) => ({ source: START.id, target: getNodeId(step), labels: [], transitions: [] })),
@@ -149,10 +155,17 @@ function findArrows(statechart: Statechart, steps: readonly StatechartState[]): 
       const awaited = source.isTransient ? '' : (exit.replacedTrigger ?? exit.trigger)
       for (const target of findNextSteps(statechart, steps, exit.targets)) {
         const key = `${getNodeId(source)} > ${getNodeId(target)}`
-        if (target !== source) arrows.set(key, [...(arrows.get(key) ?? []), { label, trigger: awaited }])
+        if (target !== source)
+          arrows.set(key, [...(arrows.get(key) ?? []), { label, trigger: awaited, isSidePath: isSideTransition(exit) }])
       }
     }
   return arrows
+}
+
+/** Errors often share an arrow whose caption is not about them. */
+function listMainTriggers(exits: readonly ArrowExit[]): string[] {
+  const main = exits.filter(({ isSidePath }) => !isSidePath)
+  return (main.length > 0 ? main : exits).map(({ trigger }) => trigger)
 }
 
 const listLabels = (arrows: Arrows): (readonly [key: string, labels: string[]])[] =>

@@ -196,7 +196,13 @@ test('the captions of a main flow look like events, guards and timers', async ()
     initial: 'idle',
     states: {
       idle: { on: { sync: 'reading' } },
-      reading: { on: { response: [{ guard: 'exists', target: 'deciding' }, { target: 'waiting' }], cancel: 'idle' } },
+      reading: {
+        on: {
+          response: [{ guard: 'exists', target: 'deciding' }, { target: 'waiting' }],
+          'call.lost': 'waiting',
+          cancel: 'idle',
+        },
+      },
       deciding: { always: [{ guard: 'differs', target: 'noting' }, { target: 'idle' }] },
       noting: { always: 'idle' },
       waiting: { after: { 1000: 'reading', 9000: 'idle' }, on: { cancel: 'idle' } },

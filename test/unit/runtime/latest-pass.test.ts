@@ -17,6 +17,9 @@ test.each([
   ['idle check create check delete', 'idle>check check>delete'],
   ['idle check create check', 'check>create create>check'],
   ['idle check create idle check', 'idle>check'],
+  ['idle check create hidden delete', ''],
+  ['idle check create hidden delete idle', 'delete>idle'],
+  ['idle check delete hidden check hidden', ''],
   ['idle hidden check check.inner', 'idle>check'],
 ])('the latest pass of "%s" has the arrows %s', (states, arrows) => {
   const { layout, takenTransitions } = markLatestPass(flow, states.split(' ').reverse())

@@ -103,7 +103,7 @@ export const podEvictionMachine = setup({
       arrows: {
         'scheduled > tolerating': 'tolerated for a while',
         'scheduled > marking': 'not tolerated',
-        'tolerating > marking': 'time is up',
+        'tolerating > marking': 'after that time',
         'tolerating > ended': 'the taint is removed',
         'marking > deleting > ended': '',
       },
