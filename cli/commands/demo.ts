@@ -31,7 +31,7 @@ export const demoCommand = () =>
     .option('--no-open', 'do not open the report in a browser')
     .action(async ({ seed, report, verbose, open, systemPods }) => {
       assertSafeOutputs({ report })
-      const cluster = createCluster({ nodes: 3, controlPlanes: 3, systemPods, ...(seed === undefined ? {} : { seed }) })
+      const cluster = createCluster({ nodes: 3, systemPods, ...(seed === undefined ? {} : { seed }) })
       const recorder = new TraceRecorder(cluster)
       const progress = new ProgressLine()
       const printLine = (line: string): void => {
@@ -62,7 +62,7 @@ function runDemo(cluster: Cluster, announce: (milestone: string) => void): void 
     ['cart', 'api', 'web']
       .map((name) => cluster.deployment(name, 'shop'))
       .every(({ available, rolledOut }) => available && rolledOut)
-  announce(`Three control planes and three nodes are ready. Applying ${EXAMPLE_SHOP_FOLDER}.`)
+  announce(`The control plane and three nodes are ready. Applying ${EXAMPLE_SHOP_FOLDER}.`)
   applyManifestInput(cluster, loadManifestPaths([folder], cluster.profile))
   cluster.runUntil(isRolledOut)
   announce('The shop is available. Rolling out api:1.5.0.')

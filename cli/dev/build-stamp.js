@@ -1,4 +1,4 @@
-/** Records the sources from which each part of `dist/`, `'code'`, `'types'` or `'programs'`, was built. */
+/** Records the sources from which each part of `dist/`, such as `'code'` or `'types'`, was built. */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'

@@ -6,7 +6,7 @@ const require = createRequire(import.meta.url)
 const PEER_IMPORT = new RegExp(`(?<=^import (?:.* from )?")(?:${requiredPeers.join('|')})(?:/[^"]*)?(?=";$)`, 'gm')
 
 /**
- * A Vite plugin that redirects each static import of a peer to `#peers/NAME`. For a bundler, package.json maps that back
+ * A Rolldown plugin that redirects each static import of a peer to `#peers/NAME`. For a bundler, package.json maps that back
  * to the peer. For Node.js, it maps it to a loader that this plugin writes, and that uses the entry `cli/peers`.
  */
 export const peerLoaders = {

@@ -1,6 +1,6 @@
 /** Assembles the inspector as one self-contained HTML page. */
 import { createHash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { gzipSync } from 'node:zlib'
@@ -22,17 +22,19 @@ type AssetName = 'app.js' | 'editor.js' | 'worker.js' | 'style.css'
 const loadedAssets = new Map<AssetName, Asset>()
 let isBuildCurrent: boolean | undefined
 
-const readBuiltFile = (name: string): string => readFileSync(join(PACKAGE_ROOT, 'dist/inspector', name), 'utf8')
-
 /** The build scripts exist only in a clone, so the bundler must not follow this import. */
 const importBuildScript = (name: string) =>
   import(/* @vite-ignore */ pathToFileURL(join(PACKAGE_ROOT, 'cli/dev', name)).href)
 
-/** Reads an asset from `dist/`. Code that runs from source builds the asset instead if `dist/` is out of date. */
+/** Reads an asset from `dist/`. A clone builds it instead if `dist/` is out of date, or `npm start` has left it out. */
 async function readOrBuildAsset(name: AssetName): Promise<Asset> {
   const runsFromSource = import.meta.url.endsWith('.ts')
   isBuildCurrent ??= !runsFromSource || (await importBuildScript('build-stamp.js')).isBuilt('code')
-  if (isBuildCurrent) return { code: readBuiltFile(name), notices: JSON.parse(readBuiltFile(`${name}.notices.json`)) }
+  const file = join(PACKAGE_ROOT, 'dist/inspector', name)
+  // The build writes the notices after the code.
+  const noticesFile = `${file}.notices.json`
+  if (isBuildCurrent && existsSync(noticesFile))
+    return { code: readFileSync(file, 'utf8'), notices: JSON.parse(readFileSync(noticesFile, 'utf8')) }
   const { buildInspectorAsset } = await importBuildScript('build-assets.js')
   return buildInspectorAsset(name)
 }

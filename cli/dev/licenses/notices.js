@@ -60,11 +60,11 @@ export function collectNotices(files) {
 /** Returns the text of a `NOTICES_FILE` for the sections of one or more bundles. */
 export const renderNotices = (sections) => [...new Set(sections)].join('\n')
 
-/** Lists the source files of Vite's output. An ID that starts with a null character is a module of the bundler. */
+/** Lists the source files of a bundle. An ID that starts with a null character is a module of the bundler. */
 export const listBundledFiles = (chunks) =>
   chunks.flatMap(({ moduleIds = [] }) => moduleIds).filter((id) => !id.startsWith('\0'))
 
-/** A Vite plugin that writes the `NOTICES_FILE` of its build. */
+/** A Rolldown plugin that writes the `NOTICES_FILE` of its build. */
 export const licenseNotices = {
   name: 'license-notices',
   generateBundle(_, bundle) {

@@ -1,6 +1,6 @@
 /**
- * The `npm start` demo: a shop application is deployed on three workers, and one of them loses power during a rollout
- * of the shop's API. The rollout finishes on the remaining workers.
+ * The story of the `npm start` demo, with three control planes. A shop is deployed on three workers, and one of them
+ * loses power during a rollout of the shop's API. The rollout finishes on the remaining workers.
  */
 
 import { readdirSync, readFileSync } from 'node:fs'
