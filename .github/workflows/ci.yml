@@ -20,7 +20,17 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [static, fast, slow-1, slow-2, slow-3, e2e-1, e2e-2, nodes]
+        stage:
+          - fresh
+          - static
+          - integration --shard=1/3
+          - integration --shard=2/3
+          - integration --shard=3/3
+          - e2e --shard=1/2
+          - e2e --shard=2/2
+          - node-20
+          - node-22
+          - node-26
     steps:
       - uses: actions/checkout@v5
         with:
@@ -37,13 +47,13 @@ jobs:
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
-          name: reports-${{ matrix.stage }}
+          name: reports-${{ strategy.job-index }}
           path: .ci/reports
           include-hidden-files: true
           if-no-files-found: ignore
 
   fresh-clone:
-    name: npm test, ${{ matrix.os }}
+    name: npm test, ${{ matrix.os }}, Node.js ${{ matrix.node }}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     strategy:
@@ -51,6 +61,7 @@ jobs:
       matrix:
         include:
           - { os: ubuntu-24.04, node: 22 }
+          - { os: ubuntu-24.04, node: 24 }
           - { os: macos-latest, node: 24 }
           - { os: windows-latest, node: 24 }
     steps:

@@ -14,7 +14,7 @@ const command = new Command('npm run mutate --')
     'source files, each with an optional range of lines such as :10-20 (default: the changed files)',
   )
   .option('--since <ref>', 'the branch or commit to compare with', 'main')
-  .option('--tests <globs...>', 'the test files (default: the fast tests of the same folders in test/unit)')
+  .option('--tests <globs...>', 'the test files (default: the tests of the same folders in test/unit)')
   .parse()
 const flags = command.opts()
 
@@ -25,11 +25,11 @@ function listChangedSources(): string[] {
   return [...changed, ...untracked].filter((file) => SOURCE_FILE.test(file))
 }
 
-/** Returns a glob for the fast tests of the closest folder that `test/unit` mirrors. */
+/** Returns a glob for the tests of the closest folder that `test/unit` mirrors. */
 function findNearestTests(file: string): string {
   let folder = posix.dirname(posix.join('test/unit', file))
   while (!existsSync(folder)) folder = posix.dirname(folder)
-  return `${folder}/**/!(*.slow|*.soak).test.ts`
+  return `${folder}/**/!(*.soak).test.ts`
 }
 
 const files = command.args.length > 0 ? command.args : listChangedSources()

@@ -1,7 +1,6 @@
 /** Inputs and assertions that the cases of several commands share. */
-import { gunzipSync } from 'node:zlib'
 import { expect } from 'vitest'
-import type { TraceChunk } from '#inspection/trace'
+import { listTracedObjects, readPageTrace } from '#test/support/report-page'
 import type { Assertion, Case } from './case.ts'
 import type { Invocation } from './workspace.ts'
 
@@ -97,15 +96,6 @@ export const parseJsonLines = (text: string) =>
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line))
-
-export function readPagePayload(page: string): string {
-  const [, payload = ''] = /<script id="payload"[^>]*>([^<]*)/.exec(page) ?? []
-  return gunzipSync(Buffer.from(payload, 'base64')).toString()
-}
-
-export const readPageTrace = (page: string): TraceChunk => JSON.parse(readPagePayload(page).split('\n', 1).join())
-
-export const listTracedObjects = ({ revisions }: TraceChunk): readonly string[] => revisions.map(({ key }) => key)
 
 /** Asserts that `out.html` has a trace with the Deployment of `WEB`. */
 export const writesReport: Assertion = ({ workspace }) =>

@@ -1,0 +1,67 @@
+/** Runs the README's examples of the three uses on the starter's manifests, and sees the tests fail on wrong ones. */
+import { appendFileSync, cpSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeEach, expect, test } from 'vitest'
+import { loadCommand } from '#test/support/commands'
+import { extractExamples } from '#test/support/guides'
+import { type CliResult, createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
+
+const root = process.cwd()
+const readme = readFileSync('README.md', 'utf8')
+const project = createTempDirectory()
+extractExamples('README.md', project)
+
+beforeEach(() => {
+  cpSync('docs/examples/starter/k8s', join(project, 'k8s'), { recursive: true })
+  process.chdir(project)
+  return () => process.chdir(root)
+})
+
+async function orrery(line: string): Promise<CliResult> {
+  const { command, args } = await loadCommand(line.split(' '))
+  return runCliCommand(command, ...args)
+}
+
+const useRecreateStrategy = (): void => appendFileSync('k8s/web.yaml', '  strategy: { type: Recreate }\n')
+
+test.each([
+  ['draw kubelet', 'kubelet.svg', 'Mount volumes'],
+  ['draw deployment', 'deployment.svg', 'ReplicaSet'],
+  ['draw --lifecycle pods k8s/', 'pods.svg', 'ContainerCreating'],
+  ['draw --sequence k8s/', 'sequence.svg', 'scheduler'],
+])('orrery %s draws a diagram', async (command, file, label) => {
+  const line = `${command} --out ${file}`
+  expect(readme).toContain(`npx orrery ${line}`)
+  const { code, err } = await orrery(line)
+  expect(code, err).toBe(0)
+  expect(readFileSync(file, 'utf8')).toContain(label)
+})
+
+test('the model passes, and its paths cover it', async () => {
+  const { code, out, err } = await orrery('test release.test.ts')
+  expect(code, out + err).toBe(0)
+  expect(out).toContain('3/3 states, 4/4 transitions')
+})
+
+test('the model fails if a bad image takes the application down', async () => {
+  useRecreateStrategy()
+  const { code, out } = await orrery('test release.test.ts')
+  expect(code).toBe(1)
+  expect(out).toContain('1. deployBadImage: stalled')
+})
+
+test('the scenario passes while the processes of Kubernetes crash', async () => {
+  const line = 'test k8s/ rollout.ts --faults crash --every 10s'
+  expect(readme).toContain(`npx orrery ${line}`)
+  const { code, out, err } = await orrery(`${line} --seeds 1`)
+  expect(code, out + err).toBe(0)
+  expect(out).toMatch(/^PASS .*2 conditions, waits, [1-9]/m)
+})
+
+test('the scenario fails with the strategy Recreate, and says why', async () => {
+  useRecreateStrategy()
+  const { code, out } = await orrery('run k8s/ rollout.ts')
+  expect(code).toBe(1)
+  expect(out).toContain('availableReplicas = 0 (was 3)')
+  expect(out).toMatch(/Because: +kubectl set image deployment\/web web=nginx:1.27/)
+})
