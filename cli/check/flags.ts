@@ -1,7 +1,7 @@
 /** The flags that `orrery check` has and `orrery test` does not. */
 import { Command, Option } from '@commander-js/extra-typings'
 import { EXPERIMENT_NAMES } from '#cluster/options/check-settings'
-import { parseDurationFlag, parseWholeNumberFlag } from '../options.ts'
+import { parseDurationFlag, parseWholeNumberFlag } from '../input/options.ts'
 
 export const createCheckFlags = () =>
   new Command()

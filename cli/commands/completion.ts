@@ -2,7 +2,7 @@
 import { Argument, Command, type CommandUnknownOpts } from '@commander-js/extra-typings'
 import { renderCompletionScript, SHELLS } from '../output/completion.ts'
 import { printLine } from '../output/terminal.ts'
-import { createProgram } from '../root-command.ts'
+import { createProgram } from './root-command.ts'
 
 const SETUP_HELP = `
 Add the line for your shell to its startup file:

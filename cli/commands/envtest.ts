@@ -3,9 +3,9 @@
 import { resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
 import { resolveClusterOptions } from '#cluster-core/options/options'
+import { InvalidInputError } from '../common/errors.ts'
 import { writeEnvtestAssets } from '../envtest/assets.ts'
-import { InvalidInputError } from '../errors.ts'
-import { addVersionFlags, parseWholeNumberFlag, toClusterOptions } from '../options.ts'
+import { addVersionFlags, parseWholeNumberFlag, toClusterOptions } from '../input/options.ts'
 import { formatEnvironmentAssignment } from '../output/shell.ts'
 import { printLine } from '../output/terminal.ts'
 

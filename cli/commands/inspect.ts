@@ -4,33 +4,29 @@ import { existsSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { createCluster } from '#cluster/create'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
-import { InvalidInputError, reportError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { applyManifestInput, warnAboutMissingObjects } from '../input/apply-manifests.ts'
 import { type ConfigFlag, withConfig } from '../input/config.ts'
+import { isModulePath } from '../input/import-module.ts'
 import { type InputFlags, loadManifestPaths } from '../input/manifests.ts'
-import { createLesson } from '../inspector/lesson.ts'
-import { LiveInspector } from '../inspector/live.ts'
-import { renderLivePage, renderPlaygroundPage, renderReportPage } from '../inspector/page.ts'
-import { openInBrowser } from '../inspector/report.ts'
-import {
-  isModulePath,
-  isRecordingArgument,
-  recordInput,
-  splitTestName,
-  traceRecordedInput,
-} from '../inspector/run-input.ts'
-import { type InspectorServer, startInspectorServer } from '../inspector/server.ts'
-import { TestInspector } from '../inspector/test-inspector.ts'
-import { recordWalkthroughs } from '../inspector/walkthroughs.ts'
 import {
   createCommandWithInputFlags,
   INPUT_FLAG_NAMES,
   parseWholeNumberFlag,
   rejectFlags,
   toClusterOptions,
-} from '../options.ts'
+} from '../input/options.ts'
+import { createLesson } from '../inspector/lesson.ts'
+import { LiveInspector } from '../inspector/live.ts'
+import { renderLivePage, renderPlaygroundPage, renderReportPage } from '../inspector/page.ts'
+import { openInBrowser } from '../inspector/report.ts'
+import { isRecordingArgument, recordInput, splitTestName, traceRecordedInput } from '../inspector/run-input.ts'
+import { type InspectorServer, startInspectorServer } from '../inspector/server.ts'
+import { TestInspector } from '../inspector/test-inspector.ts'
+import { recordWalkthroughs } from '../inspector/walkthroughs.ts'
 import { createOutputFolder, writeOutputFile, writePrivateFile } from '../output/files.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
+import { reportError } from '../output/report-error.ts'
 import { printLine } from '../output/terminal.ts'
 import { LiveClock } from '../serve/live-clock.ts'
 

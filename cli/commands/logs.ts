@@ -1,7 +1,7 @@
 /** `orrery control logs`: queries the log store of a running `orrery serve`. */
 import { Command } from '@commander-js/extra-typings'
 import type { LogEntry } from '#cluster-core/queries/logs'
-import { parseDurationFlag, parseWholeNumberFlag } from '../options.ts'
+import { parseDurationFlag, parseWholeNumberFlag } from '../input/options.ts'
 import { formatLogEntry } from '../output/container-logs.ts'
 import { printJson, printLine } from '../output/terminal.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'

@@ -1,13 +1,13 @@
 /** `orrery tools rules`: prints the rules that kube-proxy has written on a node. */
 import { createCluster } from '#cluster/create'
 import { awaitReadiness } from '#cluster/readiness'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
 import { getConfiguredProfile } from '../input/config.ts'
-import { createCommandWithFullClusterFlags, toClusterOptions, toConfiguredOptions } from '../options.ts'
+import { createCommandWithFullClusterFlags, toClusterOptions, toConfiguredOptions } from '../input/options.ts'
 import { printDocument, printErrorLine } from '../output/terminal.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
-import { loadInputFiles } from '../test/load.ts'
+import { loadInputFiles } from '../test-files/load.ts'
 
 export const rulesCommand = () =>
   createCommandWithFullClusterFlags('rules')

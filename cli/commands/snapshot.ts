@@ -1,6 +1,6 @@
 /** `orrery control snapshot`: saves and restores the state of a running `orrery serve`. */
 import { Argument, Command } from '@commander-js/extra-typings'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { printLine } from '../output/terminal.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
 import type { SnapshotInfo } from '../serve/snapshots.ts'

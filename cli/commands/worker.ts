@@ -1,8 +1,8 @@
 /** `orrery tools worker`: runs the jobs of `orrery check` and `orrery test` with `--queue`. */
 import { Command } from '@commander-js/extra-typings'
-import { EXIT_CODES, InvalidInputError } from '../errors.ts'
+import { EXIT_CODES, InvalidInputError } from '../common/errors.ts'
+import { parseDurationFlag } from '../input/options.ts'
 import { createQueueOption, createWorkersOption, resolveThreadCount } from '../jobs/options.ts'
-import { parseDurationFlag } from '../options.ts'
 
 export const workerCommand = () =>
   new Command('worker')

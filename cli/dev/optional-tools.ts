@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { PACKAGE_ROOT } from '../package-root.ts'
+import { PACKAGE_ROOT } from '../common/package-root.ts'
 
 export const TOOL_MODULES = join(PACKAGE_ROOT, '.ci/tools/node_modules')
 

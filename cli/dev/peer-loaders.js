@@ -7,7 +7,7 @@ const PEER_IMPORT = new RegExp(`(?<=^import (?:.* from )?")(?:${requiredPeers.jo
 
 /**
  * A Vite plugin that redirects each static import of a peer to `#peers/NAME`. For a bundler, package.json maps that back
- * to the peer. For Node.js, it maps it to a loader that this plugin writes, and that uses the entry `cli/peers`.
+ * to the peer. For Node.js, it maps it to a loader that this plugin writes, and that uses the entry `cli/common/peers`.
  */
 export const peerLoaders = {
   name: 'peer-loaders',
@@ -21,7 +21,7 @@ export const peerLoaders = {
 
 function renderLoader(specifier) {
   const dist = '../'.repeat(specifier.split('/').length)
-  return `import { requirePeer } from '${dist}cli/peers.js'
+  return `import { requirePeer } from '${dist}cli/common/peers.js'
 export const { ${Object.keys(require(specifier)).join(', ')} } = requirePeer('${specifier}')
 `
 }

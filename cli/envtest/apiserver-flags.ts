@@ -5,9 +5,9 @@ import type { FeatureGates } from '#api/versions/features'
 import { parseCidr } from '#base/net/ipv4'
 import { OPTIONAL_ADMISSION_PLUGINS } from '#control-plane/kube-apiserver/admission/index'
 import { getErrorMessage } from '#runtime/error-message'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { readTextFile } from '../input/manifests.ts'
-import { parseFeatureGatesFlag } from '../options.ts'
+import { parseFeatureGatesFlag } from '../input/options.ts'
 import type { ServingCertificates } from '../serve/certificates.ts'
 
 /** The equivalent settings of `orrery serve`. */

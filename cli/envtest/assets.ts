@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { quotePosix } from '#base/encoding/shell-words'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { getErrorMessage } from '#runtime/error-message'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
+import { PACKAGE_ROOT } from '../common/package-root.ts'
 import { writeUnfilteredFile } from '../output/files.ts'
-import { PACKAGE_ROOT } from '../package-root.ts'
 
 /**
  * Marks a script as safe to overwrite. Changing this text would make the scripts of earlier versions unrecognizable.

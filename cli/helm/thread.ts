@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { HelmOutput } from '#cluster/helm/program'
-import { connectToParent } from '../blocking-worker.ts'
+import { connectToParent } from '../common/blocking-worker.ts'
 import { HELM_TIMEOUT_MS, type HelmThreadCommand, type HelmThreadEvent } from './protocol.ts'
 
 type RunCommand = Extract<HelmThreadCommand, { type: 'run' }>

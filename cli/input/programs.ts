@@ -5,7 +5,7 @@
 import type { ClusterOptions } from '#cluster-core/options/options'
 import type { ProgramReference } from '#protocol/program'
 import { findProgram, hasProgramNamed, toProgramReference } from '#protocol/program-registry'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { quoteForShell } from '../output/shell.ts'
 
 /** The value of one `--program IMAGE=FILE`. */

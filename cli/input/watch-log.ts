@@ -6,7 +6,7 @@ import type { WatchEvent } from '#cluster-core/queries/watch'
 import type { ObjectVersion } from '#inspection/lifecycle/history'
 import { WatchEventReader } from '#inspection/lifecycle/watch-log'
 import type { ApiObject } from '#protocol/objects'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { redactSecretObject, toSingleLine } from '../output/filter.ts'
 import { requireReadableFile } from './manifests.ts'
 

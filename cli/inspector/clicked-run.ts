@@ -7,7 +7,7 @@ import type { PathOutcome } from '#testing/model/path-run'
 import { type PathController, runPath } from '#testing/model/run-path'
 import type { LoggedStep } from '#testing/model/step-log'
 import type { ParsedModelTest } from '#testing/model/test-options'
-import { describeModelStep } from '../test/model-run.ts'
+import { describeModelStep } from '../runs/model-run.ts'
 import type { StepTracer } from './step-tracer.ts'
 
 export class ClickedRun implements PathController {

@@ -7,8 +7,8 @@ import { gzipSync } from 'node:zlib'
 import { filterMarkerText } from '#inspection/filter-marker'
 import type { TimelineMarker } from '#inspection/trace'
 import { escapeXml } from '#runtime/diagrams/text'
+import { PACKAGE_ROOT } from '../common/package-root.ts'
 import { filterText, toSanitizedJson } from '../output/filter.ts'
-import { PACKAGE_ROOT } from '../package-root.ts'
 import type { CheckSummary, InspectorPageConfig, Lesson, ReportTrace } from './protocol.ts'
 
 interface Asset {

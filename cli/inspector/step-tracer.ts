@@ -5,7 +5,7 @@ import { MAX_TRACE_STEPS } from '#cluster/live-session'
 import { TraceRecorder } from '#inspection/recorder'
 import { findLastAtMost, type TraceChunk, type TracedModelStep } from '#inspection/trace'
 import { createSimulation } from '#runtime/simulation/simulation'
-import type { RecordedModelStep } from './protocol.ts'
+import type { RecordedModelStep } from '../runs/types.ts'
 import type { TestOutcome } from './report.ts'
 
 /** Holds the place of a model's step in the trace until its result is known. */

@@ -1,15 +1,15 @@
 /** Runs jobs on the current thread. Worker threads and queue workers use this class too, so their results are equal. */
 
 import { LRUCache } from 'lru-cache'
-import { createManifestJobs } from '../check/manifest-jobs.ts'
-import { describeError, InvalidTestError } from '../errors.ts'
+import { describeError, InvalidTestError } from '../common/errors.ts'
 import { loadConfig } from '../input/config.ts'
 import { loadProgramsOfJob } from '../input/programs.ts'
 import { listLifecycleScenarios } from '../operator/manifests.ts'
-import { loadScenarios } from '../test/load.ts'
-import { createModelJobs } from '../test/model-jobs.ts'
-import type { ScenarioSetup } from '../test/recording-setup.ts'
-import { createSearchJobs } from '../test/search-jobs.ts'
+import type { ScenarioSetup } from '../runs/recording-setup.ts'
+import { loadScenarios } from '../test-files/load.ts'
+import { createManifestJobs } from './manifest-jobs.ts'
+import { createModelJobs } from './model-jobs.ts'
+import { createSearchJobs } from './search-jobs.ts'
 import type { Job, JobContext, JobExecutor, JobOutcome, ReportProgress } from './types.ts'
 
 const HANDLER_FACTORIES = { manifests: createManifestJobs, search: createSearchJobs, model: createModelJobs }

@@ -1,8 +1,8 @@
 /** The flags that `check`, `test` and `worker` share. */
 import { availableParallelism } from 'node:os'
 import { Option } from '@commander-js/extra-typings'
-import { InvalidInputError } from '../errors.ts'
-import { parseWholeNumberFlag } from '../options.ts'
+import { InvalidInputError } from '../common/errors.ts'
+import { parseWholeNumberFlag } from '../input/options.ts'
 
 /** Each thread holds its own cluster, so memory limits their number. */
 const [MAX_DEFAULT_THREADS, MAX_THREADS] = [8, 256]

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import type { Queue, QueueEvents } from 'bullmq'
 import { getErrorMessage } from '#runtime/error-message'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { printErrorLine } from '../output/terminal.ts'
 import { confineToCheckout, digestCodeFiles, getBuildVersion } from './checkout.ts'
 import {

@@ -4,8 +4,8 @@
  */
 
 import { getErrorMessage } from '#runtime/error-message'
-import { InvalidInputError } from '../errors.ts'
-import { loadOptionalPeer } from '../optional-peers.ts'
+import { InvalidInputError } from '../common/errors.ts'
+import { loadOptionalPeer } from '../common/optional-peers.ts'
 import type { JobContext } from './types.ts'
 
 export const QUEUE_NAME = 'orrery'

@@ -2,7 +2,7 @@
 
 import type { ParsedConfig } from '#cluster/options/config'
 import type { ProgramReference } from '#protocol/program'
-import type { ErrorDetails } from '../errors.ts'
+import type { ErrorDetails } from '../common/errors.ts'
 import type { OutputFilterState } from '../output/filter.ts'
 
 /** What the jobs of one check share. A worker prepares it once, for example by deploying the manifests. */

@@ -1,7 +1,7 @@
 /** A blocking client for the relay thread, which holds the operator's process and sockets. */
 import { getErrorMessage } from '#runtime/error-message'
-import { BlockingWorker } from '../blocking-worker.ts'
-import { InvalidInputError } from '../errors.ts'
+import { BlockingWorker } from '../common/blocking-worker.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import type { RelayAddress, RelayCommand, RelayEvent } from './protocol.ts'
 
 const REPLY_TIMEOUT_MS = 60_000

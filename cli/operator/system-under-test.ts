@@ -23,11 +23,11 @@ import {
   type SystemUnderTest,
 } from '#testing/search/systematic/system-under-test'
 import { learnMask } from '#testing/search/systematic/variation'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
 import type { ManifestInput } from '../input/manifests.ts'
 import { writeKubeconfig } from '../serve/kubeconfig.ts'
-import type { SystemUnderTestFactory } from '../test/model-scenarios.ts'
+import type { SystemUnderTestFactory } from '../test-files/model-scenarios.ts'
 import { splitOperatorManifests } from './manifests.ts'
 import type { OperatorSettings } from './options.ts'
 import {

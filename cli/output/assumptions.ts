@@ -7,8 +7,8 @@ import {
   isUnmodelledBehaviour,
 } from '#cluster-core/queries/assumptions'
 import { createDiagnostic, type Verdict } from '#testing/engine/verdict'
-import { EXIT_CODES } from '../errors.ts'
-import { onExit } from '../on-exit.ts'
+import { EXIT_CODES } from '../common/errors.ts'
+import { onExit } from './on-exit.ts'
 import { colorize, printErrorLine, printLine } from './terminal.ts'
 
 export interface StrictModeFlag {

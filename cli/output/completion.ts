@@ -4,7 +4,7 @@
  */
 import type { Argument, CommandUnknownOpts, Option } from '@commander-js/extra-typings'
 import { quotePosix } from '#base/encoding/shell-words'
-import { HELP_TOPIC_NAMES, HELP_TOPICS } from '../help.ts'
+import { HELP_TOPIC_NAMES, HELP_TOPICS } from './help.ts'
 import { quotePowerShell } from './shell.ts'
 
 interface Candidate {

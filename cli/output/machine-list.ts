@@ -1,6 +1,7 @@
 /** `orrery draw --list`: lists the components, and the state machines by component. */
-import { COMPONENTS, CONTROLLER_ALIASES } from '#inspection/components'
+
 import { type MachineCatalogEntry, machineCatalog } from '#machines/catalogue'
+import { COMPONENTS, CONTROLLER_ALIASES } from '#machines/components'
 import { listStateNodes, listTransitions } from '#runtime/coverage'
 import { wrapText } from '#runtime/diagrams/text'
 import { type ComponentMachines, groupMachines } from './machine-groups.ts'

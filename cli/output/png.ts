@@ -1,7 +1,7 @@
 /** Converts a diagram to PNG with resvg, an optional package. */
 import { FONT_FAMILY } from '#runtime/diagrams/text'
-import { InvalidInputError } from '../errors.ts'
-import { loadOptionalPeer } from '../optional-peers.ts'
+import { InvalidInputError } from '../common/errors.ts'
+import { loadOptionalPeer } from '../common/optional-peers.ts'
 
 /** The PNG has twice the size of the SVG, so that it stays sharp when enlarged. */
 const ZOOM = 2

@@ -6,7 +6,7 @@ import { parseSignalName } from '#node/shell/commands/system'
 import { DEFAULT_PATH } from '#node/shell/variables'
 import type { ImageConfig } from '#protocol/program-image'
 import { getErrorMessage } from '#runtime/error-message'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 
 type Variables = Record<string, string>
 

@@ -1,5 +1,5 @@
 import type { Program } from '#protocol/program'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { describeUnsupportedHost } from './node-versions.ts'
 import type { LoadProgramOptions } from './prepare-program.ts'
 

@@ -5,7 +5,7 @@ import { basename, dirname, join, posix, sep } from 'node:path'
 import { createPathsMatcher } from 'get-tsconfig'
 import type { ProgramSource } from '#protocol/program'
 import type { ProgramImage } from '#protocol/program-image'
-import { findProject } from '../input/tsconfig.ts'
+import { findProject } from '../common/tsconfig.ts'
 import { isHiddenFromImage } from './hidden-files.ts'
 import { listSourceCandidates } from './messages.ts'
 

@@ -4,7 +4,7 @@ import { emptyFileSystem } from '#node/workload/files'
 import { openProgramFiles } from '#node/workload/node-process/files'
 import type { ProgramEffect, ProgramInput } from '#protocol/program'
 import { getErrorMessage } from '#runtime/error-message'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { isTestedVersion, TESTED_VERSIONS } from './node-versions.ts'
 import { ProgramThread } from './thread.ts'
 

@@ -3,8 +3,8 @@ import { createHash, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { InvalidInputError } from '../errors.ts'
-import { PACKAGE_ROOT } from '../package-root.ts'
+import { InvalidInputError } from '../common/errors.ts'
+import { PACKAGE_ROOT } from '../common/package-root.ts'
 
 /** The package has the file ready. A source checkout bundles it on demand. */
 export async function provideWorkerFile(): Promise<string> {

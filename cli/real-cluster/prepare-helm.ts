@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path'
 import { parseHelmCommand } from '../helm/command.ts'
 import { createHelmEnvironment } from '../helm/process.ts'
 import { listInputFiles, listSchemaFlags } from '../helm/program.ts'
-import { copySafeChart } from '../input/helm.ts'
+import { copySafeChart } from '../helm/render.ts'
 import type { PreparedCommand } from './protocol.ts'
 import { createGuardError, requireOwnNamespace } from './refusals.ts'
 

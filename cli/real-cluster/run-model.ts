@@ -7,7 +7,7 @@ import { ModelRunner } from '#testing/model/run-model'
 import { type PathController, runPath } from '#testing/model/run-path'
 import { hasFaults, type ParsedModelTest } from '#testing/model/test-options'
 import type { ModelPlan } from '#testing/model/test-plan'
-import { withModelTimeout } from '../test/model-timeout.ts'
+import { withModelTimeout } from '../runs/model-timeout.ts'
 import type { RealClusterSession } from './session.ts'
 
 const NOT_REAL_MESSAGE =

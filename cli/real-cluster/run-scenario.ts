@@ -4,8 +4,8 @@ import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { parseRunOptions } from '#testing/engine/run-options'
 import { judge, type Verdict } from '#testing/engine/verdict'
 import type { CheckScenarioOptions } from '#testing/search/seeds'
-import type { LoadedScenario } from '../test/load.ts'
-import { createScenarioSetup, locateError, ScenarioRunner } from '../test/run-scenario.ts'
+import { createScenarioSetup, locateError, ScenarioRunner } from '../runs/run-scenario.ts'
+import type { LoadedScenario } from '../test-files/load.ts'
 import type { RealClusterSession } from './session.ts'
 
 interface RealScenarioSettings {

@@ -1,7 +1,7 @@
 /** The blocking end of the channel to the worker: calls, and the queue of events that arrive meanwhile. */
 import { RealClusterError } from '#cluster/real/connection'
 import { getErrorMessage } from '#runtime/error-message'
-import { BlockingWorker } from '../blocking-worker.ts'
+import { BlockingWorker } from '../common/blocking-worker.ts'
 import {
   readClock,
   type SessionCalls,

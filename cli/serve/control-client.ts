@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { delimiter } from 'node:path'
 import { json } from 'node:stream/consumers'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { readKubeconfig, selectKubeconfig } from './kubeconfig.ts'
 
 /**

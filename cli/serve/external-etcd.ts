@@ -10,7 +10,7 @@ import { listEtcdMembers, listFakeNodeNames, listWorkerHosts } from '#cluster-co
 import { type EtcdResponse, getPrefixRangeEnd, type RangeReply } from '#protocol/etcd'
 import { deriveRandom } from '#runtime/contract'
 import { DEFAULT_SEED } from '#runtime/random'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { warnAboutMissingObjects } from '../input/apply-manifests.ts'
 import type { ManifestInput } from '../input/manifests.ts'
 import { ExternalEtcdGateway } from './etcd-gateway.ts'

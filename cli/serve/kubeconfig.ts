@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { type Document, isMap, isSeq, parseDocument } from 'yaml'
 import { isRecord } from '#base/collections/records'
 import { QUIET_YAML_OPTIONS, requireValidYaml } from '#base/encoding/syntax-errors'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { updateOwnerOnlyFile } from '../output/private-file.ts'
 import type { ClusterCertificates, PemCertificateAndKey } from './certificates.ts'
 

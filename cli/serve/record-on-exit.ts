@@ -1,9 +1,9 @@
 /** Saves a run of `orrery serve`, with its client requests and webhook responses, for `orrery replay`. */
 import type { Cluster } from '#cluster/cluster'
 import { getErrorMessage } from '#runtime/error-message'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { recordCluster } from '../input/config.ts'
-import { onExit } from '../on-exit.ts'
+import { onExit } from '../output/on-exit.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { updateOwnerOnlyFile } from '../output/private-file.ts'
 

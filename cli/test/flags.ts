@@ -2,7 +2,7 @@
 import { Command, InvalidArgumentError, Option } from '@commander-js/extra-typings'
 import { FAULT_KINDS } from '#faults/kinds'
 import { isDuration } from '#runtime/options/duration'
-import { addFlags, listFlagNames, parseDurationFlag, parseWholeNumberFlag } from '../options.ts'
+import { addFlags, listFlagNames, parseDurationFlag, parseWholeNumberFlag } from '../input/options.ts'
 
 function parseBudgetFlag(text: string): number | string {
   if (/^\d+$/.test(text)) return parseWholeNumberFlag(text)

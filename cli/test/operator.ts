@@ -4,7 +4,7 @@ import { parseOptions } from '#runtime/options/parse'
 import type { ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
 import { listLifecycleScenarios } from '../operator/manifests.ts'
 import { commandSchema, type OperatorOptions, parseOperatorSettings } from '../operator/options.ts'
-import type { LoadedInputFiles } from './load.ts'
+import type { LoadedInputFiles } from '../test-files/load.ts'
 import { checkScenarios, type ScenarioCheckFlags } from './scenarios.ts'
 
 export function checkOperator(

@@ -7,8 +7,7 @@ import { formatVirtualTime } from '#runtime/options/duration'
 import type { Recording } from '#runtime/record'
 import { createDiagnostic, createWarning, judge, type Verdict } from '#testing/engine/verdict'
 import { runSearch } from '#testing/search/search'
-import { repeatExperiment } from '../check/manifest-jobs.ts'
-import { InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../common/errors.ts'
 import { digestRelease } from '../helm/answers.ts'
 import { type Config, restoreConfigCode } from '../input/config.ts'
 import {
@@ -17,12 +16,12 @@ import {
   replacePrograms,
   requireRecordedPrograms,
 } from '../input/programs.ts'
+import { repeatExperiment } from '../jobs/manifest-jobs.ts'
 import { listLifecycleScenarios } from '../operator/manifests.ts'
 import { pluralize } from '../output/terminal.ts'
-import { recordReadinessRun, runReadinessTest } from '../until.ts'
-import { withOmissions } from './declared-tests.ts'
-import { describeModelRun } from './model-run.ts'
-import { replayModelPath } from './recorded-model.ts'
+import { withOmissions } from '../runs/declared-tests.ts'
+import { describeModelRun } from '../runs/model-run.ts'
+import { replayModelPath } from '../runs/recorded-model.ts'
 import {
   findScenario,
   listProgramsFromFlags,
@@ -30,8 +29,9 @@ import {
   type RecordedTest,
   type RunRecording,
   recordModelPath,
-} from './recording-setup.ts'
-import { ScenarioRunner } from './run-scenario.ts'
+} from '../runs/recording-setup.ts'
+import { ScenarioRunner } from '../runs/run-scenario.ts'
+import { recordReadinessRun, runReadinessTest } from '../runs/until.ts'
 
 /** The verdict on a new run of a recorded test, and the recording of that run. */
 export interface RepeatedTest {

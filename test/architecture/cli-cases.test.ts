@@ -2,7 +2,7 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings'
 import { expect, test } from 'vitest'
 import { loadCommands } from '#cli/commands/index'
-import { createProgram } from '#cli/root-command'
+import { createProgram } from '#cli/commands/root-command'
 import type { Case } from '#test/e2e/cli/case'
 import { CASES } from '#test/e2e/cli/table'
 

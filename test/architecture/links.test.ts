@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { unlinkSources } from '#cli/dev/doc-links'
+import { unlinkSources } from '#cli/common/doc-links'
 import { findBrokenLinks, isResolvable } from '#test/support/links'
 import { listProjectFiles, readText } from './files.ts'
 

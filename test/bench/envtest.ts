@@ -9,7 +9,7 @@ import { availableParallelism, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
 import { writeEnvtestAssets } from '#cli/envtest/assets'
-import { parseWholeNumberFlag } from '#cli/options'
+import { parseWholeNumberFlag } from '#cli/input/options'
 import { TestControlPlane } from '#test/support/envtest'
 
 const SEQUENTIAL_CREATES = 2_000

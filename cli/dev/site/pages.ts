@@ -1,7 +1,7 @@
 /** Derives the pages and the sidebar of the site from the Markdown in the repository. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
-import { type DocLink, listDocFiles, listDocPages, replaceLinks, unlinkSources } from '../doc-links.ts'
+import { type DocLink, listDocFiles, listDocPages, replaceLinks, unlinkSources } from '../../common/doc-links.ts'
 
 export const API_FOLDER = 'docs/reference/api'
 const GALLERY = 'docs/reference/statecharts/README.md'

@@ -6,7 +6,7 @@ import { withExactYamlIntegers } from '#base/encoding/int64'
 import { QUIET_YAML_OPTIONS } from '#base/encoding/syntax-errors'
 import type { ManifestText } from '#manifests/manifests'
 import { getYamlNodeOffset } from '#manifests/problems'
-import { InvalidInputError } from '../../errors.ts'
+import { InvalidInputError } from '../../common/errors.ts'
 import { registerManifestWithFilter } from '../../output/filter.ts'
 import type { Definition } from './types.ts'
 

@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto'
 import { join, posix } from 'node:path'
 import * as v from 'valibot'
-import { InvalidInputError } from '../../errors.ts'
+import { InvalidInputError } from '../../common/errors.ts'
+import { UnavailableSourceError } from '../../common/run-tool.ts'
 import { buildOverlay } from '../kustomize.ts'
-import { UnavailableSourceError } from '../run-tool.ts'
 import { type Release, type RemoteChart, renderLocalChart, renderRemoteChart } from './charts.ts'
 import { anyObjectSchema, listOf, optional, patchSchema, readSpec, scalarSchema } from './definitions.ts'
 import {

@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import * as v from 'valibot'
 import { isEncryptedValue } from '#manifests/sops'
-import { UnavailableSourceError } from '../run-tool.ts'
+import { UnavailableSourceError } from '../../common/run-tool.ts'
 import { listOf, optional, readSpec, scalarSchema } from './definitions.ts'
 import {
   type GitSource,

@@ -2,7 +2,7 @@
 import type { ApiProfile } from '#api/schema/schema'
 import type { ManifestText } from '#manifests/manifests'
 import type { ApiObject } from '#protocol/objects'
-import type { HelmOptions } from '../helm.ts'
+import type { HelmOptions } from '../../helm/render.ts'
 
 /** An object as it is written, before validation. Its namespace is filled in. */
 export interface Definition {

@@ -2,8 +2,8 @@
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { CONTROL_LOOP, CONTROL_LOOP_BOX, createPartBox, toRegionBox } from '#inspection/component-boxes'
 import { getPartState, getProcessState, listVisitedStates, type ProcessState } from '#inspection/component-state'
-import type { Component, ComponentPart } from '#inspection/components'
 import { shortenAddress } from '#inspection/labels'
+import type { Component, ComponentPart } from '#machines/components'
 import {
   type ComponentBox,
   type ComponentPicture,

@@ -2,7 +2,8 @@
 import { useEffect, useState } from 'preact/hooks'
 import { type ClusterTrace, findLastAtMost } from '#inspection/trace'
 import { getErrorMessage } from '#runtime/error-message'
-import type { InspectorSelection, ModelCommand, ModelSummary } from '../protocol.ts'
+import type { ModelSummary } from '../../runs/types.ts'
+import type { InspectorSelection, ModelCommand } from '../protocol.ts'
 import type { TraceSource } from './sources.ts'
 import type { PanelProps } from './state.ts'
 

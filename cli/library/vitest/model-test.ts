@@ -12,7 +12,7 @@ import { planModelTest } from '#testing/model/test-plan'
 import { filterError } from '../../output/filter.ts'
 import { createRealModelRunner } from '../../real-cluster/run-model.ts'
 import { findSessionOfEnvironment } from '../../real-cluster/session.ts'
-import { awaitWithinTimeout } from '../../test/model-timeout.ts'
+import { awaitWithinTimeout } from '../../runs/model-timeout.ts'
 import { filterTestErrors } from './filter.ts'
 import type { AssertModelVerdict } from './model-report.ts'
 

@@ -1,8 +1,8 @@
 /** Draws a Kubernetes component or a controller from the table of components and the built-in machines. */
 import type { AnyStateMachine } from 'xstate'
 import { CONTROL_LOOP, CONTROL_LOOP_BOX, createPartBox, toRegionBox } from '#inspection/component-boxes'
-import { type Component, type ComponentPart, findComponent, findControllerWorker } from '#inspection/components'
 import { builtInMachines } from '#machines/catalogue'
+import { type Component, type ComponentPart, findComponent, findControllerWorker } from '#machines/components'
 import {
   type ComponentBox,
   type ComponentPicture,

@@ -1,7 +1,8 @@
 /** The wording of a component's boxes, which `orrery draw` and the inspector share. */
+
+import { type Component, type ComponentPart, findComponent } from '#machines/components'
 import type { ComponentBox } from '#runtime/diagrams/component'
 import type { StatechartView, StatechartViewNode } from '#runtime/diagrams/statechart/view'
-import { type Component, type ComponentPart, findComponent } from './components.ts'
 
 export function createPartBox(component: Component, part: ComponentPart): ComponentBox {
   const box = { ...part, count: part.count === 'one' ? 'one per process' : part.count }

@@ -1,7 +1,7 @@
 /** What the actors of a component are doing at a step of a trace. */
 import { groupBy } from '#base/collections/group-by'
+import { type ComponentPart, findComponentOfActor } from '#machines/components'
 import { isWithinState } from '#runtime/diagrams/statechart/model'
-import { type ComponentPart, findComponentOfActor } from './components.ts'
 import { getProgram, type HostSummary, summarizeHosts } from './hosts.ts'
 import { type ClusterTrace, findLastAtMost, type TraceStep } from './trace.ts'
 

@@ -1,9 +1,9 @@
 /** Summarizes the hosts of a trace for the inspector's map. */
 
 import { isReady } from '#cluster-core/queries/views'
+import { COMPONENTS } from '#machines/components'
 import type { Pod } from '#protocol/objects'
 import type { PodVersion } from '#runtime/diagrams/timeline/types'
-import { COMPONENTS } from './components.ts'
 import { getObjectTable, parseRevision } from './objects.ts'
 import { describeCompletion } from './pod-completion.ts'
 import { PodVersions } from './pod-versions.ts'

@@ -1,7 +1,7 @@
 /** What a trace says about an actor besides its steps. */
 import { groupBy } from '#base/collections/group-by'
+import { isPlumbing } from '#machines/components'
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system'
-import { isPlumbing } from './components.ts'
 import { formatMessageLabel } from './labels.ts'
 import type { TracedActor } from './trace.ts'
 

@@ -1,6 +1,6 @@
 /** Tests the error messages for a server that cannot start. */
 import { expect, test } from 'vitest'
-import { InvalidInputError } from '#cli/errors'
+import { InvalidInputError } from '#cli/common/errors'
 import { serveCluster } from '#cli/serve/serve-cluster'
 import { createCluster } from '#cluster/create'
 

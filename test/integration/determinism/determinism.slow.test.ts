@@ -1,6 +1,6 @@
 /** Checks that the same inputs produce a byte-identical log, however the simulation is run. */
 import { beforeAll, expect, test } from 'vitest'
-import { decodeReplayToken, encodeReplayToken } from '#cli/test/token'
+import { decodeReplayToken, encodeReplayToken } from '#cli/runs/token'
 import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
 import { formatTraceRecord } from '#runtime/inspect/log'
 import { replayRecording } from '#runtime/record'

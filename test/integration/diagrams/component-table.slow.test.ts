@@ -1,8 +1,8 @@
 /** Compares the table of components with the actors of running clusters. */
 import { beforeAll, expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
-import { COMPONENTS, type Component, findComponentOfActor, isPlumbing } from '#inspection/components'
 import { builtInMachines } from '#machines/catalogue'
+import { COMPONENTS, type Component, findComponentOfActor, isPlumbing } from '#machines/components'
 import type { ActorSystem } from '#runtime/actor-system'
 import { BUILT_IN_SAMPLE_RUNS } from '#testing/graph/runs/index'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { getComponentMachine } from '#cluster/draw-component'
-import { COMPONENTS, findComponent } from '#inspection/components'
+import { COMPONENTS, findComponent } from '#machines/components'
 import { drawComponent } from '#machines/diagrams'
 import { layoutComponentFlow, renderComponentSvg } from '#runtime/diagrams/component'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'

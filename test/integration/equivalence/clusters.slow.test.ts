@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { expect, onTestFinished, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
-import { decodeReplayToken, encodeReplayToken } from '#cli/test/token'
+import { decodeReplayToken, encodeReplayToken } from '#cli/runs/token'
 import { createCluster } from '#cluster/create'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { formatTraceRecord } from '#runtime/inspect/log'

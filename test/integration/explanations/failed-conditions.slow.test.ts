@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { traceCluster } from '#cli/inspector/report'
-import { toRecordedFailure } from '#cli/test/recording-setup'
+import { toRecordedFailure } from '#cli/runs/recording-setup'
 import { ReadLog } from '#cluster-core/queries/read-log'
 import { listChanges } from '#inspection/changes/changes'
 import { explainRun, findDefaultSelection, findOpeningStep } from '#inspection/summary'

@@ -1,7 +1,7 @@
 /** The `always` conditions of a model on a simulated cluster. */
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
-import { listPathScenarios } from '#cli/test/model-scenarios'
+import { listPathScenarios } from '#cli/test-files/model-scenarios'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { type ModelTest, runModel } from '#machines/testing'

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
-import { loadTestFile } from '#cli/test/test-file'
+import { loadTestFile } from '#cli/test-files/test-file'
 import { Cluster } from '#cluster/cluster'
 import {
   createLeaderElectionModel,

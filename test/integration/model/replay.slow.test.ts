@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { replayCommand } from '#cli/commands/replay'
 import { runInputAndRecordTrace } from '#cli/inspector/run-input'
 import { testModel } from '#cli/library/testing'
-import { loadTestFile } from '#cli/test/test-file'
+import { loadTestFile } from '#cli/test-files/test-file'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 
 const file = join(createTempDirectory(), 'note.test.ts')

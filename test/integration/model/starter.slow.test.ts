@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { assert, expect, test } from 'vitest'
-import { loadTestFile } from '#cli/test/test-file'
+import { loadTestFile } from '#cli/test-files/test-file'
 import { runModel } from '#machines/testing'
 import { createTempDirectory } from '#test/unit/cli/helpers'
 

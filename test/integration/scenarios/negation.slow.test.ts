@@ -7,7 +7,7 @@
 
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
-import { loadScenarios } from '#cli/test/load'
+import { loadScenarios } from '#cli/test-files/load'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { sampleRows } from '#test/support/soak'

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CommanderError } from '@commander-js/extra-typings'
 import { afterAll, vi } from 'vitest'
-import { EXIT_CODES, reportError } from '#cli/errors'
+import { EXIT_CODES } from '#cli/common/errors'
+import { reportError } from '#cli/output/report-error'
 
 interface ParsableCommand {
   exitOverride(): unknown

@@ -17,8 +17,8 @@ import type { Address } from '#runtime/contract'
 import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/trace'
 import { RunEndedError } from './errors.ts'
 import type { CoverageCheck } from './names.ts'
-import { UnfinishedSyncMonitor } from './unfinished-syncs.ts'
 import type { WarningInput } from './verdict.ts'
+import { UnfinishedSyncMonitor } from './warnings/unfinished-syncs.ts'
 
 const MAX_SELF_TRIGGERED_RECONCILES = 100
 

@@ -135,10 +135,10 @@ const WHY: readonly Case[] = [
     flags: { '--path=short': prints('ConfigMap default/short') },
   },
   {
-    command: 'why deployment/web',
+    command: 'why deployment/web run.token',
     files: WEB,
     prepare: recordRun(),
-    flags: { '--replay=run.token': prints('deployment-controller created ReplicaSet') },
+    effect: prints('deployment-controller created ReplicaSet'),
   },
 ]
 

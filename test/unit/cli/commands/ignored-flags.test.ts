@@ -3,8 +3,8 @@ import { loadCommand } from '#test/support/commands'
 import { runCliCommand } from '../helpers.ts'
 
 test.each([
-  ['why pod/web --replay=run.json --nodes=2', '--nodes cannot change a recorded run'],
-  ['why pod/web --replay=run.json --for=1s', '--for cannot change a recorded run'],
+  ['why pod/web orrery1.token --nodes=2', '--nodes cannot change a recorded run'],
+  ['why pod/web orrery1.token --for=1s', '--for cannot change a recorded run'],
   ['draw replicaset --no-system-pods', '--no-system-pods applies to a run, not to a machine'],
   ['draw replicaset --system-pods', '--system-pods applies to a run, not to a machine'],
   ['draw replicaset --pages', '--pages applies to a list of machines, not to a machine'],

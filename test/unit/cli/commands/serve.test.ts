@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, test } from 'vitest'
 import { serveCommand } from '#cli/commands/serve'
-import { InvalidInputError } from '#cli/errors'
+import { InvalidInputError } from '#cli/common/errors'
 import { startClusterOnExternalEtcd } from '#cli/serve/external-etcd'
 
 test.each([

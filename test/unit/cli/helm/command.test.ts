@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parseHelmCommand } from '#cli/helm/command'
-import { readIgnoreRules } from '#cli/input/helm-ignore'
+import { readIgnoreRules } from '#cli/helm/ignore'
 import { createTempDirectory } from '../helpers.ts'
 
 const CHART = join('docs', 'examples', 'chart')

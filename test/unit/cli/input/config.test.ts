@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { checkCommand } from '#cli/commands/check'
 import { drawCommand } from '#cli/commands/draw'
 import { runCommand } from '#cli/commands/run'
-import { createCommandWithClusterFlags } from '#cli/options'
+import { createCommandWithClusterFlags } from '#cli/input/options'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 
 const folder = createTempDirectory()

@@ -9,7 +9,7 @@ import { whyCommand } from '#cli/commands/why'
 import { loadProgramsOfJob } from '#cli/input/programs'
 import { loadProgram } from '#cli/library/node'
 import { hashPackage } from '#cli/programs/package-hash'
-import { readRecording } from '#cli/test/recording'
+import { readRecording } from '#cli/runs/recording'
 import { findProgram } from '#protocol/program-registry'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
 

@@ -1,7 +1,7 @@
 import { expect, expectTypeOf, test } from 'vitest'
 import { assign, createMachine } from 'xstate'
 import { traceCluster } from '#cli/inspector/report'
-import { toRecordedFailure } from '#cli/test/recording-setup'
+import { toRecordedFailure } from '#cli/runs/recording-setup'
 import { createCluster } from '#cluster/create'
 import type { Traffic, TrafficOptions } from '#cluster/traffic'
 import { drawTimeline } from '#inspection/draw'

@@ -1,0 +1,28 @@
+/** Reads the sources of a chart and its subcharts, packed or not. */
+
+import { posix, relative, sep } from 'node:path'
+import { listFolder } from '../common/confine.ts'
+import { readDecodedFile } from '../common/encoding.ts'
+import { visitArchive } from './chart-schemas.ts'
+
+export const CHART_SOURCE_FILE = /\.(ya?ml|tpl)$/
+
+/**
+ * Maps paths such as `charts/web/values.yaml` to their texts.
+ *
+ * @param root The folder that the user named, which the chart's links must not leave.
+ */
+export function readChartFiles(chart: string, root: string): ReadonlyMap<string, string> {
+  const texts = new Map<string, string>()
+  for (const file of listFolder(chart, root).files) {
+    const path = relative(chart, file).split(sep).join('/')
+    if (CHART_SOURCE_FILE.test(path)) texts.set(path, readDecodedFile(file))
+    if (!file.endsWith('.tgz')) continue
+    visitArchive(file, (content, entry) => {
+      // An archive has one folder, which is named after its chart.
+      const unpacked = file === chart ? entry.replace(/^[^/]*\//, '') : posix.join(posix.dirname(path), entry)
+      if (CHART_SOURCE_FILE.test(entry)) texts.set(unpacked, content.toString())
+    })
+  }
+  return texts
+}

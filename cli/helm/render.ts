@@ -1,0 +1,219 @@
+/** Renders Helm charts, and traces each object to its template. */
+
+import { hash } from 'node:crypto'
+import { cpSync, existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { basename, join, relative, resolve } from 'node:path'
+import { isMap, isSeq, LineCounter, parseDocument } from 'yaml'
+import type { ApiProfile } from '#api/schema/schema'
+import { getGitVersion } from '#api/versions/releases'
+import type { ManifestText } from '#manifests/manifests'
+import { getYamlNodeOffset, getYamlString } from '#manifests/problems'
+import { type FolderListing, isFile, isInside, listFolder } from '../common/confine.ts'
+import { readDecodedFile } from '../common/encoding.ts'
+import { InvalidInputError } from '../common/errors.ts'
+import { noteInputFiles } from '../common/input-files.ts'
+import { type InputPermissions, runTool, withTemporaryFolder } from '../common/run-tool.ts'
+import { reportSkipped } from '../output/skipped-files.ts'
+import { listServedApis, reportTemplateCapabilities } from './capabilities.ts'
+import { hasExternalSchemaReference } from './chart-schemas.ts'
+import { readIgnoreRules } from './ignore.ts'
+
+export interface HelmOptions extends InputPermissions {
+  /** The namespace of objects that name none, and of a Helm release. It is created if necessary. Default `'default'`. */
+  readonly namespace?: string | undefined
+  /** Helm values files; later ones take precedence. */
+  readonly values?: readonly string[] | undefined
+  /** Helm values such as `replicaCount=3`, which take precedence over the files. */
+  readonly set?: readonly string[] | undefined
+  /** The name of the Helm release. Default: the name of the chart's folder or archive. */
+  readonly release?: string | undefined
+  /**
+   * The APIs of your cluster's add-ons, for a chart's `.Capabilities.APIVersions`, such as `cert-manager.io/v1` or
+   * `cert-manager.io/v1/Certificate`. They are added to those that the simulated cluster serves.
+   */
+  readonly apiVersions?: readonly string[] | undefined
+  /** Sets `.Release.IsUpgrade` in a chart's templates. Default false. */
+  readonly isUpgrade?: boolean | undefined
+  /** A folder with the charts that Flux and Argo CD objects name, as `NAME-VERSION.tgz`. Default: Helm's repository cache. */
+  readonly chartCache?: string | undefined
+  /**
+   * Caches Helm's output, so that an unchanged chart with random values is equal in both versions. @internal
+   */
+  readonly renderedCharts?: Map<string, string>
+}
+
+export const isChart = (path: string): boolean => path.endsWith('.tgz') || existsSync(join(path, 'Chart.yaml'))
+
+/** Whether the folder is a library chart, which cannot be installed by itself. */
+export const isLibraryChart = (folder: string): boolean =>
+  isFile(join(folder, 'Chart.yaml')) && /^type: *["']?library/m.test(readDecodedFile(join(folder, 'Chart.yaml')))
+
+export const getReleaseName = (chart: string): string =>
+  (
+    basename(resolve(chart))
+      .replace(/(-v?\d+\.\d+.*)?\.tgz$/, '')
+      .toLowerCase()
+      .slice(0, 53)
+      .match(/[a-z\d]+/g) ?? ['release']
+  ).join('-')
+
+/**
+ * @param root The folder that the user named, which the chart's links must not leave.
+ * @param quiet Prints no notes, for a chart that has been rendered before.
+ */
+export function renderChart(
+  chart: string,
+  root: string,
+  profile: ApiProfile,
+  { setString = [], ...options }: HelmOptions & { readonly setString?: readonly string[] | undefined },
+  { quiet = false } = {},
+): readonly ManifestText[] {
+  const listing = listFolder(chart, root, readIgnoreRules(chart))
+  const { files } = listing
+  noteInputFiles(chart, join(chart, 'templates'), ...files, ...(options.values ?? []))
+  const schema = options.allowRemote ? undefined : files.find(hasExternalSchemaReference)
+  if (schema !== undefined && !quiet)
+    reportSkipped(
+      schema,
+      'values are not validated, because a schema refers to another document; to fetch it, pass --allow-remote',
+    )
+  if (!quiet) reportTemplateCapabilities(chart, files, profile, splitApiVersions(options))
+  const flags = [
+    ...(schema === undefined ? [] : ['--skip-schema-validation']),
+    ...setString.map((value) => `--set-string=${value}`),
+  ]
+  const run = (location: string) => {
+    const { renderedCharts, values = [], set, namespace, release = getReleaseName(chart), isUpgrade } = options
+    const names = files.map((file) => relative(chart, file))
+    const digests = renderedCharts && [...files, ...values].map((file) => hash('sha256', readFileSync(file)))
+    const key = JSON.stringify([names, digests, set, flags, namespace, release, isUpgrade, options.apiVersions])
+    const output = renderedCharts?.get(key) ?? runHelmTemplate(chart, flags, location, profile, options)
+    renderedCharts?.set(key, output)
+    return splitOutput(chart, output)
+  }
+  return withSafeChart(chart, listing, run, { quiet })
+}
+
+/** Calls `run` with the chart's path, or with that of a copy without the unsafe links, because Helm follows every link. */
+export function withSafeChart<T>(
+  chart: string,
+  listing: FolderListing,
+  run: (location: string) => T,
+  { quiet = false, parent }: { readonly quiet?: boolean; readonly parent?: string } = {},
+): T {
+  if (listing.unsafe.length === 0) return run(chart)
+  return withTemporaryFolder((copy) => run(copySafeChart(chart, listing, copy, { quiet })), parent)
+}
+
+/** Copies a chart without its unsafe links into the folder `copy`, and returns that path. */
+export function copySafeChart(chart: string, listing: FolderListing, copy: string, { quiet = false } = {}): string {
+  for (const { path, reason } of listing.unsafe) if (!quiet && basename(path) !== '.git') reportSkipped(path, reason)
+  // On Node.js 24, the option `dereference` does not copy the file behind a link.
+  for (const file of listing.files) cpSync(realpathSync(file), join(copy, relative(chart, file)))
+  return copy
+}
+
+/** Returns the values for Helm's `--kube-version` and `--api-versions`. Helm adds its built-in API versions to them. */
+export const getHelmCapabilities = (profile: ApiProfile, options: HelmOptions) => ({
+  kubeVersion: getGitVersion(profile.features.release),
+  apiVersions: [...listServedApis(profile), ...splitApiVersions(options)].join(),
+})
+
+/** Like Helm's own flag, an entry may be a list with commas. */
+const splitApiVersions = ({ apiVersions = [] }: HelmOptions): string[] => apiVersions.flatMap((each) => each.split(','))
+
+function runHelmTemplate(
+  chart: string,
+  flags: readonly string[],
+  location: string,
+  profile: ApiProfile,
+  options: HelmOptions,
+): string {
+  const { namespace = 'default', values = [], set = [], release = getReleaseName(chart) } = options
+  const { kubeVersion, apiVersions } = getHelmCapabilities(profile, options)
+  const output = runTool(
+    chart,
+    'helm',
+    [
+      'template',
+      '--include-crds',
+      '--skip-tests',
+      ...(options.isUpgrade ? ['--is-upgrade'] : []),
+      `--kube-version=${kubeVersion}`,
+      `--api-versions=${apiVersions}`,
+      `--namespace=${namespace}`,
+      ...values.map((file) => `--values=${file}`),
+      ...set.map((value) => `--set=${value}`),
+      ...flags,
+      '--',
+      release,
+      resolve(location),
+    ],
+    options,
+  )
+  if (output !== undefined) return output
+  throw new InvalidInputError(
+    `${chart}: this is a Helm chart, but helm is not on the PATH. Install it (https://helm.sh), or pass the rendered manifests.`,
+  )
+}
+
+function splitOutput(chart: string, output: string): readonly ManifestText[] {
+  let template = ''
+  return output.split(/^---[ \t\r]*$/m).map((text) => {
+    // Of the documents in a `crds/` file, only the first has a `# Source` comment, so the last one seen is kept.
+    template = /^# Source: [^/\n]+\/(.+)$/m.exec(text)?.[1] ?? template
+    const { file, line } = locateTemplate(chart, template, text)
+    return { text, file, rendered: { renderedBy: 'helm', chart, line } }
+  })
+}
+
+/** Finds the file and line of a template. For a packed subchart, returns its entry in `Chart.yaml`. */
+function locateTemplate(chart: string, template: string, output: string): { file: string; line: number } {
+  if (isFile(chart)) return { file: chart, line: 1 }
+  const file = join(chart, template)
+  if (isInside(chart, file) && isFile(file)) return { file, line: findTemplateLine(file, output) }
+  const metadata = join(chart, 'Chart.yaml')
+  const [, alias, rest = ''] = /^charts\/([^/]+)\/(.+)$/.exec(template) ?? []
+  const dependency = listDependencies(metadata).find((each) => (each.alias ?? each.name) === alias)
+  if (dependency === undefined) return { file: metadata, line: 1 }
+  const local = /^file:\/\/([^/].*)/.exec(dependency.repository ?? '')?.[1]
+  const folder = [join('charts', basename(dependency.name ?? '')), ...(local ? [local] : [])]
+    .map((path) => join(chart, path))
+    .find((path) => isFile(join(path, 'Chart.yaml')))
+  return folder === undefined ? { file: metadata, line: dependency.line } : locateTemplate(folder, rest, output)
+}
+
+/** Names the dependencies that `helm dependency build` has yet to put into a chart's folder. */
+export function listMissingDependencies(chart: string): string[] {
+  const folder = join(chart, 'charts')
+  const present = existsSync(folder) && statSync(folder).isDirectory() ? readdirSync(folder) : []
+  return listDependencies(join(chart, 'Chart.yaml'))
+    .flatMap(({ name }) => name ?? [])
+    .filter((name) => !present.some((entry) => entry === name || entry.startsWith(`${name}-`)))
+}
+
+/** Reads the dependencies of a `Chart.yaml`, with their lines. */
+function listDependencies(file: string) {
+  const lineCounter = new LineCounter()
+  const list = isFile(file) && parseDocument(readDecodedFile(file), { lineCounter }).get('dependencies')
+  return (isSeq(list) ? list.items : []).filter(isMap).map((node) => ({
+    name: getYamlString(node, 'name'),
+    alias: getYamlString(node, 'alias'),
+    repository: getYamlString(node, 'repository'),
+    line: lineCounter.linePos(getYamlNodeOffset(node)).line,
+  }))
+}
+
+/** Returns the `kind:` line of the template document that shares the most lines with the rendered object. */
+function findTemplateLine(file: string, output: string): number {
+  const rendered = new Set(output.split(/\r?\n/))
+  let [best, start] = [{ line: 1, shared: 0 }, 1]
+  for (const document of readDecodedFile(file).split(/^---/m)) {
+    const lines = document.split(/\r?\n/)
+    const index = lines.findIndex((line) => line.startsWith('kind:') && (rendered.has(line) || line.includes('{{')))
+    const shared = lines.filter((line) => rendered.has(line)).length
+    if (index >= 0 && shared > best.shared) best = { line: start + index, shared }
+    start += lines.length - 1
+  }
+  return best.line
+}

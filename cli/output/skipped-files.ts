@@ -1,0 +1,13 @@
+/** Tells the user which input files were not read. */
+import { registerUntrustedText } from './filter.ts'
+import { printErrorLine } from './terminal.ts'
+
+/** The notices that have been printed. Each appears once, although a folder may be read several times. */
+const reportedLines = new Set<string>()
+
+export function reportSkipped(path: string, reason: string): void {
+  registerUntrustedText(path)
+  const line = `Skipping ${path}: ${reason}`
+  if (!reportedLines.has(line)) printErrorLine(line)
+  reportedLines.add(line)
+}

@@ -1,0 +1,60 @@
+/** Computes the answer of `orrery why` as JSON data, in the CLI or in the server that it asks. */
+import type { Cluster } from '#cluster/cluster'
+import { type PodSchedulingAttempt, SchedulingAttemptRecorder } from '#cluster-core/queries/explain-scheduling'
+import type { SchedulingExplanation } from '#control-plane/kube-scheduler/explain'
+import type { Explanation } from '#inspection/changes/types'
+import { explainObject } from '#inspection/explanations/explain'
+import { type CausalMessage, listCausalMessages } from '#inspection/explanations/messages'
+import { resolveObjectKey } from '#inspection/explanations/object-reference'
+import { traceRecording } from '#inspection/replay'
+import type { ClusterTrace } from '#inspection/trace'
+import { getErrorMessage } from '#runtime/error-message'
+import type { Recording } from '#runtime/record'
+import { InvalidInputError } from '../common/errors.ts'
+
+export interface RecordedRun {
+  /** The cluster at the start of the recording. Tracing advances it to the end. */
+  readonly cluster: Cluster
+  readonly recording: Recording
+}
+
+export interface WhyQuestion {
+  readonly target: string
+  readonly messages?: boolean | undefined
+}
+
+export interface MessagesAnswer {
+  readonly chain: readonly CausalMessage[]
+  /** The scheduler's attempts, if the target is a pod. */
+  readonly attempts?: readonly PodSchedulingAttempt[]
+  /** For a pod that the scheduler never attempted, what it would decide in the final state. */
+  readonly prediction?: SchedulingExplanation
+}
+
+export type WhyAnswer = { readonly explanation: Explanation } | MessagesAnswer
+
+export const answerQuestion = (run: RecordedRun, { target, messages }: WhyQuestion): WhyAnswer =>
+  messages === true ? listMessages(run, target) : { explanation: explainObject(traceRun(run), target) }
+
+function traceRun({ cluster, recording }: RecordedRun): ClusterTrace {
+  try {
+    return traceRecording(cluster, recording)
+  } catch (error) {
+    throw new InvalidInputError(
+      `the run cannot be replayed: ${getErrorMessage(error)}. It needs deterministic code, and the kube-orrery version and the scenario options that produced it.`,
+    )
+  }
+}
+
+function listMessages(run: RecordedRun, target: string): MessagesAnswer {
+  const name = target.split('/').at(-1) ?? ''
+  const recorder = new SchedulingAttemptRecorder(run.cluster.system, (key) => key.endsWith(`/${name}`))
+  const trace = traceRun(run)
+  const chain = listCausalMessages(trace, target)
+  const isActor = trace.findActor(target, Infinity) >= 0
+  const [resource, namespace = ''] = isActor ? [] : resolveObjectKey(trace, target).split('/')
+  if (resource !== 'pods') return { chain }
+  const attempts = recorder.attempts.filter(({ explanation }) => explanation.pod === `${namespace}/${name}`)
+  if (attempts.length > 0 || !run.cluster.exists('pod', name, namespace)) return { chain, attempts }
+  return { chain, attempts, prediction: run.cluster.explain(`${namespace}/pod/${name}`) }
+}

@@ -1,0 +1,50 @@
+/** Lets vitest itself collect the cases of a file in this thread. None of them runs, and neither does a hook. */
+import type { RunnerTask, RunnerTestFile } from 'vitest'
+import { listCases } from './tasks.ts'
+
+/** The minimal vitest configuration that collecting tests needs. */
+const VITEST_CONFIG = { root: '.', sequence: {}, setupFiles: [], tags: [], allowOnly: true }
+
+export interface VitestCollector {
+  /** The real module. Its `describe` and `test` work until `finish` has returned. */
+  readonly vitest: typeof import('vitest')
+  /** Evaluates the suites, and returns the cases in the order of the file. @throws {Error} When a suite throws. */
+  finish(): Promise<RunnerTask[]>
+  /** Whether the file of a collected case, or a suite around it, has a hook such as `beforeEach`. */
+  hasHooks(task: RunnerTask): boolean
+}
+
+/** Starts a collection, to which the caller adds suites and cases by evaluating `file`. */
+export async function startVitestCollector(file: string): Promise<VitestCollector> {
+  // Vitest expects this global of its workers: version 3 when it is imported, and version 5 when it collects.
+  const globals = globalThis as Record<string, unknown>
+  globals['__vitest_worker__'] ??= { environment: { name: 'node' }, config: VITEST_CONFIG, ctx: {} }
+  const vitest = await import('vitest')
+  // This is `collectTests` of @vitest/runner. Vitest 5 bundles that package, and exports the function only here.
+  const { collectTests } = await import('vitest/internal/browser')
+  // Vitest 4.1 moved this function to `TestRunner`.
+  const getHooks = vitest.TestRunner?.getSuiteHooks ?? (await import('vitest/suite')).getHooks
+  const isUnderHook = (task: RunnerTask, parent: RunnerTask): boolean => {
+    if (parent.type !== 'suite' || !listCases(parent).includes(task)) return false
+    return Object.values(getHooks(parent)).flat().length > 0 || parent.tasks.some((child) => isUnderHook(task, child))
+  }
+  const hasHooks = (task: RunnerTask): boolean => isUnderHook(task, task.file)
+  return new Promise((resolve, reject) => {
+    const importFile = () =>
+      new Promise<void>((endImport) => {
+        const finish = (): Promise<RunnerTask[]> => {
+          endImport()
+          return cases
+        }
+        resolve({ vitest, finish, hasHooks })
+      })
+    const cases = collectTests([file], { config: VITEST_CONFIG, importFile } as never).then(listCollectedCases)
+    cases.catch(reject)
+  })
+}
+
+function listCollectedCases(files: readonly RunnerTestFile[]): RunnerTask[] {
+  const [error] = files.flatMap(({ result }) => result?.errors ?? [])
+  if (error !== undefined) throw new Error(error.message)
+  return files.flatMap(listCases)
+}

@@ -1,0 +1,125 @@
+/** Warns of a test that ends with an assertion before its last command or fault has taken effect. */
+
+import type { Cluster } from '#cluster/cluster'
+import { resolveWait, StatusFreshness } from '#cluster/waiting'
+import { readContext } from '#cluster-core/queries/actor-context'
+import { formatField, formatTarget, toShownValue } from '#cluster-core/queries/read-log'
+import type { ObjectRead, TrafficCounter } from '#cluster-core/queries/reads'
+import { getRequestedHost } from '#node/workload/network/request-names'
+import type { TrafficContext } from '#node/workload/network/traffic'
+import type { ApiObject } from '#protocol/objects'
+import type { Address } from '#runtime/contract'
+import { formatVirtualTime } from '#runtime/options/duration'
+import { canLookAhead } from '../look-ahead.ts'
+import { awaitDecision } from '../open-goals.ts'
+import { StabilityWindow } from '../properties.ts'
+import type { RunContext } from '../run-context.ts'
+import { readAgain, type ScriptRead, type StateBeforeAction } from '../script-reads.ts'
+import { withoutConsoleOutput } from '../silence.ts'
+
+/** A scalar or the length of a list that has not changed since the last action. */
+interface UnchangedValue {
+  readonly label: string
+  readonly value: unknown
+  read(): unknown
+}
+
+/**
+ * Forks the cluster now. If the run then passes, this warns of a value in `reads` that had not changed since `action`,
+ * and changes in the fork within one stability window.
+ */
+export function warnOfEarlyAssertion(
+  run: RunContext,
+  action: StateBeforeAction | undefined,
+  reads: readonly ScriptRead[],
+): void {
+  if (!run.isWarningOn('early-assertion')) return
+  const { cluster, options } = run
+  const { stableForMs } = resolveWait('', {}, options)
+  const candidates = reads.filter(({ lastAction }) => lastAction === action)
+  if (action === undefined || candidates.length === 0 || !canLookAhead(cluster)) return
+  const atMs = cluster.now
+  const fork = cluster.history.forkUnobserved()
+  // The fork runs last, because it shares the variables of the user's controllers with the run.
+  run.onFinish(() => {
+    if (run.hasEnded) return
+    const values = candidates.flatMap((read) => findUnchangedValue(fork, action, read) ?? [])
+    if (values.length === 0) return
+    const changed = awaitChange(fork, values, stableForMs)
+    if (changed === undefined) return
+    const message =
+      `the last assertion may have come too early: ${changed.label} was still ${changed.value}, as before the last ` +
+      `command or fault, and became ${changed.read()} after another ${formatVirtualTime(fork.now - atMs)}. ` +
+      'Use eventually to wait for a result, or always to require that a value lasts.'
+    run.warn({ id: 'early-assertion', property: 'early assertion', atMs, message })
+  })
+}
+
+function findUnchangedValue(fork: Cluster, action: StateBeforeAction, entry: ScriptRead): UnchangedValue | undefined {
+  if (entry.type === 'counter') return findUnchangedCounter(fork, action, entry.address, entry.counter)
+  if (entry.type === 'value') return findUnchangedField(fork, action, entry.read)
+  return undefined
+}
+
+function findUnchangedCounter(
+  { system }: Cluster,
+  action: StateBeforeAction,
+  address: Address,
+  field: TrafficCounter,
+): UnchangedValue | undefined {
+  const readTraffic = () => readContext<'traffic'>(system, address)
+  const count = (context: TrafficContext | undefined): unknown => toShownValue({ field, value: context?.[field] ?? 0 })
+  const traffic = readTraffic()
+  // Counters that are read before any request has finished get a warning of their own.
+  if (traffic?.last === undefined || count(traffic) !== count(action.traffic.get(address))) return undefined
+  const label = `"${formatField({ field, value: traffic[field] })}" of the traffic to ${getRequestedHost(traffic.input.request)}`
+  return { label, value: count(traffic), read: () => count(readTraffic()) }
+}
+
+function findUnchangedField(fork: Cluster, action: StateBeforeAction, read: ObjectRead): UnchangedValue | undefined {
+  // A test picks a few Events from a list that grows whenever anything happens.
+  if (read.resource === 'events') return undefined
+  const version = toVersion(read.value)
+  let hasChanged = false
+  fork.reader.readEachRevisionAfter(action.revision - 1, () => {
+    hasChanged ||= toVersion(readAgain(fork, read)) !== version
+  })
+  if (hasChanged) return undefined
+  return {
+    label: `"${formatField(read)}" of ${formatTarget(fork.reader, read)}`,
+    value: toShownValue(read),
+    read: () => toShownValue({ ...read, value: readAgain(fork, read) }),
+  }
+}
+
+/** The assertion may be about any field of a plain object, so each write to one counts as a change that it has seen. */
+function toVersion(value: unknown): unknown {
+  if (typeof value !== 'object') return value
+  return [value as ApiObject | ApiObject[]]
+    .flat()
+    .map(({ metadata }) => metadata.resourceVersion)
+    .join()
+}
+
+/** Advances the fork until one of the values changes, for at most a stability window. */
+function awaitChange(
+  fork: Cluster,
+  values: readonly UnchangedValue[],
+  stableForMs: number | undefined,
+): UnchangedValue | undefined {
+  const window = new StabilityWindow(fork, stableForMs)
+  const freshness = new StatusFreshness(fork)
+  const findChanged = () => values.find(({ value, read }) => read() !== value)
+  const isDecided = (): boolean => {
+    freshness.update(fork.now)
+    return findChanged() !== undefined || window.hasEnded(freshness)
+  }
+  try {
+    for (const fault of fork.faults.list()) if (fault.owner === 'generated') fault.end()
+    withoutConsoleOutput(() => awaitDecision(fork, isDecided))
+    return findChanged()
+  } catch {
+    // The user's code may throw in time that the test does not cover, which must not change the verdict.
+    return undefined
+  }
+}

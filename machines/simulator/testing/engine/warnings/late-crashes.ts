@@ -1,0 +1,167 @@
+/** Warns of a container that first crashes in the look-ahead, which no condition may be there to notice. */
+import { formatObjectId } from '#api/assumptions/assumption'
+import type { Cluster } from '#cluster/cluster'
+import { RECOVERY_MS } from '#cluster/default-limits'
+import { listWorkloads } from '#cluster/readiness'
+import { MIN_WINDOW_MS } from '#cluster/waiting'
+import { describeTimer } from '#cluster-core/queries/pending-timers'
+import { getContainerStatuses, getController } from '#cluster-core/queries/workloads'
+import { listScheduledFaults } from '#faults/schedule'
+import type { Event, Pod } from '#protocol/objects'
+import type { PendingTimer } from '#runtime/actor-system'
+import { formatVirtualTime } from '#runtime/options/duration'
+import { listExits } from '../late-failures.ts'
+import { canLookAhead, lookAhead } from '../look-ahead.ts'
+import type { RunContext } from '../run-context.ts'
+import { withoutConsoleOutput } from '../silence.ts'
+import { prepareTrafficForLookAhead } from '../traffic.ts'
+import { listUnsupportedCalls, type WarningInput } from '../verdict.ts'
+
+/** A look-ahead that can only warn gets fewer steps than one that can fail a test. */
+const MAX_STEPS_IN_FORK = 20_000
+/** A loop sets new timers for ever, and would use up all steps in every test of a sound application. */
+const MAX_STEPS_FOR_NEW_TIMERS = 3_000
+
+interface WatchedPod {
+  readonly id: string
+  readonly workloadId: string
+  readonly containers: readonly string[]
+}
+
+/** Watches, from its creation on, the containers that are running and have not crashed yet. */
+class LateCrashMonitor {
+  /** Describes the first crash. Later ones may only be its effects. */
+  warning: WarningInput | undefined
+  /** The key is the pod's UID. */
+  readonly pods = new Map<string | undefined, WatchedPod>()
+  private readonly cluster: Cluster
+  private readonly startMs: number
+  private readonly seenExits = new Set<string>()
+  private observedChanges: number
+
+  constructor(cluster: Cluster) {
+    this.cluster = cluster
+    this.startMs = cluster.now
+    this.observedChanges = cluster.reader.changeCount
+    for (const { id: workloadId, pods } of listWorkloads(cluster)) {
+      // A test that has seen one replica crash expects the same of the others.
+      const crashed = new Set(pods.flatMap((pod) => listCrashedContainers(cluster, pod)))
+      for (const pod of pods) {
+        const healthy = getContainerStatuses(pod).filter(({ name, state }) => state?.running && !crashed.has(name))
+        // A Job retries its pods.
+        if (healthy.length === 0 || getController(pod)?.kind === 'Job') continue
+        const containers = healthy.map(({ name }) => name)
+        this.pods.set(pod.metadata.uid, { id: formatObjectId('Pod', pod.metadata), workloadId, containers })
+        for (const { id } of listExits(pod, [])) this.seenExits.add(id)
+      }
+    }
+  }
+
+  update(): void {
+    const { reader } = this.cluster
+    if (this.warning !== undefined || this.pods.size === 0 || reader.changeCount === this.observedChanges) return
+    this.observedChanges = reader.changeCount
+    for (const pod of reader.list('pods') as Pod[]) this.warning ??= this.findCrash(pod)
+  }
+
+  private findCrash(pod: Pod): WarningInput | undefined {
+    const { reader, now } = this.cluster
+    const { uid, deletionTimestamp } = pod.metadata
+    const watched = this.pods.get(uid)
+    if (watched === undefined || deletionTimestamp !== undefined) return undefined
+    if (listExits(pod, []).every(({ id }) => this.seenExits.has(id))) return undefined
+    const events = reader.list('events') as Event[]
+    const kills = events.filter(({ reason, involvedObject }) => reason === 'Killing' && involvedObject.uid === uid)
+    const exits = listExits(pod, kills).filter(({ id }) => !this.seenExits.has(id))
+    for (const { id } of exits) this.seenExits.add(id)
+    const crash = exits.find(({ container, isCleanExit }) => !isCleanExit && watched.containers.includes(container))
+    if (crash === undefined || now < this.findUndisturbedFromMs()) return undefined
+    // A container that the kubelet stops may exit with 0, which alone would not look like a crash.
+    const kill = kills.findLast(({ involvedObject }) => involvedObject.fieldPath?.endsWith(`{${crash.container}}`))
+    const details = kill ? [`Its last Killing Event: ${kill.message}`] : []
+    const message =
+      `${watched.workloadId}: ${crash.description} at ${formatVirtualTime(now)}, after the script had ended. ` +
+      'To fail on that, add an always on its restarts.'
+    const object = watched.workloadId
+    return { id: `late-crash:${object}`, property: 'late crash', object, atMs: now, message, details }
+  }
+
+  /** Returns the virtual time from which neither a fault nor the script's last command explains a crash. */
+  findUndisturbedFromMs(): number {
+    let fromMs = this.startMs + MIN_WINDOW_MS
+    for (const { status, startedAtMs, endsAtMs } of listScheduledFaults(this.cluster.system)) {
+      if (startedAtMs === undefined) continue
+      if (status === 'active' && endsAtMs === undefined) return Infinity
+      // The time at which the script has repaired a fault is not kept, so the latest possible one stands in.
+      const endMs = endsAtMs ?? Math.max(startedAtMs, this.startMs)
+      fromMs = Math.max(fromMs, endMs + RECOVERY_MS)
+    }
+    return fromMs
+  }
+}
+
+/** Lists the containers that have failed, or have restarted more often than faults have hit their pod. */
+function listCrashedContainers({ system }: Cluster, pod: Pod): string[] {
+  const key = `${pod.metadata.namespace}/${pod.metadata.name}`
+  const hits = listScheduledFaults(system).filter(({ pods }) => pods?.includes(key)).length
+  return getContainerStatuses(pod)
+    .filter(({ restartCount, state, lastState }) => {
+      const isDown = !state?.running && Boolean((state?.terminated ?? lastState?.terminated)?.exitCode)
+      return restartCount + Number(isDown) > hits
+    })
+    .map(({ name }) => name)
+}
+
+/**
+ * Watches the look-ahead that the run is about to begin.
+ *
+ * @param options.continuesInFork Set if that look-ahead leaves timers pending by design, as the hold of a model's state does.
+ */
+export function watchForLateCrash(run: RunContext, { continuesInFork = false }): void {
+  if (!run.isWarningOn('late-crash')) return
+  const monitor = new LateCrashMonitor(run.cluster)
+  run.monitor(() => monitor.update())
+  run.onFinish(() => {
+    if (run.hasEnded) return
+    if (monitor.warning !== undefined) run.warn(monitor.warning)
+    else if (continuesInFork) lookAheadInFork(run)
+  })
+}
+
+/** Looks ahead in a fork, if the finished run has passed without a look-ahead of its own. */
+export function lookForLateCrash(run: RunContext): void {
+  if (run.hasEnded || run.isLookingAhead || run.options.lookAhead !== undefined || !canLookAhead(run.cluster)) return
+  if (run.isWarningOn('late-crash')) lookAheadInFork(run)
+}
+
+/** Only the timers of the watched pods are followed, so no time passes if none of them has one. */
+function lookAheadInFork(run: RunContext): void {
+  const fork = run.cluster.history.forkUnobserved()
+  const monitor = new LateCrashMonitor(fork)
+  const podIds = new Set<string | null>([...monitor.pods.values()].map(({ id }) => id))
+  if (podIds.size === 0) return
+  const { idle, internals } = fork.system
+  const isOfWatchedPod = ({ timer }: PendingTimer): boolean => podIds.has(describeTimer(fork, timer).object)
+  const lastKnownDueMs = idle.listPendingTimers().findLast(isOfWatchedPod)?.dueMs ?? -Infinity
+  const lastStepForNewTimers = internals.steps + MAX_STEPS_FOR_NEW_TIMERS
+  const follows = (pending: PendingTimer): boolean =>
+    (pending.dueMs <= lastKnownDueMs || internals.steps < lastStepForNewTimers) && isOfWatchedPod(pending)
+  const isDone = (): boolean => {
+    monitor.update()
+    return monitor.warning !== undefined
+  }
+  try {
+    withoutConsoleOutput(() => {
+      for (const fault of fork.faults.list()) if (fault.owner === 'generated') fault.end()
+      if (monitor.findUndisturbedFromMs() === Infinity) return
+      prepareTrafficForLookAhead(fork, false)
+      lookAhead(fork, { follows, isDone, maxSteps: MAX_STEPS_IN_FORK })
+    })
+  } catch {
+    // The user's code may throw in time that the test does not cover, which must not change the verdict.
+    return
+  }
+  // A program that has called something that is not simulated may crash for that reason alone.
+  const isSimulated = listUnsupportedCalls(fork).length === 0
+  if (monitor.warning !== undefined && isSimulated) run.warn(monitor.warning)
+}

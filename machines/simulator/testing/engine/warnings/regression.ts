@@ -1,0 +1,77 @@
+/** Detects a regression: an `eventually` condition that passed, but that a later write made false again. */
+import { formatObjectId } from '#api/assumptions/assumption'
+import type { Cluster } from '#cluster/cluster'
+import type { MvccKeyChange } from '#control-plane/etcd/mvcc/store'
+import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
+import type { ApiObject } from '#protocol/objects'
+import { formatVirtualTime } from '#runtime/options/duration'
+import { ConditionObserver } from '../condition-observer.ts'
+import type { Goal } from '../goal.ts'
+import type { ClusterPredicate } from '../properties.ts'
+import type { RunContext } from '../run-context.ts'
+import type { WarningInput } from '../verdict.ts'
+
+export class RegressionMonitor {
+  readonly goal: Goal
+  private readonly cluster: Cluster
+  private readonly observer: ConditionObserver
+  private readonly isWarningOn: boolean
+  private revision: number
+  /** Describes the writes after which the condition turned false. Undefined while the condition holds. */
+  private cause: string | undefined
+  /**
+   * The first `cause` seen during the look-ahead. It is kept because a crash-looping pod may end up looking healthy.
+   */
+  private lateCause: string | undefined
+
+  constructor(run: RunContext, goal: Goal, predicate: ClusterPredicate) {
+    this.cluster = run.cluster
+    this.goal = goal
+    this.observer = new ConditionObserver(run, { name: goal.condition.name, predicate })
+    this.revision = run.cluster.revision
+    this.isWarningOn = run.isWarningOn(`regression:${goal.condition.name}`)
+  }
+
+  /**
+   * Evaluates the condition again if anything but a heartbeat was written since the previous call.
+   *
+   * @param isWindowComplete Whether the stability window has ended. Before that, `Goal` evaluates the condition.
+   */
+  update(isWindowComplete: boolean, isLookingAhead: boolean): void {
+    const { cluster, goal, revision } = this
+    this.revision = cluster.revision
+    this.observer.noteSkippedTime()
+    if (!isWindowComplete || !this.isWatching || !goal.condition.readsObjects) return
+    const writes = cluster.reader.listChangesAfter(revision)
+    if (writes.length === 0) return
+    if (this.observer.observe() !== false) this.cause = undefined
+    else this.cause ??= `since ${formatVirtualTime(cluster.now)}, when ${writes.map(describeWrite).join(', ')}`
+    if (isLookingAhead) this.lateCause ??= this.cause
+  }
+
+  /** Returns a warning if the condition is false now, or was false during the look-ahead. */
+  findRegression(): WarningInput | undefined {
+    if (!this.isWatching) return undefined
+    const { goal, cause = 'and no write to an object explains why' } = this
+    const describe = (remark: string): WarningInput => ({
+      ...goal.condition.describe(`the condition passed, but ${remark}`),
+      id: `regression:${goal.condition.name}`,
+    })
+    if (this.observer.observe() === false) return describe(`is false at the end of the run, ${cause}`)
+    if (this.lateCause === undefined) return undefined
+    return describe(`was false for a while in the look-ahead, ${this.lateCause}`)
+  }
+
+  /** A condition that takes time would change the run, which advice must not do. */
+  private get isWatching(): boolean {
+    return this.isWarningOn && !this.goal.advancesTime
+  }
+}
+
+function describeWrite({ kv, prev }: MvccKeyChange): string {
+  const isDeleted = !isLiveKeyVersion(kv)
+  const object = (isDeleted ? prev : kv)?.value as Partial<ApiObject> | undefined
+  const id = object?.kind && object.metadata ? formatObjectId(object.kind, object.metadata) : kv.key
+  if (isDeleted) return `${id} was deleted`
+  return `${id} was ${prev === undefined ? 'created' : 'updated'}`
+}

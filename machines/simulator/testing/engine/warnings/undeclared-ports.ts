@@ -1,0 +1,51 @@
+/** Warns of a request or a probe that has succeeded only because its port is assumed to be open. */
+import type { Cluster } from '#cluster/cluster'
+import { listSimulatorAssumptions } from '#cluster-core/queries/assumptions'
+import { listUndeclaredPorts } from '#cluster-core/queries/undeclared-ports'
+import { assessWorkloadReadiness, WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
+import { ASSUMED_PORT_TOPIC, type AssumedPortNote } from '#node/workload/assumptions'
+import type { Monitor, RunContext } from '../run-context.ts'
+import type { WarningInput } from '../verdict.ts'
+
+/** The manifest check has a finding for such a port, and the test around a matcher has this monitor. */
+export function monitorUndeclaredPorts(run: RunContext): Monitor | undefined {
+  const { cluster, options, diagnostics } = run
+  if (options.isBuiltIn || options.scope === 'matcher' || !run.isWarningOn('undeclared-port')) return undefined
+  const { system, reader } = cluster
+  const warnings = new Map<string, WarningInput>()
+  let examined: unknown
+  const examine = (): void => {
+    examined = system.notes.get(ASSUMED_PORT_TOPIC)
+    if (examined === undefined || !reader.isReadable) return
+    for (const warning of listWarnings(cluster))
+      if (!warnings.has(warning.message)) warnings.set(warning.message, warning)
+  }
+  // The script may correct or delete the objects later, so they are also examined when a port is first used.
+  run.monitor(() => {
+    if (system.notes.get(ASSUMED_PORT_TOPIC) !== examined) examine()
+  })
+  return {
+    finish() {
+      examine()
+      for (const warning of warnings.values()) diagnostics.warn(warning)
+    },
+  }
+}
+
+function listWarnings({ system, reader, clock, options }: Cluster): WarningInput[] {
+  const used = (system.notes.get(ASSUMED_PORT_TOPIC)?.values() ?? []) as readonly AssumedPortNote[]
+  const source = { reader, assumptions: listSimulatorAssumptions(system) }
+  const objects = WORKLOAD_RESOURCES.flatMap((resource) => reader.list(resource))
+  return assessWorkloadReadiness(objects, options.epochMs + clock.now)
+    .flatMap((workload) => listUndeclaredPorts(source, workload))
+    .filter(({ workload, port }) => used.some((each) => each.object === workload && each.port === port))
+    .map(({ object, message, evidence }) => ({
+      id: `undeclared-port:${object}`,
+      property: `${object}: ${message}`,
+      object,
+      atMs: clock.now,
+      message:
+        `${object}: ${message}. Connections to it succeeded only because the simulator assumes that it is open. ` +
+        `${evidence.join('. ')}. Correct the port, or declare it as a containerPort.`,
+    }))
+}

@@ -1,0 +1,84 @@
+/** Warns of `paths` in `dependsOn` that seem to be meant for a request or a probe, but do not apply to it. */
+import type { Cluster } from '#cluster/cluster'
+import { listContainers as listContainerSpecs } from '#cluster-core/queries/pod-templates'
+import { listContainers } from '#cluster-core/queries/programs'
+import type { ContainerContext } from '#node/workload/container-context'
+import { isCalledFor } from '#node/workload/dependencies/rules'
+import type { Pod } from '#protocol/objects'
+import type { Packet } from '#protocol/packet'
+import type { TraceSink } from '#runtime/trace'
+import type { WarningInput } from '../verdict.ts'
+import { isTestRequest } from './assumed-successes.ts'
+
+const matches = (paths: readonly string[], target: string): boolean => isCalledFor({ paths }, { target }, false)
+
+/** Finds the patterns such as `/cache` that match no request, while the test requests a path such as `/cache/a`. */
+export function watchUnmatchedPaths({ system }: Cluster): { sink: TraceSink; listWarnings(): WarningInput[] } {
+  // A pattern that has matched is mapped to undefined.
+  const warnings = new Map<string, WarningInput | undefined>()
+  const sink: TraceSink = ({ machine, event, at }, { before }) => {
+    if (machine !== 'container' || event.type !== 'packet' || before === undefined) return
+    const { dependencies, config } = before.context as ContainerContext
+    const packet = event as Packet
+    const workload = config.origin?.object
+    if (dependencies === undefined || workload === undefined || packet.payload.kind !== 'http') return
+    const path = packet.payload.path.replace(/\?.*/, '')
+    for (const { destination, paths = [] } of dependencies.declared)
+      for (const pattern of paths.filter((each) => !each.includes('*'))) {
+        const property = `calls of ${workload} to ${destination} for ${pattern}`
+        if (matches([pattern], path)) warnings.set(property, undefined)
+        const wider = pattern.replace(/\/?$/, '/*')
+        if (warnings.has(property) || !matches([wider], path)) continue
+        const isCalled = dependencies.declared.some(
+          (each) => each.destination === destination && isCalledFor(each, { target: path }, false),
+        )
+        if (isCalled || !isTestRequest(system, packet)) continue
+        const message =
+          `${workload} did not call ${destination} for ${path}, because '${pattern}' in its dependsOn matches only that exact path, which the test never requested. ` +
+          `To include the paths below it, add '${wider}' to paths.`
+        warnings.set(property, {
+          id: `undeclared-dependency:${workload}`,
+          property,
+          object: workload,
+          atMs: at,
+          message,
+        })
+      }
+  }
+  return { sink, listWarnings: () => [...warnings.values()].filter((each) => each !== undefined) }
+}
+
+/** Finds the exec probes of running containers that pass one of the `paths` to a program that is not simulated. */
+export function listUnsimulatedProbeWarnings(cluster: Cluster): WarningInput[] {
+  const warnings = (cluster.reader.list('pods') as Pod[]).flatMap((pod) =>
+    listContainers(cluster.system, pod).flatMap((container) => checkProbes(cluster, pod, container)),
+  )
+  return [...new Map(warnings.map((each) => [each.property, each])).values()]
+}
+
+function checkProbes(cluster: Cluster, pod: Pod, { config, dependencies }: ContainerContext): WarningInput[] {
+  const workload = config.origin?.object
+  if (dependencies === undefined || workload === undefined) return []
+  const { name } = config.metadata
+  const spec = listContainerSpecs(pod.spec).find((each) => each.name === name)
+  return (['startupProbe', 'readinessProbe', 'livenessProbe'] as const).flatMap((probe) => {
+    const words = spec?.[probe]?.exec?.command?.join(' ').split(/[\s'";|&]+/)
+    if (words === undefined) return []
+    const program = cluster.assumptions.find(
+      ({ feature, object, detail = '' }) =>
+        feature === 'unknown-program' && object === workload && words.includes(detail),
+    )?.detail
+    if (program === undefined) return []
+    const args = words.slice(words.indexOf(program) + 1)
+    const mentioned = args.flatMap((arg) => /\/[^?]*/.exec(arg.replace('://', ''))?.[0] ?? [])
+    return dependencies.declared.flatMap(({ destination, paths = [] }): WarningInput[] => {
+      const path = mentioned.find((each) => matches(paths, each))
+      if (path === undefined) return []
+      const property = `the ${probe} of container ${name} of ${workload}`
+      const message =
+        `${property} runs ${program}, which is not simulated, so it never requests ${path} and succeeds even if ${destination} is down. ` +
+        'To test that dependency, use an httpGet probe, curl or wget.'
+      return [{ id: `undeclared-dependency:${workload}`, property, object: workload, atMs: cluster.clock.now, message }]
+    })
+  })
+}

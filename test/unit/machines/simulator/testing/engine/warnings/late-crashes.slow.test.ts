@@ -1,0 +1,107 @@
+import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
+import { checkScenario, runModel } from '#machines/testing'
+import type { Verdict } from '#testing/engine/verdict'
+import { type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { deployed, getSeconds, runBody } from '../fixtures.ts'
+
+const pod = (behaviour: string, container = ''): string => `{apiVersion: v1, kind: Pod,
+  metadata: {name: db, labels: {app: db}, annotations: {'orrery.dev/behaviour': '${behaviour}'}},
+  spec: {containers: [{name: db, image: busybox, ${container}}]}}`
+const shell = (script: string): string => pod('', `command: [sh, -c, '${script}']`)
+const CRASHING = shell('sleep 1200; exit 1')
+
+const deploy =
+  (manifest: string, then?: ScenarioBody): ScenarioBody =>
+  (context) => {
+    context.apply(manifest)
+    context.runUntil((c) => c.pod('db').ready)
+    then?.(context)
+  }
+const listCrashes = ({ warnings }: Verdict) => warnings.filter(({ property }) => property === 'late crash')
+
+test('a scenario without an always warns of a late crash, and its cluster stays where the script left it', () => {
+  const { status, warnings, cluster } = runBody(deploy(CRASHING))
+  expect(status).toBe('passed')
+  expect(warnings).toMatchObject([
+    {
+      object: 'Pod/default/db',
+      message: expect.stringContaining('container db of Pod db exited with 1 (Error) at 20m'),
+    },
+  ])
+  expect(getSeconds(cluster)).toBeLessThan(60)
+})
+
+test.each<[string, ScenarioBody]>([
+  ['a profile', deploy(pod('exitAfter: 3h; exitCode: 1').replace('busybox', 'app'))],
+  ['a loop', deploy(shell('for i in 1 2; do sleep 600; done; exit 1'))],
+  [
+    'a distant timer beside a busy loop',
+    deploy(CRASHING, (s) => void s.kubectl("run loop --image=busybox -- sh -c 'while true; do sleep 5; done'")),
+  ],
+  ['a first crash that is too early to count', deploy(shell('sleep 50; exit 1'))],
+  ['an unrelated always', deploy(CRASHING, (s) => void s.always('web is up', (c) => c.deployment('web').available))],
+  [
+    'an earlier fault',
+    deploy(CRASHING, (s) => {
+      s.faults.crash('pod/db')
+      s.run('30s')
+    }),
+  ],
+])('warns with %s', (_, body) => {
+  expect(listCrashes(runBody(body))).toHaveLength(1)
+})
+
+test.each<[string, ScenarioBody]>([
+  ['an exit with 0', deploy(shell('sleep 36000'))],
+  ['a crash that the script has seen', deploy(CRASHING, (s) => s.run('21m'))],
+  ['a crash during a fault', deploy(CRASHING, (s) => s.faults.delay('node-1', 'cp-1', '5ms'))],
+  ['the effect of the last fault', deploy(shell('sleep 36000'), (s) => s.faults.crash('pod/db'))],
+  ['the effect of the last command', deploy(shell('sleep 36000'), (s) => void s.kubectl('set image pod/db db=alpine'))],
+  [
+    'the effect of a scheduled fault',
+    deploy(shell('sleep 36000'), (s) => {
+      s.faults.inject({ kind: 'power', host: 'node-1', start: { after: '10m' }, duration: '30s' })
+    }),
+  ],
+  [
+    "a Job's pod",
+    (s) => {
+      s.kubectl("create job task --image=busybox -- sh -c 'sleep 1200; exit 1'")
+      s.run('30s')
+    },
+  ],
+])('does not warn of %s', (_, body) => {
+  const verdict = runBody(body)
+  expect([verdict.failures, listCrashes(verdict)]).toEqual([[], []])
+})
+
+test.each([
+  [0, 0],
+  ['19m', 0],
+  ['21m', 1],
+] as const)('a lookAhead of %s gives %d warnings', (lookAhead, count) => {
+  expect(listCrashes(runBody(deploy(CRASHING), { lookAhead }))).toHaveLength(count)
+})
+
+test('the warning names a liveness probe', () => {
+  const manifest = pod('failsAfter: 20m', 'livenessProbe: {httpGet: {port: 80}}').replace('busybox', 'app')
+  expect(listCrashes(runBody(deploy(manifest)))).toMatchObject([
+    { details: [expect.stringContaining('failed liveness probe')] },
+  ])
+})
+
+test('a search warns once', () => {
+  expect(listCrashes(checkScenario(scenario('test', { nodes: 1 }, deploy(CRASHING)), { seeds: 2 }))).toHaveLength(1)
+})
+
+test("a model's look-ahead warns too", async () => {
+  const verdict = await runModel({
+    machine: createMachine({ initial: 'absent', states: { absent: { on: { create: 'present' } }, present: {} } }),
+    setup: () => deployed.fork(),
+    events: { create: (c: Cluster) => c.apply(CRASHING) },
+    states: { absent: (c) => !c.exists('pod', 'db'), present: (c) => c.exists('pod', 'db') },
+  })
+  expect(listCrashes(verdict)).toHaveLength(1)
+})
