@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { listFiles, readText } from './files.ts'
+import { listFiles, readText } from '#test/support/repository-files'
 
 /** A class that extends an error, with its body: either empty, or up to the brace at the class's own indentation. */
 const ERROR_CLASS = /^( *)[\w ]*\bclass (\w+)(?:<.*>)?\s+extends [\w.]*Error\b[^{]*\{(\}|[\s\S]*?^\1\})/gm

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { unlinkSources } from '#cli/common/doc-links'
 import { findBrokenLinks, isResolvable } from '#test/support/links'
-import { listProjectFiles, readText } from './files.ts'
+import { listProjectFiles, readText } from '#test/support/repository-files'
 
 test('all relative links in Markdown files resolve', () => {
   expect(findBrokenLinks('.')).toEqual([])

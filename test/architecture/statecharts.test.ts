@@ -4,7 +4,7 @@ import { machineCatalog } from '#machines/catalogue'
 import { compileMachine } from '#runtime/compile/compile'
 import { listStateNodes } from '#runtime/coverage'
 import { lintMachine } from '#runtime/lint'
-import { listFiles, readText } from './files.ts'
+import { listFiles, readText } from '#test/support/repository-files'
 
 const coverageTests = listFiles('test/unit')
   .filter((path) => path.endsWith('.test.ts'))

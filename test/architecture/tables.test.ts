@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { listFiles, readText } from './files.ts'
+import { listFiles, readText } from '#test/support/repository-files'
 
 /** The generator of this page lists all choices of a flag in one cell. */
 const CLI_REFERENCE = 'docs/reference/cli.md'

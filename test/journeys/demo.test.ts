@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { demoCommand } from '#cli/commands/demo'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { listTracedObjects, readPageTrace } from '#test/support/report-page'
-import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 
 const report = join(createTempDirectory(), 'report.html')
 

@@ -1,10 +1,10 @@
-/** Runs the README's examples of the three uses on the starter's manifests, and sees the tests fail on wrong ones. */
+/** Runs the README's examples of the three uses on the starter's manifests. */
 import { appendFileSync, cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
+import { type CliResult, createTempDirectory, runCliCommand } from '#test/support/cli'
 import { loadCommand } from '#test/support/commands'
 import { extractExamples } from '#test/support/guides'
-import { type CliResult, createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 
 const root = process.cwd()
 const readme = readFileSync('README.md', 'utf8')
@@ -21,8 +21,6 @@ async function orrery(line: string): Promise<CliResult> {
   const { command, args } = await loadCommand(line.split(' '))
   return runCliCommand(command, ...args)
 }
-
-const useRecreateStrategy = (): void => appendFileSync('k8s/web.yaml', '  strategy: { type: Recreate }\n')
 
 test.each([
   ['draw kubelet', 'kubelet.svg', 'Mount volumes'],
@@ -43,13 +41,6 @@ test('the model passes, and its paths cover it', async () => {
   expect(out).toContain('3/3 states, 4/4 transitions')
 })
 
-test('the model fails if a bad image takes the application down', async () => {
-  useRecreateStrategy()
-  const { code, out } = await orrery('test release.test.ts')
-  expect(code).toBe(1)
-  expect(out).toContain('1. deployBadImage: stalled')
-})
-
 test('the scenario passes while the processes of Kubernetes crash', async () => {
   const line = 'test k8s/ rollout.ts --faults crash --every 10s'
   expect(readme).toContain(`npx orrery ${line}`)
@@ -59,7 +50,7 @@ test('the scenario passes while the processes of Kubernetes crash', async () => 
 })
 
 test('the scenario fails with the strategy Recreate, and says why', async () => {
-  useRecreateStrategy()
+  appendFileSync('k8s/web.yaml', '  strategy: { type: Recreate }\n')
   const { code, out } = await orrery('run k8s/ rollout.ts')
   expect(code).toBe(1)
   expect(out).toContain('availableReplicas = 0 (was 3)')

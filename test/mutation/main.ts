@@ -1,4 +1,4 @@
-/** `npm run mutate`: runs StrykerJS on source files, against their nearest unit tests. */
+/** `npm run mutate`: runs StrykerJS on source files, against their nearest tests. */
 import { execFileSync, execSync, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { posix } from 'node:path'
@@ -14,7 +14,10 @@ const command = new Command('npm run mutate --')
     'source files, each with an optional range of lines such as :10-20 (default: the changed files)',
   )
   .option('--since <ref>', 'the branch or commit to compare with', 'main')
-  .option('--tests <globs...>', 'the test files (default: the tests of the same folders in test/unit)')
+  .option(
+    '--tests <globs...>',
+    'the test files (default: the tests of the same folders in test/unit and test/integration)',
+  )
   .parse()
 const flags = command.opts()
 
@@ -25,11 +28,11 @@ function listChangedSources(): string[] {
   return [...changed, ...untracked].filter((file) => SOURCE_FILE.test(file))
 }
 
-/** Returns a glob for the tests of the closest folder that `test/unit` mirrors. */
+/** Returns a glob for the unit and integration tests of the closest folder that either mirrors. */
 function findNearestTests(file: string): string {
-  let folder = posix.dirname(posix.join('test/unit', file))
-  while (!existsSync(folder)) folder = posix.dirname(folder)
-  return `${folder}/**/!(*.soak).test.ts`
+  let folder = posix.dirname(file)
+  while (!existsSync(`test/unit/${folder}`) && !existsSync(`test/integration/${folder}`)) folder = posix.dirname(folder)
+  return `test/{unit,integration}/${folder}/**/!(*.soak).test.ts`
 }
 
 const files = command.args.length > 0 ? command.args : listChangedSources()

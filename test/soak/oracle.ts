@@ -19,8 +19,8 @@ interface Suite {
   /** Each batch gets a new process, because the CLI keeps every module that it has loaded. */
   readonly batchSize: number
 }
-const SCENARIOS: Suite = { file: 'oracle.slow.test.ts', variable: 'ORRERY_ORACLE_CASES', batchSize: CYCLE_LENGTH }
-const MODELS: Suite = { file: 'models/models.slow.test.ts', variable: 'ORRERY_ORACLE_MODELS', batchSize: 100 }
+const SCENARIOS: Suite = { file: 'oracle.test.ts', variable: 'ORRERY_ORACLE_CASES', batchSize: CYCLE_LENGTH }
+const MODELS: Suite = { file: 'models/models.test.ts', variable: 'ORRERY_ORACLE_MODELS', batchSize: 100 }
 
 export function compareWithOracle(outcome: SoakTotals, folder: string, first: number, caseCount: number): void {
   compareScenarioTests(outcome, folder, first, Math.min(caseCount, THEME_COUNT))

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { createTempDirectory } from '#test/unit/cli/helpers'
+import { createTempDirectory } from '#test/support/cli'
 import { parseSoakOptions, takeTurn } from './options.ts'
 import { runParts, type SoakPart } from './run-parts.ts'
 import { listSoakOnlyTestsByFile } from './soak-only-tests.ts'
@@ -37,13 +37,13 @@ test('successive turns reach every item', () => {
 test('only the tests that CI leaves out are selected', () => {
   const source = ["test('a', run)", "  test.runIf(IS_SOAK)('b', run)", "test.each(rows)('c', run)"].join('\n')
   const soakFile = join('test', 'integration', 'a.soak.test.ts')
-  const slowFile = join('test', 'unit', 'cli', 'b.slow.test.ts')
-  for (const file of [soakFile, slowFile]) {
+  const ordinaryFile = join('test', 'unit', 'cli', 'b.test.ts')
+  for (const file of [soakFile, ordinaryFile]) {
     mkdirSync(dirname(join(root, file)), { recursive: true })
     writeFileSync(join(root, file), source)
   }
   writeFileSync(join(root, 'test', 'unit', 'c.test.ts'), "test('a', run)")
-  expect(listSoakOnlyTestsByFile(root)).toEqual([[`${soakFile}:1`], [`${slowFile}:2`]])
+  expect(listSoakOnlyTestsByFile(root)).toEqual([[`${soakFile}:1`], [`${ordinaryFile}:2`]])
 })
 
 describe('the summary of the soak', () => {

@@ -9,10 +9,10 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { Deployment, Node, Pod } from '#protocol/objects'
 import { type Recording, replayRecording } from '#runtime/record'
+import { createTempDirectory } from '#test/support/cli'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { getInstalledEtcdVersion, type RealEtcd, startEtcd } from '#test/support/real-etcd'
 import { IS_SOAK } from '#test/support/soak'
-import { createTempDirectory } from '#test/unit/cli/helpers'
 
 let realEtcd: RealEtcd | undefined
 beforeAll(async () => {

@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { createTempDirectory, WEB_DEPLOYMENT_YAML } from '#test/support/cli'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { getInstalledEtcdVersion, type RealEtcd, startEtcd } from '#test/support/real-etcd'
-import { createTempDirectory, WEB_DEPLOYMENT_YAML } from '#test/unit/cli/helpers'
 
 let realEtcd: RealEtcd | undefined
 beforeAll(async () => {

@@ -3,7 +3,7 @@ import { request } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { expect, it, onTestFinished } from 'vitest'
 import { startServer } from '#cli/library/node'
-import { register } from '#test/integration/webhooks/fixtures'
+import { register } from '#test/support/fixtures/webhooks'
 
 it.each(['//validate', '/a/.././validate/'])('calls /validate for a webhook with the path %s', async (path) => {
   const { cluster, url, tls, close } = await startServer({ apiOnly: true })

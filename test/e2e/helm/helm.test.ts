@@ -6,9 +6,9 @@ import { promisify } from 'node:util'
 import { beforeEach, expect, test } from 'vitest'
 import { runCommand } from '#cli/commands/run'
 import { loadManifests } from '#cli/library/node'
-import { KubectlSession } from '#test/e2e/kubectl/session'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
+import { KubectlSession } from '#test/support/kubectl/session'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
-import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 
 const CHART = 'docs/examples/chart'
 const directory = createTempDirectory()

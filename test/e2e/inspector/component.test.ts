@@ -10,7 +10,7 @@ import { createCluster } from '#cluster/create'
 import { summarizeHosts } from '#inspection/hosts'
 import { recordTrace } from '#inspection/recorder'
 import type { RecordedTrace } from '#inspection/trace'
-import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import {
   click,
   closeBrowser,

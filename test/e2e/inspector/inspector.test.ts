@@ -18,8 +18,8 @@ import { createCluster } from '#cluster/create'
 import { recordTrace } from '#inspection/recorder'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { createSimulation } from '#runtime/index'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { IS_SOAK } from '#test/support/soak'
-import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import { listNotes } from './notes.ts'
 import {
   click,

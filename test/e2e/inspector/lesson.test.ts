@@ -5,8 +5,8 @@ import { pathToFileURL } from 'node:url'
 import { afterAll, expect, test } from 'vitest'
 import { inspectCommand } from '#cli/commands/inspect'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { expectFileMode } from '#test/support/prerequisites'
-import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
 
 const directory = createTempDirectory()

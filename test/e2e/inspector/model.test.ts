@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 import type { Page } from 'playwright-core'
 import { afterAll, expect, type TestContext, test } from 'vitest'
 import { testCommand } from '#cli/commands/test'
-import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { getArrowLabel, inspectModel, README_MODEL, waitForState, writeReadmeModel } from './models.ts'
 import { click, closeBrowser, expectText, getRegion, listMapDefects, openPage, poll } from './pages.ts'
 

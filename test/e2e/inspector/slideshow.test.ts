@@ -2,8 +2,8 @@ import { chromium } from 'playwright-core'
 import { expect, test } from 'vitest'
 import { findLifecycleMachine } from '#inspection/lifecycle/machines'
 import { drawStatechart } from '#machines/diagrams'
-import { listShapes } from '#test/integration/diagrams/slide-geometry'
 import { CHROMIUM } from '#test/support/chromium'
+import { listShapes } from '#test/support/slide-geometry'
 
 test.runIf(CHROMIUM)('the arrow keys step through slides, whose text is where the tests compute it', async () => {
   const machine = findLifecycleMachine('Job') ?? expect.unreachable()

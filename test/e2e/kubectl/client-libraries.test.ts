@@ -6,8 +6,8 @@ import { text } from 'node:stream/consumers'
 import { Exec, KubeConfig, PortForward, type V1Status } from '@kubernetes/client-node'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
+import { hasKubectl, KubectlSession } from '#test/support/kubectl/session'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
-import { hasKubectl, KubectlSession } from './session.ts'
 
 let session: KubectlSession
 const config = new KubeConfig()

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { VirtualTimeStatus } from '#cli/serve/control-api'
 import { postToControlApi } from '#cli/serve/control-client'
-import { KubectlSession } from './session.ts'
+import { KubectlSession } from '#test/support/kubectl/session'
 
 let session: KubectlSession
 beforeAll(async () => {

@@ -1,8 +1,8 @@
 /** Describes the objects of one cluster with the real kubectl v1.32 and with the simulated one. */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { hasKubectl, KubectlSession } from '#test/support/kubectl/session'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
-import { hasKubectl, KubectlSession } from './session.ts'
 
 const SETUP = [
   'scale deploy/web --replicas=4',

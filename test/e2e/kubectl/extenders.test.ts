@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import { replayRecording } from '#runtime/record'
-import { KubectlSession } from './session.ts'
+import { KubectlSession } from '#test/support/kubectl/session'
 
 const requests: { readonly verb: string; readonly body: Record<string, unknown> }[] = []
 let server: Server

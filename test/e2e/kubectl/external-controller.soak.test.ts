@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { KubeConfig } from '@kubernetes/client-node'
 import { expect, test } from 'vitest'
 import { formatTraceRecord } from '#runtime/inspect/log'
+import { KubectlSession } from '#test/support/kubectl/session'
 import { runFleetController } from '../../../docs/examples/external-controller/controller.ts'
-import { KubectlSession } from './session.ts'
 
 /** Returns the wall-clock delay for a step, in milliseconds. */
 type DelaySchedule = (step: number) => number

@@ -5,8 +5,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { hasKubectl, KubectlSession } from '#test/support/kubectl/session'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
-import { hasKubectl, KubectlSession } from './session.ts'
 
 const isKubectlInstalled = hasKubectl()
 let kubectl: KubectlSession

@@ -6,7 +6,7 @@ import { type ClientHttp2Session, connect } from 'node:http2'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readKubeconfig } from '#cli/serve/kubeconfig'
-import { KubectlSession } from './session.ts'
+import { KubectlSession } from '#test/support/kubectl/session'
 
 interface ConfigMap {
   readonly metadata: {

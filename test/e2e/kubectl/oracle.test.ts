@@ -8,9 +8,9 @@ import { createCluster } from '#cluster/create'
 import { createCommandLine } from '#cluster/kubectl-line'
 import { splitWords } from '#cluster/split-words'
 import { CommandLineError } from '#machines/kubectl/command-line'
+import { EMPTY_RESULTS } from '#test/support/kubectl/empty-results'
+import { hasKubectl, KubectlSession } from '#test/support/kubectl/session'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
-import { EMPTY_RESULTS } from '#test/unit/machines/kubectl/verbs/empty-results'
-import { hasKubectl, KubectlSession } from './session.ts'
 
 const read = (name: string): string => readFileSync(new URL(`oracle/${name}`, import.meta.url), 'utf8')
 const readLines = (name: string) =>

@@ -2,9 +2,9 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { BUNDLED_RECORDINGS_DIR, readJsonFile, readJsonLines } from '#test/reference/recording-files'
+import { hasKubectl } from '#test/support/kubectl/session'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { KubectlCaseRunner, type KubectlFixtures, type RecordedKubectlCase } from './recorded.ts'
-import { hasKubectl } from './session.ts'
 
 const isKubectlInstalled = hasKubectl()
 const folder = join(BUNDLED_RECORDINGS_DIR, 'api/kubectl')

@@ -3,8 +3,8 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { RECORDED_RELEASE } from '#test/reference/recorded-release'
+import { KubectlSession } from '#test/support/kubectl/session'
 import { matchesRecordedOutput } from './output-matcher.ts'
-import { KubectlSession } from './session.ts'
 
 export interface RecordedKubectlStep {
   readonly argv?: readonly string[]

@@ -14,8 +14,8 @@ import { createCluster } from '#cluster/create'
 import { issueCertificate } from '#control-plane/kube-controller-manager/controllers/certificates/authority'
 import type { Secret } from '#protocol/objects'
 import { replayRecording } from '#runtime/record'
-import { getRecordedSigningRequest } from '#test/integration/certificates/recording'
-import { KubectlSession } from './session.ts'
+import { getRecordedSigningRequest } from '#test/support/certificates/recording'
+import { KubectlSession } from '#test/support/kubectl/session'
 
 const session = await KubectlSession.start('paused', { nodes: 0 })
 const { server, authority: ca, client } = readKubeconfig(join(session.folder, 'kubeconfig'))

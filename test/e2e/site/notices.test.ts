@@ -3,9 +3,9 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { TOOL_MODULES } from '#cli/dev/optional-tools'
+import { createTempDirectory } from '#test/support/cli'
 import { runCommand } from '#test/support/installed-package'
 import { skipWithoutTools } from '#test/support/prerequisites'
-import { createTempDirectory } from '#test/unit/cli/helpers'
 
 const folder = createTempDirectory()
 

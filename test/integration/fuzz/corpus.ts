@@ -5,7 +5,7 @@ import { type ApiProfile, findResourceByKind, type ResourceInfo } from '#api/sch
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
-import { Client } from './client.ts'
+import { Client } from '#test/support/api-server/fuzz-client'
 
 const byApiVersion: Record<string, ApiObject[]> = parse(readFileSync(new URL('corpus.yaml', import.meta.url), 'utf8'))
 

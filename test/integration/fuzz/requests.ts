@@ -6,7 +6,7 @@ import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty } from '#base/collections/own-property'
 import { isRecord } from '#base/collections/records'
 import type { ApiObject } from '#protocol/objects'
-import type { Request } from './client.ts'
+import type { Request } from '#test/support/api-server/fuzz-client'
 import { collectionPath, findResource, instantiate, listServedTemplates } from './corpus.ts'
 import { chance, mutate, PROTOTYPE_KEYS, pick, type Random, STRINGS } from './mutate.ts'
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
-import { object, service, statefulSet, targeting, unknown, web } from './fixtures.ts'
+import { object, service, statefulSet, targeting, unknown, web } from '#test/support/fixtures/manifest-check'
 
 const cluster = { nodes: 1, zones: 1 }
 const find = (cause: string, manifests: Manifest[] | string, options: CheckManifestsOptions) =>

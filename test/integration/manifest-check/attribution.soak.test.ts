@@ -1,7 +1,18 @@
 import { expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
-import { access, budget, configMap, configured, networkPolicy, object, script, service, slow, web } from './fixtures.ts'
+import {
+  access,
+  budget,
+  configMap,
+  configured,
+  networkPolicy,
+  object,
+  script,
+  service,
+  slow,
+  web,
+} from '#test/support/fixtures/manifest-check'
 
 const SMALL: CheckManifestsOptions = { verify: false, timeout: '1m', lookAhead: 0, cluster: { nodes: 1, zones: 1 } }
 const check = (base: Manifest[], manifests: Manifest[], options: CheckManifestsOptions = {}) =>

@@ -33,7 +33,7 @@ import {
   waiting,
   web,
   worker,
-} from './fixtures.ts'
+} from '#test/support/fixtures/manifest-check'
 
 export const readIncident = (name: string) => readFileSync(new URL(`incidents/${name}.yaml`, import.meta.url), 'utf8')
 

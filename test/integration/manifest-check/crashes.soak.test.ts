@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { checkManifests } from '#machines/testing'
-import { script, service, web } from './fixtures.ts'
+import { script, service, web } from '#test/support/fixtures/manifest-check'
 
 const check = (text: string, container = {}, verify = false) =>
   checkManifests(

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
 import { type CustomExperiment, defineExperiment } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
-import { service, web } from './fixtures.ts'
+import { service, web } from '#test/support/fixtures/manifest-check'
 
 const check = (fields: Partial<CustomExperiment>, options: CheckManifestsOptions = {}) =>
   checkManifests([web(), service()], {

@@ -17,7 +17,7 @@ import {
   targeting,
   together,
   web,
-} from './fixtures.ts'
+} from '#test/support/fixtures/manifest-check'
 
 const SMALL: CheckManifestsOptions = { verify: false, timeout: '30s', cluster: { nodes: 1, zones: 1 } }
 const TWO_NODES = { cluster: { nodes: 2, zones: 2 } }

@@ -2,7 +2,18 @@
 import { expect, test } from 'vitest'
 import { defineExperiment, type Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#machines/testing'
-import { annotatePods, budget, configMap, object, pod, script, service, slow, statefulSet, web } from './fixtures.ts'
+import {
+  annotatePods,
+  budget,
+  configMap,
+  object,
+  pod,
+  script,
+  service,
+  slow,
+  statefulSet,
+  web,
+} from '#test/support/fixtures/manifest-check'
 
 const SMALL: CheckManifestsOptions = { verify: false, timeout: '1m', cluster: { nodes: 1, zones: 1 } }
 const listCauses = ({ findings }: ManifestCheckReport) =>

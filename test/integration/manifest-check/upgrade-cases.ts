@@ -1,7 +1,17 @@
 /** For each way in which an upgrade fails: a base, a faulty change to it and a sound one. */
 import type { Manifest } from '#machines/index'
 import type { CheckManifestsOptions } from '#machines/testing'
-import { annotatePods, client, configMap, crd, job, object, service, targeting, web } from './fixtures.ts'
+import {
+  annotatePods,
+  client,
+  configMap,
+  crd,
+  job,
+  object,
+  service,
+  targeting,
+  web,
+} from '#test/support/fixtures/manifest-check'
 
 export const rename = <T extends { metadata: object }>(manifest: T, name: string, metadata = {}): T => ({
   ...manifest,

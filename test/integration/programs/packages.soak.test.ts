@@ -1,5 +1,5 @@
 /**
- * Each program in packages/programs/ uses a common server package, and follows the rules of `oracle.slow.test.ts`.
+ * Each program in packages/programs/ uses a common server package, and follows the rules of `oracle.test.ts`.
  * `npm run soak -- --only packages` installs a copy of packages/, and names it in `ORRERY_SERVER_PACKAGES`.
  */
 import { readdirSync } from 'node:fs'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { createCluster } from '#cluster/create'
-import { Client } from '../fuzz/client.ts'
+import { Client } from '#test/support/api-server/fuzz-client'
 
 const POLICY = `
 apiVersion: admissionregistration.k8s.io/v1

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { encodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/encode'
-import { Client as HttpClient } from '../fuzz/client.ts'
+import { Client as HttpClient } from '#test/support/api-server/fuzz-client'
 
 const buildPod = (spec: object = {}, container: object = {}) => ({
   apiVersion: 'v1',

@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
 import type { AdmissionRequest } from '#protocol/webhook'
-import { BACKEND, createConfigMap, register, rule } from './fixtures.ts'
+import { BACKEND, createConfigMap, register, rule } from '#test/support/fixtures/webhooks'
 
 const seen: AdmissionRequest[] = []
 const add = (path: string, value: unknown) => ({ allowed: true, patch: [{ op: 'add', path, value }] })

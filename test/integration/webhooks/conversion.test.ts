@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { WatchEvents, WatchFailed } from '#protocol/api'
-import { Client } from '../fuzz/client.ts'
-import { BACKEND, buildGearCrd, convertGear, type Gear, SERVICE_CONFIG } from './fixtures.ts'
+import { Client } from '#test/support/api-server/fuzz-client'
+import { BACKEND, buildGearCrd, convertGear, type Gear, SERVICE_CONFIG } from '#test/support/fixtures/webhooks'
 
 const resource = 'gears.example.com'
 const gear = (version: string, spec: string) =>

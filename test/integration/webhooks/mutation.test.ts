@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import type { ApiRequest } from '#protocol/api'
-import { register, rule } from './fixtures.ts'
+import { register, rule } from '#test/support/fixtures/webhooks'
 
 const target = { namespace: 'default', name: 'a' }
 

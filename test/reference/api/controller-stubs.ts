@@ -7,8 +7,8 @@ import {
   type ClusterRole,
 } from '#control-plane/kube-controller-manager/controllers/clusterrole-aggregation/rules'
 import { recomputeQuotaStatus } from '#control-plane/kube-controller-manager/controllers/resourcequota/status'
+import type { ApiserverHarness } from '#test/support/api-server/harness'
 import { features } from '#test/support/profile'
-import type { ApiserverHarness } from '#test/unit/machines/control-plane/kube-apiserver/harness'
 
 /** Fills in the rules of the aggregated `view`, `edit` and `admin` ClusterRoles. */
 export function aggregateClusterRoles(server: ApiserverHarness): void {

@@ -1,7 +1,7 @@
 /** Replays recorded commands with the real kubectl against a live simulated cluster and compares the output. */
 import { join } from 'node:path'
 import { KubectlCaseRunner, type KubectlFixtures, type RecordedKubectlCase } from '#test/e2e/kubectl/recorded'
-import { hasKubectl } from '#test/e2e/kubectl/session'
+import { hasKubectl } from '#test/support/kubectl/session'
 import { type RecordingFamily, type ReplayOutcome, summarizeOutcomes } from '../family.ts'
 import { readJsonFile, readJsonLines } from '../recording-files.ts'
 

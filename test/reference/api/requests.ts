@@ -6,12 +6,9 @@ import type { ResourceQuota } from '#api/quota/usage'
 import type { ApiProfile } from '#api/schema/schema'
 import type { HttpResponse } from '#control-plane/kube-apiserver/http'
 import type { ApiObject } from '#protocol/objects'
-import type { ApiserverHarness } from '#test/unit/machines/control-plane/kube-apiserver/harness'
-import {
-  ApiServerHttpHarness,
-  type TestHttpRequest,
-} from '#test/unit/machines/control-plane/kube-apiserver/http/http-harness'
-import { RecordingComparison } from '#test/unit/machines/control-plane/kube-apiserver/recording-comparison'
+import type { ApiserverHarness } from '#test/support/api-server/harness'
+import { ApiServerHttpHarness, type TestHttpRequest } from '#test/support/api-server/http-harness'
+import { RecordingComparison } from '#test/support/api-server/recording-comparison'
 import { createCaseFamily, type RecordingFamily } from '../family.ts'
 import { readJsonLines } from '../recording-files.ts'
 import { aggregateClusterRoles, createNamespaceDefaults, updateQuotaUsage } from './controller-stubs.ts'

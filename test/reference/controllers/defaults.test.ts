@@ -3,13 +3,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { evaluatePdb } from '#control-plane/kube-controller-manager/controllers/disruption/evaluate'
 import { getTimeUntilDisruptionStaleMs } from '#control-plane/kube-controller-manager/controllers/disruption/stale-condition'
-import { makeBudget } from '#test/unit/machines/control-plane/kube-controller-manager/controllers/disruption/fixtures'
-import {
-  CREATION_TIMESTAMP,
-  makeCaches,
-  makePod,
-  NOW_MS,
-} from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
+import { CREATION_TIMESTAMP, makeCaches, makePod, NOW_MS } from '#test/support/fixtures/controllers'
+import { makeBudget } from '#test/support/fixtures/disruption'
 import { getRecordingsDir, readJsonFile } from '../recording-files.ts'
 
 const timings = readJsonFile<Readonly<Record<string, { readonly value: Readonly<Record<string, number>> }>>>(

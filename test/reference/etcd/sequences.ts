@@ -8,7 +8,7 @@ import {
   parseEtcdGatewayRequest,
   watchEventToJson,
 } from '#test/support/etcd/gateway'
-import { EtcdTestCluster } from '#test/unit/machines/control-plane/etcd/test-cluster'
+import { EtcdTestCluster } from '#test/support/etcd/test-cluster'
 import { createCaseFamily, type RecordingFamily } from '../family.ts'
 import { readJsonLines } from '../recording-files.ts'
 

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { parseSimulationPace } from '#runtime/drivers/pacing'
 import { matchesRecordedOutput } from '#test/e2e/kubectl/output-matcher'
-import { hasKubectl, KubectlSession } from '#test/e2e/kubectl/session'
+import { hasKubectl, KubectlSession } from '#test/support/kubectl/session'
 import { type RecordingFamily, type ReplayOutcome, summarizeOutcomes } from '../family.ts'
 import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { readJsonLines } from '../recording-files.ts'

@@ -22,7 +22,7 @@ import {
   type SchedulingQueue,
 } from '#control-plane/kube-scheduler/queue/queue'
 import type { Node, Pod } from '#protocol/objects'
-import { makeNode, makePod } from '#test/unit/machines/control-plane/kube-scheduler/fixtures'
+import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 import { createCaseFamily, type RecordingFamily } from '../family.ts'
 import { readSchedulerRecords, type SchedulerRecord } from './records.ts'
 

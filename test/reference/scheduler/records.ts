@@ -11,7 +11,7 @@ import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framewo
 import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
 import { EMPTY_SCHEDULING_QUEUE } from '#control-plane/kube-scheduler/queue/queue'
 import type { ApiObject, core, Namespace, Node, Pod, Service } from '#protocol/objects'
-import { createListEvent } from '#test/unit/machines/control-plane/kube-scheduler/fixtures'
+import { createListEvent } from '#test/support/fixtures/scheduler'
 import { readJsonLines } from '../recording-files.ts'
 
 export type RecordedFilterRejection = readonly [

@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import type { KubernetesVersion } from '#api/versions/releases'
 import { createCluster } from '#cluster/create'
-import { Client as HttpClient } from '../../../integration/fuzz/client.ts'
+import { Client as HttpClient } from '#test/support/api-server/fuzz-client'
 import { type Client, POLICY_API, parseWarnings } from './conversation.ts'
 import { SERVERS } from './servers.ts'
 

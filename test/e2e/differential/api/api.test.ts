@@ -1,7 +1,7 @@
 /** Compares the simulated API server with the responses of kube-apiserver 1.32.3 that `record.ts` saved. */
 import { expect, test } from 'vitest'
 import { readJsonLines } from '#test/reference/recording-files'
-import { ApiServerHttpHarness } from '#test/unit/machines/control-plane/kube-apiserver/http/http-harness'
+import { ApiServerHttpHarness } from '#test/support/api-server/http-harness'
 import { builtInConversations } from './built-in-resources.ts'
 import { Conversation, type Exchange } from './conversation.ts'
 import { customResourceConversations } from './custom-resources.ts'

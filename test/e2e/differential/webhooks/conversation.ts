@@ -1,5 +1,5 @@
 /** Requests that involve webhooks. They run against both servers, so every webhook has a loopback URL. */
-import { buildGearCrd, convertGear, type Gear, rule } from '../../../integration/webhooks/fixtures.ts'
+import { buildGearCrd, convertGear, type Gear, rule } from '#test/support/fixtures/webhooks'
 import { type ApiClient, type Handler, startWebhookServer, toBase64 } from './server.ts'
 
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps'

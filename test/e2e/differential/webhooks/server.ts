@@ -6,8 +6,8 @@ import type { AddressInfo } from 'node:net'
 import { json, text } from 'node:stream/consumers'
 import type { KubeConfig } from '@kubernetes/client-node'
 import type { AdmissionRequest } from '#protocol/webhook'
+import type { Gear } from '#test/support/fixtures/webhooks'
 import { generateClusterCertificates } from '../../../../cli/serve/certificates.ts'
-import type { Gear } from '../../../integration/webhooks/fixtures.ts'
 
 type ReviewRequest = AdmissionRequest & { readonly objects: readonly Gear[]; readonly desiredAPIVersion: string }
 /** Returns the review's `response`, or undefined if it handles the HTTP response itself. */

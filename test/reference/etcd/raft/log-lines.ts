@@ -6,7 +6,7 @@ import * as voter from '#control-plane/etcd/roles/voter'
 import type { MsgPreVote, MsgVote } from '#protocol/raft'
 import { currentEventDeliveryMetadata } from '#runtime/contract'
 import { formatStateValue } from '#runtime/inspect/state'
-import type { MemberStepRecord } from '#test/unit/machines/control-plane/etcd/test-cluster'
+import type { MemberStepRecord } from '#test/support/etcd/test-cluster'
 
 const formatMember = (id: string): string => `<${getMemberAddress(id)}>`
 const getRole = (snapshot: AnyMachineSnapshot | undefined): string =>

@@ -10,7 +10,7 @@ import type { AlarmReply, EtcdHealthReply, EtcdStatusReply } from '#protocol/etc
 import { deriveRandom } from '#runtime/contract'
 import { createCompiledLogic } from '#runtime/logic'
 import { etcdResponseToJson } from '#test/support/etcd/gateway'
-import { EtcdTestCluster, type MemberStepRecord } from '#test/unit/machines/control-plane/etcd/test-cluster'
+import { EtcdTestCluster, type MemberStepRecord } from '#test/support/etcd/test-cluster'
 import { deriveRaftLogLines } from './log-lines.ts'
 import { parseRecordedOperation, type RaftOperationContext, type UntypedEtcdRequest } from './operations.ts'
 import {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { checkCommand } from '#cli/commands/check'
 import { testCommand } from '#cli/commands/test'
 import { quoteForShell } from '#cli/output/shell'
-import { runCliCommand } from '../helpers.ts'
+import { runCliCommand } from '#test/support/cli'
 
 test.each([
   ['check x.ts', 'test x.ts'],

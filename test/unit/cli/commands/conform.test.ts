@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { conformCommand } from '#cli/commands/conform'
 import { drawCommand } from '#cli/commands/draw'
-import { createTempDirectory, runCliCommand } from '../helpers.ts'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
 
 const directory = createTempDirectory()
 const write = (name: string, text: string): string => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { faultCommand } from '#cli/commands/fault'
-import { runCliCommand } from '../helpers.ts'
+import { runCliCommand } from '#test/support/cli'
 
 test('a misspelled fault is reported before a server is needed', async () => {
   const result = await runCliCommand(faultCommand(), 'partiton', 'node-1', '--kubeconfig', 'no-such-file')

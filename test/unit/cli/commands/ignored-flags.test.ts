@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { runCliCommand } from '#test/support/cli'
 import { loadCommand } from '#test/support/commands'
-import { runCliCommand } from '../helpers.ts'
 
 test.each([
   ['why pod/web orrery1.token --nodes=2', '--nodes cannot change a recorded run'],

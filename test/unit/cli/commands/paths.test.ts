@@ -3,7 +3,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { pathsCommand } from '#cli/commands/paths'
-import { createTempDirectory, runCliCommand } from '../helpers.ts'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
 
 const XSTATE = JSON.stringify(createRequire(import.meta.url).resolve('xstate'))
 const file = join(createTempDirectory(), 'lock.cjs')

@@ -2,7 +2,7 @@ import { Command } from '@commander-js/extra-typings'
 import { expect, test, vi } from 'vitest'
 import { createProgram } from '#cli/commands/root-command'
 import { parseCommandLine } from '#machines/kubectl/command-line'
-import { runCliCommand } from '../helpers.ts'
+import { runCliCommand } from '#test/support/cli'
 
 test('the error for an unknown option of orrery does not quote its value', async () => {
   const { outputError } = createProgram([]).configureOutput()

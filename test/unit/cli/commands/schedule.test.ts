@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { scheduleCommand } from '#cli/commands/schedule'
-import { createTempDirectory, runCliCommand } from '../helpers.ts'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
 
 const directory = createTempDirectory()
 function writeFixture(name: string, text: string): string {

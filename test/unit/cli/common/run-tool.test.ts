@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs'
 import { join, normalize, resolve } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { runTool } from '#cli/common/run-tool'
-import { createTempDirectory } from '../helpers.ts'
+import { createTempDirectory } from '#test/support/cli'
 
 const directory = createTempDirectory()
 

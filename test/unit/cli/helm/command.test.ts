@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parseHelmCommand } from '#cli/helm/command'
 import { readIgnoreRules } from '#cli/helm/ignore'
-import { createTempDirectory } from '../helpers.ts'
+import { createTempDirectory } from '#test/support/cli'
 
 const CHART = join('docs', 'examples', 'chart')
 const PLAN = ['upgrade', 'web', CHART, '--dry-run=server']

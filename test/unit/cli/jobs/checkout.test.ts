@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { confineToCheckout, digestCodeFiles } from '#cli/jobs/checkout'
 import type { JobContext } from '#cli/jobs/types'
-import { createTempDirectory } from '../helpers.ts'
+import { createTempDirectory } from '#test/support/cli'
 
 const directory = createTempDirectory()
 const outside = join(directory, 'scenario.ts')

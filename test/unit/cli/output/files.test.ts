@@ -13,8 +13,8 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { writeOutputFile, writePrivateFile, writeUnfilteredFile } from '#cli/output/files'
 import { saveResultFile } from '#cli/output/results'
+import { createTempDirectory } from '#test/support/cli'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
-import { createTempDirectory } from '../helpers.ts'
 
 const directory = createTempDirectory()
 let folder = ''

@@ -19,8 +19,8 @@ import { replaceFile, writeOutputFile, writePrivateFile } from '#cli/output/file
 import { resolveOutputPath, UnsafeLinkError } from '#cli/output/links'
 import { updateOwnerOnlyFile } from '#cli/output/private-file'
 import { RecordStore } from '#cli/serve/data-directory/record-store'
+import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/support/cli'
 import { createSymbolicLink, skipOnWindows } from '#test/support/prerequisites'
-import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
 
 const directory = realpathSync(createTempDirectory())
 const originalDirectory = process.cwd()

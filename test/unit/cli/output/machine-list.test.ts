@@ -5,7 +5,7 @@ import { GENERIC_MACHINES, listInstances } from '#cluster/generic-machines'
 import { machineCatalog } from '#machines/catalogue'
 import { findComponent, findComponentOfMachine } from '#machines/components'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
-import { runCliCommand } from '../helpers.ts'
+import { runCliCommand } from '#test/support/cli'
 
 test('names every machine under its component, and folds the generic ones', async () => {
   const { out, code } = await runCliCommand(drawCommand(), '--list')

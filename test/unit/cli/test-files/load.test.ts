@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { InvalidInputError } from '#cli/common/errors'
 import { loadInputFiles, loadScenarios } from '#cli/test-files/load'
+import { createTempDirectory, WEB_DEPLOYMENT_YAML } from '#test/support/cli'
 import { profile as v132 } from '#test/support/profile'
-import { createTempDirectory, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
 
 const directory = createTempDirectory()
 const writeFixture = (name: string, text: string): string => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { compileMachine } from '#runtime/compile/compile'
-import { createTestContext, testMachineSetup } from './fixtures.ts'
+import { createTestContext, testMachineSetup } from '#test/support/fixtures/compile'
 
 const createLampMachine = () =>
   testMachineSetup.createMachine({

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { compileMachine } from '#runtime/compile/compile'
 import { computeEntrySet } from '#runtime/compile/entry-set'
 import { listAllStateNodes, type StateTransition } from '#runtime/compile/nodes'
-import { createTestContext, expectMatchesXState, testMachineSetup } from './fixtures.ts'
+import { createTestContext, expectMatchesXState, testMachineSetup } from '#test/support/fixtures/compile'
 
 const nested = testMachineSetup.createMachine({
   id: 'nested',

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { AnyStateNode } from 'xstate'
 import { computeInitialMicrostep, computeMicrostep, removeConflictingTransitions } from '#runtime/compile/microstep'
 import type { StateTransition } from '#runtime/compile/nodes'
-import { createTestContext, expectMatchesXState, testMachineSetup } from './fixtures.ts'
+import { createTestContext, expectMatchesXState, testMachineSetup } from '#test/support/fixtures/compile'
 
 const conflictMachine = testMachineSetup.createMachine({
   id: 'rivals',

@@ -8,7 +8,7 @@ import {
   isInFinalState,
   listAllStateNodes,
 } from '#runtime/compile/nodes'
-import { createTestContext, testMachineSetup } from './fixtures.ts'
+import { createTestContext, testMachineSetup } from '#test/support/fixtures/compile'
 
 const machine = testMachineSetup.createMachine({
   id: 'tree',

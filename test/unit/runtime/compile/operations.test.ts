@@ -2,7 +2,12 @@ import { describe, expect, test } from 'vitest'
 import { type AnyStateMachine, assign, type EventObject, enqueueActions, raise, setup } from 'xstate'
 import { compileMachine } from '#runtime/compile/compile'
 import { createActionHelpers, currentEventDeliveryMetadata } from '#runtime/contract'
-import { createTestContext, expectMatchesXState, type LoggingContext, testMachineSetup } from './fixtures.ts'
+import {
+  createTestContext,
+  expectMatchesXState,
+  type LoggingContext,
+  testMachineSetup,
+} from '#test/support/fixtures/compile'
 
 test('effects follow exit, transition and entry order, and each action sees earlier context changes', () => {
   const machine = testMachineSetup.createMachine({

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { AnyStateNode } from 'xstate'
 import { compileMachine } from '#runtime/compile/compile'
 import { getEffectiveTargetStates, resolveHistoryDefaultTransition } from '#runtime/compile/targets'
-import { createTestContext, expectMatchesXState, testMachineSetup } from './fixtures.ts'
+import { createTestContext, expectMatchesXState, testMachineSetup } from '#test/support/fixtures/compile'
 
 const historyMachine = testMachineSetup.createMachine({
   id: 'remembering',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { compileMachine } from '#runtime/compile/compile'
-import { createTestContext, expectMatchesXState, testMachineSetup } from './fixtures.ts'
+import { createTestContext, expectMatchesXState, testMachineSetup } from '#test/support/fixtures/compile'
 
 test('every region takes its own transition on one event, in the order of the regions', () => {
   const machine = testMachineSetup.createMachine({

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { AnyStateNode } from 'xstate'
 import { formatStateLocation, throwUnsupportedXStateFeature } from '#runtime/compile/unsupported'
-import { createTestContext, testMachineSetup } from './fixtures.ts'
+import { createTestContext, testMachineSetup } from '#test/support/fixtures/compile'
 
 const machine = testMachineSetup.createMachine({
   id: 'house',

@@ -8,8 +8,8 @@ import { fixFiles, formatFixResult, readSourceFiles } from '#cli/check/fix/fix'
 import { getConfiguredProfile } from '#cli/input/config'
 import { loadManifestPaths } from '#cli/input/manifests'
 import { filterText, toSanitizedJson } from '#cli/output/filter'
+import { createTempDirectory, WEB_DEPLOYMENT_YAML as WEB } from '#test/support/cli'
 import { createSymbolicLink, expectFileMode } from '#test/support/prerequisites'
-import { createTempDirectory, WEB_DEPLOYMENT_YAML as WEB } from '../../helpers.ts'
 
 const directory = createTempDirectory()
 const profile = getConfiguredProfile({})

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { createTempDirectory } from '#test/unit/cli/helpers'
+import { createTempDirectory } from '#test/support/cli'
 import { collectNotices } from '../../../../../cli/dev/licenses/notices.js'
 
 const directory = createTempDirectory()

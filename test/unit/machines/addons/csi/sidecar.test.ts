@@ -4,13 +4,8 @@ import { csiClaimMachine } from '#addons/csi/provisioner'
 import { cloudProviders } from '#cloud/provider/providers'
 import type { CloudRequest } from '#protocol/cloud'
 import type { ApiObject } from '#protocol/objects'
+import { makeCaches, makeNode, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import {
-  makeCaches,
-  makeNode,
-  objectInput,
-  syncRequestedEvent,
-} from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
 import {
   CSI_VOLUME,
   makeAttachment,

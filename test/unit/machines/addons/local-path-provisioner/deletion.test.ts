@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest'
 import { localPathVolumeMachine } from '#addons/local-path-provisioner/deletion'
 import type { PersistentVolume } from '#protocol/objects'
+import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import {
-  objectInput,
-  syncRequestedEvent,
-} from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
 import {
   makeStorageCaches,
   makeVolume,

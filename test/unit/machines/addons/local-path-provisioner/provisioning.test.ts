@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest'
 import { localPathClaimMachine, shouldProvisionLocalVolume } from '#addons/local-path-provisioner/provisioning'
 import type { ApiObject } from '#protocol/objects'
+import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import {
-  objectInput,
-  syncRequestedEvent,
-} from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
 import {
   makeClaim,
   makeStorageCaches,

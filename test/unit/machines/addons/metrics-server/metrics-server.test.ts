@@ -5,14 +5,8 @@ import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { NodeMetrics, PodMetrics } from '#protocol/metrics'
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { ImageBehaviour } from '#protocol/workload'
+import { cacheFilledEvent, makeNode, makeObject, makePod, NOW_MS } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import {
-  cacheFilledEvent,
-  makeNode,
-  makeObject,
-  makePod,
-  NOW_MS,
-} from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
 
 const images: readonly ImageBehaviour[] = [{ image: 'shop/*', cpuMillis: 20, memoryBytes: 2 ** 26 }]
 const kwokNode = makeNode('fake', 'True', { metadata: { annotations: { 'kwok.x-k8s.io/node': 'fake' } } })

@@ -2,25 +2,15 @@ import { describe, expect, test } from 'vitest'
 import { CRD_CLEANUP_FINALIZER, CRD_RESOURCE } from '#api/crd/crd'
 import { definitionDeletionMachine } from '#control-plane/apiextensions/crd-finalizer'
 import type { ApiRequest } from '#protocol/api'
+import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
+import { ESTABLISHED_CONDITION, makeAcceptedCrdStatus, makeCrd, WIDGET_NAMES } from '#test/support/fixtures/crd'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import {
-  ESTABLISHED_CONDITION,
-  makeAcceptedCrdStatus,
-  makeCrd,
-  WIDGET_NAMES,
-} from '#test/unit/machines/shared/api/crd/fixtures'
 import {
   callLostEvent,
   errorResponse,
   listResponse,
   okResponse,
 } from '#test/unit/machines/shared/client/response-fixtures'
-import {
-  makeCaches,
-  makeObject,
-  objectInput,
-  syncRequestedEvent,
-} from '../kube-controller-manager/controllers/fixtures.ts'
 
 const DELETION_METADATA = {
   deletionTimestamp: '1970-01-01T00:00:00Z',

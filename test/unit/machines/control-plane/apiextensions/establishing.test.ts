@@ -1,14 +1,9 @@
 import { expect, test } from 'vitest'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { crdEstablishingController, definitionEstablishmentMachine } from '#control-plane/apiextensions/establishing'
+import { makeCaches, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
+import { ESTABLISHED_CONDITION, makeAcceptedCrdStatus, makeCrd, WIDGET_NAMES } from '#test/support/fixtures/crd'
 import { startMachine } from '#test/support/machine-harness'
-import {
-  ESTABLISHED_CONDITION,
-  makeAcceptedCrdStatus,
-  makeCrd,
-  WIDGET_NAMES,
-} from '#test/unit/machines/shared/api/crd/fixtures'
-import { makeCaches, objectInput, syncRequestedEvent } from '../kube-controller-manager/controllers/fixtures.ts'
 
 const startSync = (...crds: readonly ReturnType<typeof makeCrd>[]) =>
   startMachine(definitionEstablishmentMachine, objectInput('widgets.example.com')).on(

@@ -7,7 +7,7 @@ import {
   makeCrd,
   makeCrdCondition,
   WIDGET_NAMES,
-} from '#test/unit/machines/shared/api/crd/fixtures'
+} from '#test/support/fixtures/crd'
 
 const getConditions = (updated: CustomResourceDefinition | undefined) =>
   updated?.status?.conditions?.map(({ type, status, reason, message }) => [type, status, reason, message])

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { definitionNamingControllerMachine } from '#control-plane/apiextensions/naming'
 import type { ApiRequest } from '#protocol/api'
+import { cacheFilledEvent, controllerInput } from '#test/support/fixtures/controllers'
+import { makeAcceptedCrdStatus, makeCrd, WIDGET_NAMES } from '#test/support/fixtures/crd'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { makeAcceptedCrdStatus, makeCrd, WIDGET_NAMES } from '#test/unit/machines/shared/api/crd/fixtures'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { cacheFilledEvent, controllerInput } from '../kube-controller-manager/controllers/fixtures.ts'
 
 const gadgets = { ...WIDGET_NAMES, plural: 'gadgets' }
 const startWithCrds = (...crds: Parameters<typeof cacheFilledEvent>[1]) =>

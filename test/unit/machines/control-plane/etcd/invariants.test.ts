@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import { checkLeaderAppendOnly, findRaftViolations } from '#control-plane/etcd/invariants'
 import { appendLogEntries, createRaftLog, truncateLog } from '#control-plane/etcd/raft/log'
-import { EtcdTestCluster, putRequest } from './test-cluster.ts'
+import { EtcdTestCluster, putRequest } from '#test/support/etcd/test-cluster'
 
 const healthyContexts = (): readonly EtcdMemberContext[] => {
   const cluster = new EtcdTestCluster(3)

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { etcdMachine } from '#control-plane/etcd/member'
 import { SortedMap } from '#runtime/sorted-map'
 import { assertCompiledMatchesXState } from '#test/support/equivalence'
+import { putRequest, rangeRequest } from '#test/support/etcd/test-cluster'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import administered from './member/admin.ts'
 import beginning from './member/bootstrap.ts'
@@ -29,7 +30,6 @@ import headStarts from './member/tick-advance.ts'
 import voters from './member/voter.ts'
 import watching from './member/watching.ts'
 import clients from './member/writes.ts'
-import { putRequest, rangeRequest } from './test-cluster.ts'
 
 describe('member startup', () => {
   test('writes the bootstrap entries and has no leader', () => {

@@ -4,7 +4,7 @@ import type { EventObject } from 'xstate'
 import { toNumericMemberId } from '#control-plane/etcd/membership/identity'
 import type { RangeReply } from '#protocol/etcd'
 import type { EtcdMember, EtcdMembersReply, EtcdStatusReply } from '#protocol/etcd-admin'
-import { EtcdTestCluster, putRequest, rangeRequest } from './test-cluster.ts'
+import { EtcdTestCluster, putRequest, rangeRequest } from '#test/support/etcd/test-cluster'
 
 const event = (type: string, rest: object = {}): EventObject => ({ type, ...rest })
 const toPeerUrl = (name: string): string => `http://${name.slice(5)}:2380`

@@ -10,8 +10,8 @@ import {
 import { encodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/encode'
 import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import { SortedMap } from '#runtime/sorted-map'
+import { ApiServerHttpHarness } from '#test/support/api-server/http-harness'
 import { profile } from '#test/support/profile'
-import { ApiServerHttpHarness } from './http/http-harness.ts'
 
 const user = { name: 'kubernetes-admin', groups: ['system:masters'] }
 const widgetResource = { plural: 'widgets', group: 'example.com', version: 'v1', kind: 'Widget', namespaced: true }

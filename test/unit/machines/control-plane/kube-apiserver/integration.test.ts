@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ApiserverHarness } from './harness.ts'
+import { ApiserverHarness } from '#test/support/api-server/harness'
 
 const pod = {
   apiVersion: 'v1',

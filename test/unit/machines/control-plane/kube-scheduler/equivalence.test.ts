@@ -4,7 +4,7 @@ import { evictionMachine } from '#control-plane/kube-scheduler/preemption/evicti
 import { schedulerMachine } from '#control-plane/kube-scheduler/scheduler'
 import { lintMachine } from '#runtime/lint'
 import { assertCompiledMatchesXState } from '#test/support/equivalence'
-import { createChangeEvent, createInitialSyncEvents, makeNode, makePod } from './fixtures.ts'
+import { createChangeEvent, createInitialSyncEvents, makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 const clients = { apiserver: 'kube-apiserver/cp', user: { name: 'u', groups: [] }, recorder: 'event-recorder/cp/x' }
 const big = { spec: { containers: [{ name: 'main', resources: { requests: { cpu: '9' } } }] } } as object

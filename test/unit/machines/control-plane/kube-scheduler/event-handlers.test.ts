@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
 import { handleInformerChanges, type SchedulerHandlerState } from '#control-plane/kube-scheduler/event-handlers'
 import { addUnschedulablePod, EMPTY_SCHEDULING_QUEUE, popNextPod } from '#control-plane/kube-scheduler/queue/queue'
-import { createChangeEvent, createListEvent, makeNode, makePod } from './fixtures.ts'
+import { createChangeEvent, createListEvent, makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 const options = { profiles: [{ schedulerName: 'default-scheduler' }], at: 2_000 }
 const applyEvents = (state: SchedulerHandlerState, ...events: readonly ReturnType<typeof createChangeEvent>[]) =>

@@ -5,7 +5,7 @@ import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framewo
 import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
 import { toSchedulerSimulatorAnnotations } from '#control-plane/kube-scheduler/simulator-annotations'
 import type { Pod } from '#protocol/objects'
-import { makeNode, makePod, makeSchedulerCache } from './fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const nodeWithCpu = (name: string, cpu: string, spec: object = {}) =>
   makeNode(name, { spec, status: { allocatable: { cpu, memory: '8Gi', pods: '110' } } } as object)

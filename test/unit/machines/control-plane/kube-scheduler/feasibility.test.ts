@@ -5,7 +5,7 @@ import { assumePod, type SchedulerCache } from '#control-plane/kube-scheduler/ca
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { findNodesThatFitPod, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
 import { findHighestScoringNodes, runScorePlugins } from '#control-plane/kube-scheduler/framework/scoring'
-import { makeNode, makePod, makeSchedulerCache } from './fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 interface NodeModel {
   readonly name: string

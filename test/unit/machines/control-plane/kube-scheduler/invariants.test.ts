@@ -3,8 +3,8 @@ import { assumePod, forgetAssumedPod, upsertCachedNode } from '#control-plane/ku
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { schedulerInvariants } from '#control-plane/kube-scheduler/invariants'
 import { schedulerMachine } from '#control-plane/kube-scheduler/scheduler'
+import { createInitialSyncEvents, makeNode, makePod } from '#test/support/fixtures/scheduler'
 import { startMachine } from '#test/support/machine-harness'
-import { createInitialSyncEvents, makeNode, makePod } from './fixtures.ts'
 
 const input = { apiserver: 'a', user: { name: 'u', groups: [] }, recorder: 'r' }
 const before = createInitialSyncEvents({ nodes: [makeNode('n')], pods: [makePod('web')] }).reduce(

@@ -10,7 +10,7 @@ import {
   hasPreemptionCondition,
   needsFailureStatusUpdate,
 } from '#control-plane/kube-scheduler/report'
-import { makePod } from './fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 const user = { name: 'system:kube-scheduler', groups: [] }
 const failure = { reason: 'Unschedulable', message: 'why' } as const

@@ -16,7 +16,7 @@ import {
   scoreAndSelectHost,
   startSchedulingAttempt,
 } from '#control-plane/kube-scheduler/scheduling-cycle'
-import { makeNode, makePod, makeSchedulerCache } from './fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const [queued, queue] = popNextPod(addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePod('web'), 0)) as readonly [
   QueuedPod,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { containerDeletorMachine } from '#node/kubelet/container-deletor'
+import { callLostEvent, criFailure, criResponse } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, criFailure, criResponse } from './fixtures.ts'
 
 const startDeletor = () =>
   startMachine(containerDeletorMachine, { runtime: 'containerd/node-1' }).on({

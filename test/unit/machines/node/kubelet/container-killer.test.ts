@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import { containerKillerMachine } from '#node/kubelet/container-killer'
 import type { core } from '#protocol/objects'
-import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   callLostEvent,
   createPod,
@@ -10,7 +9,8 @@ import {
   KUBELET_DEPENDENCIES,
   POD_WORKER_ADDRESS,
   START_TIME_MS,
-} from './fixtures.ts'
+} from '#test/support/fixtures/kubelet'
+import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const startKiller = (preStop?: core.LifecycleHandler, overrides: object = {}) =>
   startMachine(

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { evictionManagerMachine } from '#node/kubelet/eviction-manager'
-import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   callLostEvent,
   createContainerStatus,
@@ -8,7 +7,8 @@ import {
   criFailure,
   criResponse,
   KUBELET_DEPENDENCIES,
-} from './fixtures.ts'
+} from '#test/support/fixtures/kubelet'
+import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const MI = 2 ** 20
 const limited = (name: string) => ({ name, resources: { limits: { 'ephemeral-storage': '1Mi' } } })

@@ -3,7 +3,6 @@ import { resolveFeatures } from '#api/versions/features'
 import { kubeletMachine } from '#node/kubelet/kubelet'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
-import { expectFullCoverage, type MachineHarness, startMachine } from '#test/support/machine-harness'
 import {
   apiFailure,
   apiSuccess,
@@ -14,7 +13,8 @@ import {
   criFailure,
   criResponse,
   KUBELET_DEPENDENCIES,
-} from './fixtures.ts'
+} from '#test/support/fixtures/kubelet'
+import { expectFullCoverage, type MachineHarness, startMachine } from '#test/support/machine-harness'
 
 type KubeletHarness = MachineHarness<ReturnType<typeof kubeletMachine.getInitialSnapshot>['context']>
 const launchKubelet = (clusterStartedAt = -1): KubeletHarness =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { nodeLeaseMachine } from '#node/kubelet/node-lease'
+import { apiFailure, apiSuccess, callLostEvent, KUBELET_DEPENDENCIES } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { apiFailure, apiSuccess, callLostEvent, KUBELET_DEPENDENCIES } from './fixtures.ts'
 
 const startLeaseController = () =>
   startMachine(

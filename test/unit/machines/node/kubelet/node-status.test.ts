@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import { buildNodeConditions } from '#node/kubelet/node/node-object'
 import { nodeStatusMachine } from '#node/kubelet/node-status'
-import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   apiFailure,
   apiSuccess,
@@ -11,7 +10,8 @@ import {
   KUBELET_DEPENDENCIES,
   NGINX_IMAGE,
   START_TIME_MS,
-} from './fixtures.ts'
+} from '#test/support/fixtures/kubelet'
+import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const KUBELET = {
   node: 'node-1',

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { plegMachine } from '#node/kubelet/pleg'
-import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   callLostEvent,
   createContainerStatus,
@@ -8,7 +7,8 @@ import {
   criFailure,
   criResponse,
   START_TIME_MS,
-} from './fixtures.ts'
+} from '#test/support/fixtures/kubelet'
+import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const startPleg = () =>
   startMachine(

@@ -9,7 +9,12 @@ import {
 } from '#node/kubelet/pod-manager'
 import { EMPTY_POD_MANAGER_STATE, type PodManagerState } from '#node/kubelet/pod-manager-state'
 import type { Node, Pod } from '#protocol/objects'
-import { createContainerStatus, createPod, createSandboxStatus, KUBELET_DEPENDENCIES } from './fixtures.ts'
+import {
+  createContainerStatus,
+  createPod,
+  createSandboxStatus,
+  KUBELET_DEPENDENCIES,
+} from '#test/support/fixtures/kubelet'
 
 const NODE: Node = {
   apiVersion: 'v1',

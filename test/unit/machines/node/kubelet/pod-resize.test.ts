@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
 import { podResizeMachine } from '#node/kubelet/pod-resize'
+import { createPod, KUBELET_DEPENDENCIES } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { createPod, KUBELET_DEPENDENCIES } from './fixtures.ts'
 import { getSentEvents } from './worker/helpers.ts'
 
 const delivery = { environment: resolveFeatures({ kubernetesVersion: '1.36' }) }

@@ -3,7 +3,6 @@ import { getDelayToNextProbeMs } from '#node/kubelet/probe/probe-state'
 import { probeWorkerMachine } from '#node/kubelet/probe-worker'
 import type { ProbeKind } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
-import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   callLostEvent,
   createPod,
@@ -12,7 +11,8 @@ import {
   KUBELET_DEPENDENCIES,
   POD_WORKER_ADDRESS,
   START_TIME_MS,
-} from './fixtures.ts'
+} from '#test/support/fixtures/kubelet'
+import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const startProbeWorker = (kind: ProbeKind, probe: core.Probe = {}, since = 0) => {
   const container = {

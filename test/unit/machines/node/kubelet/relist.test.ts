@@ -7,7 +7,7 @@ import {
   getPodKeyFromWorkerAddress,
 } from '#node/kubelet/relist'
 import type { ContainerEvent } from '#protocol/cri'
-import { createContainerStatus, createExitedContainer, createSandboxStatus } from './fixtures.ts'
+import { createContainerStatus, createExitedContainer, createSandboxStatus } from '#test/support/fixtures/kubelet'
 
 const started: ContainerEvent = {
   kind: 'CONTAINER_STARTED_EVENT',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { runtimeHealthMachine } from '#node/kubelet/runtime-health'
+import { callLostEvent, criFailure, criResponse, START_TIME_MS } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, criFailure, criResponse, START_TIME_MS } from './fixtures.ts'
 
 const startRuntimeHealth = () =>
   startMachine(runtimeHealthMachine, { kubelet: 'kubelet/node-1', runtime: 'containerd/node-1' })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { shutdownManagerMachine } from '#node/kubelet/shutdown-manager'
+import { createPod } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { createPod } from './fixtures.ts'
 
 test('stops critical pods once regular pods have stopped or their time is up', () => {
   const pods = [createPod(), createPod({ priority: 2_000_000_000 }, { uid: 'critical' })]

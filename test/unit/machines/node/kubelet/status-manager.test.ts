@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { statusManagerMachine } from '#node/kubelet/status-manager'
 import type { core, Pod } from '#protocol/objects'
+import { apiFailure, apiSuccess, callLostEvent, createPod, KUBELET_DEPENDENCIES } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { apiFailure, apiSuccess, callLostEvent, createPod, KUBELET_DEPENDENCIES } from './fixtures.ts'
 
 const [IDLE, RETRY_PENDING] = ['writing.upToDate, periodicSync.idle', 'writing.upToDate, periodicSync.waiting']
 const startStatusManager = () =>

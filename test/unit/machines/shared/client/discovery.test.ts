@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { discoverCustomResources, mergeDiscoveredResources, toDiscoveredResources } from '#client/discovery'
 import { SortedMap } from '#runtime/sorted-map'
-import { makeCrd, makeObject, WIDGETS } from '../../control-plane/kube-controller-manager/controllers/fixtures.ts'
+import { makeCrd, makeObject, WIDGETS } from '#test/support/fixtures/controllers'
 
 test('returns one entry per resource, in its first version', () => {
   const jobs = { plural: 'jobs', group: 'batch', version: 'v1', kind: 'Job', namespaced: true }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { ClusterView } from '#check/queries/objects'
 import { addPreStopSleep, addReadinessProbe, addStartupProbe } from '#check/rules/patches'
 import type { Workload } from '#cluster-core/queries/workloads'
-import { web } from '#test/integration/manifest-check/fixtures'
+import { web } from '#test/support/fixtures/manifest-check'
 
 const toWorkload = (object: object) =>
   ({ id: 'Deployment/default/web', object, members: [object], pods: [] }) as unknown as Workload

@@ -6,8 +6,8 @@ import { etcdMachine } from '#control-plane/etcd/member'
 import { toNumericMemberId } from '#control-plane/etcd/membership/identity'
 import { getLogEntry } from '#control-plane/etcd/raft/log'
 import type { RaftMessage } from '#protocol/raft'
+import { putRequest } from '#test/support/etcd/test-cluster'
 import { type MachineHarness, startMachine } from '#test/support/machine-harness'
-import { putRequest } from '../test-cluster.ts'
 
 type MemberHarness = MachineHarness<EtcdMemberContext>
 const [MEMBER_1, MEMBER_2, MEMBER_3] = ['etcd/cp-1', 'etcd/cp-2', 'etcd/cp-3'] as const

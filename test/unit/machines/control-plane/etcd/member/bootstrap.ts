@@ -5,8 +5,8 @@ import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import { etcdMachine } from '#control-plane/etcd/member'
 import { toNumericMemberId } from '#control-plane/etcd/membership/identity'
 import type { RaftEntry, RaftMember } from '#protocol/raft'
+import { putRequest, rangeRequest } from '#test/support/etcd/test-cluster'
 import { type MachineHarness, startMachine } from '#test/support/machine-harness'
-import { putRequest, rangeRequest } from '../test-cluster.ts'
 
 type MemberHarness = MachineHarness<EtcdMemberContext>
 const [MEMBER_1, MEMBER_2, MEMBER_3] = ['etcd/cp-1', 'etcd/cp-2', 'etcd/cp-3'] as const

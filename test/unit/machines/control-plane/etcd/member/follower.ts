@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import type { EtcdResponse } from '#protocol/etcd'
 import type { RaftEntry } from '#protocol/raft'
-import { putRequest } from '../test-cluster.ts'
+import { putRequest } from '#test/support/etcd/test-cluster'
 import {
   appendMessage,
   buildEvent,

@@ -1,7 +1,7 @@
 /** Tests of the leader role. */
 import { describe, expect, test } from 'vitest'
 import type { EventObject } from 'xstate'
-import { putRequest } from '../test-cluster.ts'
+import { putRequest } from '#test/support/etcd/test-cluster'
 import {
   acknowledgeAppend,
   appendMessage,

@@ -4,8 +4,8 @@ import { describe, expect, test } from 'vitest'
 import type { EventObject } from 'xstate'
 import { etcdMachine } from '#control-plane/etcd/member'
 import { createEtcdMachineWithBug } from '#test/support/etcd/injectable-bugs'
+import { rangeRequest } from '#test/support/etcd/test-cluster'
 import { startMachine } from '#test/support/machine-harness'
-import { rangeRequest } from '../test-cluster.ts'
 import {
   acknowledgeAppend,
   appendMessage,

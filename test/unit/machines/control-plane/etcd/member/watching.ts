@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import type { EventObject } from 'xstate'
 import type { EtcdWatchResponse } from '#protocol/etcd'
-import { putRequest } from '../test-cluster.ts'
+import { putRequest } from '#test/support/etcd/test-cluster'
 import { buildEvent, DISK_SYNCED, FROM_CLIENT, startMember, startSingleLeader } from './fixtures.ts'
 
 export default () => {

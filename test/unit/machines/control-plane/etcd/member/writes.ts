@@ -1,6 +1,6 @@
 /** Tests of client write requests. */
 import { describe, expect, test } from 'vitest'
-import { putRequest, rangeRequest } from '../test-cluster.ts'
+import { putRequest, rangeRequest } from '#test/support/etcd/test-cluster'
 import {
   buildEvent,
   DISK_SYNCED,

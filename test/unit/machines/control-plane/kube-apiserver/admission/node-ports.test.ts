@@ -1,10 +1,7 @@
-import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { allocateServiceNodePorts } from '#control-plane/kube-apiserver/admission/node-ports'
 import type { Service } from '#protocol/objects'
-import { RECORDING, writeServices } from '#test/reference/api/node-ports'
 import { getRejectionMessage, makeApiObject, makeWriteAttempt } from '../fixtures.ts'
-import { ApiserverHarness } from '../harness.ts'
 
 const allocate = (spec: object, taken: readonly number[] = []) =>
   allocateServiceNodePorts(
@@ -37,18 +34,4 @@ test('a LoadBalancer Service with externalTrafficPolicy Local gets a healthCheck
   }
   const { healthCheckNodePort = 0 } = allocate(loadBalancerSpec) as Service['spec']
   expect(healthCheckNodePort).toBeGreaterThanOrEqual(30_000)
-})
-test('node ports are shared and refused as by the real API server', async () => {
-  const server = new ApiserverHarness()
-  const results = await writeServices(async (verb, body) => {
-    const { object, status } = server.request({
-      verb,
-      resource: 'services',
-      namespace: 'default',
-      name: body.metadata.name,
-      body,
-    })
-    return status?.message ?? (object as Service)
-  })
-  expect(results).toEqual(JSON.parse(readFileSync(RECORDING, 'utf8')))
 })

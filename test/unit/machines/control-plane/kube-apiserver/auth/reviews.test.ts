@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { handleReviewRequest, isReviewResource } from '#control-plane/kube-apiserver/auth/reviews'
 import type { ApiRequest, UserInfo } from '#protocol/api'
+import { ApiserverHarness } from '#test/support/api-server/harness'
 import { BUILT_IN_API } from '#test/support/profile'
-import { ApiserverHarness } from '../harness.ts'
 
 /** A cache that contains the bootstrap roles. */
 const { cache } = new ApiserverHarness()

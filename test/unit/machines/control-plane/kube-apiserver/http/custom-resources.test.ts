@@ -1,6 +1,6 @@
 /** Tests custom resources with several served versions over HTTP. */
 import { expect, test } from 'vitest'
-import { ApiServerHttpHarness } from './http-harness.ts'
+import { ApiServerHttpHarness } from '#test/support/api-server/http-harness'
 
 const version = (name: string, storage: boolean, overrides: object = {}) => ({
   ...{ name, served: true, storage },

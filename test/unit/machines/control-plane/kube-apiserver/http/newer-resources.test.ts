@@ -5,7 +5,7 @@ import { getApiProfile } from '#api/versions/profile'
 import { decodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/decode'
 import { encodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/encode'
 import type { ApiObject } from '#protocol/objects'
-import { ApiServerHttpHarness } from './http-harness.ts'
+import { ApiServerHttpHarness } from '#test/support/api-server/http-harness'
 
 /** What kube-apiserver 1.34.3 answered to a create and, if that succeeded, to a table request and a merge patch. */
 interface Case {

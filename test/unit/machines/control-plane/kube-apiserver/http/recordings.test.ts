@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { BUNDLED_RECORDINGS_DIR, readJsonLines } from '#test/reference/recording-files'
-import { RecordingComparison } from '../recording-comparison.ts'
-import { ApiServerHttpHarness, type TestHttpRequest } from './http-harness.ts'
+import { ApiServerHttpHarness, type TestHttpRequest } from '#test/support/api-server/http-harness'
+import { RecordingComparison } from '#test/support/api-server/recording-comparison'
 
 interface Step {
   readonly setup?: true

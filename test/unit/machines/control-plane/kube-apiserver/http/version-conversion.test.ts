@@ -1,6 +1,6 @@
 /** A resource served in two versions or groups is backed by the same stored objects. */
 import { describe, expect, test } from 'vitest'
-import { ApiServerHttpHarness } from './http-harness.ts'
+import { ApiServerHttpHarness } from '#test/support/api-server/http-harness'
 
 const CORE_PATH = '/api/v1/namespaces/default/events'
 const EVENTS_V1_PATH = '/apis/events.k8s.io/v1/namespaces/default/events'

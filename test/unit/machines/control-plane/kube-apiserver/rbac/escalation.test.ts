@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ApiObject } from '#protocol/objects'
-import { ApiserverHarness } from '../harness.ts'
+import { ApiserverHarness } from '#test/support/api-server/harness'
 
 const GROUP = 'rbac.authorization.k8s.io'
 const ann = { name: 'ann', groups: ['dev', 'system:authenticated'] }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ApiRequest } from '#protocol/api'
-import { convertGear } from '#test/integration/webhooks/fixtures'
+import { convertGear } from '#test/support/fixtures/webhooks'
 import { answer, cache, gear, servedApi } from '../webhooks/fixtures.ts'
 import {
   baseRequest,

@@ -10,7 +10,7 @@ import {
   type PersistentVolume as Volume,
 } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
-import { makeObject, makePod } from './fixtures.ts'
+import { makeObject, makePod } from '#test/support/fixtures/controllers'
 
 export const accessModes = ['ReadWriteOnce']
 

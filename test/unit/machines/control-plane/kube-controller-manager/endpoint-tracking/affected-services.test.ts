@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { getServicesToUpdateOnPodChange } from '#control-plane/kube-controller-manager/endpoint-tracking/affected-services'
 import { objectKey } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
-import { makePod, makeService } from '../controllers/fixtures.ts'
+import { makePod, makeService } from '#test/support/fixtures/controllers'
 
 const serviceList = [
   makeService('web'),

@@ -7,7 +7,7 @@ import {
   getPodIps,
   shouldPodBeInEndpoints,
 } from '#control-plane/kube-controller-manager/endpoint-tracking/pod'
-import { makePod, makeService } from '../controllers/fixtures.ts'
+import { makePod, makeService } from '#test/support/fixtures/controllers'
 
 const terminating = { metadata: { deletionTimestamp: '2026-01-01T00:00:30Z' } }
 

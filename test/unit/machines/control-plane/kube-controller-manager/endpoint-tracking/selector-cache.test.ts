@@ -5,7 +5,7 @@ import {
 } from '#control-plane/kube-controller-manager/endpoint-tracking/selector-cache'
 import { objectKey } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
-import { makePod, makeService } from '../controllers/fixtures.ts'
+import { makePod, makeService } from '#test/support/fixtures/controllers'
 
 const names = (objects: readonly { metadata: { name: string } }[]) => objects.map(({ metadata }) => metadata.name)
 const toSortedMap = <T extends Parameters<typeof objectKey>[0]>(objects: readonly T[]) =>

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { bindingCycleMachine } from '#control-plane/kube-scheduler/binding/binding-cycle'
+import { makePod } from '#test/support/fixtures/scheduler'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { makePod } from '../fixtures.ts'
 
 const input = {
   pod: makePod('web'),

@@ -6,7 +6,7 @@ import {
 import { removeCachedPod } from '#control-plane/kube-scheduler/cache/cache'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { HOSTNAME_TOPOLOGY_KEY } from '#control-plane/kube-scheduler/topology/tally'
-import { makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const antiAffinity = (app: string, topologyKey: string, weight?: number, overrides: object = {}) => {
   const podAffinityTerm = { topologyKey, labelSelector: { matchLabels: { app } }, ...overrides }

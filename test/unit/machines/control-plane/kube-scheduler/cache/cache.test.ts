@@ -16,7 +16,7 @@ import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import type { PodsOnNode } from '#control-plane/kube-scheduler/cache/pods-by-label'
 import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
 import type { Node, Pod } from '#protocol/objects'
-import { listNodeInfos, makeNode, makePod } from '../fixtures.ts'
+import { listNodeInfos, makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 const podOnNode = (name: string, nodeName: string, spec: object = {}, labels: object = {}) =>
   makePod(name, { metadata: { labels }, spec: { nodeName, ...spec } } as object)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { buildSchedulerCache } from '#control-plane/kube-scheduler/cache/dump'
-import { makeNode, makePod } from '../fixtures.ts'
+import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 test('caches only the nodes and the bound, non-terminal pods of a dump', () => {
   const boundPod = (name: string, status: object = {}) => makePod(name, { spec: { nodeName: 'a' }, status } as object)

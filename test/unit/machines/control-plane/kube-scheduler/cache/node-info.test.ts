@@ -8,7 +8,7 @@ import {
   setNodeObject,
 } from '#control-plane/kube-scheduler/cache/node-info'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { makeNode, makePod } from '../fixtures.ts'
+import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 const info = setNodeObject(createEmptyNodeInfo('a'), makeNode('a'))
 const podWithHostPort = toPodInfo(

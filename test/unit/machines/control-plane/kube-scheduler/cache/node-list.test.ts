@@ -7,7 +7,7 @@ import {
   NO_NODE_INDEX,
 } from '#control-plane/kube-scheduler/cache/node-list'
 import { listNodeNamesRoundRobin } from '#control-plane/kube-scheduler/cache/node-tree'
-import { makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const nodeInZone = (name: string, zone: string) =>
   makeNode(name, { metadata: { labels: { 'topology.kubernetes.io/zone': zone } } } as object)

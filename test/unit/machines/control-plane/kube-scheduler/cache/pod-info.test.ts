@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { affinityTermMatchesPod, toPodInfo, updatePodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import type { Pod } from '#protocol/objects'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 const term = (overrides: object = {}) => ({
   topologyKey: 'zone',

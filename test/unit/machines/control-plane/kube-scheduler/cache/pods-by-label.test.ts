@@ -10,7 +10,7 @@ import {
   removePodFromLabelIndex,
 } from '#control-plane/kube-scheduler/cache/pods-by-label'
 import { SortedMap } from '#runtime/sorted-map'
-import { makeNode, makePod } from '../fixtures.ts'
+import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 const podWithLabels = (name: string, labels: object) => toPodInfo(makePod(name, { metadata: { labels } } as object))
 const web = podWithLabels('web', { app: 'web', tier: 'fe' })

@@ -11,7 +11,7 @@ import {
   updatePvcRefCounts,
   withSelectedNode,
 } from '#control-plane/kube-scheduler/cache/storage'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 const makeObject = (overrides: object = {}) => ({
   apiVersion: 'v1',

@@ -3,8 +3,8 @@ import type { SchedulerExtender } from '#control-plane/kube-scheduler/extenders/
 import { extenderRoundMachine } from '#control-plane/kube-scheduler/extenders/extender-round'
 import { lintMachine } from '#runtime/lint'
 import { assertCompiledMatchesXState } from '#test/support/equivalence'
+import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { makeNode, makePod } from '../fixtures.ts'
 
 const makeExtender = (urlPrefix: string, overrides: object = {}) =>
   ({

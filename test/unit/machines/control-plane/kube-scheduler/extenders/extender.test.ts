@@ -11,7 +11,7 @@ import {
   type SchedulerExtender,
 } from '#control-plane/kube-scheduler/extenders/extender'
 import type { Pod } from '#protocol/objects'
-import { makeNode, makePod } from '../fixtures.ts'
+import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 const makeExtender = (overrides: Partial<SchedulerExtender> = {}): SchedulerExtender => ({
   urlPrefix: 'http://localhost:8888/',

@@ -7,7 +7,7 @@ import {
 } from '#control-plane/kube-scheduler/framework/filtering'
 import { getActiveFilterPlugins, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
 import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
-import { getNodeInfo, makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { getNodeInfo, makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const podWithCpu = (name: string, cpu: string, spec: object = {}) =>
   toPodInfo(

@@ -7,7 +7,7 @@ import {
   runPreFilterPlugins,
 } from '#control-plane/kube-scheduler/framework/find-nodes'
 import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
-import { makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const nodeWithCpu = (name: string, cpu: string) =>
   makeNode(name, { status: { allocatable: { cpu, memory: '8Gi', pods: '110' } } } as object)

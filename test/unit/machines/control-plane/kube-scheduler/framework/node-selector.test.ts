@@ -4,7 +4,7 @@ import {
   matchesNodeSelectorTerm,
   matchesRequiredNodeAffinity,
 } from '#control-plane/kube-scheduler/framework/node-selector'
-import { makeNode, makePod } from '../fixtures.ts'
+import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 const n = makeNode('n', { metadata: { labels: { disk: 'ssd', gen: '5' } } } as object)
 const expression = (key: string, operator: string, ...values: string[]) => ({

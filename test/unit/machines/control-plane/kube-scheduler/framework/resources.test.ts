@@ -7,7 +7,7 @@ import {
   subtractResourceAmounts,
   ZERO_RESOURCES,
 } from '#control-plane/kube-scheduler/framework/resources'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 const container = (cpu?: string, overrides: object = {}) => ({
   name: 'c',

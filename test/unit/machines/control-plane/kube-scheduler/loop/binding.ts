@@ -1,6 +1,6 @@
 /** Tests how the scheduler handles the result of a binding cycle. */
 import { describe, expect, test } from 'vitest'
-import { createChangeEvent, makeNode, makePod } from '../fixtures.ts'
+import { createChangeEvent, makeNode, makePod } from '#test/support/fixtures/scheduler'
 import { getBindingCycleInput, getLoopState, LARGE_NODE, START_TIME_MS, startSyncedScheduler } from './fixtures.ts'
 
 export default (): void => {

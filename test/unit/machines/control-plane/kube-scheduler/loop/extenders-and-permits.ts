@@ -1,7 +1,7 @@
 /** Tests the scheduler with extenders and custom Permit plugins. */
 import { describe, expect, test } from 'vitest'
 import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
-import { createChangeEvent, makeNode, makePod } from '../fixtures.ts'
+import { createChangeEvent, makeNode, makePod } from '#test/support/fixtures/scheduler'
 import {
   getBindingCycleInput,
   getEventMessages,

@@ -1,8 +1,8 @@
 /** Helpers that start and inspect the scheduler machine in tests. */
 import type { BindingCycleInput } from '#control-plane/kube-scheduler/binding/types'
 import { schedulerMachine } from '#control-plane/kube-scheduler/scheduler'
+import { createInitialSyncEvents } from '#test/support/fixtures/scheduler'
 import { startMachine } from '#test/support/machine-harness'
-import { createInitialSyncEvents } from '../fixtures.ts'
 
 export const START_TIME_MS = 86_400_000
 const schedulerInput = {

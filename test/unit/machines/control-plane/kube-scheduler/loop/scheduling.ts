@@ -1,6 +1,6 @@
 /** Tests the scheduling loop from popping a pod to starting its binding cycle. */
 import { describe, expect, test } from 'vitest'
-import { createChangeEvent, createListEvent, makeNode, makePod } from '../fixtures.ts'
+import { createChangeEvent, createListEvent, makeNode, makePod } from '#test/support/fixtures/scheduler'
 import {
   getBindingCycleInput,
   getEventMessages,

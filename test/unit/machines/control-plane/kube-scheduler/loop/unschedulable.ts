@@ -1,6 +1,6 @@
 /** Tests how the scheduler reports and retries unschedulable pods. */
 import { describe, expect, test } from 'vitest'
-import { createChangeEvent, makeNode, makePod } from '../fixtures.ts'
+import { createChangeEvent, makeNode, makePod } from '#test/support/fixtures/scheduler'
 import {
   CALL_LOST_EVENT,
   getEventMessages,

@@ -1,6 +1,6 @@
 /** Tests volume binding in the scheduler machine. */
 import { describe, expect, test } from 'vitest'
-import { makeNode, makePod } from '../fixtures.ts'
+import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 import { getBindingCycleInput, getEventMessages, startSyncedScheduler } from './fixtures.ts'
 
 export default (): void => {

@@ -6,7 +6,7 @@ import type {
   PluginStatus,
   SchedulerPlugin,
 } from '#control-plane/kube-scheduler/framework/plugin'
-import { getNodeInfo, listNodeInfos, makePod } from '../fixtures.ts'
+import { getNodeInfo, listNodeInfos, makePod } from '#test/support/fixtures/scheduler'
 
 const makePodInfo = (spec: object, labels: object) =>
   toPodInfo(makePod('web', { metadata: { labels }, spec } as object))

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { imageLocalityPlugin } from '#control-plane/kube-scheduler/plugins/image-locality'
-import { makeNode, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginScore } from './helpers.ts'
 
 const MB = 1024 * 1024

@@ -3,7 +3,7 @@ import {
   createInterPodAffinityPlugin,
   DEFAULT_INTER_POD_AFFINITY_ARGS,
 } from '#control-plane/kube-scheduler/plugins/inter-pod-affinity'
-import { makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase, runPluginScore } from './helpers.ts'
 
 const interPodAffinity = createInterPodAffinityPlugin(DEFAULT_INTER_POD_AFFINITY_ARGS)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { createNodeAffinityPlugin } from '#control-plane/kube-scheduler/plugins/node-affinity'
-import { makeNode, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase, runPluginScore } from './helpers.ts'
 
 const nodeAffinity = createNodeAffinityPlugin({})

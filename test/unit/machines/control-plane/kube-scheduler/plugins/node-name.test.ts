@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { nodeNamePlugin } from '#control-plane/kube-scheduler/plugins/node-name'
-import { makeNode, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter } from './helpers.ts'
 
 test('a pod with a nodeName fits only that node', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { nodePortsPlugin } from '#control-plane/kube-scheduler/plugins/node-ports'
-import { makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 
 const withHostPort = (hostPort: number, overrides: object = {}) => ({

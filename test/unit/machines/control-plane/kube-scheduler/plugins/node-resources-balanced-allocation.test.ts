@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createBalancedAllocationPlugin } from '#control-plane/kube-scheduler/plugins/node-resources-balanced-allocation'
 import { DEFAULT_RESOURCE_WEIGHTS } from '#control-plane/kube-scheduler/plugins/node-resources-fit'
-import { makeNode, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginScore } from './helpers.ts'
 
 const nodeResourcesBalancedAllocation = createBalancedAllocationPlugin({ resources: DEFAULT_RESOURCE_WEIGHTS })

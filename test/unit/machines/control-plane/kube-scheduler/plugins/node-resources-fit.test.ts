@@ -3,7 +3,7 @@ import {
   createNodeResourcesFitPlugin,
   DEFAULT_NODE_RESOURCES_FIT_ARGS,
 } from '#control-plane/kube-scheduler/plugins/node-resources-fit'
-import { makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginScore } from './helpers.ts'
 
 const nodeResourcesFit = createNodeResourcesFitPlugin(DEFAULT_NODE_RESOURCES_FIT_ARGS)

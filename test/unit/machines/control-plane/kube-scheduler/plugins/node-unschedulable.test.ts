@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { nodeUnschedulablePlugin } from '#control-plane/kube-scheduler/plugins/node-unschedulable'
-import { makeNode, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter } from './helpers.ts'
 
 test('a cordoned node accepts only pods that tolerate the unschedulable taint', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { nodeVolumeLimitsPlugin } from '#control-plane/kube-scheduler/plugins/node-volume-limits'
-import { makeNode, makePod } from '../fixtures.ts'
+import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 import { makeCacheWithStorage, makeNamespacedObject, makeSpecWithClaims } from './volume-fixtures.ts'
 

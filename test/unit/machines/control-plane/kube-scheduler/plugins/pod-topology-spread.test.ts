@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { createPodTopologySpreadPlugin } from '#control-plane/kube-scheduler/plugins/pod-topology-spread'
 import { SYSTEM_SPREAD_DEFAULTS } from '#control-plane/kube-scheduler/topology/spread-constraints'
-import { makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase, runPluginScore } from './helpers.ts'
 
 const podTopologySpread = createPodTopologySpreadPlugin(SYSTEM_SPREAD_DEFAULTS)

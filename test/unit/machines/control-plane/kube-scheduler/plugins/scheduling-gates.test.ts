@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { schedulingGatesPlugin } from '#control-plane/kube-scheduler/plugins/scheduling-gates'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 test('rejects a pod with scheduling gates in PreEnqueue', () => {
   const gated = makePod('web', { spec: { schedulingGates: [{ name: 'a' }, { name: 'b' }] } } as object)

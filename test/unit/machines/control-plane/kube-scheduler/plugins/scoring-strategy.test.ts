@@ -8,7 +8,7 @@ import {
   interpolateUtilizationScore,
   type ScoringStrategy,
 } from '#control-plane/kube-scheduler/plugins/scoring-strategy'
-import { getNodeInfo, makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { getNodeInfo, makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const GPU = 'example.com/gpu'
 const resources = [

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { taintTolerationPlugin } from '#control-plane/kube-scheduler/plugins/taint-toleration'
-import { makeNode, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginScore } from './helpers.ts'
 
 const tainted = (name: string, effect: string, ...keys: string[]) =>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { volumeBindingPlugin } from '#control-plane/kube-scheduler/plugins/volume-binding'
-import { makeNode } from '../fixtures.ts'
+import { makeNode } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 import { makeCacheWithStorage, makeNamespacedObject, makeSpecWithClaims } from './volume-fixtures.ts'
 

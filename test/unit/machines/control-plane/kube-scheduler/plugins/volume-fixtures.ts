@@ -4,7 +4,7 @@ import type { SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
 import { upsertCachedPod } from '#control-plane/kube-scheduler/cache/cache'
 import { applyStorageChange, STORAGE_RESOURCES } from '#control-plane/kube-scheduler/cache/storage'
 import type { Node, Pod } from '#protocol/objects'
-import { makeSchedulerCache } from '../fixtures.ts'
+import { makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 type StorageResource = (typeof STORAGE_RESOURCES)[number]
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { ExistingNodeInfo } from '#control-plane/kube-scheduler/cache/node-info'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { hasDiskConflict, volumeRestrictionsPlugin } from '#control-plane/kube-scheduler/plugins/volume-restrictions'
-import { getNodeInfo, makeNode, makePod } from '../fixtures.ts'
+import { getNodeInfo, makeNode, makePod } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 import { makeCacheWithStorage, makeNamespacedObject, makeSpecWithClaims } from './volume-fixtures.ts'
 

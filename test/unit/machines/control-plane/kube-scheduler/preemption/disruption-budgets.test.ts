@@ -4,7 +4,7 @@ import {
   filterPodsWithPdbViolation,
   type PodDisruptionBudget,
 } from '#control-plane/kube-scheduler/preemption/disruption-budgets'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 const budget = (selector: object | undefined, status: object | undefined, namespace = 'default') =>
   ({

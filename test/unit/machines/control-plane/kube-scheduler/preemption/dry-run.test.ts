@@ -21,7 +21,7 @@ import {
   pickNodesForPreemption,
 } from '#control-plane/kube-scheduler/preemption/dry-run'
 import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
-import { getNodeInfo, makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { getNodeInfo, makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const cpu = (amount: string) => ({ containers: [{ name: 'c', resources: { requests: { cpu: amount } } }] })
 const runningPod = (name: string, priority: number, startTime = '2026-01-01T00:00:00Z', amount = '1', nodeName = 'a') =>

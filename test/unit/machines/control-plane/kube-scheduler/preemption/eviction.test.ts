@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { evictionMachine } from '#control-plane/kube-scheduler/preemption/eviction'
+import { makePod } from '#test/support/fixtures/scheduler'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { makePod } from '../fixtures.ts'
 
 const START = 86_400_000
 const input = {

@@ -4,7 +4,7 @@ import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { findNodesThatFitPod, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
 import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
 import { runPostFilterPlugins } from '#control-plane/kube-scheduler/preemption/post-filter'
-import { makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const big = { containers: [{ name: 'c', resources: { requests: { cpu: '4' } } }] }
 const boundPod = (nodeName: string, priority = 0) => makePod(`on-${nodeName}`, { spec: { nodeName, priority } })

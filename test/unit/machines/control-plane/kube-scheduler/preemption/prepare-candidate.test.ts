@@ -21,7 +21,7 @@ import {
   type SchedulingAttempt,
   startSchedulingAttempt,
 } from '#control-plane/kube-scheduler/scheduling-cycle'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 const [queued] = popNextPod(addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePod('high'), 0)) as readonly [
   QueuedPod,

@@ -5,7 +5,7 @@ import {
   classifyPendingPodUpdate,
 } from '#control-plane/kube-scheduler/queue/cluster-events'
 import type { Node, Pod } from '#protocol/objects'
-import { makeNode, makePod } from '../fixtures.ts'
+import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 const taints = [{ key: 'x', effect: 'NoSchedule' }]
 test.each([

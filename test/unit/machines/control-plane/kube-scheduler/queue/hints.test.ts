@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { isPodWorthRequeuing, runQueueingHint } from '#control-plane/kube-scheduler/queue/hints'
-import { makeNode, makePod } from '../fixtures.ts'
+import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 const web = toPodInfo(makePod('web'))
 const queued = (...rejectedBy: string[]) =>

@@ -3,7 +3,7 @@ import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { nodeQueueingHints } from '#control-plane/kube-scheduler/queue/node-hints'
 import type { Node } from '#protocol/objects'
-import { makeNode, makePod } from '../fixtures.ts'
+import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 const nodeWithLabels = (labels: object) => makeNode('n', { metadata: { labels } } as object)
 const nodeWithAllocatable = (allocatable: object) =>

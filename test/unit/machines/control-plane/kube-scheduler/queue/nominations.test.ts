@@ -7,7 +7,7 @@ import {
   NO_POD_NOMINATIONS,
   updateNominatedPod,
 } from '#control-plane/kube-scheduler/queue/nominations'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 const podNominatedTo = (nominatedNodeName: string) => makePod('web', { status: { nominatedNodeName } } as object)
 const getNomination = (nominations: typeof NO_POD_NOMINATIONS) => nominations.nodes.get('default/web')

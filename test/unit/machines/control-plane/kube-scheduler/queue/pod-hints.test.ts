@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { podQueueingHints } from '#control-plane/kube-scheduler/queue/pod-hints'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 const terms = (app: string, overrides: object = {}) => ({
   requiredDuringSchedulingIgnoredDuringExecution: [

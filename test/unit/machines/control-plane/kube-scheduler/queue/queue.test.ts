@@ -15,7 +15,7 @@ import {
   type SchedulingQueue,
   updateQueuedPod,
 } from '#control-plane/kube-scheduler/queue/queue'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 const peekKey = (queue: SchedulingQueue) => popNextPod(queue)?.[0].key
 const pop = (queue: SchedulingQueue): SchedulingQueue => popNextPod(queue)?.[1] ?? queue

@@ -5,7 +5,7 @@ import {
   findCandidatePodsForAllAffinityTerms,
 } from '#control-plane/kube-scheduler/topology/affinity-counts'
 import { resolveAffinityTerm } from '#control-plane/kube-scheduler/topology/affinity-terms'
-import { makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const nodeInZone = (name: string, zone: string) => makeNode(name, { metadata: { labels: { zone } } } as object)
 const podWithLabels = (name: string, nodeName: string, labels: object) =>

@@ -6,7 +6,7 @@ import {
   resolvedAffinityTermMatchesPod,
 } from '#control-plane/kube-scheduler/topology/affinity-terms'
 import type { Namespace } from '#protocol/objects'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 const term = { namespaces: ['x'], namespaceSelector: undefined, selector: {}, topologyKey: 'zone', text: 'x' }
 const prod = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'prod', labels: { env: 'prod' } } } as Namespace

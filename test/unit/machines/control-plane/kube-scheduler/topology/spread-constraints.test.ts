@@ -6,7 +6,7 @@ import {
 } from '#control-plane/kube-scheduler/topology/spread-constraints'
 import type { ApiObject, Service } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
-import { makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const service = {
   metadata: { name: 'web', namespace: 'default' },

@@ -10,7 +10,7 @@ import {
   type TopologyDomainStats,
 } from '#control-plane/kube-scheduler/topology/spread-counts'
 import { HOSTNAME_TOPOLOGY_KEY } from '#control-plane/kube-scheduler/topology/tally'
-import { makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const singleDomain = (pods: number): TopologyDomainStats => ({
   ...EMPTY_TOPOLOGY_DOMAIN_STATS,

@@ -5,7 +5,7 @@ import { listNodesInOrder } from '#control-plane/kube-scheduler/cache/node-list'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { countMatchingPodsPerNode, getNodeTopologyValues } from '#control-plane/kube-scheduler/topology/spread-scores'
 import { HOSTNAME_TOPOLOGY_KEY } from '#control-plane/kube-scheduler/topology/tally'
-import { makeNode, makePod, makeSchedulerCache } from '../fixtures.ts'
+import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const web = (name: string, nodeName?: string) =>
   makePod(name, { metadata: { labels: { app: 'web' } }, spec: nodeName === undefined ? {} : { nodeName } } as object)

@@ -15,7 +15,7 @@ import {
   TopologyDomainCountsBuilder,
   toTopologyPair,
 } from '#control-plane/kube-scheduler/topology/tally'
-import { getNodeInfo, makeNode, makePod } from '../fixtures.ts'
+import { getNodeInfo, makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 const nodeInZone = (name: string, zone: string) => makeNode(name, { metadata: { labels: { zone } } } as object)
 const a = toTopologyPair('zone', 'a')

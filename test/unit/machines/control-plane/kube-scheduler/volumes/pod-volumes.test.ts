@@ -13,7 +13,7 @@ import {
   getPodVolumeClaims,
   type PodVolumeClaims,
 } from '#control-plane/kube-scheduler/volumes/pod-volumes'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 const object = (kind: string, name: string, overrides: object = {}) => ({
   apiVersion: 'v1',

@@ -16,7 +16,7 @@ import {
   revertAssumedPodVolumes,
   type VolumeStatusResponse,
 } from '#control-plane/kube-scheduler/volumes/volume-binder'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/scheduler'
 
 const BOUND = { 'pv.kubernetes.io/bind-completed': 'yes' }
 const claim = (name: string, overrides: object = {}, annotations: object = {}) =>

@@ -8,7 +8,7 @@ import {
   subtractResourceUsage,
 } from '#node/kubelet/node/admission'
 import type { core, Node } from '#protocol/objects'
-import { createPod } from '../fixtures.ts'
+import { createPod } from '#test/support/fixtures/kubelet'
 
 const NODE: Node = {
   apiVersion: 'v1',

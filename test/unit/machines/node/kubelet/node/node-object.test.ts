@@ -7,7 +7,7 @@ import {
   INITIAL_NODE_NOT_READY_MESSAGE,
   toNodeStatusImages,
 } from '#node/kubelet/node/node-object'
-import { NGINX_IMAGE, START_TIME_MS } from '../fixtures.ts'
+import { NGINX_IMAGE, START_TIME_MS } from '#test/support/fixtures/kubelet'
 
 const IDS = { bootID: 'b', machineID: 'm', systemUUID: 's' }
 const INPUT = {

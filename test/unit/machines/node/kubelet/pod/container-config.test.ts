@@ -6,7 +6,7 @@ import {
   generatePodSandboxConfig,
   verifyRunAsNonRoot,
 } from '#node/kubelet/pod/container-config'
-import { createPod, NGINX_IMAGE } from '../fixtures.ts'
+import { createPod, NGINX_IMAGE } from '#test/support/fixtures/kubelet'
 
 const DOWNWARD_API = { podIPs: ['10.0.0.1'], hostIP: '192.168.1.1', capacity: {} }
 

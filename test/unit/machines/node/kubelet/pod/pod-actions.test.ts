@@ -11,7 +11,7 @@ import {
   createPod,
   createPodRuntimeState,
   createSandboxStatus,
-} from '../fixtures.ts'
+} from '#test/support/fixtures/kubelet'
 
 const emptyState: PodRuntimeState = { sandboxes: [], containers: [] }
 const withStoppedSandbox = (...containers: ReturnType<typeof createContainerStatus>[]): PodRuntimeState => ({

@@ -7,7 +7,7 @@ import {
   resolveVolumeFiles,
 } from '#node/kubelet/pod/references'
 import type { ApiObject } from '#protocol/objects'
-import { createPod } from '../fixtures.ts'
+import { createPod } from '#test/support/fixtures/kubelet'
 
 const CONFIG_MAP = {
   apiVersion: 'v1',

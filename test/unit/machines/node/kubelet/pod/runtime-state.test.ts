@@ -13,7 +13,7 @@ import {
   createPod,
   createPodRuntimeState,
   createSandboxStatus,
-} from '../fixtures.ts'
+} from '#test/support/fixtures/kubelet'
 
 const testPod = createPod({ initContainers: [{ name: 'i' }] })
 test('returns the field path of regular and init containers', () => {

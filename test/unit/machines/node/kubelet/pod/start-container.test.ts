@@ -16,7 +16,7 @@ import {
   createPodWorkerInput,
   POD_WORKER_ADDRESS,
   START_TIME_MS,
-} from '../fixtures.ts'
+} from '#test/support/fixtures/kubelet'
 
 test('resolves a port by number or name', () => {
   const spec = { name: 'c', ports: [{ name: 'web', containerPort: 8080 }] }

@@ -15,7 +15,7 @@ import {
   createPodWorkerInput,
   criFailure,
   START_TIME_MS,
-} from '../fixtures.ts'
+} from '#test/support/fixtures/kubelet'
 
 const createContext = (overrides = {}) => ({
   ...createPodWorkerContext(createPodWorkerInput()),

@@ -14,7 +14,7 @@ import {
   createPodWorkerInput,
   POD_WORKER_ADDRESS,
   START_TIME_MS,
-} from '../fixtures.ts'
+} from '#test/support/fixtures/kubelet'
 
 const createContext = (overrides = {}) => ({
   ...createPodWorkerContext(createPodWorkerInput()),

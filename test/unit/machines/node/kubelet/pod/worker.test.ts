@@ -8,7 +8,7 @@ import {
   shouldPodTerminate,
 } from '#node/kubelet/pod/worker'
 import { probeWorkerActor } from '#protocol/kubelet'
-import { createPod, createPodWorkerInput, POD_WORKER_ADDRESS, START_TIME_MS } from '../fixtures.ts'
+import { createPod, createPodWorkerInput, POD_WORKER_ADDRESS, START_TIME_MS } from '#test/support/fixtures/kubelet'
 
 const createContext = (workerPod = createPod(), overrides = {}) => ({
   ...createPodWorkerContext(createPodWorkerInput(workerPod)),

@@ -8,7 +8,7 @@ import {
   recordProbeResult,
   resetProbeForNewContainer,
 } from '#node/kubelet/probe/probe-state'
-import { START_TIME_MS } from '../fixtures.ts'
+import { START_TIME_MS } from '#test/support/fixtures/kubelet'
 
 const createProbeState = (overrides: Partial<ProbeState> = {}): ProbeState => ({
   ...INITIAL_PROBE_STATE,

@@ -7,7 +7,7 @@ import {
   shouldProbeRedial,
 } from '#node/kubelet/probe/prober'
 import type { core } from '#protocol/objects'
-import { callLostEvent, criFailure, criResponse } from '../fixtures.ts'
+import { callLostEvent, criFailure, criResponse } from '#test/support/fixtures/kubelet'
 
 const createTarget = (probe: core.Probe): ProbeTarget => ({
   probe,

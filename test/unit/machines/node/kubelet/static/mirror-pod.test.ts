@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { mirrorPodMachine } from '#node/kubelet/static/mirror-pod'
+import { apiFailure, apiSuccess, callLostEvent, createPod, KUBELET_DEPENDENCIES } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { apiFailure, apiSuccess, callLostEvent, createPod, KUBELET_DEPENDENCIES } from '../fixtures.ts'
 
 const pod = createPod({}, { uid: 'hash' })
 const createMirror = (hash: string, metadata = {}) =>

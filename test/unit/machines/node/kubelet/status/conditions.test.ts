@@ -6,7 +6,7 @@ import {
   isKubeletOwnedCondition,
 } from '#node/kubelet/status/conditions'
 import type { core } from '#protocol/objects'
-import { createPod } from '../fixtures.ts'
+import { createPod } from '#test/support/fixtures/kubelet'
 
 const createStatus = (name: string, isReady: boolean): core.ContainerStatus => ({
   name,

@@ -7,7 +7,12 @@ import {
   needsImmediateReadinessProbe,
   parseContainerId,
 } from '#node/kubelet/status/container-statuses'
-import { createContainerStatus, createExitedContainer, createPod, createPodRuntimeState } from '../fixtures.ts'
+import {
+  createContainerStatus,
+  createExitedContainer,
+  createPod,
+  createPodRuntimeState,
+} from '#test/support/fixtures/kubelet'
 
 const createInputs = (overrides: Partial<ContainerStatusInputs> = {}): ContainerStatusInputs => ({
   pod: createPod(),

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { computePodPhase, hasAnyRegularContainerStarted, isPodPhaseTerminal } from '#node/kubelet/status/phase'
 import type { core } from '#protocol/objects'
-import { createPod } from '../fixtures.ts'
+import { createPod } from '#test/support/fixtures/kubelet'
 
 const createStatus = (
   name: string,

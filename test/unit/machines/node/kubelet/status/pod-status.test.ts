@@ -12,7 +12,7 @@ import {
   createPod,
   createPodRuntimeState,
   START_TIME_MS,
-} from '../fixtures.ts'
+} from '#test/support/fixtures/kubelet'
 
 const createInputs = (overrides: Partial<PodStatusInputs> = {}): PodStatusInputs => ({
   pod: createPod(),

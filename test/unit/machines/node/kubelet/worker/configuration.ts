@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import { SortedMap } from '#runtime/sorted-map'
-import { apiFailure, apiSuccess, callLostEvent, createPod, criFailure } from '../fixtures.ts'
+import { apiFailure, apiSuccess, callLostEvent, createPod, criFailure } from '#test/support/fixtures/kubelet'
 import {
   advancePastImageStatus,
   atSeconds,

@@ -2,7 +2,6 @@
 import { podWorkerMachine } from '#node/kubelet/pod-worker'
 import type { core, Pod } from '#protocol/objects'
 import type { Effect } from '#runtime/contract'
-import { type MachineHarness, startMachine } from '#test/support/machine-harness'
 import {
   createContainerStatus,
   createPod,
@@ -12,7 +11,8 @@ import {
   NGINX_IMAGE,
   POD_WORKER_ADDRESS,
   START_TIME_MS,
-} from '../fixtures.ts'
+} from '#test/support/fixtures/kubelet'
+import { type MachineHarness, startMachine } from '#test/support/machine-harness'
 
 export type PodWorkerHarness = MachineHarness<ReturnType<typeof podWorkerMachine.getInitialSnapshot>['context']>
 export const startPodWorker = (testPod: Pod = createPod(), overrides: object = {}): PodWorkerHarness =>

@@ -9,7 +9,7 @@ import {
   criFailure,
   criResponse,
   NGINX_IMAGE,
-} from '../fixtures.ts'
+} from '#test/support/fixtures/kubelet'
 import {
   advancePastSandbox,
   atSeconds,

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
 import { podWorkerMachine } from '#node/kubelet/pod-worker'
 import type { core } from '#protocol/objects'
-import { startMachine } from '#test/support/machine-harness'
 import {
   callLostEvent,
   createContainerStatus,
@@ -15,7 +14,8 @@ import {
   criResponse,
   NGINX_IMAGE,
   POD_WORKER_ADDRESS,
-} from '../fixtures.ts'
+} from '#test/support/fixtures/kubelet'
+import { startMachine } from '#test/support/machine-harness'
 import {
   advancePastSandbox,
   atSeconds,

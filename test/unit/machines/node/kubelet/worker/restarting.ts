@@ -12,7 +12,7 @@ import {
   criResponse,
   NGINX_IMAGE,
   START_TIME_MS,
-} from '../fixtures.ts'
+} from '#test/support/fixtures/kubelet'
 import {
   advancePastStartContainer,
   atSeconds,

@@ -1,6 +1,12 @@
 /** Pod worker tests for starting the sandbox and containers. */
 import { describe, expect, test } from 'vitest'
-import { callLostEvent, createExitedContainer, createPod, criFailure, START_TIME_MS } from '../fixtures.ts'
+import {
+  callLostEvent,
+  createExitedContainer,
+  createPod,
+  criFailure,
+  START_TIME_MS,
+} from '#test/support/fixtures/kubelet'
 import {
   advancePastCreateContainer,
   advancePastImageStatus,

@@ -1,6 +1,12 @@
 /** Pod worker tests for termination. */
 import { describe, expect, test } from 'vitest'
-import { callLostEvent, createExitedContainer, createPod, criFailure, criResponse } from '../fixtures.ts'
+import {
+  callLostEvent,
+  createExitedContainer,
+  createPod,
+  criFailure,
+  criResponse,
+} from '#test/support/fixtures/kubelet'
 import {
   advancePastSandbox,
   advancePastStartContainer,

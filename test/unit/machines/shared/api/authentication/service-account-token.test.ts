@@ -5,7 +5,7 @@ import {
   signServiceAccountToken,
 } from '#api/authentication/service-account-token'
 import type { Secret, ServiceAccount } from '#protocol/objects'
-import { makeObject } from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
+import { makeObject } from '#test/support/fixtures/controllers'
 
 const decodeClaims = (token: string): unknown =>
   JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { findCrdCondition, isCrdConditionTrue, withCrdCondition } from '#api/crd/crd'
-import { makeAcceptedCrdStatus, makeCrd, makeCrdCondition } from './fixtures.ts'
+import { makeAcceptedCrdStatus, makeCrd, makeCrdCondition } from '#test/support/fixtures/crd'
 
 test('keeps lastTransitionTime while the condition status is unchanged', () => {
   const previous = makeCrd({}, makeAcceptedCrdStatus())

@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest'
 import { compareKubeAwareVersions, getEstablishedCrdResources } from '#api/crd/served-resources'
-import { ESTABLISHED_CONDITION, makeAcceptedCrdStatus, makeCrd, makeCrdCondition, WIDGET_NAMES } from './fixtures.ts'
+import {
+  ESTABLISHED_CONDITION,
+  makeAcceptedCrdStatus,
+  makeCrd,
+  makeCrdCondition,
+  WIDGET_NAMES,
+} from '#test/support/fixtures/crd'
 
 test('serves a CRD under its accepted names once it is established', () => {
   expect(getEstablishedCrdResources([makeCrd({}, makeAcceptedCrdStatus())])).toEqual([])

@@ -1,12 +1,7 @@
 import { expect, test } from 'vitest'
 import { checkQuotaRequest } from '#api/quota/check'
 import type { ResourceQuota } from '#api/quota/usage'
-import {
-  makeObject,
-  makePod,
-  makeService,
-  NOW_MS,
-} from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
+import { makeObject, makePod, makeService, NOW_MS } from '#test/support/fixtures/controllers'
 
 const quota = (hard: Record<string, string>, used: Record<string, string> | undefined, spec: object = {}) =>
   makeObject('v1', 'ResourceQuota', 'q', {

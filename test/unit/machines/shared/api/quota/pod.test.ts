@@ -1,10 +1,6 @@
 import { expect, test } from 'vitest'
 import { checkPodQuotaConstraints, computePodQuotaUsage, isPodChargedToQuota, isPodQuotaResource } from '#api/quota/pod'
-import {
-  CREATION_TIMESTAMP,
-  makePod,
-  NOW_MS,
-} from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
+import { CREATION_TIMESTAMP, makePod, NOW_MS } from '#test/support/fixtures/controllers'
 
 const container = (name: string, requests: object = {}, limits: object = {}, overrides: object = {}) => ({
   name,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { getQuotaScopeSelectors, podMatchesQuotaScopes } from '#api/quota/scopes'
-import { makePod } from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
+import { makePod } from '#test/support/fixtures/controllers'
 
 const urgent = makePod('urgent', { spec: { priorityClassName: 'high', activeDeadlineSeconds: 5 } })
 const bestEffort = makePod('modest', { status: { qosClass: 'BestEffort' } })

@@ -5,12 +5,7 @@ import {
   getMatchingQuotaResources,
   objectMatchesQuotaScopes,
 } from '#api/quota/usage'
-import {
-  makeObject,
-  makePod,
-  makeService,
-  NOW_MS,
-} from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
+import { makeObject, makePod, makeService, NOW_MS } from '#test/support/fixtures/controllers'
 
 const claim = (spec: Record<string, unknown>, overrides: Parameters<typeof makeObject>[3] = {}) =>
   makeObject('v1', 'PersistentVolumeClaim', 'data', { spec, ...overrides })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { findDefaultStorageClass } from '#api/storage/default-class'
 import { SortedMap } from '#runtime/sorted-map'
-import { makeObject } from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
+import { makeObject } from '#test/support/fixtures/controllers'
 
 const storageClass = (name: string, creationTimestamp: string, isDefault = 'true') =>
   makeObject('storage.k8s.io/v1', 'StorageClass', name, {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { checkEphemeralClaimOwner, getPodClaims, podHasClaims } from '#api/storage/pod-claims'
-import { makePod } from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
+import { makePod } from '#test/support/fixtures/controllers'
 import { makeClaim } from '#test/unit/machines/control-plane/kube-controller-manager/controllers/volume-fixtures'
 
 const [named, ephemeral, other] = [

@@ -5,7 +5,7 @@ import {
   needToAddFinalizer,
   toggleFinalizer,
 } from '#client/controller/protection'
-import { makeObject } from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
+import { makeObject } from '#test/support/fixtures/controllers'
 
 const buildObject = (metadata: object) => makeObject('v1', 'Thing', 'a', { metadata: { ...metadata } })
 const [withFinalizer, withoutFinalizer] = [buildObject({ finalizers: ['x'] }), buildObject({})]

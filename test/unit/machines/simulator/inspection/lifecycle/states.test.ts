@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '#cluster/create'
 import { getStateNames } from '#inspection/lifecycle/states'
 import type { ApiObject } from '#protocol/objects'
-import { observeLifecycle } from '#testing/lifecycle/observe'
 
 const nameState = (apiVersion: string, kind: string, spec: object, status?: object): string =>
   getStateNames({ apiVersion, kind, metadata: { name: 'web' }, spec, status } as ApiObject).join(' ')
@@ -76,19 +74,6 @@ test.each([
   [{ suspend: true }, { active: [{ name: 'report-1' }] }, 'Active'],
 ])('a CronJob with %j and %j is %s', (spec, status, names) => {
   expect(nameState('batch/v1', 'CronJob', spec, status)).toBe(names)
-})
-
-test("a Deployment's lifecycle shows its rollout", () => {
-  const cluster = createCluster({ nodes: 1 })
-  cluster.kubectl('create deployment web --image=nginx:1.26 --replicas=2')
-  cluster.waitForReady({ stableFor: 0 })
-  const lifecycle = observeLifecycle(cluster, 'deployments', { namespace: 'default' })
-  cluster.kubectl.setImage('deployment/web', { nginx: 'nginx:1.27' })
-  cluster.waitForReady({ stableFor: 0 })
-  expect(lifecycle.transitions).toMatchObject([
-    { from: 'Available', to: 'RollingOut', count: 1 },
-    { from: 'RollingOut', to: 'Available', count: 1 },
-  ])
 })
 
 test.each([

@@ -1,6 +1,6 @@
 /** Tests the responses to malformed request bodies. */
 import { expect, test } from 'vitest'
-import { ApiServerHttpHarness } from '../http-harness.ts'
+import { ApiServerHttpHarness } from '#test/support/api-server/http-harness'
 
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps'
 const yamlHeaders = { 'content-type': 'application/yaml' }

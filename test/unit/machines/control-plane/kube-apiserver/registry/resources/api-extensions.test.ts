@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ApiserverHarness } from '#test/unit/machines/control-plane/kube-apiserver/harness'
+import { ApiserverHarness } from '#test/support/api-server/harness'
 
 const create = (resource: string, body: object) =>
   new ApiserverHarness().request({ verb: 'create', resource, body }).object as {

@@ -6,9 +6,16 @@ import {
 import { formatMultiAttachError } from '#control-plane/kube-controller-manager/controllers/attach-detach/desired-state'
 import type { OperationInput } from '#control-plane/kube-controller-manager/controllers/attach-detach/operation'
 import type { ApiObject } from '#protocol/objects'
+import {
+  cacheChangedEvent,
+  cacheFilledEvent,
+  controllerInput,
+  makeNode,
+  makeObject,
+  makePod,
+} from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { cacheChangedEvent, cacheFilledEvent, controllerInput, makeNode, makeObject, makePod } from '../fixtures.ts'
 import { CSI_CLAIM, CSI_VOLUME, CSI_VOLUME_NAME, makeAttachment, makePodWithClaim } from '../volume-fixtures.ts'
 
 const metadata = { annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' } }

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { attachDetachOperationMachine } from '#control-plane/kube-controller-manager/controllers/attach-detach/operation'
 import type { ApiObject } from '#protocol/objects'
+import { makeCaches, makePod, objectInput } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makePod, objectInput } from '../fixtures.ts'
 import { CSI_VOLUME, CSI_VOLUME_NAME, makeAttachment } from '../volume-fixtures.ts'
 
 const attachment = { volume: CSI_VOLUME_NAME, node: 'node-1' }

@@ -9,10 +9,10 @@ import { csrApprovalMachine } from '#control-plane/kube-controller-manager/contr
 import { issueCertificate } from '#control-plane/kube-controller-manager/controllers/certificates/authority'
 import { csrCleanupMachine, HOUR_MS } from '#control-plane/kube-controller-manager/controllers/certificates/cleanup'
 import { csrSigningMachine } from '#control-plane/kube-controller-manager/controllers/certificates/signing'
-import { getRecordedSigningRequest } from '#test/integration/certificates/recording'
+import { getRecordedSigningRequest } from '#test/support/certificates/recording'
+import { makeCaches, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const EPOCH = '1970-01-01T00:00:00Z'
 const NODE_REQUEST = getRecordedSigningRequest('renewal')

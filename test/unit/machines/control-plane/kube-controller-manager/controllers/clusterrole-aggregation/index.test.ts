@@ -3,8 +3,8 @@ import {
   aggregatedClusterRoleMachine,
   clusterRoleAggregationController,
 } from '#control-plane/kube-controller-manager/controllers/clusterrole-aggregation/index'
+import { makeCaches, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
-import { makeCaches, objectInput, syncRequestedEvent } from '../fixtures.ts'
 import { makeClusterRole } from './fixtures.ts'
 
 const rules = [{ verbs: ['get'], apiGroups: [''], resources: ['pods'] }]

@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest'
 import { cronJobMachine } from '#control-plane/kube-controller-manager/controllers/cronjob/cron-job'
 import { cronJobController } from '#control-plane/kube-controller-manager/controllers/cronjob/index'
 import type { CronJob, Job } from '#protocol/objects'
+import { objectInput } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { objectInput } from '../fixtures.ts'
 import { MIDNIGHT, MINUTE_BEFORE_MIDNIGHT, makeActiveStatus, makeCaches, makeCronJob, makeJob } from './fixtures.ts'
 
 type Harness = ReturnType<typeof startIdle>

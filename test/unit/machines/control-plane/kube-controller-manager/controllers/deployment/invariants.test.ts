@@ -4,8 +4,8 @@ import { deploymentInvariants } from '#control-plane/kube-controller-manager/con
 import type { ApiRequest } from '#protocol/api'
 import type { ReplicaSet } from '#protocol/objects'
 import { type CallEffect, call, type Effect } from '#runtime/contract'
+import { objectInput } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
-import { objectInput } from '../fixtures.ts'
 import {
   makeCaches,
   makeDeployment,

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { disruptionBudgetMachine } from '#control-plane/kube-controller-manager/controllers/disruption/disruption-budget'
 import type { Pod } from '#protocol/objects'
+import { makeCaches, makePod, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
+import { BUDGETS, makeBudget, makeOwnedPod, makeOwnerReference, makeWorkload } from '#test/support/fixtures/disruption'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makePod, objectInput, syncRequestedEvent } from '../fixtures.ts'
-import { BUDGETS, makeBudget, makeOwnedPod, makeOwnerReference, makeWorkload } from './fixtures.ts'
 
 const syncWith = (budgets = [makeBudget()], pods: readonly Pod[] = [makePod('a'), makePod('b')]) =>
   startMachine(disruptionBudgetMachine, objectInput('default/b')).on(

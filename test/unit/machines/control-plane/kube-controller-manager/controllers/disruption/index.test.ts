@@ -3,8 +3,8 @@ import {
   disruptionController,
   podDisruptionController,
 } from '#control-plane/kube-controller-manager/controllers/disruption/index'
-import { CREATION_TIMESTAMP, makeCaches, makePod } from '../fixtures.ts'
-import { BUDGETS, makeBudget } from './fixtures.ts'
+import { CREATION_TIMESTAMP, makeCaches, makePod } from '#test/support/fixtures/controllers'
+import { BUDGETS, makeBudget } from '#test/support/fixtures/disruption'
 
 const view = makeCaches({ [BUDGETS]: [makeBudget({}, {}, 'z'), makeBudget()] })
 const singleBudgetCaches = makeCaches({ [BUDGETS]: [makeBudget()] })

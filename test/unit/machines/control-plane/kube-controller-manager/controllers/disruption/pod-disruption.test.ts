@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { podDisruptionMachine } from '#control-plane/kube-controller-manager/controllers/disruption/pod-disruption'
 import type { Pod } from '#protocol/objects'
+import { makeCaches, makePod, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
+import { BUDGETS, makeBudget } from '#test/support/fixtures/disruption'
 import { startMachine } from '#test/support/machine-harness'
 import { errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makePod, objectInput, syncRequestedEvent } from '../fixtures.ts'
-import { BUDGETS, makeBudget } from './fixtures.ts'
 
 const DAY = '1970-01-02T00:00:00Z'
 const makeDisruptionTarget = (since: string) =>

@@ -4,8 +4,8 @@ import {
   getScaleSubresourceRef,
   parseScaleResponse,
 } from '#control-plane/kube-controller-manager/controllers/disruption/scales'
-import { makeCaches, makePod } from '../fixtures.ts'
-import { makeOwnedPod, makeOwnerReference, makeWorkload } from './fixtures.ts'
+import { makeCaches, makePod } from '#test/support/fixtures/controllers'
+import { makeOwnedPod, makeOwnerReference, makeWorkload } from '#test/support/fixtures/disruption'
 
 const rs = makeOwnerReference('ReplicaSet', 'rs')
 const view = makeCaches({

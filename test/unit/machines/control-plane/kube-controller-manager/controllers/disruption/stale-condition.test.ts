@@ -3,7 +3,7 @@ import {
   getTimeUntilDisruptionStaleMs,
   resetDisruptionTargetCondition,
 } from '#control-plane/kube-controller-manager/controllers/disruption/stale-condition'
-import { CREATION_TIMESTAMP, makePod, NOW_MS } from '../fixtures.ts'
+import { CREATION_TIMESTAMP, makePod, NOW_MS } from '#test/support/fixtures/controllers'
 
 const makeDisruptionTarget = (overrides: object = {}, status: object = {}, metadata: object = {}) =>
   makePod('a', {

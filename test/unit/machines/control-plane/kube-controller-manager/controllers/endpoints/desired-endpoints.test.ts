@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { computeDesiredEndpoints } from '#control-plane/kube-controller-manager/controllers/endpoints/desired-endpoints'
 import type { Endpoints } from '#protocol/objects'
+import { CREATION_TIMESTAMP, makePod, makeService } from '#test/support/fixtures/controllers'
 import { features } from '#test/support/profile'
-import { CREATION_TIMESTAMP, makePod, makeService } from '../fixtures.ts'
 
 test('Endpoints carry the Service labels and the trigger time annotation', () => {
   const labelled = makeService('web', {}, { labels: { team: 'a' } })

@@ -3,7 +3,7 @@ import {
   endpointsController,
   endpointsRegistration,
 } from '#control-plane/kube-controller-manager/controllers/endpoints/index'
-import { makeCaches, makeObject, makePod, makeService } from '../fixtures.ts'
+import { makeCaches, makeObject, makePod, makeService } from '#test/support/fixtures/controllers'
 
 const view = makeCaches({ services: [makeService('web')], pods: [], endpoints: [] })
 const { mapToKeys } = endpointsController

@@ -3,10 +3,10 @@ import { computeDesiredEndpoints } from '#control-plane/kube-controller-manager/
 import { serviceEndpointsMachine } from '#control-plane/kube-controller-manager/controllers/endpoints/service-endpoints'
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject, Endpoints } from '#protocol/objects'
+import { makeCaches, makePod, makeService, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { features } from '#test/support/profile'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makePod, makeService, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const web = makeService('web')
 const cachesWith = (pods: readonly ApiObject[], endpoints: readonly ApiObject[] = [], services = [web]) =>

@@ -5,9 +5,15 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/endpointslice-mirroring/index'
 import { planMirroredSlices } from '#control-plane/kube-controller-manager/controllers/endpointslice-mirroring/reconciler'
 import type { ApiObject, Endpoints } from '#protocol/objects'
+import {
+  makeCaches,
+  makeObject,
+  makeService,
+  objectInput,
+  syncRequestedEvent,
+} from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
 import { okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makeObject, makeService, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const endpoints = (metadata: Record<string, unknown> = {}, ip = '198.51.100.1') =>
   makeObject('v1', 'Endpoints', 'ext', {

@@ -4,7 +4,7 @@ import {
   planMirroredSlices,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice-mirroring/reconciler'
 import type { EndpointSlice, Endpoints } from '#protocol/objects'
-import { makeObject } from '../fixtures.ts'
+import { makeObject } from '#test/support/fixtures/controllers'
 
 const endpoints = (subsets: readonly object[], metadata: Record<string, unknown> = {}) =>
   makeObject('v1', 'Endpoints', 'ext', {

@@ -6,7 +6,7 @@ import {
   podToEndpoint,
   toPortMapKey,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/endpoint'
-import { makeNode, makePod, makeService } from '../fixtures.ts'
+import { makeNode, makePod, makeService } from '#test/support/fixtures/controllers'
 
 const zoned = makeNode('node-1', 'True', { metadata: { labels: { 'topology.kubernetes.io/zone': 'za' } } })
 const terminating = { metadata: { deletionTimestamp: '2026-01-01T00:00:30Z' } }

@@ -4,7 +4,7 @@ import {
   setDistributionHints,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/hints'
 import { newEndpointSlice } from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
-import { makeService } from '../fixtures.ts'
+import { makeService } from '#test/support/fixtures/controllers'
 
 const preferCloseService = makeService('web', { trafficDistribution: 'PreferClose' })
 const slice = {

@@ -8,7 +8,7 @@ import {
   serializeEndpointSliceDraft,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import type { ApiObject, Node } from '#protocol/objects'
-import { makeCaches, makeNode, makePod, makeService } from '../fixtures.ts'
+import { makeCaches, makeNode, makePod, makeService } from '#test/support/fixtures/controllers'
 
 const view = makeCaches({ services: [makeService('web')], pods: [], nodes: [], 'endpointslices.discovery.k8s.io': [] })
 const { mapToKeys } = endpointSliceController

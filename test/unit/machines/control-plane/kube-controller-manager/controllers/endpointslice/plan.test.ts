@@ -9,7 +9,7 @@ import {
   serializeEndpointSliceDraft,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import type { EndpointSlice, Node, Pod, Service } from '#protocol/objects'
-import { makeNode, makePod, makeService } from '../fixtures.ts'
+import { makeNode, makePod, makeService } from '#test/support/fixtures/controllers'
 
 const getNode = (name: string): Node | undefined => (name === 'node-1' ? makeNode('node-1') : undefined)
 const stored = (slice: EndpointSliceDraft, name: string): EndpointSlice =>

@@ -6,9 +6,16 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject, EndpointSlice, Service } from '#protocol/objects'
+import {
+  makeCaches,
+  makeNode,
+  makePod,
+  makeService,
+  objectInput,
+  syncRequestedEvent,
+} from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makeNode, makePod, makeService, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const SLICES = 'endpointslices.discovery.k8s.io'
 const web = makeService('web')

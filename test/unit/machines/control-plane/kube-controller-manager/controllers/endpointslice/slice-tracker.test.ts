@@ -6,7 +6,7 @@ import {
   trackEndpointSliceWrite,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/slice-tracker'
 import type { EndpointSlice } from '#protocol/objects'
-import { makeObject } from '../fixtures.ts'
+import { makeObject } from '#test/support/fixtures/controllers'
 
 const slice = (generation: number, resourceVersion = '5') =>
   makeObject('discovery.k8s.io/v1', 'EndpointSlice', 's', {

@@ -8,7 +8,7 @@ import {
   toEndpointSliceDraft,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import type { EndpointSlice } from '#protocol/objects'
-import { makeService } from '../fixtures.ts'
+import { makeService } from '#test/support/fixtures/controllers'
 
 const web = makeService('web', {}, { labels: { team: 'a' } })
 

@@ -5,7 +5,7 @@ import {
   getTopologyHintEvents,
   isTopologyAware,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/topology-aware'
-import { makeService } from '../fixtures.ts'
+import { makeService } from '#test/support/fixtures/controllers'
 
 const aware = makeService('web', {}, { annotations: { 'service.kubernetes.io/topology-mode': 'Auto' } })
 const slice = (...zones: string[]) => ({

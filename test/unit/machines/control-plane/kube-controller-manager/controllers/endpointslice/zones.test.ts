@@ -5,7 +5,7 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/zones'
 import type { Node } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
-import { makeNode } from '../fixtures.ts'
+import { makeNode } from '#test/support/fixtures/controllers'
 
 const makeZonedNode = (name: string, zone: string, cpu = '4', labels = {}): Node =>
   makeNode(name, 'True', {

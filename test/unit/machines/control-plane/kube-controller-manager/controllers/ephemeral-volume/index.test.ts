@@ -4,9 +4,9 @@ import {
   ephemeralVolumesMachine,
 } from '#control-plane/kube-controller-manager/controllers/ephemeral-volume/index'
 import type { ApiObject } from '#protocol/objects'
+import { makePod, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
 import { errorResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makePod, objectInput, syncRequestedEvent } from '../fixtures.ts'
 import { makeClaim, makeStorageCaches } from '../volume-fixtures.ts'
 
 const template = { metadata: { labels: { of: 'p' } }, spec: { accessModes: ['ReadWriteOnce'] } }

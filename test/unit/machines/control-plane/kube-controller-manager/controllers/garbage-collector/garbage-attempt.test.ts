@@ -5,9 +5,9 @@ import { garbageAttemptMachine } from '#control-plane/kube-controller-manager/co
 import type { GcObjectIdentity } from '#control-plane/kube-controller-manager/controllers/garbage-collector/graph'
 import type { GcAttemptInput } from '#control-plane/kube-controller-manager/controllers/garbage-collector/messages'
 import type { OwnerReference } from '#protocol/objects'
+import { controllerInput, makeObject, WIDGETS } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { controllerInput, makeObject, WIDGETS } from '../fixtures.ts'
 
 const identity = (name: string, namespace: string | undefined = 'default'): GcObjectIdentity => ({
   uid: `uid-${name}`,

@@ -3,8 +3,15 @@ import { CRD_RESOURCE } from '#client/discovery'
 import { createGarbageCollectorMachine } from '#control-plane/kube-controller-manager/controllers/garbage-collector/garbage-collector'
 import { createGarbageCollectorRegistration } from '#control-plane/kube-controller-manager/controllers/garbage-collector/index'
 import type { ApiObject } from '#protocol/objects'
+import {
+  cacheChangedEvent,
+  cacheFilledEvent,
+  informerInput,
+  makeCrd,
+  makeObject,
+  WIDGETS,
+} from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { cacheChangedEvent, cacheFilledEvent, informerInput, makeCrd, makeObject, WIDGETS } from '../fixtures.ts'
 
 const core = { group: '', version: 'v1', namespaced: true }
 const kinds = [

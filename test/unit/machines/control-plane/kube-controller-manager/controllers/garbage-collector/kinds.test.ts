@@ -4,7 +4,7 @@ import {
   listGarbageCollectedKinds,
   resolveOwnerKind,
 } from '#control-plane/kube-controller-manager/controllers/garbage-collector/kinds'
-import { WIDGETS } from '../fixtures.ts'
+import { WIDGETS } from '#test/support/fixtures/controllers'
 
 test('watches workload resources and Leases but not Events', () => {
   const resources = listGarbageCollectedKinds('1.32').map(({ resource }) => resource)

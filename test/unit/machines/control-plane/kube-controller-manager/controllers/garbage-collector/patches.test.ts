@@ -6,7 +6,7 @@ import {
   buildUnblockOwnersMergePatch,
   buildUnblockOwnersStrategicPatch,
 } from '#control-plane/kube-controller-manager/controllers/garbage-collector/patches'
-import { makeObject } from '../fixtures.ts'
+import { makeObject } from '#test/support/fixtures/controllers'
 
 test('removes owner references by UID', () => {
   expect(buildDeleteOwnerRefsStrategicPatch('u', ['a', 'b'])).toEqual({

@@ -2,8 +2,8 @@
 import type { ApiResponse } from '#protocol/api'
 import type { PodMetrics } from '#protocol/metrics'
 import type { ApiObject, autoscaling, HorizontalPodAutoscaler, Pod } from '#protocol/objects'
+import { makeObject, makePod } from '#test/support/fixtures/controllers'
 import { listResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeObject, makePod } from '../fixtures.ts'
 
 export const HPA_RESOURCE = 'horizontalpodautoscalers.autoscaling'
 /** The time of the sync, long after the pods started. */

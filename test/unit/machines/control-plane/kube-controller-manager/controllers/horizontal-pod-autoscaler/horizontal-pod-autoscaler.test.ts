@@ -3,9 +3,16 @@ import { createHpaMachine } from '#control-plane/kube-controller-manager/control
 import { horizontalPodAutoscalerController } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/index'
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject, autoscaling, HorizontalPodAutoscaler, Pod } from '#protocol/objects'
+import {
+  makeCaches,
+  makeCrd,
+  makeObject,
+  objectInput,
+  syncRequestedEvent,
+  WIDGETS,
+} from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makeCrd, makeObject, objectInput, syncRequestedEvent, WIDGETS } from '../fixtures.ts'
 import {
   HPA_RESOURCE,
   makeCpuMetric,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { resolveScaleTarget } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/target'
-import { makeCaches, WIDGETS } from '../fixtures.ts'
+import { makeCaches, WIDGETS } from '#test/support/fixtures/controllers'
 import { makeHpa } from './fixtures.ts'
 
 const withTarget = (apiVersion: string, kind: string) => makeHpa({ scaleTargetRef: { apiVersion, kind, name: 'x' } })

@@ -9,7 +9,7 @@ import {
   withNamespaceDeletionFailure,
 } from '#control-plane/kube-controller-manager/controllers/namespace/content'
 import type { Namespace } from '#protocol/objects'
-import { makeObject, makePod, NOW_MS, WIDGETS } from '../fixtures.ts'
+import { makeObject, makePod, NOW_MS, WIDGETS } from '#test/support/fixtures/controllers'
 
 const terminating = makeObject('v1', 'Namespace', 'team', { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } })
 

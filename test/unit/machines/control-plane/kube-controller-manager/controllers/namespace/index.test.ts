@@ -3,7 +3,7 @@ import {
   createNamespaceRegistration,
   namespaceController,
 } from '#control-plane/kube-controller-manager/controllers/namespace/index'
-import { makeCaches, makeObject, WIDGETS } from '../fixtures.ts'
+import { makeCaches, makeObject, WIDGETS } from '#test/support/fixtures/controllers'
 
 test('enqueues a namespace 5 s after it starts terminating, and again when it is removed', () => {
   const active = makeObject('v1', 'Namespace', 'team')

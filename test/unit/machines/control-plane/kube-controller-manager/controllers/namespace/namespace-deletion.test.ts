@@ -2,13 +2,6 @@ import { describe, expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
 import { createNamespaceDeletionMachine } from '#control-plane/kube-controller-manager/controllers/namespace/namespace-deletion'
 import type { ApiObject } from '#protocol/objects'
-import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import {
-  callLostEvent,
-  errorResponse,
-  listResponse,
-  okResponse,
-} from '#test/unit/machines/shared/client/response-fixtures'
 import {
   makeCaches,
   makeCrd,
@@ -18,7 +11,14 @@ import {
   objectInput,
   syncRequestedEvent,
   WIDGETS,
-} from '../fixtures.ts'
+} from '#test/support/fixtures/controllers'
+import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
+import {
+  callLostEvent,
+  errorResponse,
+  listResponse,
+  okResponse,
+} from '#test/unit/machines/shared/client/response-fixtures'
 
 const core = { group: '', version: 'v1', namespaced: true }
 const machine = createNamespaceDeletionMachine([

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { createNodeIpamRegistration } from '#control-plane/kube-controller-manager/controllers/node-ipam/index'
+import { cacheChangedEvent, cacheFilledEvent, controllerInput, makeNode } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { cacheChangedEvent, cacheFilledEvent, controllerInput, makeNode } from '../fixtures.ts'
 
 const [machine] = createNodeIpamRegistration({ range: '10.244.0.0/23', bits: 24 }).machines
 if (machine === undefined) throw new Error('The node IPAM registration has no machine')

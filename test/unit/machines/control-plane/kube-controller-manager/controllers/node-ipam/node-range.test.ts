@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { nodeRangeMachine } from '#control-plane/kube-controller-manager/controllers/node-ipam/node-range'
+import { controllerInput } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { controllerInput } from '../fixtures.ts'
 
 const start = () =>
   startMachine(nodeRangeMachine, {

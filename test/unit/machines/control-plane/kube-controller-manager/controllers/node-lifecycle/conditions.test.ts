@@ -3,7 +3,7 @@ import {
   getNodeReadyStatus,
   markNodeConditionsUnknown,
 } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/conditions'
-import { CREATION_TIMESTAMP, makeNode, makeNodeWithoutConditions, NOW_MS } from '../fixtures.ts'
+import { CREATION_TIMESTAMP, makeNode, makeNodeWithoutConditions, NOW_MS } from '#test/support/fixtures/controllers'
 
 test('sets all kubelet-reported conditions to Unknown', () => {
   const withConditions = makeNode('a', 'True', {

@@ -4,7 +4,7 @@ import {
   observeNodeHeartbeat,
 } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/heartbeats'
 import type { Lease } from '#protocol/objects'
-import { makeNode, makeNodeWithoutConditions, makeObject, NOW_MS } from '../fixtures.ts'
+import { makeNode, makeNodeWithoutConditions, makeObject, NOW_MS } from '#test/support/fixtures/controllers'
 
 const lease = (renewTime: string) =>
   makeObject('coordination.k8s.io/v1', 'Lease', 'a', { spec: { renewTime } }) as unknown as Lease

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { getBetaLabelUpdates } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/labels'
-import { makeNode } from '../fixtures.ts'
+import { makeNode } from '#test/support/fixtures/controllers'
 
 const labelled = (labels: Record<string, string>) => makeNode('a', 'True', { metadata: { labels } })
 

@@ -10,7 +10,7 @@ import type { InformerCache } from '#protocol/cache'
 import type { Lease, Node } from '#protocol/objects'
 import type { Effect } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
-import { controllerInput, makeCaches, makeNode, makeObject, makePod, NOW_MS } from '../fixtures.ts'
+import { controllerInput, makeCaches, makeNode, makeObject, makePod, NOW_MS } from '#test/support/fixtures/controllers'
 
 const SELF = 'node-lifecycle-controller/cp-1'
 const UNREACHABLE_NO_EXECUTE = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' }

@@ -1,9 +1,15 @@
 import { describe, expect, test } from 'vitest'
 import { nodeHealthMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-health'
 import type { Node, Pod } from '#protocol/objects'
+import {
+  controllerInput,
+  makeNode,
+  makeNodeWithoutConditions,
+  makePod,
+  NOW_MS,
+} from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { controllerInput, makeNode, makeNodeWithoutConditions, makePod, NOW_MS } from '../fixtures.ts'
 
 const UNREACHABLE_NO_SCHEDULE = { key: 'node.kubernetes.io/unreachable', effect: 'NoSchedule' }
 const UNREACHABLE_NO_EXECUTE = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' }

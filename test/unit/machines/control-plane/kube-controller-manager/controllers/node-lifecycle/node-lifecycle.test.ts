@@ -1,8 +1,15 @@
 import { expect, test } from 'vitest'
 import { nodeLifecycleDescriptor } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/index'
 import { nodeLifecycleControllerMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
+import {
+  cacheChangedEvent,
+  cacheFilledEvent,
+  controllerInput,
+  makeCaches,
+  makeNode,
+  makePod,
+} from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { cacheChangedEvent, cacheFilledEvent, controllerInput, makeCaches, makeNode, makePod } from '../fixtures.ts'
 
 const LEASES = 'leases.coordination.k8s.io'
 const leaseCacheResponse = { type: 'cache.response', resource: LEASES, cache: makeCaches({ [LEASES]: [] })[LEASES] }

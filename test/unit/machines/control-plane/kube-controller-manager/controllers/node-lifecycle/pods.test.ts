@@ -3,7 +3,7 @@ import {
   filterReadyPods,
   markPodNotReady,
 } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/pods'
-import { makePod, NOW_MS } from '../fixtures.ts'
+import { makePod, NOW_MS } from '#test/support/fixtures/controllers'
 
 test('changes only the Ready condition of ready pods', () => {
   expect(filterReadyPods([makePod('a'), makePod('b', { ready: false })]).map(({ metadata }) => metadata.name)).toEqual([

@@ -3,7 +3,7 @@ import {
   computeNextTaints,
   hasNoExecuteTaint,
 } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/taints'
-import { makeNode, makeNodeWithoutConditions, NOW_MS } from '../fixtures.ts'
+import { makeNode, makeNodeWithoutConditions, NOW_MS } from '#test/support/fixtures/controllers'
 
 const customTaint = { key: 'dedicated', effect: 'NoSchedule' }
 const taint = (name: string, effect: string) => ({ key: `node.kubernetes.io/${name}`, effect })

@@ -13,7 +13,7 @@ import {
   type ZoneEvictionState,
 } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/zones'
 import { SortedMap } from '#runtime/sorted-map'
-import { makeNode, NOW_MS } from '../fixtures.ts'
+import { makeNode, NOW_MS } from '#test/support/fixtures/controllers'
 
 test('the zone key combines the region and zone labels', () => {
   const labels = { 'topology.kubernetes.io/region': 'r', 'topology.kubernetes.io/zone': 'z' }

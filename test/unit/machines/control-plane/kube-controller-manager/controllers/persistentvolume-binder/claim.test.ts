@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { persistentVolumeClaimMachine } from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/claim'
 import type { ApiObject, PersistentVolumeClaim as Claim } from '#protocol/objects'
+import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { objectInput, syncRequestedEvent } from '../fixtures.ts'
 import {
   BIND_COMPLETED_METADATA,
   claimRefTo,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { findUnscheduledPodsForClaim } from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/consumers'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/controllers'
 import { makeClaim, makePodWithClaim, makeStorageCaches } from '../volume-fixtures.ts'
 
 test('finds the unscheduled, non-terminal pods that use the claim', () => {

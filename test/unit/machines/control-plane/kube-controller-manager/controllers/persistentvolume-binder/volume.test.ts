@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { persistentVolumeMachine } from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/volume'
 import type { ApiObject } from '#protocol/objects'
+import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { objectInput, syncRequestedEvent } from '../fixtures.ts'
 import { claimRefTo, makeClaim, makeStorageCaches, makeVolume } from '../volume-fixtures.ts'
 
 type Harness = ReturnType<typeof syncWith>

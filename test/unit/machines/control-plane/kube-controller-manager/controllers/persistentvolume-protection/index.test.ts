@@ -4,8 +4,8 @@ import {
   volumeProtectionController,
 } from '#control-plane/kube-controller-manager/controllers/persistentvolume-protection/index'
 import type { PersistentVolume } from '#protocol/objects'
+import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
-import { objectInput, syncRequestedEvent } from '../fixtures.ts'
 import { makeStorageCaches, makeVolume } from '../volume-fixtures.ts'
 
 const TERMINATING = { deletionTimestamp: 'now', finalizers: ['kubernetes.io/pv-protection'] }

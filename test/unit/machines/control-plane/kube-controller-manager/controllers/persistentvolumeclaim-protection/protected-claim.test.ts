@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { protectedClaimMachine } from '#control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/protected-claim'
 import type { ApiObject, PersistentVolumeClaim } from '#protocol/objects'
+import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   callLostEvent,
@@ -8,7 +9,6 @@ import {
   listResponse,
   okResponse,
 } from '#test/unit/machines/shared/client/response-fixtures'
-import { objectInput, syncRequestedEvent } from '../fixtures.ts'
 import { makeClaim, makePodWithClaim, makeStorageCaches } from '../volume-fixtures.ts'
 
 type Harness = ReturnType<typeof syncWith>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { isClaimUsedByPod } from '#control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/usage'
-import { makePod } from '../fixtures.ts'
+import { makePod } from '#test/support/fixtures/controllers'
 import { makeClaim, makePodWithClaim } from '../volume-fixtures.ts'
 
 const owned = makeClaim('p-v', {}, { ownerReferences: [{ uid: 'uid-p', controller: true }] })

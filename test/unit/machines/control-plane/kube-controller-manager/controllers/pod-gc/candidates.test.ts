@@ -9,7 +9,7 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/pod-gc/candidates'
 import { type Node, objectKey, type Pod } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
-import { makeNode, makePod } from '../fixtures.ts'
+import { makeNode, makePod } from '#test/support/fixtures/controllers'
 
 const pods = (...items: readonly Pod[]) => SortedMap.of(items.map((item) => [objectKey(item), item] as const))
 const nodes = (...items: readonly Node[]) => SortedMap.of(items.map((item) => [item.metadata.name, item] as const))

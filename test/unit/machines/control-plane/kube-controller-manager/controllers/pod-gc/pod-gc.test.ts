@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { podGcRegistration } from '#control-plane/kube-controller-manager/controllers/pod-gc/index'
 import { podGarbageCollectorControllerMachine } from '#control-plane/kube-controller-manager/controllers/pod-gc/pod-gc'
+import { cacheFilledEvent, controllerInput, makeNode, makePod, NOW_MS } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { cacheFilledEvent, controllerInput, makeNode, makePod, NOW_MS } from '../fixtures.ts'
 
 const orphanedPods = [makePod('p'), makePod('done', { status: { phase: 'Succeeded' } })]
 const start = (pods = orphanedPods) =>

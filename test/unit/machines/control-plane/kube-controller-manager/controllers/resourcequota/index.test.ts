@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { resourceQuotaController } from '#control-plane/kube-controller-manager/controllers/resourcequota/index'
 import type { ApiObject } from '#protocol/objects'
-import { CREATION_TIMESTAMP, makeCaches, makeObject, makePod, makeService } from '../fixtures.ts'
+import { CREATION_TIMESTAMP, makeCaches, makeObject, makePod, makeService } from '#test/support/fixtures/controllers'
 
 const quota = (hard: Record<string, string>, status: Record<string, unknown> = {}) =>
   makeObject('v1', 'ResourceQuota', 'q', { metadata: { namespace: 'default' }, spec: { hard }, status })

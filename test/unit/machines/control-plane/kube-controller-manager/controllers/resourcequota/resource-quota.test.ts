@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { resourceQuotaMachine } from '#control-plane/kube-controller-manager/controllers/resourcequota/resource-quota'
+import { makeCaches, makeObject, makePod, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makeObject, makePod, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const hard = { pods: '2' }
 const quota = (status: Record<string, unknown>) =>

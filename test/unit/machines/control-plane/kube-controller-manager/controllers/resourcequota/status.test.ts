@@ -6,8 +6,8 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/resourcequota/status'
 import { objectKey } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
+import { makeObject, makePod, NOW_MS } from '#test/support/fixtures/controllers'
 import { features } from '#test/support/profile'
-import { makeObject, makePod, NOW_MS } from '../fixtures.ts'
 
 const hard = { pods: '2', 'count/deployments.apps': '1', unknown: '3' }
 const quota = (status: Record<string, unknown>) =>

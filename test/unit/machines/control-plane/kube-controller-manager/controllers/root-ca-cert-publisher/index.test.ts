@@ -5,8 +5,8 @@ import {
   rootCaPublisherRegistration,
 } from '#control-plane/kube-controller-manager/controllers/root-ca-cert-publisher/index'
 import type { ApiObject } from '#protocol/objects'
+import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
-import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const namespace = (phase: string) => makeObject('v1', 'Namespace', 'team', { status: { phase } })
 const configMap = (data: unknown, annotations = {}) => ({

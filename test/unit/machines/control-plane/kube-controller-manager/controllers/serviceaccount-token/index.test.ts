@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { serviceAccountTokenController } from '#control-plane/kube-controller-manager/controllers/serviceaccount-token/index'
 import type { ApiObject } from '#protocol/objects'
-import { makeCaches, makeObject } from '../fixtures.ts'
+import { makeCaches, makeObject } from '#test/support/fixtures/controllers'
 
 const account = makeObject('v1', 'ServiceAccount', 'bot', { metadata: { namespace: 'default' } })
 const secret = (name: string, accountName: string, type = 'kubernetes.io/service-account-token') =>

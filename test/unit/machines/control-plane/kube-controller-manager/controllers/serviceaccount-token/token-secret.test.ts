@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import { populateTokenSecret } from '#control-plane/kube-controller-manager/controllers/serviceaccount-token/token'
 import { tokenSecretMachine } from '#control-plane/kube-controller-manager/controllers/serviceaccount-token/token-secret'
 import type { ApiObject, Secret, ServiceAccount } from '#protocol/objects'
+import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const account = makeObject('v1', 'ServiceAccount', 'bot', { metadata: { namespace: 'default' } })
 const secret = makeObject('v1', 'Secret', 'bot-token', {

@@ -6,7 +6,7 @@ import {
   serviceAccountMatchesSecret,
 } from '#control-plane/kube-controller-manager/controllers/serviceaccount-token/token'
 import type { Secret, ServiceAccount } from '#protocol/objects'
-import { makeObject } from '../fixtures.ts'
+import { makeObject } from '#test/support/fixtures/controllers'
 
 const account = makeObject('v1', 'ServiceAccount', 'bot', { metadata: { namespace: 'default' } }) as ServiceAccount
 const secret = (annotations: Record<string, string> = {}, overrides: object = {}) =>

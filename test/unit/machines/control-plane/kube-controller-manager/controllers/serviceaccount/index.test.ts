@@ -4,9 +4,9 @@ import {
   serviceAccountController,
 } from '#control-plane/kube-controller-manager/controllers/serviceaccount/index'
 import type { ApiObject } from '#protocol/objects'
+import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
 import { errorResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const namespace = (phase: string) => makeObject('v1', 'Namespace', 'team', { status: { phase } })
 const account = makeObject('v1', 'ServiceAccount', 'default', { metadata: { namespace: 'team' } })

@@ -10,8 +10,8 @@ import {
   EMPTY_SYNC_STATE,
   type StatefulSetSyncContext,
 } from '#control-plane/kube-controller-manager/controllers/statefulset/sync'
+import { objectInput } from '#test/support/fixtures/controllers'
 import { errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { objectInput } from '../fixtures.ts'
 import { makeStatefulSet } from './fixtures.ts'
 
 const makeOperation = (pod: string): PodOrPvcOperation => ({

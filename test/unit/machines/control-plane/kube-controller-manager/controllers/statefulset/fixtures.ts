@@ -4,7 +4,7 @@ import { chooseUpdateRevision } from '#control-plane/kube-controller-manager/con
 import type { StatefulSetObservedState } from '#control-plane/kube-controller-manager/controllers/statefulset/tasks'
 import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, apps, Pod, StatefulSet } from '#protocol/objects'
-import { makeCaches, makeObject } from '../fixtures.ts'
+import { makeCaches, makeObject } from '#test/support/fixtures/controllers'
 
 const POD_LABELS = { app: 'db' }
 export const makePodTemplate = (image: string) => ({

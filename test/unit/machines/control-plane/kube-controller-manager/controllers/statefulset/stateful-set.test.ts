@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest'
 import { statefulSetMachine } from '#control-plane/kube-controller-manager/controllers/statefulset/stateful-set'
 import type { InformerCaches } from '#protocol/cache'
 import type { StatefulSet } from '#protocol/objects'
+import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { objectInput, syncRequestedEvent } from '../fixtures.ts'
 import {
   FIRST_REVISION,
   makePod,

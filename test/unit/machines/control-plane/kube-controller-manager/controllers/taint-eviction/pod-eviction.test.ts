@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { podEvictionMachine } from '#control-plane/kube-controller-manager/controllers/taint-eviction/pod-eviction'
+import { controllerInput, makePod, NOW_MS } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { controllerInput, makePod, NOW_MS } from '../fixtures.ts'
 
 const start = (afterMs: number) =>
   startMachine(

@@ -1,8 +1,14 @@
 import { describe, expect, test } from 'vitest'
 import { taintEvictionControllerMachine } from '#control-plane/kube-controller-manager/controllers/taint-eviction/taint-eviction'
 import type { Pod } from '#protocol/objects'
+import {
+  cacheChangedEvent,
+  cacheFilledEvent,
+  controllerInput,
+  makeNode,
+  makePod,
+} from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { cacheChangedEvent, cacheFilledEvent, controllerInput, makeNode, makePod } from '../fixtures.ts'
 
 const NO_EXECUTE_TAINT = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' }
 const healthy = makeNode('node-1')

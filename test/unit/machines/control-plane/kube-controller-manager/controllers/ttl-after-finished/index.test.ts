@@ -4,8 +4,8 @@ import {
   ttlAfterFinishedController,
 } from '#control-plane/kube-controller-manager/controllers/ttl-after-finished/index'
 import type { Job } from '#protocol/objects'
+import { objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
-import { objectInput, syncRequestedEvent } from '../fixtures.ts'
 import { makeCaches, makeJob, NOW_TIMESTAMP } from '../job/fixtures.ts'
 
 const finishedStatus = { conditions: [{ type: 'Failed', status: 'True', lastTransitionTime: NOW_TIMESTAMP }] }

@@ -3,7 +3,7 @@ import {
   computeDesiredNodeTtl,
   NODE_TTL_ANNOTATION,
 } from '#control-plane/kube-controller-manager/controllers/ttl/desired-ttl'
-import { makeNode } from '../fixtures.ts'
+import { makeNode } from '#test/support/fixtures/controllers'
 
 const nodeWithTtl = (ttl: string) =>
   makeNode('a', 'True', { metadata: { annotations: { [NODE_TTL_ANNOTATION]: ttl } } })

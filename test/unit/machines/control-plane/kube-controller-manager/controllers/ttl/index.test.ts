@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { NODE_TTL_ANNOTATION } from '#control-plane/kube-controller-manager/controllers/ttl/desired-ttl'
 import { nodeTtlMachine, ttlController } from '#control-plane/kube-controller-manager/controllers/ttl/index'
+import { makeCaches, makeNode, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
-import { makeCaches, makeNode, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const upToDate = makeNode('a', 'True', { metadata: { annotations: { [NODE_TTL_ANNOTATION]: '0' } } })
 const start = () => startMachine(nodeTtlMachine, objectInput('a'))

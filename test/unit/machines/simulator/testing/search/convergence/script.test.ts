@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { buildPatchRequest } from '#client/requests'
 import { UsageError } from '#runtime/options/usage-error'
-import { createObjectAction, makeObject, makePod } from '#test/integration/convergence/builders'
+import { correctController, makeConvergenceTest } from '#test/support/convergence/sample-controllers'
 import { ConvergenceScript, TEST_ADMIN_USER } from '#test/support/convergence/script'
 import { CONTROLLER_MANAGER_ADDRESS, listReflectorAddresses } from '#test/support/convergence/test-cluster'
-import { correctController, makeConvergenceTest } from './sample-controllers.ts'
+import { createObjectAction, makeObject, makePod } from '#test/support/object-builders'
 
 const convergenceTest = makeConvergenceTest(correctController)
 const names = (script: ConvergenceScript): string =>

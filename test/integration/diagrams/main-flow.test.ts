@@ -1,0 +1,87 @@
+import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
+import { getComponentMachine } from '#cluster/draw-component'
+import { createGenericMachine, GENERIC_MACHINES } from '#cluster/generic-machines'
+import { findBuiltInMachine } from '#cluster/machine-name'
+import { CONTROL_LOOP } from '#inspection/component-boxes'
+import { builtInMachines } from '#machines/catalogue'
+import { drawStatechart } from '#machines/diagrams'
+import { createMainFlowView, layoutFlow } from '#runtime/diagrams/statechart/flow'
+import { describeStatechart } from '#runtime/diagrams/statechart/model'
+import { isReachable } from '#runtime/diagrams/statechart/view'
+import { resolveStateNodes } from '#runtime/inspect/checked-matches'
+import { findSlideDefects } from '#test/support/slide-geometry'
+import { findGeometryDefects } from './geometry.ts'
+
+const machines = [...builtInMachines, ...GENERIC_MACHINES.map(createGenericMachine)]
+const machinesWithFlow = machines.filter(({ root }) => root.meta?.slide?.states !== undefined)
+const deployment = getComponentMachine('deployment')
+
+test('every controller has a main flow, as has the binding cycle', () => {
+  const controllers = builtInMachines.map(({ id }) => id).filter((id) => id.endsWith('-controller'))
+  expect(controllers.length).toBeGreaterThan(50)
+  const lacksFlow = (name: string) => !machinesWithFlow.includes(findBuiltInMachine(name, false).machine)
+  expect([...controllers, 'binding-cycle'].filter(lacksFlow)).toEqual([])
+})
+
+test.each(machinesWithFlow)('the main flow of $id is a legible projection of its machine', async (machine) => {
+  const statechart = describeStatechart(machine)
+  const flow = createMainFlowView(statechart) ?? expect.unreachable()
+  expect(flow.nodes.filter(({ id, state }) => state && !isReachable(flow.edges, 'initial:', id))).toEqual([])
+  expect(() => createMainFlowView({ ...statechart, transitions: [] })).toThrow('no transitions join these steps')
+
+  const defects = findGeometryDefects(await layoutFlow(flow))
+  // A flow usually starts on the left.
+  expect(defects.filter((defect) => !defect.endsWith('start at the top'))).toEqual([])
+  expect((await drawStatechart(machine, { slide: true })).map(findSlideDefects)).toEqual([[]])
+})
+
+test.each(CONTROL_LOOP.nodes)('the step $title of the control loop is a real state', (step) => {
+  const [machineId, state = ''] = step.id.split(':')
+  expect(machines.find(({ id }) => id === machineId)?.states).toHaveProperty(state)
+})
+
+test.each(['svg', 'mermaid', 'dot', 'plantuml'] as const)(
+  '%s has the main flow, or else the overview',
+  async (format) => {
+    expect(await drawStatechart(deployment, { format })).toContain('Scale up new')
+    const overview = await drawStatechart(deployment, { format, statechart: true })
+    expect(overview).toContain('rolling »')
+    expect(overview).not.toContain('Scale up new')
+  },
+)
+
+test('a text format collapses the same states as the SVG', async () => {
+  const collapsed: (readonly string[])[] = []
+  for (const format of ['svg', 'mermaid'] as const)
+    await drawStatechart(getComponentMachine('scheduler'), {
+      format,
+      statechart: true,
+      onCollapsed: (paths) => collapsed.push(paths),
+    })
+  expect(collapsed).toHaveLength(2)
+  expect(collapsed[1]).toEqual(collapsed[0])
+})
+
+test("a built-in controller draws its work, also after provide, but a user's namesake draws itself", async () => {
+  const controller = getComponentMachine('deployment-controller').provide({})
+  expect(await drawStatechart(controller, { format: 'dot' })).toContain('Scale up new')
+  expect(await drawStatechart(controller, { format: 'json' })).toContain('waitingForCaches')
+  expect(await drawStatechart(controller, { overlay: { activeStates: 'running' } })).toContain('waitingForCaches')
+  const namesake = createMachine({ id: controller.id, initial: 'mine', states: { mine: {} } })
+  expect(await drawStatechart(namesake, { format: 'dot' })).toContain('mine')
+})
+
+test.each([
+  ['deployment', 'Scale up new', 'its state is "rolling.scalingUpNew"'],
+  ['deployment', 'scale up new: within maxSurge', 'its state is "rolling.scalingUpNew"'],
+  ['node-health', 'Ready', 'its state is "known.health.healthy"'],
+  ['node-health', 'unreachable', 'Did you mean "known.health.unreachable"?'],
+  ['deployment', 'Scale', 'Did you mean'],
+])('in %s, the state "%s" is refused with: %s', (id, name, advice) => {
+  expect(() => resolveStateNodes(getComponentMachine(id), name, 'matches')).toThrow(advice)
+})
+
+test('a caption is refused as the focus', async () => {
+  await expect(drawStatechart(deployment, { focus: 'Recreate' })).rejects.toThrow('its state is "recreating"')
+})

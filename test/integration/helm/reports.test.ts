@@ -1,0 +1,99 @@
+/** What reports say about Helm releases, and what stands in for the add-ons that a chart needs. */
+
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeEach, expect, test, vi } from 'vitest'
+import { enableHelm } from '#cli/helm/program'
+import { exportFilterState, filterText } from '#cli/output/filter'
+import { recordScript } from '#cli/runs/script'
+import type { ScriptStep } from '#cli/runs/types'
+import { createCluster } from '#cluster/create'
+import { drawSequence, drawTimeline, recordTrace } from '#machines/diagrams'
+import { formatExplanation } from '#machines/index'
+import { createTempDirectory } from '#test/support/cli'
+import { isHelmInstalled } from '#test/support/helm'
+import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import { executeScenario, runScenario, scenario } from '#testing/scenario/scenario'
+
+enableHelm()
+const directory = createTempDirectory()
+const booted = createCluster({ nodes: 1 })
+beforeEach((context) => skipUnlessInstalled(context, 'helm', isHelmInstalled()))
+
+test('explanations and diagrams name the command, and nothing shows a stored release or a credential', () => {
+  const cluster = booted.fork()
+  const trace = recordTrace(cluster, () => {
+    cluster.helm('install web docs/examples/chart --no-hooks --set db.password=hunter22 --wait')
+  })
+  const why = formatExplanation(cluster.why('deployment/web'))
+  const outputs = [why, drawTimeline(trace), drawSequence(trace, { object: 'deployment/web' })]
+  for (const output of outputs) expect(output).toContain('helm install web')
+  const encoded = cluster.object('secrets', 'sh.helm.release.v1.web.v1')?.data?.['release'] ?? ''
+  const shown = [...outputs, JSON.stringify(trace.chunk), filterText(`${encoded} ${atob(encoded)}`)].join()
+  for (const secret of ['hunter22', encoded.slice(40, 80), atob(encoded).slice(40, 80)])
+    expect(shown.includes(secret), secret).toBe(false)
+  expect(exportFilterState().secrets).not.toContain(encoded)
+})
+
+test('the list of steps shows each command once, and hides only its credentials', () => {
+  const released = scenario('released', { nodes: 1 }, ({ helm }) => {
+    helm('install web docs/examples/chart --wait')
+    helm.attempt('install web docs/examples/chart --set password=abc')
+    helm('uninstall web')
+  })
+  let listSteps = (): ScriptStep[] => []
+  executeScenario(released, { before: (run) => (listSteps = recordScript(run)) })
+  expect(listSteps()).toMatchObject([
+    { kind: 'command', source: "helm('install web docs/examples/chart --wait')" },
+    { kind: 'command', source: "helm install web docs/examples/chart --set 'password=<redacted>'" },
+    { kind: 'command', source: "helm('uninstall web')" },
+  ])
+})
+
+test('a chart that needs an add-on gets one notice, and with the CRD its ExternalSecret becomes Ready', () => {
+  mkdirSync(join(directory, 'templates'))
+  writeFileSync(join(directory, 'Chart.yaml'), 'apiVersion: v2\nname: app\nversion: 1.0.0\n')
+  const external = (name: string) =>
+    `apiVersion: external-secrets.io/v1\nkind: ExternalSecret\nmetadata: { name: ${name} }\nspec: { data: [{ secretKey: x }] }\n`
+  writeFileSync(
+    join(directory, 'templates/a.yaml'),
+    `{{ if .Capabilities.APIVersions.Has "external-secrets.io/v1" }}\n${external('db')}{{ end }}`,
+  )
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  const cluster = booted.fork()
+  cluster.helm(['install', 'app', directory])
+  cluster.helm(['upgrade', 'app', directory])
+  // This creates a placeholder for the CRD.
+  cluster.apply(external('other'))
+  cluster.helm(['upgrade', 'app', directory, '--wait'])
+  const notices = stderr.mock.calls.map(([text]) => text)
+  stderr.mockRestore()
+  expect(notices).toEqual([expect.stringMatching(/out: external-secrets\.io\/v1\. .* apply their CRDs/)])
+  expect(cluster.object('secrets', 'db')?.data).toEqual({ x: btoa('placeholder') })
+  cluster.kubectl('wait externalsecret/db --for=condition=Ready --timeout=1s')
+})
+
+test('a wait that times out is explained by its workload, and by what has happened to its dependency', () => {
+  const images = [{ image: 'nginx*', dependsOn: [{ url: 'db:5432', atStart: true }] }]
+  const install = scenario('install', { nodes: 1, images }, ({ kubectl, cluster }) => {
+    kubectl('create deployment db --image=db --port=5432')
+    kubectl('expose deployment db')
+    kubectl('scale deployment db --replicas=0')
+    cluster.helm('install web docs/examples/chart --no-hooks --wait --timeout 40s')
+  })
+  const report = formatDiagnostics(runScenario(install))
+  expect(report).toMatch(/Why is Deployment default\/web not ready.*kubectl scale.*its call to db:5432 failed/s)
+})
+
+test('failed traffic leads back to the upgrade that has deleted its Service', () => {
+  const upgrade = scenario('upgrade', {}, ({ cluster, traffic, always, run }) => {
+    cluster.helm('install shop docs/examples/shop-chart --wait')
+    run('5s')
+    const requests = traffic('http://shop', { perSecond: 2 })
+    always('no request fails', () => requests.failed === 0)
+    cluster.helm('upgrade shop docs/examples/shop-chart --set serviceName=store')
+  })
+  const report = formatDiagnostics(runScenario(upgrade, { cluster: booted.fork() }))
+  expect(report).toMatch(/helm upgrade shop.*deleted Service default\/shop/s)
+})

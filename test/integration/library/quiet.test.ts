@@ -1,0 +1,141 @@
+/** A file whose tests pass prints each unmodelled assumption once, and one line for the rest. */
+
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { createMachine } from 'xstate'
+import { testCommand } from '#cli/commands/test'
+import { fileSummary } from '#cli/library/file-summary'
+import { testModel } from '#cli/library/vitest/index'
+import { assertScenario } from '#cli/library/vitest/scenario-test'
+import { createCluster } from '#cluster/create'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
+import type { UnreachedTimer } from '#testing/engine/verdict'
+import type { ScenarioBody } from '#testing/scenario/scenario'
+
+const POD = `
+apiVersion: v1
+kind: Pod
+metadata: { name: app }
+spec:
+  securityContext: { runAsNonRoot: true }
+  containers: [{ name: app, image: example.com/app, readinessProbe: { httpGet: { port: 80, path: /ready } } }]`
+const POLICY = '{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: a}, spec: {podSelector: {}}}'
+const NOTICE = 'The behaviour of your images and other software is assumed. To list these assumptions,'
+const IN_FULL = /Assumptions \(2\).*example.com\/app.*runAsNonRoot/s
+const directory = createTempDirectory()
+
+function captureWarnings(): string[] {
+  const texts: string[] = []
+  const warn = vi.spyOn(console, 'warn').mockImplementation((text) => void texts.push(text))
+  vi.stubEnv('ORRERY_RESULTS_DIR', directory)
+  onTestFinished(() => {
+    warn.mockRestore()
+    vi.unstubAllEnvs()
+  })
+  return texts
+}
+
+function runScenario(file: string, check: ScenarioBody = ({ waitForReady }) => void waitForReady({ stableFor: 0 })) {
+  const body: ScenarioBody = (context) => {
+    context.apply(POD)
+    context.run('20s')
+    check(context)
+  }
+  return assertScenario({ name: 'x', file, options: { nodes: 1 }, body }, {})
+}
+
+function startPod() {
+  const cluster = createCluster({ nodes: 1 })
+  cluster.apply(POD)
+  cluster.run('20s')
+  return cluster
+}
+
+test('scenarios that pass print one line for each file', async () => {
+  const warnings = captureWarnings()
+  for (const file of ['a.ts', 'a.ts', 'b.ts']) await runScenario(file)
+  expect(warnings).toEqual(['a.ts', 'b.ts'].map((file) => `${NOTICE} run: orrery test ${file} --verbose`))
+})
+
+test('unmodelled behaviour is listed once for each file', async () => {
+  const warnings = captureWarnings()
+  for (const file of ['c.ts', 'c.ts', 'd.ts'])
+    await runScenario(file, ({ apply, waitForReady }) => {
+      apply(POLICY)
+      waitForReady({ stableFor: 0 })
+    })
+  expect(warnings.filter((text) => /Assumptions \(1\).*NetworkPolicy/s.test(text))).toHaveLength(2)
+})
+
+test('the line waits for the end of the file, and says how far the shortest look-ahead got', async () => {
+  const warnings = captureWarnings()
+  const passAt = (name: string, heldUntilMs: number, pending: UnreachedTimer[]) => {
+    const coverage = { runs: 1, conditions: 1, checks: [], faults: 0, heldUntilMs, pending }
+    fileSummary.add({ name, file: 'e.ts', advice: '', coverage, assumptions: [] })
+  }
+  const timer = { object: null, description: 'it rings', atMs: 9_000 }
+  fileSummary.defer()
+  await runScenario('e.ts')
+  passAt('complete', 1_000, [])
+  passAt('short', 2_000, [timer])
+  passAt('long', 3_000, [timer])
+  expect(warnings).toEqual([])
+  fileSummary.finish()
+  expect(warnings).toEqual([expect.stringContaining(`"short" held until 2.000s; next: it rings at 9.000s. ${NOTICE}`)])
+})
+
+test.each<[string, ScenarioBody]>([
+  ['FAIL', ({ always }) => void always('unready', (c) => !c.pod('app').ready)],
+  ['INCONCLUSIVE', () => undefined],
+])('a scenario with the verdict %s lists them', async (verdict, check) => {
+  const warnings = captureWarnings()
+  await expect(runScenario('a.ts', check)).rejects.toThrow(verdict)
+  expect(warnings.join()).toMatch(IN_FULL)
+})
+
+test('a path of a model that fails lists what an earlier path has left out', async () => {
+  const warnings = captureWarnings()
+  const cases: (() => Promise<unknown>)[] = []
+  testModel({
+    test: ((...args: unknown[]) => {
+      const body = args.find((arg) => typeof arg === 'function')
+      cases.push(async () => body?.({}))
+    }) as never,
+    machine: createMachine({ initial: 'up', states: { up: { on: { a: 'good', b: 'bad' } }, good: {}, bad: {} } }),
+    setup: startPod,
+    events: { a: (c) => void c.kubectl('label pod app a=a'), b: (c) => void c.kubectl('label pod app b=b') },
+    states: { up: (c) => c.pod('app').ready, good: (c) => c.pod('app').ready, bad: (c) => !c.pod('app').ready },
+  })
+  await cases[0]?.()
+  expect(warnings.join()).toContain(NOTICE)
+  expect(warnings.join()).not.toMatch(IN_FULL)
+  await expect(cases[1]?.()).rejects.toThrow('FAIL')
+  expect(warnings.join()).toMatch(IN_FULL)
+})
+
+test('a plain cluster lists them only when a matcher fails', () => {
+  const warnings = captureWarnings()
+  const cluster = startPod()
+  expect(cluster).toHaveEvent('Started')
+  expect(warnings).toEqual([])
+  expect(() => expect(cluster).toHaveEvent('Killing')).toThrow('Killing')
+  expect(warnings.join()).toMatch(IN_FULL)
+})
+
+test('orrery test prints one line, and lists them with --verbose', async () => {
+  const file = join(directory, 'two.test.ts')
+  writeFileSync(
+    file,
+    `import { scenario } from 'kube-orrery'
+    const body = (s) => { s.apply(${JSON.stringify(POD)}); s.waitForReady({ stableFor: 0 }) }
+    export const one = scenario('one', { nodes: 1 }, body)
+    export const two = scenario('two', { nodes: 1 }, body)`,
+  )
+  const run = (...flags: string[]) =>
+    runCliCommand(testCommand() as never, file, '--seeds=1', '--faults=none', '--workers=0', ...flags)
+  const { out } = await run()
+  expect(out.match(/PASS/g)).toHaveLength(2)
+  expect(out.match(/.*assum.*/gi)).toEqual([`${NOTICE} add --verbose`])
+  expect((await run('--verbose')).out).toMatch(IN_FULL)
+})

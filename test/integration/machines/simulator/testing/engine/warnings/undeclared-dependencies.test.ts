@@ -1,0 +1,271 @@
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
+import { createCluster } from '#cluster/create'
+import { runModel } from '#machines/testing'
+import { createTempDirectory } from '#test/support/cli'
+import { useHelm } from '#test/support/helm'
+import type { Verdict } from '#testing/engine/verdict'
+import type { RunScenarioOptions, ScenarioBody } from '#testing/scenario/scenario'
+import { createApp, setVariable } from '../dependency-fixtures.ts'
+import { runBody } from '../fixtures.ts'
+
+const URL = 'postgres://app:hunter22@db/app'
+const VARIABLE = setVariable('DATABASE_URL', URL)
+const API = createApp('api', { container: VARIABLE })
+const WARNING = 'undeclared-dependency:Deployment/default/api'
+
+const booted = createCluster({ nodes: 1, ingress: true, images: [{ image: 'example/lone', dependsOn: [] }] })
+booted.apply(`${createApp('db', { port: 5432 })}
+{apiVersion: v1, kind: Secret, metadata: {name: settings}, stringData: {DSN: '${URL}'}}`)
+booted.waitForReady({ stableFor: 0 })
+
+const listWarnings = ({ warnings }: Verdict) => warnings.filter(({ id }) => id.startsWith('undeclared-dependency'))
+const listIds = (verdict: Verdict) => listWarnings(verdict).map(({ id }) => id)
+const command =
+  (line: string): ScenarioBody =>
+  (s) => {
+    s.kubectl(line)
+    s.run('15s')
+  }
+const stopDatabase = command('scale deployment/db --replicas=0')
+const requestTo =
+  (url: string, status = 200): ScenarioBody =>
+  (s) =>
+    s.assert.equal(s.request(url).status, status)
+const request = requestTo('http://api')
+
+function play(manifests: string, steps: ScenarioBody[], options: RunScenarioOptions = {}) {
+  const body: ScenarioBody = (s) => {
+    s.apply(manifests)
+    s.waitForReady()
+    for (const step of steps) step(s)
+  }
+  const verdict = runBody(body, { cluster: booted.fork(), stableFor: '2s', lookAhead: 0, ...options })
+  expect([...verdict.failures, ...verdict.inconclusive]).toEqual([])
+  return verdict
+}
+
+test('the warning names the client, the Service, the setting and the line to add', () => {
+  const message =
+    'Deployment/default/api answered a request while Service/default/db, which the variable DATABASE_URL names, had no ready endpoint. ' +
+    "The simulator assumes that it calls nothing. If it needs that Service, add to images: { image: 'example/api', dependsOn: ['$(DATABASE_URL)'] }. " +
+    'If it needs no Service, write dependsOn: [].'
+  expect(listWarnings(play(API, [stopDatabase, request]))).toMatchObject([{ id: WARNING, message }])
+})
+
+test.each([
+  ['envFrom: [{secretRef: {name: settings}}]', '$(DSN)'],
+  [setVariable('DB_HOST', 'db'), '$(DB_HOST):5432'],
+  [setVariable('DB_ADDR', 'db.default.svc:5432'), '$(DB_ADDR)'],
+  [setVariable('OPTIONS', '-Ddb=postgres://db:5432 -Dpassword=hunter22'), 'db:5432'],
+  [`args: ['--database=${URL}']`, 'db:5432'],
+  [`args: ['--backend=http://db:5432']`, 'http://db:5432'],
+  ['volumeMounts: [{name: settings, mountPath: /etc/api}]', 'db:5432'],
+  [`${VARIABLE}, command: [sh, -c, 'echo starting; exec server']`, '$(DATABASE_URL)'],
+])('for %s, it suggests %s, which works', (container, url) => {
+  const app = { container, pod: 'volumes: [{name: settings, secret: {secretName: settings}}]' }
+  const [warning] = listWarnings(play(createApp('api', app), [stopDatabase, request]))
+  expect(warning?.message).toContain(`dependsOn: ['${url}']`)
+  expect(JSON.stringify(warning)).not.toContain('hunter22')
+  const declared = createApp('api', { ...app, behaviour: `dependsOn: ${url} timeout=500ms` })
+  expect(listIds(play(declared, [request, stopDatabase, requestTo('http://api', 503)]))).toEqual([])
+})
+
+const sendTraffic: ScenarioBody = (s) => {
+  const requests = s.traffic('http://api', { perSecond: 1 })
+  stopDatabase(s)
+  command('scale deployment/db --replicas=1')(s)
+  s.assert.equal(requests.failed, 0)
+}
+const addIngress: ScenarioBody = (s) =>
+  void s.apply(`{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: api}, spec: {rules: [{host: api.example.com,
+    http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: api, port: {number: 80}}}}]}}]}}`)
+const requestFromOutside: ScenarioBody = (s) =>
+  s.assert.equal(s.request('http://api.example.com', { from: 'outside' }).status, 200)
+const PROBE = 'readinessProbe: {httpGet: {port: 80, path: /ready}, periodSeconds: 1}'
+const POLLER = createApp('poller', {
+  container: `command: [sh, -c, 'while true; do wget -q -O /dev/null api; sleep 1; done']`,
+})
+
+test.each<[string, string, ...ScenarioBody[]]>([
+  ['traffic in an outage that has ended', API, sendTraffic],
+  [
+    'a slow response',
+    createApp('api', { container: VARIABLE, behaviour: 'requestTime: 100ms' }),
+    stopDatabase,
+    request,
+  ],
+  ['a Service that was deleted long ago', API, command('delete service/db'), (s) => s.run('20m'), request],
+  ['an Ingress', API, addIngress, stopDatabase, requestFromOutside],
+  ['kubectl exec', API + POLLER, stopDatabase, command('exec deployment/poller -- wget -q -O /dev/null api')],
+  [
+    'a declared request',
+    API + createApp('web', { behaviour: 'dependsOn: http://api' }),
+    stopDatabase,
+    requestTo('http://web'),
+  ],
+  [
+    'a declared connection',
+    API + createApp('web', { behaviour: 'dependsOn: api:80' }),
+    stopDatabase,
+    requestTo('http://web'),
+  ],
+  [
+    'a variable whose Secret has changed since the start',
+    createApp('api', { container: 'envFrom: [{secretRef: {name: settings}}]' }),
+    command(`patch secret settings -p '{"stringData":{"DSN":"none"}}'`),
+    stopDatabase,
+    request,
+  ],
+])('it warns for %s', (_, manifests, ...steps) => {
+  expect(listIds(play(manifests, steps))).toEqual([WARNING])
+})
+
+const CACHE_CLIENT = createApp('api', { container: setVariable('CACHE_URL', 'redis://cache') })
+const EXTERNAL = `\n{apiVersion: v1, kind: Service, metadata: {name: cache}, spec: {type: ExternalName, externalName: example.com}}`
+const OWN = `\n{apiVersion: v1, kind: Service, metadata: {name: cache}, spec: {selector: {app: api}, ports: [{port: 6379}]}}`
+
+test.each<[string, string, ...ScenarioBody[]]>([
+  ['an outage without a request', API, request, stopDatabase, command('scale deployment/db --replicas=1'), request],
+  ['probes', createApp('api', { container: `${VARIABLE}, ${PROBE}` }), stopDatabase],
+  [
+    "a dependent's probes",
+    API + createApp('web', { container: PROBE, behaviour: 'dependsOn: http://api paths=/ready' }),
+    stopDatabase,
+  ],
+  ['requests in the background', API + POLLER, stopDatabase],
+  [
+    'an error response',
+    createApp('api', { container: VARIABLE, behaviour: 'serves: 80=500' }),
+    stopDatabase,
+    requestTo('http://api', 500),
+  ],
+  ['a Service that is created later', CACHE_CLIENT, request, (s) => void s.apply(createApp('cache'))],
+  ['an ExternalName', CACHE_CLIENT + EXTERNAL, request, command('delete service/cache'), request],
+  ['its own Service', CACHE_CLIENT + OWN, command('delete service/cache'), request],
+  ['an empty dependsOn', createApp('lone', { container: VARIABLE }), stopDatabase, requestTo('http://lone')],
+  [
+    'a script',
+    createApp('api', { container: `${VARIABLE}, command: [sh, -c, 'echo ok > /tmp/index.html; httpd -f -h /tmp']` }),
+    stopDatabase,
+    request,
+  ],
+])('it does not warn for %s', (_, manifests, ...steps) => {
+  expect(listIds(play(manifests, steps))).toEqual([])
+})
+
+const createHook = (host: string, container: string) => `
+{apiVersion: batch/v1, kind: Job, metadata: {name: migrate, annotations: {helm.sh/hook: pre-install, helm.sh/hook-delete-policy: hook-succeeded}},
+  spec: {template: {spec: {restartPolicy: Never, containers: [{name: migrate, image: example/api, ${setVariable('DB_URL', `postgres://${host}`)}, ${container}}]}}}}`
+
+test.each(['', `command: [sh, -c, 'migrate up && echo done']`])(
+  'a hook completes before its database is installed (%s)',
+  (container) => {
+    const chart = API + createApp('pg', { port: 5432 })
+    const [warning] = listWarnings(play(chart + createHook('pg', container), []))
+    expect(warning?.message).toMatch(/^Job\/default\/migrate completed while Service\/default\/pg, .* did not exist/)
+    expect(warning?.message).toContain('annotate its pods with orrery.dev/behaviour.migrate: "dependsOn: $(DB_URL)"')
+    expect(listIds(play(chart + createHook('db', container), []))).toEqual([])
+  },
+)
+
+test('the run is the same without the warning', () => {
+  const [observed, plain] = [booted.fork(), booted.fork()]
+  play(API, [sendTraffic], { cluster: observed })
+  play(API, [sendTraffic], { cluster: plain, warnings: { 'undeclared-dependency': 'off' } })
+  expect([observed.now, observed.recording, observed.get('pods')]).toEqual([
+    plain.now,
+    plain.recording,
+    plain.get('pods'),
+  ])
+})
+
+test('a model gets the warning once for all of its paths', async () => {
+  const cluster = booted.fork()
+  cluster.apply(API)
+  cluster.waitForReady({ stableFor: 0 })
+  const verdict = await runModel({
+    machine: createMachine({ initial: 'up', states: { up: { on: { a: 'down', b: 'down' } }, down: {} } }),
+    setup: () => cluster.fork(),
+    events: { a: (c) => c.kubectl('delete service/db'), b: (c) => c.kubectl('delete deployment/db') },
+    states: { up: (c) => c.workloads().ready, down: (c) => c.request('http://api').status === 200 },
+    stableFor: '2s',
+    lookAhead: 0,
+  })
+  expect(listIds(verdict)).toEqual([WARNING])
+})
+
+test('a Service that was up is only mentioned', () => {
+  const api = createApp('api', { container: `${VARIABLE}, args: ['--cache=cache:80']` })
+  const [warning] = listWarnings(play(api + createApp('cache'), [stopDatabase, request]))
+  expect(warning?.message).toContain("dependsOn: ['$(DATABASE_URL)'] }. Its settings also name cache:80.")
+})
+
+const directory = createTempDirectory()
+
+test('a hook of the real Helm gets the warning', (context) => {
+  useHelm(context, 4)
+  mkdirSync(join(directory, 'templates'))
+  writeFileSync(join(directory, 'Chart.yaml'), 'apiVersion: v2\nname: app\nversion: 1.0.0')
+  // Helm reads a document that starts with a brace as JSON.
+  const templates = (createApp('pg', { port: 5432 }) + createHook('pg', '')).replace(/^\{/gm, '# YAML\n{')
+  writeFileSync(join(directory, 'templates/all.yaml'), templates)
+  const verdict = play(API, [(s) => void s.helm(['install', 'app', directory, '--wait'])])
+  expect(listIds(verdict)).toEqual(['undeclared-dependency:Job/default/migrate'])
+})
+
+test('the example shop declares its dependencies', () => {
+  const folder = 'docs/examples/shop'
+  const shop = readdirSync(folder).map((file) => readFileSync(join(folder, file), 'utf8'))
+  const verdict = play(shop.join('---\n'), [
+    requestTo('http://web.shop/api/cart'),
+    command('scale deployment/cart -n shop --replicas=0'),
+    requestTo('http://web.shop/'),
+    (s) => expect(s.request('http://web.shop/api/cart').failure?.reason).toContain('web → api → cart.shop'),
+  ])
+  expect(listIds(verdict)).toEqual([])
+})
+
+test.each([
+  ['/cache', ['/cache/a'], [WARNING]],
+  ['/cache', ['/cache/a', '/cache'], []],
+  ['/cache', ['/version', '/caches'], []],
+  ['/cache/*', ['/cache/a'], []],
+  ['/', ['/buy'], [WARNING]],
+  ['/', ['/version', '/'], []],
+])('paths of %s with requests for %j', (pattern, paths, expected) => {
+  const api = createApp('api', { behaviour: `dependsOn: db:5432 paths=${pattern}` })
+  expect(
+    listIds(
+      play(
+        api,
+        paths.map((path) => requestTo(`http://api${path}`)),
+      ),
+    ),
+  ).toEqual(expected)
+})
+
+test.each([
+  ["podcli, check, http, 'localhost:80/readyz'", [WARNING]],
+  ["sh, -c, '/bin/check http://localhost/readyz'", [WARNING]],
+  ["podcli, check, http, 'localhost:80/healthz'", []],
+  ["wget, -q, --spider, 'localhost:80/readyz'", []],
+])('paths of /readyz with the probe %s', (probe, expected) => {
+  const container = `readinessProbe: {exec: {command: [${probe}]}}`
+  expect(listIds(play(createApp('api', { container, behaviour: 'dependsOn: db:5432 paths=/readyz' }), []))).toEqual(
+    expected,
+  )
+})
+
+test('a request reaches the private host of an Ingress', () => {
+  const cluster = booted.fork()
+  cluster.apply(API)
+  cluster.apply(`{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: api}, spec: {rules: [{host: api.local,
+    http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: api, port: {number: 80}}}}]}}]}}`)
+  cluster.run('15s')
+  expect(cluster.request('http://api.local').status).toBe(200)
+  expect(cluster.request('http://other.local').failure?.hop).toBe('dns')
+  expect(() => cluster.request('http://api.local', { from: 'deployment/db' })).toThrow("from: 'outside'")
+})

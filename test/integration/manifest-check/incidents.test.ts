@@ -1,0 +1,17 @@
+/** Publicly reported failures: the bad manifest must have a finding for its problem, and the good one must not. */
+import { expect, test } from 'vitest'
+import { checkManifests, type Finding } from '#machines/testing'
+import { describeFindings } from '#test/support/fixtures/manifest-check'
+import { INCIDENTS, readIncident as read } from './cause-cases.ts'
+
+const isOfInterest = ({ cause }: Finding): boolean => cause !== 'single-replica'
+
+test.each(INCIDENTS)('%s is found by %s', (name, experiment, cause, severity, verified) => {
+  const bad = checkManifests(read(`${name}.bad`), { experiments: [experiment], allowUntested: true })
+  expect(bad.findings.filter(isOfInterest)).toMatchObject([{ experiment, cause, severity, verified }])
+  expect(bad.findings[0]?.evidence).not.toEqual([])
+  expect(describeFindings(bad.findings)).toMatchSnapshot()
+  expect(bad.ok).toBe(severity === 'warning')
+  const good = checkManifests(read(`${name}.good`), { experiments: [experiment], verify: false })
+  expect(good.findings.filter(isOfInterest)).toEqual([])
+})

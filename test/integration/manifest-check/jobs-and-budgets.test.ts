@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest'
+import { createCluster } from '#cluster/create'
+import type { ExperimentName } from '#cluster/options/check-settings'
+import type { Manifest } from '#machines/index'
+import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
+import { budget, cronJob, job, object, web } from '#test/support/fixtures/manifest-check'
+import { IS_SOAK } from '#test/support/soak'
+
+const check = (manifests: Manifest[], experiment: ExperimentName, options: CheckManifestsOptions = {}) =>
+  checkManifests(manifests, { verify: false, cluster: { nodes: 1, zones: 1 }, experiments: [experiment], ...options })
+const saying = (text: string) => ({ message: expect.stringContaining(text) })
+
+const LONG_JOBS = [
+  [1, '24h', [{ cause: 'crash', ...saying('BackoffLimitExceeded') }], []],
+  [1, '10m', [{ cause: 'crash' }], []],
+  [1, '1m', [], [saying('not checked: how its Job ends')]],
+  [0, '24h', [], []],
+] as const
+
+test.for(LONG_JOBS)(
+  'a long Job that exits with %i is followed for up to %s',
+  ([code, lookAhead, findings, measurements]) => {
+    const spec = { ...job(`sleep 420; exit ${code}`), backoffLimit: 2 }
+    const report = check([cronJob('', { jobTemplate: { spec } })], 'deploy', { lookAhead })
+    expect(report).toMatchObject({ findings, measurements })
+  },
+)
+
+test.runIf(IS_SOAK)('neither idle time nor scheduled runs keep a Job from being followed for 20 hours', () => {
+  const spec = { ...job('sleep 72000; exit 1'), backoffLimit: 0 }
+  const frequent = { ...cronJob('true', { schedule: '* * * * *' }), metadata: { name: 'frequent' } }
+  const { findings } = check([frequent, cronJob('', { jobTemplate: { spec } })], 'deploy')
+  expect(findings).toMatchObject([{ cause: 'crash', ...saying('has not succeeded after 20h') }])
+})
+
+test('the check says that it does not disrupt Jobs', () => {
+  expect(check([object('batch/v1', 'Job', job('true'))], 'drain')).toMatchObject({
+    measurements: [{ object: 'Job/default/web', ...saying('no experiment targets running Jobs') }],
+    inconclusive: [saying('other than a Job or CronJob')],
+  })
+})
+
+test.runIf(IS_SOAK)('the explanation of a failed Job does not date its Event to the present', () => {
+  const cluster = createCluster({ nodes: 1 })
+  cluster.apply(object('batch/v1', 'Job', { ...job('sleep 99'), activeDeadlineSeconds: 5 }))
+  cluster.run('2m')
+  expect(cluster.why('job/web').lines.at(-1)?.text).toContain('an earlier Event DeadlineExceeded')
+})
+
+test.for([
+  [3, 2, [{ cause: 'rollout-exceeds-budget', severity: 'warning', ...saying('fell to 1 of 3') }]],
+  [3, 1, []],
+  [8, undefined, []],
+] as const)('a rollout of %i pods with maxUnavailable %s is compared with the budget', (row) => {
+  const [replicas, maxUnavailable, findings] = row
+  const workload = web({ replicas, strategy: { rollingUpdate: { maxUnavailable } } })
+  expect(check([workload, budget()], 'rollout').findings).toMatchObject(findings)
+})

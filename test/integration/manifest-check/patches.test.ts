@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest'
+import { checkManifests } from '#machines/testing'
+import { object } from '#test/support/fixtures/manifest-check'
+
+test('patches are verified although they change which workloads the drains find without a budget', () => {
+  const manifests = Object.entries({ orders: 1, stock: 4, billing: 10 }).flatMap(([name, periodSeconds]) => {
+    const labels = { app: name }
+    const readinessProbe = { httpGet: { port: 8080 }, initialDelaySeconds: 3, periodSeconds }
+    const container = { name: 'app', image: `example.com/${name}:1`, ports: [{ containerPort: 8080 }], readinessProbe }
+    const template = { metadata: { labels }, spec: { containers: [container] } }
+    return [
+      object('apps/v1', 'Deployment', { replicas: 2, selector: { matchLabels: labels }, template }, { name }),
+      object('v1', 'Service', { selector: labels, ports: [{ port: 8080 }] }, { name }),
+    ]
+  })
+  const { findings } = checkManifests(manifests, { experiments: ['rollout', 'drain'] })
+  const listFindings = (cause: string) => findings.filter((each) => each.cause === cause)
+  expect(listFindings('no-budget').length, 'a workload must escape by timing').toBeLessThan(3)
+  expect(listFindings('dropped-requests').map(({ verified }) => verified)).toEqual([true, true, true])
+})

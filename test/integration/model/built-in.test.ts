@@ -1,0 +1,110 @@
+import { createTestModel, getPathsFromEvents, getSimplePaths } from '@xstate/graph'
+import { describe, expect, it } from 'vitest'
+import { type AnyStateMachine, setup } from 'xstate'
+import { builtInMachines } from '#machines/catalogue'
+import { leaderElectorMachine } from '#machines/machines'
+import { createMachineModel, type MachineModel, type ModelPath, type SampleRun } from '#machines/testing'
+import { assertPathsReplay } from '#test/support/model-paths'
+import { sampleRows } from '#test/support/soak'
+
+const models = new Map<string, MachineModel<AnyStateMachine>>()
+const getMachine = (id: string) => builtInMachines.find((machine) => machine.id === id) as AnyStateMachine
+function getModel(id: string): MachineModel<AnyStateMachine> {
+  const model = models.get(id) ?? createMachineModel(getMachine(id))
+  models.set(id, model)
+  return model
+}
+
+describe('models of built-in machines', { timeout: 120_000 }, () => {
+  // `npm run soak -- --only machine-models` checks all machines.
+  it.each(['etcd', 'api-request', 'scheduler', 'deployment', 'kubelet', 'pod-worker', 'kube-proxy'])(
+    '%s reaches four fifths of its states on paths that replay',
+    (id) => {
+      assertPathsReplay(getModel(id))
+      const { reached, total } = getModel(id).coverage.states
+      expect(reached / total).toBeGreaterThanOrEqual(0.8)
+    },
+  )
+
+  it('reaches every etcd role', () => {
+    expect(getModel('etcd').coverage.states.unreached.filter((state) => state.startsWith('serving.role'))).toEqual([])
+  })
+
+  it.each(['deployment', 'api-read'])('%s works with the other functions of @xstate/graph', (id) => {
+    const { logic, options, coverage, getCoverage } = createMachineModel(getMachine(id), { maxDepth: 4 })
+    const paths = getSimplePaths(logic, options)
+    expect(Math.max(...paths.map(({ weight }) => weight))).toBeLessThanOrEqual(4)
+    expect(getCoverage(createTestModel(logic, options).getShortestPaths())).toEqual(coverage)
+    const events =
+      paths
+        .at(-1)
+        ?.steps.slice(1)
+        .map(({ event }) => event) ?? []
+    expect(getPathsFromEvents(logic, events, options)[0]?.state).toBe(paths.at(-1)?.state)
+  })
+
+  it.each(sampleRows(['etcd', 'deployment', 'kubelet'], 1))('%s has short, distinct test names', (id) => {
+    const { logic, options } = getModel(id)
+    const names = createTestModel(logic, options)
+      .getShortestPaths()
+      .map(({ description }) => description)
+    expect(Math.max(...names.map(({ length }) => length))).toBeLessThan(300)
+    expect(new Set(names).size).toBe(names.length)
+  })
+
+  it('follows hand-written events, and rejects those that the model lacks', () => {
+    const respond = (code: number) => ({ type: 'api.response', code })
+    const { logic, options, replay } = getModel('leader-elector')
+    const [path] = getPathsFromEvents(logic, [respond(404)], options)
+    expect(JSON.stringify(path?.state)).toMatch(/reaches \S*creating\S*: api.response \(code 404\)/)
+    expect(replay(path as ModelPath).value).toEqual(path?.state.value)
+    expect(createTestModel(logic, options).getPathsFromEvents([respond(404)])[0]?.state).toBe(path?.state)
+    const events = [respond(404), respond(418)]
+    expect(() => getPathsFromEvents(logic, events, options)).toThrow('event 2, api.response (code 418), is not in')
+    expect(() => createTestModel(logic, options).getPathsFromEvents(events)).toThrow('Invalid transition')
+    const extended = createMachineModel(getMachine('leader-elector'), { paths: [events, [respond(404), respond(201)]] })
+    const leads = (code: number) =>
+      getPathsFromEvents(extended.logic, [respond(404), respond(code)], extended.options)[0]?.state.matches('leading')
+    expect([leads(418), leads(201)]).toEqual([false, true])
+    expect(() => createMachineModel(getMachine('leader-elector'), { paths: [[{ type: 'x' }]] })).toThrow('ignores it')
+  })
+
+  it('takes hand-written events without a cast', () => {
+    const events = [{ type: 'api.response', code: 404 }]
+    const { logic, options } = createMachineModel(leaderElectorMachine, { paths: [events] })
+    expect(getPathsFromEvents(logic, events, options)[0]?.state.matches('leading')).toBe(false)
+  })
+
+  it('evaluates the real guards', () => {
+    const variant = getMachine('leader-elector').provide({ guards: { 'request succeeded': () => false } })
+    const model = getModel('leader-elector')
+    const path = model.getPathTo('leading') as ModelPath
+    expect(model.replay(path).matches('leading')).toBe(true)
+    expect(model.replay(path, variant).matches('leading')).toBe(false)
+    expect(createMachineModel(variant).coverage.states.unreached).toContain('leading')
+  })
+
+  it('records the payloads of a custom machine from a custom run', () => {
+    const lock = setup({
+      types: {
+        input: {} as { code: number },
+        context: {} as { code: number },
+        events: {} as { type: 'enter'; code: number },
+      },
+    }).createMachine({
+      context: ({ input }) => input,
+      initial: 'locked',
+      states: {
+        locked: { on: { enter: { guard: ({ context, event }) => event.code === context.code, target: 'open' } } },
+        open: { after: { 60000: 'alarm' } },
+        alarm: {},
+      },
+    })
+    const run: SampleRun['run'] = (cluster) => {
+      cluster.spawn(lock, { host: 'node-1', input: { code: 7 } }).send({ type: 'enter', code: 7 })
+      cluster.run('1s')
+    }
+    expect(createMachineModel(lock, { runs: [{ options: { nodes: 1 }, run }] }).coverage.states.unreached).toEqual([])
+    expect(() => createMachineModel(lock, { runs: [] })).toThrow('no run started this machine')
+  })
+})

@@ -1,0 +1,74 @@
+/** For each shipped model and the guide's: negating a condition, or misspelling a name in it, must not pass. */
+
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import type { AnyStateMachine } from 'xstate'
+import { loadTestFile } from '#cli/test-files/test-file'
+import { Cluster } from '#cluster/cluster'
+import {
+  createLeaderElectionModel,
+  createNodeFailureModel,
+  createPodLifecycleModel,
+  createRolloutModel,
+  type ModelTest,
+} from '#machines/testing'
+import { createTempDirectory } from '#test/support/cli'
+import { mergeNames } from '#testing/engine/names'
+import { runTaskAsync } from '#testing/engine/task'
+import { listActiveKeys, type PlannedPath } from '#testing/model/path'
+import { runPath } from '#testing/model/run-path'
+import type { ParsedModelTest } from '#testing/model/test-options'
+import { planModelTest } from '#testing/model/test-plan'
+
+type Condition = ParsedModelTest['states'][string]['condition']
+
+async function loadGuideModel() {
+  const guide = readFileSync(new URL('../../../docs/guides/model-based-testing.md', import.meta.url), 'utf8')
+  const file = join(createTempDirectory(), 'maintenance.test.ts')
+  writeFileSync(file, /```ts\n(.*?)```/s.exec(guide)?.[1] ?? '')
+  return (await loadTestFile(file)).models[0]
+}
+
+/** Returns a cluster whose queries misspell each name. */
+const misspell = (cluster: Cluster): Cluster =>
+  Object.assign(Object.create(cluster), {
+    queries: Object.assign(Object.create(cluster.queries), {
+      find: (resource: string, name: string, namespace: string) =>
+        cluster.queries.find(resource, `${name}x`, namespace),
+    }),
+  })
+
+test.each([
+  ['pod-lifecycle', createPodLifecycleModel, 6],
+  ['rollout', createRolloutModel, 0],
+  ['node-failure', createNodeFailureModel, 2],
+  ['leader-election', createLeaderElectionModel, 6],
+  ['guide', loadGuideModel, 3],
+] as const)('%s', async (_, create, conditionsWithNames) => {
+  const model = (await create()) as unknown as ModelTest<AnyStateMachine, unknown>
+  const { test: original, paths } = planModelTest({ within: '1m', ...model })
+  const isCluster = (await model.setup()) instanceof Cluster
+  const prefixes = paths.flatMap((path) => path.map((_, i) => path.slice(0, i + 1))).sort((a, b) => a.length - b.length)
+  const misspelled = new Set<string>()
+  for (const [key, { condition, ...wait }] of Object.entries(original.states)) {
+    const path = prefixes.find((each) => each.some(({ state }) => listActiveKeys(state).includes(key))) as PlannedPath
+    const runWith = (changed: Condition, options = wait) =>
+      runTaskAsync(
+        runPath(
+          { ...original, lookAhead: 0, states: { ...original.states, [key]: { ...options, condition: changed } } },
+          path,
+        ),
+      )
+
+    const negated = await runWith((...args) => !condition(...args))
+    expect(negated.result.failures, `not ${key}`).toMatchObject([{ kind: 'eventually', property: key }])
+
+    if (!isCluster) continue
+    const typo: Condition = (cluster, snapshot) => condition(misspell(cluster as Cluster), snapshot)
+    const { names } = await runWith(typo, { within: 0, stableFor: 0 })
+    const uses = mergeNames(names ? [names] : [])
+    if (uses.some(({ problem }) => problem?.object && problem.id === undefined)) misspelled.add(key)
+  }
+  expect(misspelled.size).toBe(conditionsWithNames)
+})

@@ -1,0 +1,89 @@
+/**
+ * Compares the verdicts of generated models with those of an independent judge, path by path. The other ways to run the
+ * same paths take turns.
+ *
+ * `ORRERY_ORACLE_MODELS` selects other models than the sample: one number, or `first-last`. `ORRERY_ORACLE_ALL` sends
+ * each model through every front end.
+ */
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { createTempDirectory } from '#test/support/cli'
+import {
+  type EngineResult,
+  expectAgreement,
+  expectSameWithoutAdvice,
+  getJudgement,
+  getStatus,
+  runEngine,
+} from './compare.ts'
+import { expectSameInCli, FRONT_ENDS, writeModels } from './front-ends.ts'
+import { generateModel, LARGE_MODEL } from './generate.ts'
+import { type Judgement, RULES } from './judge.ts'
+import { PLANTED_BUGS } from './planted-bugs.ts'
+
+const SAMPLE = [0, 39]
+const selection = process.env['ORRERY_ORACLE_MODELS']
+const [first = 0, last = first] = selection?.split('-').map(Number) ?? SAMPLE
+const indexes = Array.from({ length: last - first + 1 }, (_, offset) => first + offset)
+/** It has no common divisor with the number of themes, so each theme meets each front end. */
+const TURNS = 7
+const frontEnds = Object.entries(FRONT_ENDS)
+const directory = createTempDirectory()
+const results = new Map<number, EngineResult>()
+
+const hasTurn = (index: number, turn: number): boolean =>
+  Boolean(process.env['ORRERY_ORACLE_ALL']) || index % TURNS === turn
+
+async function getResult(index: number): Promise<EngineResult> {
+  const result = results.get(index) ?? (await runEngine(generateModel(index)))
+  results.set(index, result)
+  return result
+}
+
+beforeEach(() => void vi.spyOn(console, 'warn').mockImplementation(() => undefined))
+afterEach(() => void vi.restoreAllMocks())
+
+describe.each(indexes)('model %i', (index) => {
+  const modelCase = generateModel(index)
+
+  test('the judge agrees', async () => expectAgreement(modelCase, await getResult(index)))
+
+  test('advice changes no verdict and no write', async () => expectSameWithoutAdvice(modelCase, await getResult(index)))
+
+  for (const [name, expectSame] of frontEnds.filter((_, turn) => hasTurn(index, turn)))
+    test(`each path has the same verdict ${name}`, async () => expectSame(modelCase, await getResult(index), directory))
+})
+
+// These models share one command, because each thread loads the simulator.
+const onThreads = indexes.filter((index) => hasTurn(index, frontEnds.length))
+
+test.runIf(onThreads.length > 0)('models have the same verdicts on threads', { timeout: 900_000 }, async () => {
+  const large = await runEngine(LARGE_MODEL)
+  expectAgreement(LARGE_MODEL, large)
+  const expected = [large]
+  for (const index of onThreads) expected.push(await getResult(index))
+  const file = await writeModels(directory, 'threads', [LARGE_MODEL, ...onThreads.map(generateModel)])
+  await expectSameInCli(file, expected, '--workers', '2')
+})
+
+describe.runIf(selection === undefined)('the sample', () => {
+  test('reaches every rule and every warning', async () => {
+    const judgements: Judgement[] = []
+    for (const index of indexes)
+      for (const { path } of (await getResult(index)).paths) judgements.push(getJudgement(generateModel(index), path))
+    expect(new Set(judgements.map(({ rule }) => rule))).toEqual(new Set(RULES))
+    const warnings = judgements.flatMap((each) => each.warnings.map((warning) => warning.split(' ')[0]))
+    expect(new Set(warnings)).toEqual(new Set(['hold', 'lapse']))
+    expect(judgements.flatMap(({ unseen }) => unseen)).not.toEqual([])
+  })
+
+  test.each(PLANTED_BUGS)('exposes a runner in which $name', async ({ model, plant }) => {
+    const modelCase = generateModel(model)
+    const listMisjudged = ({ paths }: EngineResult) =>
+      paths.filter(({ path, summary }) => summary.status !== getStatus(getJudgement(modelCase, path)))
+    expect(listMisjudged(await getResult(model))).toEqual([])
+    plant()
+    const result = await runEngine(modelCase)
+    expect(listMisjudged(result)).not.toEqual([])
+    expect(() => expectAgreement(modelCase, result)).toThrow(/expected/)
+  })
+})

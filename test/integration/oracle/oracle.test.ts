@@ -1,0 +1,91 @@
+/**
+ * Compares the verdicts of all front ends with those of an independent oracle, on generated cases. Every case goes
+ * through `runScenario`, and must have the same verdict and API writes with all warnings off. The other front ends cost
+ * several times as much, so they take turns.
+ *
+ * `ORRERY_ORACLE_CASES` selects other cases than the sample: one number, or `first-last`. `ORRERY_ORACLE_ALL` sends each
+ * case through every front end.
+ */
+import { beforeAll, expect, test, vi } from 'vitest'
+import { createTempDirectory } from '#test/support/cli'
+import { IS_SOAK } from '#test/support/soak'
+import { createDeployment, formatScenarioModule, type OracleCase } from './case.ts'
+import { isAccepted } from './expectations.ts'
+import { BOOTING_FRONT_ENDS, type Comparison, compareRunScenario, loadCase, playCase } from './front-ends.ts'
+import { CYCLE_LENGTH, generateCase, THEME_COUNT } from './generate.ts'
+import { RULES } from './run-judge.ts'
+
+/** CI runs each theme once. Reaching every rule takes two rounds. */
+const SAMPLE = [0, (IS_SOAK ? 2 : 1) * THEME_COUNT - 1]
+const [first = 0, last = first] = process.env['ORRERY_ORACLE_CASES']?.split('-').map(Number) ?? SAMPLE
+const indexes = Array.from({ length: last - first + 1 }, (_, offset) => first + offset)
+/** It has no common divisor with the number of themes, so each theme meets each front end. */
+const TURNS = 8
+const directory = createTempDirectory()
+const comparisons: Comparison[] = []
+
+beforeAll(() => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+  return () => warn.mockRestore()
+})
+
+function selectFrontEnds({ profile, script }: OracleCase, index: number): typeof BOOTING_FRONT_ENDS {
+  if (process.env['ORRERY_ORACLE_ALL']) return BOOTING_FRONT_ENDS
+  const turn = BOOTING_FRONT_ENDS.slice(index % TURNS, (index % TURNS) + 1)
+  const needsSearch = profile !== undefined || script[0]?.type === 'sometimes'
+  return turn.length === 0 && needsSearch ? BOOTING_FRONT_ENDS.slice(0, 1) : turn
+}
+
+const formatDisagreement = ({ frontEnd, expected, actual, output }: Comparison): string =>
+  [
+    `${frontEnd} reports ${JSON.stringify(actual)}: ${output}`,
+    `The oracle expects ${JSON.stringify(expected.outcomes)}: ${[...expected.rules].join(', ')}`,
+  ].join('\n')
+
+test.each(indexes)('case %i', async (index) => {
+  const testCase = generateCase(index)
+  const scenario = await loadCase(directory, index, testCase)
+  const played = playCase(testCase, scenario)
+  const results = [compareRunScenario(testCase, played.reported)]
+  for (const frontEnd of selectFrontEnds(testCase, index)) results.push(...(await frontEnd(testCase, scenario)))
+  comparisons.push(...results)
+  const disagreements = results.filter(({ expected, actual }) => !isAccepted(expected, actual)).map(formatDisagreement)
+  const description = [
+    JSON.stringify({ ...testCase, script: undefined }),
+    formatScenarioModule(scenario.name, testCase),
+  ]
+  if (disagreements.length > 0) expect.fail([...disagreements, ...description].join('\n'))
+  expect(playCase(testCase, scenario, { '*': 'off' }), ['With all warnings off:', ...description].join('\n')).toEqual(
+    played,
+  )
+})
+
+test('the look-ahead must reach the replacement of a pod on a lost node', async () => {
+  const query = { type: 'pods', namespace: 'default', atLeast: 3 } as const
+  const script: OracleCase['script'] = [
+    { type: 'apply', manifest: createDeployment(2), isCaught: false },
+    { type: 'run', ms: 5_000, isCaught: false },
+    { type: 'always', condition: { query, isNegated: true, isOptional: false }, throwsIfFalse: false },
+    { type: 'powerOff', host: 'node-1' },
+  ]
+  const testCase = { seed: 1, nodes: 2, seeds: 1, stableFor: 0, schedule: [], script }
+  const { expected, actual } = compareRunScenario(
+    testCase,
+    playCase(testCase, await loadCase(directory, -1, testCase)).reported,
+  )
+  const failure = { status: 'failed', property: 'always 2' }
+  expect([expected.outcomes, actual]).toMatchObject([[failure], failure])
+})
+
+const usesEveryTheme = indexes.length >= 2 * THEME_COUNT && indexes.some((index) => index % CYCLE_LENGTH === 0)
+
+test.runIf(usesEveryTheme)('the cases reach every rule, and few of them are ambiguous', () => {
+  const expectations = comparisons.map(({ expected }) => expected)
+  const getShare = (...statuses: readonly string[]): number =>
+    expectations.filter(({ outcomes }) => statuses.some((each) => outcomes.every(({ status }) => status === each)))
+      .length / expectations.length
+  expect(RULES.filter((rule) => !expectations.some(({ rules }) => rules.has(rule)))).toEqual([])
+  expect(new Set(comparisons.map(({ frontEnd }) => frontEnd)).size).toBe(7)
+  for (const status of ['passed', 'failed', 'inconclusive']) expect(getShare(status), status).toBeGreaterThan(0.1)
+  expect(getShare('passed', 'failed', 'inconclusive', 'invalid')).toBeGreaterThan(0.9)
+})
