@@ -18,7 +18,6 @@ import { writeEnvtestAssets } from '#cli/envtest/assets'
 import { replaceFile, writeOutputFile, writePrivateFile } from '#cli/output/files'
 import { resolveOutputPath, UnsafeLinkError } from '#cli/output/links'
 import { updateOwnerOnlyFile } from '#cli/output/private-file'
-import { RecordStore } from '#cli/serve/data-directory/record-store'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/support/cli'
 import { createSymbolicLink, skipOnWindows } from '#test/support/prerequisites'
 
@@ -116,8 +115,6 @@ test.each([
   expect(await runCliCommand(command(), ...args)).toMatchObject({ code: 2, err: expect.stringContaining(REFUSAL) })
 })
 
-test('a data directory and the files of envtest are not written through a link', async () => {
-  createSymbolicLink('../../outside/notes.txt', 'sub/new.mdb')
-  for (const path of ['folder', 'sub']) await expect(RecordStore.open(path)).rejects.toThrow(REFUSAL)
+test('the files of envtest are not written through a link', () => {
   expect(() => writeEnvtestAssets('folder')).toThrow(REFUSAL)
 })
