@@ -175,11 +175,14 @@ export const defineFault = <const E extends v.ObjectEntries, Request = ApiReques
 
 export type TableEntry<F, Request = ApiRequest> = FaultDefinition<F, Request> & { readonly fields: v.ObjectEntries }
 
+/** Keeps the union out of the inferred declarations, where its order would depend on what the compiler has checked before. */
+export interface TableEntryWithPods<A, B> extends TableEntry<A | B> {}
+
 /** Returns an entry that acts as `inPods` if the fault has `pods`, and otherwise as `base`. */
 export function orInPods<A extends object, B extends object, Request>(
   base: TableEntry<A>,
   inPods: TableEntry<B, Request>,
-): TableEntry<A | B> {
+): TableEntryWithPods<A, B> {
   const { summary, pickRandomForPods } = inPods
   return { ...base, summary: `${base.summary} ${summary}`, inPods, pickRandomForPods } as unknown as TableEntry<A | B>
 }
