@@ -22,7 +22,7 @@ import {
 } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
 import { type ActorSpec, type Address, describeActor } from '#runtime/contract'
-import { controllerAccountsActor } from './service-accounts.ts'
+import { controllerAccountsActor, getAccountName } from './service-accounts.ts'
 
 const CONTROLLER_MANAGER_USER: UserInfo = {
   name: 'system:kube-controller-manager',
@@ -92,13 +92,9 @@ function describeControllerActors(
   controller: ControllerDescriptor,
   { rate, flags, process: manager = KUBE_CONTROLLER_MANAGER }: ControllerManagerOptions,
 ): readonly ActorSpec[] {
-  const {
-    name,
-    component = `${name}-controller`,
-    serviceAccount: account = `${name}-controller`,
-    usesProcessCredentials,
-  } = controller
-  const user = usesProcessCredentials === true ? manager.user : toControllerUser(account)
+  const { name, component = `${name}-controller` } = controller
+  const account = getAccountName(controller)
+  const user = account === undefined ? manager.user : toControllerUser(account)
   const client = rateLimitedClientActor.at(host, `${name}-controller`)
   const input: InformerInput = {
     apiserver: rate === 'unlimited' ? apiserver : client,

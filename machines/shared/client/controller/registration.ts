@@ -2,6 +2,7 @@
 
 import type { AnyStateMachine } from 'xstate'
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
+import type { Features } from '#api/versions/features'
 import { createControllerMachine } from './controller.ts'
 import type { ControllerDefinition, ControllerDescriptor } from './definition.ts'
 
@@ -29,3 +30,9 @@ export const defineStandaloneController = (
   descriptor: ControllerDescriptor,
   ...machines: readonly AnyStateMachine[]
 ): ControllerRegistration => ({ descriptor, machines })
+
+/** Returns the controllers that run with these features. */
+export const filterEnabledControllers = (
+  controllers: readonly ControllerRegistration[],
+  features: Features,
+): ControllerRegistration[] => controllers.filter(({ descriptor }) => descriptor.isEnabled?.(features) ?? true)
