@@ -12,6 +12,7 @@ import { findAwaitedClient } from '#node/workload/serving'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
 import type { CloudRequest } from '#protocol/cloud'
+import type { CriRequest } from '#protocol/cri'
 import {
   type ExternalRequest,
   type ExternalResponse,
@@ -150,14 +151,15 @@ function findExternalCall(record: TraceRecord): Action | undefined {
 
 function findContainerAction(
   record: TraceRecord,
-  { config, failedConnection, shell, crash, overload, killReason }: ContainerContext,
+  { config, failedConnection, shell, crash, overload, killReason, faults, faultOrigins }: ContainerContext,
   key: string,
 ): Action | undefined {
   const container = config.metadata.name
   if (record.event.type === 'cpu.overloadChanged') {
     const isFailure = overload !== undefined
     const label = isFailure ? 'overloaded' : 'no longer overloaded'
-    return { type: 'overload', key, container, label, detail: overload, isFailure }
+    const faultId = isFailure && faults.cpuMillis ? faultOrigins.cpuMillis?.faultId : undefined
+    return { type: 'overload', key, container, label, detail: overload, isFailure, ...(faultId && { faultId }) }
   }
   const exit = findSentEvent<ContainerExited>(record, 'container.exited')
   if (exit !== undefined) {
@@ -247,7 +249,8 @@ export function describeInterception(
   client: number,
 ): Action | undefined {
   const changes = event.type === 'watch.events' ? (event as WatchEvents).changes : undefined
-  if (changes?.length === 0 || request.type === 'cri.request') return undefined
+  const isPull = request.type === 'cri.request' && (request as CriRequest).call === 'PullImage'
+  if (changes?.length === 0 || isPull) return undefined
   const message = event === request ? 'request' : changes === undefined ? 'response' : 'watch event'
   const revisions = changes?.map(({ object }) => Number(object.metadata.resourceVersion))
   const toAction = (key: string, verb: string): Action => ({
@@ -260,7 +263,7 @@ export function describeInterception(
     interception: { client, message, outcome, ...(revisions && { revisions }) },
   })
   if (isExternalRequest(request)) return toAction('', describeRequests({ system: request.system, call: request.call }))
-  if (request.type !== 'api.request') return toAction('', `call ${(request as CloudRequest).call}`)
+  if (request.type !== 'api.request') return toAction('', `call ${(request as CloudRequest | CriRequest).call}`)
   const object = changes?.[0]?.object ?? (event as Partial<ApiResponse>).object
   return toAction(getRequestKey(request as ApiRequest, object), getVerb(request as ApiRequest))
 }

@@ -126,6 +126,8 @@ export interface TimelineMarker {
   readonly endsFault?: boolean
   /** The zone whose outage begins. */
   readonly failedZone?: string
+  /** @internal The address of the actor whose watch events are held or released. */
+  readonly watcher?: string
   /** The virtual time at which a skip ends. It begins at the time of its step. */
   readonly toMs?: number
 }

@@ -254,6 +254,7 @@ function toIntervention(trace: ClusterTrace, marker: TimelineMarker): UnlinkedCh
     ...(faultId && { faultId }),
     ...(marker.endsFault && { endsFault: true }),
     ...(failedZone && { failedZone }),
+    ...(marker.watcher && { watcher: marker.watcher }),
   }
   return [{ ...locate(trace, step, step), ...fields, kind, topic: kind, label: text, sentence, isBackground: false }]
 }

@@ -54,6 +54,8 @@ export interface Change extends WriteFacts, Pick<TracedAction, 'probe' | 'isRequ
   readonly endsFault?: boolean
   /** The zone whose outage begins. */
   readonly failedZone?: string
+  /** @internal The address of the actor whose watch events are held or released. */
+  readonly watcher?: string
   /** The fault that starts or continues with this change, or that made this action fail. */
   readonly faultId?: number
   /** Whether a fault rejected or dropped a request, which therefore had no effect. */

@@ -16,7 +16,7 @@ import {
   mergeHistories,
   type TraceSnapshot,
 } from './trace-snapshot.ts'
-import { findHeldWatchEvent, isDelivered } from './watches.ts'
+import { findFrozenReflector, findHeldWatchEvent, isDelivered } from './watches.ts'
 
 /** The reasons for which a workload is idle because its spec asks for that. */
 const INTENDED_REASONS = new Set<BlockerReason>(['Suspended', 'NoMatchingNode', 'OnDelete'])
@@ -31,7 +31,8 @@ export function diagnoseWithHistory(snapshot: TraceSnapshot, object: ApiObject):
   if (diagnosis === undefined) return undefined
   const changes = diagnosis.changes.filter((change) => change !== undefined)
   const request = snapshot.findInterception(snapshot.getKey(object), changes)
-  const heldEvent = findHeldWatchEvent(snapshot, diagnosis.awaited ?? [])
+  const { awaited = [] } = diagnosis
+  const heldEvent = findHeldWatchEvent(snapshot, awaited) ?? findFrozenReflector(snapshot, awaited)
   const rejection = findRejectedWrite(snapshot, snapshot.getKey(object), changes)
   return { ...diagnosis, changes: [...changes, request, heldEvent, rejection], isAboutPresent: true }
 }

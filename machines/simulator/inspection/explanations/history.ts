@@ -35,6 +35,7 @@ import {
   mergeHistories,
   TraceSnapshot,
 } from './trace-snapshot.ts'
+import { isDelivered } from './watches.ts'
 
 /** Blockers whose message is omitted, because the question or a listed change already says the same. */
 const REPEATED_REASONS = new Set<Blocker['reason']>(['WorkloadNotReady', 'CreationRejected', 'PodFailed', 'NotReady'])
@@ -207,7 +208,10 @@ function traceWorkload(snapshot: TraceSnapshot, object: ApiObject, pod: Pod | un
   if (pod === undefined) {
     const notes = outage === undefined ? [] : [`${CONTROLLER_MANAGER} cannot act on ${snapshot.getName(object)}`]
     const watch = awaitControllerManager(snapshot.listWrites(controllers))
-    return mergeHistories({ changes: [setback ?? intent], notes }, outage, watch)
+    // A request that a controller still waits for follows from the spec, not from the report of the setback.
+    const request = intent && snapshot.findInterception(intent.key, [intent])
+    const pending = request && !isDelivered(snapshot, request) ? request : undefined
+    return mergeHistories({ changes: [setback ?? intent, pending], notes }, outage, watch)
   }
   const isDecline = setback?.topic === 'readiness' || getObjectCondition(object, 'Failed')?.status === 'True'
   // A controller can replace a lost pod or roll out a new spec, but it cannot repair a pod.
