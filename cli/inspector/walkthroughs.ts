@@ -1,9 +1,12 @@
 /** The playground's built-in lessons. */
+
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
+import type { etcdMachine } from '#control-plane/etcd/member'
 import type { Pod } from '#protocol/objects'
 import { etcdPeerActor } from '#protocol/raft'
+import { isInState } from '#protocol/states'
 import type { Lesson } from './protocol.ts'
 import { createSampleManifest } from './sample-manifest.ts'
 
@@ -87,7 +90,9 @@ function runNodeLossLesson(cluster: Cluster): void {
 
 function runLeaderElectionLesson(cluster: Cluster): void {
   const findLeader = () =>
-    ['cp-1', 'cp-2', 'cp-3'].find((host) => cluster.state(etcdPeerActor.at(host))?.includes('role.leader'))
+    ['cp-1', 'cp-2', 'cp-3'].find((host) =>
+      isInState<typeof etcdMachine>(cluster.system.snapshot(etcdPeerActor.at(host))?.value, 'serving.role.leader'),
+    )
   cluster.note(
     'Three etcd members keep one log with Raft. The leader sends each write to the followers, and commits it once a majority has it.',
     { message: 'MsgApp etcd' },

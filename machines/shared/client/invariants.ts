@@ -2,11 +2,14 @@
  * Invariants of client processes. Reflectors are compared with the changes committed to etcd, which the caller
  * supplies. Leaders are checked against their lease timings.
  */
+
 import type { ApiRequest, ApiResponse, ListResult, WatchChange, WatchEvents } from '#protocol/api'
 import type { InformerCache } from '#protocol/cache'
 import type { ActorTransitionToCheck } from '#protocol/invariants'
 import type { Lease } from '#protocol/objects'
+import { hasEntered } from '#protocol/states'
 import { formatVirtualTime } from '#runtime/contract'
+import type { leaderElectorMachine } from './leader-election/leader-elector.ts'
 
 /** The part of a reflector's context that the invariants read. */
 export interface ReflectorInvariantContext {
@@ -123,9 +126,9 @@ export function hasRenewedLease({
   previousState,
   state,
 }: ActorTransitionToCheck<LeaderElectorInvariantContext>): boolean {
-  const [before, after] = [getLeadingSubstate(previousState), getLeadingSubstate(state)]
-  return after !== undefined && (before === undefined || (after === 'holding' && before !== 'holding'))
+  const step = { before: previousState, after: state }
+  return (
+    hasEntered<typeof leaderElectorMachine>(step, 'leading') ||
+    hasEntered<typeof leaderElectorMachine>(step, 'leading.holding')
+  )
 }
-
-const getLeadingSubstate = (state: unknown): unknown =>
-  typeof state === 'object' && state !== null && 'leading' in state ? state.leading : undefined

@@ -6,7 +6,8 @@ import { type CounterRead, getClusterObservers } from '#faults/observers'
 import { summarizeLatency, type TrafficLatency, toHistogram } from '#node/workload/network/latency'
 import { listResultsSince } from '#node/workload/network/recent-results'
 import { formatRequestTarget } from '#node/workload/network/request-names'
-import type { TrafficContext } from '#node/workload/network/traffic'
+import type { TrafficContext, trafficMachine } from '#node/workload/network/traffic'
+import { isInState } from '#protocol/states'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
 import { formatElapsedTime } from '#runtime/options/duration'
@@ -57,7 +58,7 @@ function hasSkippedRequests(system: ActorSystem, address: Address, context: Traf
   // The traffic counts the skipped requests only when it sends the next one.
   const nextDueMs = input.startMs + (sent + unsent) * input.intervalMs
   const isBehind = system.internals.now > nextDueMs + input.intervalMs
-  return isLookingAhead && isBehind && system.snapshot(address)?.value === 'sending'
+  return isLookingAhead && isBehind && isInState<typeof trafficMachine>(system.snapshot(address)?.value, 'sending')
 }
 
 export function measureRecentTraffic(

@@ -2,6 +2,7 @@
  * Recognizes the work that lies between two changes: scheduling, CRI calls, hooks, signals, failed probes, back-off and
  * proxy rules. Sequence diagrams show it. Explanations do not, because it is a means and never a cause.
  */
+
 import { deepEqual } from '#base/collections/equality'
 import { formatDuration } from '#base/time/duration'
 import { findSchedulingDecision } from '#cluster-core/queries/explain-scheduling'
@@ -10,16 +11,19 @@ import type { SchedulerContext } from '#control-plane/kube-scheduler/scheduling-
 import { formatEndpoint } from '#node/kube-proxy/endpoints'
 import type { NodeNetwork } from '#node/kube-proxy/forward'
 import type { ServicePortInfo } from '#node/kube-proxy/rules'
+import type { containerKillerMachine } from '#node/kubelet/container-killer'
 import { getContainerByName } from '#node/kubelet/pod/runtime-state'
 import { findRestartBackoff, getPostStartHook } from '#node/kubelet/pod/start-container'
 import type { PodWorkerContext } from '#node/kubelet/pod/worker'
+import type { podWorkerMachine } from '#node/kubelet/pod-worker'
 import { getProbeSpec, type ProbeState } from '#node/kubelet/probe/probe-state'
+import type { containerMachine } from '#node/workload/container'
 import type { RecordEventMessage } from '#protocol/cache'
 import type { CriRequest } from '#protocol/cri'
 import type { ContainerKillerInput, ImagePullRequest, ProbeResultUpdate, ProbeWorkerInput } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
+import { hasEntered } from '#protocol/states'
 import type { ContainerExited, ContainerInput } from '#protocol/workload'
-import { isWithinState, listActiveStatePaths } from '#runtime/diagrams/statechart/model'
 import type { ActorStepSnapshots, TraceRecord } from '#runtime/trace'
 import { findSentEvent, getPodKey } from './actions.ts'
 import type { TracedActivity } from './trace.ts'
@@ -58,12 +62,6 @@ export function listActivities(
   }
 }
 
-function hasEntered({ before, after }: TraceRecord, state: string): boolean {
-  const isIn = (value: TraceRecord['after']) =>
-    value !== undefined && listActiveStatePaths(value).some((path) => isWithinState(path, state))
-  return isIn(after) && !isIn(before)
-}
-
 function describeNodeFit({ node, filter, total }: NodeFitExplanation): string {
   const rejection = Object.values(filter).find((status) => status !== 'passed')
   if (rejection !== undefined) return `${node}: ${rejection.reasons.join(', ')}`
@@ -92,7 +90,9 @@ function listSignals(record: TraceRecord, key: string | undefined): Activity[] {
   const isGraceOver = isStop ? graceMs === 0 : type.startsWith('xstate.after.grace period')
   if (hasExited && isGraceOver)
     return [{ type: 'signal', key, label: 'SIGKILL', detail: 'the grace period is over', isFailure: true }]
-  return hasEntered(record, 'stopping') || (isStop && hasExited) ? [{ type: 'signal', key, label: 'SIGTERM' }] : []
+  return hasEntered<typeof containerMachine>(record, 'stopping') || (isStop && hasExited)
+    ? [{ type: 'signal', key, label: 'SIGTERM' }]
+    : []
 }
 
 /** A command may hold a credential, so only its kind is named. */
@@ -107,13 +107,13 @@ function listPreStopHook(record: TraceRecord, { pod, name }: ContainerKillerInpu
   const hook = { type: 'hook', key: getPodKey(pod) } as const
   if (findEvent(record)?.reason === 'FailedPreStopHook')
     return [{ ...hook, label: 'preStop hook failed', isFailure: true }]
-  if (!hasEntered(record, 'runningHook')) return []
+  if (!hasEntered<typeof containerKillerMachine>(record, 'runningHook')) return []
   return [{ ...hook, label: `preStop hook: ${describeHook(getContainerByName(pod, name).lifecycle?.preStop)}` }]
 }
 
 function listStartActivities(record: TraceRecord, context: PodWorkerContext): Activity[] {
   const key = getPodKey(context.pod)
-  const hasStartedHook = hasEntered(record, 'syncing.startingContainer.runningHook')
+  const hasStartedHook = hasEntered<typeof podWorkerMachine>(record, 'syncing.startingContainer.runningHook')
   const events = record.effects.flatMap((effect) =>
     'event' in effect && effect.event.type === 'event.record' ? (effect.event as RecordEventMessage) : [],
   )

@@ -1,8 +1,11 @@
 /** The rows of a sequence diagram in which the host matters: elections, and the hops of a request to a Service. */
+
+import type { leaderElectorMachine } from '#client/leader-election/leader-elector'
+import type { etcdMachine } from '#control-plane/etcd/member'
 import type { Lease } from '#protocol/objects'
 import type { Packet, PacketReply } from '#protocol/packet'
+import { isInState } from '#protocol/states'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
-import { isWithinState } from '#runtime/diagrams/statechart/model'
 import { formatSeconds } from '#runtime/options/duration'
 import { getActorState } from './actor-state.ts'
 import { API_SERVER } from './change-rows.ts'
@@ -38,9 +41,11 @@ const RAFT_ROLES = new Map([
   ['candidate', 'becomes candidate'],
   ['leader', 'becomes leader'],
   ['follower', 'becomes follower'],
-])
+] as const)
 const getRaftRole = (states: readonly string[]) =>
-  [...RAFT_ROLES.keys()].find((role) => states.some((path) => isWithinState(path, `serving.role.${role}`)))
+  [...RAFT_ROLES.keys()].find((role) =>
+    states.some((path) => isInState<typeof etcdMachine>(path, `serving.role.${role}`)),
+  )
 
 /** Lists the votes and changes of role in etcd. Of the leaders' messages, it keeps the first and last to each member. */
 export function listRaftRows(trace: ClusterTrace): SequenceMessage[] {
@@ -106,7 +111,9 @@ export function listLeaseRows(trace: ClusterTrace): SequenceMessage[] {
     )
     return [lastRenewal, ...attempts.map(toAttempt)]
   })
-  const losses = listSteps(trace, 'leader-elector').filter((step) => trace.steps[step]?.states.includes('lost'))
+  const losses = listSteps(trace, 'leader-elector').filter((step) =>
+    trace.steps[step]?.states.some((path) => isInState<typeof leaderElectorMachine>(path, 'lost')),
+  )
   const toLoss = (step: number) => toNote(toArrow(trace, step, 'cannot renew the Lease, and exits'))
   return [...takeovers, ...losses.map((step) => ({ ...toLoss(step), isFailure: true }))]
 }

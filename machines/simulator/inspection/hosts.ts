@@ -1,7 +1,10 @@
 /** Summarizes the hosts of a trace for the inspector's map. */
 
+import type { leaderElectorMachine } from '#client/leader-election/leader-elector'
 import { isReady } from '#cluster-core/queries/views'
+import type { etcdMachine } from '#control-plane/etcd/member'
 import type { Pod } from '#protocol/objects'
+import { isInState } from '#protocol/states'
 import type { PodVersion } from '#runtime/diagrams/timeline/types'
 import { COMPONENTS } from './components.ts'
 import { getObjectTable, parseRevision } from './objects.ts'
@@ -71,8 +74,7 @@ export function summarizeHosts(trace: ClusterTrace, step: number): HostSummary[]
     const isService = !TRANSIENT_MACHINES.has(machine) && !machine.startsWith('kubectl')
     if (address === process && isService) statuses.set(process, step < stoppedAt ? 'running' : 'down')
     const canLead = step < stoppedAt && (machine === 'etcd' || machine === 'leader-elector')
-    if (canLead && trace.getStates(id, step).some((path) => /^(leading|serving\.role\.leader)\b/.test(path)))
-      statuses.set(process, 'leader')
+    if (canLead && trace.getStates(id, step).some(isLeaderState)) statuses.set(process, 'leader')
   })
   for (const [address, status] of [...statuses].sort(([a], [b]) => compareProcesses(a, b)))
     summaries
@@ -95,3 +97,6 @@ export function summarizeHosts(trace: ClusterTrace, step: number): HostSummary[]
     (host) => host.nodeStatus !== undefined || host.processes.length + host.pods.length > 0,
   )
 }
+
+const isLeaderState = (path: string): boolean =>
+  isInState<typeof leaderElectorMachine>(path, 'leading') || isInState<typeof etcdMachine>(path, 'serving.role.leader')

@@ -2,6 +2,7 @@
 
 import * as v from 'valibot'
 import { parseQuantityValue } from '#api/meta/quantity'
+import type { cloudInstanceMachine } from '#cloud/provider/instance'
 import { getInstanceAddress } from '#cloud/provider/messages'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { hostActor } from '#protocol/host'
@@ -12,6 +13,7 @@ import {
   type MemoryAndDiskUsage,
   type NodeShutdownRequest,
 } from '#protocol/node-pressure'
+import { isInState } from '#protocol/states'
 import { type Duration, formatElapsedTime, isDuration, toMilliseconds } from '#runtime/options/duration'
 import { HOST_FIELDS } from '#runtime/options/faults'
 import { durationSchema } from '#runtime/options/parse'
@@ -35,7 +37,10 @@ const checkHost = ({ host }: { readonly host: string }, cluster: ClusterHosts): 
 /** The cloud boots the host of an instance that is stopped or pending. */
 function powerOn({ system }: ClusterHosts, host: string): void {
   const instanceState = system.snapshot(getInstanceAddress(host))?.value
-  if (instanceState !== 'stopped' && instanceState !== 'pending') system.operate({ op: 'powerOn', host })
+  const isInstanceDown =
+    isInState<typeof cloudInstanceMachine>(instanceState, 'stopped') ||
+    isInState<typeof cloudInstanceMachine>(instanceState, 'pending')
+  if (!isInstanceDown) system.operate({ op: 'powerOn', host })
 }
 
 export const planPowerLoss = (host: string): FaultEffect => ({

@@ -18,10 +18,12 @@ import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { isTxnSuccessful } from '#control-plane/kube-apiserver/storage/etcd-requests'
 import type { GcAttemptContext } from '#control-plane/kube-controller-manager/controllers/garbage-collector/attempt-setup'
 import type { SandboxRecord } from '#node/container-runtime/containerd/records'
+import type { containerMachine } from '#node/workload/container'
 import type { ApiRequest, RequestOptions } from '#protocol/api'
 import type { EtcdResponse } from '#protocol/etcd'
 import type { ActorTransitionToCheck } from '#protocol/invariants'
 import { objectKey, type Pod, type Service, toNamespacedKey } from '#protocol/objects'
+import { isInState } from '#protocol/states'
 import type { ContainerInput } from '#protocol/workload'
 import type { ActorSystem } from '#runtime/actor-system'
 import { type Address, getAddressHost } from '#runtime/contract'
@@ -39,7 +41,7 @@ const GARBAGE_COLLECTOR_RACE_NOTE =
   'This is a bug in Kubernetes itself: the owner was added after the collector had read the object (https://github.com/kubernetes/kubernetes/issues/114603). Kubernetes 1.34 fixes it, except for a deletion that is repeated after a conflict.'
 
 const isRunningState = (state: unknown): boolean =>
-  typeof state === 'object' && state !== null && ('running' in state || 'stopping' in state)
+  isInState<typeof containerMachine>(state, 'running') || isInState<typeof containerMachine>(state, 'stopping')
 
 export class ObjectInvariants {
   private readonly system: ActorSystem

@@ -1,9 +1,12 @@
 /**
  * Invariants of each rollout step. They are checked against the informer caches that the sync saw, which may be stale.
  */
+
 import type { ApiRequest } from '#protocol/api'
 import type { ActorTransitionToCheck, Invariant } from '#protocol/invariants'
 import type { Deployment, ReplicaSet } from '#protocol/objects'
+import { isInState } from '#protocol/states'
+import type { deploymentMachine } from './deployment.ts'
 import { getOwnedReplicaSets } from './observed-state.ts'
 import { getSpecReplicas, sumDesiredReplicas } from './replica-sets.ts'
 import { computeMaxSurge, computeMaxUnavailable, isRecreateStrategy } from './surge.ts'
@@ -59,7 +62,7 @@ function checkMaxUnavailable(step: ActorTransitionToCheck<DeploymentSyncContext>
 /**
  * Only rolling updates must respect maxUnavailable; proportional scaling after a change of `spec.replicas` is exempt.
  */
-const isRolling = (state: unknown): boolean => typeof state === 'object' && state !== null && 'rolling' in state
+const isRolling = (state: unknown): boolean => isInState<typeof deploymentMachine>(state, 'rolling')
 
 const getMinAvailable = (deployment: Deployment): number =>
   getSpecReplicas(deployment) - computeMaxUnavailable(deployment)
