@@ -73,3 +73,6 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: npm test
+      - run: npx orrery init ../my-tests
+      # These integration tests depend on the platform's paths, encodings and shells.
+      - run: npm test -- input/config.test input/encoding.test input/manifests.test input/untrusted.test commands/completion.test

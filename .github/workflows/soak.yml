@@ -18,7 +18,7 @@ jobs:
       matrix:
         # Every part of test/soak/main.ts, except `real-api` and `real-cluster`, which need real Kubernetes servers.
         parts:
-          - slow-tests
+          - test-files
           - operators
           - determinism,nodes,clone,peers,packages,data-dir
           - schedules,differential,model-check

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import type { Service } from '#protocol/objects'
 import { ApiserverHarness } from '#test/support/api-server/harness'
 import { RECORDING, writeServices } from './node-ports.ts'
 

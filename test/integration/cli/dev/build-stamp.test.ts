@@ -1,9 +1,10 @@
 /** Runs copies of the install and build helpers in a small clone, because they work on the clone that contains them. */
-import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { beforeEach, expect, test } from 'vitest'
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { delimiter, dirname, join } from 'node:path'
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { createTempDirectory } from '#test/support/cli'
 import { runCommand } from '#test/support/installed-package'
+import { skipOnWindows } from '#test/support/prerequisites'
 
 const directory = createTempDirectory()
 let clone = ''
@@ -22,7 +23,7 @@ const writeLock = (path: string, versions: Record<string, string>): void =>
 
 function evaluate(expression: string): unknown {
   const script = `import { buildIfOutdated, isBuilt } from './cli/dev/build-stamp.js'
-    import { isInstalled } from './cli/dev/install.js'
+    import { install, isInstalled } from './cli/dev/install.js'
     console.log(JSON.stringify(${expression} ?? null))`
   return JSON.parse(runCommand(process.execPath, ['--input-type=module', '-e', script], clone))
 }
@@ -57,6 +58,24 @@ test('an installation by pnpm is kept if it has the packages', () => {
 test('a linked package is kept', () => {
   write('node_modules/.package-lock.json', { packages: { 'node_modules/a': { link: true } } })
   expect(evaluate("isInstalled(['a'])")).toBe(true)
+})
+
+test("a job installs its own packages and keeps another job's, but no others", () => {
+  skipOnWindows('executable scripts')
+  write('package.json', {
+    type: 'module',
+    dependencies: { a: '1', b: '1', c: '1' },
+    devDependencies: {},
+    peerDependencies: {},
+  })
+  for (const file of ['.npmrc', 'node_modules/a/package.json']) write(file, '')
+  write('bin/npm', '#!/bin/sh\nmkdir -p node_modules && cp package.json node_modules/requested.json\n')
+  chmodSync(join(clone, 'bin/npm'), 0o755)
+  vi.stubEnv('PATH', join(clone, 'bin') + delimiter + process.env['PATH'])
+  onTestFinished(() => void vi.unstubAllEnvs())
+  evaluate("install(['b'])")
+  const requested = JSON.parse(readFileSync(join(clone, 'node_modules/requested.json'), 'utf8'))
+  expect(requested.dependencies).toEqual({ a: '1', b: '1' })
 })
 
 test('a current part is not built again, and does not stand for the other part', () => {
