@@ -4,8 +4,8 @@ import type { EventObject } from 'xstate'
 /** The event of a `fault` operation that has no effect. */
 export interface FaultAnnouncement {
   readonly type: 'announce'
-  /** Undefined at the end of the fault. */
-  readonly faultId: number | undefined
+  readonly faultId: number
+  readonly isEnd?: boolean
   readonly text: string
 }
 

@@ -1,6 +1,7 @@
 /** Recognizes the steps that matter to a user although they change no API object. */
 
 import type { EventObject } from 'xstate'
+import type { CloudApiContext } from '#cloud/provider/cloud-api'
 import { formatCrashCause } from '#cluster-core/queries/programs'
 import type { HpaSyncContext } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/sync'
 import type { Interception } from '#faults/observers'
@@ -11,7 +12,7 @@ import { PROGRAM_CRASH_TOPIC, type ProgramCrashNote } from '#node/workload/node-
 import { findAwaitedClient } from '#node/workload/serving'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
-import type { CloudRequest } from '#protocol/cloud'
+import type { CloudErrorResponse, CloudRequest } from '#protocol/cloud'
 import type { CriRequest } from '#protocol/cri'
 import {
   type ExternalRequest,
@@ -84,6 +85,8 @@ export function findAction(
     }
     case 'api-request':
       return findRejection(record, (context as { request: ApiRequest }).request)
+    case 'cloud-api':
+      return findThrottledCall(record, context as CloudApiContext)
     default:
       return findExternalCall(record)
   }
@@ -147,6 +150,13 @@ function findExternalCall(record: TraceRecord): Action | undefined {
   if (request === undefined) return undefined
   const [callee = ''] = toExternalSystemAddress(request.system).split('/')
   return { type: 'call', key: '', label: formatCall(request), callee }
+}
+
+function findThrottledCall(record: TraceRecord, { throttle, throttlingError }: CloudApiContext): Action | undefined {
+  const error = findSentEvent<CloudErrorResponse>(record, 'cloud.error')?.error
+  if (throttle === undefined || error !== throttlingError) return undefined
+  const label = `the cloud API throttled a call of ${(record.event as CloudRequest).call}`
+  return { type: 'call', key: '', label, isFailure: true, isThrottled: true }
 }
 
 function findContainerAction(

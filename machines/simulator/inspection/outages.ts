@@ -80,7 +80,7 @@ export function isRecovery({ outage, endsFault }: { readonly outage?: Outage; re
 export function isRepair(operation: ExternalOperation, diskMs: number): boolean {
   switch (operation.op) {
     case 'fault':
-      return getAnnouncement(operation.event)?.faultId === undefined
+      return getAnnouncement(operation.event)?.isEnd === true
     case 'delay':
     case 'skew':
       return operation.ms === 0
@@ -94,6 +94,21 @@ export function isRepair(operation: ExternalOperation, diskMs: number): boolean 
     default:
       return ['release', 'freeDisk', 'addHost'].includes(operation.op)
   }
+}
+
+/** The part of an actor that a fault impairs or repairs without taking the actor out of service. */
+export interface AffectedPart {
+  readonly part: 'watches' | 'disk' | 'rate-limit'
+  readonly address: string
+}
+
+export function findAffectedPart(operation: ExternalOperation): AffectedPart | undefined {
+  if (operation.op === 'hold' || operation.op === 'release') return { part: 'watches', address: operation.to }
+  if (operation.op === 'loseDisk') return { part: 'disk', address: operation.process }
+  if (operation.op !== 'send') return undefined
+  const { type } = operation.event as CloudCommand
+  const setsRateLimit = type === 'cloud.throttleApi' || type === 'cloud.restoreApi'
+  return setsRateLimit ? { part: 'rate-limit', address: operation.to } : undefined
 }
 
 export function findFailedZone(operation: ExternalOperation): { readonly failedZone: string } | undefined {

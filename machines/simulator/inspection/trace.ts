@@ -11,7 +11,7 @@ import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { DiagnosticKind, VerdictStatus } from '#runtime/verdict'
 import type { ConflictingOperation } from './conflict-diagram.ts'
-import type { Outage } from './outages.ts'
+import type { AffectedPart, Outage } from './outages.ts'
 
 /** One incarnation of an actor. Actors and steps are identified by their index in the trace; -1 means none. */
 export interface TracedActor {
@@ -126,8 +126,10 @@ export interface TimelineMarker {
   readonly endsFault?: boolean
   /** The zone whose outage begins. */
   readonly failedZone?: string
-  /** @internal The address of the actor whose watch events are held or released. */
-  readonly watcher?: string
+  /** @internal The announced fault that ends here. */
+  readonly endedFaultId?: number
+  /** @internal */
+  readonly affected?: AffectedPart
   /** The virtual time at which a skip ends. It begins at the time of its step. */
   readonly toMs?: number
 }
@@ -174,6 +176,8 @@ export interface TracedAction {
   readonly interception?: TracedInterception
   /** The fault that made the action fail. */
   readonly faultId?: number | undefined
+  /** @internal Whether the cloud API rejected a call because of its rate limit. */
+  readonly isThrottled?: boolean
 }
 
 /** Work between two changes, which only sequence diagrams show. */

@@ -4,13 +4,18 @@ import { memoize } from '#base/collections/memoize'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { describeFault, FAULT_KINDS, type Fault, getFaultDefinition } from '#faults/kinds'
+import { listChanges } from '#inspection/changes/changes'
 import { explainObject } from '#inspection/explanations/explain'
 import { formatExplanation } from '#inspection/explanations/format'
 import { recordTrace } from '#inspection/recorder'
+import { defineController } from '#machines/index'
+import { loadSource } from '#test/support/program-instance'
 import { web } from './questions.ts'
 
 interface Case {
   readonly fault: Fault
+  /** What the user does before the fault. */
+  readonly prepare?: (cluster: Cluster) => unknown
   /** What the user does once the fault has started. */
   readonly act?: (cluster: Cluster) => unknown
   /** When the user asks. Default 5. */
@@ -22,14 +27,42 @@ interface Case {
   readonly topology?: keyof typeof TOPOLOGIES
 }
 
-const TOPOLOGIES = { plain: {}, cloud: { cloud: 'gcp', zones: 1 } } as const
+/** This controller is not idempotent: it counts its own runs. */
+const counter = defineController({
+  name: 'counter',
+  for: 'deployments',
+  reconcile({ metadata }, { client }) {
+    if (metadata.name !== 'web') return
+    const runs = String(Number(client.get('configmaps', 'runs')?.data?.['runs'] ?? 0) + 1)
+    client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'runs' }, data: { runs } })
+  },
+})
+
+/** This program crashes when its connection is reset. */
+const program = await loadSource(`import net from 'node:net'
+  if (process.env.PEER) net.connect(80, process.env.PEER)
+  else net.createServer((socket) => socket.on('error', () => {})).listen(80)`)
+
+const TOPOLOGIES = {
+  plain: {},
+  cloud: { cloud: 'gcp', zones: 1 },
+  replicated: { controlPlanes: 3 },
+  counter: { controllers: [counter] },
+} as const
 const WEB = web({
   container: `readinessProbe: { httpGet: { port: 80 }, periodSeconds: 2, failureThreshold: 1 },
       resources: { limits: { cpu: 100m, memory: 100Mi, ephemeral-storage: 1Gi } },`,
 })
 
 const boot = memoize((topology: keyof typeof TOPOLOGIES) => {
-  const cluster = createCluster({ nodes: 1, images: [{ image: 'nginx', requestCpuMs: 5 }], ...TOPOLOGIES[topology] })
+  const cluster = createCluster({
+    nodes: 1,
+    images: [
+      { image: 'nginx', requestCpuMs: 5 },
+      { image: 'peer', program },
+    ],
+    ...TOPOLOGIES[topology],
+  })
   cluster.apply(WEB)
   cluster.kubectl('expose deployment web --port=80')
   cluster.waitForReady()
@@ -38,6 +71,17 @@ const boot = memoize((topology: keyof typeof TOPOLOGIES) => {
 
 const kubectl = (command: string) => (cluster: Cluster) => cluster.kubectl(command)
 const scale = kubectl('scale deployment web --replicas=2')
+const oversize = kubectl('set resources deployment web --requests=cpu=500 --limits=cpu=500')
+const inject = (fault: Fault) => (cluster: Cluster) => cluster.faults.inject(fault)
+const wait = (seconds: number) => (cluster: Cluster) => cluster.run(1_000 * seconds)
+const inOrder =
+  (...actions: ((cluster: Cluster) => unknown)[]) =>
+  (cluster: Cluster) => {
+    for (const action of actions) action(cluster)
+  }
+const RESET: Fault = { kind: 'reset', from: 'node-1', to: 'cp-1' }
+const LOSE_DISK = { fault: { kind: 'lose-disk', process: 'etcd/cp-1' }, line: 'lose disk etcd/cp-1' } as const
+const crashEtcd = inject({ kind: 'crash', process: 'etcd/cp-1' })
 const pods = 'deployment/web'
 const MANAGER = 'kube-controller-manager/cp-1'
 const REFLECTOR = 'reflector/cp-1/kube-controller-manager/deployments.apps'
@@ -68,6 +112,15 @@ const CASES: readonly Case[] = [
   { fault: { kind: 'consume-disk', host: 'node-1', quantity: '5000Gi' }, seconds: 20 },
   { fault: { kind: 'partition', from: 'node-1', to: 'cp-1' }, ...LOST_NODE, line: 'node-1 was partitioned from cp-1' },
   { fault: { kind: 'delay', from: 'node-1', to: 'cp-1', latency: '2m' }, ...LOST_NODE, line: 'delay node-1 – cp-1' },
+  // A reflector backs off only if its watch ends right after it has begun.
+  {
+    fault: RESET,
+    act: inOrder(wait(0.2), inject(RESET)),
+    target: 'reflector/node-1/kubelet/pods',
+    seconds: 0.1,
+    line: 'reset node-1 – cp-1',
+  },
+  { ...LOSE_DISK, act: crashEtcd },
 
   { fault: { kind: 'crash', pods } },
   { fault: { kind: 'pause', pods } },
@@ -83,6 +136,17 @@ const CASES: readonly Case[] = [
   { fault: { kind: 'slow-http', pods, latency: '5s' }, ...CLIENT },
   { fault: { kind: 'partition', pods }, ...CLIENT },
   { fault: { kind: 'delay', pods, latency: '5s' }, ...CLIENT },
+  {
+    fault: { kind: 'reset', pods: 'pod/client' },
+    prepare: inOrder(
+      kubectl('run server --image=peer'),
+      kubectl('expose pod server --port=80'),
+      wait(8),
+      kubectl('run client --image=peer --restart=Never --env=PEER=server'),
+      wait(5),
+    ),
+    target: 'pod/client',
+  },
   { fault: { kind: 'fail-dns' }, ...CLIENT },
   { fault: { kind: 'fail-image-pull' }, ...CLIENT },
   { fault: { kind: 'delete', object: 'deployment/web' } },
@@ -106,6 +170,8 @@ const CASES: readonly Case[] = [
   },
   { fault: { kind: 'hold-watch', resource: 'deployments' }, act: scale },
   { fault: { kind: 'drop-watch', resource: 'deployments' }, act: scale },
+  { fault: { kind: 'break-watch', resource: 'deployments.apps', code: 410 }, target: REFLECTOR, seconds: 0.1 },
+  { fault: { kind: 'resync', address: 'counter-controller/cp-1' }, topology: 'counter', target: 'configmap/runs' },
   { fault: { kind: 'stale-cache', address: REFLECTOR }, act: scale, line: `hold watches of ${REFLECTOR}` },
   { fault: { kind: 'missed-event', address: REFLECTOR }, act: scale, line: `hold watches of ${REFLECTOR}` },
   {
@@ -124,46 +190,57 @@ const CASES: readonly Case[] = [
     line: 'interrupt spot instance node-1',
   },
   { fault: { kind: 'fail-cloud-api' }, ...LOAD_BALANCER },
+  { fault: { kind: 'throttle-cloud-api' }, ...LOAD_BALANCER, line: 'throttle cloud API to 0' },
 ]
 
 const getForm = (fault: Fault): string =>
   'pods' in fault && getFaultDefinition(fault.kind).inPods ? `${fault.kind} in pods` : fault.kind
 const FORMS = FAULT_KINDS.flatMap((kind) => (getFaultDefinition(kind).inPods ? [kind, `${kind} in pods`] : kind))
 
-/** The faults without a case, and why. docs/reference/inspection.md lists the known gaps. */
-const EXEMPT = {
-  'duplicate-events': 'It harms only a controller that is not idempotent.',
-  resync: 'It harms only a controller that is not idempotent.',
-  reset: 'Built-in clients reconnect at once.',
-  'break-watch': 'Built-in clients list again within seconds.',
-  'stale-list': 'The watch of a built-in client catches up at once.',
-  'reset in pods': "It acts only on the connections of a user's program.",
-  'crash-client': 'It acts on a process outside the simulation.',
-  'stale-client-restart': 'It acts on a process outside the simulation.',
-  'lose-disk': 'Known gap: only the restart that follows is named.',
-  skew: 'Known gap: the trace does not show who has read a clock.',
-  'stale-restart': 'Known gap: a frozen API server is not linked to its watchers.',
-  'throttle-cloud-api': "Known gap: only the provider's error is quoted.",
-}
+/** The faults that the trace cannot link to their harm. docs/reference/inspection.md lists them. */
+const UNLINKED: readonly Case[] = [
+  // The trace does not show who has read a clock.
+  { fault: { kind: 'skew', host: 'node-1', offset: '1m' }, line: 'skew node-1' },
+  // A copy of an event has the cause of the original.
+  { fault: { kind: 'duplicate-events', process: MANAGER } },
+  // The trace does not show what a list has left out, or which API server serves a watch behind the load balancer.
+  { fault: { kind: 'stale-list', resource: 'deployments' } },
+  {
+    fault: { kind: 'stale-restart', process: 'kubelet/node-1', apiserver: 'kube-apiserver/cp-3', duration: '1s' },
+    topology: 'replicated',
+    line: 'hold watches of kube-apiserver/cp-3',
+  },
+  // These act on a process outside the simulation.
+  { fault: { kind: 'crash-client', user: 'operator' } },
+  { fault: { kind: 'stale-client-restart', user: 'operator', duration: '1s' } },
+]
 
-function explain({ fault, act, seconds = 5, target = 'deployment/web', topology = 'plain' }: Case): string {
+function record({ fault, prepare, act, seconds = 5, topology = 'plain' }: Case) {
   const cluster = boot(topology).fork()
-  const trace = recordTrace(cluster, () => {
+  prepare?.(cluster)
+  return recordTrace(cluster, () => {
     cluster.faults.inject(fault)
     act?.(cluster)
     cluster.run(1_000 * seconds)
   })
-  return formatExplanation(explainObject(trace, target))
 }
 
-test('every kind of fault has either a case or a reason for having none', () => {
-  const handled = [...CASES.map(({ fault }) => getForm(fault)), ...Object.keys(EXEMPT)]
-  expect(handled.toSorted()).toEqual(FORMS.toSorted())
+const explain = (each: Case): string => formatExplanation(explainObject(record(each), each.target ?? 'deployment/web'))
+const getLine = ({ fault, line }: Case): string => line ?? describeFault(fault)
+const byForm = (cases: readonly Case[]) => cases.map((each) => [getForm(each.fault), each] as const)
+
+test('every kind of fault has a case', () => {
+  expect([...CASES, ...UNLINKED].map(({ fault }) => getForm(fault)).toSorted()).toEqual(FORMS.toSorted())
 })
 
-test.each(CASES.map((each) => [getForm(each.fault), each] as const))('why names the fault %s', (_, each) => {
+test.each(byForm(CASES))('why names the fault %s', (_, each) => {
   const text = explain(each)
-  expect(text, text).toContain(each.line ?? describeFault(each.fault))
+  expect(text, text).toContain(getLine(each))
+})
+
+test.each(byForm(UNLINKED))('the changes of a trace include the fault %s', (_, each) => {
+  const sentences = listChanges(record({ ...each, seconds: 0.1 })).map(({ sentence }) => sentence)
+  expect(sentences).toContainEqual(expect.stringContaining(`fault: ${getLine(each)}`))
 })
 
 test.each<Fault>([
@@ -172,8 +249,53 @@ test.each<Fault>([
   { kind: 'stale-cache', address: 'reflector/cp-1/kube-controller-manager/services' },
   { kind: 'stale-cache', address: 'reflector/cp-1/kube-controller-manager/pods' },
 ])('why does not blame %j for a pod that fits nowhere', (fault) => {
-  const act = kubectl('set resources deployment web --requests=cpu=500 --limits=cpu=500')
-  const text = explain({ fault, act, seconds: 20 })
+  const text = explain({ fault, act: oversize, seconds: 20 })
   expect(text, text).toContain('Insufficient cpu')
   expect(text, text).not.toMatch(/fault: (drop|hold)|a fault/)
+})
+
+const LOSE_ONCE = { kind: 'lose-response', ...CREATE_PODS, silent: true, times: 1 } as const
+const pauseManager = inject({ kind: 'pause', process: MANAGER })
+const holdReplicaSets = inject({ kind: 'hold-watch', resource: 'replicasets' })
+
+test.each<[string, Case]>([
+  [
+    'the lost response to a binding',
+    { fault: { ...LOSE_ONCE, subresource: 'binding' }, act: inOrder(scale, wait(0.2), pauseManager) },
+  ],
+  [
+    'a lost response to another controller',
+    {
+      fault: { kind: 'lose-response', resource: 'endpointslices', silent: true },
+      act: inOrder(scale, wait(0.2), holdReplicaSets),
+    },
+  ],
+  [
+    'a lost response to a process that has ended',
+    { fault: LOSE_ONCE, act: inOrder(scale, wait(1), inject({ kind: 'stop', process: MANAGER })) },
+  ],
+  [
+    'a lost response for which the controller no longer waits',
+    { fault: LOSE_ONCE, act: inOrder(scale, wait(100), pauseManager, kubectl('delete pods --all --force')) },
+  ],
+  [
+    'a frozen reflector of a bystander',
+    {
+      fault: { kind: 'stale-cache', address: 'reflector/network/coredns/services' },
+      ...LOAD_BALANCER,
+      seconds: 1,
+      line: 'hold watches',
+    },
+  ],
+  [
+    'a rate limit that no call exceeds',
+    { fault: { kind: 'throttle-cloud-api', perSecond: 100 }, ...LOAD_BALANCER, seconds: 1, line: 'throttle' },
+  ],
+  ['an erased disk that etcd has not read', LOSE_DISK],
+  ['the erased disk of one etcd member of three', { ...LOSE_DISK, act: crashEtcd, topology: 'replicated' }],
+])('why does not blame %s', (_, each) => {
+  const trace = record(each)
+  expect(listChanges(trace).map(({ sentence }) => sentence)).toContainEqual(expect.stringContaining(getLine(each)))
+  const text = formatExplanation(explainObject(trace, each.target ?? 'deployment/web'))
+  expect(text, text).not.toContain(getLine(each))
 })

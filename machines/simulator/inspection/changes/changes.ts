@@ -254,7 +254,8 @@ function toIntervention(trace: ClusterTrace, marker: TimelineMarker): UnlinkedCh
     ...(faultId && { faultId }),
     ...(marker.endsFault && { endsFault: true }),
     ...(failedZone && { failedZone }),
-    ...(marker.watcher && { watcher: marker.watcher }),
+    ...(marker.endedFaultId && { endedFaultId: marker.endedFaultId }),
+    ...(marker.affected && { affected: marker.affected }),
   }
   return [{ ...locate(trace, step, step), ...fields, kind, topic: kind, label: text, sentence, isBackground: false }]
 }
@@ -293,6 +294,7 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
     ...(callee !== undefined && { callee }),
     ...(action.probe && { probe: action.probe }),
     ...(action.isRequestTimeout && { isRequestTimeout: true }),
+    ...(action.isThrottled && { isThrottled: true }),
     ...(action.faultId && { faultId: action.faultId }),
     isBackground: BACKGROUND_RESOURCES.has(key.split('/')[0] ?? ''),
   }
@@ -314,7 +316,11 @@ function toInterception(trace: ClusterTrace, change: UnlinkedChange, interceptio
     'watch event': `the watch event for ${objectName} to ${location.component}`,
   }
   const sentence = `a fault ${outcome} ${objects[message]}`
-  const details = { sentence, isLostRequest: message === 'request' && outcome !== 'delayed' }
+  const details = {
+    sentence,
+    isLostRequest: message === 'request' && outcome !== 'delayed',
+    ...(message !== 'request' && { receiver: client }),
+  }
   return { ...change, ...location, ...details, ...(revisions && { watchedRevisions: revisions }) }
 }
 

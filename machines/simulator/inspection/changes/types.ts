@@ -1,5 +1,5 @@
 /** What happened in a run, in terms of objects and decisions. `why`, the diagrams and the inspector all read it. */
-import type { Outage } from '../outages.ts'
+import type { AffectedPart, Outage } from '../outages.ts'
 import type { ObjectRevision, TracedAction } from '../trace.ts'
 import type { WriteDescription, WriteFacts } from './describe-write.ts'
 
@@ -54,8 +54,14 @@ export interface Change extends WriteFacts, Pick<TracedAction, 'probe' | 'isRequ
   readonly endsFault?: boolean
   /** The zone whose outage begins. */
   readonly failedZone?: string
-  /** @internal The address of the actor whose watch events are held or released. */
-  readonly watcher?: string
+  /** @internal The announced fault that ends here. */
+  readonly endedFaultId?: number
+  /** @internal */
+  readonly affected?: AffectedPart
+  /** @internal Whether the cloud API rejected a call because of its rate limit. */
+  readonly isThrottled?: boolean
+  /** @internal The actor for which an intercepted response or watch event was meant, or -1 if it is external. */
+  readonly receiver?: number
   /** The fault that starts or continues with this change, or that made this action fail. */
   readonly faultId?: number
   /** Whether a fault rejected or dropped a request, which therefore had no effect. */

@@ -1,4 +1,4 @@
-/** Finds out whether a full or a restored etcd is the cause of an object's state. */
+/** Finds out whether a full, an erased or a restored etcd is the cause of an object's state. */
 import { FULL_ETCD_MESSAGE, STALE_CACHES_MESSAGE } from '#cluster-core/queries/etcd-status'
 import type { Change } from '../changes/types.ts'
 import { type Diagnosis, type History, isIntent, mergeHistories, type TraceSnapshot } from './trace-snapshot.ts'
@@ -34,13 +34,37 @@ export function blameStaleCaches(snapshot: TraceSnapshot, keys: readonly string[
   return hasOldCache && keys.some(isHidden) ? { changes: [restore], notes: [STALE_CACHES_MESSAGE] } : undefined
 }
 
-/** Adds the alarm or the restore to the diagnosis of the object with this key, if one of them affects it. */
+/** Returns the erasures if every member has started on an erased disk, and etcd has not passed its old revision since. */
+function blameErasedDisks({ trace, changes, step }: TraceSnapshot): History | undefined {
+  const erasures = changes.filter(({ affected }) => affected?.part === 'disk')
+  if (erasures.length === 0) return undefined
+  const lastWriteStep = changes.findLast(({ kind }) => kind === 'write')?.step ?? -1
+  const starts = trace.actors.filter(({ machine, firstStep }) => machine === 'etcd' && firstStep <= step)
+  const causes = [...new Set(starts.map(({ address }) => address))].map((member) => {
+    const erasure = erasures.findLast(({ affected }) => affected?.address === member)
+    const start = erasure && starts.find(({ address, firstStep }) => address === member && firstStep > erasure.step)
+    return start && start.firstStep > lastWriteStep ? erasure : undefined
+  })
+  if (causes.length === 0 || causes.includes(undefined)) return undefined
+  return {
+    changes: causes,
+    notes: ['etcd has restarted on an erased disk; objects are shown as they were before that'],
+  }
+}
+
+/** Adds the alarm, the erasure or the restore to the diagnosis of the object with this key, if one of them affects it. */
 export function addEtcdCauses(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosis): Diagnosis {
   const awaited = diagnosis.awaited?.flatMap(({ writes }) => writes) ?? []
   const keys = new Set([key, ...[...diagnosis.changes, ...awaited].flatMap((change) => change?.key || [])])
   const restored = { changes: [findRestoredVersion(snapshot, key)] }
   return {
     ...diagnosis,
-    ...mergeHistories(diagnosis, restored, blameStaleCaches(snapshot, [...keys]), blameEtcdAlarm(snapshot)),
+    ...mergeHistories(
+      diagnosis,
+      restored,
+      blameStaleCaches(snapshot, [...keys]),
+      blameEtcdAlarm(snapshot),
+      blameErasedDisks(snapshot),
+    ),
   }
 }

@@ -217,6 +217,7 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
       snapshot.findWaitingWrite(change),
       snapshot.findOutageStart(change),
       snapshot.findZoneOutage(change),
+      change.isThrottled ? snapshot.findRateLimit(change.step) : undefined,
       ...(call?.causes ?? []),
     ]
     for (const cause of original ? [original] : causes) if (cause) chain.add(cause)

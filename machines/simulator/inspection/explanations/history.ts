@@ -152,8 +152,9 @@ function traceService(snapshot: TraceSnapshot, { reason, object, awaited }: Bloc
       return mergeHistories(loss, snapshot.blameControlPlane(CONTROLLER_MANAGER), watch)
     }
     case 'NoLoadBalancer': {
-      const changes = [snapshot.findEdit(service, ({ spec }) => spec?.type)]
-      return { changes, awaited: [{ writes: changes }] }
+      const edit = snapshot.findEdit(service, ({ spec }) => spec?.type)
+      const effects = edit && snapshot.findRateLimit() ? snapshot.listEffects([edit]) : []
+      return { changes: [edit, effects.findLast(({ isThrottled }) => isThrottled)], awaited: [{ writes: [edit] }] }
     }
     default:
       return {}
@@ -209,7 +210,9 @@ function traceWorkload(snapshot: TraceSnapshot, object: ApiObject, pod: Pod | un
     const notes = outage === undefined ? [] : [`${CONTROLLER_MANAGER} cannot act on ${snapshot.getName(object)}`]
     const watch = awaitControllerManager(snapshot.listWrites(controllers))
     // A request that a controller still waits for follows from the spec, not from the report of the setback.
-    const request = intent && snapshot.findInterception(intent.key, [intent])
+    const names = controllers.map(({ kind = '' }) => `${kind.toLowerCase()}-controller`)
+    const request =
+      intent && snapshot.findInterception(intent.key, [intent], ({ component }) => names.includes(component))
     const pending = request && !isDelivered(snapshot, request) ? request : undefined
     return mergeHistories({ changes: [setback ?? intent, pending], notes }, outage, watch)
   }

@@ -45,6 +45,7 @@ export interface Diagnosis extends History {
 const LEASES = 'leases.coordination.k8s.io'
 export const CONTROLLER_MANAGER = 'kube-controller-manager'
 export const SCHEDULER = 'kube-scheduler'
+export const BUILT_IN_WATCHERS: ReadonlySet<string> = new Set([CONTROLLER_MANAGER, SCHEDULER, 'kubelet', 'kube-proxy'])
 export const isWatchEvent = ({ watchedRevisions }: Change): boolean => watchedRevisions !== undefined
 export const isIntent = ({ topic }: Change): boolean => topic === 'spec' || topic === 'create'
 
@@ -171,12 +172,16 @@ export class TraceSnapshot implements DiagnosisReader {
   }
 
   /** Finds the latest intercepted request about an object or following from the changes, unless a retry overcame it. */
-  findInterception(key: string, changes: readonly Change[]): Change | undefined {
+  findInterception(
+    key: string,
+    changes: readonly Change[],
+    matches: (change: Change) => boolean = () => true,
+  ): Change | undefined {
     const keys = new Set([key, ...changes.map((change) => change.key)].filter(Boolean))
     const effects = new Set(this.listEffects(changes))
     const latest = this.changes
       .filter((each) => each.topic === 'interception' && !each.isBackground && !isWatchEvent(each))
-      .findLast((each) => keys.has(each.key) || effects.has(each))
+      .findLast((each) => (keys.has(each.key) || effects.has(each)) && matches(each) && !this.isHarmlessResponse(each))
     if (latest === undefined) return undefined
     const resource = latest.key.split('/')[0]
     const isRetry = (each: Change): boolean =>
@@ -187,6 +192,39 @@ export class TraceSnapshot implements DiagnosisReader {
       this.listEffects([latest]).some(isRetry) ||
       this.changes.slice(latest.id).some((each) => isAboutSameObject(latest, each) && isRetry(each))
     return isOvercome ? undefined : latest
+  }
+
+  /** A request whose response was intercepted has been executed, so only what its client does next can be missing. */
+  private isHarmlessResponse(change: Change): boolean {
+    if (change.receiver === undefined) return false
+    // The scheduler has nothing more to do for a pod that it has bound.
+    if (change.verb === 'bind' || this.hasLostReceiver(change)) return true
+    // A built-in controller ends its sync by reporting on the owner.
+    const object = new TraceSnapshot(this.trace, change.step).read(change.key)
+    const owner = object && this.findController(object)
+    if (owner === undefined || !WORKLOAD_RESOURCES.includes(this.getKey(owner).split('/')[0] ?? '')) return false
+    const isLaterReport = ({ id, topic, component, isFailure }: Change): boolean =>
+      id > change.id && topic === 'readiness' && !isFailure && component === change.component
+    return this.findChange(owner, isLaterReport) !== undefined
+  }
+
+  /** Whether an intercepted message was for a built-in process that has ended since. Its successor lists anew. */
+  hasLostReceiver({ receiver = -1, step }: Change): boolean {
+    const { trace } = this
+    const { process = '' } = trace.actors[receiver] ?? {}
+    const { stoppedAt = Infinity } = trace.actors[trace.findActor(process, step)] ?? {}
+    return BUILT_IN_WATCHERS.has(process.split('/')[0] ?? '') && stoppedAt <= this.step
+  }
+
+  /** Finds the fault that limits the rate of the cloud API at a step. */
+  findRateLimit(step = this.step): Change | undefined {
+    const latest = this.changes.findLast((each) => each.step <= step && each.affected?.part === 'rate-limit')
+    return latest?.endsFault ? undefined : latest
+  }
+
+  /** Returns undefined for a program that elects no leader. */
+  findLeaderHost(program: string): string | undefined {
+    return this.get(LEASES, program, 'kube-system')?.spec?.holderIdentity?.split('_')[0]
   }
 
   isNodeLost(name: string): boolean {
@@ -311,8 +349,7 @@ export class TraceSnapshot implements DiagnosisReader {
    * etcd's quorum. A leader that works renews its Lease every few seconds, which rules out all outages before that.
    */
   blameControlPlane(program: string): History | undefined {
-    const lease = this.get(LEASES, program, 'kube-system')
-    const host = lease?.spec?.holderIdentity?.split('_')[0]
+    const host = this.findLeaderHost(program)
     const renewal = this.changes.findLast(({ revision }) => revision?.key === `${LEASES}/kube-system/${program}`)
     const isUnanswered = ({ step }: Change): boolean => step > (renewal?.decisionStep ?? -1)
     const isLocal = ({ outage }: Change): boolean => outage?.kind !== 'partition'

@@ -1,47 +1,39 @@
 /** Finds the watch event that a component is waiting for. A fault in any other watch is harmless. */
 import type { Change } from '../changes/types.ts'
-import {
-  type AwaitedWrites,
-  CONTROLLER_MANAGER,
-  isWatchEvent,
-  SCHEDULER,
-  type TraceSnapshot,
-} from './trace-snapshot.ts'
-
-const BUILT_IN_WATCHERS = new Set([CONTROLLER_MANAGER, SCHEDULER, 'kubelet', 'kube-proxy'])
+import { type AwaitedWrites, BUILT_IN_WATCHERS, isWatchEvent, type TraceSnapshot } from './trace-snapshot.ts'
 
 /** Returns whether an intercepted message, or the error or the list that replaced it, has reached its receiver. */
 export function isDelivered(snapshot: TraceSnapshot, change: Change): boolean {
   const { step } = change
   for (let id = step + 1; id <= snapshot.step; id++) if (snapshot.trace.steps[id]?.cause === step) return true
-  // A dropped watch event never arrives, but the watcher lists again when the fault ends.
-  const fault = isWatchEvent(change) ? snapshot.findFault(change.faultId) : undefined
-  if (fault === undefined) return false
-  return snapshot.changes.slice(change.id).some(({ endsFault, label }) => endsFault && label.endsWith(fault.label))
+  if (!isWatchEvent(change)) return false
+  // A dropped watch event never arrives, but the watcher lists again when it restarts or the fault ends.
+  return (
+    snapshot.hasLostReceiver(change) || snapshot.changes.some(({ endedFaultId }) => endedFaultId === change.faultId)
+  )
 }
 
-const isAwaitingProgram = (program: AwaitedWrites['program'], name: string): boolean =>
-  program === undefined ? !BUILT_IN_WATCHERS.has(name) : name === program
-
-/** Finds the fault that has frozen a reflector of the waiting program since before an awaited write. */
-export function findFrozenReflector(
-  { trace, changes, step }: TraceSnapshot,
-  awaited: readonly AwaitedWrites[],
-): Change | undefined {
+/** Finds the fault that has frozen a reflector since before an awaited write. The waiting program must be known. */
+export function findFrozenReflector(snapshot: TraceSnapshot, awaited: readonly AwaitedWrites[]): Change | undefined {
+  const { trace, changes, step } = snapshot
   const holds = new Map<string, Change>()
   for (const change of changes) {
-    if (change.watcher === undefined) continue
-    if (change.endsFault) holds.delete(change.watcher)
-    else if (!holds.has(change.watcher)) holds.set(change.watcher, change)
+    if (change.affected?.part !== 'watches') continue
+    const { address } = change.affected
+    if (change.endsFault) holds.delete(address)
+    else if (!holds.has(address)) holds.set(address, change)
   }
   for (const [address, hold] of holds) {
     const [machine, host, program = '', resource] = address.split('/')
-    if (machine !== 'reflector') continue
-    const waiting = awaited.filter((each) => isAwaitingProgram(each.program, program) && (each.host ?? host) === host)
+    const reflector = trace.actors[trace.findActor(address, step)]
+    if (machine !== 'reflector' || reflector === undefined || reflector.stoppedAt <= step) continue
+    const activeHost = snapshot.findLeaderHost(program) ?? host
+    const waiting = awaited.filter((each) => each.program === program && (each.host ?? activeHost) === host)
+    // A reflector that has started under the fault has listed the earlier writes.
+    const frozenSince = Math.max(hold.step, reflector.firstStep)
     const isUnseen = (write: Change | undefined): boolean =>
-      write !== undefined && write.id > hold.id && write.key.startsWith(`${resource}/`)
-    const { stoppedAt = -1 } = trace.actors[trace.findActor(address, step)] ?? {}
-    if (stoppedAt > step && waiting.some(({ writes }) => writes.some(isUnseen))) return hold
+      write !== undefined && write.step > frozenSince && write.key.startsWith(`${resource}/`)
+    if (waiting.some(({ writes }) => writes.some(isUnseen))) return hold
   }
   return undefined
 }
@@ -50,8 +42,8 @@ export function findFrozenReflector(
 export function findHeldWatchEvent(snapshot: TraceSnapshot, awaited: readonly AwaitedWrites[]): Change | undefined {
   const held = awaited.flatMap(({ program, host, writes }) => {
     const revisions = new Set(writes.map((write) => write?.revision?.revision))
-    const isWatcher = (change: Change) =>
-      isAwaitingProgram(program, change.component) && (host ?? change.host) === change.host
+    const isProgram = (name: string) => (program === undefined ? !BUILT_IN_WATCHERS.has(name) : name === program)
+    const isWatcher = (change: Change) => isProgram(change.component) && (host ?? change.host) === change.host
     const events = snapshot.changes.filter(({ watchedRevisions }) =>
       watchedRevisions?.some((each) => revisions.has(each)),
     )
