@@ -1,10 +1,8 @@
 /** Runs a script in the real BusyBox and in the simulated shell, without a cluster. */
-import { execFileSync, spawn } from 'node:child_process'
-import { once } from 'node:events'
+import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
-import { constants, hostname, tmpdir } from 'node:os'
+import { hostname, tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { text } from 'node:stream/consumers'
 import { afterAll, expect, test } from 'vitest'
 import {
   completeNetworkRequest,
@@ -18,6 +16,7 @@ import {
 } from '#node/shell/shell'
 import { DIRECTORY_ENTRY, emptyFileSystem } from '#node/workload/files'
 import type { NetworkRequest, RequestResult } from '#node/workload/network/types'
+import { createLauncher } from './launcher.ts'
 import { skipOnWindows, skipUnlessInstalled } from './prerequisites.ts'
 
 const findProgram = (name: string): string | undefined =>
@@ -68,26 +67,6 @@ export function installApplets(busybox: string, programs: ComparisonOptions['pro
       join(root, 'bin', name),
     )
   return root
-}
-
-async function runInBusyBox(script: string, { directory, variables }: ScriptEnvironment, shell = 'sh') {
-  const child = spawn(shell, ['-c', script], {
-    cwd: directory,
-    env: variables,
-    stdio: ['ignore', 'pipe', 'pipe'],
-    detached: true,
-    timeout: REAL_TIMEOUT_MS,
-    killSignal: 'SIGKILL',
-  })
-  const streams = Promise.all([text(child.stdout), text(child.stderr)])
-  const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals]
-  try {
-    process.kill(-(child.pid as number), 'SIGKILL')
-  } catch {
-    // The script has left no background job.
-  }
-  const [stdout, stderr] = await streams
-  return { stdout, stderr, exitCode: code ?? 128 + constants.signals[signal] }
 }
 
 /** The script runs as an exec, because Linux treats the signals of PID 1 differently. */
@@ -143,6 +122,7 @@ export function runInSimulatedShell(
 export function testAgainstBusyBox(scripts: readonly string[], options: ComparisonOptions = {}): void {
   const { setup = '', shell } = options
   const programs = shell === undefined ? options.programs : { ...options.programs, [shell]: shell }
+  const launch = createLauncher()
   let root: string | undefined
   afterAll(() => {
     if (root !== undefined) rmSync(root, { recursive: true, force: true })
@@ -161,14 +141,11 @@ export function testAgainstBusyBox(scripts: readonly string[], options: Comparis
       const { stdout, stderr, exitCode, gaps } = runInSimulatedShell(setup + script, { directory, variables }, options)
       const isReported = gaps.some(({ feature }) => feature !== 'base-image')
       if (options.mayReportDifference && isReported) return
-      const real = await runInBusyBox(
-        setup + script,
-        {
-          directory,
-          variables: { ...variables, ...options.realVariables },
-        },
-        shell,
-      )
+      const real = await launch(shell ?? 'sh', ['-c', setup + script], {
+        cwd: directory,
+        env: { ...variables, ...options.realVariables },
+        timeout: REAL_TIMEOUT_MS,
+      })
       expect(gaps.filter(({ feature }) => feature !== 'base-image' && feature !== options.assumes)).toEqual([])
       const haveBothComplained = stderr !== '' && real.stderr !== ''
       expect({ stdout, exitCode, stderr: haveBothComplained ? real.stderr : stderr }).toEqual(real)

@@ -4,7 +4,7 @@ import { isPodActive } from 'kube-orrery/controller'
 import { createLighthouseController, type PodNamingStrategy } from './controller.ts'
 import { createLighthouse, LIGHTHOUSE_RESOURCE_NAME, type Lighthouse } from './lighthouse.ts'
 
-const NAMES = ['alder', 'birch', 'cedar', 'dune', 'ebb', 'fjord', 'gull', 'heron', 'islet', 'jetty', 'kelp', 'lagoon']
+const NAMES = ['alder', 'birch', 'cedar', 'dune']
 /** Each Lighthouse is applied once per colour, which triggers extra syncs. */
 const COLOURS = ['white', 'red', 'green']
 

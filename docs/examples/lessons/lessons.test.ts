@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
-import { runCommand } from '#cli/commands/run'
 import { runCliCommand } from '#test/support/cli'
 
 const page = readFileSync('docs/lessons.md', 'utf8')
@@ -16,7 +15,7 @@ test('each lesson has a command', () => {
 
 test.each(lessons)('$file passes, and its picture is current', async ({ file, flags, picture }) => {
   const { code, out, err } = await runCliCommand(drawCommand(), file, ...flags.split(' '))
+  // `draw` warns on standard error of a scenario that fails or is inconclusive.
   expect({ code, err }).toEqual({ code: 0, err: '' })
   await expect(out).toMatchFileSnapshot(picture)
-  expect(await runCliCommand(runCommand(), file)).toMatchObject({ code: 0 })
 })

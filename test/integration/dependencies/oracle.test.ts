@@ -6,8 +6,8 @@ import { countRestarts, createService, deployServices } from '#test/support/serv
 
 const SOURCE = `
 import { once } from 'node:events'
-import http from 'node:http'
 import net from 'node:net'
+const http = process.getBuiltinModule('node:http')
 const within = (call, event) => once(call.on('error', () => {}), event, { signal: AbortSignal.timeout(5000) }).finally(() => call.destroy())
 const callDatabase = () => within(net.connect(5432, 'db'), 'connect')
 const callStock = async () => (await within(http.get('http://stock/items', { agent: false }), 'response'))[0].statusCode < 500 || Promise.reject()
@@ -26,7 +26,8 @@ function deploy(profile: Partial<ImageBehaviour>): Cluster {
     createService('stock', { pod: { nodeName: 'node-1' } }),
     createService('api', { container: { livenessProbe }, pod: { nodeName: 'node-1' } }),
   )
-  cluster.run(600_000 - cluster.now)
+  // Both clusters start at the same time. It is early, because each fork replays the probes that the program has answered.
+  cluster.run(210_000 - cluster.now)
   return cluster
 }
 

@@ -8,7 +8,7 @@ import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scen
 import { web } from './questions.ts'
 
 const base = createCluster({
-  nodes: 3,
+  nodes: 2,
   cni: 'calico',
   cloud: 'gcp',
   ingress: true,
@@ -18,7 +18,8 @@ const base = createCluster({
     { image: 'slow', readyAfterMs: 20_000 },
   ],
 })
-base.waitForReady()
+// Each explanation replays all that follows, so the setup waits no longer than it must.
+base.waitForReady({ stableFor: 0 })
 // The server gets a node of its own, so that its faults hit neither the client nor the ingress controller.
 const proxyNodes = base.get('pods', 'ingress-nginx').map(({ spec }) => spec.nodeName)
 const node = base
@@ -36,7 +37,8 @@ metadata: { name: web }
 spec: { defaultBackend: { service: { name: web, port: { number: 80 } } } }`)
 base.kubectl('expose deployment web --port=80 --type=LoadBalancer')
 base.kubectl('expose deployment web --port=80 --name=headless --cluster-ip=None')
-base.run('2m')
+base.runUntil((c) => c.object('services', 'web')?.status?.loadBalancer?.ingress !== undefined)
+base.run('5s')
 
 function report(body: ScenarioBody) {
   const verdict = runScenario(scenario('test', {}, body), { cluster: base.fork() })
@@ -146,11 +148,15 @@ const INCIDENTS: Record<string, Incident> = {
   },
 }
 
-const ROUTES: [string, string, TrafficOptions][] = [
+const ROUTES: [string, string, Pick<TrafficOptions, 'from'>][] = [
   ['a Service', 'http://web', {}],
   ['an Ingress', 'http://shop.example.com', { from: 'outside' }],
   ['a load balancer', 'http://web', { from: 'outside' }],
 ]
+
+test.each(ROUTES)('a request through %s succeeds before any incident', (_, url, options) => {
+  expect(base.fork().request(url, options).status).toBe(200)
+})
 
 describe.each(Object.entries(INCIDENTS))('%s', (_, { cause, object, explanation, lasts }) => {
   test.each(ROUTES)('explains an always on traffic through %s', (_, url, options) => {

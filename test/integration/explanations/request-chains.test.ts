@@ -32,7 +32,8 @@ apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: { name: web }
 spec: { defaultBackend: { service: { name: web, port: { number: 80 } } } }`)
-base.waitForReady()
+// Each explanation replays the setup, so that is kept short.
+base.waitForReady({ stableFor: '2s' })
 
 function formatCause(verdict: Verdict): string {
   expect(verdict.status, formatDiagnostics(verdict)).toBe('failed')
@@ -194,6 +195,8 @@ test('a model explains its failed traffic', async () => {
       drained: ({ requests }) => requests.last('2s').failed === 0,
     },
     within: '10s',
+    stableFor: '5s',
+    lookAhead: 0,
   })
   expect(formatCause(verdict)).toMatch(EVICTION)
 })

@@ -1,5 +1,6 @@
 import { scenario } from 'kube-orrery'
-import { checkScenario, runScenario, type Verdict } from 'kube-orrery/testing'
+import { checkScenario, type Verdict } from 'kube-orrery/testing'
+import { executeScenario } from '#testing/scenario/scenario'
 
 export interface IntentCase {
   name: string
@@ -11,9 +12,9 @@ export interface IntentCase {
 type Options = Parameters<typeof scenario>[1]
 export type Body = Parameters<typeof scenario>[2]
 
-/** A scenario that runs once. */
+/** A scenario that runs once. Only its verdict is judged, so a failure is not replayed for an explanation. */
 export function once(name: string, expected: IntentCase['expected'], options: Options, body: Body): IntentCase {
-  return { name, expected, run: () => runScenario(scenario(name, options, body)) }
+  return { name, expected, run: () => executeScenario(scenario(name, options, body)) }
 }
 
 /** A scenario that runs with three seeds of random faults. */

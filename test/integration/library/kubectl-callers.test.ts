@@ -68,8 +68,10 @@ test.each([
   const { chunk } = recordTrace(cluster, () => cluster.kubectl.attempt(line, { stdin }))
   const output = JSON.stringify([chunk, timeline.entries])
   expect(output).toContain(`kubectl ${line.slice(0, 8)}`)
-  for (const value of [VALUE, btoa(VALUE), 'stored-value', btoa('stored-value')])
-    expect(output.match(new RegExp(`.{0,200}${value}`))?.[0]).toBeUndefined()
+  for (const value of [VALUE, btoa(VALUE), 'stored-value', btoa('stored-value')]) {
+    const index = output.indexOf(value)
+    expect(index, output.substring(index - 200, index + value.length)).toBe(-1)
+  }
 })
 
 test.each([

@@ -23,13 +23,14 @@ for (const [index, row] of CAUSE_CASES.entries())
         ...overrides,
       }
       // Many cases share their sound input.
-      const check = (manifests: Manifest[]) => {
-        const key = JSON.stringify([manifests, options])
-        const report = reports.get(key) ?? checkManifests(manifests, options)
+      const check = (manifests: Manifest[], limits?: CheckManifestsOptions) => {
+        const key = JSON.stringify([manifests, options, limits])
+        const report = reports.get(key) ?? checkManifests(manifests, { ...limits, ...options })
         reports.set(key, report)
         return report
       }
-      const { findings, failures } = check(faulty)
+      // The default look-ahead would follow the retries of a faulty workload until its steps are used up.
+      const { findings, failures } = check(faulty, { lookAhead: '30s' })
       expect(findings.map((each) => [each.cause, each.severity, each.experiment])).toContainEqual([
         cause,
         severity,

@@ -117,7 +117,9 @@ test.each<[string, Experiment, ReturnType<typeof createShop>, string[]]>([
   ],
 ])('the findings for %s, in %s', (_, experiment, manifests, expected) => {
   const cluster = { nodes: 2, zones: 1 }
-  const { findings } = checkManifests(manifests, { timeout: '90s', verify: false, experiments: [experiment], cluster })
+  // The default look-ahead would follow a crash loop until its steps are used up. This one reaches the next crash.
+  const limits = { timeout: '90s', lookAhead: '90s' } as const
+  const { findings } = checkManifests(manifests, { ...limits, verify: false, experiments: [experiment], cluster })
   expect([...new Set(findings.map(({ severity, cause, object }) => `${severity} ${cause} ${object}`))].sort()).toEqual(
     expected,
   )

@@ -7,7 +7,8 @@ import { INCIDENTS, readIncident as read } from './cause-cases.ts'
 const isOfInterest = ({ cause }: Finding): boolean => cause !== 'single-replica'
 
 test.each(INCIDENTS)('%s is found by %s', (name, experiment, cause, severity, verified) => {
-  const bad = checkManifests(read(`${name}.bad`), { experiments: [experiment], allowUntested: true })
+  // The default look-ahead would follow the retries of a faulty workload until its steps are used up.
+  const bad = checkManifests(read(`${name}.bad`), { experiments: [experiment], allowUntested: true, lookAhead: '30s' })
   expect(bad.findings.filter(isOfInterest)).toMatchObject([{ experiment, cause, severity, verified }])
   expect(bad.findings[0]?.evidence).not.toEqual([])
   expect(describeFindings(bad.findings)).toMatchSnapshot()

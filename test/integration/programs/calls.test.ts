@@ -30,7 +30,7 @@ function deploy(cluster: Cluster): void {
     )
   }
   cluster.kubectl('create clusterrolebinding viewer --clusterrole=view --serviceaccount=default:default')
-  cluster.waitForReady()
+  cluster.waitForReady({ stableFor: 0 })
   cluster.run('2s')
 }
 
@@ -282,14 +282,13 @@ describe('the default search', () => {
     expect(verdict.coverage.points).toEqual({ tried: 5, unfired: 0, total: 5 })
   })
 
-  test('advises on a request that meets a fault', () => {
-    const verdict = checkScenario(withStandIn(order('/repaired')), { seeds: 1, faults: ['crash'] })
-    expect(formatDiagnostics(verdict)).toContain('A generated crash fault was active; if the request may fail then')
-  })
-
-  test('says that an outage was active when the script demanded an answer', () => {
-    const verdict = checkScenario(withStandIn(order('/repaired')), { seeds: 1, faults: ['fail-request'] })
-    expect(formatDiagnostics(verdict)).toContain('A generated fail-request fault was still active')
+  test.for([
+    ['a crash', /^crash .* to ledger:80/, 'A generated crash fault was active; if the request may fail then'],
+    ['an outage', /^take ledger:80 down/, 'A generated fail-request fault was still active'],
+  ] as const)('says that %s was active when the script demanded an answer', ([, point, advice]) => {
+    const points = listPoints({}).filter((each) => point.test(describeFault(each)))
+    const verdict = runScenario(withStandIn(order('/repaired')), { seed: 1, faults: points.slice(0, 1) })
+    expect(formatDiagnostics(verdict)).toContain(advice)
   })
 
   test('does not count a generated silence against the limit of an eventually', () => {

@@ -1,13 +1,13 @@
 /** Runs a program under Node and in a pod, which must give the same standard output and exit code. */
-import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
-import { constants, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { formatCrashCause, listProgramCrashes } from '#cluster-core/queries/programs'
 import type { Cluster } from '#machines/index'
+import type { Launcher } from '#test/support/launcher'
 
 async function findFreePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1')
@@ -17,12 +17,12 @@ async function findFreePort(): Promise<number> {
   return port
 }
 
-function runInNode(cwd: string, name: string, port: string) {
+async function runInNode(launch: Launcher, cwd: string, name: string, port: string) {
   const folder = mkdtempSync(join(tmpdir(), 'orrery-oracle-'))
   const env = { PORT: port, DATA: folder, TZ: 'UTC' }
-  const { stdout, status, signal } = spawnSync(process.execPath, [name], { cwd, env, timeout: 60_000 })
+  const { stdout, exitCode } = await launch(process.execPath, [name], { cwd, env, timeout: 60_000 })
   rmSync(folder, { recursive: true })
-  return { log: String(stdout).trimEnd(), exitCode: signal === null ? status : 128 + constants.signals[signal] }
+  return { log: stdout.trimEnd(), exitCode }
 }
 
 function runInPod(cluster: Cluster, name: string, port: string) {
@@ -47,9 +47,9 @@ function runInPod(cluster: Cluster, name: string, port: string) {
  *
  * @param name The program's path in `packageFolder`, and the name of its image in the cluster `base`.
  */
-export async function expectSameAsNode(base: Cluster, packageFolder: string, name: string) {
+export async function expectSameAsNode(launch: Launcher, base: Cluster, packageFolder: string, name: string) {
   const port = String(await findFreePort())
-  const expected = runInNode(packageFolder, name, port)
+  const expected = await runInNode(launch, packageFolder, name, port)
   const cluster = base.fork()
   const actual = runInPod(cluster, name, port)
   expect(actual, listProgramCrashes(cluster.system).map(formatCrashCause).join()).toEqual(expected)

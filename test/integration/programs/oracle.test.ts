@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { beforeAll, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
 import { type Cluster, createCluster } from '#machines/index'
+import { createLauncher } from '#test/support/launcher'
 import { expectSameAsNode } from './compare-with-node.ts'
 
 const FOLDER = 'test/integration/programs/oracle'
@@ -15,6 +16,7 @@ const FOLDER = 'test/integration/programs/oracle'
 const AREAS = readdirSync(FOLDER).filter((name) => name !== 'package.json' && name !== 'public')
 const PROGRAMS = AREAS.flatMap((area) => readdirSync(join(FOLDER, area)).map((file) => `${area}/${file}`))
 
+const launch = createLauncher()
 let base: Cluster
 
 beforeAll(async () => {
@@ -24,5 +26,5 @@ beforeAll(async () => {
 })
 
 test.for(PROGRAMS)('%s behaves as under Node', async (name) => {
-  await expectSameAsNode(base, FOLDER, name)
+  await expectSameAsNode(launch, base, FOLDER, name)
 })

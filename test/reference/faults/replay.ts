@@ -29,6 +29,16 @@ function prepareCluster(experiment: Experiment, seed: number): Cluster {
   return cluster
 }
 
+const preparedClusters = new Map<string, Cluster>()
+
+/** Most experiments differ only in what follows the preparation. */
+function forkPreparedCluster(experiment: Experiment, seed: number): Cluster {
+  const key = JSON.stringify([seed, experiment.controlPlanes, experiment.age, buildWorkloads(experiment)])
+  const cluster = preparedClusters.get(key) ?? prepareCluster(experiment, seed)
+  preparedClusters.set(key, cluster)
+  return cluster.fork()
+}
+
 function resolvePodName(cluster: Cluster, placement: string): string {
   const pod = cluster.get('pods', 'default').find((each) => formatPlacement(each) === placement)
   if (pod === undefined) throw new Error(`The experiment names the pod ${placement}, which does not exist.`)
@@ -55,7 +65,7 @@ function runCommand(cluster: Cluster, command: string): CommandResult {
 }
 
 export function replayExperiment(experiment: Experiment, seed: number): Observations {
-  const cluster = prepareCluster(experiment, seed)
+  const cluster = forkPreparedCluster(experiment, seed)
   const startMs = cluster.now
   const runTo = (seconds: number): void => {
     const remainingMs = startMs + seconds * 1_000 - cluster.now

@@ -103,7 +103,9 @@ describe('plain folders', () => {
   ])('a new application that reads the Secret %s, while another reads vault, exits with %i', async (name, code) => {
     const reading = (app: string, secret: string) => deployment(app, { envFrom: [{ secretRef: { name: secret } }] })
     const before = { 'old/a.yaml': reading('old', 'vault'), 'other/a.yaml': configMap('other') }
-    expect(await check(before, { 'new/a.yaml': reading('new', name) })).toMatchObject({ code })
+    expect(
+      await check(before, { 'new/a.yaml': reading('new', name) }, '--timeout=1m', '--look-ahead=1m'),
+    ).toMatchObject({ code })
   })
 
   test.each([

@@ -167,7 +167,7 @@ export default scenario('unfired', { nodes: 0 }, ({ apply, assert }) => {
 })
 `,
   )
-  const [{ token }] = JSON.parse((await runCliCommand(testCommand(), file, '--seeds=1', '--workers=1', '--json')).out)
+  const [{ token }] = JSON.parse((await runCliCommand(testCommand(), file, '--seeds=1', '--json')).out)
   const replayed = JSON.parse((await runCliCommand(replayCommand(), token, file, '--json')).out)
   expect(replayed).toMatchObject({ status: 'failed', warnings: [] })
 })

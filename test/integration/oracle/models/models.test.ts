@@ -7,6 +7,7 @@
  */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { createTempDirectory } from '#test/support/cli'
+import { IS_SOAK } from '#test/support/soak'
 import {
   type EngineResult,
   expectAgreement,
@@ -16,14 +17,17 @@ import {
   runEngine,
 } from './compare.ts'
 import { expectSameInCli, FRONT_ENDS, writeModels } from './front-ends.ts'
-import { generateModel, LARGE_MODEL } from './generate.ts'
+import { generateModel, LARGE_MODEL, THEME_COUNT } from './generate.ts'
 import { type Judgement, RULES } from './judge.ts'
 import { PLANTED_BUGS } from './planted-bugs.ts'
 
-const SAMPLE = [0, 39]
+const SAMPLE = [0, IS_SOAK ? 39 : THEME_COUNT - 1]
+/** CI runs each theme once, and these variants: a wrong port, a crash in a short look-ahead, and a parent that returns. */
+const VARIANTS = [31, 35, 39]
 const selection = process.env['ORRERY_ORACLE_MODELS']
 const [first = 0, last = first] = selection?.split('-').map(Number) ?? SAMPLE
 const indexes = Array.from({ length: last - first + 1 }, (_, offset) => first + offset)
+if (selection === undefined && !IS_SOAK) indexes.push(...VARIANTS)
 /** It has no common divisor with the number of themes, so each theme meets each front end. */
 const TURNS = 7
 const frontEnds = Object.entries(FRONT_ENDS)

@@ -2,10 +2,12 @@
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import http from 'node:http'
 import http2 from 'node:http2'
 import https from 'node:https'
 import net from 'node:net'
+
+// An `import` of this module would also load the WebSocket client, which slows each of the many starts.
+const http = process.getBuiltinModule('node:http')
 
 const authorization = `Bearer ${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token')}`
 let socket

@@ -1,7 +1,9 @@
 /** Counts the distinct keys that it is sent, over HTTP, HTTP/2 and plain TCP. */
-import http from 'node:http'
 import http2 from 'node:http2'
 import net from 'node:net'
+
+// An `import` of this module would also load the WebSocket client, which slows each of the many starts.
+const http = process.getBuiltinModule('node:http')
 
 const keys = new Set()
 function serve(request, response) {

@@ -114,8 +114,13 @@ describe('the deploy experiment', () => {
 
   test('warns about a late exit with 0, and still finds a crash after it', () => {
     const standIn = pod('', script('sleep 3600')).replace('"name":"db"', '"name":"stand-in"')
-    expect(check(standIn)).toMatchObject({ status: 'passed', warnings: [{ property: 'late exit' }] })
-    expect(check(`${standIn}\n---\n${CRASHING}`).findings).toMatchObject([{ cause: 'crash', object: 'Pod/default/db' }])
+    expect(check(standIn, { lookAhead: '90m' })).toMatchObject({
+      status: 'passed',
+      warnings: [{ property: 'late exit' }],
+    })
+    expect(check(`${standIn}\n---\n${CRASHING}`, { lookAhead: '150m' }).findings).toMatchObject([
+      { cause: 'crash', object: 'Pod/default/db' },
+    ])
   })
 
   test('lists a look-ahead that has used up its steps as not checked', () => {
@@ -144,7 +149,7 @@ describe('the deploy experiment', () => {
   })
 
   test('counts a workload as tested although its late crash is suppressed', () => {
-    expect(check(CRASHING, { suppress: [{ cause: 'crash' }] }).status).toBe('passed')
+    expect(check(CRASHING, { suppress: [{ cause: 'crash' }], lookAhead: '150m' }).status).toBe('passed')
   })
 })
 
