@@ -134,9 +134,9 @@ const deletionWebhook = (failurePolicy: string) => ({
     },
   ],
 })
-/** Each pod uses more than half of a node's memory, but requests only `memory`. */
+/** Two pods cross a node's eviction threshold, but stay below its capacity, where the kernel would kill one first. */
 const hungry = (memory: string) =>
-  withBehaviour('memory: 5Gi', web({ replicas: 1 }, {}, { resources: { requests: { memory } } }))
+  withBehaviour('memory: 4060Mi', web({ replicas: 1 }, {}, { resources: { requests: { memory } } }))
 /** Its replacement is ready at once, but listens only after `startAfter`. */
 const lateListener = (container: object) =>
   withBehaviour('readyAfter: 55s', web({}, {}, { ...unknown, readinessProbe: undefined, ...container }))
