@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { chromium } from 'playwright-core'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
@@ -90,7 +90,7 @@ async function measureClicks() {
   if (CHROMIUM === undefined) throw new Error('Chromium is not on the PATH')
   writeReadmeModel(folder)
   const browser = await chromium.launch({ executablePath: CHROMIUM })
-  const { url, pid, close } = await inspectModel(folder, README_MODEL, [resolve('cli/orrery.js')])
+  const { url, pid, close } = await inspectModel(folder, README_MODEL)
   try {
     const page = await browser.newPage({ reducedMotion: 'reduce' })
     await page.goto(url)

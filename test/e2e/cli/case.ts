@@ -2,7 +2,7 @@ import type { Invocation, Workspace } from './workspace.ts'
 
 export type Assertion = (invocation: Invocation) => unknown
 
-/** One invocation of the installed `orrery`. In `command` and `flags`, `$NAME` is a variable of the workspace. */
+/** One invocation of `orrery`. In `command` and `flags`, `$NAME` is a variable of the workspace. */
 export interface Case {
   /** The words after `orrery`. The flags among them support the case, and do not count as tested. */
   readonly command: string
@@ -24,6 +24,8 @@ export interface Case {
   readonly readyWhen?: RegExp
   /** Runs the command in a pseudo-terminal. */
   readonly terminal?: true
+  /** The case cannot run in the test's process, for example because it needs threads, signals or the process's exit. */
+  readonly needsProcess?: true
   /** Leaves the case to the soak. Another case must test the same feature. */
   readonly soak?: boolean
   /** Default 0. */

@@ -118,7 +118,7 @@ export async function fetchLiveTrace(invocation: Invocation): Promise<readonly T
 export const recordRun =
   (flags = ''): NonNullable<Case['prepare']> =>
   async (workspace) => {
-    const { json } = await workspace.run(`run web.yaml --nodes=1 --stable-for=1s --json ${flags}`)
+    const { json } = await workspace.runInProcess(`run web.yaml --nodes=1 --stable-for=1s --json ${flags}`)
     workspace.write('run.token', json.token)
   }
 

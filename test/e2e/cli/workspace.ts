@@ -1,4 +1,4 @@
-/** Runs the installed executable in a folder of its own, and ends every process that it has started. */
+/** Runs `orrery` in a folder of its own, and ends every process that it has started. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
@@ -7,9 +7,12 @@ import type { AddressInfo } from 'node:net'
 import { dirname, join, resolve } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { expect, vi } from 'vitest'
+import { resetFilter } from '#cli/output/filter'
 import type { VirtualTimeStatus } from '#cli/serve/control-api'
 import { postToControlApi } from '#cli/serve/control-client'
 import { readKubeconfig } from '#cli/serve/kubeconfig'
+import { type CliResult, runCliCommand } from '#test/support/cli'
+import { loadCommand } from '#test/support/commands'
 import type { InstalledPackage } from '#test/support/installed-package'
 import { createClient } from '../serve/client.ts'
 
@@ -52,18 +55,32 @@ export class Workspace {
     return invocation
   }
 
-  /** Starts `orrery`. The words of the command line cannot contain spaces. */
+  /** Starts the installed `orrery`. The words of the command line cannot contain spaces. */
   start(commandLine: string, { terminal = false } = {}): Invocation {
     const { executable } = this.installed
-    const args = commandLine
-      .split(' ')
-      .filter(Boolean)
-      .map((word) => this.expand(word))
+    const args = this.toArguments(commandLine)
     if (!terminal) return this.spawn(executable, args)
     return this.spawn('script', ['-qec', `exec '${executable}' ${args.join(' ')}`, '/dev/null'])
   }
 
-  /** Runs `orrery` to its end. */
+  /** Runs a command to its end in the test's process, which has already loaded the simulator. Calls must not overlap. */
+  async runInProcess(commandLine: string, exitCode = 0): Promise<Invocation> {
+    const { command, args } = await loadCommand(this.toArguments(commandLine))
+    const previousFolder = process.cwd()
+    process.chdir(this.folder)
+    for (const [name, value] of Object.entries(this.variables)) vi.stubEnv(name, value)
+    resetFilter()
+    try {
+      const invocation = new Invocation(this, await runCliCommand(command, ...args))
+      await invocation.expectExit(exitCode)
+      return invocation
+    } finally {
+      vi.unstubAllEnvs()
+      process.chdir(previousFolder)
+    }
+  }
+
+  /** Runs the installed `orrery` to its end. */
   async run(commandLine: string, exitCode = 0): Promise<Invocation> {
     const invocation = this.start(commandLine)
     await invocation.expectExit(exitCode)
@@ -100,26 +117,37 @@ export class Workspace {
     for (const cleanup of this.cleanups.splice(0)) await cleanup()
   }
 
+  private toArguments(commandLine: string): string[] {
+    const words = commandLine.split(' ').filter(Boolean)
+    return words.map((word) => this.expand(word))
+  }
+
   private expand(text: string): string {
     return text.replaceAll(/\$([A-Z_]+)/g, (reference, name: string) => this.variables[name] ?? reference)
   }
 }
 
-/** A running or finished process. */
+/** A running or finished process, or the result of a command that has run in the test's process. */
 export class Invocation {
   readonly workspace: Workspace
   /** Undefined while the process runs; null if a signal ended it. */
   exitCode: number | null | undefined
   readonly closed: Promise<void>
-  private readonly child: ChildProcessWithoutNullStreams
+  private readonly child: ChildProcessWithoutNullStreams | undefined
   private readonly printed = { stdout: '', stderr: '' }
 
-  constructor(workspace: Workspace, child: ChildProcessWithoutNullStreams) {
+  constructor(workspace: Workspace, source: ChildProcessWithoutNullStreams | CliResult) {
     this.workspace = workspace
-    this.child = child
+    if ('code' in source) {
+      this.printed = { stdout: source.out, stderr: source.err }
+      this.exitCode = source.code
+      this.closed = Promise.resolve()
+      return
+    }
+    this.child = source
     for (const stream of ['stdout', 'stderr'] as const)
-      child[stream].setEncoding('utf8').on('data', (text) => (this.printed[stream] += text))
-    this.closed = once(child, 'close').then(([code]) => void (this.exitCode = code))
+      source[stream].setEncoding('utf8').on('data', (text) => (this.printed[stream] += text))
+    this.closed = once(source, 'close').then(([code]) => void (this.exitCode = code))
   }
 
   get stdout(): string {
@@ -148,7 +176,7 @@ export class Invocation {
   }
 
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
-    this.child.kill(signal)
+    this.child?.kill(signal)
     await this.closed
   }
 }

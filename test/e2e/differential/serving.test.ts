@@ -22,15 +22,7 @@ test('reports the file, line and field of a rejected manifest and exits with cod
   const flags = ['--etcd-servers', (realEtcd as RealEtcd).url, '--apply', manifestPath, '--port', '0']
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
-    [
-      '--import',
-      './test/support/strip-types.js',
-      'cli/main.ts',
-      'serve',
-      ...flags,
-      '--kubeconfig',
-      join(tempDir, 'kubeconfig'),
-    ],
+    ['cli/orrery.js', 'serve', ...flags, '--kubeconfig', join(tempDir, 'kubeconfig')],
     { encoding: 'utf8', timeout: 100_000 },
   )
   expect({ status, stdout }).toEqual({ status: 2, stdout: '' })

@@ -1,5 +1,5 @@
 /** The real Helm: as a client of a served cluster, and as the renderer of an input. */
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -7,13 +7,13 @@ import { beforeEach, expect, test } from 'vitest'
 import { runCommand } from '#cli/commands/run'
 import { loadManifests } from '#cli/library/node'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
+import { isHelmInstalled } from '#test/support/helm'
 import { KubectlSession } from '#test/support/kubectl/session'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 
 const CHART = 'docs/examples/chart'
 const directory = createTempDirectory()
-const hasHelm = spawnSync('helm', ['version']).status === 0
-beforeEach((context) => skipUnlessInstalled(context, 'helm', hasHelm))
+beforeEach((context) => skipUnlessInstalled(context, 'helm', isHelmInstalled()))
 
 test('installs, tests, upgrades and rolls back a release', { timeout: 120_000 }, async ({ onTestFinished }) => {
   const session = await KubectlSession.start('30x', { nodes: 1 })

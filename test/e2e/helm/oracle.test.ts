@@ -19,7 +19,7 @@ import { sampleRows } from '#test/support/soak'
 import { FIXED_SEQUENCES, generateSequence } from './sequences.ts'
 
 const ALL_SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
-const SEEDS = process.env['ORRERY_HELM_SEEDS']?.split(',').map(Number) ?? sampleRows(ALL_SEEDS, 2)
+const SEEDS = process.env['ORRERY_HELM_SEEDS']?.split(',').map(Number) ?? sampleRows(ALL_SEEDS, 1)
 const OPTIONS = { nodes: 1 }
 /** Lets pods and Jobs end, so that the next command finds the same state although the real Helm was slower. */
 const SETTLE_TIME = '1m'

@@ -1,13 +1,14 @@
 /** Drives the Model view in Chromium, live and in a report. */
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import type { Page } from 'playwright-core'
 import { afterAll, expect, type TestContext, test } from 'vitest'
 import { testCommand } from '#cli/commands/test'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
+import { installPackage } from '#test/support/installed-package'
 import { getArrowLabel, inspectModel, README_MODEL, waitForState, writeReadmeModel } from './models.ts'
 import { click, closeBrowser, expectText, getRegion, listMapDefects, openPage, poll } from './pages.ts'
 
@@ -33,25 +34,13 @@ const listEvents = (page: Page) => getRegion(page, 'Current path').locator('li b
 const listMarkedStates = (page: Page, mark: string) =>
   page.locator(`.state:has(.mark-${mark}) .heading`).allTextContents()
 
-/** Runs a test file against the source of this package, and returns the status and the title of each case. */
+/** Runs a test file in the starter project, and returns the status and the title of each case. */
 async function runInVitest(source: string): Promise<string[]> {
-  writeFile('copied.test.ts', source)
-  writeFile(
-    'vitest.config.mjs',
-    `import config from ${JSON.stringify(resolve('vitest.config.ts'))}
-    const [{ resolve, test: { execArgv, server } }] = config.test.projects
-    const alias = [...resolve.alias, { find: 'xstate', replacement: ${JSON.stringify(resolve('node_modules/xstate'))} }]
-    export default { resolve: { alias }, test: { execArgv, server } }`,
-  )
-  const args = [
-    resolve('node_modules/vitest/vitest.mjs'),
-    'run',
-    'copied',
-    '--reporter=json',
-    '--outputFile=cases.json',
-  ]
-  await promisify(execFile)(process.execPath, args, { cwd: directory, timeout: 100_000 })
-  const [{ assertionResults }] = JSON.parse(readFileSync(join(directory, 'cases.json'), 'utf8')).testResults
+  const { project } = await installPackage()
+  writeFileSync(join(project, 'copied.test.ts'), source)
+  const args = ['node_modules/vitest/vitest.mjs', 'run', 'copied', '--reporter=json', '--outputFile=cases.json']
+  await promisify(execFile)(process.execPath, args, { cwd: project, timeout: 100_000 })
+  const [{ assertionResults }] = JSON.parse(readFileSync(join(project, 'cases.json'), 'utf8')).testResults
   return assertionResults.map(({ status, title }: Record<string, string>) => `${status} ${title}`)
 }
 

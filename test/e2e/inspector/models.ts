@@ -3,7 +3,6 @@ import { spawn } from 'node:child_process'
 import { cpSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
-import { pathToFileURL } from 'node:url'
 import type { Page } from 'playwright-core'
 import { extractExamples } from '#test/support/guides'
 
@@ -16,11 +15,8 @@ export function writeReadmeModel(folder: string): void {
   cpSync('docs/examples/starter/k8s', join(folder, 'k8s'), { recursive: true })
 }
 
-const CLI_FROM_SOURCE = ['--import', pathToFileURL('test/support/strip-types.js').href, resolve('cli/main.ts')]
-
-/** @param cli The arguments with which Node.js runs `orrery`. */
-export async function inspectModel(folder: string, file: string, cli = CLI_FROM_SOURCE) {
-  const args = [...cli, 'inspect', file, '--no-open']
+export async function inspectModel(folder: string, file: string) {
+  const args = [resolve('cli/orrery.js'), 'inspect', file, '--no-open']
   const child = spawn(process.execPath, args, {
     cwd: folder,
     stdio: ['ignore', 'pipe', 'inherit'],

@@ -1,14 +1,15 @@
 /**
- * Searches the example operators with the installed executable, and with no hint about their bugs. CI looks for one bug
- * of the Node.js operator, with one kind of fault. The soak looks for every bug of both, and searches each fixed version
+ * Searches the example operators with the installed executable, and with no hint about their bugs. CI looks for each bug
+ * of the Node.js operator, with its kind of fault. The soak looks for every bug of both, and searches each fixed version
  * `ORRERY_OPERATOR_SEARCHES` times.
  */
 
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildSync } from 'esbuild'
 import { beforeAll, beforeEach, describe, test } from 'vitest'
+import { findOnPath } from '#test/support/find-on-path'
 import { buildGoOperator, GO_OPERATOR_SOURCE } from '#test/support/go-operator'
 import { type InstalledPackage, installPackage } from '#test/support/installed-package'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
@@ -50,7 +51,7 @@ const OPERATORS = [
   },
   {
     tool: 'go',
-    isInstalled: spawnSync('go', ['version']).error === undefined,
+    isInstalled: findOnPath('go') !== undefined,
     build: buildGoOperator,
     source: GO_OPERATOR_SOURCE,
     files: ['scenario.ts', 'crd.yaml'],

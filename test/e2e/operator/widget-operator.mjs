@@ -110,6 +110,8 @@ async function reconcile(name) {
   if (has('finalizer')) return reconcileWithFinalizer(name)
   if (has('long-work')) return createAfterLongWork(name)
   const widget = await call('GET', `${WIDGETS}/${name}`)
+  // The tests of a loop have a quiet time of seconds, so it need not keep a core busy.
+  if (has('loop')) await sleep(100)
   if (has('loop') || widget.status?.nonce)
     await call('PATCH', `${WIDGETS}/${name}`, { status: { nonce: randomUUID() } })
   if (widget.spec?.size !== widget.status?.size) await resize(name, widget.spec.size)

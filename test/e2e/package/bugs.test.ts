@@ -8,15 +8,24 @@ import { SEARCH_TIMEOUT_MS, searchBug } from '#test/bench/bugs/search'
 import { installPackage } from '#test/support/installed-package'
 import { IS_SOAK } from '#test/support/soak'
 
-/** These need concurrent requests, a fault at a program's call, and one at a controller's. */
-const BUGS_IN_CI = ['lost-update', 'unsafe-retry', 'partial-setup']
+/**
+ * These bugs need concurrent requests, a fault at a program's call, and one at a controller's. Both versions of a bug get
+ * the same flags, so the search that passes is one that can fail. The soak searches with the defaults.
+ */
+const FLAGS_IN_CI: Readonly<Record<string, readonly string[]>> = {
+  'lost-update': ['--seeds=1', '--workers=0', '--budget=4'],
+  'unsafe-retry': ['--seeds=1', '--workers=0'],
+  'partial-setup': ['--seeds=1', '--workers=2'],
+}
 
 const { project, packageRoot } = await installPackage()
 cpSync(join(packageRoot, 'docs/examples'), join(project, 'docs/examples'), { recursive: true })
-const options = { cwd: project, executable: join(packageRoot, 'cli/orrery.js') }
-const bugs = BUGS.filter(({ name }) => IS_SOAK || BUGS_IN_CI.includes(name))
+const executable = join(packageRoot, 'cli/orrery.js')
+const bugs = BUGS.filter(({ name }) => IS_SOAK || name in FLAGS_IN_CI)
 
 describe.each(bugs)('$name', { timeout: SEARCH_TIMEOUT_MS }, (bug) => {
+  const options = { cwd: project, executable, flags: IS_SOAK ? [] : FLAGS_IN_CI[bug.name] }
+
   test('the faulty version fails for the right cause', async () => {
     const { verdict, firstFailureSeconds } = await searchBug(bug, 'faulty', options)
     expect(
@@ -27,7 +36,7 @@ describe.each(bugs)('$name', { timeout: SEARCH_TIMEOUT_MS }, (bug) => {
   })
 
   test('the repaired version passes', async () => {
-    const { verdict } = await searchBug(bug, 'repaired', { ...options, flags: IS_SOAK ? [] : ['--seeds=4'] })
+    const { verdict } = await searchBug(bug, 'repaired', options)
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
   })
 })

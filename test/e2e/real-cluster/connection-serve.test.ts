@@ -1,23 +1,21 @@
 /** `orrery serve` passes for a real cluster, with every guard in force. */
-import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createTempDirectory } from '#test/support/cli'
+import { findOnPath } from '#test/support/find-on-path'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { createDriver } from './connection-driver.ts'
-import { STRIP_TYPES } from './control-plane.ts'
 
+const folder = createTempDirectory()
 const EVENTUALLY = { timeout: 90_000, interval: 1_000 }
 
 test('the connection works against orrery serve', { timeout: 240_000 }, async (context) => {
   skipOnWindows('Unix sockets')
-  skipUnlessInstalled(context, 'kubectl', spawnSync('kubectl', ['version', '--client']).status === 0)
-  const folder = createTempDirectory()
+  skipUnlessInstalled(context, 'kubectl', findOnPath('kubectl') !== undefined)
   const flag = `--kubeconfig=${join(folder, 'kubeconfig')}`
   vi.stubEnv('KUBECONFIG', join(folder, 'kubeconfig'))
-  const main = fileURLToPath(new URL('../../../cli/main.ts', import.meta.url))
-  const server = spawn(process.execPath, [...STRIP_TYPES, main, 'serve', '--port=0', '--nodes=1', '--speed=5x', flag], {
+  const server = spawn(process.execPath, ['cli/orrery.js', 'serve', '--port=0', '--nodes=1', '--speed=5x', flag], {
     stdio: 'ignore',
   })
   onTestFinished(() => void server.kill())

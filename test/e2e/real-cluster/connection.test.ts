@@ -26,7 +26,7 @@ import { RELEASE, STRIP_TYPES, startControlPlane } from './control-plane.ts'
 
 const isInstalled =
   explainMissing(RELEASE, ['kube-apiserver', 'kube-controller-manager']) === undefined &&
-  spawnSync('kubectl', ['version', '--client']).status === 0
+  findOnPath('kubectl') !== undefined
 const MARK = 'label namespace kube-system kube-orrery/disposable=true --overwrite'
 const EVENTUALLY = { timeout: 60_000, interval: 1_000 }
 const SHORT_TIMEOUT_MS = 5_000

@@ -1,5 +1,5 @@
 /** Runs the real kubectl against a served cluster, with an isolated home directory and kubeconfig. */
-import { execFile, execFileSync, spawn } from 'node:child_process'
+import { execFile, spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -164,11 +164,10 @@ export class KubectlSession {
   }
 }
 
+let kubectlVersion: string | undefined
+
 /** Whether kubectl v1.32 is on the PATH. */
 export function hasKubectl(): boolean {
-  try {
-    return /v1\.32\./.test(execFileSync('kubectl', ['version', '--client'], { stdio: 'pipe' }).toString())
-  } catch {
-    return false
-  }
+  kubectlVersion ??= String(spawnSync('kubectl', ['version', '--client']).stdout)
+  return kubectlVersion.includes('v1.32.')
 }

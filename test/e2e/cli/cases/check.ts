@@ -194,6 +194,8 @@ const BLOCKING = {
 const SCENARIOS: readonly Case[] = [
   {
     command: 'test example.ts web.yaml',
+    // In the test's process, no command has threads, so --workers=0 would have no effect.
+    needsProcess: true,
     files: { ...WEB, ...createLoggingScenario("run('90s')") },
     flags: {
       '--json': passes,
@@ -248,12 +250,14 @@ const SCENARIOS: readonly Case[] = [
   {
     // test/e2e/real-cluster has the runs that get to a cluster.
     command: 'test example.ts',
+    needsProcess: true,
     files: createLoggingScenario(''),
     exitCode: 2,
     flags: { '--context=missing': prints('did not run on the context missing') },
   },
   {
     command: 'test example.ts --seeds=1',
+    needsProcess: true,
     files: BLOCKING,
     exitCode: 2,
     flags: { '--job-timeout=1s': prints('timed out after 1s') },
@@ -321,6 +325,7 @@ async function listLockTimesMs({ workspace }: Invocation): Promise<readonly numb
 const QUEUE: readonly Case[] = [
   {
     command: 'test example.ts --seeds=1 --faults=none --stable-for=1s',
+    needsProcess: true,
     needs: ['redis-server'],
     files: {
       'example.ts': createScenario("always('true', (c) => c.now > 0); fs.writeFileSync('role', process.env.ROLE)", {

@@ -45,27 +45,38 @@ const interruptsWith = (signal: NodeJS.Signals, effect: (invocation: Invocation)
   },
 })
 
-export const OPERATOR_CASES: readonly Case[] = [
-  {
-    command: `${TEST} --budget=3 --workers=2 --requeue-time=200ms --report=report.html`,
+const INVALID_TIMES = ['--quiet-time', '--requeue-time'].map(
+  (flag): Case => ({
+    command: `${TEST} --operator=true`,
     files,
+    exitCode: 2,
+    flags: { [`${flag}=1m`]: prints('must be longer than the quiet time and the requeue time') },
+  }),
+)
+
+const SEARCHES: readonly Case[] = [
+  {
+    command: `${TEST.replace('widgets.yaml', 'provisioning.ts')} --budget=3 --workers=2 --requeue-time=200ms --report=report.html`,
+    files: { 'provisioning.ts': PROVISIONING },
     prepare: withOperator('bug'),
     exitCode: 1,
     flags: { '--operator=$OPERATOR': prints(/missing ConfigMap default\/a.*failed again in 3 of 3 repeats/s) },
     async effect({ workspace, output }) {
       await expectNoProcess({ workspace })
-      const [, recording] = /Replay: +orrery replay (\S+) --operator /.exec(output) ?? []
-      await workspace.run(`draw ${recording} --lifecycle widgets --out widgets.svg`)
+      const [, recording] = /Replay: +orrery replay (\S+) provisioning.ts --operator /.exec(output) ?? []
+      await workspace.runInProcess(`draw ${recording} --lifecycle widgets --out widgets.svg`)
       expect(workspace.read('widgets.svg')).toContain('Ready')
       for (const view of ['--sequence', '--messages --object widgets/a']) {
-        const { output: diagram } = await workspace.run(`draw ${recording} ${view}`)
+        const { output: diagram } = await workspace.runInProcess(`draw ${recording} ${view}`)
         expect(diagram).toMatch(/>\s*operator\s*</)
         expect(diagram).not.toContain('external client')
       }
       const { length } = listPids(workspace)
-      expect((await workspace.run(`replay ${recording}`, 2)).output).toContain('the test needs its operator')
+      expect((await workspace.run(`replay ${recording} provisioning.ts`, 2)).output).toContain(
+        'the test needs its operator',
+      )
       expect(listPids(workspace)).toHaveLength(length)
-      await workspace.run(`replay ${recording} --operator=$OPERATOR`, 1)
+      await workspace.run(`replay ${recording} provisioning.ts --operator=$OPERATOR`, 1)
     },
   },
   {
@@ -102,12 +113,6 @@ export const OPERATOR_CASES: readonly Case[] = [
     exitCode: 2,
     flags: { '--operator-timeout=10s': prints('did not become idle within 10s') },
   },
-  ...['--quiet-time', '--requeue-time'].map((flag) => ({
-    command: `${TEST} --operator=true`,
-    files,
-    exitCode: 2,
-    flags: { [`${flag}=1m`]: prints('must be longer than the quiet time and the requeue time') },
-  })),
   {
     // The tenth process, that of the third fault, never connects.
     command: `${QUICK_TEST} --workers=1 --operator-timeout=5m --job-timeout=50s`,
@@ -151,4 +156,10 @@ export const OPERATOR_CASES: readonly Case[] = [
       },
     },
   },
+]
+
+export const OPERATOR_CASES: readonly Case[] = [
+  ...INVALID_TIMES,
+  // An operator inherits its environment from a thread that lasts as long as the process.
+  ...SEARCHES.map((testCase): Case => ({ ...testCase, needsProcess: true })),
 ]

@@ -101,7 +101,7 @@ const REPLAY: readonly Case[] = [
     command: 'replay run.token --json',
     files: WEB,
     async prepare(workspace) {
-      const { json } = await workspace.run(`${RUN_WEB} --for=20s --stable-for=0s --json`)
+      const { json } = await workspace.runInProcess(`${RUN_WEB} --for=20s --stable-for=0s --json`)
       workspace.write('run.token', json.token)
       workspace.variables['DELIVERY'] = String(json.deliveries - 10)
     },
@@ -205,7 +205,11 @@ const SCHEDULE: readonly Case[] = [
 ]
 
 const OTHERS: readonly Case[] = [
-  { command: '', flags: { '--version': ({ stdout }) => expect(stdout).toMatch(/^\d+\.\d+\.\d+\n$/) } },
+  {
+    command: '',
+    needsProcess: true,
+    flags: { '--version': ({ stdout }) => expect(stdout).toMatch(/^\d+\.\d+\.\d+\n$/) },
+  },
   { command: 'tools completion bash', effect: prints(/draw:--theme\) words='auto light dark'/) },
   {
     command: 'init shop',

@@ -169,7 +169,14 @@ function toCase(form: Form, { flags, files, ...rest }: FlagSet): Case {
     flag,
     async (invocation) => assertion(await observeCluster(invocation)),
   ])
-  return { ...form, ...rest, files: { ...SCENARIO, ...files }, flags: Object.fromEntries(assertions) }
+  // The probe patches the library, and writes its description when the process exits.
+  return {
+    ...form,
+    ...rest,
+    needsProcess: true,
+    files: { ...SCENARIO, ...files },
+    flags: Object.fromEntries(assertions),
+  }
 }
 
 /** CI tests every set on `orrery run`, and the first set of `check`. */
