@@ -13,9 +13,9 @@ import { IS_SOAK } from '#test/support/soak'
  * the same flags, so the search that passes is one that can fail. The soak searches with the defaults.
  */
 const FLAGS_IN_CI: Readonly<Record<string, readonly string[]>> = {
-  'lost-update': ['--seeds=1', '--workers=0', '--budget=4'],
-  'unsafe-retry': ['--seeds=1', '--workers=0'],
-  'partial-setup': ['--seeds=1', '--workers=2'],
+  'lost-update': ['--budget=4'],
+  'unsafe-retry': [],
+  'partial-setup': [],
 }
 
 const { project, packageRoot } = await installPackage()
@@ -24,7 +24,9 @@ const executable = join(packageRoot, 'cli/orrery.js')
 const bugs = BUGS.filter(({ name }) => IS_SOAK || name in FLAGS_IN_CI)
 
 describe.each(bugs)('$name', { timeout: SEARCH_TIMEOUT_MS }, (bug) => {
-  const options = { cwd: project, executable, flags: IS_SOAK ? [] : FLAGS_IN_CI[bug.name] }
+  // Each thread would load and optimize the simulator for itself.
+  const flags = IS_SOAK ? [] : ['--workers=0', '--seeds=1', ...(FLAGS_IN_CI[bug.name] ?? [])]
+  const options = { cwd: project, executable, flags }
 
   test('the faulty version fails for the right cause', async () => {
     const { verdict, firstFailureSeconds } = await searchBug(bug, 'faulty', options)

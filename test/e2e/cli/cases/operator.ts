@@ -56,14 +56,14 @@ const INVALID_TIMES = ['--quiet-time', '--requeue-time'].map(
 
 const SEARCHES: readonly Case[] = [
   {
-    command: `${TEST.replace('widgets.yaml', 'provisioning.ts')} --budget=3 --workers=2 --requeue-time=200ms --report=report.html`,
-    files: { 'provisioning.ts': PROVISIONING },
+    command: `${TEST} --budget=3 --workers=2 --requeue-time=200ms --report=report.html`,
+    files,
     prepare: withOperator('bug'),
     exitCode: 1,
     flags: { '--operator=$OPERATOR': prints(/missing ConfigMap default\/a.*failed again in 3 of 3 repeats/s) },
     async effect({ workspace, output }) {
       await expectNoProcess({ workspace })
-      const [, recording] = /Replay: +orrery replay (\S+) provisioning.ts --operator /.exec(output) ?? []
+      const [, recording] = /Replay: +orrery replay (\S+) --operator /.exec(output) ?? []
       await workspace.runInProcess(`draw ${recording} --lifecycle widgets --out widgets.svg`)
       expect(workspace.read('widgets.svg')).toContain('Ready')
       for (const view of ['--sequence', '--messages --object widgets/a']) {
@@ -72,11 +72,9 @@ const SEARCHES: readonly Case[] = [
         expect(diagram).not.toContain('external client')
       }
       const { length } = listPids(workspace)
-      expect((await workspace.run(`replay ${recording} provisioning.ts`, 2)).output).toContain(
-        'the test needs its operator',
-      )
+      expect((await workspace.run(`replay ${recording}`, 2)).output).toContain('the test needs its operator')
       expect(listPids(workspace)).toHaveLength(length)
-      await workspace.run(`replay ${recording} provisioning.ts --operator=$OPERATOR`, 1)
+      await workspace.run(`replay ${recording} --operator=$OPERATOR`, 1)
     },
   },
   {
