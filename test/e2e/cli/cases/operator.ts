@@ -45,7 +45,16 @@ const interruptsWith = (signal: NodeJS.Signals, effect: (invocation: Invocation)
   },
 })
 
-export const OPERATOR_CASES: readonly Case[] = [
+const INVALID_TIMES = ['--quiet-time', '--requeue-time'].map(
+  (flag): Case => ({
+    command: `${TEST} --operator=true`,
+    files,
+    exitCode: 2,
+    flags: { [`${flag}=1m`]: prints('must be longer than the quiet time and the requeue time') },
+  }),
+)
+
+const SEARCHES: readonly Case[] = [
   {
     command: `${TEST} --budget=3 --workers=2 --requeue-time=200ms --report=report.html`,
     files,
@@ -55,10 +64,10 @@ export const OPERATOR_CASES: readonly Case[] = [
     async effect({ workspace, output }) {
       await expectNoProcess({ workspace })
       const [, recording] = /Replay: +orrery replay (\S+) --operator /.exec(output) ?? []
-      await workspace.run(`draw ${recording} --lifecycle widgets --out widgets.svg`)
+      await workspace.runInProcess(`draw ${recording} --lifecycle widgets --out widgets.svg`)
       expect(workspace.read('widgets.svg')).toContain('Ready')
       for (const view of ['--sequence', '--messages --object widgets/a']) {
-        const { output: diagram } = await workspace.run(`draw ${recording} ${view}`)
+        const { output: diagram } = await workspace.runInProcess(`draw ${recording} ${view}`)
         expect(diagram).toMatch(/>\s*operator\s*</)
         expect(diagram).not.toContain('external client')
       }
@@ -102,12 +111,6 @@ export const OPERATOR_CASES: readonly Case[] = [
     exitCode: 2,
     flags: { '--operator-timeout=10s': prints('did not become idle within 10s') },
   },
-  ...['--quiet-time', '--requeue-time'].map((flag) => ({
-    command: `${TEST} --operator=true`,
-    files,
-    exitCode: 2,
-    flags: { [`${flag}=1m`]: prints('must be longer than the quiet time and the requeue time') },
-  })),
   {
     // The tenth process, that of the third fault, never connects.
     command: `${QUICK_TEST} --workers=1 --operator-timeout=5m --job-timeout=50s`,
@@ -151,4 +154,10 @@ export const OPERATOR_CASES: readonly Case[] = [
       },
     },
   },
+]
+
+export const OPERATOR_CASES: readonly Case[] = [
+  ...INVALID_TIMES,
+  // An operator inherits its environment from a thread that lasts as long as the process.
+  ...SEARCHES.map((testCase): Case => ({ ...testCase, needsProcess: true })),
 ]
