@@ -78,11 +78,13 @@ describe.concurrent.each(sampleRows(OPERATORS, 1))(
       ...options: readonly string[]
     ): Promise<SearchVerdict<FaultCoverage>> {
       const args = ['test', ...files, `--operator=${command} ${flag}`, '--workers=1', '--json', ...LIMITS, ...options]
+      // Each run starts the operator again, and Node.js would compile its bundle each time.
+      const env = { ...process.env, NODE_COMPILE_CACHE: join(installed.project, 'node_modules/.cache') }
       const output = await new Promise<string>((resolve, reject) => {
         execFile(
           installed.executable,
           args,
-          { cwd: installed.project, signal, maxBuffer: 2 ** 28 },
+          { cwd: installed.project, env, signal, maxBuffer: 2 ** 28 },
           (error, stdout) => {
             if (stdout === '') reject(error)
             else resolve(stdout)

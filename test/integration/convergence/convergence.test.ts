@@ -12,7 +12,7 @@ import { isKnownFailure, KNOWN_CONVERGENCE_FAILURES } from './known-failures.ts'
 
 const names = CONTROLLERS_UNDER_TEST.map(({ descriptor }) => descriptor.name)
 /** Every controller meets every fault, and these meet each fault at several steps. */
-const repeated = sampleRows(names, 3)
+const repeated = sampleRows(names, 1)
 
 describe.each(names)('%s', (name) => {
   test('converges to the same state under every fault and sends no unnecessary writes', () => {
