@@ -75,4 +75,4 @@ jobs:
       - run: npm test
       - run: npx orrery init ../my-tests
       # These integration tests depend on the platform's paths, encodings and shells.
-      - run: npm test -- input/config.test input/encoding.test input/manifests.test input/untrusted.test commands/completion.test
+      - run: npm test -- input/config.test common/encoding.test input/manifests.test input/untrusted.test commands/completion.test

@@ -1,6 +1,7 @@
 /** Each kind of fault harms an object, and the explanation of that object must name the fault. */
 import { expect, test } from 'vitest'
 import { memoize } from '#base/collections/memoize'
+import { describeUnsupportedHost } from '#cli/programs/node-versions'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { describeFault, FAULT_KINDS, type Fault, getFaultDefinition } from '#faults/kinds'
@@ -38,10 +39,12 @@ const counter = defineController({
   },
 })
 
+const runsPrograms = describeUnsupportedHost(process) === undefined
 /** This program crashes when its connection is reset. */
-const program = await loadSource(`import net from 'node:net'
+const PEER = `import net from 'node:net'
   if (process.env.PEER) net.connect(80, process.env.PEER)
-  else net.createServer((socket) => socket.on('error', () => {})).listen(80)`)
+  else net.createServer((socket) => socket.on('error', () => {})).listen(80)`
+const programImages = runsPrograms ? [{ image: 'peer', program: await loadSource(PEER) }] : []
 
 const TOPOLOGIES = {
   plain: {},
@@ -57,10 +60,7 @@ const WEB = web({
 const boot = memoize((topology: keyof typeof TOPOLOGIES) => {
   const cluster = createCluster({
     nodes: 1,
-    images: [
-      { image: 'nginx', requestCpuMs: 5 },
-      { image: 'peer', program },
-    ],
+    images: [{ image: 'nginx', requestCpuMs: 5 }, ...programImages],
     ...TOPOLOGIES[topology],
   })
   cluster.apply(WEB)
@@ -233,7 +233,8 @@ test('every kind of fault has a case', () => {
   expect([...CASES, ...UNLINKED].map(({ fault }) => getForm(fault)).toSorted()).toEqual(FORMS.toSorted())
 })
 
-test.each(byForm(CASES))('why names the fault %s', (_, each) => {
+test.for(byForm(CASES))('why names the fault %s', ([form, each], { skip }) => {
+  skip(form === 'reset in pods' && !runsPrograms, 'this host cannot run programs')
   const text = explain(each)
   expect(text, text).toContain(getLine(each))
 })
