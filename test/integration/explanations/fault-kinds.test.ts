@@ -292,6 +292,22 @@ test.each<[string, Case]>([
     'a rate limit that no call exceeds',
     { fault: { kind: 'throttle-cloud-api', perSecond: 100 }, ...LOAD_BALANCER, seconds: 1, line: 'throttle' },
   ],
+  [
+    'a reflector that was frozen after it had seen the write',
+    {
+      fault: { kind: 'stale-cache', address: REFLECTOR, start: { after: '2s' } },
+      act: inOrder(holdReplicaSets, scale),
+      line: `hold watches of ${REFLECTOR}`,
+    },
+  ],
+  [
+    'a frozen reflector of a process that has ended',
+    {
+      fault: { kind: 'stale-cache', address: REFLECTOR },
+      act: inOrder(inject({ kind: 'stop', process: MANAGER }), wait(1), scale),
+      line: `hold watches of ${REFLECTOR}`,
+    },
+  ],
   ['an erased disk that etcd has not read', LOSE_DISK],
   ['the erased disk of one etcd member of three', { ...LOSE_DISK, act: crashEtcd, topology: 'replicated' }],
 ])('why does not blame %s', (_, each) => {
@@ -299,4 +315,5 @@ test.each<[string, Case]>([
   expect(listChanges(trace).map(({ sentence }) => sentence)).toContainEqual(expect.stringContaining(getLine(each)))
   const text = formatExplanation(explainObject(trace, each.target ?? 'deployment/web'))
   expect(text, text).not.toContain(getLine(each))
+  expect(text, text).not.toContain('erased disk')
 })
