@@ -5,9 +5,9 @@ import {
   HTTP_ROUTES,
   type HttpRoute,
   type ListObjects,
-  listAttachments,
   listItems,
   resolveBackend,
+  resolveParents,
 } from '#addons/ingress/gateway-api'
 import { isIngressBackendPort, listIngressBackends } from '#addons/ingress/routing'
 import { findResourceByName } from '#api/schema/schema'
@@ -16,12 +16,6 @@ import { isKnownToBePruned } from '#manifests/applications'
 import { getManifestId } from '#manifests/source-position'
 import type { ClusterView } from '../queries/objects.ts'
 import { defineRule } from './rule.ts'
-
-const GATEWAY_REJECTION_MESSAGES = {
-  NoMatchingParent: 'has no listener with that sectionName and port',
-  NotAllowedByListeners: 'has no HTTP listener whose allowedRoutes admit this namespace',
-  NoMatchingListenerHostname: "has no listener for the route's hostnames",
-}
 
 const NO_EXTERNAL_SERVICE_ASSUMPTION = 'The Service is not created outside the input.'
 
@@ -38,14 +32,15 @@ export const detachedRoute = defineRule({
   detect({ after }) {
     const list = createLister(after)
     return list(HTTP_ROUTES).flatMap((route: HttpRoute) =>
-      listAttachments(list, route).flatMap(({ gateway, reason, usesSelector }) => {
-        if (reason === undefined) return []
+      resolveParents(list, route).flatMap((parent) => {
+        if (parent.status !== 'refused') return []
+        const { gateway, reason, message, usesSelector } = parent
         return {
           property: 'reachable' as const,
           object: getId(route),
           detail: gateway,
           message: `gets no requests from the Gateway ${gateway}`,
-          evidence: [`${reason}: the Gateway ${GATEWAY_REJECTION_MESSAGES[reason]}`],
+          evidence: [`${reason}: the Gateway ${message}`],
           assumption: usesSelector ? 'The namespace has only the labels that the input gives it.' : undefined,
         }
       }),
