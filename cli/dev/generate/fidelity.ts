@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { SIMULATION_GAPS } from '#api/assumptions/features'
 import { FEATURE_GATES, type FeatureGateSpec, STORED_GATE_EFFECTS } from '#api/versions/gate-table'
 import { KUBERNETES_VERSIONS } from '#api/versions/releases'
+import { replaceSection } from './section.ts'
 
 export const FIDELITY_DOC_URL = new URL('../../../docs/reference/fidelity.md', import.meta.url)
 
@@ -11,12 +12,6 @@ export const FIDELITY_DOC_URL = new URL('../../../docs/reference/fidelity.md', i
 export function updateFidelityDocTable(page: string): string {
   const withGates = replaceSection(page, 'machines/shared/api/versions/gate-table.ts', formatUnmodelledFeatureGates())
   return replaceSection(withGates, 'machines/shared/api/assumptions/features.ts', formatAssumptions())
-}
-
-function replaceSection(page: string, source: string, table: string): string {
-  const section = new RegExp(`(<!-- BEGIN generated from ${source}.*?-->\\n).*?(<!-- END generated -->)`, 's')
-  if (!section.test(page)) throw new Error('docs/reference/fidelity.md: restore the BEGIN and END generated comments')
-  return page.replace(section, (_, begin: string, end: string) => `${begin}\n${table}\n${end}`)
 }
 
 function formatAssumptions(): string {
