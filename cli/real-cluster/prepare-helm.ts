@@ -1,6 +1,6 @@
 /** Turns the arguments of a Helm command into those of the real Helm, which has only the test's credentials. */
 import { join, resolve } from 'node:path'
-import { parseHelmCommand } from '../helm/command.ts'
+import { requireAllowedCommand } from '../helm/allowed-flags.ts'
 import { createHelmEnvironment } from '../helm/process.ts'
 import { listInputFiles, listSchemaFlags } from '../helm/program.ts'
 import { copySafeChart } from '../helm/render.ts'
@@ -15,7 +15,7 @@ const NAMESPACE_FLAG = '--namespace='
  * @throws {UsageError} When a simulation would refuse an argument too.
  */
 export function prepareHelm(args: readonly string[], namespace: string, folder: string): PreparedCommand {
-  const command = parseHelmCommand(args, { mayAct: true })
+  const command = requireAllowedCommand(args, { mayAct: true })
   const { verb, operands, flags, chart } = command
   for (const flag of flags) {
     if (flag.startsWith(NAMESPACE_FLAG)) requireOwnNamespace(`helm ${verb}`, flag.slice(NAMESPACE_FLAG.length))

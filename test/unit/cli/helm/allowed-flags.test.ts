@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { parseHelmCommand } from '#cli/helm/command'
+import { requireAllowedCommand } from '#cli/helm/allowed-flags'
 import { readIgnoreRules } from '#cli/helm/ignore'
 import { createTempDirectory } from '#test/support/cli'
 
@@ -11,7 +11,7 @@ const directory = createTempDirectory()
 
 test('writes each flag anew, so that Helm cannot take a value for a flag', () => {
   const args = ['-i', '-nshop', '-o=json', '--set', '--kube-token=x', '-f', 'a.yaml,b.yaml', '--set-file=a\\.b=c,d=e']
-  expect(parseHelmCommand([...PLAN, ...args, '--description='])).toEqual({
+  expect(requireAllowedCommand([...PLAN, ...args, '--description='])).toEqual({
     verb: 'upgrade',
     operands: ['web'],
     chart: CHART,
@@ -31,7 +31,7 @@ test('writes each flag anew, so that Helm cannot take a value for a flag', () =>
 })
 
 test('reads a shorthand as its verb does', () => {
-  expect(parseHelmCommand(['-n', 'shop', 'list', '-af', 'web']).flags).toEqual([
+  expect(requireAllowedCommand(['-n', 'shop', 'list', '-af', 'web']).flags).toEqual([
     '--namespace=shop',
     '--all',
     '--filter=web',
@@ -52,8 +52,8 @@ test.each([
   '--verify',
 ])('refuses %s by name, also after "--" and for a verb that reads', (flag) => {
   const message = `${flag.split('=')[0]} is refused`
-  expect(() => parseHelmCommand([...PLAN, flag])).toThrow(message)
-  expect(() => parseHelmCommand(['get', 'values', '--', flag])).toThrow(message)
+  expect(() => requireAllowedCommand([...PLAN, flag])).toThrow(message)
+  expect(() => requireAllowedCommand(['get', 'values', '--', flag])).toThrow(message)
 })
 
 test.each([
@@ -66,17 +66,17 @@ test.each([
   ['--set-file=a={http://host/a}', 'needs KEY=PATH'],
   ['--set-file=a=ht\\tp://host/a', 'needs KEY=PATH'],
 ])('refuses %s', (flag, message) => {
-  expect(() => parseHelmCommand([...PLAN, flag])).toThrow(message)
+  expect(() => requireAllowedCommand([...PLAN, flag])).toThrow(message)
 })
 
 test.each(['oci://host/web', 'https://host/web.tgz', 'bitnami/nginx', 'docs'])('refuses the chart %s', (chart) => {
-  expect(() => parseHelmCommand(['template', 'web', chart])).toThrow('Charts must be local')
-  expect(() => parseHelmCommand(['show', 'crds', chart])).toThrow('Charts must be local')
+  expect(() => requireAllowedCommand(['template', 'web', chart])).toThrow('Charts must be local')
+  expect(() => requireAllowedCommand(['show', 'crds', chart])).toThrow('Charts must be local')
 })
 
 test.each([[['uninstall', 'web']], [['plugin', 'list']], [['constructor']], [['install', 'web', CHART]]])(
   'refuses %j, which does more than read',
-  (args) => expect(() => parseHelmCommand(args)).toThrow('only plans and reads'),
+  (args) => expect(() => requireAllowedCommand(args)).toThrow('only plans and reads'),
 )
 
 test('takes only those paths for ignored that Helm does not read', () => {

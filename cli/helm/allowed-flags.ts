@@ -9,7 +9,7 @@ import { UsageError } from '#runtime/options/usage-error'
 import { isFile, toRelativePath } from '../common/confine.ts'
 import { isChart } from './render.ts'
 
-export interface HelmCommand {
+export interface AllowedCommand {
   readonly verb: string
   /** Each is `--name` or `--name=value`. */
   readonly flags: readonly string[]
@@ -150,7 +150,7 @@ const FILE_ASSIGNMENT = /(?:\\.|[^\\=,])+=([^\\,{]+)(?:,|$)/gsy
  * @param options.mayAct Allows the verbs and flags that change a release. Default false.
  * @throws {UsageError} When an argument could make Helm use the network, another cluster or another store.
  */
-export function parseHelmCommand(argv: readonly string[], { mayAct = false } = {}): HelmCommand {
+export function requireAllowedCommand(argv: readonly string[], { mayAct = false } = {}): AllowedCommand {
   // Of the flags that may precede the verb, only the namespace is allowed.
   const position = argv.findIndex((arg, i) => !arg.startsWith('-') && !/^(-n|--namespace)$/.test(argv[i - 1] ?? ''))
   const verb = argv[position] ?? ''
